@@ -16,6 +16,7 @@ import {
 import { CLUSTER_INFO_MAP, PROXY } from '../../../source/kubernetes/kubeadm-config';
 import { MASTERS_DAEMON_PATH } from '../../../source/kubernetes/master-objects';
 import { clientCertificate, trustedCas } from '../../../source/kubernetes/kubeconfig';
+import type { KubeObject } from '../../../source/kubernetes/objects';
 import { MARK_ANNOTATION, markIn } from '../../../source/kubernetes/renewal-mark';
 import { fromYaml } from '../../../source/kubernetes/yaml';
 import { certificatesIn, isSignedBy, parseKey } from '../../../source/pki/read';
@@ -28,6 +29,7 @@ const answer = (body: object): HttpOutcome => ({
   body: JSON.stringify(body),
 });
 const base64 = (text: string): string => Buffer.from(text).toString('base64');
+const JOBS = '/apis/batch/v1/namespaces/kube-system/jobs';
 const known = new Map<string, boolean>();
 
 /** The same pairs are asked for at every change. */
@@ -77,13 +79,21 @@ export class RotateHost extends RenewHost {
       const [document] = fromYaml(this.text(args.at(-1) ?? '') ?? '') ?? [];
       const mark = /certificates: (ca-\w+)\|/.exec(JSON.stringify(document))?.[1] ?? '';
       this.#etcdMarks.set((args.at(-1) ?? '').replace(/^.*-(master\d)\.yaml$/, '$1'), mark);
+      this.objects.set(`${JOBS}/${(document as KubeObject).metadata.name}`, {});
       return {};
     })
-      .answer(/^kubectl .* delete job\/kube-el7-install-rotate-etcd-/)
+      .answer(/^kubectl .* delete job\/kube-el7-install-rotate-etcd-/, ({ args }) => {
+        this.objects.delete(args.find(one => one.startsWith('job/'))?.replace('job', JOBS) ?? '');
+        return {};
+      })
       .answer(/^kubectl .* create .*\/trust-ca\.yaml$/, ({ args }) => this.#trust(args.at(-1) ?? ''))
       .answer(/^kubectl .* delete .*\/trust-ca\.yaml$/, () => (this.#jobs.clear(), {}))
       .answer(/^kubectl .* annotate nodes /, ({ args }) => this.#annotate(args))
       .answer(/^kubectl .* patch (daemonset|configmap) /, ({ args }) => this.#merge(args))
+      .respond(/\/jobs\/kube-el7-install-rotate-etcd-/, ({ url }) => ({
+        ...answer({}),
+        status: this.objects.has(new URL(url).pathname) ? 200 : 404,
+      }))
       .respond(/\/jobs$/, () =>
         answer({ items: [...this.#jobs].map(name => ({ metadata: { name }, status: { succeeded: 1 } })) }),
       )
@@ -138,6 +148,11 @@ export class RotateHost extends RenewHost {
     }
     for (const name of this.#jobs) copy.#jobs.add(name);
     return copy;
+  }
+
+  /** The Jobs of a replacement that the cluster has. */
+  get ownJobs(): readonly string[] {
+    return [...this.#jobs, ...[...this.objects.keys()].filter(path => path.includes('-rotate-etcd-'))];
   }
 
   /** Starts the programs anew whose manifests have changed. */

@@ -2,7 +2,14 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import { rotationPhase } from '../../../source/cluster/authorities';
 import { rotationWork } from '../../../source/commands/rotate/work';
 import { Secret } from '../../../source/engine/secret';
-import { CLUSTER_CA, CLUSTER_SIGNER, ETCD_CA, FRONT_PROXY_CA } from '../../../source/hosts/paths';
+import {
+  CLUSTER_CA,
+  CLUSTER_SIGNER,
+  ETCD_CA,
+  FRONT_PROXY_CA,
+  MANIFESTS,
+  RENEWAL,
+} from '../../../source/hosts/paths';
 import type { Arguments } from '../../../source/installer';
 import { makeCertificate } from '../../../source/pki/make';
 import { certificateFacts, certificatesIn } from '../../../source/pki/read';
@@ -104,6 +111,29 @@ describe('CAs are replaced', () => {
       expect(names(host, CLUSTER_CA.certPath), at).toEqual(names(whole, CLUSTER_CA.certPath));
     }
   }, 1_800_000);
+
+  it.each([
+    ['rotate-authorities', 'a copy of a new key', /ca\.key","product/, 1],
+    ['renew-own', "an administrator's key", /admin\.conf\.key","product/, 1],
+    ['rotate-etcd-master2', 'its Job', /job\/kube-el7-install-rotate-etcd/, 2],
+    ['rotate-kubelets-others', 'its Jobs', /"delete"/, 2],
+  ])(
+    'without leftovers if %s is killed before it removes %s',
+    async (id, _, removal, nth) => {
+      const host = cluster();
+      let seen = 0;
+      const killed = rotate(host, (change, step) => {
+        if (step.id === id && removal.test(JSON.stringify(change))) seen += 1;
+        if (seen === nth) throw new Error('killed');
+      });
+      await expect(killed).rejects.toThrow('killed');
+      await rotate(host);
+      expect(await rotationPhase(host)).toBe('trust');
+      expect([await host.list(RENEWAL), host.ownJobs]).toEqual([[], []]);
+      expect(host.text(`${MANIFESTS}/trust-ca.yaml`)).toBeUndefined();
+    },
+    600_000,
+  );
 
   it('not while a node is away, which would lose the cluster', async () => {
     const host = cluster();

@@ -6,7 +6,7 @@ import { isMet, unmet } from '../../../engine/ask';
 import { until, type Question, type PlannedChanges, write } from '../../../engine/change';
 import { step, type Step } from '../../../engine/step';
 import { readText } from '../../../hosts/ask';
-import { ETCD_PKI, PKI, STATIC_PODS, CONTROL_PLANE } from '../../../hosts/paths';
+import { ETCD_PKI, PKI, RENEWAL, STATIC_PODS, CONTROL_PLANE } from '../../../hosts/paths';
 import type { Master } from '../../../inputs/master';
 import { withMark } from '../../../kubernetes/renewal-mark';
 import { handVipOver } from '../../install/steps/hand-vip-over';
@@ -132,19 +132,23 @@ export function renewEnd(renewal: Renewal): Step {
     title: 'Check the control plane on all masters',
     probe: async host => {
       const begun = (await host.stat(MARK)) !== undefined;
-      if (!begun || blocked) return { begun, renewed: [] };
+      // An interrupted run may not have removed the pairs that it copied into other files.
+      const left = ((await host.list(RENEWAL)) ?? []).filter(name => /\.(crt|key)$/.test(name));
+      if (!begun || blocked) return { begun, left, renewed: [] };
       const others = await Promise.all(
         settings.others.map(async other =>
           (await whyNotFromHere(host, renewal, other)) === undefined ? [other] : [],
         ),
       );
-      return { begun, renewed: [here, ...others.flat()] };
+      return { begun, left, renewed: [here, ...others.flat()] };
     },
-    plan: ({ begun, renewed }) =>
+    plan: ({ begun, left, renewed }) =>
       begun
         ? [
             awaitAll(renewed.flatMap(one => readyPods(here, one))),
-            { kind: 'remove', path: MARK, product: true },
+            [...left.map(name => `${RENEWAL}/${name}`), MARK].map(
+              path => ({ kind: 'remove', path, product: true }) as const,
+            ),
           ]
         : [],
     diagnose: (host, failure) => withEvidence(host, failure, [...CONTROL_PLANE]),

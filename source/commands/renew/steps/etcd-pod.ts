@@ -9,9 +9,9 @@ import { step, type Step } from '../../../engine/step';
 import { readText } from '../../../hosts/ask';
 import { ETCD_CLUSTER_MANIFEST, ETCD_INIT_MANIFEST, MANIFESTS, STATIC_PODS } from '../../../hosts/paths';
 import type { Master } from '../../../inputs/master';
-import { listed, type Pod } from '../../../kubernetes/api';
+import { askApi, listed, type Pod } from '../../../kubernetes/api';
 import { quorumOf, quorumText } from '../../../kubernetes/etcd-cluster';
-import { masterJob, deleteJob } from '../../../kubernetes/master-job';
+import { masterJob, deleteJob, jobPath } from '../../../kubernetes/master-job';
 import { MASTERS_NAMESPACE } from '../../../kubernetes/master-secret';
 import { jobOf } from '../../../kubernetes/names';
 import { toYaml } from '../../../kubernetes/yaml';
@@ -45,6 +45,7 @@ export function restartEtcd(record: ClusterRecord, master: Master, { id, what, c
   const { here, masters } = record;
   const { hostname } = master;
   const isHere = hostname === here.hostname;
+  const job = jobOf(id, hostname);
   const pause = masters.length - 1 < quorumOf(masters.length) ? '; writes stop until it is back' : '';
   return step({
     id: `${id}-${hostname}`,
@@ -57,18 +58,19 @@ export function restartEtcd(record: ClusterRecord, master: Master, { id, what, c
       return {
         change,
         runs: await isMet(host, etcdRuns(record, master, what, change)),
+        hasJob: !isHere && (await askApi(host, apiAccess(here), jobPath(job))).kind === 'found',
         own: texts.find(({ text }) => /^kind: Pod$/m.test(text)),
         stored: found?.values.get(STORED)?.toString('utf8'),
         files: found?.files ?? [],
       };
     },
-    plan: ({ change, runs, own, stored, files }) => {
+    plan: ({ change, runs, hasJob, own, stored, files }) => {
       const renewed = stored === undefined ? undefined : change.changed(stored);
       const kept =
         renewed === undefined || renewed === stored
           ? []
           : [storeChange(here, master, { files: [], texts: { [STORED]: renewed }, list: files })];
-      if (runs) return kept;
+      if (runs) return [kept, hasJob ? [awaitVoters(masters), deleteJob(job)] : []];
       const apiserver = apiserverHealthy(`the apiserver on ${hostname} is healthy`, master);
       const restarted = etcdRuns(record, master, what, change);
       return [
@@ -80,7 +82,7 @@ export function restartEtcd(record: ClusterRecord, master: Master, { id, what, c
           : write(own.path, change.changed(own.text), 0o600),
         until({ kind: 'all', title: restarted.title, of: [apiserver, restarted] }, POD_TIMEOUT_MS),
         awaitVoters(masters),
-        own === undefined ? deleteJob(jobOf(id, hostname)) : [],
+        own === undefined ? deleteJob(job) : [],
       ];
     },
     diagnose: (host, failure) => withQuorum(host, failure, masters),

@@ -46,6 +46,7 @@ function hasTrust({ metadata }: Node, ca: Buffer): boolean {
  */
 export function rotateKubelets(rotation: Rotation, which: 'own' | 'others'): Step {
   const { here, phase } = rotation;
+  const path = `${MANIFESTS}/${FILE}.yaml`;
   return step({
     id: `rotate-kubelets-${which}`,
     title:
@@ -60,12 +61,12 @@ export function rotateKubelets(rotation: Rotation, which: 'own' | 'others'): Ste
         .filter(node => isReady(node) && ca !== undefined && !hasTrust(node, ca))
         .map(({ metadata }) => metadata.name)
         .filter(name => (name === here.hostname) === (which === 'own'));
-      return { due, ca: ca ?? Buffer.of() };
+      return { due, ca: ca ?? Buffer.of(), left: (await host.stat(path)) !== undefined };
     },
-    plan: ({ due, ca }) => {
-      if (due.length === 0) return [];
+    plan: ({ due, ca, left }) => {
+      // An interrupted run may have left its Jobs, and Secrets with the kubelets' keys.
+      if (due.length === 0) return left ? [deleteAll(path), { kind: 'remove', path, product: true }] : [];
       const certificates = phase === 'sign' ? due.map(name => certificateOf(name, rotation)) : [];
-      const path = `${MANIFESTS}/${FILE}.yaml`;
       return [
         certificates.map((certificate): Change => ({ kind: 'certificate', certificate })),
         write(path, manifestOf(rotation, due, ca, certificates), 0o600),
