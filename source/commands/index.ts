@@ -98,6 +98,7 @@ export const COMMANDS: Commands = {
     manner: 'asks',
     flags: ['yes', 'output', 'plan', 'vip', 'platform', 'variables'],
     operands: { most: 6, what: "the new masters' names" },
+    menu: 'Add masters',
     screens: { command: 'masters add', opens: 'plan' },
     recipe: async () => (await import('./masters/recipe')).addRecipe,
   },
@@ -107,6 +108,7 @@ export const COMMANDS: Commands = {
     manner: 'asks',
     flags: ['yes', 'output', 'plan'],
     operands: { least: 1, most: 6, what: "the masters' names" },
+    menu: 'Remove masters',
     screens: { command: 'masters remove', opens: 'plan' },
     recipe: async () => (await import('./masters/recipe')).removeRecipe,
   },
@@ -191,6 +193,7 @@ export const COMMANDS: Commands = {
   },
   'snapshot verify': {
     summary: 'verify a snapshot in a separate etcd; without names, the newest one',
+    menu: 'Verify the newest snapshot',
     usage: '[SNAPSHOT ...]',
     manner: 'prints',
     flags: ['output'],
@@ -210,6 +213,7 @@ export const COMMANDS: Commands = {
   },
   'snapshot schedule': {
     summary: 'save snapshots regularly, on the master that leads etcd; without flags, show the schedule',
+    menu: 'Show the schedule of snapshots',
     usage: '[flags]',
     manner: 'prints',
     flags: [

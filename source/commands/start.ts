@@ -64,7 +64,8 @@ export async function startRun(
     attach: () => attach({ ...given, command: 'attach' }, context),
     print: async command =>
       await (commands[command]?.run ?? startRun)(
-        { ...given, command, output: 'plain', yes: true },
+        // With --yes, `snapshot schedule` would create a schedule.
+        { ...given, command, output: 'plain', yes: command === 'snapshot save' },
         context,
         commands,
       ),

@@ -20,8 +20,10 @@ export type OpenChanges = Partial<Arguments> & { readonly command: ScreensComman
 export type Titles = Readonly<Partial<Record<string, string>>>;
 
 /** The commands that the menu runs after the screens have closed, because their output is text to read and to copy. */
-export const PRINTED = ['nodes', 'certs', 'snapshot list', 'snapshot save'] as const;
-export type Printed = (typeof PRINTED)[number];
+export type Printed = 'nodes' | 'certs' | `snapshot ${'list' | 'save' | 'verify' | 'schedule'}`;
+
+/** The entries of the menu that ask for the operands of their command. */
+export type Prompted = 'masters add' | 'masters remove' | 'version';
 
 /** The result of a check of the whole cluster. */
 export interface Health {
@@ -94,6 +96,6 @@ export type EntryId =
   | 'support-bundle'
   | 'more'
   | Printed
-  | 'masters'
+  | Prompted
   | 'back'
   | 'quit';

@@ -13,6 +13,7 @@ import type {
   Onward,
   OpenChanges,
   Printed,
+  Prompted,
   ScreensCommand,
   Standing,
   Titles,
@@ -70,6 +71,8 @@ export type Screen =
       readonly order?: readonly EntryId[];
       /** The second page. */
       readonly more?: boolean;
+      /** The operands that are being typed. */
+      readonly prompt?: { readonly id: Prompted; readonly field: TextField };
       /** The result of the last key. */
       readonly said?: string;
     }

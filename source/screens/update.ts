@@ -122,7 +122,10 @@ function onKey(state: ScreensState, key: string): Next {
 /** A pasted text goes into a field, and nowhere else: a "y" in it must not start a run. */
 function onPaste(state: ScreensState, text: string): Next {
   const { screen, overlay } = state;
-  const typing = screen.kind === 'wizard' || (screen.kind === 'restore' && screen.choice?.typing === true);
+  const typing =
+    screen.kind === 'wizard' ||
+    (screen.kind === 'menu' && screen.prompt !== undefined) ||
+    (screen.kind === 'restore' && screen.choice?.typing === true);
   if (!typing || overlay !== undefined) return [state];
   return Array.from(text).reduce<Next>(
     ([next, ...effects], character) => {

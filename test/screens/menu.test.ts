@@ -206,15 +206,60 @@ describe('the menu', () => {
     const screens = await menu({ offers: { print } }, whole).sees(
       '6 Nodes, certificates, snapshots, masters',
     );
-    screens.press('6', '5');
-    await screens.sees('masters add NAME');
+    screens.press('6', 'a');
+    await screens.sees('Which hosts become masters?');
+    screens.press('escape');
+    await screens.sees('▸ a Add masters');
     screens.press('b');
     await screens.sees('1 Check and complete');
     screens.press('6');
-    await expect((await screens.sees('1 List the nodes')).frame).toMatchFileSnapshot('frames/menu-more.txt');
-    screens.press('1');
+    await expect((await screens.sees('n List the nodes')).frame).toMatchFileSnapshot('frames/menu-more.txt');
+    screens.press('enter');
     expect([await screens.exit, ...printed]).toEqual([1, 'nodes']);
     expect(screens.terminal.alternate).toBe(false);
+  });
+
+  it.each([
+    ['c', 'certs'],
+    ['v', 'snapshot verify'],
+    ['t', 'snapshot schedule'],
+  ])('runs with %s on its first page: %s', async (key, command) => {
+    const printed: string[] = [];
+    const print = (one: string) => Promise.resolve(printed.push(one));
+    const screens = await menu({ offers: { print } }, whole).sees('all are healthy');
+    await screens.press(key).exit;
+    expect(printed).toEqual([command]);
+  });
+
+  const print = () => Promise.resolve(0);
+
+  it.each([
+    ['a', 'qa-4, qa-5', { command: 'masters add', words: ['qa-4', 'qa-5'] }],
+    ['d', '\x1b[200~master3\x1b[201~', { command: 'masters remove', words: ['master3'] }],
+    ['u', '1.21.14', { command: 'upgrade', words: ['1.21.14'] }],
+  ])('asks for operands after %s, and opens the checks only with some', async (key, text, opened) => {
+    const screens = await menu({ offers: { print } }, whole).sees('all are healthy');
+    await screens.press(key, 'enter', text, 'enter').sees('Enter shows the plan');
+    const calls = screens.installer.calls.filter(call => /^(open|run)/.test(call));
+    expect(calls).toEqual([`open ${JSON.stringify(opened)}`]);
+  });
+
+  it('shows the end of long names while they are typed', async () => {
+    const screens = await menu({ offers: { print } }, whole).sees('all are healthy');
+    const names = [4, 5].map(last => `ip-172-31-100-20${String(last)}.eu-central-1.compute.internal`);
+    await screens.press('a', names.join(',')).sees(names[1] ?? '');
+    await expect(screens.frame).toMatchFileSnapshot('frames/menu-names.txt');
+  });
+
+  it('opens nothing by its letter during a run, or on a worker', async () => {
+    const busy = await menu({ offers: { print }, standing: { ...MASTER, underWay: true } }, whole).sees(
+      'all are healthy',
+    );
+    await busy.press('d').sees('Remove masters: a run is in progress.');
+    const worker = await menu({ offers: { print }, standing: { ...MASTER, kind: 'worker' } }).sees(
+      'a worker',
+    );
+    await worker.press('d', 'down').sees('▸ 4 Reset this host');
   });
 
   it('writes a support bundle and says where it is, also when it is left', async () => {

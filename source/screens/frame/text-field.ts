@@ -1,4 +1,5 @@
 import type { Key } from '../terminal/keys';
+import type { Row } from './rows';
 
 /** One line of text in an input field; `cursor` is the number of characters before it. */
 export interface TextField {
@@ -9,6 +10,18 @@ export interface TextField {
 /** A field with the cursor after its text. */
 export function textField(value: string): TextField {
   return { value, cursor: value.length };
+}
+
+/** A field as a line of its own; a long text scrolls with the cursor. */
+export function fieldRow({ value, cursor }: TextField, columns: number): Row {
+  const room = columns - 5;
+  const from = Math.max(0, cursor - room);
+  return [
+    { text: ' ▸ ', bold: true },
+    { text: value.slice(from, cursor) },
+    { text: '▏', tone: 'accent', bold: true },
+    { text: value.slice(cursor, from + room) },
+  ];
 }
 
 /** The field after a key, with the shell's editing keys; undefined for other keys. */

@@ -18,7 +18,7 @@ export function listSheet({ size, product }: ScreensState, sheet: ListSheet): Sh
   return {
     left: `${product}   ${title}`,
     right: note,
-    keys: [['↑↓', 'choose'], ...keys],
+    keys: items.length === 0 ? keys : [['↑↓', 'choose'], ...keys],
     rows: [...above, ...listRows(items, marked, bodyRows(size) - above.length)],
   };
 }

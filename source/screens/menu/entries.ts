@@ -1,6 +1,6 @@
 import { illMembers } from '../../cluster/diagnosis';
 import { listed } from '../../engine/words';
-import { PRINTED, type EntryId, type Offer } from '../offers';
+import type { EntryId, Offer } from '../offers';
 import type { ScreenOf, ScreensState } from '../state';
 
 export interface Entry {
@@ -9,6 +9,20 @@ export interface Entry {
   /** Why it cannot be selected; absent if it can. */
   readonly reason?: string;
 }
+
+/** The entries of the second page, each with the key that opens it from both pages. */
+export const LETTERS: ReadonlyMap<EntryId, string> = new Map([
+  ['nodes', 'n'],
+  ['certs', 'c'],
+  ['certs rotate-ca', 'o'],
+  ['snapshot list', 'l'],
+  ['snapshot save', 'w'],
+  ['snapshot verify', 'v'],
+  ['snapshot schedule', 't'],
+  ['masters add', 'a'],
+  ['masters remove', 'd'],
+  ['version', 'u'],
+] as const);
 
 const NOT_DURING = 'a run is in progress';
 const NOT_OURS = 'another tool created this node';
@@ -60,7 +74,8 @@ function reasonOf(state: ScreensState, id: EntryId): string | undefined {
     case 'nodes':
     case 'certs':
     case 'snapshot list':
-    case 'masters':
+    case 'snapshot verify':
+    case 'snapshot schedule':
     case 'back':
     case 'quit':
       return undefined;
@@ -78,10 +93,10 @@ function titleOf(state: ScreensState, id: EntryId): string {
       return kind === 'begun' ? 'Continue the installation' : 'Check and complete the installation';
     case 'more':
       return 'Nodes, certificates, snapshots, masters';
-    case 'masters':
-      return 'Add or remove masters';
+    case 'version':
+      return 'Upgrade Kubernetes to another version';
     case 'back':
-      return 'Back';
+      return 'Back to the first page, where these keys work too';
     case 'quit':
       return 'Quit';
     default:
@@ -99,7 +114,7 @@ function firstPage(state: ScreensState): readonly EntryId[] {
     offer === 'attach' ||
     offer === 'doctor' ||
     offer === 'readd-member' ||
-    offer === 'certs rotate-ca' ||
+    LETTERS.has(offer) ||
     (offer === 'more' && !isMaster)
       ? []
       : [offer],
@@ -116,15 +131,9 @@ function firstPage(state: ScreensState): readonly EntryId[] {
   ];
 }
 
-/** The entries of the second page. */
-function secondPage({ offers }: ScreensState): readonly EntryId[] {
-  const rotation = offers.filter((offer): offer is 'certs rotate-ca' => offer === 'certs rotate-ca');
-  return [...PRINTED, 'masters', ...rotation, 'back'];
-}
-
 /** The available entries of the page. */
 export function entries(state: ScreensState, { order = [], more }: ScreenOf<'menu'>): readonly Entry[] {
-  const ids = more === true ? secondPage(state) : firstPage(state);
+  const ids = more === true ? [...LETTERS.keys(), 'back' as const] : firstPage(state);
   // After the user has moved the selection, the order does not change any more.
   const still = order.filter(id => ids.includes(id));
   return [...still, ...ids.filter(id => !still.includes(id))].map(id => {

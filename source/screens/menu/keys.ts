@@ -1,15 +1,14 @@
 import { bundled, openOther } from '../flow';
 import type { KeyHint } from '../frame/rows';
+import { textField } from '../frame/text-field';
 import { pressedList } from '../list/list';
 import { lookAgain } from '../recovery/examination';
 import type { Next, ScreenOf, ScreensState } from '../state';
 import type { Key } from '../terminal/keys';
-import { entries, markedEntry, type Entry } from './entries';
+import { entries, LETTERS, markedEntry, type Entry } from './entries';
+import { pressedPrompt } from './prompt';
 
 type Menu = ScreenOf<'menu'>;
-
-const MASTERS =
-  'Needs names. Quit and run: kube-el7-install masters add NAME, or kube-el7-install masters remove NAME.';
 
 function entered(state: ScreensState, { id }: Entry): Next {
   switch (id) {
@@ -34,12 +33,18 @@ function entered(state: ScreensState, { id }: Entry): Next {
     case 'certs':
     case 'snapshot list':
     case 'snapshot save':
+    case 'snapshot verify':
+    case 'snapshot schedule':
       return [
         { ...state, left: id },
         { kind: 'exit', code: 0 },
       ];
-    case 'masters':
-      return [{ ...state, screen: { kind: 'menu', more: true, mark: id, said: MASTERS } }];
+    case 'masters add':
+    case 'masters remove':
+    case 'version':
+      return [
+        { ...state, screen: { kind: 'menu', more: true, mark: id, prompt: { id, field: textField('') } } },
+      ];
     case 'quit':
       return [state, { kind: 'exit', code: 0 }];
     default:
@@ -72,9 +77,13 @@ function onList(state: ScreensState, menu: Menu, key: Key): Next {
     : [{ ...state, screen: marked(menu, all, pressed.marked) }];
 }
 
-/** The keys of the menu: a number opens an entry directly. */
+/** The keys of the menu: a number or a letter opens an entry directly. */
 export function pressedMenu(state: ScreensState, menu: Menu, key: Key): Next {
-  if (/^[1-9]$/.test(key)) return chosen(state, menu, Number(key) - 1);
+  if (menu.prompt !== undefined) return pressedPrompt(state, menu.prompt, key);
+  if (menu.more !== true && /^[1-9]$/.test(key)) return chosen(state, menu, Number(key) - 1);
+  const letter = [...LETTERS.values()].indexOf(key);
+  if (letter >= 0 && entries(state, { kind: 'menu' }).some(({ id }) => id === 'more'))
+    return chosen(state, { kind: 'menu', more: true }, letter);
   switch (key) {
     case 'b':
     case 'escape':

@@ -12,8 +12,9 @@ import type { ListSheet } from '../list/sheet';
 import { ageText } from '../recovery/rows';
 import { bodyRows, type ScreenOf, type ScreensState } from '../state';
 import { cut, wrap, wrapError } from '../terminal/width';
-import { entries, markedEntry, type Entry } from './entries';
+import { entries, LETTERS, markedEntry, type Entry } from './entries';
 import { MENU_KEYS } from './keys';
+import { promptRows } from './prompt';
 import type { Standing } from '../offers';
 
 const LABEL = 12;
@@ -92,11 +93,29 @@ function saidRows(said: string | undefined, bundle: string | undefined, columns:
   ];
 }
 
+function keyOf(id: Entry['id'], index: number): string {
+  if (id === 'back') return 'b';
+  return LETTERS.get(id) ?? (index < 9 ? String(index + 1) : id === 'quit' ? 'q' : ' ');
+}
+
 export function menuSheet(state: ScreensState, menu: ScreenOf<'menu'>): ListSheet {
   const { columns } = state.size;
   const all = entries(state, menu);
   const room = columns - MARK;
   const above = [...hostRows(state, columns), ...etcdRows(state, columns)];
+  if (menu.prompt !== undefined) {
+    const keys = [
+      ['enter', 'check'],
+      ['esc', 'back'],
+    ] as const;
+    return {
+      title: 'what to do',
+      above: [...above, [], ...promptRows(menu.prompt, columns)],
+      items: [],
+      marked: 0,
+      keys,
+    };
+  }
   const below = [...saidRows(menu.said, state.bundle, columns), []];
   const free = bodyRows(state.size) - above.length - below.length - all.length;
   return {
@@ -104,10 +123,7 @@ export function menuSheet(state: ScreensState, menu: ScreenOf<'menu'>): ListShee
     note: ageText(state.now, state.examination),
     above: [...above, ...clusterRows(state, all, free), ...below],
     items: all.map(({ id, title, reason }, index) => ({
-      text: cut(
-        `${index < 9 ? index + 1 : id === 'quit' ? 'q' : ' '} ${title}${reason === undefined ? '' : ` (${reason})`}`,
-        room,
-      ),
+      text: cut(`${keyOf(id, index)} ${title}${reason === undefined ? '' : ` (${reason})`}`, room),
       faint: reason !== undefined,
     })),
     marked: markedEntry(all, menu),

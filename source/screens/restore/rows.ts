@@ -1,6 +1,7 @@
 import { type Diagnosis, type RestoreSource, illMembers } from '../../cluster/diagnosis';
 import { listed } from '../../engine/words';
 import { labelledRows, plain, type Row, bytes } from '../frame/rows';
+import { fieldRow } from '../frame/text-field';
 import { listRows, MARK, type ListItem } from '../list/list';
 import { examinedRows, diagnosisRows, saidRows, verdictRows } from '../recovery/rows';
 import type { RestoreChoice, ScreenOf, ScreensState } from '../state';
@@ -101,8 +102,7 @@ export function lostRows(state: ScreensState, { choice }: ScreenOf<'restore'>): 
 }
 
 function promptRows({ name, said }: RestoreChoice, { cluster }: Diagnosis, columns: number): readonly Row[] {
-  const { value, cursor } = name;
-  const armed = value === cluster;
+  const armed = name.value === cluster;
   const below = armed ? '▲ enter starts the restore, with the loss shown above' : (said ?? '');
   return [
     [
@@ -111,12 +111,7 @@ function promptRows({ name, said }: RestoreChoice, { cluster }: Diagnosis, colum
         bold: true,
       },
     ],
-    [
-      { text: ' ▸ ', bold: true },
-      { text: value.slice(0, cursor) },
-      { text: '▏', tone: 'accent', bold: true },
-      { text: value.slice(cursor) },
-    ],
+    fieldRow(name, columns),
     [{ text: shorten(` ${below}`, columns), bold: true, tone: 'warning' }],
   ];
 }
