@@ -54,6 +54,12 @@ export async function startRun(
     complain(problemsText(problems));
     return EXIT.invalid;
   }
+  const inPlain = async (command: string, yes: boolean, to: ProcessContext): Promise<number> =>
+    (commands[command]?.run ?? startRun)(
+      { command, yes, output: 'plain', external: false, answers: {} },
+      to,
+      commands,
+    );
   return showScreens({
     given,
     context,
@@ -62,13 +68,14 @@ export async function startRun(
     open: async other => (await open(other)).installer,
     standing: async () => readStanding(new LocalHost(), (await holderOf(LOCK)) !== undefined),
     attach: () => attach({ ...given, command: 'attach' }, context),
-    print: async command =>
-      await (commands[command]?.run ?? startRun)(
-        // With --yes, `snapshot schedule` would create a schedule.
-        { ...given, command, output: 'plain', yes: command === 'snapshot save' },
-        context,
-        commands,
-      ),
+    print: command => inPlain(command, true, context),
+    list: async command => {
+      const texts: string[] = [];
+      const keep = (text: string): void => void texts.push(text);
+      // With --yes, `snapshot schedule` would create a schedule, and so would the --ssh of an installation.
+      await inPlain(command, false, { ...context, print: keep, complain: keep });
+      return texts.join('');
+    },
     doctor: async () => (await import('./doctor')).health(),
     supportBundle: async () => (await import('./support-bundle')).bundlePath(given, context),
   });
@@ -102,6 +109,7 @@ interface Shown {
   readonly standing: Offers['standing'];
   readonly attach: () => Promise<number>;
   readonly print?: NonNullable<Offers['print']>;
+  readonly list?: NonNullable<Offers['list']>;
   readonly doctor: NonNullable<Offers['doctor']>;
   readonly supportBundle?: () => Promise<string>;
 }
@@ -136,7 +144,8 @@ export function titlesOf(commands: Commands): Titles {
 }
 
 export async function showScreens(shown: Shown): Promise<number> {
-  const { given, context, installer, commands, open, standing, attach, print, doctor, supportBundle } = shown;
+  const { given, context, installer, commands, open, standing, attach, print, list, doctor, supportBundle } =
+    shown;
   const { product, signal, now, workingDirectory } = context;
   const [opening, { openScreens }] = await Promise.all([openingOf(shown), import('../screens')]);
   return openScreens({
@@ -160,6 +169,7 @@ export async function showScreens(shown: Shown): Promise<number> {
       open: (changes: OpenChanges) => open({ ...given, ...changes }),
       ...(supportBundle === undefined ? {} : { supportBundle }),
       ...(print === undefined ? {} : { print }),
+      ...(list === undefined ? {} : { list }),
     },
   });
 }

@@ -1,5 +1,5 @@
 import { bundleRows, failureRows, type GoOn } from './failure/rows';
-import { type Row, boundedTop } from './frame/rows';
+import { type Row, boundedTop, plain } from './frame/rows';
 import { healthRows } from './health/rows';
 import { joinRows } from './overlay/join-rows';
 import { valueRows } from './plan/rows';
@@ -9,6 +9,7 @@ import { chosenRows, lostRows } from './restore/rows';
 import { bodyRows, commandOf, failureAsked, type ScreensState } from './state';
 import { endRows, detailRows, foldedRows, wholeRows } from './summary/rows';
 import type { Key } from './terminal/keys';
+import { textWidth, wrap } from './terminal/width';
 
 /** The scrollable part of the current screen: all its rows, how many are visible, and the first of these. */
 interface Content {
@@ -52,6 +53,13 @@ export function content(state: ScreensState): Content {
       );
     case 'health':
       return bounded(healthRows(state), height - 1, screen.top);
+    case 'listing': {
+      // A line that fits keeps the spaces between its columns.
+      const fitted = screen.lines?.flatMap(line =>
+        textWidth(line) <= size.columns ? line : wrap(line, size.columns),
+      );
+      return bounded((fitted ?? [' Reading …']).map(plain), height, screen.top);
+    }
     case 'recovery':
       return bounded(recoveryRows(state), height - saidRows(state, size.columns).length, screen.top);
     case 'restore': {

@@ -100,6 +100,7 @@ export function farewell(state: ScreensState): string {
       `Log: ${run.log}`,
     ]);
   }
+  if (screen.kind === 'listing') return lines([...(screen.lines ?? []), ...bundle]);
   if (screen.kind === 'preflight') return lines(fatalRows(run, columns).map(rowText));
   const found =
     screen.kind === 'recovery' || screen.kind === 'restore' ? state.examination?.found : undefined;

@@ -3,6 +3,7 @@ import { before, goOn } from './flow';
 import type { KeyHint } from './frame/rows';
 import { pressedHealth } from './health/keys';
 import { pressedMenu } from './menu/keys';
+import { pressedListing } from './menu/listing';
 import { pressedPlan } from './plan/keys';
 import { pressedPreflight } from './preflight/keys';
 import { pressedRecovery } from './recovery/keys';
@@ -21,6 +22,8 @@ export function pressedScreen(state: ScreensState, key: Key): Next {
       return pressedWizard(state, key);
     case 'menu':
       return pressedMenu(state, screen, key);
+    case 'listing':
+      return pressedListing(state, screen, key);
     case 'loading':
       return pressedLoading(state, screen, key);
     case 'recovery':

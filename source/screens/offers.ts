@@ -19,8 +19,11 @@ export type OpenChanges = Partial<Arguments> & { readonly command: ScreensComman
 /** The menu titles, by command. */
 export type Titles = Readonly<Partial<Record<string, string>>>;
 
-/** The commands that the menu runs after the screens have closed, because their output is text to read and to copy. */
-export type Printed = 'nodes' | 'certs' | `snapshot ${'list' | 'save' | 'verify' | 'schedule'}`;
+/** The commands that the menu runs after the screens have closed, because they print their progress. */
+export type Printed = 'snapshot save' | 'snapshot verify';
+
+/** The commands whose output the menu shows on a screen. */
+export type Listed = 'nodes' | 'certs' | 'snapshot list' | 'snapshot schedule';
 
 /** The entries of the menu that ask for the operands of their command. */
 export type Prompted = 'masters add' | 'masters remove' | 'version';
@@ -47,6 +50,8 @@ export interface Offers {
   readonly attach?: () => Promise<number>;
   /** Runs a command that prints text after the screens have closed; returns the exit code. */
   readonly print?: (command: Printed) => Promise<number>;
+  /** Runs a command that only reads; returns what it prints. */
+  readonly list?: (command: Listed) => Promise<string>;
   readonly doctor?: () => Promise<Health>;
   /** Writes a support bundle and returns its path. */
   readonly supportBundle?: () => Promise<string>;
@@ -95,6 +100,7 @@ export type EntryId =
   | 'recovery'
   | 'support-bundle'
   | 'more'
+  | Listed
   | Printed
   | Prompted
   | 'back'

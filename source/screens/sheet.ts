@@ -6,6 +6,7 @@ import { HEALTH_KEYS } from './health/keys';
 import { summaryRow } from './health/rows';
 import { loadingKeys } from './keys';
 import { listSheet } from './list/sheet';
+import { LISTING_KEYS } from './menu/listing';
 import { menuSheet } from './menu/rows';
 import { questionSheet } from './overlay/lists';
 import { overlaySheet } from './overlay/view';
@@ -120,7 +121,7 @@ function loadingRows({ unready }: ScreenOf<'loading'>, columns: number): readonl
   ];
 }
 
-type Scrolled = 'preflight' | 'failure' | 'summary' | 'health' | 'recovery';
+type Scrolled = 'preflight' | 'failure' | 'summary' | 'health' | 'recovery' | 'listing';
 
 /** A screen that is mostly text: `content` has its rows, between those that stay in place. */
 function scrolledSheet(state: ScreensState, kind: Scrolled): Sheet {
@@ -136,7 +137,7 @@ function scrolledSheet(state: ScreensState, kind: Scrolled): Sheet {
 }
 
 function fixedOf(state: ScreensState, kind: Scrolled) {
-  const { product, size, now, health, examination, run, command } = state;
+  const { product, size, now, health, examination, run, command, screen } = state;
   switch (kind) {
     case 'preflight': {
       const what = command === 'install' ? '' : `: ${commandTitle(state)}`;
@@ -146,6 +147,8 @@ function fixedOf(state: ScreensState, kind: Scrolled) {
       return { left: runTitle(state), keys: failureKeys(state) };
     case 'summary':
       return { left: runTitle(state), keys: summaryKeys(state) };
+    case 'listing':
+      return { left: `${product}   ${'command' in screen ? screen.command : ''}`, keys: LISTING_KEYS };
     case 'health':
       return {
         left: `${product}   the cluster's health`,

@@ -9,6 +9,7 @@ import type { TextField } from './frame/text-field';
 import type {
   EntryId,
   Health,
+  Listed,
   Offer,
   Onward,
   OpenChanges,
@@ -75,6 +76,13 @@ export type Screen =
       readonly prompt?: { readonly id: Prompted; readonly field: TextField };
       /** The result of the last key. */
       readonly said?: string;
+    }
+  /** Without lines while the command runs. */
+  | {
+      readonly kind: 'listing';
+      readonly command: Listed;
+      readonly top: number;
+      readonly lines?: readonly string[];
     }
   | { readonly kind: 'recovery'; readonly top: number }
   /** Absent if there is no source for a restore. */
@@ -192,6 +200,7 @@ export type Action =
   /** The state of etcd's members; without a diagnosis or a reason, this host is not a master. */
   | { readonly type: 'examined'; readonly found?: Diagnosis; readonly reason?: string; readonly now: number }
   | { readonly type: 'health'; readonly found?: Health; readonly reason?: string; readonly now: number }
+  | { readonly type: 'listed'; readonly command: Listed; readonly text: string }
   | { readonly type: 'stands'; readonly standing: Standing }
   | { readonly type: 'bundled'; readonly note: string };
 
@@ -214,6 +223,7 @@ export type Effect =
   | { readonly kind: 'load' }
   | { readonly kind: 'examine' }
   | { readonly kind: 'doctor' }
+  | { readonly kind: 'list'; readonly command: Listed }
   | { readonly kind: 'stand' }
   | { readonly kind: 'support-bundle' }
   | { readonly kind: 'exit'; readonly code: number };

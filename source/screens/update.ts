@@ -3,6 +3,7 @@ import { applyEvent } from '../engine/view/run';
 import { checked, goOn, installed, loaded, openOther } from './flow';
 import { healthFound, healthTicked } from './health/keys';
 import { pressedScreen } from './keys';
+import { listed } from './menu/listing';
 import { pressed as pressedOverlay } from './overlay/keys';
 import { openPlan } from './plan/tree';
 import { examined, lookAgain, ticked } from './recovery/examination';
@@ -84,6 +85,8 @@ export function update(state: ScreensState, action: Action): Next {
       return examined(state, action);
     case 'health':
       return healthFound(state, action);
+    case 'listed':
+      return listed(state, action);
     case 'stands':
       return [state.standing === undefined ? state : { ...state, standing: action.standing }];
     case 'bundled':

@@ -200,7 +200,7 @@ describe('the menu', () => {
     expect(screens.terminal.alternate).toBe(false);
   });
 
-  it('lists nodes, certificates and snapshots from a second page, after it has closed', async () => {
+  it('has a second page, and saves a snapshot after it has closed', async () => {
     const printed: string[] = [];
     const print = (command: string) => Promise.resolve(printed.push(command));
     const screens = await menu({ offers: { print } }, whole).sees(
@@ -214,24 +214,42 @@ describe('the menu', () => {
     await screens.sees('1 Check and complete');
     screens.press('6');
     await expect((await screens.sees('n List the nodes')).frame).toMatchFileSnapshot('frames/menu-more.txt');
-    screens.press('enter');
-    expect([await screens.exit, ...printed]).toEqual([1, 'nodes']);
+    screens.press('w');
+    expect([await screens.exit, ...printed]).toEqual([1, 'snapshot save']);
     expect(screens.terminal.alternate).toBe(false);
   });
 
-  it.each([
-    ['c', 'certs'],
-    ['v', 'snapshot verify'],
-    ['t', 'snapshot schedule'],
-  ])('runs with %s on its first page: %s', async (key, command) => {
-    const printed: string[] = [];
-    const print = (one: string) => Promise.resolve(printed.push(one));
-    const screens = await menu({ offers: { print } }, whole).sees('all are healthy');
-    await screens.press(key).exit;
-    expect(printed).toEqual([command]);
+  const print = () => Promise.resolve(0);
+
+  it('shows a list by its letter, scrolls it, reads it again, and leaves it in the terminal', async () => {
+    let times = 0;
+    const list = (command: string) => {
+      times += 1;
+      return Promise.resolve(`${'a   line\n'.repeat(30)}${command}   ${String(times)}\n`);
+    };
+    const screens = await menu({ offers: { print, list } }, whole).sees('all are healthy');
+    await screens.press('c').sees('a   line');
+    await screens.press('end').sees('certs   1');
+    await screens
+      .press('r')
+      .until(() => /a {3}line/.test(screens.frame) && !screens.frame.includes('certs   1'));
+    expect(await screens.press('q').exit).toBe(0);
+    expect(screens.terminal.scrollback).toContain('certs   2');
   });
 
-  const print = () => Promise.resolve(0);
+  it('says why there is no list, and does not show a late one in its place', async () => {
+    const { Failure } = await import('../../source/engine/failure');
+    let late: (text: string) => void = () => undefined;
+    const nodes = new Promise<string>(resolve => (late = resolve));
+    const refusal = new Failure({ code: 'no-cluster', message: 'No certificates.', hint: 'Use a master.' });
+    const list = (command: string) => (command === 'nodes' ? nodes : Promise.reject(refusal));
+    const screens = await menu({ offers: { print, list } }, whole).sees('all are healthy');
+    await screens.press('n', 'b', 'c').sees('No certificates. Use a master.');
+    late('the nodes');
+    await new Promise(setImmediate);
+    await screens.press('q').exit;
+    expect(screens.terminal.scrollback).toContain('No certificates.');
+  });
 
   it.each([
     ['a', 'qa-4, qa-5', { command: 'masters add', words: ['qa-4', 'qa-5'] }],

@@ -6,6 +6,7 @@ import { lookAgain } from '../recovery/examination';
 import type { Next, ScreenOf, ScreensState } from '../state';
 import type { Key } from '../terminal/keys';
 import { entries, LETTERS, markedEntry, type Entry } from './entries';
+import { openListing } from './listing';
 import { pressedPrompt } from './prompt';
 
 type Menu = ScreenOf<'menu'>;
@@ -32,9 +33,10 @@ function entered(state: ScreensState, { id }: Entry): Next {
     case 'nodes':
     case 'certs':
     case 'snapshot list':
+    case 'snapshot schedule':
+      return openListing(state, id);
     case 'snapshot save':
     case 'snapshot verify':
-    case 'snapshot schedule':
       return [
         { ...state, left: id },
         { kind: 'exit', code: 0 },

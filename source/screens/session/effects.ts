@@ -127,7 +127,7 @@ async function examine(installer: Installer, session: Performer): Promise<void> 
 
 /** Effects outside of the installer. */
 async function beyond(
-  effect: Extract<Asking, { kind: 'open' | 'doctor' | 'stand' | 'support-bundle' | 'follow' }>,
+  effect: Extract<Asking, { kind: 'open' | 'doctor' | 'list' | 'stand' | 'support-bundle' | 'follow' }>,
   offers: Offers | undefined,
   session: Performer,
 ): Promise<void> {
@@ -148,6 +148,11 @@ async function beyond(
         session.dispatch({ type: 'health', now: session.now(), reason: messageOf(error) });
       }
       return;
+    case 'list': {
+      const text = await offers?.list?.(effect.command).catch(reasonOf);
+      session.dispatch({ type: 'listed', command: effect.command, text: text ?? '' });
+      return;
+    }
     case 'stand': {
       const standing = await offers?.standing();
       if (standing !== undefined) session.dispatch({ type: 'stands', standing });
