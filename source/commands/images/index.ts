@@ -8,6 +8,7 @@ import { usedImages } from '../../registry/needed';
 import { table } from '../../renderers/texts';
 import { EXIT } from '../run/headless';
 import { printResult, type ProcessContext, siteSettings } from '../run/process-context';
+import { kubeadmLines, onlyOfKubeadm } from './kubeadm';
 import { originOf } from './registries';
 
 /** They do not connect to the site's registry, and may run outside of the site: the files of its CA and its login may be missing. */
@@ -29,14 +30,16 @@ export async function withSettings(
 }
 
 export function list(given: Arguments, context: ProcessContext): Promise<number> {
-  return withSettings(given, context, settings => {
+  return withSettings(given, context, async (settings, host) => {
     const images = usedImages(settings).map(({ role, image }) => ({ role, image }));
     const rows = table([['RUNS', 'IMAGE'], ...images.map(({ role, image }) => [role, image])]);
-    printResult(given, context, { kubernetes: settings.kubeVersion, images }, [
+    const more = await onlyOfKubeadm(host, settings);
+    printResult(given, context, { kubernetes: settings.kubeVersion, images, onlyOfKubeadm: more }, [
       ...rows,
+      ...kubeadmLines(more),
       ...withoutVip(settings),
     ]);
-    return Promise.resolve(EXIT.done);
+    return EXIT.done;
   });
 }
 

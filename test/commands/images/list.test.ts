@@ -15,8 +15,10 @@ import { neededImages, usedImages } from '../../../source/registry/needed';
 import { publicImage } from '../../../source/registry/public';
 import { MINORS } from '../../../source/versions/table';
 import { list } from '../../../source/commands/images';
+import { onlyOfKubeadm } from '../../../source/commands/images/kubeadm';
 import type { ProcessContext } from '../../../source/commands/run/process-context';
 import { settings as settingsOf } from '../../inputs/told';
+import { FakeHost } from '../../support/fake-host';
 
 const ALL = ['master1', 'master2', 'master3'];
 const MASTERS = ALL.map((hostname, at) => ({ hostname, address: `10.0.0.${at + 1}` }));
@@ -67,6 +69,19 @@ it.each(MINORS)('the images of Kubernetes %s are those in its files', async mino
     const images = neededImages(await settingsOf(told));
     expect([...images].sort(), JSON.stringify(told)).toEqual([...new Set(await rendered(told))].sort());
   }
+});
+
+it.each([
+  ['v1.20.2', 0, ['r.example/pause:3.3']],
+  ['v1.20.2', 1, undefined],
+  ['v1.19.7', 0, undefined],
+])('kubeadm %s that exits with %i lists these in addition: %j', async (version, code, more) => {
+  const stdout = '[config] WARNING: a note\nr.example/kube-proxy:v1.20.2\nr.example/pause:3.3\n';
+  const host = new FakeHost()
+    .answer(/^kubeadm version/, () => ({ stdout: `${version}\n` }))
+    .answer(/config images list/, () => ({ code, stdout }));
+  const settings = await settingsOf({ text: 'KUBE_VERSION=1.20.2\nDOCKER_REGISTRY=r.example\n' });
+  expect(await onlyOfKubeadm(host, settings)).toEqual(more);
 });
 
 it('the public names are those of variables.external', async () => {

@@ -1,0 +1,37 @@
+import type { HostReader } from '../../engine/host';
+import { ask } from '../../hosts/ask';
+import type { Settings } from '../../inputs/settings';
+import { kubeadmConfig } from '../../kubernetes/kubeadm-config';
+import { neededImages } from '../../registry/needed';
+
+/** The images do not depend on the host. */
+const ANY_HOST = { hostname: 'master', address: '192.0.2.1', cgroupDriver: 'systemd' };
+
+/** The images that this host's kubeadm lists for the settings, and this program does not. Undefined if the kubeadm of that version is not here, or lists none. */
+export async function onlyOfKubeadm(
+  host: HostReader,
+  settings: Settings,
+): Promise<readonly string[] | undefined> {
+  const version = await ask(host, 'kubeadm', ['version', '--output', 'short']);
+  if (version.stdout.trim() !== `v${settings.facts.kubeadmPackage ?? settings.kubeVersion}`) return undefined;
+  const { code, stdout } = await host.query({
+    file: 'sh',
+    // kubeadm opens a path, which works with a pipe, but not with the socket that Node gives it.
+    args: ['-c', 'cat | kubeadm config images list --config /dev/stdin'],
+    input: kubeadmConfig(settings, ANY_HOST),
+  });
+  const listed = stdout.match(/^\S+:\S+$/gm);
+  if (code !== 0 || listed === null) return undefined;
+  return listed.filter(image => !neededImages(settings).includes(image));
+}
+
+/** The same for people. */
+export function kubeadmLines(more: readonly string[] | undefined): readonly string[] {
+  if (more === undefined) return [];
+  if (more.length === 0) return ['', 'The kubeadm on this host lists no other image.'];
+  return [
+    '',
+    'The kubeadm on this host also lists these, and may try to pull them:',
+    ...more.map(one => `  ${one}`),
+  ];
+}
