@@ -8,6 +8,7 @@ import { packageRoot, product } from './package-root';
 import { failureLines, problemsText } from './renderers/texts';
 
 const INVALID = 3;
+const INTERRUPTED = 130;
 const LOGS = '/var/log/kube-el7-install';
 
 /** An expected problem prints its message and hint. Anything else is a bug and prints its stack. */
@@ -42,8 +43,14 @@ async function main(): Promise<number> {
         `${problemsText(parsed.problems)}kube-el7-install --help lists all commands, COMMAND --help the flags of one.\n`,
       );
       return INVALID;
-    case 'arguments':
-      return runCommand(parsed.arguments, {
+    case 'arguments': {
+      const given = parsed.arguments.askSudoPassword
+        ? await (
+            await import('./commands/run/sudo-password')
+          ).withSudoPassword(parsed.arguments, process.stdin, complain)
+        : parsed.arguments;
+      if (given === undefined) return INTERRUPTED;
+      return runCommand(given, {
         environment: process.env,
         workingDirectory,
         packageRoot,
@@ -54,6 +61,7 @@ async function main(): Promise<number> {
         print,
         complain,
       });
+    }
   }
 }
 

@@ -50,7 +50,8 @@ export interface Arguments {
   /** End the schedule. */
   readonly off?: true;
   /** Present with --ssh. */
-  readonly ssh?: { readonly user?: string; readonly keyFile?: string };
+  readonly ssh?: { readonly user?: string; readonly keyFile?: string; readonly password?: string };
+  readonly askSudoPassword?: true;
   /** The operands: readd-member's masters, a journal, or a file. */
   readonly words?: readonly string[];
   readonly planOnly?: true;

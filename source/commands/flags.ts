@@ -41,6 +41,9 @@ export const FLAGS = {
   },
   'ssh-user': { value: 'USER', help: 'the user to log in as: root, or a user with sudo (default: root)' },
   'ssh-key': { value: 'FILE', help: "the private key to use (default: ssh's choice)" },
+  'ask-sudo-password': {
+    help: 'with --ssh-user: ask once for the password that sudo needs on the other hosts',
+  },
   token: {
     value: 'TOKEN',
     help: 'your own bootstrap token; other users of this host may briefly see it in the process list',
@@ -116,6 +119,8 @@ export function flagOf(name: FlagName): Flag {
   return FLAGS[name];
 }
 
+export const SSH: readonly FlagName[] = ['ssh', 'ssh-user', 'ssh-key', 'ask-sudo-password'];
+
 /** The flags that select the site and the hosts: all settings come from them. */
 export const SITE: readonly FlagName[] = [
   'variables',
@@ -125,9 +130,7 @@ export const SITE: readonly FlagName[] = [
   'vip',
   'masters',
   'platform',
-  'ssh',
-  'ssh-user',
-  'ssh-key',
+  ...SSH,
   'token',
   'token-file',
 ];
@@ -160,4 +163,21 @@ export const EXCLUSIVE: readonly (readonly [FlagName, FlagName])[] = [
   ['off', 'keep'],
   ['off', 'keep-days'],
   ['off', 'copy-to'],
+];
+
+/** The flags that have the same names in the arguments, there in camel case. */
+export const SAME: readonly FlagName[] = [
+  ...([
+    'bundle',
+    'token',
+    'token-file',
+    'platform',
+    'from',
+    'binaries',
+    'sign',
+    'key',
+    'ask-sudo-password',
+  ] as const),
+  ...(['copy-to', 'every', 'keep', 'keep-days', 'off', 'cis', 'metrics', 'install-timer'] as const),
+  ...(['all', 'snapshot', 'accept-data-loss', 'give-up-restore', 'keep-nothing', 'step'] as const),
 ];

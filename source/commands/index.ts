@@ -1,7 +1,7 @@
 import type { Arguments } from '../installer';
 import type { ProcessContext } from './run/process-context';
 import type { Commands } from './command';
-import { SITE } from './flags';
+import { SITE, SSH } from './flags';
 import { SUPPLIES } from './supplies';
 
 /** All commands, in the order of the help. A command's code is loaded only when it runs, so that the program starts fast. */
@@ -139,7 +139,7 @@ export const COMMANDS: Commands = {
     summary: 'upgrade Kubernetes on all masters; without a version, to the newest patch release',
     usage: '[VERSION]',
     manner: 'asks',
-    flags: ['yes', 'output', 'plan', 'bundle', 'ssh', 'ssh-user', 'ssh-key'],
+    flags: ['yes', 'output', 'plan', 'bundle', ...SSH],
     operands: { most: 1, what: 'the version, such as 1.20.15' },
     hosts: 'recorded',
     menu: 'Upgrade Kubernetes to the newest patch release',
@@ -216,19 +216,7 @@ export const COMMANDS: Commands = {
     menu: 'Show the schedule of snapshots',
     usage: '[flags]',
     manner: 'prints',
-    flags: [
-      'yes',
-      'output',
-      'plan',
-      'every',
-      'keep',
-      'keep-days',
-      'copy-to',
-      'off',
-      'ssh',
-      'ssh-user',
-      'ssh-key',
-    ],
+    flags: ['yes', 'output', 'plan', 'every', 'keep', 'keep-days', 'copy-to', 'off', ...SSH],
     hosts: 'recorded',
     recipe: async () => (await import('./snapshot/recipe')).scheduleRecipe,
     run: async (...all) => (await import('./snapshots')).scheduleSnapshots(...all),

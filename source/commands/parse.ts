@@ -3,7 +3,7 @@ import { MASK } from '../engine/secret';
 import { nearest, withForeign } from '../inputs/parse';
 import type { Problem } from '../inputs/settings';
 import { DEFAULT_COMMAND, spokenOf, subcommandsOf, type Command, type Commands } from './command';
-import { EXCLUSIVE, FLAG_NAMES, flagOf, type FlagName } from './flags';
+import { EXCLUSIVE, FLAG_NAMES, flagOf, SAME, type FlagName } from './flags';
 import { COMMANDS } from './index';
 
 type Parsed =
@@ -208,6 +208,8 @@ function refuseBoth(reader: Reader): void {
 /** --ssh needs other masters; the wizard asks for them. */
 function sshOf(reader: Reader, name: string, { hosts }: Command, output: Arguments['output']) {
   const { values } = reader;
+  if (values.has('ask-sudo-password') && (values.get('ssh-user') ?? 'root') === 'root')
+    reader.wrong('--ask-sudo-password', '', 'is for a user other than root', '--ssh --ssh-user USER as well');
   if (!values.has('ssh')) {
     for (const one of ['ssh-user', 'ssh-key'] as const) {
       const value = values.get(one);
@@ -226,13 +228,6 @@ function sshOf(reader: Reader, name: string, { hosts }: Command, output: Argumen
 function optional<Name extends string>(name: Name, value: string | undefined): Partial<Record<Name, string>> {
   return value === undefined ? {} : ({ [name]: value } as Record<Name, string>);
 }
-
-/** The flags that have the same names in the arguments, there in camel case. */
-const SAME: readonly FlagName[] = [
-  ...(['bundle', 'token', 'token-file', 'platform', 'from', 'binaries', 'sign', 'key'] as const),
-  ...(['copy-to', 'every', 'keep', 'keep-days', 'off', 'cis', 'metrics', 'install-timer'] as const),
-  ...(['all', 'snapshot', 'accept-data-loss', 'give-up-restore', 'keep-nothing', 'step'] as const),
-];
 
 /** Parses argv: returns the command, or all problems. Pure: it uses only its arguments. */
 export function parseArguments(

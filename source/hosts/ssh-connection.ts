@@ -3,139 +3,11 @@ import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Failure } from '../engine/failure';
 import type { CommandResult, Command, ExecuteOptions } from '../engine/host';
+import type { Secret } from '../engine/secret';
 import { runProgram } from './program';
 import { scratchDirectory } from './spool';
-import { Frame, remoteLine, type Manner } from './ssh-frame';
-
-/** The target of a connection, and its login. */
-export interface SshTarget {
-  /** The hostname. */
-  readonly name: string;
-  readonly address: string;
-  readonly user: string;
-  /** The file of a private key; ssh's default if absent. */
-  readonly keyFile?: string;
-}
-
-/** A failure of ssh itself, distinguished from a command with exit code 255 by ssh's message, from EL7's 6.6 and 7.4 on. */
-export const SSH_FAILED =
-  /^(ssh: |Write failed: |Read from remote host |Unable to negotiate |kex_exchange_identification|ssh_exchange_identification|ssh_dispatch_run_fatal|Host key verification failed|Connection (closed|reset|timed out)|Timeout, server |client_loop: |packet_write_wait|mux_client|Control socket|Shared connection to |(\S+: )?Permission denied|Received disconnect|Connection to \S+ )/m;
-
-const HOST_KEY =
-  /Host key verification failed|IDENTIFICATION HAS CHANGED|host key is known for|revoked|host key for .* differs/i;
-const LOGIN =
-  /Permission denied|Too many authentication failures|no mutual signature|UNPROTECTED PRIVATE KEY|Load key|Authentication failed/i;
-
-/** Why a host that answers does not let ssh in, with what to do. */
-const refusalsOf = (name: string): readonly (readonly [said: RegExp, message: string, hint: string])[] => [
-  [
-    /bad configuration option|Bad owner or permissions on|\/(?:config|ssh_config)"? line \d+: /i,
-    'ssh does not start, because of its own configuration on this host.',
-    'Correct /root/.ssh/config or /etc/ssh/ssh_config where the lines below say so.',
-  ],
-  [
-    /no matching .* found/,
-    `${name} and this host have no method for ssh in common.`,
-    `Allow one of those that the line below offers, in this host's /root/.ssh/config (KexAlgorithms, HostKeyAlgorithms, Ciphers or MACs), or in sshd_config on ${name}.`,
-  ],
-  [
-    // tcp_wrappers, MaxStartups, and PAM's rules for accounts.
-    /exchange_identification: (?:Connection closed|read: )|Connection (?:closed|reset) by/,
-    `${name} closes connections of ssh from this host.`,
-    `See the reason in /var/log/secure on ${name}: often /etc/hosts.deny, /etc/security/access.conf, an expired account, or MaxStartups in sshd_config.`,
-  ],
-];
-
-/** Why ssh could not connect, or lost the connection. */
-export function loginFailure(target: SshTarget, stderr: string, when: 'login' | 'during'): Failure {
-  const { name, address, user, keyFile } = target;
-  const command = `ssh ${keyFile === undefined ? '' : `-i ${keyFile} `}${user}@${address}`;
-  const seen = linesOf(stderr);
-  if (HOST_KEY.test(stderr)) return new Failure({ ...hostKey(name, address, command, stderr), seen });
-  if (LOGIN.test(stderr)) {
-    return new Failure({
-      code: 'ssh-login',
-      message: `${name} (${address}) refuses the login of ${user}${keyFile === undefined ? '' : ` with the key ${keyFile}`}.`,
-      hint: `Add this host's root public key, or that of --ssh-key, to ${user}'s ~/.ssh/authorized_keys on ${name}. This must then work as root, without a question: ${command}`,
-      seen,
-    });
-  }
-  const refusal = when === 'login' ? refusalsOf(name).find(([said]) => said.test(stderr)) : undefined;
-  if (refusal !== undefined) {
-    const [, message, hint] = refusal;
-    return new Failure({
-      code: 'ssh-unreachable',
-      message,
-      hint: `${hint} This must work: ${command}`,
-      seen,
-    });
-  }
-  return new Failure({
-    code: 'ssh-unreachable',
-    message:
-      when === 'login'
-        ? `${name} (${address}) cannot be reached over ssh.`
-        : `The connection to ${name} (${address}) was lost.`,
-    hint:
-      when === 'login'
-        ? `Check that ${name} runs, that sshd runs there, and that port 22 is open from here. Another port belongs in /root/.ssh/config, as Port under "Host ${address}". This must work: ${command}`
-        : `Programs that were started there keep running until they finish. Once this works again, retry: ${command}`,
-    seen,
-  });
-}
-
-function hostKey(name: string, address: string, command: string, stderr: string) {
-  const changed = /HAS CHANGED/.test(stderr);
-  return {
-    code: 'ssh-host-key',
-    message: changed
-      ? `${name} (${address}) has a different host key than before: it was reinstalled, or another host has its address.`
-      : `The host key of ${name} (${address}) is not in known_hosts, so its identity cannot be verified.`,
-    hint: changed
-      ? `If it was reinstalled, remove the old key (ssh-keygen -R ${address}), then connect once as root and verify the new one: ${command}`
-      : `Connect once as root, compare the key with the host's own (ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub there), and accept it: ${command}`,
-  };
-}
-
-/** Why a user who can log in cannot become root. */
-export function sudoFailure({ name, user }: SshTarget, stderr: string): Failure {
-  return new Failure({
-    code: 'ssh-sudo',
-    message:
-      user === 'root'
-        ? `root can log in on ${name}, but cannot run programs there.`
-        : `${user} can log in on ${name}, but cannot become root there with sudo without a password and a terminal.`,
-    hint: `Make this work on ${name}: sudo -n true (in sudoers: "${user} ALL=(ALL) NOPASSWD: ALL", and no requiretty), or use --ssh-user root.`,
-    seen: linesOf(stderr),
-  });
-}
-
-/** Why a user who can log in cannot run commands: an expired password, a shell such as nologin or a restricted one, or a forced command of sshd. */
-export function shellFailure({ name, user }: SshTarget, { stdout, stderr }: CommandResult): Failure {
-  // PAM requires this of logins with a key, too (OpenSSH session.c, do_pwchange).
-  if (/password has expired|Password change required/i.test(stderr)) {
-    return new Failure({
-      code: 'ssh-password-expired',
-      message: `The password of ${user} on ${name} has expired, so no commands run there, not even after a login with a key.`,
-      hint: `Log in on ${name} and change it (passwd), or let it never expire: chage -M -1 ${user}`,
-      seen: linesOf(stderr),
-    });
-  }
-  return new Failure({
-    code: 'ssh-shell',
-    message: `${user} can log in on ${name}, but commands do not run there: the login shell or sshd runs something else.`,
-    hint: `On ${name}, give ${user} a shell such as /bin/bash (usermod -s /bin/bash ${user}), and remove command= from ${user}'s ~/.ssh/authorized_keys and ForceCommand from sshd_config; or use another user with --ssh-user.`,
-    seen: linesOf(`${stdout}\n${stderr}`),
-  });
-}
-
-function linesOf(text: string): readonly string[] {
-  return text
-    .split('\n')
-    .map(line => line.trim())
-    .filter(line => line !== '' && !/^@+$/.test(line))
-    .slice(-10);
-}
+import { loginFailure, shellFailure, SSH_FAILED, sudoFailure, type SshTarget } from './ssh-failures';
+import { Frame, remoteInput, remoteLine, type Manner } from './ssh-frame';
 
 const CONNECT_SECONDS = 10;
 const LOGIN_MS = 30_000;
@@ -145,6 +17,9 @@ const PERSIST_SECONDS = 60;
 const SESSIONS = 6;
 /** Additional time for the other host to stop a command after its timeout. */
 const MARGIN_MS = 15_000;
+
+/** Why hosts have refused a password, by their names. It is not sent there again: pam_faillock locks an account after three attempts. */
+const refusals = new WeakMap<Secret, Map<string, Failure>>();
 
 /** A shared connection for all commands on a host, so that there is only one login. */
 export class SshConnection {
@@ -162,19 +37,19 @@ export class SshConnection {
   /** Runs a command on the other host. Throws a Failure if ssh cannot connect; the command's own errors are in the result. */
   async run(
     command: Command,
-    options: ExecuteOptions & Omit<Manner, 'user'> & { readonly outlive?: boolean },
+    options: ExecuteOptions & Pick<Manner, 'run'> & { readonly outlive?: boolean },
   ): Promise<CommandResult> {
     await this.#session();
     try {
       const socket = await this.#open();
       const frame = new Frame();
-      const line = frame.line(remoteLine(command, { user: this.target.user, run: options.run }));
+      const line = frame.line(remoteLine(command, { ...this.target, run: options.run }));
       const onLine = frame.lines(options.onLine);
       const result = await runProgram(
         {
           file: this.ssh,
           args: [...this.#arguments(socket, 'no'), '--', line],
-          ...(command.input === undefined ? {} : { input: command.input }),
+          ...remoteInput(command, this.target),
         },
         { ...options, ...(onLine && { onLine }), timeoutMs: options.timeoutMs + MARGIN_MS },
       );
@@ -210,20 +85,26 @@ export class SshConnection {
   async #open(): Promise<string> {
     this.#directory ??= scratchDirectory();
     const socket = join(await this.#directory, 'ssh');
-    if (!existsSync(socket)) {
-      this.#opening ??= this.#login(socket).finally(() => (this.#opening = undefined));
-      await this.#opening;
-    }
+    const { name, password } = this.target;
+    const refusal = password && refusals.get(password)?.get(name);
+    if (refusal !== undefined) throw refusal;
+    if (!existsSync(socket)) this.#opening ??= this.#login(socket).finally(() => (this.#opening = undefined));
+    // The socket exists before sudo has answered.
+    await this.#opening;
     return socket;
   }
 
   /** Logs in, and verifies that the user can become root. The connection is not marked as a program of the run, so that nothing waits for it after the run was killed. */
   async #login(socket: string): Promise<void> {
-    const { user } = this.target;
+    const { name, password } = this.target;
     const frame = new Frame();
-    const line = frame.line(remoteLine({ file: 'true', args: [] }, { user }));
+    const line = frame.line(remoteLine({ file: 'true', args: [] }, this.target));
     const result = await runProgram(
-      { file: this.ssh, args: [...this.#arguments(socket, 'auto'), '--', line] },
+      {
+        file: this.ssh,
+        args: [...this.#arguments(socket, 'auto'), '--', line],
+        ...remoteInput({}, this.target),
+      },
       { timeoutMs: LOGIN_MS },
     );
     const { code, stderr } = result;
@@ -237,7 +118,11 @@ export class SshConnection {
         hint: 'yum install openssh-clients',
       });
     }
-    if (begun) throw sudoFailure(this.target, frame.result(result).stderr);
+    if (begun) {
+      const failure = sudoFailure(this.target, frame.result(result).stderr);
+      if (password !== undefined) refusals.set(password, new Map(refusals.get(password)).set(name, failure));
+      throw failure;
+    }
     if (code !== 255 && code !== 124) throw shellFailure(this.target, result);
     throw loginFailure(this.target, stderr, 'login');
   }

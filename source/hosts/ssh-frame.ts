@@ -1,5 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import type { CommandResult, ExecuteOptions, Command } from '../engine/host';
+import { Secret } from '../engine/secret';
 import { PATH, RUN_VARIABLE } from './program';
 
 /** A word that every shell passes unchanged, short enough for old versions of csh; in groups of four base64 characters, no part is only padding. */
@@ -81,6 +82,8 @@ const GRACE_SECONDS = 5;
 export interface Manner {
   /** The login user; if it is not root, sudo is used. */
   readonly user: string;
+  /** If sudo needs one. It is not a part of the line: see `remoteInput`. */
+  readonly password?: Secret;
   /** Marks the program, so that it can be found after the run was killed. */
   readonly run?: string | undefined;
 }
@@ -90,8 +93,21 @@ export function shellWord(word: string): string {
   return `'${word.replaceAll("'", `'\\''`)}'`;
 }
 
+/** The shell skips the input up to an empty line: on a host with NOPASSWD, sudo leaves the password there. */
+const SUDO_WITH_PASSWORD = [
+  ...['env', 'LC_ALL=C', 'sudo', '-k', '-S', '-p', '', '--'],
+  ...['sh', '-c', 'while IFS= read -r line && [ -n "$line" ]; do :; done; exec "$@"', 'sh'],
+];
+
+/** The input of a remote line: sudo's password, then that of the command. */
+export function remoteInput({ input }: Pick<Command, 'input'>, { password }: Manner): Pick<Command, 'input'> {
+  if (password === undefined) return input === undefined ? {} : { input };
+  const rest = input === undefined ? '' : `\n${input instanceof Secret ? input.reveal() : input}`;
+  return { input: password.derive(value => `${value}\n${rest}`) };
+}
+
 /** A command as a single line for ssh, with the same environment as on this host: kubeadm would use a proxy that the login sets (/etc/environment, /etc/profile.d), and write it into manifests. */
-export function remoteLine({ file, args, env }: Command, { user, run }: Manner): string {
+export function remoteLine({ file, args, env }: Command, { user, run, password }: Manner): string {
   const variables = {
     PATH,
     HOME: '/root',
@@ -100,7 +116,7 @@ export function remoteLine({ file, args, env }: Command, { user, run }: Manner):
     ...env,
   };
   const words = [
-    ...(user === 'root' ? [] : ['sudo', '-n', '--']),
+    ...(user === 'root' ? [] : password === undefined ? ['sudo', '-n', '--'] : SUDO_WITH_PASSWORD),
     ...['env', '-i'],
     ...Object.entries(variables).map(([name, value]) => `${name}=${value}`),
     file,

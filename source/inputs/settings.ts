@@ -54,6 +54,8 @@ export interface SshAccess {
   readonly user: string;
   /** The file of a private key on this host; ssh's default if absent. */
   readonly keyFile?: string;
+  /** The user's password, if sudo needs it. */
+  readonly password?: Secret;
 }
 
 /** The timeouts of the control plane's programs. If they are not set, the files do not contain them either. */

@@ -1,5 +1,6 @@
 import { isAbsolute, join } from 'node:path';
 import type { HostReader } from '../engine/host';
+import { Secret } from '../engine/secret';
 import type { Fault } from './fields';
 import type { Collector } from './resolve';
 import type { SshAccess } from './settings';
@@ -9,15 +10,17 @@ import { messageOf } from '../engine/failure';
 export interface ToldSsh {
   readonly user?: string;
   readonly keyFile?: { readonly given: string; readonly path: string };
+  readonly password?: Secret;
 }
 
 /** What the flags say; a relative path of a key is below the working directory. */
 export function toldSsh(
-  { user, keyFile: given }: { readonly user?: string; readonly keyFile?: string },
+  { user, keyFile: given, password }: Partial<Record<'user' | 'keyFile' | 'password', string>>,
   workingDirectory: string,
 ): ToldSsh {
   return {
     ...(user === undefined ? {} : { user }),
+    ...(password === undefined ? {} : { password: new Secret(password) }),
     ...(given === undefined
       ? {}
       : { keyFile: { given, path: isAbsolute(given) ? given : join(workingDirectory, given) } }),
@@ -68,14 +71,14 @@ export async function sshAccess(
   told: ToldSsh | undefined,
 ): Promise<SshAccess | undefined> {
   if (told === undefined) return undefined;
-  const { user = 'root', keyFile } = told;
+  const { user = 'root', keyFile, password } = told;
   if (!USER.test(user)) {
     collector.problems.push({
       field: '--ssh-user',
       value: user,
       where: 'flag',
       wrong: 'is not a user name',
-      right: 'root, or a user with passwordless sudo',
+      right: 'root, or a user with sudo',
     });
   }
   const fault = keyFile === undefined ? undefined : await keyFault(host, keyFile.path);
@@ -87,5 +90,5 @@ export async function sshAccess(
     value: `as ${user}, with ${keyFile === undefined ? "ssh's default key" : `the key ${keyFile.path}`}`,
     source: 'flag --ssh',
   });
-  return { user, ...(keyFile === undefined ? {} : { keyFile: keyFile.path }) };
+  return { user, ...(keyFile === undefined ? {} : { keyFile: keyFile.path }), ...(password && { password }) };
 }

@@ -45,6 +45,7 @@ function redactorFor(settings: Settings): Redactor {
     );
   }
   if (settings.token !== undefined) redactor.add(settings.token);
+  if (settings.ssh?.password !== undefined) redactor.add(settings.ssh.password);
   return redactor;
 }
 

@@ -145,10 +145,9 @@ export async function otherHosts(
     [FIRST_JOIN_WORKER, JOIN_WORKER],
     ...(registry.caFile === undefined ? [] : [[registry.caFile, registry.caFile] as const]),
   ]);
-  const all = [...others, ...workers].map(({ hostname, address }) => {
-    const { user, keyFile } = ssh;
-    return new SshConnection({ name: hostname, address, user, ...(keyFile !== undefined && { keyFile }) });
-  });
+  const all = [...others, ...workers].map(
+    ({ hostname, address }) => new SshConnection({ name: hostname, address, ...ssh }),
+  );
   return {
     hosts: new Map(
       all.map(connection => [

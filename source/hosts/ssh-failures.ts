@@ -1,0 +1,156 @@
+import { Failure } from '../engine/failure';
+import type { CommandResult } from '../engine/host';
+import type { Secret } from '../engine/secret';
+
+/** The target of a connection, and its login. */
+export interface SshTarget {
+  /** The hostname. */
+  readonly name: string;
+  readonly address: string;
+  readonly user: string;
+  /** The file of a private key; ssh's default if absent. */
+  readonly keyFile?: string;
+  /** The user's password, if sudo needs it. */
+  readonly password?: Secret;
+}
+
+/** A failure of ssh itself, distinguished from a command with exit code 255 by ssh's message, from EL7's 6.6 and 7.4 on. */
+export const SSH_FAILED =
+  /^(ssh: |Write failed: |Read from remote host |Unable to negotiate |kex_exchange_identification|ssh_exchange_identification|ssh_dispatch_run_fatal|Host key verification failed|Connection (closed|reset|timed out)|Timeout, server |client_loop: |packet_write_wait|mux_client|Control socket|Shared connection to |(\S+: )?Permission denied|Received disconnect|Connection to \S+ )/m;
+
+const HOST_KEY =
+  /Host key verification failed|IDENTIFICATION HAS CHANGED|host key is known for|revoked|host key for .* differs/i;
+const LOGIN =
+  /Permission denied|Too many authentication failures|no mutual signature|UNPROTECTED PRIVATE KEY|Load key|Authentication failed/i;
+
+/** Why a host that answers does not let ssh in, with what to do. */
+const refusalsOf = (name: string): readonly (readonly [said: RegExp, message: string, hint: string])[] => [
+  [
+    /bad configuration option|Bad owner or permissions on|\/(?:config|ssh_config)"? line \d+: /i,
+    'ssh does not start, because of its own configuration on this host.',
+    'Correct /root/.ssh/config or /etc/ssh/ssh_config where the lines below say so.',
+  ],
+  [
+    /no matching .* found/,
+    `${name} and this host have no method for ssh in common.`,
+    `Allow one of those that the line below offers, in this host's /root/.ssh/config (KexAlgorithms, HostKeyAlgorithms, Ciphers or MACs), or in sshd_config on ${name}.`,
+  ],
+  [
+    // tcp_wrappers, MaxStartups, and PAM's rules for accounts.
+    /exchange_identification: (?:Connection closed|read: )|Connection (?:closed|reset) by/,
+    `${name} closes connections of ssh from this host.`,
+    `See the reason in /var/log/secure on ${name}: often /etc/hosts.deny, /etc/security/access.conf, an expired account, or MaxStartups in sshd_config.`,
+  ],
+];
+
+/** Why ssh could not connect, or lost the connection. */
+export function loginFailure(target: SshTarget, stderr: string, when: 'login' | 'during'): Failure {
+  const { name, address, user, keyFile } = target;
+  const command = `ssh ${keyFile === undefined ? '' : `-i ${keyFile} `}${user}@${address}`;
+  const seen = linesOf(stderr);
+  if (HOST_KEY.test(stderr)) return new Failure({ ...hostKey(name, address, command, stderr), seen });
+  if (LOGIN.test(stderr)) {
+    return new Failure({
+      code: 'ssh-login',
+      message: `${name} (${address}) refuses the login of ${user}${keyFile === undefined ? '' : ` with the key ${keyFile}`}.`,
+      hint: `Add this host's root public key, or that of --ssh-key, to ${user}'s ~/.ssh/authorized_keys on ${name}. This must then work as root, without a question: ${command}`,
+      seen,
+    });
+  }
+  const refusal = when === 'login' ? refusalsOf(name).find(([said]) => said.test(stderr)) : undefined;
+  if (refusal !== undefined) {
+    const [, message, hint] = refusal;
+    return new Failure({
+      code: 'ssh-unreachable',
+      message,
+      hint: `${hint} This must work: ${command}`,
+      seen,
+    });
+  }
+  return new Failure({
+    code: 'ssh-unreachable',
+    message:
+      when === 'login'
+        ? `${name} (${address}) cannot be reached over ssh.`
+        : `The connection to ${name} (${address}) was lost.`,
+    hint:
+      when === 'login'
+        ? `Check that ${name} runs, that sshd runs there, and that port 22 is open from here. Another port belongs in /root/.ssh/config, as Port under "Host ${address}". This must work: ${command}`
+        : `Programs that were started there keep running until they finish. Once this works again, retry: ${command}`,
+    seen,
+  });
+}
+
+function hostKey(name: string, address: string, command: string, stderr: string) {
+  const changed = /HAS CHANGED/.test(stderr);
+  return {
+    code: 'ssh-host-key',
+    message: changed
+      ? `${name} (${address}) has a different host key than before: it was reinstalled, or another host has its address.`
+      : `The host key of ${name} (${address}) is not in known_hosts, so its identity cannot be verified.`,
+    hint: changed
+      ? `If it was reinstalled, remove the old key (ssh-keygen -R ${address}), then connect once as root and verify the new one: ${command}`
+      : `Connect once as root, compare the key with the host's own (ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub there), and accept it: ${command}`,
+  };
+}
+
+/** Why a user who can log in cannot become root. */
+export function sudoFailure(target: SshTarget, stderr: string): Failure {
+  const [message, hint] = sudoWords(target, stderr);
+  return new Failure({ code: 'ssh-sudo', message, hint, seen: linesOf(stderr) });
+}
+
+function sudoWords({ name, user, password }: SshTarget, stderr: string): readonly [string, string] {
+  if (user === 'root')
+    return [
+      `root can log in on ${name}, but cannot run programs there.`,
+      `Make this work on ${name}: env true`,
+    ];
+  const then = password === undefined ? '' : ' Then quit, and run the same command again.';
+  if (stderr.includes('must have a tty'))
+    return [
+      `sudo on ${name} works only in a terminal (requiretty).`,
+      `Add this with visudo on ${name}: "Defaults:${user} !requiretty".${then}`,
+    ];
+  if (/try again|incorrect password/.test(stderr))
+    return [
+      `sudo on ${name} does not accept the password of ${user}.`,
+      'It is not tried again, because that could lock the account. Quit, and run the same command again.',
+    ];
+  if (password === undefined && stderr.includes('password is required'))
+    return [
+      `sudo on ${name} needs the password of ${user}.`,
+      'Run the same command with --ask-sudo-password.',
+    ];
+  return [
+    `${user} can log in on ${name}, but cannot become root there with sudo.`,
+    `Use --ssh-user root, or add this with visudo on ${name}: "${user} ALL=(ALL) ALL".${then}`,
+  ];
+}
+
+/** Why a user who can log in cannot run commands: an expired password, a shell such as nologin or a restricted one, or a forced command of sshd. */
+export function shellFailure({ name, user }: SshTarget, { stdout, stderr }: CommandResult): Failure {
+  // PAM requires this of logins with a key, too (OpenSSH session.c, do_pwchange).
+  if (/password has expired|Password change required/i.test(stderr)) {
+    return new Failure({
+      code: 'ssh-password-expired',
+      message: `The password of ${user} on ${name} has expired, so no commands run there, not even after a login with a key.`,
+      hint: `Log in on ${name} and change it (passwd), or let it never expire: chage -M -1 ${user}`,
+      seen: linesOf(stderr),
+    });
+  }
+  return new Failure({
+    code: 'ssh-shell',
+    message: `${user} can log in on ${name}, but commands do not run there: the login shell or sshd runs something else.`,
+    hint: `On ${name}, give ${user} a shell such as /bin/bash (usermod -s /bin/bash ${user}), and remove command= from ${user}'s ~/.ssh/authorized_keys and ForceCommand from sshd_config; or use another user with --ssh-user.`,
+    seen: linesOf(`${stdout}\n${stderr}`),
+  });
+}
+
+function linesOf(text: string): readonly string[] {
+  return text
+    .split('\n')
+    .map(line => line.trim())
+    .filter(line => line !== '' && !/^@+$/.test(line))
+    .slice(-10);
+}
