@@ -67,15 +67,24 @@ export class SshHost implements Host {
     return this.connection.run(limited(command, timeoutMs), { timeoutMs, run: this.options.run });
   }
 
-  /** Requests are not sent from other hosts: run a program there instead. */
-  request({ url }: HttpRequest): Promise<HttpOutcome> {
-    return Promise.resolve({
-      error: `${url} cannot be requested from ${this.name}, which is reached over ssh`,
-    });
+  /**
+   * A request with a client certificate to this host's address is sent from the installer's host, which has that certificate.
+   * The answer to any other one may depend on who asks: run a program there instead.
+   */
+  request(request: HttpRequest): Promise<HttpOutcome> {
+    const { here } = this.options;
+    const own = request.url.startsWith(`https://${this.connection.target.address}:`);
+    return here && own && request.certFile !== undefined ? here.host.request(request) : this.#refuse(request);
   }
 
   merge(request: HttpRequest): Promise<HttpOutcome> {
-    return this.request(request);
+    return this.#refuse(request);
+  }
+
+  #refuse({ url }: HttpRequest): Promise<HttpOutcome> {
+    return Promise.resolve({
+      error: `${url} cannot be requested from ${this.name}, which is reached over ssh`,
+    });
   }
 
   async write(path: string, content: Buffer, mode: number): Promise<void> {

@@ -3,12 +3,15 @@ import { once } from 'node:events';
 import { existsSync, lstatSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { apiAccess } from '../../source/cluster/access';
 import type { Command } from '../../source/engine/host';
 import { Secret } from '../../source/engine/secret';
 import { SshHost } from '../../source/hosts/ssh';
 import { SETTLE } from '../../source/hosts/ssh-files';
 import { SshConnection } from '../../source/hosts/ssh-connection';
 import { outliving, remoteLine, script, shellWord } from '../../source/hosts/ssh-frame';
+import { askApi } from '../../source/kubernetes/api';
+import { FakeHost } from '../support/fake-host';
 import { FakeSsh } from './fake-ssh';
 import { temporaryDirectory } from '../support/temporary-directory';
 
@@ -256,4 +259,11 @@ describe('what an interrupted run had begun on another host', () => {
     busy = false;
     await marked.remove('/x');
   });
+});
+
+it("a step on another master can ask that master's apiserver, as the upgrade of its kubelet does", async () => {
+  const here = new FakeHost().respond(/./, () => ({ status: 200, headers: {}, body: '{}', roundTripMs: 1 }));
+  const other = new SshHost(connection, { here: { host: here, files: new Map() } });
+  const at = (address: string) => askApi(other, apiAccess({ hostname: 'master2', address }), '/version');
+  expect([(await at('10.0.0.2')).kind, (await at('127.0.0.1')).kind]).toEqual(['found', 'silent']);
 });
