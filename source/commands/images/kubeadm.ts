@@ -1,11 +1,12 @@
 import type { HostReader } from '../../engine/host';
 import { ask } from '../../hosts/ask';
 import type { Settings } from '../../inputs/settings';
-import { kubeadmConfig } from '../../kubernetes/kubeadm-config';
+import { kubeadmConfig, TOKEN_PLACE } from '../../kubernetes/kubeadm-config';
 import { neededImages } from '../../registry/needed';
 
-/** The images do not depend on the host. */
+/** The images do not depend on these, but kubeadm validates them. */
 const ANY_HOST = { hostname: 'master', address: '192.0.2.1', cgroupDriver: 'systemd' };
+const ANY_TOKEN = '000000.0000000000000000';
 
 /** The images that this host's kubeadm lists for the settings, and this program does not. Undefined if the kubeadm of that version is not here, or lists none. */
 export async function onlyOfKubeadm(
@@ -18,7 +19,7 @@ export async function onlyOfKubeadm(
     file: 'sh',
     // kubeadm opens a path, which works with a pipe, but not with the socket that Node gives it.
     args: ['-c', 'cat | kubeadm config images list --config /dev/stdin'],
-    input: kubeadmConfig(settings, ANY_HOST),
+    input: kubeadmConfig(settings, ANY_HOST).replace(`{{${TOKEN_PLACE}}}`, ANY_TOKEN),
   });
   const listed = stdout.match(/^\S+:\S+$/gm);
   if (code !== 0 || listed === null) return undefined;
