@@ -30,14 +30,14 @@ const LONGEST = { use: 24, issuer: 16 } as const;
 /** The list as text, in 80 columns. */
 export function certificateLines(all: Certificates, now: Date): readonly string[] {
   const { certificates, unknown, rotation } = all;
-  const masters = [...new Set(certificates.flatMap(({ hosts }) => hosts))];
-  const short = withoutDomain(masters);
+  const masters = [...new Set(certificates.flatMap(({ use, hosts }) => (use === 'kubelet' ? [] : hosts)))];
+  const short = withoutDomain(certificates.flatMap(({ hosts }) => hosts));
   const cells = certificates.map(row => [
     row.expires.slice(0, 10),
     row.status === 'expired' ? 'EXPIRED' : leftText(Date.parse(row.expires) - now.getTime()),
     begin(row.use, LONGEST.use),
     begin(row.issuer, LONGEST.issuer),
-    row.hosts.length === masters.length && masters.length > 1
+    row.use !== 'kubelet' && row.hosts.length === masters.length && masters.length > 1
       ? 'all masters'
       : row.hosts.map(short).join(', '),
   ]);

@@ -110,6 +110,7 @@ describe('the certificates of all masters', () => {
   it('are a table that fits 80 columns, and name the command that renews them once they end soon', async () => {
     const master = host();
     const well = certificateLines(await allCertificates(master, later(0)), later(0));
+    expect(well.join('\n')).toMatch(/apiserver, to etcd .* all masters\n/);
     expect(well.join('\n')).not.toContain('certs renew');
     const lines = certificateLines(await allCertificates(master, later(300)), later(300));
     expect(lines.at(-1)).toBe('They are not renewed automatically (CERTIFICATE_RENEWAL).');
