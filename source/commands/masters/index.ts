@@ -182,7 +182,7 @@ export function removalStages(removal: Removal): readonly Stage[] {
         recordSteps(readd),
       ),
     },
-    verifyStage(readd),
+    verifyStage(readd, order.masters),
     { id: 'end', title: 'End', steps: endLease(record) },
   );
 }
@@ -196,11 +196,14 @@ function saveSteps(readd: Readd): readonly Step[] {
   );
 }
 
-/** The last stage of each run. */
-export function verifyStage({ settings, here, away, untouched }: Readd): Stage {
+/** The last stage of each run. Masters that are `removed` are still members while the plan is shown. */
+export function verifyStage(
+  { settings, here, away, untouched }: Readd,
+  removed: readonly Master[] = [],
+): Stage {
   const present = { ...settings, others: settings.others.filter(one => !away.includes(one)) };
   const steps = sequence(
-    verifyEtcd(present, here, untouched),
+    verifyEtcd(present, here, untouched, removed),
     dnsApart(present, here),
     verifyCluster(present, here),
   );

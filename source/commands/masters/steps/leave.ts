@@ -13,7 +13,8 @@ import { tooFewWithout, type Removal } from '../plan';
 
 /** Removes a master's member from etcd. Before that, another master takes the VIP and the leadership, if that master has them. */
 export function leaveEtcd(removal: Removal, master: Master): Step {
-  const { record } = removal;
+  const { record, order } = removal;
+  const earlier = order.masters.slice(0, order.masters.indexOf(master));
   const { here, steady } = removal.readd;
   const { hostname } = master;
   return step({
@@ -25,7 +26,9 @@ export function leaveEtcd(removal: Removal, master: Master): Step {
       if (members === undefined) return awaitMembers({ all: [here] });
       const member = memberOf(members, master);
       if (member === undefined) return [];
-      const refusal = tooFewWithout(view, record.masters, master);
+      // While the plan is shown, those that leave before this one are still members.
+      const left = members.filter(one => earlier.every(gone => memberOf(members, gone) !== one));
+      const refusal = tooFewWithout({ ...view, members: left }, record.masters, master);
       if (refusal !== undefined) throw new Failure(refusal);
       const answer = answers.get(hostname);
       return [

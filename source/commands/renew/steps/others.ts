@@ -1,7 +1,7 @@
 import { difference, type Desired } from '../../../changes/desired';
 import { apiAccess } from '../../../cluster/access';
 import { isSecretFile, withSums } from '../../../cluster/address-change';
-import { pairOf } from '../../../cluster/certificates';
+import { certificatesOn, pairOf } from '../../../cluster/certificates';
 import { listOf, type StoredFile } from '../../../cluster/stored';
 import { unmet } from '../../../engine/ask';
 import { sha256 } from '../../../engine/digest';
@@ -26,7 +26,7 @@ import { markIn } from '../../../kubernetes/renewal-mark';
 import { handVipOver } from '../../install/steps/hand-vip-over';
 import { evidenceOn } from '../../install/steps/master-condition';
 import { awaitTaken, storeChange } from '../../install/steps/store-masters';
-import { likeBefore, type Renewal, keptFor, markFor, whyNotFromHere, type KeptMaster } from '../due';
+import { isDue, likeBefore, type Renewal, keptFor, markFor, whyNotFromHere, type KeptMaster } from '../due';
 import { canDecrypt } from '../check';
 import { awaitAll, conditionsOf, restartedBy, shownBy } from './control-plane';
 
@@ -92,7 +92,10 @@ export function renewStored(renewal: Renewal, master: Master): Step {
     title: isHere ? `Store ${hostname}'s new certificates` : `Renew the certificates on ${hostname}`,
     probe: async host => {
       const left = isHere ? undefined : await whyNotFromHere(host, renewal, master);
-      const kept = left === undefined ? await keptFor(host, renewal, master) : undefined;
+      // While the plan is shown, this host may still have expired certificates, and its API cannot answer.
+      const own = isHere ? await certificatesOn(host, new Date()) : [];
+      const expired = own.some(one => one.status === 'expired' && isDue(one, renewal.choice));
+      const kept = left === undefined ? await keptFor(host, renewal, master, !expired) : undefined;
       if (kept === undefined) return { change: undefined, digest: '', taken: true, awaited: [] };
       const change = await changeOf(host, renewal, kept);
       const node = await askNode(host, apiAccess(here), hostname);
