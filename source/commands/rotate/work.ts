@@ -29,7 +29,7 @@ import { renewOwn } from '../renew/steps/own';
 import { NO_RECORD, renewalOn } from '../renew/work';
 import { clients, namespacesBehind, restartText } from './clients';
 import { type Rotation, aheadOf } from './rotation';
-import { rotateAuthorities, rotateEnd } from './steps/authorities';
+import { hasNextBegun, rotateAuthorities, rotateEnd } from './steps/authorities';
 import { rotateKeepalived } from './steps/keepalived';
 import { rotateKubelets } from './steps/kubelets';
 import { rotateObjects } from './steps/objects';
@@ -70,7 +70,7 @@ export async function rotationWork(host: HostReader, given: Arguments): Promise<
     },
   });
   const last = await rotationPhase(host, nodes);
-  if (last !== undefined) {
+  if (last !== undefined && !(await hasNextBegun(host))) {
     const stages = rotationStages(to(last));
     if (begun || (await isPending(host, stages))) return workOf(host, to(last), stages);
   }
@@ -94,7 +94,7 @@ async function reachedNodes(host: HostReader, { here, settings }: ClusterRecord)
 /** Whether something is left to do in a run that was interrupted, or for a node that has joined since. */
 async function isPending(host: HostReader, stages: readonly Stage[]): Promise<boolean> {
   for (const one of stages.flatMap(({ steps }) => steps)) {
-    if (one.id !== LEASE && one.plan(await one.probe(host)).length > 0) return true;
+    if (!LEASE.includes(one.id) && one.plan(await one.probe(host)).length > 0) return true;
   }
   return false;
 }
@@ -143,7 +143,8 @@ const AFTER: Readonly<Record<Phase, readonly string[]>> = {
   ],
 };
 
-const LEASE = 'lease';
+/** The lease says nothing about the last run: the next one may have taken it. */
+const LEASE = ['lease', 'lease-end'];
 
 function refusal(refused: FailureReport): Work {
   return { stages: [], refused, notes: [refused.message] };

@@ -135,6 +135,23 @@ describe('CAs are replaced', () => {
     600_000,
   );
 
+  it('by the same run again, if that was killed before it had changed a CA', async () => {
+    const whole = cluster();
+    await rotate(whole);
+    for (const run of ['Run 2 of 3', 'Run 3 of 3']) {
+      const moments = await momentsOf(
+        () => whole.copy(),
+        before => rotate(whole, before),
+      );
+      const early = moments.filter(({ step }) => step === 'rotate-authorities');
+      expect(early.length).toBeGreaterThan(6);
+      for (const { host, at } of [...early, ...moments.slice(-2)]) {
+        const { notes } = await rotationWork(host, { command: 'certs rotate-ca' } as Arguments);
+        expect(notes?.[0], at).toContain(run);
+      }
+    }
+  }, 600_000);
+
   it('not while a node is away, which would lose the cluster', async () => {
     const host = cluster();
     host.away.add('worker1');

@@ -8,8 +8,9 @@ import {
   TRUST_ANNOTATION,
 } from '../../../cluster/authorities';
 import { pairOf } from '../../../cluster/certificates';
-import { type PlannedChanges, type Template, write } from '../../../engine/change';
+import { directory, type PlannedChanges, type Template, write } from '../../../engine/change';
 import { Failure } from '../../../engine/failure';
+import type { HostReader } from '../../../engine/host';
 import { Secret } from '../../../engine/secret';
 import { step, type Step } from '../../../engine/step';
 import { readText } from '../../../hosts/ask';
@@ -32,6 +33,15 @@ const TITLES: Readonly<Record<Phase, string>> = {
   end: 'Remove the old CAs',
 };
 
+/** The cluster's CAs as they were when a run began to change them. The end of the run removes it. */
+const LEAVING = `${RENEWAL}/leaving.crt`;
+
+/** Whether the next run has begun, although the certificates of the CAs do not show it yet: their keys are changed first. */
+export async function hasNextBegun(host: HostReader): Promise<boolean> {
+  const cluster = (await authoritiesOn(host)).find(({ pair }) => pair === CLUSTER_CA);
+  return (await readText(host, LEAVING)) === cluster?.certificates.join('');
+}
+
 /** Changes the files of the CAs on this host. All else follows from them, so an interrupted run continues by them. */
 export function rotateAuthorities(rotation: Rotation): Step {
   const { phase } = rotation;
@@ -48,9 +58,16 @@ export function rotateAuthorities(rotation: Rotation): Step {
       ),
     plan: all => {
       const due = all.filter(one => one.phase !== phase);
-      return due.length === 0
-        ? []
-        : [begin(rotation), due.map(one => [signer(one, phase), changesOf(one, phase)])];
+      if (due.length === 0) return [];
+      const cluster = due.find(({ pair }) => pair === CLUSTER_CA);
+      return [
+        // Before run 1, there is no earlier run for which this one could be mistaken.
+        cluster === undefined || phase === 'trust'
+          ? []
+          : [directory(RENEWAL, 0o700), write(LEAVING, cluster.certificates.join(''), 0o600)],
+        begin(rotation),
+        due.map(one => [signer(one, phase), changesOf(one, phase)]),
+      ];
     },
   });
 }
