@@ -211,6 +211,8 @@ export const WHILE_UNANSWERED = {
     // An apiserver whose etcd member is down for a moment.
     'rpc error: code = (Unavailable|DeadlineExceeded)|context deadline exceeded',
     'Error from server \\((Timeout|ServiceUnavailable|InternalError)\\)',
+    // kubectl's discovery has timed out: all types that are used here are built in.
+    "the server doesn't have a resource type",
     'connection reset by peer|connection lost|unexpected EOF|i/o timeout',
   ].join('|'),
   meaning: 'the cluster does not answer',

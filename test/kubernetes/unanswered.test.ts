@@ -1,0 +1,11 @@
+import { expect, it } from 'vitest';
+import { WHILE_UNANSWERED } from '../../source/kubernetes/api';
+
+it.each([
+  // Both are from an overloaded cluster of 1.21.2.
+  ['error: the server doesn\'t have a resource type "lease"', true],
+  ['Unable to connect to the server: net/http: TLS handshake timeout', true],
+  ['Error from server (NotFound): nodes "master4" not found', false],
+])('kubectl is run again after "%s": %s', (said, again) => {
+  expect(new RegExp(WHILE_UNANSWERED.while).test(said)).toBe(again);
+});
