@@ -6,7 +6,7 @@ import { labAvailability } from '../test/lab/lab';
 import { root } from './layout';
 import { RUNTIME } from '../test/lab/installer';
 import { SLOWNESS } from '../test/lab/patience';
-import { pathOf, SCENARIOS } from '../test/lab/scenarios/order';
+import { pathOf, runtimeOf, SCENARIOS } from '../test/lab/scenarios/order';
 import { STAYS_ON } from '../test/lab/scenarios/setup';
 import { measureSlowness } from './speed';
 import { closingLine, exitCodeOf, failuresOf, fits, repeatedOf, tallyOf, total, type Tally } from './tally';
@@ -24,8 +24,10 @@ const deadline = begun + MINUTES * 60_000;
 /** What `faults --short` takes on a usual machine. */
 const FAULTS_SECONDS = 420;
 
-/** For the scenarios that can have either container runtime. */
-const runtime = process.env[RUNTIME] ?? 'docker';
+/** Decides which scenarios have docker and which containerd. It is the number of the day, unless KUBE_EL7_TEST_SEED sets one. */
+const seed = Number(process.env['KUBE_EL7_TEST_SEED'] ?? Math.floor(begun / 86_400_000));
+if (!Number.isInteger(seed)) throw new Error('KUBE_EL7_TEST_SEED must be a whole number');
+console.log(`To repeat this run with the same container runtimes, set KUBE_EL7_TEST_SEED=${seed}.`);
 
 const work = await mkdtemp(join(tmpdir(), 'kube-el7-install-test-'));
 const parts: { readonly title: string; readonly seconds: number; readonly tally: Tally }[] = [];
@@ -80,7 +82,7 @@ function tests(
   files: readonly string[] = [],
   env: Readonly<Record<string, string>> = {},
 ): Promise<void> {
-  return part(`tests: ${[project, ...files].join(' ')}`, async () => {
+  return part(`tests: ${[project, ...Object.values(env), ...files].join(' ')}`, async () => {
     const file = join(work, `${parts.length}.json`);
     const reporters = ['--reporter=default', '--reporter=json', `--outputFile.json=${file}`];
     const words = ['vitest', 'run', '--project', project, ...reporters, ...files];
@@ -145,9 +147,9 @@ async function labTests(building: ReturnType<typeof startBuild> | undefined): Pr
       console.log(built?.all ?? '');
       return built?.exitCode === 0 ? total([]) : FAILED;
     });
-    for (const { files, seconds, anyRuntime } of SCENARIOS) {
+    for (const [index, { files, seconds, only }] of SCENARIOS.entries()) {
       const paths = files.map(pathOf);
-      const env = anyRuntime === true ? { [RUNTIME]: runtime } : {};
+      const env = { [RUNTIME]: only ?? process.env[RUNTIME] ?? runtimeOf(index, seed) };
       await inTime(
         files,
         seconds,

@@ -1,11 +1,12 @@
 #!/bin/bash
 # Raises a single master on an EL7 host with nothing but the commands themselves: what the
 # installer is measured against, and the proof that a lab host can carry a cluster.
-# Usage, as root on the host: bare-install.sh REGISTRY VERSION   (10.160.1.1:5000 1.20.2)
+# Usage, as root on the host: bare-install.sh REGISTRY VERSION [containerd]   (10.160.1.1:5000 1.20.2)
 # The registry is taken to be one over plain HTTP. There is no going on after a failure: reset the host.
 set -euo pipefail
 registry=$1
 version=$2
+runtime=${3-docker}
 etcd_image=$registry/etcd:3.4.23
 flannel_image=$registry/flannel:v0.14.0
 pod_subnet=10.244.0.0/16
@@ -16,7 +17,7 @@ pki=/etc/kubernetes/pki
 stage() { printf '%(%H:%M:%S)T %s\n' -1 "$1"; }
 
 stage 'packages'
-yum -y -q install docker "kubelet-$version" "kubeadm-$version" "kubectl-$version"
+yum -y -q install "${runtime/containerd/containerd.io}" "kubelet-$version" "kubeadm-$version" "kubectl-$version"
 
 stage 'host'
 setenforce 0 || true
@@ -26,15 +27,28 @@ echo br_netfilter >/etc/modules-load.d/kubernetes.conf
 modprobe br_netfilter
 printf 'net.bridge.bridge-nf-call-iptables = 1\nnet.ipv4.ip_forward = 1\n' >/etc/sysctl.d/90-kubernetes.conf
 sysctl -q -p /etc/sysctl.d/90-kubernetes.conf
-mkdir -p /etc/docker
-printf '{ "insecure-registries": ["%s"] }\n' "$registry" >/etc/docker/daemon.json
-systemctl enable --quiet --now docker
-cgroup_driver=$(docker info --format '{{.CgroupDriver}}')
+if [ "$runtime" = docker ]; then
+  mkdir -p /etc/docker
+  printf '{ "insecure-registries": ["%s"] }\n' "$registry" >/etc/docker/daemon.json
+  systemctl enable --quiet --now docker
+  cgroup_driver=$(docker info --format '{{.CgroupDriver}}') pull=(docker pull --quiet) remote=
+else
+  cat >/etc/containerd/config.toml <<TOML
+version = 2
+[plugins."io.containerd.grpc.v1.cri"]
+sandbox_image = "$registry/pause:3.2"
+[plugins."io.containerd.grpc.v1.cri".registry.mirrors."$registry"]
+endpoint = ["http://$registry"]
+TOML
+  systemctl enable --quiet --now containerd
+  cgroup_driver=cgroupfs pull=(crictl pull)
+  remote='--container-runtime=remote --container-runtime-endpoint=unix:///run/containerd/containerd.sock'
+fi
 
 stage 'images and certificates'
 images=(kube-apiserver:v$version kube-controller-manager:v$version kube-scheduler:v$version kube-proxy:v$version
   pause:3.2 coredns:1.7.0 "${etcd_image#"$registry"/}" "${flannel_image#"$registry"/}")
-printf '%s\n' "${images[@]}" | xargs -P 4 -I NAME docker pull --quiet "$registry/NAME" &
+printf '%s\n' "${images[@]}" | xargs -P 4 -I NAME "${pull[@]}" "$registry/NAME" &
 pulls=$!
 
 umask 077
@@ -69,7 +83,7 @@ mkdir -p /etc/kubernetes/manifests /etc/systemd/system/kubelet.service.d
 cat >/etc/systemd/system/kubelet.service.d/20-etcd-service-manager.conf <<UNIT
 [Service]
 ExecStart=
-ExecStart=/usr/bin/kubelet --address=127.0.0.1 --pod-manifest-path=/etc/kubernetes/manifests --cgroup-driver=$cgroup_driver --pod-infra-container-image=$registry/pause:3.2
+ExecStart=/usr/bin/kubelet --address=127.0.0.1 --pod-manifest-path=/etc/kubernetes/manifests --cgroup-driver=$cgroup_driver --pod-infra-container-image=$registry/pause:3.2 $remote
 Restart=always
 UNIT
 cat >/etc/kubernetes/manifests/etcd-init.yaml <<MANIFEST

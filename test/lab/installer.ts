@@ -1,6 +1,7 @@
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { bundleArchive, bundleFolder, root } from '../../scripts/layout';
+import { kubernetesVersion } from './artifacts/recipes';
 import { perform } from './hosts/command';
 import type { LabHost } from './hosts/host';
 import { withLock } from './hosts/lock';
@@ -63,6 +64,8 @@ function isSame(one: string, other: string): boolean {
 /** The container runtime of the lab's hosts, where their scenario does not need a certain one: docker, or containerd. */
 export const RUNTIME = 'KUBE_EL7_LAB_RUNTIME';
 
+export const labRuntime = process.env[RUNTIME] === 'containerd' ? 'containerd' : 'docker';
+
 /** The variables of the lab's site: its registry, without TLS, and the images that have other tags there. */
 export function siteVariables(lab: Lab): string {
   const runtime = process.env[RUNTIME];
@@ -71,7 +74,7 @@ export function siteVariables(lab: Lab): string {
     `KUBE_VERSION=${lab.kubernetesVersion}`,
     `DOCKER_REGISTRY=${lab.registry.plain}`,
     'DOCKER_REGISTRY_PLAIN_HTTP=yes',
-    'ETCD_IMAGE="${DOCKER_REGISTRY}/etcd:3.4.23"',
+    ...(lab.kubernetesVersion === kubernetesVersion ? ['ETCD_IMAGE="${DOCKER_REGISTRY}/etcd:3.4.23"'] : []),
     'KEEPALIVED_IMAGE="${DOCKER_REGISTRY}/keepalived:2.2.7"',
     ...(runtime === undefined ? [] : [`CONTAINER_RUNTIME=${runtime}`]),
     '',

@@ -184,7 +184,7 @@ export class Lab {
     return stopServers(this.servers, name => name.startsWith('registry-'));
   }
 
-  /** The version whose programs are real. */
+  /** The version that hosts install. */
   get kubernetesVersion(): string {
     return this.standing.kubernetesVersion;
   }

@@ -2,7 +2,7 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { patiently, slowness, SLOWNESS } from './patience';
-import { inOrder, SCENARIOS } from './scenarios/order';
+import { inOrder, runtimeOf, SCENARIOS } from './scenarios/order';
 import { setup } from './scenarios/setup';
 
 const names = SCENARIOS.flatMap(({ files }) => files);
@@ -13,6 +13,12 @@ describe('the order of the scenarios', () => {
       .filter(name => name.endsWith('.test.ts'))
       .map(name => name.replace('.test.ts', ''));
     expect([...names].sort()).toEqual(present.sort());
+  });
+
+  it('gives each group both runtimes in two runs, and those that share a cluster the same', () => {
+    const [even = [], odd = []] = [6, 7].map(seed => SCENARIOS.map((_, at) => runtimeOf(at, seed)));
+    expect(even.filter((runtime, at) => runtime === odd[at])).toEqual([]);
+    expect(even.slice(0, 4)).toEqual(['docker', 'containerd', 'containerd', 'docker']);
   });
 
   it('is kept, with what it does not know behind', () => {

@@ -17,7 +17,7 @@ export interface ImageRecipe {
   readonly config: ImageConfiguration;
 }
 
-const standsIn = (what: string): Readonly<Record<string, string>> => ({
+export const standsIn = (what: string): Readonly<Record<string, string>> => ({
   'kube-el7-install.lab': `a stand-in of the lab for ${what}; it is not the real program`,
 });
 

@@ -2,17 +2,9 @@ import { lstatSync, mkdirSync, rmSync, symlinkSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { execute } from './execute';
-import { imageRecipes, renamedVersion } from './images';
 import { Builder } from './part';
-import {
-  kubernetes,
-  kubernetesSource,
-  kubernetesVersion,
-  placeholderVersions,
-  registry,
-  standin,
-  yumRepository,
-} from './recipes';
+import { kubernetes, kubernetesSource, kubernetesVersion, standin } from './recipes';
+import { wantedReleases, withReleases } from './releases';
 
 export { startRegistries, startYumRepository } from './servers';
 export type { Registries, RegistriesOptions, YumRepositoryOptions } from './servers';
@@ -31,10 +23,7 @@ export interface Artifacts {
   readonly registryStorage: string;
   /** The tree that was compiled, to look things up in. */
   readonly kubernetesSource: string;
-  /** Images by name and tag, below the registry's root. */
-  readonly images: readonly string[];
-  /** The Kubernetes versions in the RPM repository; only `kubernetesVersion` contains programs, and the stand-in for a later patch release contains the same. */
-  readonly versions: readonly string[];
+  /** The version that hosts install. */
   readonly kubernetesVersion: string;
 }
 
@@ -54,6 +43,8 @@ export async function buildArtifacts(options: {
   readonly report: (line: string) => void;
 }): Promise<Artifacts> {
   const { cache, report } = options;
+  const releases = wantedReleases();
+  const { registry, yum } = withReleases(releases);
   const builder = new Builder({ cache, report });
   report('packages: looking at what this machine lacks for the build (up to 60 s where it lacks all)');
   const packages = join(dirname(fileURLToPath(import.meta.url)), 'packages.sh');
@@ -63,7 +54,7 @@ export async function buildArtifacts(options: {
     builder.make(kubernetesSource),
     builder.make(kubernetes),
     builder.make(registry),
-    builder.make(yumRepository),
+    builder.make(yum),
     builder.make(standin('lab-disk')),
   ]);
   builder.prune();
@@ -77,8 +68,6 @@ export async function buildArtifacts(options: {
     yumRepository: rpms,
     registryStorage: storage,
     kubernetesSource: tree,
-    images: imageRecipes.map(({ name, tag }) => `${name}:${tag}`),
-    versions: [...placeholderVersions, kubernetesVersion, renamedVersion],
-    kubernetesVersion,
+    kubernetesVersion: releases[0] ?? kubernetesVersion,
   };
 }

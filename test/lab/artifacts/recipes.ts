@@ -10,11 +10,11 @@ import type { Part, PartRun } from './part';
 import { renameProgram } from './renamed';
 
 const here = dirname(fileURLToPath(import.meta.url));
-const beside = (name: string): string => join(here, name);
+export const beside = (name: string): string => join(here, name);
 
 /** The Kubernetes that is real in the lab; the other versions on offer are placeholders. */
 export const kubernetesVersion = '1.20.2';
-export const placeholderVersions: readonly string[] = ['1.18.20', '1.19.7', '1.21.2', '1.24.0'];
+const placeholderVersions: readonly string[] = ['1.18.20', '1.19.7', '1.21.2', '1.24.0'];
 
 export const kubernetesSource: Part = {
   name: 'kubernetes-source',
@@ -54,8 +54,8 @@ const kubernetesRenamed: Part = {
   },
 };
 
-/** Debian's programs, unpacked: of this machine's release, or of an older one. */
-function unpacked(name: string, says: string, release: string, packages: readonly string[]): Part {
+/** Debian's programs, unpacked: of this machine's release, or of another one. */
+export function unpacked(name: string, says: string, release: string, packages: readonly string[]): Part {
   return {
     ...{ name, says, seconds: 10, files: [beside('userland.sh')], words: [release, ...packages], needs: [] },
     build: (out, run) => run.execute('bash', [beside('userland.sh'), out, release, ...packages]),
@@ -140,7 +140,7 @@ const crictl: Part = {
 };
 
 /** A layer of programs of a userland, laid out by tree.sh as the kind says. */
-function userlandLayer(name: string, kind = name, from = userland): Part {
+export function userlandLayer(name: string, kind = name, from = userland): Part {
   return {
     name: `layer-${name}`,
     says: `packing the image layer ${name}`,
@@ -155,14 +155,17 @@ function userlandLayer(name: string, kind = name, from = userland): Part {
   };
 }
 
-/** A layer that holds one program at one path. */
 function programLayer(layer: ProgramLayer): Part {
   const { program, path, origin, renamed } = layer;
   const own = origin === 'kubernetes' ? kubernetes : standin(program);
-  const from = renamed === undefined ? own : kubernetesRenamed;
+  return layerOf(layerName(layer), renamed === undefined ? own : kubernetesRenamed, program, path);
+}
+
+/** A layer that holds one program at one path. */
+export function layerOf(name: string, from: Part, program: string, path: string): Part {
   return {
-    name: `layer-${layerName(layer)}`,
-    says: `packing the image layer ${layerName(layer)}`,
+    name: `layer-${name}`,
+    says: `packing the image layer ${name}`,
     seconds: 3,
     files: [beside('layer.sh')],
     words: [program, path],
@@ -185,7 +188,7 @@ const userlandLayers = new Map([
 ]);
 const programLayers = new Map(programsOf(imageRecipes).map(layer => [layerName(layer), programLayer(layer)]));
 
-function layerPart(name: string): Part {
+export function layerPart(name: string): Part {
   const found = userlandLayers.get(name) ?? programLayers.get(name);
   if (found === undefined) throw new Error(`no image layer is called ${name}`);
   return found;
@@ -213,7 +216,12 @@ const rpmFiles = ['build.sh', 'docker.spec', 'containerd.spec', 'placeholder.spe
 const product = (name: string): string => join(here, '../../../source/commands/rpms', name);
 
 /** The packages of one version, as `rpms build` makes them from the official binaries: so every scenario installs those. */
-async function kubernetesPackages(out: string, run: PartRun, from: Part, version: string): Promise<void> {
+export async function kubernetesPackages(
+  out: string,
+  run: PartRun,
+  from: Part,
+  version: string,
+): Promise<void> {
   const cni = join(run.of(userland), 'usr/lib/cni');
   const at = (name: string): Program => ({ path: join(run.of(from), name), version });
   const programs = {

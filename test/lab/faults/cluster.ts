@@ -1,6 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { renamedVersion } from '../artifacts/images';
+import { upgradeVersions } from '../artifacts/releases';
 import type { Lab, LabHost } from '../lab';
 import {
   first,
@@ -71,7 +71,7 @@ function commands(lab: Lab, names: readonly string[]): Readonly<Record<Shape, st
     'one master': '',
     'three masters': `--vip ${lab.vip.name} --masters ${names.join(',')}`,
     readd: `readd-member ${names.join(' ')}`,
-    upgrade: `upgrade ${renamedVersion}`,
+    upgrade: `upgrade ${upgradeVersions().to}`,
     'rotate-ca': 'certs rotate-ca',
   };
 }

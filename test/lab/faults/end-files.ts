@@ -7,6 +7,7 @@ const places = [
   ...[
     '/etc/kubernetes',
     '/etc/docker',
+    '/etc/containerd',
     '/etc/sysconfig',
     '/etc/sysctl.d',
     '/etc/modules-load.d',

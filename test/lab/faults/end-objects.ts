@@ -110,7 +110,7 @@ export function objectsIn(list: string): Readonly<Record<string, string>> {
 export async function objectsOf(master: LabHost): Promise<Readonly<Record<string, string>>> {
   return objectsIn(
     await master.succeed(
-      `kubectl --kubeconfig /etc/kubernetes/admin.conf get ${kinds} --all-namespaces -o json`,
+      `kubectl --kubeconfig /etc/kubernetes/admin.conf get ${kinds} --all-namespaces --selector '!lab-writes' -o json`,
     ),
   );
 }

@@ -6,6 +6,7 @@ import { startUntilThrough } from './chain';
 import type { Chain } from './chain';
 import { freshGround, Joining } from './cluster';
 import type { Ground, Shape } from './cluster';
+import { underLoad } from './load';
 import type { Order } from './order';
 import { differsFrom, isSameProduct, keep, productTried, recorded, undisturbed, whole } from './reference';
 import type { Undisturbed } from './reference';
@@ -134,25 +135,29 @@ async function onePass(
       );
   };
   const failures: string[] = [];
+  const lost: string[] = [];
+  const inUse = shape === 'upgrade' || shape === 'rotate-ca';
   let chain: Chain = { starts: 0, failures, through: true };
   for (const run of ground.runs) {
     if (!chain.through) break;
     if (chain.starts > 0) await whole(ground);
     const kill = { when, run, ...(only === undefined ? {} : { only }) };
     order(ground.master, Date.now() > until ? {} : { kill });
+    const perform = (): Promise<Chain> =>
+      startUntilThrough(ground.master, ground.flags, progress, text => {
+        report(`${trial}: a start failed by itself: ${text}`);
+      });
     const {
       starts,
       through,
       failures: more,
-    } = await startUntilThrough(ground.master, ground.flags, progress, text => {
-      report(`${trial}: a start failed by itself: ${text}`);
-    });
+    } = await (inUse ? underLoad(ground, { lost, report }, perform) : perform());
     failures.push(...more);
     chain = { starts: chain.starts + starts, failures, through };
   }
   await joining.stop();
   order(ground.master, {});
-  const differs = chain.through ? await comesToTheSame(ground, reference) : [];
+  const differs = [...lost, ...(chain.through ? await comesToTheSame(ground, reference) : [])];
   // Where this pass was begun in an earlier run, each kill had a start of its own.
   return { ground, chain: { ...chain, starts: chain.starts + before }, differs };
 }

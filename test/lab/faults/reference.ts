@@ -11,6 +11,8 @@ import {
 } from 'node:fs';
 import { join, relative } from 'node:path';
 import { bundleFolder, root } from '../../../scripts/layout';
+import { wantedReleases } from '../artifacts/releases';
+import { labRuntime } from '../installer';
 import { until } from '../lab';
 import type { Lab } from '../lab';
 import { becomesWhole } from '../scenarios/masters-state';
@@ -64,7 +66,8 @@ export function productTried(): string {
     cwd: root,
     encoding: 'utf8',
   });
-  const hash = createHash('sha256');
+  // Nor does what was found with another container runtime or release.
+  const hash = createHash('sha256').update([labRuntime, ...wantedReleases()].join(' '));
   for (const path of programParts.flatMap(part => filesBelow(join(bundleFolder, part)))) {
     hash.update(`${relative(bundleFolder, path)}\0`).update(readFileSync(path));
   }

@@ -2,14 +2,15 @@ import { expect } from 'vitest';
 import { dnsOnly } from '../hosts/dns';
 import { until } from '../lab';
 import type { LabHost } from '../lab';
-import { home, kubectl } from './support';
+import { expectKnownImages } from './known-images';
+import { kubectl } from './support';
 
 const etcdPki = '/etc/kubernetes/pki/etcd';
 
 /** Asserts that the single master is what was promised: Ready, its etcd and tiller answering over TLS to whom they should, and to nobody else. */
 export async function expectWorkingMaster(
   host: LabHost,
-  options: { readonly tiller: boolean; readonly workers?: readonly string[] },
+  options: { readonly tiller: boolean; readonly workers?: readonly string[]; readonly flags?: string },
 ): Promise<void> {
   const nodes = [host.name, ...(options.workers ?? [])];
   await kubectl(
@@ -24,25 +25,7 @@ export async function expectWorkingMaster(
   expect(pods).toMatch(/kube-proxy\S*\s+1\/1\s+Running/);
   if (options.tiller) await expectTiller(host);
   else expect(pods).not.toContain('tiller');
-}
-
-/** Each image that a host has pulled, with its digest. */
-const pulledImages = `if rpm --quiet -q docker
-then docker images --digests --format '{{.Repository}}:{{.Tag}} {{.Digest}}'
-else ctr --namespace k8s.io images ls | awk '$1 !~ /@|^sha256:|^REF$/ { print $1, $3 }'
-fi | grep -v /lab-probe:`;
-
-/** Asserts that the hosts of a cluster have pulled exactly the images that `images verify` names with the flags of its installation. */
-export async function expectKnownImages(hosts: readonly LabHost[], flags = ''): Promise<void> {
-  const [host] = hosts;
-  const verify = `cd ${home} && ./kube-el7-install images verify --output json ${flags}`;
-  const { images } = JSON.parse((await host?.succeed(verify)) ?? '') as {
-    readonly images: readonly { readonly image: string; readonly digest: string }[];
-  };
-  const pulled = await Promise.all(hosts.map(one => one.succeed(pulledImages)));
-  const known = images.map(({ image, digest }) => `${image} ${digest}`);
-  const found = pulled.flatMap(lines => lines.trim().split('\n'));
-  expect([...new Set(found)].sort()).toEqual([...new Set(known)].sort());
+  await expectKnownImages([host], options.flags);
 }
 
 async function expectEtcd(host: LabHost): Promise<void> {

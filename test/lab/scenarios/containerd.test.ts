@@ -2,7 +2,7 @@ import { beforeAll, describe, expect, test } from 'vitest';
 import type { CisReport } from '../../../source/commands/doctor/cis';
 import { Lab } from '../lab';
 import type { LabHost } from '../lab';
-import { expectKnownImages, expectServiceReachable, expectWorkingMaster } from './cluster';
+import { expectServiceReachable, expectWorkingMaster } from './cluster';
 import {
   complaint,
   eventsOfType,
@@ -28,7 +28,6 @@ describe('a hardened single master with containerd, from a registry with a CA an
   test('is installed, and no docker with it', async () => {
     expect(complaint(await install(master))).toBe('');
     await expectWorkingMaster(master, { tiller: false });
-    await expectKnownImages([master]);
     const runtimes = await kubectl(
       master,
       "get nodes -o jsonpath='{.items[*].status.nodeInfo.containerRuntimeVersion}'",

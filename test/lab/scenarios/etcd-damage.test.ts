@@ -1,6 +1,7 @@
 import { gunzipSync } from 'node:zlib';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { LogReader, type LogState } from '../../../source/commands/restore/wal/log';
+import { labRuntime } from '../installer';
 import { Lab, until } from '../lab';
 import type { LabHost } from '../lab';
 import { doctorCodes } from './doctor-faults';
@@ -18,6 +19,22 @@ const TLS = ['cacert /etc/kubernetes/pki/etcd/ca.crt', 'cert /etc/kubernetes/pki
   .map(one => `--${one}`)
   .join(' ');
 
+/** Shell commands for etcd's containers. */
+const ETCD = {
+  docker: {
+    exec: 'docker exec $(docker ps --quiet --filter name=k8s_etcd_etcd-cluster)',
+    running: 'docker ps --quiet --filter name=k8s_.*_etcd-cluster',
+    remove: 'docker ps --all --quiet --filter name=k8s_.*_etcd-cluster | xargs -r docker rm --force',
+    state: "docker ps --all --filter name=k8s_etcd_etcd-cluster --format '{{.Status}}' | head -n 1",
+  },
+  containerd: {
+    exec: `ctr --namespace k8s.io tasks exec --exec-id save $(crictl ps --quiet | grep ^$(crictl ps | awk '$3 == "etcd" { print $1 }'))`,
+    running: 'crictl ps | grep etcd-cluster',
+    remove: "crictl pods | awk '/etcd-cluster/ { print $1 }' | xargs -r crictl rmp",
+    state: `crictl ps --all | awk '$3 == "etcd" { print $4, $2 }' | sort -n | tail -n 1 | cut -d' ' -f2`,
+  },
+}[labRuntime];
+
 /** A real etcd damages nothing by itself: what a disk does to its data is done by hand here, and what is told is compared with what etcd does. */
 describe('a single master whose etcd has damaged data', () => {
   let lab: Lab;
@@ -26,13 +43,10 @@ describe('a single master whose etcd has damaged data', () => {
   beforeAll(async () => {
     lab = await Lab.open(undefined, console.log);
     master = await standingMaster(lab);
-    const container = (await master.succeed('docker ps --quiet --filter name=k8s_etcd_etcd-cluster')).trim();
     const client = TLS.replace('--cert ', '--cert=')
       .replace('--key ', '--key=')
       .replace('--cacert ', '--cacert=');
-    await master.succeed(
-      `docker exec --env ETCDCTL_API=3 ${container} etcdctl ${client} snapshot save /var/lib/etcd/nightly.db`,
-    );
+    await master.succeed(`${ETCD.exec} etcdctl ${client} snapshot save /var/lib/etcd/nightly.db`);
     await master.succeed(
       `mkdir -p -m 700 ${SNAPSHOTS} && mv /var/lib/etcd/nightly.db ${SNAPSHOTS}/nightly.db`,
     );
@@ -120,13 +134,9 @@ describe('a single master whose etcd has damaged data', () => {
 async function end(host: LabHost): Promise<void> {
   for (const pod of PODS)
     await host.succeed(`cd ${MANIFESTS} && if [ -e ${pod} ]; then mv ${pod} .${pod}; fi`);
-  await until('etcd to end', 60_000, () =>
-    host.succeed('test -z "$(docker ps --quiet --filter name=k8s_.*_etcd-cluster)"'),
-  );
+  await until('etcd to end', 60_000, () => host.succeed(`test -z "$(${ETCD.running})"`));
   // The kubelet may be removing the same containers.
-  await until("etcd's containers to be gone", 60_000, () =>
-    host.succeed('docker ps --all --quiet --filter name=k8s_.*_etcd-cluster | xargs -r docker rm --force'),
-  );
+  await until("etcd's containers to be gone", 60_000, () => host.succeed(ETCD.remove));
 }
 
 async function begin(host: LabHost, pods: readonly string[]): Promise<void> {
@@ -159,10 +169,8 @@ async function outcome(host: LabHost): Promise<string> {
   return until('etcd to be healthy, or to end', 90_000, async () => {
     const health = await host.run(`curl --silent --max-time 2 ${TLS} https://127.0.0.1:2379/health`);
     if (/"health":\s*"true"/.test(health.stdout)) return 'healthy';
-    const state = await host.succeed(
-      "docker ps --all --filter name=k8s_etcd_etcd-cluster --format '{{.Status}}' | head -n 1",
-    );
-    if (state.startsWith('Exited')) return 'ended';
+    const state = await host.succeed(ETCD.state);
+    if (/^exited/i.test(state)) return 'ended';
     throw new Error(state);
   });
 }

@@ -30,7 +30,7 @@ const cases: readonly Case[] = [
       [
         'packages',
         'warning',
-        /^yum's configuration excludes kernel, docker, kubelet-1\.20\.2, kubernetes-cni-/,
+        /^yum's configuration excludes kernel, (docker, )?kubelet-1\.20\.2, kubernetes-cni-/,
       ],
     ],
   },

@@ -1,6 +1,7 @@
 import { fileURLToPath } from 'node:url';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { patiently } from '../patience';
+import { labRuntime } from '../installer';
 import { Lab, until } from '../lab';
 import type { LabHost } from '../lab';
 import { complaint, eventsOfType, freshHost, install } from './support';
@@ -13,7 +14,7 @@ const scripts = ['bare-install.sh', 'bare-flannel.sh'].map(name =>
   fileURLToPath(new URL(`../${name}`, import.meta.url)),
 );
 
-/** kubeadm's own way, with nothing but its flags for the lab's registry: a stacked etcd, in the host's docker. */
+/** kubeadm's own way, with nothing but its flags for the lab's registry: a stacked etcd, in the host's container runtime. */
 function kubeadmConfiguration(lab: Lab, host: LabHost): string {
   return [
     'apiVersion: kubeadm.k8s.io/v1beta2',
@@ -63,7 +64,9 @@ describe('a master that another tool made', () => {
     const image = `${lab.registry.plain}/etcd:3.4.23`;
     const etcdctl = (words: string) =>
       master.succeed(
-        `docker run --rm --network none --env ETCDCTL_API=3 --volume ${folder}:/kept --entrypoint etcdctl ${image} ${words}`,
+        labRuntime === 'docker'
+          ? `docker run --rm --network none --volume ${folder}:/kept --entrypoint etcdctl ${image} ${words}`
+          : `ctr --namespace k8s.io run --rm --mount type=bind,src=${folder},dst=/kept,options=rbind:rw ${image} kept etcdctl ${words}`,
         { timeoutMs: 5 * minutes },
       );
     const noted = JSON.parse(await master.read(`${folder}/etcd.json`)) as { readonly revision: number };
@@ -107,9 +110,12 @@ describe('a master that another tool made', () => {
 
   test('by commands alone, under the names that this product uses, is reset only with the loss accepted, and saved first', async () => {
     for (const script of scripts) await master.copyIn(script, '/root/');
-    await master.succeed(`bash /root/bare-install.sh ${lab.registry.plain} ${lab.kubernetesVersion}`, {
-      timeoutMs: patiently(10 * minutes),
-    });
+    await master.succeed(
+      `bash /root/bare-install.sh ${lab.registry.plain} ${lab.kubernetesVersion} ${labRuntime}`,
+      {
+        timeoutMs: patiently(10 * minutes),
+      },
+    );
     await refusedThenReset('made-by-hand', '/etc/kubernetes/manifests/etcd-init.yaml');
   });
 

@@ -62,7 +62,7 @@ describe('a single master by keyboard at 80×24, from a registry over TLS with a
     screens.push(summary);
     await terminal.press('q');
     expect(['', '0']).toContain(await terminal.ended());
-    await expectWorkingMaster(master, { tiller: false });
+    await expectWorkingMaster(master, { tiller: false, flags: `--docker-registry ${lab.registry.tls}` });
   });
 
   test('no screen is wider than 80 or shows a secret', async () => {

@@ -63,15 +63,26 @@ async function expectEtcd(from: LabHost, masters: readonly LabHost[]): Promise<v
   }
 }
 
+/** The label and the taint of a master; which of the two it has depends on the version. */
+const ROLE = /^node-role\.kubernetes\.io\/(master|control-plane)$/;
+
+interface ListedNode {
+  readonly metadata: { readonly name: string; readonly labels: object };
+  readonly spec: { readonly taints?: readonly { readonly key: string; readonly effect: string }[] };
+}
+
 /** Asserts that each of these hosts, and no other node, is a master whose apiserver answers with a certificate of its own. */
 async function expectMasters(from: LabHost, masters: readonly LabHost[]): Promise<void> {
   const names = masters.map(host => host.name).sort();
-  const listed = await kubectl(
-    from,
-    'get nodes -l node-role.kubernetes.io/master= -o jsonpath=\'{range .items[*]}{.metadata.name} {.spec.taints[?(@.key=="node-role.kubernetes.io/master")].effect}{"\\n"}{end}\'',
-  );
+  const { items } = JSON.parse(await kubectl(from, 'get nodes -o json')) as { items: readonly ListedNode[] };
+  const labelled = items.filter(({ metadata }) => Object.keys(metadata.labels).some(key => ROLE.test(key)));
   assert.deepEqual(
-    listed.trim().split('\n').sort(),
+    labelled
+      .map(
+        ({ metadata, spec }) =>
+          `${metadata.name} ${spec.taints?.find(({ key }) => ROLE.test(key))?.effect ?? ''}`,
+      )
+      .sort(),
     names.map(name => `${name} NoSchedule`),
   );
   for (const host of masters) {

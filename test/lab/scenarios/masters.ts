@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { hasCurrentInstaller, installerDirectory, placeInstaller } from '../installer';
 import { until } from '../lab';
 import type { Face, Lab, LabHost, Made } from '../lab';
+import { expectKnownImages } from './known-images';
 import { becomesWhole } from './masters-state';
 import { complaint, furtherHost, install, powerOffOthers, writeVariables } from './support';
 import type { InstallRun, Site } from './support';
@@ -78,6 +79,7 @@ export async function installAndJoin(nodes: Nodes, options: string): Promise<Ins
     return run;
   });
   const [run] = await Promise.all([ended, joined]);
+  await expectKnownImages([master, ...joining(nodes)], options.replace(/--bundle \S+/, ''));
   return run;
 }
 

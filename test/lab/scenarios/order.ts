@@ -2,8 +2,10 @@
 export interface Group {
   readonly files: readonly string[];
   readonly seconds: number;
-  /** With docker, or with containerd if KUBE_EL7_LAB_RUNTIME names it; the others always have the same runtime. */
-  readonly anyRuntime?: true;
+  /** It continues with the cluster of the group before it, and so has the same container runtime. */
+  readonly continues?: true;
+  /** It is about this runtime. */
+  readonly only?: 'docker' | 'containerd';
 }
 
 /**
@@ -11,19 +13,24 @@ export interface Group {
  */
 export const SCENARIOS: readonly Group[] = [
   { files: ['single-master', 'support-bundle', 'etcd-damage'], seconds: 280 },
-  // The next one goes on with this cluster.
-  { files: ['three-masters'], seconds: 600, anyRuntime: true },
-  { files: ['recovery'], seconds: 700, anyRuntime: true },
-  { files: ['containerd'], seconds: 250 },
+  { files: ['three-masters'], seconds: 600 },
+  { files: ['recovery'], seconds: 700, continues: true },
+  { files: ['containerd'], seconds: 250, only: 'containerd' },
   { files: ['preflight'], seconds: 90 },
   { files: ['faces'], seconds: 90 },
-  { files: ['undo'], seconds: 300, anyRuntime: true },
+  { files: ['undo'], seconds: 300 },
   { files: ['foreign-cluster'], seconds: 180 },
-  { files: ['single-master-vip'], seconds: 200, anyRuntime: true },
-  { files: ['detach'], seconds: 150, anyRuntime: true },
-  { files: ['keyboard'], seconds: 90, anyRuntime: true },
-  { files: ['hosts'], seconds: 100 },
+  { files: ['single-master-vip'], seconds: 200 },
+  { files: ['detach'], seconds: 150 },
+  { files: ['keyboard'], seconds: 90 },
+  { files: ['hosts'], seconds: 100, only: 'docker' },
 ];
+
+/** The container runtime of the group at an index. Groups take turns, and the next seed gives each the other one. */
+export function runtimeOf(index: number, seed: number): 'docker' | 'containerd' {
+  const turn = SCENARIOS.slice(0, index + 1).filter(({ continues }) => continues !== true).length;
+  return (turn + seed) % 2 === 0 ? 'containerd' : 'docker';
+}
 
 /** The path of a scenario, from the project's folder. */
 export function pathOf(name: string): string {

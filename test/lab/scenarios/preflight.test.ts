@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { Finding } from '../../../source/engine/check';
+import { labRuntime } from '../installer';
 import { Lab } from '../lab';
 import type { LabHost } from '../lab';
 import { eventsOfType, fileTimes, freshHost, home, install, writeVariables } from './support';
@@ -89,11 +90,11 @@ const faults: readonly Fault[] = [
     mends: 'systemctl stop taken',
   },
   {
-    check: 'docker',
+    check: labRuntime,
     level: 'fatal',
     message: /masked/,
-    breaks: 'ln -s /dev/null /etc/systemd/system/docker.service && systemctl daemon-reload',
-    mends: 'rm /etc/systemd/system/docker.service && systemctl daemon-reload',
+    breaks: `ln -s /dev/null /etc/systemd/system/${labRuntime}.service && systemctl daemon-reload`,
+    mends: `rm /etc/systemd/system/${labRuntime}.service && systemctl daemon-reload`,
   },
   {
     check: 'disk-space',
@@ -126,9 +127,9 @@ const faults: readonly Fault[] = [
   {
     check: 'packages',
     level: 'warning',
-    message: /excludes docker, kubelet-1\.20\.2.* ignores excludes/,
+    message: /excludes (docker|containerd\.io), kubelet-1\.20\.2.* ignores excludes/,
     breaks:
-      "cp /etc/dnf/dnf.conf /root/ && printf 'exclude=docker*1.20* docker*\\n    kubelet\\n' >>/etc/dnf/dnf.conf",
+      "cp /etc/dnf/dnf.conf /root/ && printf 'exclude=docker*1.20* docker* containerd*\\n    kubelet\\n' >>/etc/dnf/dnf.conf",
     mends: 'mv /root/dnf.conf /etc/dnf/dnf.conf',
   },
   {
@@ -157,7 +158,7 @@ const faults: readonly Fault[] = [
     check: 'xfs',
     level: 'fatal',
     message: /XFS with ftype=0/,
-    breaks: `${standIn('findmnt', 'xfs /var/lib/docker')} && ${standIn('xfs_info', 'naming =version 2 bsize=4096 ascii-ci=0 ftype=0')}`,
+    breaks: `${standIn('findmnt', `xfs /var/lib/${labRuntime}`)} && ${standIn('xfs_info', 'naming =version 2 bsize=4096 ascii-ci=0 ftype=0')}`,
     mends: 'umount "$(command -v findmnt)" "$(command -v xfs_info)"',
   },
   {

@@ -7,6 +7,7 @@ import { Writer } from '../watch/writer';
 import { joinInPlace, newMasters, prepareNew, three, wholeMasters } from './masters';
 import type { Wanted } from './masters';
 import { dnsComesApart } from './dns-hosts';
+import { expectKnownImages } from './known-images';
 import { becomesWhole } from './masters-state';
 import { install } from './support';
 import type { InstallRun } from './support';
@@ -99,6 +100,7 @@ export class Standing {
     await this.writer.writesAfter(Date.now());
     await this.prober.answersAfter(Date.now());
     for (const { address } of this.masters) expect(await this.writer.lost({ address })).toEqual([]);
+    await expectKnownImages(this.masters, `--vip ${this.lab.vip.name}`);
     const away = this.prober.longestAbsence(since);
     console.log(
       `${what}: API away for ${String(away.ms)} ms at most, from ${new Date(away.from).toISOString()} (${away.met.join('; ') || 'a slow answer'}), ` +

@@ -38,7 +38,7 @@ describe('a single master with a VIP', () => {
     watch = new AddressWatch(lab.vip.address, nodes.masters);
     const flags = `--vip ${lab.vip.address}`;
     await installAndJoin(nodes, flags);
-    await expectWorkingMaster(first(nodes), { tiller: false, workers: names.workers });
+    await expectWorkingMaster(first(nodes), { tiller: false, workers: names.workers, flags });
     expect(watch.now.owners).toEqual(names.masters);
     await expectEndpoint(nodes, { address: lab.vip.address });
     const image = await kubectl(
@@ -61,7 +61,7 @@ describe('a single master with a VIP', () => {
       value => value.name === '--platform',
     );
     expect(platform).toMatchObject({ value: 'aws', source: expect.stringContaining('Amazon EC2') as string });
-    await expectWorkingMaster(first(nodes), { tiller: false, workers: names.workers });
+    await expectWorkingMaster(first(nodes), { tiller: false, workers: names.workers, flags });
     await expectEndpoint(nodes, { name: balancer.name });
     expect(await first(nodes).succeed('ls -A /etc/kubernetes')).not.toContain('keepalived');
     expect(await kubectl(first(nodes), 'get pods -A -o name')).not.toContain('keepalived');

@@ -1,8 +1,9 @@
 import { beforeAll, describe, expect, test } from 'vitest';
 import { Lab, until } from '../lab';
 import type { LabHost } from '../lab';
-import { expectKnownImages, expectServiceReachable, expectWorkingMaster } from './cluster';
+import { expectServiceReachable, expectWorkingMaster } from './cluster';
 import { dnsComesApart } from './dns-hosts';
+import { expectKnownImages } from './known-images';
 import { expectNoSecrets, watchArguments } from './secrets';
 import { complaint, eventsOfType, fileTimes, furtherHost, home, install, kubectl } from './support';
 import type { InstallRun } from './support';
@@ -31,10 +32,6 @@ describe('a single master, with --yes --output json and a token of the operator'
 
   test('leaves a Ready node, etcd and tiller that answer over TLS to whom they should only', async () => {
     await expectWorkingMaster(master, { tiller: true });
-  });
-
-  test('has pulled exactly the images that `images verify` names', async () => {
-    await expectKnownImages([master]);
   });
 
   test('shows no key and no token in events, journal, logs or the argument list of any process', async () => {
@@ -143,5 +140,9 @@ describe('a single master, with --yes --output json and a token of the operator'
     await until('the apiserver to answer', 120_000, async () => {
       expect(await kubectl(master, 'get --raw /healthz')).toBe('ok');
     });
+  });
+
+  test('has pulled exactly the images that `images verify` names', async () => {
+    await expectKnownImages([master, lab.host('worker1')]);
   });
 });

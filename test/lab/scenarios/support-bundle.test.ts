@@ -9,7 +9,7 @@ const everyKey =
   "find /etc/kubernetes /var/lib/kubelet/pki /root/.helm /var/lib/kube-el7-install -name '*.key' -o -name '*.pem'";
 
 /** Every real secret of a host, and where it comes from: each line of each key, keys in base64, tokens, passwords. */
-async function secretsOf(host: LabHost): Promise<readonly string[]> {
+async function secretsOf(host: LabHost, { username, password }: Lab['registry']): Promise<readonly string[]> {
   const keys = (
     await host.succeed(
       `for file in $(${everyKey}); do sed -n '/BEGIN.*PRIVATE KEY/,/END/p' $file; echo; done`,
@@ -21,13 +21,10 @@ async function secretsOf(host: LabHost): Promise<readonly string[]> {
   const encoded = await host.succeed(
     "grep -ho 'client-key-data: .*' /etc/kubernetes/*.conf /root/.kube/config | sort -u | cut -d' ' -f2",
   );
-  const login = await host.succeed(
-    'grep -ho \'"auth": *"[^"]*\' /root/.docker/config.json | cut -d\'"\' -f4',
-  );
+  const login = Buffer.from(`${username}:${password}`).toString('base64');
   const tokens = await host.succeed(
     "grep -hoE '[a-z0-9]{6}\\.[a-z0-9]{16}' /var/lib/kube-el7-install/join-worker /var/lib/kube-el7-install/bootstrap-token | sort -u",
   );
-  const password = Buffer.from(login.trim(), 'base64').toString().split(':').slice(1).join(':');
   const whole = [...tokens.split('\n'), login, password].map(text => text.trim());
   return [
     ...keys.flatMap(body => body.split('\n')),
@@ -67,10 +64,11 @@ async function bundleOf(
 }
 
 describe('a bundle of a real master', () => {
+  let lab: Lab;
   let master: LabHost;
 
   beforeAll(async () => {
-    const lab = await Lab.open(undefined, console.log);
+    lab = await Lab.open(undefined, console.log);
     master = await standingMaster(lab);
   });
 
@@ -81,7 +79,7 @@ describe('a bundle of a real master', () => {
 
   test('has everything and no secret', async () => {
     const { text, index } = await bundleOf(master, 'whole');
-    const secrets = await secretsOf(master);
+    const secrets = await secretsOf(master, lab.registry);
     expect(secrets.length).toBeGreaterThan(300);
     expect(secrets.filter(secret => text.includes(secret))).toEqual([]);
     for (const name of [
@@ -115,7 +113,7 @@ describe('a bundle of a real master', () => {
       if (code === 0) throw new Error('it still answers');
     });
     const { text, index } = await bundleOf(master, 'stopped');
-    const secrets = await secretsOf(master);
+    const secrets = await secretsOf(master, lab.registry);
     expect(secrets.filter(secret => text.includes(secret))).toEqual([]);
     expect(index).toMatch(/^ {2}cluster\/pods: .*(refused|connect|exit code)/m);
     expect(index).toMatch(/^ +\d+ {2}etcd\/10\.\S+-health$/m);

@@ -5,9 +5,10 @@ import { AddressWatch } from '../watch/address';
 import { administratorAccess } from '../watch/api';
 import { PodProber } from '../watch/pod-prober';
 import { Writer } from '../watch/writer';
-import { expectKnownImages, expectServiceReachable } from './cluster';
+import { expectServiceReachable } from './cluster';
 import { expectDnsApart } from './dns-hosts';
 import { expectEndpoint } from './endpoint';
+import { expectKnownImages } from './known-images';
 import { nextToLose, surviveIsolation, survivePowerCut } from './loss';
 import type { Cluster } from './loss';
 import { first, freshNodes, joinAll, joining, namesOf, siteFaces, three } from './masters';
@@ -77,7 +78,6 @@ describe('three masters and a worker, behind a VIP that is a host name', () => {
     expect(eventsOfType(run.events, 'run-started')[0]?.resumed).toBe(true);
     await expectDnsApart(master());
     await becomesWhole(master(), cluster.masters, cluster.workers);
-    await expectKnownImages([...cluster.masters, ...cluster.workers], topology);
   });
 
   test('have lost no write that was acknowledged while etcd grew from one member to three', async () => {
@@ -168,6 +168,10 @@ describe('three masters and a worker, behind a VIP that is a host name', () => {
 
   test("survive that the VIP's owner is cut off the network, and it writes nothing meanwhile", async () => {
     await surviveIsolation(cluster);
+  });
+
+  test('have pulled exactly the images that `images verify` names', async () => {
+    await expectKnownImages([...cluster.masters, ...cluster.workers], topology);
   });
 
   test('have lost no acknowledged write in all that', async () => {

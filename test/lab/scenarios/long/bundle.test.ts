@@ -11,7 +11,6 @@ import { Writer } from '../../watch/writer';
 import { createBundles, cutOff, give } from '../closed-site';
 import { first, freshNodes, installAndJoin, joining, joinInPlace, namesOf, three } from '../masters';
 import type { Nodes } from '../masters';
-import { expectKnownImages } from '../cluster';
 import { becomesWhole } from '../masters-state';
 import { complaint, eventsOfType, install, kubectl } from '../support';
 import type { Site } from '../support';
@@ -56,7 +55,6 @@ describe.each(['docker', 'containerd'])('a closed site with %s', runtime => {
     const options = `--vip ${lab.vip.name} --masters ${namesOf(nodes.masters)}`;
     await installAndJoin(nodes, `--bundle ../site.tar ${options}`);
     await becomesWhole(first(nodes), nodes.masters, nodes.workers);
-    await expectKnownImages([first(nodes), ...joining(nodes)], options);
     const again = await install(first(nodes), `--yes --output json ${options}`);
     expect(complaint(again)).toBe('');
     expect(eventsOfType(again.events, 'change-started')).toEqual([]);

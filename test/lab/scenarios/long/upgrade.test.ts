@@ -1,32 +1,17 @@
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { renamedVersion as version } from '../../artifacts/images';
+import { beforeAll, describe, expect, test } from 'vitest';
+import { upgradeVersions, wantedReleases } from '../../artifacts/releases';
 import { Lab, until } from '../../lab';
 import type { LabHost } from '../../lab';
-import { administratorAccess } from '../../watch/api';
-import { ApiProber } from '../../watch/prober';
-import { Writer } from '../../watch/writer';
-import {
-  first,
-  freshNodes,
-  installAndJoin,
-  joining,
-  joinInPlace,
-  namesOf,
-  prepareNew,
-  three,
-} from '../masters';
+import { expectInstalled, expectNothingLost, inUse, versionsOf } from '../in-use';
+import { expectKnownImages } from '../known-images';
+import { first, freshNodes, installAndJoin, joining, joinInPlace, prepareNew } from '../masters';
 import type { Nodes } from '../masters';
 import { becomesWhole } from '../masters-state';
 import { authorize, know, siteKey } from '../ssh-keys';
-import { complaint, eventsOfType, home, install, kubectl, writeVariables } from '../support';
+import { complaint, eventsOfType, home, install, kubectl } from '../support';
 import { InstallUnderWay, stepEnded } from '../under-way';
 
-const before = '1.20.2';
-
-const versionsOf = async (host: LabHost): Promise<readonly string[]> =>
-  (await kubectl(host, `get nodes -o jsonpath='{.items[*].status.nodeInfo.kubeletVersion}'`))
-    .trim()
-    .split(' ');
+const { from: before, to: version } = upgradeVersions();
 
 /** The images of the control plane's pods and of kube-proxy, each once; finished Jobs have older ones. */
 async function imagesOf(host: LabHost): Promise<readonly string[]> {
@@ -66,15 +51,7 @@ async function upgradeUntil(host: LabHost, step: string): Promise<void> {
   await running.ended();
 }
 
-/** With its version in the variables file, the installer finds a cluster that it has nothing to do for. */
-async function expectInstalled(lab: Lab, host: LabHost, options: string, wanted = version): Promise<void> {
-  await writeVariables(lab, host, { variables: { KUBE_VERSION: wanted } });
-  expect(complaint(await install(host, `--yes --output json ${options}`))).toBe('');
-  const again = await install(host, `--yes --output json ${options}`);
-  expect(eventsOfType(again.events, 'change-started')).toEqual([]);
-}
-
-describe('a single master with a worker', () => {
+describe.skipIf(wantedReleases().length > 0)('a single master with a worker', () => {
   let lab: Lab;
   let nodes: Nodes;
 
@@ -116,54 +93,9 @@ describe('a single master with a worker', () => {
     const undo = await first(nodes).run(`cd ${home} && ./kube-el7-install undo --yes`);
     expect(undo.code).toBe(2);
     expect(undo.stdout).toContain('upgraded the cluster');
-    await expectInstalled(lab, first(nodes), '');
+    await expectInstalled(lab, first(nodes), '', version);
   });
 });
-
-interface InUse {
-  readonly lab: Lab;
-  readonly nodes: Nodes;
-  readonly options: string;
-  readonly writer: Writer;
-  readonly prober: ApiProber;
-}
-
-/** Three masters and workers for all tests of a group, while somebody writes and asks the API all the time. */
-function inUse(...workers: readonly string[]): () => InUse {
-  let cluster: InUse | undefined;
-  beforeAll(async () => {
-    const lab = await Lab.open(undefined, console.log);
-    const nodes = await freshNodes(lab, { masters: three, workers }, { prepared: true });
-    const options = `--vip ${lab.vip.name} --masters ${namesOf(nodes.masters)}`;
-    await installAndJoin(nodes, options);
-    await becomesWhole(first(nodes), nodes.masters, nodes.workers);
-    const access = await administratorAccess(first(nodes), lab.vip);
-    const writer = await Writer.start(access);
-    cluster = { lab, nodes, options, writer, prober: await ApiProber.start(access) };
-  });
-  afterAll(async () => {
-    await cluster?.writer.stop();
-    await cluster?.prober.stop();
-  });
-  return () => {
-    if (cluster === undefined) throw new Error('it is raised before the first test');
-    return cluster;
-  };
-}
-
-/** Asserts that all masters have all that was acknowledged, and says how long nobody was served since then. */
-async function expectNothingLost(
-  { nodes, writer, prober }: InUse,
-  what: string,
-  since: number,
-): Promise<void> {
-  await writer.writesAfter(Date.now());
-  for (const { address } of nodes.masters) expect(await writer.lost({ address })).toEqual([]);
-  console.log(
-    `${what}: API away for ${String(prober.longestAbsence(since).ms)} ms at most, ` +
-      `longest pause between writes ${String(writer.longestPause(since).ms)} ms`,
-  );
-}
 
 describe('three masters and two workers, in use', () => {
   const cluster = inUse('worker1', 'worker2');
@@ -203,7 +135,7 @@ describe('three masters and two workers, in use', () => {
       await authorize(master, host);
       await know(master, host);
     }
-    await kubectl(master, `create deployment moved --image=${lab.registry.plain}/pause:3.2 --replicas=2`);
+    await kubectl(master, `create deployment moved --image=${lab.registry.plain}/lab-probe:1 --replicas=2`);
     await kubectl(master, 'rollout status deployment moved --timeout=120s');
     const flags = `--ssh --ssh-key ${siteKey} --yes --output json`;
     const run = await install(master, `upgrade ${version} ${flags}`);
@@ -214,6 +146,8 @@ describe('three masters and two workers, in use', () => {
     expect(await kubectl(master, `get nodes -o jsonpath='{.items[*].spec.unschedulable}'`)).toBe('');
     await becomesWhole(master, nodes.masters, nodes.workers);
     await expectNothingLost(cluster(), 'kubelets that are upgraded', since);
+    const both = [before, version].map(one => `${cluster().options} --kube-version ${one}`);
+    await expectKnownImages([master, ...joining(nodes)], ...both);
   });
 });
 
@@ -238,6 +172,6 @@ describe('three masters and a worker, one of which is destroyed while they are u
     await expectImages(master);
     await expectRestored(nodes);
     await expectNothingLost(cluster(), 'a master destroyed during an upgrade', since);
-    await expectInstalled(lab, master, options);
+    await expectInstalled(lab, master, options, version);
   });
 });

@@ -1,0 +1,31 @@
+import { administratorAccess } from '../watch/api';
+import { ApiProber } from '../watch/prober';
+import { Writer } from '../watch/writer';
+import type { Ground } from './cluster';
+
+/** Does something while clients write and query the API. Adds a line to `lost` for each master that lacks an acknowledged write. */
+export async function underLoad<Result>(
+  { lab, master, nodes }: Ground,
+  { lost, report }: { readonly lost: string[]; readonly report: (line: string) => void },
+  perform: () => Promise<Result>,
+): Promise<Result> {
+  const access = await administratorAccess(master, lab.vip);
+  const [writer, prober] = [await Writer.start(access), await ApiProber.start(access)];
+  const since = Date.now();
+  try {
+    const result = await perform();
+    await writer.writesAfter(Date.now());
+    for (const { name, address } of nodes.masters) {
+      const { length } = await writer.lost({ address });
+      if (length > 0) lost.push(`${name} lacks ${String(length)} acknowledged writes`);
+    }
+    report(
+      `${String(writer.counts.acknowledged)} writes acknowledged, longest pause ${String(writer.longestPause(since).ms)} ms; ` +
+        `API away for ${String(prober.longestAbsence(since).ms)} ms at most`,
+    );
+    return result;
+  } finally {
+    await writer.stop();
+    await prober.stop();
+  }
+}

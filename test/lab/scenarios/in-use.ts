@@ -1,0 +1,74 @@
+import { afterAll, beforeAll, expect } from 'vitest';
+import { Lab } from '../lab';
+import type { LabHost } from '../lab';
+import { administratorAccess } from '../watch/api';
+import { ApiProber } from '../watch/prober';
+import { Writer } from '../watch/writer';
+import { first, freshNodes, installAndJoin, namesOf, three } from './masters';
+import type { Nodes } from './masters';
+import { becomesWhole } from './masters-state';
+import { complaint, eventsOfType, install, kubectl, writeVariables } from './support';
+
+interface InUse {
+  readonly lab: Lab;
+  readonly nodes: Nodes;
+  readonly options: string;
+  readonly writer: Writer;
+  readonly prober: ApiProber;
+}
+
+/** Three masters and workers for all tests of a group, while somebody writes and asks the API all the time. */
+export function inUse(...workers: readonly string[]): () => InUse {
+  let cluster: InUse | undefined;
+  beforeAll(async () => {
+    const lab = await Lab.open(undefined, console.log);
+    const nodes = await freshNodes(lab, { masters: three, workers }, { prepared: true });
+    const options = `--vip ${lab.vip.name} --masters ${namesOf(nodes.masters)}`;
+    await installAndJoin(nodes, options);
+    await becomesWhole(first(nodes), nodes.masters, nodes.workers);
+    const access = await administratorAccess(first(nodes), lab.vip);
+    const writer = await Writer.start(access);
+    cluster = { lab, nodes, options, writer, prober: await ApiProber.start(access) };
+  });
+  afterAll(async () => {
+    await cluster?.writer.stop();
+    await cluster?.prober.stop();
+  });
+  return () => {
+    if (cluster === undefined) throw new Error('it is raised before the first test');
+    return cluster;
+  };
+}
+
+/** Asserts that all masters have all that was acknowledged, and says how long nobody was served since then. */
+export async function expectNothingLost(
+  { nodes, writer, prober }: InUse,
+  what: string,
+  since: number,
+): Promise<void> {
+  await writer.writesAfter(Date.now());
+  for (const { address } of nodes.masters) expect(await writer.lost({ address })).toEqual([]);
+  console.log(
+    `${what}: API away for ${String(prober.longestAbsence(since).ms)} ms at most, ` +
+      `longest pause between writes ${String(writer.longestPause(since).ms)} ms`,
+  );
+}
+
+/** The versions of all kubelets. */
+export const versionsOf = async (host: LabHost): Promise<readonly string[]> =>
+  (await kubectl(host, `get nodes -o jsonpath='{.items[*].status.nodeInfo.kubeletVersion}'`))
+    .trim()
+    .split(' ');
+
+/** With its version in the variables file, the installer finds a cluster that it has nothing to do for. */
+export async function expectInstalled(
+  lab: Lab,
+  host: LabHost,
+  options: string,
+  wanted: string,
+): Promise<void> {
+  await writeVariables(lab, host, { variables: { KUBE_VERSION: wanted } });
+  expect(complaint(await install(host, `--yes --output json ${options}`))).toBe('');
+  const again = await install(host, `--yes --output json ${options}`);
+  expect(eventsOfType(again.events, 'change-started')).toEqual([]);
+}
