@@ -35,13 +35,26 @@ export const resetRecipe: Recipe = {
       readPlace(host),
       findKeeping(host, RESET, { now: new Date(), keeps: keepNothing !== true }),
     ]);
-    return { stages: resetStages(settings, place, keeping), notes: resetNotes(settings, place, keeping) };
+    // Otherwise, the run would fail when the cluster is already gone.
+    const problem = hasRegistry(settings)
+      ? (await runtime.configuration.read(host, settings)).problem
+      : undefined;
+    const stages = resetStages(settings, place, keeping, problem === undefined);
+    const unprepared =
+      problem &&
+      `The host is not prepared again: ${problem.message} ${problem.hint ?? ''} Then run \`kube-el7-install prepare\`.`;
+    return { stages, notes: resetNotes(settings, place, keeping).concat(unprepared ?? []) };
   },
 };
 
-/** The host is prepared again only if the site's settings are available. */
-export function resetStages(settings: Settings, place: Place, keeping: Keeping): readonly Stage[] {
-  const prepare = hasRegistry(settings) ? prepareSteps(settings) : [];
+/** The host is prepared again only if the site's settings are available, and the runtime's configuration allows it. */
+export function resetStages(
+  settings: Settings,
+  place: Place,
+  keeping: Keeping,
+  prepares = true,
+): readonly Stage[] {
+  const prepare = prepares && hasRegistry(settings) ? prepareSteps(settings) : [];
   return stageSequence(
     ...takeDown(settings, place, keeping, RESET),
     // The steps run one at a time, even if they are independent: only one thing is removed at any moment.
