@@ -1,35 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import type { Event, EventBody, RunCommand } from '../../source/engine/event';
-import type { Offers, Standing } from '../../source/screens/offers';
+import type { Standing } from '../../source/screens/offers';
 import { events } from '../renderers/events';
 import { gone, lost, replaced, whole } from './support/diagnoses';
-import { FakeInstaller } from './support/fake-installer';
-import { MASTER, Opened } from './support/opened';
-
-interface At {
-  readonly columns?: number;
-  readonly rows?: number;
-  readonly standing?: Standing;
-  readonly offers?: Partial<Offers>;
-  readonly env?: Readonly<Record<string, string>>;
-}
-
-function menu(at: At, ...diagnoses: FakeInstaller['diagnoses']): Opened {
-  const { standing = MASTER, offers = {}, ...size } = at;
-  const installer = new FakeInstaller();
-  installer.defaults = { ...installer.defaults, DOCKER_REGISTRY: 'r' };
-  installer.diagnoses = diagnoses;
-  return new Opened({
-    ...size,
-    installer,
-    opening: { kind: 'menu', standing },
-    offers: {
-      supportBundle: () => Promise.resolve('/root/kube-el7-install-support.tar.gz'),
-      standing: () => Promise.resolve(standing),
-      ...offers,
-    },
-  });
-}
+import { menu } from './support/menu';
+import { MASTER } from './support/opened';
 
 /** A run of another command that changes one file. */
 function runOf(command: RunCommand): readonly Event[] {
@@ -198,86 +173,6 @@ describe('the menu', () => {
     screens.press('enter');
     expect(await screens.exit).toBe(7);
     expect(screens.terminal.alternate).toBe(false);
-  });
-
-  it('has a second page, and saves a snapshot after it has closed', async () => {
-    const printed: string[] = [];
-    const print = (command: string) => Promise.resolve(printed.push(command));
-    const screens = await menu({ offers: { print } }, whole).sees(
-      '6 Nodes, certificates, snapshots, masters',
-    );
-    screens.press('6', 'a');
-    await screens.sees('Which hosts become masters?');
-    screens.press('escape');
-    await screens.sees('▸ a Add masters');
-    screens.press('b');
-    await screens.sees('1 Check and complete');
-    screens.press('6');
-    await expect((await screens.sees('n List the nodes')).frame).toMatchFileSnapshot('frames/menu-more.txt');
-    screens.press('w');
-    expect([await screens.exit, ...printed]).toEqual([1, 'snapshot save']);
-    expect(screens.terminal.alternate).toBe(false);
-  });
-
-  const print = () => Promise.resolve(0);
-
-  it('shows a list by its letter, scrolls it, reads it again, and leaves it in the terminal', async () => {
-    let times = 0;
-    const list = (command: string) => {
-      times += 1;
-      return Promise.resolve(`${'a   line\n'.repeat(30)}${command}   ${String(times)}\n`);
-    };
-    const screens = await menu({ offers: { print, list } }, whole).sees('all are healthy');
-    await screens.press('c').sees('a   line');
-    await screens.press('end').sees('certs   1');
-    await screens
-      .press('r')
-      .until(() => /a {3}line/.test(screens.frame) && !screens.frame.includes('certs   1'));
-    expect(await screens.press('q').exit).toBe(0);
-    expect(screens.terminal.scrollback).toContain('certs   2');
-  });
-
-  it('says why there is no list, and does not show a late one in its place', async () => {
-    const { Failure } = await import('../../source/engine/failure');
-    let late: (text: string) => void = () => undefined;
-    const nodes = new Promise<string>(resolve => (late = resolve));
-    const refusal = new Failure({ code: 'no-cluster', message: 'No certificates.', hint: 'Use a master.' });
-    const list = (command: string) => (command === 'nodes' ? nodes : Promise.reject(refusal));
-    const screens = await menu({ offers: { print, list } }, whole).sees('all are healthy');
-    await screens.press('n', 'b', 'c').sees('No certificates. Use a master.');
-    late('the nodes');
-    await new Promise(setImmediate);
-    await screens.press('q').exit;
-    expect(screens.terminal.scrollback).toContain('No certificates.');
-  });
-
-  it.each([
-    ['a', 'qa-4, qa-5', { command: 'masters add', words: ['qa-4', 'qa-5'] }],
-    ['d', '\x1b[200~master3\x1b[201~', { command: 'masters remove', words: ['master3'] }],
-    ['u', '1.21.14', { command: 'upgrade', words: ['1.21.14'] }],
-  ])('asks for operands after %s, and opens the checks only with some', async (key, text, opened) => {
-    const screens = await menu({ offers: { print } }, whole).sees('all are healthy');
-    await screens.press(key, 'enter', text, 'enter').sees('Enter shows the plan');
-    const calls = screens.installer.calls.filter(call => /^(open|run)/.test(call));
-    expect(calls).toEqual([`open ${JSON.stringify(opened)}`]);
-  });
-
-  it('shows the end of long names while they are typed', async () => {
-    const screens = await menu({ offers: { print } }, whole).sees('all are healthy');
-    const names = [4, 5].map(last => `ip-172-31-100-20${String(last)}.eu-central-1.compute.internal`);
-    await screens.press('a', names.join(',')).sees(names[1] ?? '');
-    await expect(screens.frame).toMatchFileSnapshot('frames/menu-names.txt');
-  });
-
-  it('opens nothing by its letter during a run, or on a worker', async () => {
-    const busy = await menu({ offers: { print }, standing: { ...MASTER, underWay: true } }, whole).sees(
-      'all are healthy',
-    );
-    await busy.press('d').sees('Remove masters: a run is in progress.');
-    const worker = await menu({ offers: { print }, standing: { ...MASTER, kind: 'worker' } }).sees(
-      'a worker',
-    );
-    await worker.press('d', 'down').sees('▸ 4 Reset this host');
   });
 
   it('writes a support bundle and says where it is, also when it is left', async () => {

@@ -36,13 +36,6 @@ export async function apply(
   before: Before = () => undefined,
 ): Promise<readonly string[]> {
   const changed: string[] = [];
-  // An operator sees the whole plan first: no step may refuse what an earlier one is yet to change.
-  let unplanned: string | undefined;
-  for (const step of steps.slice(1))
-    await step
-      .probe(host)
-      .then(found => step.plan(found))
-      .catch((error: unknown) => (unplanned ??= `${step.id}: ${String(error)}`));
   for (const step of steps) {
     const changes = step.plan(await step.probe(host));
     if (changes.length > 0) changed.push(step.id);
@@ -60,8 +53,15 @@ export async function apply(
     }
     if (changes.length > 0) expect(step.plan(await step.probe(host)), `${step.id} is verified`).toEqual([]);
   }
-  expect(unplanned, 'the plan can be shown').toBeUndefined();
   return changed;
+}
+
+/** The same after the plan of the whole run, which an operator sees first: no step may refuse what an earlier one is yet to change. */
+export async function planAndApply(
+  ...[steps, host, before]: Parameters<typeof apply>
+): Promise<readonly string[]> {
+  for (const step of steps) step.plan(await step.probe(host));
+  return apply(steps, host, before);
 }
 
 export async function perform(change: Exclude<Change, { kind: 'await' }>, host: FakeHost): Promise<void> {

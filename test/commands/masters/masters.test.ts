@@ -8,7 +8,7 @@ import type { Step } from '../../../source/engine/step';
 import type { Arguments, Recipe } from '../../../source/installer';
 import { NOTHING_TOLD } from '../../../source/inputs/load';
 import { lookedUpHost } from '../../inputs/told';
-import { apply, momentsOf, type Before } from '../../support/apply';
+import { planAndApply, momentsOf, type Before } from '../../support/apply';
 import { levels } from '../install/checks/found';
 import { installed, type Installed } from '../readd/installed';
 import { GrowHost } from './grow-host';
@@ -43,12 +43,12 @@ async function stepsOf(host: GrowHost, recipe: Recipe, ...words: string[]): Prom
 }
 
 async function remove(host: GrowHost, names: readonly string[], before?: Before) {
-  return apply(await stepsOf(host, removeRecipe, ...names), host, before);
+  return planAndApply(await stepsOf(host, removeRecipe, ...names), host, before);
 }
 
 async function add(host: GrowHost, names: readonly string[], before?: Before) {
   for (const name of names) host.nodes.set(name, host.addresses.get(name) ?? '');
-  return apply(await stepsOf(host, addRecipe, ...names), host, before);
+  return planAndApply(await stepsOf(host, addRecipe, ...names), host, before);
 }
 
 async function recorded(host: GrowHost): Promise<readonly string[] | undefined> {
@@ -91,7 +91,7 @@ describe('masters of a running cluster', () => {
         expect(subjectAltName).toContain(word);
     }
     expect(peersOf(host, 'master1')).toEqual(['10.0.0.2', '10.0.0.3']);
-    expect(await apply(await stepsOf(host, addRecipe, 'master2', 'master3'), host)).toEqual([]);
+    expect(await planAndApply(await stepsOf(host, addRecipe, 'master2', 'master3'), host)).toEqual([]);
   });
 
   it('are removed when their host is dead: nothing waits for it', async () => {

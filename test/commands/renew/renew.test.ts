@@ -8,7 +8,7 @@ import type { Arguments } from '../../../source/installer';
 import { clientCertificate } from '../../../source/kubernetes/kubeconfig';
 import { keyOf, ownCopy } from '../../../source/kubernetes/master-files';
 import { markOf, withMark } from '../../../source/kubernetes/renewal-mark';
-import { apply, momentsOf, type Before } from '../../support/apply';
+import { planAndApply, momentsOf, type Before } from '../../support/apply';
 import { found } from '../install/checks/found';
 import { MASTERS } from '../install/etcd-host';
 import type { Installed } from '../readd/installed';
@@ -40,7 +40,7 @@ async function renew(
   given: Partial<Arguments> = {},
   before?: Before,
 ): Promise<readonly string[]> {
-  return apply(await steps(host, given), host, before);
+  return planAndApply(await steps(host, given), host, before);
 }
 
 /** The days that are left of what a master has on its disk, the shortest and the longest. */
