@@ -53,7 +53,7 @@ const ENDED: Readonly<Record<string, string>> = {
   '1.31': '2025-11',
 };
 
-/** The minor versions of which a release was installed on three masters, outside of the tests (docs/tested.md). */
+/** The minor versions of which a release was installed on three masters, outside of `npm test` (docs/tested.md). */
 const BY_HAND: ReadonlySet<string> = new Set([
   '1.17',
   '1.19',
@@ -63,6 +63,8 @@ const BY_HAND: ReadonlySet<string> = new Set([
   '1.24',
   '1.26',
   '1.28',
+  '1.29',
+  '1.30',
 ]);
 
 /** What the choice of a version implies. */

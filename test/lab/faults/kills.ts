@@ -169,6 +169,8 @@ export async function comesToTheSame(ground: Ground, { state }: Undisturbed): Pr
   } catch (problem) {
     return [problem instanceof Error ? problem.message : String(problem)];
   }
+  // As the last run of a replacement of the CAs says: the join command has the hash of the old one.
+  if (ground.runs.length > 1) await install(ground.master, 'join-command');
   const again = await install(ground.master, ground.again);
   // What is only awaited, as where etcd has just elected a leader, changes nothing.
   const changed = eventsOfType(again.events, 'change-started').filter(
