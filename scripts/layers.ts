@@ -181,7 +181,8 @@ export const LAYERS: readonly Layer[] = [
   },
   {
     name: 'commands/images',
-    imports: 'engine hosts inputs runtime registry installer.ts renderers commands/install commands/run',
+    imports:
+      'engine hosts inputs runtime registry kubernetes installer.ts renderers commands/install commands/run',
     holds: 'the images of a cluster: listed, verified, and copied between registries and into a file',
   },
   {

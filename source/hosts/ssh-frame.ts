@@ -95,7 +95,8 @@ export function shellWord(word: string): string {
 
 /** The shell skips the input up to an empty line: on a host with NOPASSWD, sudo leaves the password there. */
 const SUDO_WITH_PASSWORD = [
-  ...['env', 'LC_ALL=C', 'sudo', '-k', '-S', '-p', '', '--'],
+  ...['env', 'LC_ALL=C'],
+  ...['sudo', '-k', '-S', '-p', '', '--'],
   ...['sh', '-c', 'while IFS= read -r line && [ -n "$line" ]; do :; done; exec "$@"', 'sh'],
 ];
 
