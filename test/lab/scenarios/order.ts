@@ -19,7 +19,7 @@ export const SCENARIOS: readonly Group[] = [
   { files: ['preflight'], seconds: 90 },
   { files: ['faces'], seconds: 90 },
   { files: ['undo'], seconds: 300 },
-  { files: ['foreign-cluster'], seconds: 180, only: 'docker' },
+  { files: ['foreign-cluster'], seconds: 180 },
   { files: ['single-master-vip'], seconds: 200 },
   { files: ['detach'], seconds: 150, only: 'docker' },
   { files: ['keyboard'], seconds: 90 },

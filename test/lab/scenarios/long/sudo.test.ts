@@ -3,7 +3,7 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { temporaryDirectory } from '../../../support/temporary-directory';
-import { Lab, until } from '../../lab';
+import { Lab } from '../../lab';
 import type { LabHost } from '../../lab';
 import { expectKnownImages } from '../known-images';
 import { freshNodes } from '../masters';
@@ -55,9 +55,7 @@ test('a second master is prepared and joined by a user whose sudo needs a passwo
   await terminal.shows(/sudo password of admin/);
   await terminal.type(password);
   await terminal.press('Enter');
-  await until('the run to succeed', 600_000, async () => {
-    expect(await terminal.scrollback()).toContain('succeeded after');
-  });
+  await terminal.said(/succeeded after/, 600_000);
   await becomesWhole(master, masters);
   await expectKnownImages(masters, vip);
   const seen = await Promise.all([terminal.scrollback(), ...watches.map(watch => watch.stop())]);
