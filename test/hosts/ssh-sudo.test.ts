@@ -57,6 +57,13 @@ it('a wrong password is tried once, so that the account is not locked', async ()
   expect(readFileSync(join(ssh.directory, 'bin/sudo.failed'), 'utf8')).toBe('Sorry, try again.\n');
 });
 
+it('requiretty in sudoers is not mistaken for a wrong password', async () => {
+  const { connect } = site("echo 'sudo: sorry, you must have a tty to run sudo' >&2; exit 1", PASSWORD);
+  await expect(connect()('')).rejects.toMatchObject({
+    report: { hint: expect.stringContaining('Defaults:admin !requiretty') as string },
+  });
+});
+
 async function asked(keys: string, isTTY: boolean) {
   const input = Object.assign(new PassThrough(), { isTTY });
   input.end(keys);
