@@ -62,6 +62,15 @@ export interface RestoreChoice {
   readonly said?: string;
 }
 
+/** The operands that are typed in the menu, with the problems of the last attempt. */
+export interface Prompt {
+  readonly id: Prompted;
+  readonly field: TextField;
+  /** Present once the cluster has turned out to need one; it then gets the keys. */
+  readonly vip?: TextField;
+  readonly problems?: readonly Problem[];
+}
+
 /** The screens, each with the state that exists only while it is shown; `top` is the first visible line of a scrollable screen. */
 export type Screen =
   | { readonly kind: 'wizard' }
@@ -72,8 +81,7 @@ export type Screen =
       readonly order?: readonly EntryId[];
       /** The second page. */
       readonly more?: boolean;
-      /** The operands that are being typed. */
-      readonly prompt?: { readonly id: Prompted; readonly field: TextField };
+      readonly prompt?: Prompt;
       /** The result of the last key. */
       readonly said?: string;
     }
@@ -90,6 +98,8 @@ export type Screen =
   | {
       readonly kind: 'loading';
       readonly onward: Onward;
+      /** What was typed for it in the menu. */
+      readonly prompt?: Prompt;
       /** Why the command cannot continue. */
       readonly unready?: { readonly problems: readonly Problem[] } | { readonly reason: string };
     }

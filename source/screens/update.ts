@@ -4,6 +4,7 @@ import { checked, goOn, installed, loaded, openOther } from './flow';
 import { healthFound, healthTicked } from './health/keys';
 import { pressedScreen } from './keys';
 import { listed } from './menu/listing';
+import { refused } from './menu/prompt';
 import { pressed as pressedOverlay } from './overlay/keys';
 import { openPlan } from './plan/tree';
 import { examined, lookAgain, ticked } from './recovery/examination';
@@ -158,7 +159,10 @@ function saved(state: ScreensState, note: string): ScreensState {
 }
 
 function unready(state: ScreensState, why: NonNullable<ScreenOf<'loading'>['unready']>): ScreensState {
-  return state.screen.kind === 'loading' ? { ...state, screen: { ...state.screen, unready: why } } : state;
+  const { screen } = state;
+  if (screen.kind !== 'loading') return state;
+  if (screen.prompt !== undefined && 'problems' in why) return refused(state, screen.prompt, why.problems);
+  return { ...state, screen: { ...screen, unready: why } };
 }
 
 /** Updates the state with an event; if someone else has answered the question after a failure, shows the continuing run. */

@@ -66,6 +66,45 @@ describe("a master's menu", () => {
     expect(calls).toEqual([`open ${JSON.stringify(opened)}`]);
   });
 
+  const wrongName = {
+    ...{ field: 'master', value: 'mastr2', where: 'command line' },
+    ...{ wrong: 'does not resolve', right: 'its host name' },
+  };
+  const noVip = { field: '--vip', value: '', where: 'command line', wrong: 'is missing', right: 'a VIP' };
+
+  it('keeps a wrong name for its correction, and then asks for the VIP that the cluster lacks', async () => {
+    const screens = await menu({ offers: { print } }, whole).sees('all are healthy');
+    const { installer } = screens;
+    installer.otherProblems = [wrongName, noVip];
+    await screens.press('a', 'mastr2', 'enter').sees('✘ mastr2 does not resolve; instead: its host name');
+    expect(screens.frame).not.toMatch(/VIP|command line/);
+    installer.otherProblems = [noVip];
+    await screens.press('left', 'left', 'e', 'enter').sees('Several masters need a VIP');
+    installer.otherProblems = [{ ...noVip, value: '10.0.0.1', where: 'flag', wrong: 'is a master' }];
+    await screens.press('enter', '10.0.0.1', 'enter').sees('✘ 10.0.0.1 is a master');
+    await expect(screens.frame).toMatchFileSnapshot('frames/menu-vip.txt');
+    installer.otherProblems = [];
+    await screens.press('00', 'enter').sees('Enter shows the plan');
+    const opened = installer.calls.filter(call => call.startsWith('open '));
+    expect(opened.map(call => JSON.parse(call.slice('open '.length)) as unknown)).toEqual(
+      [
+        { words: ['mastr2'] },
+        { words: ['master2'] },
+        { words: ['master2'], answers: { vip: '10.0.0.1' } },
+        { words: ['master2'], answers: { vip: '10.0.0.100' } },
+      ].map(changes => ({ command: 'masters add', ...changes })),
+    );
+  });
+
+  it('goes back from the VIP to the names, and says where a value is from that was not typed', async () => {
+    const screens = await menu({ offers: { print } }, whole).sees('all are healthy');
+    screens.installer.otherProblems = [noVip];
+    await screens.press('a', 'master2', 'enter').sees('Several masters need a VIP');
+    screens.installer.otherProblems = [{ ...wrongName, field: 'VRRP_VERSION', where: 'variables:3' }];
+    await screens.press('escape', ',master3', 'enter').sees('✘ VRRP_VERSION=mastr2 (variables:3)');
+    expect(screens.frame).toContain('▸ master2,master3');
+  });
+
   it('shows the end of long names while they are typed', async () => {
     const screens = await menu({ offers: { print } }, whole).sees('all are healthy');
     const names = [4, 5].map(last => `ip-172-31-100-20${String(last)}.eu-central-1.compute.internal`);

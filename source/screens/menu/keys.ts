@@ -7,7 +7,7 @@ import type { Next, ScreenOf, ScreensState } from '../state';
 import type { Key } from '../terminal/keys';
 import { entries, LETTERS, markedEntry, type Entry } from './entries';
 import { openListing } from './listing';
-import { pressedPrompt } from './prompt';
+import { pressedPrompt, prompting } from './prompt';
 
 type Menu = ScreenOf<'menu'>;
 
@@ -44,9 +44,7 @@ function entered(state: ScreensState, { id }: Entry): Next {
     case 'masters add':
     case 'masters remove':
     case 'version':
-      return [
-        { ...state, screen: { kind: 'menu', more: true, mark: id, prompt: { id, field: textField('') } } },
-      ];
+      return [prompting(state, { id, field: textField('') })];
     case 'quit':
       return [state, { kind: 'exit', code: 0 }];
     default:

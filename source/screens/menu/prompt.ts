@@ -1,10 +1,10 @@
+import type { Problem } from '../../inputs/settings';
 import { openOther } from '../flow';
 import { plain, type Row } from '../frame/rows';
-import { fieldRow, typed } from '../frame/text-field';
-import type { Next, ScreenOf, ScreensState } from '../state';
+import { fieldRow, textField, typed } from '../frame/text-field';
+import type { Next, Prompt, ScreensState } from '../state';
 import type { Key } from '../terminal/keys';
-
-type Prompt = NonNullable<ScreenOf<'menu'>['prompt']>;
+import { cut, wrapError } from '../terminal/width';
 
 const QUESTIONS: Readonly<Record<Prompt['id'], string>> = {
   'masters add': 'Which hosts become masters? Type their names, with commas.',
@@ -12,23 +12,60 @@ const QUESTIONS: Readonly<Record<Prompt['id'], string>> = {
   version: 'Which version of Kubernetes? Type all three numbers, such as 1.21.14.',
 };
 
-/** Enter opens the checks of the command, which also validates the operands. */
-export function pressedPrompt(state: ScreensState, { id, field }: Prompt, key: Key): Next {
-  const menu = { kind: 'menu', more: true, mark: id } as const;
-  if (key === 'escape') return [{ ...state, screen: menu }];
-  const isList = id !== 'version';
-  const words = (isList ? field.value.split(',') : [field.value]).filter(word => word !== '');
-  if (key === 'enter' && words.length > 0)
-    return openOther(state, { command: isList ? id : 'upgrade', words }, 'check');
-  const next = typed(field, isList && key === ' ' ? ',' : key) ?? field;
-  return [{ ...state, screen: { ...menu, prompt: { id, field: next } } }];
+const VIP_QUESTION = [
+  "Several masters need a VIP. Type an unused address of the masters' network,",
+  'or its name; on AWS, the name of the load balancer.',
+];
+
+/** The menu while it asks for operands. */
+export function prompting(state: ScreensState, prompt: Prompt): ScreensState {
+  return { ...state, screen: { kind: 'menu', more: true, mark: prompt.id, prompt } };
 }
 
-export function promptRows({ id, field }: Prompt, columns: number): readonly Row[] {
-  return [
-    [{ text: ` ${QUESTIONS[id]}`, bold: true }],
-    fieldRow(field, columns),
+/** Enter opens the checks of the command, which also validates the operands. */
+export function pressedPrompt(state: ScreensState, prompt: Prompt, key: Key): Next {
+  const { id, field, vip } = prompt;
+  if (key === 'escape' && vip !== undefined) return [prompting(state, { id, field })];
+  if (key === 'escape') return [{ ...state, screen: { kind: 'menu', more: true, mark: id } }];
+  const isList = id !== 'version';
+  const words = (isList ? field.value.split(',') : [field.value]).filter(word => word !== '');
+  if (key === 'enter' && words.length > 0 && vip?.value !== '') {
+    const answers = vip === undefined ? {} : { answers: { vip: vip.value } };
+    const changes = { command: isList ? id : 'upgrade', words, ...answers } as const;
+    const [opening, ...effects] = openOther(state, changes, 'check');
+    return [{ ...opening, screen: { kind: 'loading', onward: 'check', prompt } }, ...effects];
+  }
+  if (vip !== undefined) return [prompting(state, { ...prompt, vip: typed(vip, key) ?? vip })];
+  return [prompting(state, { ...prompt, field: typed(field, isList && key === ' ' ? ',' : key) ?? field })];
+}
+
+/** Back to what was typed, with its problems. If only the VIP is missing, that is asked for next. */
+export function refused(state: ScreensState, prompt: Prompt, all: readonly Problem[]): ScreensState {
+  const problems = all.filter(({ field, value }) => field !== '--vip' || value !== '');
+  return prompting(state, { ...prompt, problems, ...(problems.length === 0 && { vip: textField('') }) });
+}
+
+/** Where a value is from, unless it was typed here. */
+function problemText({ field, value, where, wrong, right }: Problem): string {
+  const named = ['command line', 'flag'].includes(where) ? value : `${field}=${value} (${where})`;
+  return `✘ ${named} ${wrong}; instead: ${right}`;
+}
+
+/** The question and its field; the problems get the lines that are left of `lines`. */
+export function promptRows(prompt: Prompt, columns: number, lines: number): readonly Row[] {
+  const { id, field, vip, problems = [] } = prompt;
+  const question = (text: string): Row => [{ text: ` ${text}`, bold: true }];
+  const asked = [
+    ...(vip === undefined
+      ? [question(QUESTIONS[id])]
+      : [plain(cut(` New masters: ${field.value}`, columns - 1)), [], ...VIP_QUESTION.map(question)]),
+    fieldRow(vip ?? field, columns),
     [],
-    plain(' The checks and the plan follow. Nothing is changed before you confirm it.'),
   ];
+  if (problems.length === 0)
+    return [...asked, plain(' The checks and the plan follow. Nothing is changed before you confirm it.')];
+  const room = lines - asked.length;
+  const each = Math.max(1, Math.floor(room / problems.length));
+  const told = problems.flatMap(problem => wrapError(problemText(problem), columns - 2, each));
+  return [...asked, ...told.slice(0, room).map((line): Row => [{ text: ` ${line}`, tone: 'bad' }])];
 }

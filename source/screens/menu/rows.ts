@@ -110,7 +110,7 @@ export function menuSheet(state: ScreensState, menu: ScreenOf<'menu'>): ListShee
     ] as const;
     return {
       title: 'what to do',
-      above: [...above, [], ...promptRows(menu.prompt, columns)],
+      above: [...above, [], ...promptRows(menu.prompt, columns, bodyRows(state.size) - above.length - 1)],
       items: [],
       marked: 0,
       keys,
