@@ -9,7 +9,8 @@ import type { HostReader } from '../engine/host';
 import { LocalHost } from '../hosts/local';
 import { RUN_DIRECTORY, STATE } from '../hosts/paths';
 import type { Arguments } from '../installer';
-import { fullnessText, isNearlyFull, NEARLY_FULL } from '../kubernetes/etcd-cluster';
+import { fullnessText, isNearlyFull } from '../kubernetes/etcd-cluster';
+import { nearlyFullFix } from '../cluster/access';
 import { ownCommand } from '../package-root';
 import { jsonListener, plainListener } from '../renderers/plain';
 import { EXIT, EXIT_OF } from './run/headless';
@@ -106,7 +107,7 @@ export async function etcdNow(host: HostReader): Promise<EtcdNow | undefined> {
       ...(view.alarms.length === 0 ? [] : [message, hint]),
       ...(view.alarms.length > 0 || full.length === 0
         ? []
-        : [`etcd's quota is almost used up: ${nearly}.`, NEARLY_FULL]),
+        : [`etcd's quota is almost used up: ${nearly}.`, nearlyFullFix(here)]),
     ],
   };
 }

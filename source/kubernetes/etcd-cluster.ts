@@ -187,10 +187,6 @@ export function fullnessText({ databaseBytes, quotaBytes, usedBytes }: Fullness)
   return `its database has ${sizeText(databaseBytes)}${quota}${used}`;
 }
 
-/** What to do before etcd is full. */
-export const NEARLY_FULL =
-  'At the quota, etcd raises the alarm NOSPACE and refuses writes. Find out what fills it. Defragment the members one at a time, the leader last (`etcdctl defrag`), or give etcd a larger quota: --quota-backend-bytes in its manifest, 8 GiB at most.';
-
 /** "1.9 GiB" */
 export function sizeText(bytes: number): string {
   const units = ['bytes', 'KiB', 'MiB', 'GiB', 'TiB'];

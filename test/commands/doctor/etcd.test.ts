@@ -50,7 +50,7 @@ describe("etcd's members", () => {
 describe("etcd's database", () => {
   const judge = (metrics: object, saved: readonly { days: number; bytes: number }[] = []) =>
     database.judge({
-      ...{ now: NOW, here: 'master1' },
+      ...{ now: NOW, here: { hostname: 'master1', address: '10.0.0.1' } },
       members: new Map([
         ['master1', { ...parseMetrics(metricsOf('3.4')), ...metrics }],
         ['master2', parseMetrics(metricsOf('3.4'))],
@@ -60,7 +60,9 @@ describe("etcd's database", () => {
 
   it('is told of as it nears its quota, grows towards it, or lags behind', () => {
     expect(judge({})[0]).toMatchObject({ code: 'ok', message: '60.0 KiB of 2.0 GiB; no member is behind' });
-    expect(judge({ databaseBytes: 1.7 * GIB })[0]?.code).toBe('etcd-quota');
+    const [full] = judge({ databaseBytes: 1.7 * GIB });
+    expect(full?.code).toBe('etcd-quota');
+    expect(full?.fix).toMatch(/bin\/etcdctl --endpoints=https:\/\/10\.0\.0\.1:2379 --cacert=.* defrag/);
     expect(judge({ applied: 156, committed: 9000 }).map(({ code }) => code)).toEqual(['etcd-behind']);
     const [grows] = judge({ databaseBytes: GIB }, [{ days: 10, bytes: 0.5 * GIB }]);
     expect(grows).toMatchObject({ code: 'etcd-growth' });
@@ -70,7 +72,7 @@ describe("etcd's database", () => {
   it('is told of where a single master has lost the end of its log, and ignores writes for that', () => {
     const shortened = (applied: number) =>
       database.judge({
-        ...{ now: NOW, here: 'master1', saved: [], dropped: [103n, 204n] },
+        ...{ now: NOW, here: { hostname: 'master1', address: '10.0.0.1' }, saved: [], dropped: [103n, 204n] },
         members: new Map([['master1', { ...parseMetrics(metricsOf('3.4')), applied, committed: applied }]]),
       })[0];
     expect(shortened(110)).toMatchObject({

@@ -1,3 +1,5 @@
+import { nearlyFullFix } from '../../../cluster/access';
+import type { Master } from '../../../inputs/master';
 import type { HostReader } from '../../../engine/host';
 import type { Nested } from '../../../engine/nested';
 import { listed } from '../../../engine/words';
@@ -5,7 +7,6 @@ import { SNAPSHOTS } from '../../../hosts/paths';
 import {
   fullnessText,
   isNearlyFull,
-  NEARLY_FULL,
   parseMetrics,
   sizeText,
   type EtcdMetrics,
@@ -21,7 +22,7 @@ const SOON_DAYS = 30;
 
 interface Read {
   readonly now: Date;
-  readonly here: string;
+  readonly here: Master;
   /** By hostname. */
   readonly members: ReadonlyMap<string, EtcdMetrics>;
   /** Snapshots of this host's member, oldest first. */
@@ -42,7 +43,7 @@ export const database = examination<Read>({
       verifiedSnapshots(host),
       record.masters.length > 1 ? undefined : droppedEntries(host, MEMBER),
     ]);
-    return { now, here: record.here.hostname, members, saved, dropped };
+    return { now, here: record.here, members, saved, dropped };
   },
   judge: read => orWell([shortened(read), quota(read), behind(read), growth(read)], summary(read)),
 });
@@ -51,7 +52,7 @@ export const database = examination<Read>({
 function shortened({ here, members, dropped }: Read): Nested<Found> {
   if (dropped === undefined) return [];
   const [from, to] = dropped.map(Number) as [number, number];
-  const left = to - (members.get(here)?.applied ?? to);
+  const left = to - (members.get(here.hostname)?.applied ?? to);
   const ignored = left > 0 ? ` It also ignores up to ${left} new writes, which time out.` : '';
   return problem(
     'etcd-log-shortened',
@@ -62,11 +63,11 @@ function shortened({ here, members, dropped }: Read): Nested<Found> {
   );
 }
 
-function quota({ members }: Read): Nested<Found> {
+function quota({ members, here }: Read): Nested<Found> {
   const full = [...members].filter(([, one]) => isNearlyFull(one));
   if (full.length === 0) return [];
   const what = full.map(([name, one]) => `${name}: ${fullnessText(one)}`).join('; ');
-  return problem('etcd-quota', `etcd's quota is nearly used up. ${what}.`, NEARLY_FULL);
+  return problem('etcd-quota', `etcd's quota is nearly used up. ${what}.`, nearlyFullFix(here));
 }
 
 function behind({ members }: Read): Nested<Found> {
@@ -83,7 +84,7 @@ function behind({ members }: Read): Nested<Found> {
 
 /** The growth per day, from an earlier snapshot. Neither file shrinks before a defragmentation, so their sizes can be compared. */
 function perDay({ now, here, members, saved }: Read): number | undefined {
-  const size = members.get(here)?.databaseBytes;
+  const size = members.get(here.hostname)?.databaseBytes;
   const ageOf = ({ time }: ListedSnapshot): number => now.getTime() - Date.parse(time);
   const before = saved.find(one => ageOf(one) >= DAY_MS && ageOf(one) <= SOON_DAYS * DAY_MS);
   if (size === undefined || before === undefined) return undefined;
@@ -91,14 +92,14 @@ function perDay({ now, here, members, saved }: Read): number | undefined {
 }
 
 function growth(read: Read): Nested<Found> {
-  const { databaseBytes = 0, quotaBytes = 0 } = read.members.get(read.here) ?? {};
+  const { databaseBytes = 0, quotaBytes = 0 } = read.members.get(read.here.hostname) ?? {};
   const bytes = perDay(read) ?? 0;
   const days = Math.floor((quotaBytes - databaseBytes) / bytes);
   if (quotaBytes === 0 || bytes === 0 || days > SOON_DAYS || days < 0) return [];
   return problem(
     'etcd-growth',
     `etcd's database grows by ${sizeText(bytes)} a day and reaches its quota in about ${days} days.`,
-    NEARLY_FULL,
+    nearlyFullFix(read.here),
   );
 }
 

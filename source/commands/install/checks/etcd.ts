@@ -8,7 +8,8 @@ import { ETCD_CLUSTER_MANIFEST, ETCD_INIT_MANIFEST } from '../../../hosts/paths'
 import { masterHere } from '../../../inputs/own-address';
 import type { Settings } from '../../../inputs/settings';
 import { allMasters } from '../../../kubernetes/endpoint';
-import { fullnessText, isNearlyFull, NEARLY_FULL } from '../../../kubernetes/etcd-cluster';
+import { fullnessText, isNearlyFull } from '../../../kubernetes/etcd-cluster';
+import { nearlyFullFix } from '../../../cluster/access';
 import { faultIn, imageIn, type EtcdFault } from '../../../kubernetes/etcd-version';
 
 /** Checks the etcd to install, and the one that runs here: known bugs, alarms, and its quota. */
@@ -66,7 +67,7 @@ async function state(host: HostReader, settings: Settings): Promise<Findings> {
       ? []
       : warning(
           `etcd's quota is almost used up: ${full.map(([name, answer]) => `${name}: ${fullnessText(answer)}`).join('; ')}`,
-          NEARLY_FULL,
+          nearlyFullFix(own),
         ),
   ];
 }

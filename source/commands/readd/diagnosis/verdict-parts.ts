@@ -1,10 +1,10 @@
+import { nearlyFullFix } from '../../../cluster/access';
 import { isWell, type Diagnosis, type ExaminedMember } from '../../../cluster/diagnosis';
 import { strangerRemoval, strangerText } from '../../../cluster/etcd-health';
 import type { Comparison } from '../../../cluster/hashes';
 import { listed } from '../../../engine/words';
 import {
   type EtcdMember,
-  NEARLY_FULL,
   quorumOf,
   quorumText,
   spare,
@@ -38,9 +38,11 @@ export function whole({ members, nearlyFull }: Examined): Part {
     count === 1
       ? 'The only etcd member is healthy.'
       : `All ${count} etcd members are healthy: quorum ${quorumText(count)}, may lose ${spare(count)}.`;
-  if (nearlyFull.size === 0) return { verdict: 'whole', summary: all };
+  const first = members.find(({ name }) => nearlyFull.has(name));
+  if (first === undefined) return { verdict: 'whole', summary: all };
   const full = [...nearlyFull].map(([name, text]) => `${name}: ${text}`).join('; ');
-  return { verdict: 'whole', summary: `${all} Its quota is almost used up: ${full}.`, hint: NEARLY_FULL };
+  const hint = nearlyFullFix({ hostname: first.name, address: first.address });
+  return { verdict: 'whole', summary: `${all} Its quota is almost used up: ${full}.`, hint };
 }
 
 function names(members: readonly ExaminedMember[]): string {
