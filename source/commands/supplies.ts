@@ -1,5 +1,5 @@
 import type { Command } from './command';
-import { IMAGES } from './flags';
+import { IMAGES, SSH } from './flags';
 
 /** The commands about what a site installs from: versions, images, and bundles of both. */
 export const SUPPLIES: Readonly<Record<string, Command>> = {
@@ -18,11 +18,11 @@ export const SUPPLIES: Readonly<Record<string, Command>> = {
     run: async (given, context) => (await import('./images')).list(given, context),
   },
   'images verify': {
-    summary: 'check that this host can pull each of them; shows their digests',
+    summary: 'check that this host, or with --ssh every master, can pull each of them; shows their digests',
     usage: '[flags]',
     manner: 'prints',
-    flags: IMAGES,
-    run: async (given, context) => (await import('./images')).verify(given, context),
+    flags: [...IMAGES, ...SSH],
+    run: async (given, context) => (await import('./images/verify')).verify(given, context),
   },
   'images mirror': {
     summary: 'copy them to your registry, from the public ones or from another one',

@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { Agent } from 'node:https';
+import type { Socket } from 'node:net';
 import { createSecureContext, rootCertificates, type SecureContext } from 'node:tls';
 
 /** The certificates for TLS, as the contents of PEM files. */
@@ -68,14 +69,28 @@ function digest({ ca, cert, key }: Trust): string {
   return hash.digest('hex');
 }
 
+/** A connection to the server of a URL, from another host. */
+export function connectFrom(origin: Origin, url: URL, timeoutMs: number, port?: number): Promise<Socket> {
+  const usual = port ?? (url.protocol === 'https:' ? 443 : 80);
+  return origin.connect(url.hostname.replace(/^\[|\]$/g, ''), Number(url.port || usual), timeoutMs);
+}
+
 /** The files with the system's trusted CAs: EL7's first. */
 const PATHS = ['/etc/pki/tls/certs/ca-bundle.crt', '/etc/ssl/certs/ca-certificates.crt'];
 
-/** The CAs that this host trusts, in PEM form; Node's own if there is no file. */
-export async function systemRoots(): Promise<Buffer | string[]> {
+/** Another host that a request comes from: it opens the connections, and has the files that the request names. */
+export interface Origin {
+  /** Rejects like net.connect, with the error's code in the message. */
+  connect(server: string, port: number, timeoutMs: number): Promise<Socket>;
+  /** Rejects if the file does not exist. */
+  read(path: string): Promise<Buffer>;
+}
+
+/** The CAs that a host trusts, in PEM form; Node's own if there is no file. */
+export async function systemRoots(read: Origin['read'] = readFile): Promise<Buffer | string[]> {
   for (const path of PATHS) {
     try {
-      return await readFile(path);
+      return await read(path);
     } catch {
       // Try the next one.
     }

@@ -5,7 +5,7 @@ import { checkServerIdentity, type PeerCertificate } from 'node:tls';
 import { urlToHttpOptions } from 'node:url';
 import type { HttpOutcome, HttpRequest, ServerTrust } from '../engine/host';
 import { Secret } from '../engine/secret';
-import { connectionsFor, systemRoots, type Trust } from './connections';
+import { connectFrom, connectionsFor, systemRoots, type Origin, type Trust } from './connections';
 import type { Peer } from './verified-connection';
 import { lookup } from 'node:dns/promises';
 import { connect, isIP, type Socket } from 'node:net';
@@ -18,7 +18,7 @@ const CLOSED: ReadonlySet<string | undefined> = new Set(['ECONNRESET', 'EPIPE'])
 const LONGEST_BODY = 16 * 1024 * 1024;
 
 /** Only LocalHost sends methods that change something. */
-type Asked = Omit<HttpRequest, 'method'> & Pick<Reached, 'method'>;
+type Asked = Omit<HttpRequest, 'method'> & Pick<Reached, 'method' | 'origin'>;
 
 /** Sends an HTTP(S) request. Proxies of the environment are not used: the registry and the cluster are local. Redirects are returned like other answers. */
 export async function localRequest(asked: Asked): Promise<HttpOutcome> {
@@ -36,7 +36,11 @@ export async function localRequest(asked: Asked): Promise<HttpOutcome> {
 }
 
 /** A request, whatever it does there. */
-export type Reached = Omit<HttpRequest, 'method' | 'body' | 'firstLine'> & { readonly method?: string };
+export type Reached = Omit<HttpRequest, 'method' | 'body' | 'firstLine'> & {
+  readonly method?: string;
+  /** Only with `trust`: other requests share their connections. */
+  readonly origin?: Origin;
+};
 
 /** How to reach the server, by its proxy if there is one, and how to verify it. */
 export async function connectionOptions(asked: Reached): Promise<RequestOptions> {
@@ -71,31 +75,33 @@ function showing(fingerprint: string) {
 /** A new connection for each request, like docker. */
 async function asDocker(asked: Reached, trust: ServerTrust): Promise<RequestOptions> {
   const { verifiedConnection } = await import('./verified-connection');
-  const peer = peerOf(asked, trust);
+  const peer = await peerOf(asked, trust);
   const socket = await (asked.proxy === undefined
-    ? reachAny(peer.url, peer.timeoutMs)
+    ? reach(asked)
     : (await import('./proxy')).tunnel(asked.proxy, peer));
   const verified = await verifiedConnection({ ...peer, socket });
   return { agent: undefined, createConnection: () => verified };
 }
 
-async function plainly({ url, trust, timeoutMs = TIMEOUT_MS }: Reached): Promise<RequestOptions> {
-  const socket = trust && (await reachAny(new URL(url), timeoutMs));
+function reach({ url, origin, timeoutMs = TIMEOUT_MS }: Reached): Promise<Socket | undefined> {
+  return origin ? connectFrom(origin, new URL(url), timeoutMs) : reachAny(new URL(url), timeoutMs);
+}
+
+async function plainly(asked: Reached): Promise<RequestOptions> {
+  const socket = asked.trust && (await reach(asked));
   return socket === undefined ? {} : { agent: undefined, createConnection: () => socket };
 }
 
-function peerOf(asked: Reached, trust: ServerTrust): Peer {
-  return {
-    url: new URL(asked.url),
-    trust,
-    timeoutMs: asked.timeoutMs ?? TIMEOUT_MS,
-    ...ownPair(asked),
-  };
+async function peerOf(asked: Reached, trust: ServerTrust): Promise<Peer> {
+  const { origin, certFile, keyFile, timeoutMs = TIMEOUT_MS } = asked;
+  const read = (path: string | undefined) => (path === undefined ? undefined : origin?.read(path));
+  const pair = origin ? { cert: await read(certFile), key: await read(keyFile) } : ownPair(asked);
+  return { url: new URL(asked.url), trust, timeoutMs, origin, ...pair };
 }
 
 async function byProxy(asked: Reached, proxy: Secret): Promise<RequestOptions> {
   const { plainOptions } = await import('./proxy');
-  return plainOptions(proxy, peerOf(asked, asked.trust ?? STRICT), revealed(asked.headers ?? {}));
+  return plainOptions(proxy, await peerOf(asked, asked.trust ?? STRICT), revealed(asked.headers ?? {}));
 }
 
 /** Synchronously, because waits send many requests, and each asynchronous read of these small files costs more than the request. */

@@ -1,6 +1,7 @@
 import { request, type RequestOptions } from 'node:http';
 import { connect, isIP, type Socket } from 'node:net';
 import type { Secret } from '../engine/secret';
+import { connectFrom } from './connections';
 import { verifiedConnection, type Peer } from './verified-connection';
 
 /** The types of proxies that docker uses, with their ports (Go's net/http Transport; HTTPS from Go 1.10 on). */
@@ -59,9 +60,11 @@ async function connectionTo(url: URL, peer: Peer): Promise<Socket> {
     const type = url.protocol.slice(0, -1);
     throw new Error(`it is of the type ${type}, and only http, https and socks5 are supported`);
   }
-  if (url.protocol === 'https:') return verifiedConnection({ ...peer, url });
+  const { timeoutMs, origin } = peer;
+  const open = origin && (await connectFrom(origin, url, timeoutMs, port));
+  if (url.protocol === 'https:') return verifiedConnection({ ...peer, url, socket: open });
+  if (open !== undefined) return open;
   const socket = connect({ host: nameOf(url), port: Number(url.port || port) });
-  const { timeoutMs } = peer;
   await new Promise<void>((resolve, reject) => {
     socket.setTimeout(timeoutMs, () => socket.destroy(new Error(`no answer within ${timeoutMs / 1000} s`)));
     socket.once('connect', resolve).once('error', reject);

@@ -1,5 +1,6 @@
 import { existsSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
+import type { Socket } from 'node:net';
 import { join } from 'node:path';
 import { Failure } from '../engine/failure';
 import type { CommandResult, Command, ExecuteOptions } from '../engine/host';
@@ -8,6 +9,7 @@ import { runProgram } from './program';
 import { scratchDirectory } from './spool';
 import { loginFailure, shellFailure, SSH_FAILED, sudoFailure, type SshTarget } from './ssh-failures';
 import { Frame, remoteInput, remoteLine, type Manner } from './ssh-frame';
+import { relay } from './ssh-relay';
 
 const CONNECT_SECONDS = 10;
 const LOGIN_MS = 30_000;
@@ -39,7 +41,7 @@ export class SshConnection {
     command: Command,
     options: ExecuteOptions & Pick<Manner, 'run'> & { readonly outlive?: boolean },
   ): Promise<CommandResult> {
-    await this.#session();
+    const release = await this.#session();
     try {
       const socket = await this.#open();
       const frame = new Frame();
@@ -58,8 +60,19 @@ export class SshConnection {
       }
       return frame.begun(result) ? frame.result(result) : result;
     } finally {
-      this.#free += 1;
-      this.#waiting.shift()?.();
+      release();
+    }
+  }
+
+  /** Opens a TCP connection from the other host. Rejects like net.connect, or with a Failure if ssh cannot log in. */
+  async connect(server: string, port: number, timeoutMs: number): Promise<Socket> {
+    const release = await this.#session();
+    try {
+      const ssh = [this.ssh, ...this.#arguments(await this.#open(), 'no'), '--'];
+      return await relay(ssh, { server, port, timeoutMs }, release);
+    } catch (error) {
+      release();
+      throw error;
     }
   }
 
@@ -75,10 +88,17 @@ export class SshConnection {
     await rm(directory, { recursive: true, force: true });
   }
 
-  /** Waits for a free session. */
-  async #session(): Promise<void> {
+  /** Waits for a free session; returns what frees it again, once. */
+  async #session(): Promise<() => void> {
     while (this.#free === 0) await new Promise<void>(resolve => this.#waiting.push(resolve));
     this.#free -= 1;
+    let held = true;
+    return () => {
+      if (!held) return;
+      held = false;
+      this.#free += 1;
+      this.#waiting.shift()?.();
+    };
   }
 
   /** The socket of the shared connection, which is opened if necessary. */

@@ -9,9 +9,12 @@ import type {
   HostReader,
   HttpOutcome,
   HttpRequest,
+  ServerTrust,
 } from '../engine/host';
 import { Secret } from '../engine/secret';
+import { systemRoots } from './connections';
 import { PATIENCE_MS } from './leftovers';
+import { localRequest } from './local-request';
 import { RUN_VARIABLE } from './program';
 import * as scripts from './ssh-files';
 import type { SshConnection } from './ssh-connection';
@@ -32,9 +35,11 @@ export interface SshHostOptions {
 export class SshHost implements Host {
   readonly name: string;
   #settled: Promise<void> | undefined;
+  /** The files that requests name; each is read once. */
+  readonly #certificates = new Map<string, Promise<Buffer>>();
 
   constructor(
-    readonly connection: Pick<SshConnection, 'target' | 'run'>,
+    readonly connection: Pick<SshConnection, 'target' | 'run' | 'connect'>,
     private readonly options: SshHostOptions = {},
   ) {
     this.name = connection.target.name;
@@ -68,10 +73,11 @@ export class SshHost implements Host {
   }
 
   /**
-   * A request with a client certificate to this host's address is sent from the installer's host, which has that certificate.
-   * The answer to any other one may depend on who asks: run a program there instead.
+   * A request to a registry comes from this host, with its resolver, routes and CAs. One with a client certificate to this host's address
+   * is sent from the installer's host, which has that certificate. For any other one, run a program there instead.
    */
   request(request: HttpRequest): Promise<HttpOutcome> {
+    if (request.trust !== undefined) return this.#relay(request, request.trust);
     const { here } = this.options;
     const own = request.url.startsWith(`https://${this.connection.target.address}:`);
     return here && own && request.certFile !== undefined ? here.host.request(request) : this.#refuse(request);
@@ -79,6 +85,24 @@ export class SshHost implements Host {
 
   merge(request: HttpRequest): Promise<HttpOutcome> {
     return this.#refuse(request);
+  }
+
+  async #relay(request: HttpRequest, trust: ServerTrust): Promise<HttpOutcome> {
+    const read = (path: string): Promise<Buffer> => {
+      const content = this.#certificates.get(path) ?? this.#existing(path);
+      this.#certificates.set(path, content);
+      return content;
+    };
+    // Before a connection takes one of the few sessions, which reading needs too.
+    if (trust !== 'anyone') await Promise.allSettled([systemRoots(read), ...trust.files.map(read)]);
+    const connect = this.connection.connect.bind(this.connection);
+    return localRequest({ ...request, origin: { read, connect } });
+  }
+
+  async #existing(path: string): Promise<Buffer> {
+    const content = await this.read(path);
+    if (content === undefined) throw new Error(`ENOENT: no such file or directory, open '${path}'`);
+    return content;
   }
 
   #refuse({ url }: HttpRequest): Promise<HttpOutcome> {

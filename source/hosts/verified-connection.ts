@@ -6,7 +6,7 @@ import type { ServerTrust } from '../engine/host';
 import { sha256 } from '../engine/digest';
 import { Anchors, serverFault } from '../pki/chain';
 import { certificatesIn } from '../pki/read';
-import { systemRoots } from './connections';
+import { systemRoots, type Origin } from './connections';
 
 /** The options of a connection. */
 export interface Peer {
@@ -17,6 +17,7 @@ export interface Peer {
   readonly timeoutMs: number;
   /** An open connection to the server, if it uses a proxy. */
   readonly socket?: Socket | undefined;
+  readonly origin?: Origin | undefined;
 }
 
 /**
@@ -26,7 +27,7 @@ export interface Peer {
 export async function verifiedConnection(peer: Peer): Promise<TLSSocket> {
   const { trust, timeoutMs } = peer;
   const server = peer.url.hostname.replace(/^\[|\]$/g, '');
-  const anchors = trust === 'anyone' ? undefined : await anchorsOf(trust.files);
+  const anchors = trust === 'anyone' ? undefined : await anchorsOf(trust.files, peer.origin);
   const socket = connect({
     ...(peer.socket === undefined
       ? { host: server, port: Number(peer.url.port || 443) }
@@ -73,8 +74,9 @@ function sentBy(socket: TLSSocket): readonly X509Certificate[] {
 const anchorsByDigest = new Map<string, Anchors>();
 
 /** Parsing the system's CAs takes a while, so the last result is cached, by the files' contents. */
-async function anchorsOf(files: readonly string[]): Promise<Anchors> {
-  const texts = await Promise.all([systemRoots(), ...files.map(path => readFile(path))]);
+async function anchorsOf(files: readonly string[], origin: Origin | undefined): Promise<Anchors> {
+  const read = (path: string): Promise<Buffer> => origin?.read(path) ?? readFile(path);
+  const texts = await Promise.all([systemRoots(read), ...files.map(read)]);
   const pem = texts
     .map(text => (Buffer.isBuffer(text) ? text.toString('latin1') : text.join('\n')))
     .join('\n');

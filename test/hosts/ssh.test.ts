@@ -252,7 +252,10 @@ describe('what an interrupted run had begun on another host', () => {
         return Promise.resolve({ code: isSettling && busy ? 1 : 0, stdout: 'yum install\n', stderr: '' });
       },
     };
-    const marked = new SshHost(connectionOf, { run: 'new' });
+    const marked = new SshHost(
+      { ...connectionOf, connect: connection.connect.bind(connection) },
+      { run: 'new' },
+    );
     await expect(marked.remove('/x')).rejects.toMatchObject({
       report: { code: 'ssh-busy', seen: ['yum install'] },
     });

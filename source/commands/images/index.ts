@@ -44,29 +44,8 @@ export function list(given: Arguments, context: ProcessContext): Promise<number>
 }
 
 /** The flag that is easily forgotten here. */
-function withoutVip({ vip }: Settings): readonly string[] {
+export function withoutVip({ vip }: Settings): readonly string[] {
   return vip === undefined ? ['', 'With --vip, keepalived is needed too: give the same flags here.'] : [];
-}
-
-/** The preflight's check of images, by itself. */
-export function verify(given: Arguments, context: ProcessContext): Promise<number> {
-  return withSettings(given, context, async (settings, host) => {
-    const { seenImages } = await import('../install/checks/images');
-    const { found, findings } = await seenImages(host, settings);
-    const images = usedImages(settings).map(({ role, image }) => {
-      const seen = found.find(one => one.image === image);
-      return { role, image, digest: seen !== undefined && 'digest' in seen ? seen.digest : undefined };
-    });
-    const problems = findings.map(({ message, fix }) => ({ message, fix }));
-    printResult(given, context, { images, problems }, [
-      ...images.flatMap(({ image, digest }) =>
-        digest === undefined ? [] : [`ok       ${image}`, `         ${digest}`],
-      ),
-      ...problems.flatMap(({ message, fix = '' }) => [`MISSING  ${message}`, `         ${fix}`]),
-      ...withoutVip(settings),
-    ]);
-    return problems.length === 0 ? EXIT.done : EXIT.failed;
-  });
 }
 
 export function copy(given: Arguments, context: ProcessContext): Promise<number> {

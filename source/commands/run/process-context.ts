@@ -68,7 +68,7 @@ export async function siteSettings(
   needs: Pick<Told, 'registry'> = {},
 ): Promise<{ readonly settings: Settings; readonly told: Told } | undefined> {
   const { told: said, problems } = await gather(host, given, context);
-  const told: Told = { ...said, ...needs, onlyImages: true };
+  const told: Told = { ...said, ...needs, onlyImages: given.ssh === undefined };
   const loaded = await loadSettings(told, host);
   const settings = soundSettings(loaded, [...problems, ...more], context.complain);
   if (settings === undefined) return undefined;

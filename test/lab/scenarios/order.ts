@@ -16,7 +16,7 @@ export const SCENARIOS: readonly Group[] = [
   { files: ['three-masters'], seconds: 600 },
   { files: ['recovery'], seconds: 700, continues: true },
   { files: ['containerd'], seconds: 250, only: 'containerd' },
-  { files: ['preflight'], seconds: 90 },
+  { files: ['preflight', 'images'], seconds: 110 },
   { files: ['faces'], seconds: 90 },
   { files: ['undo'], seconds: 300 },
   { files: ['foreign-cluster'], seconds: 180 },

@@ -17,7 +17,10 @@ export function ssh(reached: HostReader, other: Master, checks: readonly Check[]
 }
 
 /** A Failure of ssh itself is passed on: it contains the hint. */
-async function identity(reached: HostReader, { hostname, address }: Master): Promise<Finding | undefined> {
+export async function identity(
+  reached: HostReader,
+  { hostname, address }: Master,
+): Promise<Finding | undefined> {
   const name = (await ask(reached, 'hostname', [])).stdout.trim().toLowerCase();
   if (name === hostname) return undefined;
   return fatal(

@@ -1,0 +1,78 @@
+import { spawn } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import type { Socket } from 'node:net';
+import { homeOf } from './paths';
+import { PATH } from './program';
+import { Frame, remoteLine } from './ssh-frame';
+
+/**
+ * Connects to $1 at port $2, prints $3, and passes bytes in both directions until one side closes. Hardened hosts forbid ssh's own
+ * forwarding (AllowTcpForwarding). `kill 0` ends only this session: sshd starts each in a process group of its own.
+ */
+const RELAY = `exec 3<>"/dev/tcp/$1/$2" || exit
+echo "$3"
+{ cat >&3; kill 0; } <&0 &
+cat <&3
+kill 0`;
+
+/** bash's messages, with the codes that Node has for the same errors. */
+const ERRORS: readonly (readonly [RegExp, string])[] = [
+  [/Connection refused/, 'ECONNREFUSED'],
+  [/No route to host/, 'EHOSTUNREACH'],
+  [/Network is unreachable/, 'ENETUNREACH'],
+  [/timed out/, 'ETIMEDOUT'],
+  [/not known|No address associated/, 'ENOTFOUND'],
+  [/name resolution/, 'EAI_AGAIN'],
+];
+
+interface Wanted {
+  readonly server: string;
+  readonly port: number;
+  readonly timeoutMs: number;
+}
+
+/** Opens a TCP connection from the host that `ssh`, a command without its last word, logs in to. Calls `ended` when ssh has exited. */
+export function relay(ssh: readonly string[], wanted: Wanted, ended: () => void): Promise<Socket> {
+  const { server, port, timeoutMs } = wanted;
+  const mark = randomBytes(12).toString('hex');
+  const command = { file: 'bash', args: ['-c', RELAY, 'bash', server, String(port), mark] };
+  // Any user can connect, so sudo is not used.
+  const line = new Frame().line(remoteLine(command, { user: 'root' }));
+  // Only an additional descriptor is a socket for both directions.
+  const child = spawn('sh', ['-c', 'exec "$@" <&3 >&3 3<&-', 'sh', ...ssh, line], {
+    env: { PATH, HOME: homeOf(process.env), LC_ALL: 'C' },
+    ...{ cwd: '/', detached: true, stdio: ['ignore', 'ignore', 'pipe', 'pipe'] },
+  });
+  const socket = child.stdio[3] as Socket;
+  let [printed, complaint] = ['', ''];
+  child.stderr?.on('data', (chunk: Buffer) => (complaint += chunk.toString()));
+  child.once('exit', ended);
+  socket.once('close', () => child.kill());
+  return new Promise((resolve, reject) => {
+    const fail = (error: Error): void => {
+      clearTimeout(timer);
+      socket.destroy();
+      reject(error);
+    };
+    const timer = setTimeout(() => fail(new Error(`no answer within ${timeoutMs / 1000} s`)), timeoutMs);
+    const closed = (): void => fail(errorIn(complaint, wanted));
+    // A login shell may print before the mark. Nothing follows it: in HTTP, TLS and SOCKS, the client begins.
+    const look = (): void => {
+      printed += (socket.read() as Buffer | null)?.toString() ?? '';
+      if (!printed.endsWith(`${mark}\n`)) return;
+      clearTimeout(timer);
+      socket.off('readable', look);
+      child.off('close', closed);
+      resolve(socket);
+    };
+    child.once('error', fail).once('close', closed);
+    socket.on('error', () => undefined).on('readable', look);
+  });
+}
+
+function errorIn(complaint: string, { server, port }: Wanted): Error {
+  const [, code] = ERRORS.find(([pattern]) => pattern.test(complaint)) ?? [];
+  if (code !== undefined) return new Error(`connect ${code} ${server}:${port}`);
+  const said = complaint.split('\n').filter(line => line !== '' && !/^(?:begin|end)-[0-9a-f]+$/.test(line));
+  return new Error(`no connection to ${server}:${port} over ssh: ${said.at(-1) ?? 'ssh has ended'}`);
+}
