@@ -33,6 +33,16 @@ export async function automaticRenewals(
   return all.flatMap(([hostname, text = '']) => renewalIn(hostname, text));
 }
 
+/** "2026-12-19 01:40 UTC by master1"; undefined if no master has renewed certificates automatically yet. */
+export function lastRenewal(renewals: readonly AutomaticRenewal[]): string | undefined {
+  return renewals
+    .flatMap(({ renewed, hostname }) =>
+      renewed === undefined ? [] : `${renewed.slice(0, 16).replace('T', ' ')} UTC by ${hostname}`,
+    )
+    .sort()
+    .at(-1);
+}
+
 /** "CHECKED EXIT-CODE RENEWED PROGRAM MACHINE", then the program's last lines; anybody who can change a node can change it. */
 function renewalIn(hostname: string, text: string): readonly AutomaticRenewal[] {
   const [first = '', ...said] = text.split('\n').filter(line => line !== '');

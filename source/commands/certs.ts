@@ -1,5 +1,6 @@
 import { PHASE_TEXTS } from '../cluster/authorities';
 import { allCertificates, type Certificates, type ListedCertificate } from '../cluster/certificate-list';
+import { lastRenewal } from '../cluster/renewals';
 import { Failure } from '../engine/failure';
 import { LocalHost } from '../hosts/local';
 import type { Arguments } from '../installer';
@@ -68,10 +69,7 @@ function withoutDomain(names: readonly string[]): (name: string) => string {
 
 function renewalLines({ automatic, renewals }: Certificates): readonly string[] {
   const failed = renewals.filter(({ succeeded }) => !succeeded);
-  const renewed = renewals
-    .flatMap(({ renewed: at, hostname }) => (at === undefined ? [] : [`${at.slice(0, 10)} by ${hostname}`]))
-    .sort()
-    .at(-1);
+  const renewed = lastRenewal(renewals);
   return [
     ...(automatic || renewals.length > 0
       ? ['The masters renew them automatically.', `Last automatic renewal: ${renewed ?? 'none yet'}`]

@@ -33,8 +33,8 @@ export interface Health {
   readonly verdict: Finding['level'];
   /** One sentence. */
   readonly summary: string;
-  /** Most urgent first, those that are OK last. */
-  readonly findings: readonly (Finding & { readonly title: string })[];
+  /** Most urgent first, those that are OK last. Of these, the menu shows only notices. */
+  readonly findings: readonly (Finding & { readonly title: string; readonly notice?: true })[];
 }
 
 /** Functions of the screens outside of their installer. */

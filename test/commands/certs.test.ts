@@ -119,7 +119,10 @@ describe('the certificates of all masters', () => {
     ];
     expect(
       certificateLines({ certificates: [], unknown: [], automatic: true, renewals }, later(0)).slice(-2),
-    ).toEqual(['The masters renew them automatically.', 'Last automatic renewal: 2026-12-19 by master2']);
+    ).toEqual([
+      'The masters renew them automatically.',
+      'Last automatic renewal: 2026-12-19 01:40 UTC by master2',
+    ]);
     for (const line of [...well, ...lines]) expect(line.length, line).toBeLessThanOrEqual(80);
     expect(lines[0]).toMatch(/^EXPIRES +LEFT +USE +SIGNED BY +ON$/);
     expect(lines[1]).toMatch(/^\d{4}-\d\d-\d\d +EXPIRED /);

@@ -73,6 +73,13 @@ describe.each([
 });
 
 describe("the cluster's health", () => {
+  it('has its notices in the menu, without the other findings that are OK', async () => {
+    const renewed = { level: 'ok', title: 'Certificates', message: 'renewed today', notice: true } as const;
+    const { screens } = opened({}, { ...WELL, findings: [...WELL.findings, renewed] });
+    await screens.sees('✔ Certificates: renewed today');
+    expect(screens.frame).not.toContain('CoreDNS');
+  });
+
   it('is checked again after a pause while it is shown, and at once with r', async () => {
     const { screens, asked } = opened({}, ILL, WELL, new Error('the disk is gone'));
     await screens.sees('needs attention');

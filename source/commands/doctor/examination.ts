@@ -9,6 +9,8 @@ const OK = 'ok';
 /** A finding: a problem with its code, or `ok`. */
 export interface Found extends Finding {
   readonly code: Code | typeof OK;
+  /** It is no problem, but the menu shows it too. */
+  readonly notice?: true;
 }
 
 /** The check of one subject. It changes nothing. */
@@ -48,6 +50,11 @@ export function examination<Read>(
 /** A subject that is in order, summarized in a few words. */
 export function well(message: string): Found {
   return { ...ok(message), code: OK };
+}
+
+/** Something that the masters have done by themselves, and that an operator should know. */
+export function notice(message: string): Found {
+  return { ...well(message), notice: true };
 }
 
 /** A problem: its effect, and the fix. */

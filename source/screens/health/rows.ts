@@ -22,7 +22,7 @@ export function healthRows({ health, size }: ScreensState): readonly Row[] {
 
 /** The most urgent findings for the menu, one line each; the last line counts the others. */
 export function urgentRows({ health, size }: ScreensState, label: number, lines: number): readonly Row[] {
-  const problems = (health?.found?.findings ?? []).filter(({ level }) => level !== 'ok');
+  const problems = (health?.found?.findings ?? []).filter(({ level, notice }) => level !== 'ok' || notice);
   const shown = problems.length <= lines ? problems : problems.slice(0, Math.max(0, lines - 1));
   const indent = ' '.repeat(label);
   const room = size.columns - label - 1;

@@ -217,6 +217,17 @@ describe('certificates', () => {
     expect(found[0]?.message).toMatch(/: etcd on master1, master2 \(2026-12-18\)\.$/);
   });
 
+  it('are reported with their most recent automatic renewal', () => {
+    const renewal = (hostname: string, renewed: string): AutomaticRenewal => ({
+      ...{ hostname, renewed, checked: '2026-12-19T01:40:00Z', succeeded: true, said: [] },
+    });
+    const renewals = [renewal('master2', '2026-12-18T01:40:09Z'), renewal('master1', '2026-04-18T02:00:00Z')];
+    const found = certificates.judge({ certificates: [], unknown: [], automatic: true, now: NOW, renewals });
+    expect(found.filter(({ notice }) => notice)).toMatchObject([
+      { level: 'ok', message: 'renewed automatically 2026-12-18 01:40 UTC by master2' },
+    ]);
+  });
+
   it('are reported if a master cannot renew them automatically, or does not check them any more', () => {
     const checked = (hostname: string, day: string, succeeded = true): AutomaticRenewal => ({
       ...{ hostname, checked: `2026-12-${day}T01:40:00Z`, succeeded, said: succeeded ? [] : ['disk full'] },

@@ -6,10 +6,10 @@ import {
   type Certificates,
   type ListedCertificate,
 } from '../../../cluster/certificate-list';
-import type { AutomaticRenewal } from '../../../cluster/renewals';
+import { lastRenewal, type AutomaticRenewal } from '../../../cluster/renewals';
 import { RENEWAL_TIMER } from '../../../hosts/paths';
 import type { Code } from '../codes';
-import { examination, orWell, problem, type Found } from '../examination';
+import { examination, notice, orWell, problem, type Found } from '../examination';
 
 /** The expiry of the certificates on all hosts of the cluster. */
 export const certificates = examination<Certificates & { readonly now: Date }>({
@@ -24,7 +24,8 @@ export const certificates = examination<Certificates & { readonly now: Date }>({
   },
   judge: ({ certificates: all, renewals, rotation, now }) => {
     const of = (status: ListedCertificate['status']) => all.filter(one => one.status === status);
-    return orWell(
+    const renewed = lastRenewal(renewals);
+    const found = orWell(
       [
         told('certificate-expired', 'have expired, and connections that need them fail', of('expired')),
         told('certificate-expiring', 'expire soon; connections that need them fail then', of('expiring')),
@@ -39,6 +40,7 @@ export const certificates = examination<Certificates & { readonly now: Date }>({
       ],
       `none expires before ${all[0]?.expires.slice(0, 10) ?? 'long'}`,
     );
+    return [found, renewed === undefined ? [] : notice(`renewed automatically ${renewed}`)];
   },
 });
 
