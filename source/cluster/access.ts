@@ -110,7 +110,7 @@ export function etcdctlText(master: Master, ...words: readonly string[]): string
 
 /** What to do before etcd is full, with the command for one member. */
 export function nearlyFullFix(member: Master): string {
-  return `At the quota, etcd raises the alarm NOSPACE and refuses writes. Find out what fills it. Give etcd a larger quota (--quota-backend-bytes in its manifest, 8 GiB at most), or defragment the members one at a time, the leader last. For ${member.hostname}, run this on the master where the cluster was installed: \`${etcdctlText(member, 'defrag', ETCDCTL_LONG.flag)}\``;
+  return `At the quota, etcd raises the alarm NOSPACE and refuses writes. Find out what fills it. Give etcd a larger quota (--quota-backend-bytes in its manifest, 8 GiB at most), or defragment the members one at a time, the leader last. Before that, run \`kube-el7-install snapshot save\`, which also installs etcdctl. For ${member.hostname}: \`${etcdctlText(member, 'defrag', ETCDCTL_LONG.flag)}\``;
 }
 
 /** An etcdctl command for any etcd. */

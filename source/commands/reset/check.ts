@@ -137,7 +137,7 @@ function unknownOthers({ own, others }: Place, { acceptsLoss }: Said): Findings 
   return acceptsLoss
     ? warning(
         `${what}; it is removed anyway`,
-        `If the other masters remain, remove it there: readd-member, or etcdctl member remove.`,
+        `If the other masters remain, remove it there: kube-el7-install masters remove ${own.hostname}`,
       )
     : fatal(
         what,

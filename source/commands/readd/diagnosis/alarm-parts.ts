@@ -2,38 +2,40 @@ import { isWell } from '../../../cluster/diagnosis';
 import { majorityOf, type Comparison } from '../../../cluster/hashes';
 import { listed } from '../../../engine/words';
 import { kindsOf } from '../../../kubernetes/etcd-cluster';
-import { type Examined, type Part, willDo } from './verdict-parts';
+import { type Examined, ownEtcdctl, type Part, willDo } from './verdict-parts';
 
 /** The alarms that can be cleared here. */
 const KNOWN = ['CORRUPT', 'NOSPACE'];
 
 /** Why etcd's members and alarms must not be changed; undefined if they may be. */
-export function doubted({ alarms, compared, voters, alive, here }: Examined): Part | undefined {
+export function doubted(examined: Examined): Part | undefined {
+  const { alarms, compared, voters, here } = examined;
   // Members are healthy only without alarms, but list none.
-  if (kindsOf(alarms).includes('unknown')) return unlistedAlarm(alive, voters);
+  if (kindsOf(alarms).includes('unknown')) return unlistedAlarm(examined);
   const unknown = kindsOf(alarms).filter(kind => !KNOWN.includes(kind));
-  if (unknown.length > 0) return unknownAlarm(unknown);
+  if (unknown.length > 0) return unknownAlarm(unknown, examined);
   if (compared === undefined) return undefined;
   const majority = majorityOf(compared, voters);
   if (majority === undefined) return undecided(compared, voters);
   return majority.agreed.includes(here) ? undefined : onTheOtherSide(here, majority.agreed);
 }
 
-function unknownAlarm(kinds: readonly string[]): Part {
+function unknownAlarm(kinds: readonly string[], examined: Examined): Part {
   return {
     verdict: 'wait',
     summary: `etcd has an alarm that this program does not know: ${listed(kinds)}. Its members are not changed in that state.`,
-    hint: 'Look it up in the documentation of this version of etcd (`etcdctl alarm list`), clear it, and check again.',
+    hint: `Look it up in the documentation of this version of etcd, clear it, and check again. This lists it: ${ownEtcdctl(examined, 'alarm', 'list')}`,
   };
 }
 
 /** Members with a leader are unhealthy because of an alarm, or because their disks are so slow that they do not answer in time. */
-export function unlistedAlarm(alive: number, voters: number): Part {
+export function unlistedAlarm(examined: Examined): Part {
+  const { alive, voters } = examined;
   return {
     verdict: 'wait',
     summary: `${alive} of ${voters} voters answer and have a leader, but report that they are unhealthy, and do not say whether etcd has an alarm.`,
     againForS: 30,
-    hint: 'Check again in a few seconds. If this persists, run `etcdctl alarm list`, and check the disks with /var/lib/etcd: etcd does not answer in time.',
+    hint: `Check again in a few seconds. If this persists, check the disks with /var/lib/etcd, because etcd does not answer in time, and run ${ownEtcdctl(examined, 'alarm', 'list')}`,
   };
 }
 
@@ -52,7 +54,7 @@ function undecided({ groups, silent, revision }: Comparison, voters: number): Pa
     summary: [what, ...unknown.map(text => `${text}.`)].join(' '),
     hint:
       groups.length > 1
-        ? 'Nothing is changed, because it cannot be determined which data is correct. Save a snapshot of each side (`etcdctl snapshot save` on each member), compare them, and restore from the correct one: power off the other masters, and run this again there with --snapshot.'
+        ? 'Nothing is changed, because it cannot be determined which data is correct. Save a snapshot of each side (`kube-el7-install snapshot save` on each master), compare them, and restore from the correct one: power off the other masters, and run this again there with --snapshot.'
         : 'Nothing is changed until they can be compared. Make sure that all members answer, and check again.',
   };
 }

@@ -1,4 +1,4 @@
-import { nearlyFullFix } from '../../../cluster/access';
+import { etcdctlText, nearlyFullFix } from '../../../cluster/access';
 import { isWell, type Diagnosis, type ExaminedMember } from '../../../cluster/diagnosis';
 import { strangerRemoval, strangerText } from '../../../cluster/etcd-health';
 import type { Comparison } from '../../../cluster/hashes';
@@ -21,6 +21,12 @@ export function strange(stranger: EtcdMember, { members, here }: Examined): Part
     summary: strangerText(stranger, names(members)),
     hint: `If \`masters add\` was interrupted, run it again. ${strangerRemoval(stranger, own && { hostname: here, address: own.address })} Then check again.`,
   };
+}
+
+/** An etcdctl command for the member on this host, to be run as it is printed. */
+export function ownEtcdctl({ members, here }: Examined, ...words: readonly string[]): string {
+  const address = members.find(({ name }) => name === here)?.address ?? '127.0.0.1';
+  return `\`${etcdctlText({ hostname: here, address }, ...words)}\``;
 }
 
 /** The part of the diagnosis that depends on the verdict. */
@@ -204,13 +210,14 @@ export function hindered(
 export function refused(
   due: readonly ExaminedMember[],
   ill: readonly ExaminedMember[],
-  { voters, healthy }: Examined,
+  examined: Examined,
 ): Part {
+  const { voters, healthy } = examined;
   const others = ill.filter(one => !due.includes(one));
   const [first] = due;
   const help =
     others.length === 0
-      ? `Remove it while it still answers (\`etcdctl member remove ${first?.outgoing ?? ''}\`). Then check again.`
+      ? `Save a snapshot (\`kube-el7-install snapshot save\`), and remove it while it still answers (${ownEtcdctl(examined, 'member', 'remove', first?.outgoing ?? '')}). Then check again.`
       : `This is possible as soon as ${names(others)} ${others.length === 1 ? 'is' : 'are'} healthy again. Then check again.`;
   return {
     verdict: 'refused',

@@ -50,7 +50,7 @@ export function verdictOf(examined: Examined, only: readonly string[] = []): Dia
     if (healthy < quorumOf(voters))
       return {
         ...common,
-        ...(led < quorumOf(voters) ? noLeader(alive, voters) : unlistedAlarm(alive, voters)),
+        ...(led < quorumOf(voters) ? noLeader(alive, voters) : unlistedAlarm(examined)),
       };
   }
   if (examined.unlisted) return { ...common, ...unlisted(examined) };

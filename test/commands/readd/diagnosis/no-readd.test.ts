@@ -49,7 +49,7 @@ describe('somebody else has to do something', () => {
       'where an alarm is raised that nobody here knows',
       cluster(['well', 'well', ['wiped', OLD]], { alarms: [{ member: 'a1', kind: 'number 7' }] }),
       /an alarm that this program does not know: number 7/,
-      /etcdctl alarm list/,
+      /bin\/etcdctl --endpoints=https:\S+ --cacert=.* alarm list/,
     ],
     [
       'where nobody leads yet',
@@ -115,7 +115,9 @@ describe('it is refused', () => {
       readd: [],
       summary:
         'Removing master2 would leave 1 healthy of 2 voters, and the quorum is 2: etcd would accept no more writes.',
-      hint: 'Remove it while it still answers (`etcdctl member remove a1b2`). Then check again.',
+      hint: expect.stringMatching(
+        /snapshot save.*remove it while it still answers .*--key=\S+ member remove a1b2`/,
+      ) as string,
     });
   });
 
