@@ -5,6 +5,7 @@ import type { Lab, LabHost } from '../lab';
 import {
   first,
   freshNodes,
+  installAndJoin,
   joinInPlace,
   joining,
   newMasters,
@@ -13,6 +14,8 @@ import {
   wholeMasters,
 } from '../scenarios/masters';
 import type { Nodes } from '../scenarios/masters';
+import { becomesWhole } from '../scenarios/masters-state';
+import { authorize, know, siteKey } from '../scenarios/ssh-keys';
 import { burden, forgetKills, order } from './burdened';
 import { journalOn, waitsFor } from './stages';
 
@@ -23,8 +26,17 @@ const snapshotsOfReadds = [
 
 const joinFile = 'var/lib/kube-el7-install/join-worker';
 
-/** What a fault run does: an install, the putting back of a master whose disk is empty, an upgrade of three masters, or the replacement of their CAs. */
-export type Shape = 'one master' | 'three masters' | 'readd' | 'upgrade' | 'rotate-ca';
+/** The commands that change a running cluster, while clients use it. */
+export const IN_USE = ['upgrade', 'rotate-ca', 'add', 'remove'] as const;
+
+/** What a fault run does: an installation, the replacement of a master whose disk is empty, or one of those commands. */
+export type Shape = 'one master' | 'three masters' | 'readd' | (typeof IN_USE)[number];
+
+/** The nodes that the cluster has at the end. */
+function namesAfter(shape: Shape): Readonly<Record<keyof Nodes, readonly string[]>> {
+  const count = shape === 'one master' ? 1 : shape === 'remove' ? 2 : 3;
+  return { masters: three.slice(0, count), workers: shape === 'upgrade' ? ['worker1'] : [] };
+}
 
 /** Hosts on which nothing has been done yet, and how the installer is started on the first. */
 export interface Ground {
@@ -49,17 +61,20 @@ export async function freshGround(
   shape: Shape,
   { asTheyAre = false, anew = false }: { readonly asTheyAre?: boolean; readonly anew?: boolean } = {},
 ): Promise<Ground> {
-  const names = shape === 'one master' ? ['master1'] : three;
-  const present = { masters: names.map(name => lab.host(name)), workers: [] };
-  const nodes = asTheyAre ? present : await made(lab, shape, names, anew);
+  const { masters: names, workers } = namesAfter(shape);
+  const present = {
+    masters: names.map(name => lab.host(name)),
+    workers: workers.map(name => lab.host(name)),
+  };
+  const nodes = asTheyAre ? present : await made(lab, shape, anew);
   const master = first(nodes);
-  if (asTheyAre) await Promise.all(nodes.masters.map(host => host.boot()));
+  if (asTheyAre) await Promise.all([master, ...joining(nodes)].map(host => host.boot()));
   await burden(master);
   const flagsOf = (one: Shape): string => `${commands(lab, names)[one]} --yes --output json`.trim();
   const isRotation = shape === 'rotate-ca';
   return {
     ...{ lab, nodes, master, flags: flagsOf(shape) },
-    joining: shape === 'three masters' ? joining(nodes) : [],
+    joining: shape === 'three masters' || shape === 'add' ? joining(nodes) : [],
     runs: isRotation ? ['run 1, ', 'run 2, ', 'run 3, '] : [''],
     // After the third run, another one would begin the next replacement.
     again: flagsOf(isRotation ? 'three masters' : shape),
@@ -71,15 +86,36 @@ function commands(lab: Lab, names: readonly string[]): Readonly<Record<Shape, st
     'one master': '',
     'three masters': `--vip ${lab.vip.name} --masters ${names.join(',')}`,
     readd: `readd-member ${names.join(' ')}`,
-    upgrade: `upgrade ${upgradeVersions().to}`,
+    upgrade: `upgrade ${upgradeVersions().to} --ssh --ssh-key ${siteKey}`,
     'rotate-ca': 'certs rotate-ca',
+    add: 'masters add master2 master3',
+    remove: 'masters remove master3',
   };
 }
 
-async function made(lab: Lab, shape: Shape, names: readonly string[], anew: boolean): Promise<Nodes> {
-  if (shape === 'upgrade' || shape === 'rotate-ca') return newMasters(lab);
-  if (shape !== 'readd')
-    return freshNodes(lab, { masters: names, workers: [] }, { prepared: names.length > 1 });
+async function made(lab: Lab, shape: Shape, anew: boolean): Promise<Nodes> {
+  if (shape === 'rotate-ca') return newMasters(lab);
+  if (shape === 'readd') return withEmptyMaster(lab, anew);
+  if (shape === 'remove') {
+    const { masters } = await newMasters(lab);
+    await lab.host('master3').powerCut();
+    return { masters: masters.slice(0, 2), workers: [] };
+  }
+  const nodes = await freshNodes(lab, namesAfter(shape), { prepared: shape !== 'one master' });
+  const master = first(nodes);
+  if (shape === 'add') await installAndJoin({ masters: [master], workers: [] }, `--vip ${lab.vip.name}`);
+  if (shape === 'upgrade') {
+    await installAndJoin(nodes, commands(lab, three)['three masters']);
+    await becomesWhole(master, nodes.masters, nodes.workers);
+    for (const host of joining(nodes)) {
+      await authorize(master, host);
+      await know(master, host);
+    }
+  }
+  return nodes;
+}
+
+async function withEmptyMaster(lab: Lab, anew: boolean): Promise<Nodes> {
   const nodes = await (anew ? newMasters(lab) : wholeMasters(lab));
   order(first(nodes), {});
   forgetKills(first(nodes));

@@ -1,4 +1,5 @@
 import type { LabHost } from '../lab';
+import { first, type Nodes } from '../scenarios/masters';
 import { filesOf } from './end-files';
 import { objectsOf } from './end-objects';
 
@@ -19,17 +20,15 @@ async function systemOf(host: LabHost): Promise<EndState> {
   };
 }
 
-/** The end state of a cluster: all masters' files, packages and units, and the cluster's objects. */
-export async function endStateOf(masters: readonly LabHost[]): Promise<EndState> {
-  const [first] = masters;
-  if (first === undefined) throw new Error('a cluster has a master');
+/** The end state of a cluster: all nodes' files, packages and units, and the cluster's objects. */
+export async function endStateOf(nodes: Nodes): Promise<EndState> {
   const hosts = await Promise.all(
-    masters.map(async host => ({
+    [...nodes.masters, ...nodes.workers].map(async host => ({
       ...under(host.name, filesOf(host)),
       ...under(host.name, await systemOf(host)),
     })),
   );
-  return Object.assign({}, ...hosts, await objectsOf(first)) as EndState;
+  return Object.assign({}, ...hosts, await objectsOf(first(nodes))) as EndState;
 }
 
 /** The first line in which two texts differ, as a person would be shown it. */

@@ -4,7 +4,7 @@ import { eventsOfType } from '../scenarios/support';
 import { killsOn, order } from './burdened';
 import { startUntilThrough } from './chain';
 import type { Chain } from './chain';
-import { freshGround, Joining } from './cluster';
+import { freshGround, IN_USE, Joining } from './cluster';
 import type { Ground, Shape } from './cluster';
 import { underLoad } from './load';
 import type { Order } from './order';
@@ -136,7 +136,7 @@ async function onePass(
   };
   const failures: string[] = [];
   const lost: string[] = [];
-  const inUse = shape === 'upgrade' || shape === 'rotate-ca';
+  const inUse = IN_USE.some(one => one === shape);
   let chain: Chain = { starts: 0, failures, through: true };
   for (const run of ground.runs) {
     if (!chain.through) break;

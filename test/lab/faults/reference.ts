@@ -85,7 +85,7 @@ const journalFile = 'var/lib/kube-el7-install/journal.jsonl';
 /** Waits until a cluster is all that it should be, by what it says itself. */
 export async function whole(ground: Ground): Promise<void> {
   const { nodes, master } = ground;
-  if (nodes.masters.length > 1) return becomesWhole(master, nodes.masters);
+  if (nodes.masters.length > 1) return becomesWhole(master, nodes.masters, nodes.workers);
   await master.succeed(
     'kubectl --kubeconfig /etc/kubernetes/admin.conf wait --for=condition=Ready --timeout=240s --all nodes',
     { timeoutMs: 300_000 },
@@ -100,7 +100,7 @@ export async function differsFrom(
 ): Promise<readonly string[]> {
   let found: readonly string[] = [];
   await until('the end state of an undisturbed install', withinMs, async () => {
-    found = differences(state, await endStateOf(nodes.masters));
+    found = differences(state, await endStateOf(nodes));
     if (found.length > 0) throw new Error(found.join('\n'));
   }).catch(() => undefined);
   return found;
@@ -140,7 +140,7 @@ export async function undisturbed(
   await joining.stop();
   const found = {
     ...{ product: productTried(), journal, names, ms },
-    state: await endStateOf(ground.nodes.masters),
+    state: await endStateOf(ground.nodes),
   };
   keep(name, found);
   return found;

@@ -1,5 +1,5 @@
 import type { Lab } from '../lab';
-import type { Shape } from './cluster';
+import { IN_USE, type Shape } from './cluster';
 import { killAtEntries } from './kills';
 import { clockOff, fullDisk } from './own';
 import { cutPower, dropSsh, namesAway, networkAway, registryAway } from './strikes';
@@ -56,6 +56,13 @@ function strikeEach(
   };
 }
 
+const doings: Readonly<Record<(typeof IN_USE)[number], string>> = {
+  upgrade: 'upgrading three masters and a worker over ssh',
+  'rotate-ca': 'replacing the CAs of three masters',
+  add: 'adding two masters to a single one',
+  remove: 'removing a lost master of three',
+};
+
 const fullDisks: readonly (readonly [string, string, string])[] = [
   ['disk-state', '/var/lib/kube-el7-install', '64k'],
   ['disk-kubernetes', '/etc/kubernetes', '48k'],
@@ -97,17 +104,13 @@ export function allTrials(until = Infinity, matching?: string): readonly Trial[]
     kills('kill-before', 'right before each', 'one master', 'one master', 'before'),
     kills('kill-within', 'in the middle of writing each', 'one master', 'one master', 'within'),
     kills('kill-readd', 'right after each', 'putting a master back', 'readd', 'after'),
-    kill(
-      'kill-upgrade',
-      'kill -9 right after each fifth entry of the journal, upgrading three masters',
-      { shape: 'upgrade', when: 'after' },
-      { every: 5, until },
-    ),
-    kill(
-      'kill-rotate-ca',
-      'kill -9 right after each fifth entry of the journal, replacing the CAs of three masters',
-      { shape: 'rotate-ca', when: 'after' },
-      { every: 5, until },
+    ...IN_USE.map(shape =>
+      kill(
+        `kill-${shape}`,
+        `kill -9 right after each fifth entry of the journal, ${doings[shape]}`,
+        { shape, when: 'after' },
+        { every: 5, until },
+      ),
     ),
     strikeEach(
       'power',
