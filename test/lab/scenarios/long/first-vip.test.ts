@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { Lab, until } from '../../lab';
 import { administratorAccess } from '../../watch/api';
 import { Writer } from '../../watch/writer';
@@ -8,6 +8,7 @@ import { first, freshNodes, installAndJoin, joinAll, namesOf } from '../masters'
 import type { Nodes } from '../masters';
 import { becomesWhole } from '../masters-state';
 import { complaint, eventsOfType, install } from '../support';
+import { Terminal, wrapped } from '../terminal';
 
 describe('a single master without a VIP, with a worker, while clients write', () => {
   let lab: Lab;
@@ -32,6 +33,40 @@ describe('a single master without a VIP, with a worker, while clients write', ()
     });
     await joinAll(first(nodes), nodes.masters.slice(1));
   }
+
+  /** The menu on the master, after one key. */
+  async function menu(key: string): Promise<Terminal> {
+    const terminal = await Terminal.openInstaller(first(nodes), '');
+    onTestFinished(() => terminal.close());
+    await terminal.shows(/1 member, all healthy/, 120_000);
+    await terminal.press(key);
+    return terminal;
+  }
+
+  test('saves and verifies a snapshot, and plans other CAs, each by one key of the menu', async () => {
+    const saved = await menu('w');
+    await saved.ended(180_000);
+    expect(await saved.scrollback()).toMatch(/\.db/);
+    await (await menu('v')).said(/revision/, 180_000);
+    const rotation = await menu('o');
+    await rotation.shows(/Enter shows the plan/, 120_000);
+    await rotation.press('Enter');
+    await rotation.shows(/Run 1 of 3/, 120_000);
+  });
+
+  test('is asked for a VIP in the menu, after a wrong name is corrected', async () => {
+    const terminal = await menu('a');
+    await terminal.type('master2,master3x');
+    await terminal.press('Enter');
+    await terminal.shows(wrapped('master3x does not resolve'), 120_000);
+    await terminal.press('BSpace', 'Enter');
+    await terminal.shows(/Several masters need a VIP/, 120_000);
+    await terminal.type(lab.vip.address);
+    await terminal.press('Enter');
+    await terminal.shows(/Enter shows the plan/, 120_000);
+    await terminal.press('Enter');
+    await terminal.shows(wrapped('restarts with the VIP in its certificate'), 120_000);
+  });
 
   test('is told the command that gives it a VIP and two more masters, which does so', async () => {
     const master = first(nodes);
