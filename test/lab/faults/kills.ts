@@ -13,7 +13,7 @@ import type { Undisturbed } from './reference';
 import type { Verdict } from './verdict';
 
 /** How often hosts are made anew, at most, for entries that a chain has not come by: of the entries of one step it comes by few, where the rest happens while the installer is dead. */
-const passes = 15;
+export const PASSES = 15;
 
 /** A chain that is under way, so that a fault run that was stopped goes on with it. */
 interface UnderWay {
@@ -40,6 +40,8 @@ interface Kills {
   readonly outputs?: readonly string[];
   /** The killing ends then (milliseconds since 1970), and the installer is let through. */
   readonly until: number;
+  /** The most passes, each on new hosts. */
+  readonly passes: number;
 }
 
 /**
@@ -67,7 +69,7 @@ export async function killAtEntries(
   let [starts, failed, survived] = [0, 0, true];
   // Some of what putting a master back comes by it does only the first time.
   let anew = kills.shape === 'readd';
-  for (let pass = goingOn?.pass ?? 1; pass <= passes; pass += 1) {
+  for (let pass = goingOn?.pass ?? 1; pass <= kills.passes; pass += 1) {
     const missing = wanted.filter(name => !suffered.has(name));
     if (missing.length === 0) break;
     // Of several runs, nobody knows which one was the last.

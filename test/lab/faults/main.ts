@@ -23,6 +23,8 @@ interface FaultOptions {
   readonly until: number;
   /** A regular expression: only entries whose names match are killed at, and only faults in stages ("clients: DNS away") that match are made. */
   readonly matching?: string;
+  /** How often at most a trial that kills starts on new hosts, for the entries that it has missed. */
+  readonly passes?: number;
 }
 
 /** Reads the words behind `faults`; throws with a sentence for a wrong one. */
@@ -40,20 +42,22 @@ function faultOptions(words: readonly string[]): FaultOptions {
     else if (word === '--only') options = { ...options, only: rest.shift() ?? '' };
     else if (word === '--matching') options = { ...options, matching: rest.shift() ?? '' };
     else if (word === '--seed') options = { ...options, seed: Number(rest.shift()) };
+    else if (word === '--passes') options = { ...options, passes: Number(rest.shift()) };
     else if (word === '--minutes')
       options = { ...options, until: Date.now() + Number(rest.shift()) * 60_000 };
     else
       throw new Error(
-        `there is no ${word} for faults; there are --short, --only NAME, --matching PATTERN, --seed NUMBER, --minutes NUMBER and --document`,
+        `there is no ${word} for faults; there are --short, --only NAME, --matching PATTERN, --seed NUMBER, --minutes NUMBER, --passes NUMBER and --document`,
       );
   }
   if (!Number.isInteger(options.seed)) throw new Error('a seed is a whole number');
   if (Number.isNaN(options.until)) throw new Error('minutes are a number');
+  if (!((options.passes ?? 1) >= 1)) throw new Error('passes are a number from 1 on');
   return options;
 }
 
-function chosen({ short, only, seed, until, matching }: FaultOptions): readonly Trial[] {
-  const trials = short ? shortTrials(seed) : allTrials(until, matching);
+function chosen({ short, only, seed, until, matching, passes }: FaultOptions): readonly Trial[] {
+  const trials = short ? shortTrials(seed) : allTrials(until, matching, passes);
   const found = only === undefined ? trials : trials.filter(({ name }) => name === only);
   if (found.length === 0)
     throw new Error(

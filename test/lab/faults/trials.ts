@@ -1,6 +1,6 @@
 import type { Lab } from '../lab';
 import { IN_USE, type Shape } from './cluster';
-import { killAtEntries } from './kills';
+import { killAtEntries, PASSES } from './kills';
 import { clockOff, fullDisk } from './own';
 import { cutPower, dropSsh, namesAway, networkAway, registryAway } from './strikes';
 import type { Strike } from './strikes';
@@ -30,7 +30,11 @@ function kill(
     name,
     fault,
     perform: (lab, report) =>
-      killAtEntries(lab, { trial: name, every: 1, from: 0, until: Infinity, ...some, ...kills }, report),
+      killAtEntries(
+        lab,
+        { trial: name, every: 1, from: 0, until: Infinity, passes: PASSES, ...some, ...kills },
+        report,
+      ),
   };
 }
 
@@ -83,7 +87,7 @@ function clock(name: string, fault: string, byMs: number): Trial {
  * before all had their turn, and `matching` limits the killing to those whose names match,
  * and the striking to those ("clients: DNS away").
  */
-export function allTrials(until = Infinity, matching?: string): readonly Trial[] {
+export function allTrials(until = Infinity, matching?: string, passes = PASSES): readonly Trial[] {
   const kills = (
     name: string,
     when: string,
@@ -92,9 +96,9 @@ export function allTrials(until = Infinity, matching?: string): readonly Trial[]
     how: 'before' | 'after' | 'within',
   ): Trial => {
     const fault = `kill -9 ${when} entry of the journal, ${what}`;
-    if (matching === undefined) return kill(name, fault, { shape, when: how }, { until });
+    if (matching === undefined) return kill(name, fault, { shape, when: how }, { until, passes });
     const recordedAs = `${name} ${matching}`;
-    const some = { until, matching: new RegExp(matching) };
+    const some = { until, passes, matching: new RegExp(matching) };
     const one = kill(recordedAs, `${fault}: those that match ${matching}`, { shape, when: how }, some);
     return { ...one, name, recordedAs };
   };
@@ -109,7 +113,7 @@ export function allTrials(until = Infinity, matching?: string): readonly Trial[]
         `kill-${shape}`,
         `kill -9 right after each fifth entry of the journal, ${doings[shape]}`,
         { shape, when: 'after' },
-        { every: 5, until },
+        { every: 5, until, passes },
       ),
     ),
     strikeEach(
