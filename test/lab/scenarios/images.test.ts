@@ -1,5 +1,5 @@
 import { beforeAll, describe, expect, test } from 'vitest';
-import { Lab } from '../lab';
+import { Lab, until } from '../lab';
 import type { LabHost } from '../lab';
 import { authorize, know, siteKey } from './ssh-keys';
 import { freshHost, furtherHost, install } from './support';
@@ -41,7 +41,10 @@ describe('images verify --ssh, with a registry that has its own CA and a login',
     expect(here.images.filter(({ digest }) => digest?.startsWith('sha256:') !== true)).toEqual([]);
     expect(masters).toEqual([{ host: 'master2', images: here.images, problems: [] }]);
     expect(code).toBe(0);
-    expect(other.processes().filter(({ arguments: words }) => words.join().includes('/dev/tcp'))).toEqual([]);
+    await until('the connections on master2 to end', 30_000, () => {
+      const commands = other.processes().map(({ arguments: words }) => words.join(' '));
+      expect(commands.filter(line => line.includes('/dev/tcp') || line === 'cat')).toEqual([]);
+    });
   });
 
   test('names a master whose firewall refuses the registry', async () => {
