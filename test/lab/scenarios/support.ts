@@ -101,7 +101,9 @@ export function complaint(run: InstallRun): string {
     event => `${event.step}: ${JSON.stringify(event.failure, null, 1)}`,
   );
   const findings = eventsOfType(run.events, 'check-finished').flatMap(event =>
-    event.findings.filter(({ level }) => level === 'fatal').map(({ message }) => `${event.id}: ${message}`),
+    event.findings
+      .filter(({ level }) => level === 'fatal')
+      .map(({ message, fix = '' }) => `${event.id}: ${message} ${fix}`),
   );
   return [`exit code ${run.code}`, run.stderr, ...findings, ...failures].join('\n');
 }
