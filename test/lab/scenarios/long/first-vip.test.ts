@@ -4,6 +4,7 @@ import { administratorAccess } from '../../watch/api';
 import { Writer } from '../../watch/writer';
 import { expectServiceReachable } from '../cluster';
 import { expectEndpoint } from '../endpoint';
+import { expectKnownImages } from '../known-images';
 import { first, freshNodes, installAndJoin, joinAll, namesOf } from '../masters';
 import type { Nodes } from '../masters';
 import { becomesWhole } from '../masters-state';
@@ -91,5 +92,6 @@ describe('a single master without a VIP, with a worker, while clients write', ()
     await expectEndpoint(nodes, { address: lab.vip.address });
     for (const worker of nodes.workers) await expectServiceReachable(master, worker, lab.registry.plain);
     expect(complaint(await install(master, flags))).toBe('');
+    await expectKnownImages([...nodes.masters, ...nodes.workers], `--vip ${lab.vip.address}`);
   });
 });

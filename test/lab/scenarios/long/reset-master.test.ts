@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import { Lab, until } from '../../lab';
 import type { LabHost } from '../../lab';
 import { differences, hostState } from '../host-state';
+import { expectKnownImages } from '../known-images';
 import { freshNodes, installAndJoin, joinAll } from '../masters';
 import { complaint, install, kubectl } from '../support';
 
@@ -48,4 +49,5 @@ test('one of three masters is reset where the others can do without it, and join
   expect(complaint(anew)).toContain('readd-member master2');
   expect(complaint(await install(first, 'readd-member --yes --output json master2'))).toBe('');
   expect(await voters(first)).toEqual(names);
+  await expectKnownImages(nodes.masters, flags);
 });

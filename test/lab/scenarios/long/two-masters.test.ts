@@ -4,6 +4,7 @@ import type { LabHost } from '../../lab';
 import { administratorAccess } from '../../watch/api';
 import { Writer } from '../../watch/writer';
 import { expectEndpoint } from '../endpoint';
+import { expectKnownImages } from '../known-images';
 import { first, freshNodes } from '../masters';
 import type { Nodes } from '../masters';
 import { becomesWhole } from '../masters-state';
@@ -82,5 +83,6 @@ describe('two masters, the second prepared and joined over ssh, with an etcd tha
     const steps = eventsOfType(run.events, 'step-finished');
     expect(steps.length).toBeGreaterThan(20);
     expect(steps.filter(event => event.outcome !== 'unchanged').map(event => event.step)).toEqual([]);
+    await expectKnownImages(nodes.masters, `--vip ${lab.vip.address}`);
   });
 });
