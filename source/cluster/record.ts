@@ -50,8 +50,8 @@ export async function readRecord(host: HostReader): Promise<ClusterRecord | unde
   const facts = factsFor(version);
   if (here === undefined || facts === undefined) return undefined;
   const [keepalived, etcd, tiller, renewal] = await Promise.all([
-    readText(host, KEEPALIVED_MANIFEST),
-    etcdManifest(host),
+    manifestOf(host, KEEPALIVED_MANIFEST),
+    manifestOf(host, ETCD_CLUSTER_MANIFEST, ETCD_INIT_MANIFEST),
     host.stat(TILLER_SERVER.certPath),
     host.stat(RENEWAL_TIMER),
   ]);
@@ -201,13 +201,13 @@ export function clusterName({ settings, here }: ClusterRecord): string {
   return settings.vip?.endpoint ?? here.hostname;
 }
 
-/** Also finds a hidden manifest, during the replacement of the etcd pod or a restore. */
-async function etcdManifest(host: HostReader): Promise<string> {
-  for (const path of [ETCD_CLUSTER_MANIFEST, ETCD_INIT_MANIFEST]) {
-    const hidden = `${STATIC_PODS}/.${path.slice(STATIC_PODS.length + 1)}`;
-    for (const text of [await readText(host, path), await readText(host, hidden)]) {
-      if (imageIn(text) !== undefined) return text;
-    }
+/** The first of these static pods that exists. Also finds a hidden one: while the VIP is handed over, etcd's pod is replaced, or etcd is restored. */
+async function manifestOf(host: HostReader, ...paths: readonly string[]): Promise<string> {
+  const hidden = (path: string): string => `${STATIC_PODS}/.${path.slice(STATIC_PODS.length + 1)}`;
+  // It may be moved back between the first two looks.
+  for (const place of paths.flatMap(path => [path, hidden(path), path])) {
+    const text = await readText(host, place);
+    if (imageIn(text) !== undefined) return text;
   }
   return '';
 }

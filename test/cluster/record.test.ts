@@ -100,12 +100,12 @@ describe('what a cluster has recorded', () => {
     expect((await readRecord(early))?.masters[1]?.address).toBe('10.0.0.22');
   });
 
-  it('has the images that run, also of an etcd whose manifest is hidden', async () => {
+  it.each(['keepalived', '.keepalived'])('has the images in hidden manifests, and in %s.yaml', async name => {
     const pod = (image: string): string =>
       `kind: Pod\nspec:\n  containers:\n  - name: x\n    image: ${image}\n`;
     const files = {
       [`${MANIFESTS}/.etcd-cluster.yaml`]: pod('10.0.0.5:5000/etcd:3.3.15-0'),
-      [`${MANIFESTS}/keepalived.yaml`]: pod('"10.0.0.5:5000/mine/keepalived:9"'),
+      [`${MANIFESTS}/${name}.yaml`]: pod('"10.0.0.5:5000/mine/keepalived:9"'),
     };
     expect((await readRecord(master('master2', files)))?.settings.images).toMatchObject({
       etcd: '10.0.0.5:5000/etcd:3.3.15-0',
