@@ -1,3 +1,4 @@
+import { withAddonImages } from '../../cluster/addon-images';
 import { readRecord, recordOf, type ClusterRecord } from '../../cluster/record';
 import { readRole } from '../../cluster/role';
 import { Failure } from '../../engine/failure';
@@ -55,7 +56,7 @@ export async function readMigration(host: HostReader, settings: Settings): Promi
 export async function nodeSettings(host: HostReader, { words = [] }: Arguments): Promise<Loaded> {
   const [name = 'containerd'] = words;
   const record = await readRecord(host);
-  const loaded = record === undefined ? await workerSettings(host) : record;
+  const loaded = record === undefined ? await workerSettings(host) : await withAddonImages(host, record);
   if ('problems' in loaded) return loaded;
   const { settings } = loaded;
   const problem = { field: 'runtime', value: name.slice(0, 60), where: 'command line' };

@@ -1,4 +1,5 @@
 import { EXPIRE_METADATA, yumCommand } from '../../changes/yum';
+import { withAddonImages } from '../../cluster/addon-images';
 import type { Summary } from '../../engine/event';
 import type { HostReader } from '../../engine/host';
 import { commandLine } from '../../engine/watch';
@@ -45,7 +46,7 @@ export const upgradeRecipe: Recipe = {
     return [root, otherRun, noRotation, ...here, ...there];
   },
   async work(settings, host) {
-    const record = await recordOf(host);
+    const record = await withAddonImages(host, await recordOf(host));
     const upgrade = { ...record, before: record.settings, settings };
     return {
       stages: upgradeStages(upgrade, await lostMasters(host, upgrade)),

@@ -1,3 +1,4 @@
+import { withAddonImages } from '../../cluster/addon-images';
 import { EXPIRE_METADATA, onlyBundleOn, PASS_EXCLUDES } from '../../changes/yum';
 import { apiAccess } from '../../cluster/access';
 import { runningVersions } from '../../cluster/control-plane-version';
@@ -39,7 +40,7 @@ export async function upgradedSettings(host: HostReader, given: Arguments): Prom
   if (fault !== undefined) {
     return { problems: [{ field: 'version', value: target.slice(0, 60), where: 'command line', ...fault }] };
   }
-  const settings = settingsAt(record.settings, target);
+  const settings = settingsAt((await withAddonImages(host, record)).settings, target);
   const left = nodes.filter(({ status }) => status.nodeInfo?.containerRuntimeVersion?.startsWith('docker:'));
   if (!settings.facts.dockershim && (left.length > 0 || settings.runtime === 'docker')) {
     const names = left.length > 0 ? listed(left.map(({ metadata }) => metadata.name)) : record.here.hostname;

@@ -1,3 +1,4 @@
+import { withAddonImages } from '../../../cluster/addon-images';
 import { apiAccess } from '../../../cluster/access';
 import { otherDnsAnswers, readKubeadmObjects } from '../../../cluster/kubeadm-state';
 import type { Nested } from '../../../engine/nested';
@@ -173,7 +174,8 @@ export const dns = examination({
 export const images = examination({
   id: 'images',
   title: 'Images',
-  read: async (host, { record: { settings } }) => {
+  read: async (host, { record }) => {
+    const { settings } = await withAddonImages(host, record);
     const needed = neededImages(settings);
     const [puller, registry, found] = await Promise.all([
       runtime.images.puller(host),

@@ -1,0 +1,39 @@
+import type { HostReader } from '../engine/host';
+import type { ImageName } from '../inputs/settings';
+import { askApi } from '../kubernetes/api';
+import { FLANNEL_DAEMON } from '../kubernetes/flannel';
+import type { DaemonSet } from '../kubernetes/master-objects';
+import { apiAccess } from './access';
+import type { ClusterRecord } from './record';
+
+const APPS = '/apis/apps/v1/namespaces';
+
+/** The image that each container of flannel and tiller has. */
+const CONTAINERS: Readonly<Record<string, ImageName>> = {
+  'kube-flannel': 'flannel',
+  'install-cni-plugin': 'flannel-cni-plugin',
+  tiller: 'tiller',
+};
+
+/**
+ * The record with the images that flannel and tiller have in the cluster. A master's files do not name them, so the record alone has
+ * their defaults, which a site's registry may lack. It stays as it is for what the API does not tell.
+ */
+export async function withAddonImages(host: HostReader, record: ClusterRecord): Promise<ClusterRecord> {
+  const { here, settings } = record;
+  const paths = [
+    `${APPS}/${settings.facts.flannel.namespace}/daemonsets/${FLANNEL_DAEMON.name}`,
+    ...(settings.tiller ? [`${APPS}/kube-system/deployments/tiller-deploy`] : []),
+  ];
+  const answers = await Promise.all(paths.map(path => askApi(host, apiAccess(here), path)));
+  const images = { ...settings.images };
+  for (const answer of answers) {
+    const pod = answer.kind === 'found' ? (answer.body as DaemonSet).spec?.template?.spec : undefined;
+    for (const { name, image = '' } of [...(pod?.initContainers ?? []), ...(pod?.containers ?? [])]) {
+      const role = CONTAINERS[name];
+      // An upgrade replaces the tag, so an image without one, or with a digest, is of no use here.
+      if (role !== undefined && /^[^@]+:[^:/@]+$/.test(image)) images[role] = image;
+    }
+  }
+  return { ...record, settings: { ...settings, images } };
+}

@@ -1,0 +1,64 @@
+import { beforeAll, expect, it } from 'vitest';
+import { recordOf } from '../../../source/cluster/record';
+import { askCluster } from '../../../source/commands/doctor/cluster';
+import { images } from '../../../source/commands/doctor/examinations/nodes';
+import { nodeSettings } from '../../../source/commands/migrate/node';
+import { upgradeRecipe } from '../../../source/commands/upgrade/recipe';
+import { upgradedSettings } from '../../../source/commands/upgrade/target';
+import { TILLER_SERVER } from '../../../source/hosts/paths';
+import type { Loaded } from '../../../source/inputs/load';
+import type { Settings } from '../../../source/inputs/settings';
+import type { Arguments } from '../../../source/installer';
+import { answer, there } from '../../registry/asking';
+import { MASTERS } from '../install/etcd-host';
+import type { Installed } from '../readd/installed';
+import { certified } from '../renew/certified';
+import { UpgradeHost } from './upgrade-host';
+
+const OWN = { flannel: 'r.example/coreos/flannel:v0.14.0', tiller: 'r.example/helm/tiller:v2.16.1' };
+let installed: Installed;
+
+beforeAll(async () => {
+  installed = await certified({ age: 1 });
+}, 600_000);
+
+/** The second master of a cluster that was installed with FLANNEL_IMAGE and TILLER_IMAGE. */
+function master2(flannel = OWN.flannel): UpgradeHost {
+  const host = new UpgradeHost(installed, MASTERS[1]);
+  const running = (path: string, name: string, image: string) =>
+    host.objects.set(`/apis/apps/v1/namespaces/kube-system/${path}`, {
+      spec: { template: { spec: { containers: [{ name, image }] } } },
+    });
+  running('daemonsets/kube-flannel-ds', 'kube-flannel', flannel);
+  running('deployments/tiller-deploy', 'tiller', OWN.tiller);
+  host.put(TILLER_SERVER.certPath, 'a certificate');
+  return host.answer(/^(yum|docker|crictl|containerd|rpm|systemctl cat) /, { code: 1 });
+}
+
+const given = (...words: readonly string[]) => ({ words }) as Arguments;
+
+function settingsIn(loaded: Loaded): Settings {
+  if ('problems' in loaded) throw new Error(JSON.stringify(loaded.problems));
+  return loaded.settings;
+}
+
+it("an upgrade keeps the site's images of flannel and tiller, and does not apply flannel again", async () => {
+  const host = master2();
+  const settings = settingsIn(await upgradedSettings(host, given('1.20.15')));
+  expect(settings.images).toMatchObject(OWN);
+  const { stages } = await upgradeRecipe.work(settings, host, given('1.20.15'));
+  expect(stages.flatMap(({ steps }) => steps.map(({ id }) => id))).not.toContain('flannel');
+});
+
+it('a move to containerd pulls them, but not one that is named by its digest', async () => {
+  expect(settingsIn(await nodeSettings(master2(), given())).images).toMatchObject(OWN);
+  const pinned = settingsIn(await nodeSettings(master2('r.example/flannel@sha256:ab'), given()));
+  expect(pinned.images.flannel).toMatch(/\/flannel:v0\.14\.0$/);
+});
+
+it('doctor does not miss their defaults in the registry', async () => {
+  const host = master2();
+  host.respond(/\/v2\//, ({ url }) => (/\/v2\/(flannel|tiller)\//.test(url) ? answer(404) : there));
+  const found = await images.run(host, askCluster(host, await recordOf(host), new Date()));
+  expect(found?.map(({ code }) => code)).toEqual(['ok']);
+});
