@@ -1,45 +1,58 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { apiAccess } from '../../cluster/access';
-import { runningVersions } from '../../cluster/control-plane-version';
+import { manifestVersion, runningVersions } from '../../cluster/control-plane-version';
 import { apiserverHealthy, areVoters } from '../../cluster/etcd-health';
 import { aboutCopies, manifestCopies } from '../../cluster/manifest-copies';
-import { isMet, unmet } from '../../engine/ask';
+import { unmet } from '../../engine/ask';
 import { check, fatal, ok, warning, type Check, type Finding } from '../../engine/check';
 import type { HostReader } from '../../engine/host';
 import { listed } from '../../engine/words';
 import { readText } from '../../hosts/ask';
+import { APISERVER_MANIFEST } from '../../hosts/paths';
 import { namesOf, type Master } from '../../inputs/master';
 import type { Settings } from '../../inputs/settings';
 import { apiRequest, askApi, items, type ApiAccess } from '../../kubernetes/api';
-import { nodeReady } from '../../kubernetes/master-node';
+import { askNodes, isHeard, nodeReady } from '../../kubernetes/master-node';
 import { compareVersions, factsFor } from '../../versions/table';
 import { judge } from '../install/checks/kubelet-flags';
 import { readFlags, SYSCONFIG } from '../install/prepare/kubelet-arguments';
 import { whyNotFromHere } from '../renew/due';
 import { lostManifests, readKept } from './steps/keep';
+import { kubeletOf } from './target';
 import type { Upgrade } from './upgrade';
 import { recordOf } from '../../cluster/record';
 
+type Masters = Pick<Upgrade, 'here' | 'settings'>;
+
 /** The masters that cannot be upgraded from here, because they do not answer, or somebody has changed their manifests. */
-export async function lostMasters(
-  host: HostReader,
-  record: Pick<Upgrade, 'here' | 'settings'>,
-): Promise<readonly Master[]> {
+export async function lostMasters(host: HostReader, record: Masters): Promise<readonly Master[]> {
   const { here, settings } = record;
   if (settings.others.length === 0) return [];
-  await settled(host, here);
+  await settled(host, record, settings.kubeVersion);
   const reasons = await Promise.all(settings.others.map(other => whyNotFromHere(host, { here }, other)));
   return settings.others.filter((_, at) => reasons[at] !== undefined);
 }
 
-const TRIES = 60;
+const SETTLE_MS = 2 * 60_000;
 const PAUSE_MS = 2000;
 
-/** Waits for the apiserver here, for two minutes at most: an interrupted upgrade may be restarting it, or its programs still are. */
-async function settled(host: HostReader, here: Master): Promise<void> {
-  if ((await readKept(host)) === undefined || (await lostManifests(host)).length > 0) return;
-  const healthy = apiserverHealthy('', here);
-  for (let tries = 1; tries < TRIES && !(await isMet(host, healthy)); tries += 1) await delay(PAUSE_MS);
+/**
+ * Waits for two minutes at most, if an upgrade to that version has begun here: an interrupted one may be restarting this control plane,
+ * or a new kubelet that of any master. If such a master counted as lost, the next one's etcd would be restarted at the same time.
+ */
+async function settled(host: HostReader, { here, settings }: Masters, version: string): Promise<void> {
+  const isNew = manifestVersion(await readText(host, APISERVER_MANIFEST)) === `v${version}`;
+  if ((!isNew && (await readKept(host)) === undefined) || (await lostManifests(host)).length > 0) return;
+  const access = apiAccess(here);
+  const isRestarting = async (): Promise<boolean> => {
+    const nodes = (await askNodes(host, access)) ?? [];
+    const upgraded = nodes.filter(node => isHeard(node) && kubeletOf(node) === version);
+    const others = settings.others.filter(one => upgraded.some(node => node.metadata.name === one.hostname));
+    const faults = await Promise.all([here, ...others].map(one => illnessOf(host, access, one)));
+    return faults.some(fault => fault !== undefined);
+  };
+  const end = Date.now() + SETTLE_MS;
+  while ((await isRestarting()) && Date.now() < end) await delay(PAUSE_MS);
 }
 
 /** Whether every master is well. An upgrade that has begun goes on without one that was lost since, so that it can be replaced. */
@@ -50,7 +63,7 @@ export function mastersWell({ kubeVersion }: Settings): Check {
     const copies = await manifestCopies(host);
     const { what, fix } = aboutCopies(copies);
     if (copies.length > 0) return fatal(what, `Move it away: ${fix}`);
-    await settled(host, here);
+    await settled(host, record, kubeVersion);
     const cutOff = (await lostManifests(host)).map(({ path }) => path);
     const running = await runningVersions(host, masters);
     const begun = running.some(({ version }) => version === kubeVersion);

@@ -1,0 +1,48 @@
+import { beforeAll, describe, expect, it } from 'vitest';
+import { recordOf } from '../../../source/cluster/record';
+import { lostMasters, mastersWell } from '../../../source/commands/upgrade/check';
+import type { Settings } from '../../../source/inputs/settings';
+import { apply } from '../../support/apply';
+import type { Installed } from '../readd/installed';
+import { certified } from '../renew/certified';
+import { steps, UpgradeHost } from './upgrade-host';
+
+let installed: Installed;
+
+beforeAll(async () => {
+  installed = await certified({ age: 1 });
+}, 600_000);
+
+describe('three masters', () => {
+  it('are waited for if the new kubelet of an interrupted upgrade restarts the apiserver here', async () => {
+    const host = new UpgradeHost(installed);
+    await apply(await steps(host, '1.21.14'), host);
+    const request = host.request.bind(host);
+    let refusals = 1;
+    host.request = asked =>
+      /^https:\/\/10\.0\.0\.1:6443\/(healthz|readyz)/.test(asked.url) && refusals-- > 0
+        ? Promise.resolve({ error: 'connect ECONNREFUSED' })
+        : request(asked);
+    const found = await mastersWell({ kubeVersion: '1.21.14' } as Settings).run(host);
+    expect([found.map(({ level }) => level), refusals < 1]).toEqual([['ok'], true]);
+  });
+
+  it.each([
+    ['v1.21.14', []],
+    ['v1.20.2', ['master2']],
+  ])('with an etcd that is silent for a moment beside kubelet %s have lost %j', async (version, lost) => {
+    const host = new UpgradeHost(installed);
+    await apply(await steps(host, '1.21.14'), host);
+    const request = host.request.bind(host);
+    let looks = 0;
+    host.request = async asked => {
+      if (asked.url.includes('//10.0.0.2:') && looks < 2) return { error: 'connect ECONNREFUSED' };
+      const found = await request(asked);
+      if (!asked.url.endsWith('/api/v1/nodes') || 'error' in found) return found;
+      looks += 1;
+      const nodeInfo = `"status":{"nodeInfo":{"kubeletVersion":"${version}"},`;
+      return { ...found, body: found.body.replaceAll('"status":{', nodeInfo) };
+    };
+    expect((await lostMasters(host, await recordOf(host))).map(({ hostname }) => hostname)).toEqual(lost);
+  });
+});
