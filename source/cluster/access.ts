@@ -108,6 +108,21 @@ export function etcdctlText(master: Master, ...words: readonly string[]): string
   return ['ETCDCTL_API=3', file, ...args.filter(one => !PATIENCE.includes(one))].join(' ');
 }
 
+/** An etcdctl command for the member on this host, to be run as it is printed. */
+export function ownEtcdctl(
+  {
+    members,
+    here,
+  }: {
+    readonly members: readonly { readonly name: string; readonly address: string }[];
+    readonly here: string;
+  },
+  ...words: readonly string[]
+): string {
+  const address = members.find(({ name }) => name === here)?.address ?? '127.0.0.1';
+  return `\`${etcdctlText({ hostname: here, address }, ...words)}\``;
+}
+
 /** What to do before etcd is full, with the command for one member. */
 export function nearlyFullFix(member: Master): string {
   return `At the quota, etcd raises the alarm NOSPACE and refuses writes. Find out what fills it. Give etcd a larger quota (--quota-backend-bytes in its manifest, 8 GiB at most), or defragment the members one at a time, the leader last. Before that, run \`kube-el7-install snapshot save\`, which also installs etcdctl. For ${member.hostname}: \`${etcdctlText(member, 'defrag', ETCDCTL_LONG.flag)}\``;

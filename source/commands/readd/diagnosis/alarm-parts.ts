@@ -1,8 +1,9 @@
+import { ownEtcdctl } from '../../../cluster/access';
 import { isWell } from '../../../cluster/diagnosis';
 import { majorityOf, type Comparison } from '../../../cluster/hashes';
 import { listed } from '../../../engine/words';
 import { kindsOf } from '../../../kubernetes/etcd-cluster';
-import { type Examined, ownEtcdctl, type Part, willDo } from './verdict-parts';
+import { type Examined, type Part, willDo } from './verdict-parts';
 
 /** The alarms that can be cleared here. */
 const KNOWN = ['CORRUPT', 'NOSPACE'];

@@ -1,4 +1,4 @@
-import { etcdctlText, nearlyFullFix } from '../../../cluster/access';
+import { nearlyFullFix, ownEtcdctl } from '../../../cluster/access';
 import { isWell, type Diagnosis, type ExaminedMember } from '../../../cluster/diagnosis';
 import { strangerRemoval, strangerText } from '../../../cluster/etcd-health';
 import type { Comparison } from '../../../cluster/hashes';
@@ -21,12 +21,6 @@ export function strange(stranger: EtcdMember, { members, here }: Examined): Part
     summary: strangerText(stranger, names(members)),
     hint: `If \`masters add\` was interrupted, run it again. ${strangerRemoval(stranger, own && { hostname: here, address: own.address })} Then check again.`,
   };
-}
-
-/** An etcdctl command for the member on this host, to be run as it is printed. */
-export function ownEtcdctl({ members, here }: Examined, ...words: readonly string[]): string {
-  const address = members.find(({ name }) => name === here)?.address ?? '127.0.0.1';
-  return `\`${etcdctlText({ hostname: here, address }, ...words)}\``;
 }
 
 /** The part of the diagnosis that depends on the verdict. */
