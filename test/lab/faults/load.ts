@@ -19,9 +19,10 @@ export async function underLoad<Result>(
       const { length } = await writer.lost({ address });
       if (length > 0) lost.push(`${name} lacks ${String(length)} acknowledged writes`);
     }
+    const { ms, from, met } = prober.longestAbsence(since);
     report(
       `${String(writer.counts.acknowledged)} writes acknowledged, longest pause ${String(writer.longestPause(since).ms)} ms; ` +
-        `API away for ${String(prober.longestAbsence(since).ms)} ms at most`,
+        `API away for ${String(ms)} ms at most, from ${new Date(from).toISOString()} (${met.join('; ') || 'a slow answer'})`,
     );
     return result;
   } finally {

@@ -94,11 +94,12 @@ export function allTrials(until = Infinity, matching?: string, passes = PASSES):
     what: string,
     shape: Shape,
     how: 'before' | 'after' | 'within',
+    every = 1,
   ): Trial => {
     const fault = `kill -9 ${when} entry of the journal, ${what}`;
-    if (matching === undefined) return kill(name, fault, { shape, when: how }, { until, passes });
+    if (matching === undefined) return kill(name, fault, { shape, when: how }, { every, until, passes });
     const recordedAs = `${name} ${matching}`;
-    const some = { until, passes, matching: new RegExp(matching) };
+    const some = { every, until, passes, matching: new RegExp(matching) };
     const one = kill(recordedAs, `${fault}: those that match ${matching}`, { shape, when: how }, some);
     return { ...one, name, recordedAs };
   };
@@ -109,12 +110,7 @@ export function allTrials(until = Infinity, matching?: string, passes = PASSES):
     kills('kill-within', 'in the middle of writing each', 'one master', 'one master', 'within'),
     kills('kill-readd', 'right after each', 'putting a master back', 'readd', 'after'),
     ...IN_USE.map(shape =>
-      kill(
-        `kill-${shape}`,
-        `kill -9 right after each fifth entry of the journal, ${doings[shape]}`,
-        { shape, when: 'after' },
-        { every: 5, until, passes },
-      ),
+      kills(`kill-${shape}`, 'right after each fifth', doings[shape], shape, 'after', 5),
     ),
     strikeEach(
       'power',
