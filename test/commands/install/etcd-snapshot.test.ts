@@ -1,5 +1,6 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { memberAdditionSteps } from '../../../source/commands/install/steps/etcd-add';
+import { begunMark, saveBefore } from '../../../source/commands/install/steps/etcd-snapshot';
 import { UNDO } from '../../../source/hosts/paths';
 import type { Settings } from '../../../source/inputs/settings';
 import { settings as settingsOf } from '../../inputs/told';
@@ -42,6 +43,21 @@ describe('a snapshot', () => {
       ...names(host).map(name => [`${SNAPSHOTS}/${name}`, 0o600]),
     ]);
   });
+
+  it.each(['an installation', 'another command'])(
+    'of %s that was killed right after it was verified loses its mark',
+    async who => {
+      const host = new EtcdHost();
+      const [added] = memberAdditionSteps(settings, MASTER, SECOND);
+      const save =
+        who === 'an installation' && added ? added : saveBefore(MASTER, 'save', 'before-x', 600_000);
+      await apply([save], host);
+      const saved = names(host);
+      const { path, text } = begunMark((saved[0] ?? '').replace(/\.db$/, ''));
+      await apply([save], host.put(path, text));
+      expect(names(host)).toEqual(saved);
+    },
+  );
 
   const STATUS = '{"hash":566411975,"revision":42}';
   const ours = (host: EtcdHost, day: number, status = STATUS): string => {

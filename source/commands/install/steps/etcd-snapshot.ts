@@ -99,11 +99,16 @@ export function etcdSnapshot(addition: MemberAddition): Step {
       const observed = await observeAddition(host, addition);
       const files = (await host.list(SNAPSHOTS)) ?? [];
       const due = newMember(observed, addition) === undefined && !hasFresh(files, now);
-      return { ...observed, now, files, old: due ? await oldSnapshots(host, addition.master) : [] };
+      return {
+        ...observed,
+        now,
+        files,
+        old: await (due ? oldSnapshots(host, addition.master) : cutOff(host, files)),
+      };
     },
     plan: observed => {
       const { files, now, old } = observed;
-      if (newMember(observed, addition) !== undefined || hasFresh(files, now)) return [];
+      if (newMember(observed, addition) !== undefined || hasFresh(files, now)) return removals(old);
       return saveSnapshot(addition.master, `${stamp(now)}-before-${other.hostname}`, old);
     },
   });
@@ -134,8 +139,12 @@ export function saveSnapshot(master: Master, name: string, old: readonly string[
       ...run('Verify the snapshot', 'status', path, '--write-out=json'),
       keepOutput: { path: `${SNAPSHOTS}/${name}.json`, mode: 0o600 },
     },
-    ...[begun.path, ...others].map((file): Change => ({ kind: 'remove', path: file, product: true })),
+    ...removals([begun.path, ...others]),
   ];
+}
+
+function removals(paths: readonly string[]): readonly Change[] {
+  return paths.map(path => ({ kind: 'remove', path, product: true }));
 }
 
 /** "20261123T090400Z", which sorts by time. */
@@ -164,12 +173,13 @@ export function saveBefore(
     title: 'Save a snapshot of etcd',
     probe: async host => {
       const now = new Date();
-      const saved = verifiedSnapshots((await host.list(SNAPSHOTS)) ?? []);
+      const files = (await host.list(SNAPSHOTS)) ?? [];
+      const saved = verifiedSnapshots(files);
       const since = latest ? (saved.at(-1) ?? '').slice(0, STAMP_LENGTH) : '';
       const there = saved.some(one => one.endsWith(name) && one >= since && isFresh(one, now, recentMs));
-      return { there, now, old: there ? [] : await oldSnapshots(host, here) };
+      return { there, now, old: await (there ? cutOff(host, files) : oldSnapshots(host, here)) };
     },
-    plan: ({ there, now, old }) => (there ? [] : saveSnapshot(here, `${stamp(now)}-${name}`, old)),
+    plan: ({ there, now, old }) => (there ? removals(old) : saveSnapshot(here, `${stamp(now)}-${name}`, old)),
   });
 }
 
