@@ -108,17 +108,14 @@ export function etcdctlText(master: Master, ...words: readonly string[]): string
   return ['ETCDCTL_API=3', file, ...args.filter(one => !PATIENCE.includes(one))].join(' ');
 }
 
+interface Members {
+  readonly members: readonly { readonly name: string; readonly address: string }[];
+  /** The name of this host. */
+  readonly here: string;
+}
+
 /** An etcdctl command for the member on this host, to be run as it is printed. */
-export function ownEtcdctl(
-  {
-    members,
-    here,
-  }: {
-    readonly members: readonly { readonly name: string; readonly address: string }[];
-    readonly here: string;
-  },
-  ...words: readonly string[]
-): string {
+export function ownEtcdctl({ members, here }: Members, ...words: readonly string[]): string {
   const address = members.find(({ name }) => name === here)?.address ?? '127.0.0.1';
   return `\`${etcdctlText({ hostname: here, address }, ...words)}\``;
 }

@@ -38,7 +38,7 @@ const PAUSE_MS = 2000;
 
 /**
  * Waits for two minutes at most, if an upgrade to that version has begun here: an interrupted one may be restarting this control plane,
- * or a new kubelet that of any master. If such a master counted as lost, the next one's etcd would be restarted at the same time.
+ * and a new kubelet may be restarting that of any master. If such a master counted as lost, the next one's etcd would be restarted at the same time.
  */
 async function settled(host: HostReader, { here, settings }: Masters, version: string): Promise<void> {
   const isNew = manifestVersion(await readText(host, APISERVER_MANIFEST)) === `v${version}`;

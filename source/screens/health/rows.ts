@@ -20,7 +20,7 @@ export function healthRows({ health, size }: ScreensState): readonly Row[] {
   return (health?.found?.findings ?? []).flatMap(one => findingRows(one.title, one, size.columns));
 }
 
-/** The most urgent findings for the menu, one line each; the last line counts the others. */
+/** The most urgent findings for the menu, and then the notices, one line each; the last line counts the others. */
 export function urgentRows({ health, size }: ScreensState, label: number, lines: number): readonly Row[] {
   const problems = (health?.found?.findings ?? []).filter(({ level, notice }) => level !== 'ok' || notice);
   const shown = problems.length <= lines ? problems : problems.slice(0, Math.max(0, lines - 1));

@@ -99,16 +99,10 @@ export function etcdSnapshot(addition: MemberAddition): Step {
       const observed = await observeAddition(host, addition);
       const files = (await host.list(SNAPSHOTS)) ?? [];
       const due = newMember(observed, addition) === undefined && !hasFresh(files, now);
-      return {
-        ...observed,
-        now,
-        files,
-        old: await (due ? oldSnapshots(host, addition.master) : cutOff(host, files)),
-      };
+      return { due, now, old: await (due ? oldSnapshots(host, addition.master) : cutOff(host, files)) };
     },
-    plan: observed => {
-      const { files, now, old } = observed;
-      if (newMember(observed, addition) !== undefined || hasFresh(files, now)) return removals(old);
+    plan: ({ due, now, old }) => {
+      if (!due) return removals(old);
       return saveSnapshot(addition.master, `${stamp(now)}-before-${other.hostname}`, old);
     },
   });
