@@ -224,7 +224,7 @@ describe('certificates', () => {
     const renewals = [renewal('master2', '2026-12-18T01:40:09Z'), renewal('master1', '2026-04-18T02:00:00Z')];
     const found = certificates.judge({ certificates: [], unknown: [], automatic: true, now: NOW, renewals });
     expect(found.filter(({ notice }) => notice)).toMatchObject([
-      { level: 'ok', message: 'renewed automatically 2026-12-18 01:40 UTC by master2' },
+      { level: 'ok', message: 'auto-renewed 2026-12-18 01:40 UTC by master2' },
     ]);
   });
 

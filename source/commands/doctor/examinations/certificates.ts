@@ -40,7 +40,7 @@ export const certificates = examination<Certificates & { readonly now: Date }>({
       ],
       `none expires before ${all[0]?.expires.slice(0, 10) ?? 'long'}`,
     );
-    return [found, renewed === undefined ? [] : notice(`renewed automatically ${renewed}`)];
+    return [found, renewed === undefined ? [] : notice(`auto-renewed ${renewed}`)];
   },
 });
 
