@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import type { Socket } from 'node:net';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { Failure } from '../engine/failure';
 import type { CommandResult, Command, ExecuteOptions } from '../engine/host';
 import type { Secret } from '../engine/secret';
@@ -68,7 +68,9 @@ export class SshConnection {
   async connect(server: string, port: number, timeoutMs: number): Promise<Socket> {
     const release = await this.#session();
     try {
-      const ssh = [this.ssh, ...this.#arguments(await this.#open(), 'no'), '--'];
+      const socket = await this.#open();
+      const args = [...this.#arguments(socket, 'no'), '--'];
+      const ssh = { file: this.ssh, args, directory: dirname(socket) };
       return await relay(ssh, { server, port, timeoutMs }, release);
     } catch (error) {
       release();

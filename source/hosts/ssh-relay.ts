@@ -1,6 +1,8 @@
 import { spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import type { Socket } from 'node:net';
+import { once } from 'node:events';
+import { connect, createServer, type Socket } from 'node:net';
+import { join } from 'node:path';
 import { homeOf } from './paths';
 import { PATH } from './program';
 import { Frame, remoteLine } from './ssh-frame';
@@ -31,21 +33,43 @@ interface Wanted {
   readonly timeoutMs: number;
 }
 
-/** Opens a TCP connection from the host that `ssh`, a command without its last word, logs in to. Calls `ended` when ssh has exited. */
-export function relay(ssh: readonly string[], wanted: Wanted, ended: () => void): Promise<Socket> {
+interface Login {
+  readonly file: string;
+  /** Without the command to run there. */
+  readonly args: readonly string[];
+  /** A directory that only this user can enter. */
+  readonly directory: string;
+}
+
+/** Two connected sockets. The pipes of a child process do not serve: on Node.js 16, each is either readable or writable. */
+async function socketPair(directory: string): Promise<readonly [Socket, Socket]> {
+  const path = join(directory, randomBytes(6).toString('hex'));
+  const server = createServer({ pauseOnConnect: true });
+  try {
+    await once(server.listen(path), 'listening');
+    const near = connect(path);
+    const [[far]] = await Promise.all([once(server, 'connection'), once(near, 'connect')]);
+    return [near, far as Socket];
+  } finally {
+    server.close();
+  }
+}
+
+/** Opens a TCP connection from the host that `ssh` logs in to. Calls `ended` when ssh has exited. */
+export async function relay(ssh: Login, wanted: Wanted, ended: () => void): Promise<Socket> {
   const { server, port, timeoutMs } = wanted;
   const mark = randomBytes(12).toString('hex');
   const command = { file: 'bash', args: ['-c', RELAY, 'bash', server, String(port), mark] };
   // Any user can connect, so sudo is not used.
   const line = new Frame().line(remoteLine(command, { user: 'root' }));
-  // Only an additional descriptor is a socket for both directions.
-  const child = spawn('sh', ['-c', 'exec "$@" <&3 >&3 3<&-', 'sh', ...ssh, line], {
+  const [socket, far] = await socketPair(ssh.directory);
+  const child = spawn(ssh.file, [...ssh.args, line], {
     env: { PATH, HOME: homeOf(process.env), LC_ALL: 'C' },
-    ...{ cwd: '/', detached: true, stdio: ['ignore', 'ignore', 'pipe', 'pipe'] },
+    ...{ cwd: '/', detached: true, stdio: [far, far, 'pipe'] },
   });
-  const socket = child.stdio[3] as Socket;
+  far.destroy();
   let [printed, complaint] = ['', ''];
-  child.stderr?.on('data', (chunk: Buffer) => (complaint += chunk.toString()));
+  child.stderr.on('data', (chunk: Buffer) => (complaint += chunk.toString()));
   child.once('exit', ended);
   socket.once('close', () => child.kill());
   return new Promise((resolve, reject) => {

@@ -2,7 +2,7 @@ import { beforeAll, describe, expect, test } from 'vitest';
 import { Lab, until } from '../lab';
 import type { LabHost } from '../lab';
 import { authorize, know, siteKey } from './ssh-keys';
-import { freshHost, furtherHost, install } from './support';
+import { freshHost, furtherHost, install, writeVariables } from './support';
 
 interface Verified {
   readonly images: readonly { readonly image: string; readonly digest?: string }[];
@@ -55,5 +55,15 @@ describe('images verify --ssh, with a registry that has its own CA and a login',
       expect.stringMatching(/master2: registry .*ECONNREFUSED.*cannot pull/),
     ]);
     expect(code).toBe(1);
+  });
+
+  test('also reaches a registry over plain HTTP, from a master whose sshd allows two sessions', async () => {
+    await writeVariables(lab, master, {});
+    await other.succeed('echo MaxSessions 2 >>/etc/ssh/sshd_config.d/0.conf && systemctl reload ssh');
+    const { code, stdout } = await verify('--output json');
+    const { masters, ...here } = JSON.parse(stdout) as Verified & { readonly masters: readonly Verified[] };
+    expect(here.images[0]?.image).toContain(lab.registry.plain);
+    expect(masters).toEqual([{ host: 'master2', images: here.images, problems: [] }]);
+    expect(code).toBe(0);
   });
 });
