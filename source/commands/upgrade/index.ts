@@ -80,7 +80,11 @@ export function upgradeStages(upgrade: Upgrade, lost: readonly Master[]): readon
     {
       id: 'nodes',
       title: 'Upgrade the kubelets',
-      steps: sequence(kubeletSteps(settings, here, upgrade.masters), ...nodeSteps(upgrade, lost)),
+      // A new kubelet may restart its master's etcd. Without a lost member, none may stop.
+      steps:
+        lost.length > 0
+          ? [uncordon(upgrade)]
+          : sequence(kubeletSteps(settings, here, upgrade.masters), ...nodeSteps(upgrade)),
     },
     verify,
   );
@@ -171,19 +175,18 @@ function kubeletSteps(settings: Settings, node: Master, masters?: readonly Maste
 }
 
 /** The packages and kubelets of the nodes that --ssh reaches, one after the other. Masters have no pods that could move. */
-function nodeSteps(upgrade: Upgrade, lost: readonly Master[]): readonly (readonly Step[])[] {
+function nodeSteps(upgrade: Upgrade): readonly (readonly Step[])[] {
   const { settings, here } = upgrade;
   const { others, workers = [], ssh } = settings;
-  const masters = others.filter(one => !lost.includes(one));
   const there = (node: Master): readonly Step[] =>
     onOther(sequence(upgradeKubeadm(settings), kubeletSteps(settings, node)), node);
   // An interrupted run over --ssh may have drained one.
   if (ssh === undefined) return [[uncordon(upgrade)]];
   return [
-    ...masters.map(one =>
+    ...others.map(one =>
       sequence(
         onOther([upgradeKubeadm(settings)], one),
-        awaitMasters([here, ...masters], one),
+        awaitMasters([here, ...others], one),
         onOther(kubeletSteps(settings, one, upgrade.masters), one),
       ),
     ),

@@ -88,16 +88,15 @@ export async function summaryOf(host: HostReader, upgrade: Upgrade): Promise<Sum
     lostMasters(host, upgrade),
     haveNewAddons(host, upgrade),
   ]);
+  const again = `Once all masters have the new version, run kube-el7-install upgrade ${settings.kubeVersion} again.`;
   return {
     ...summary,
     notes: [
       ...lost.map(one => `${one.hostname} was not upgraded from here. ${leftFix(one, settings.kubeVersion)}`),
-      ...(addons
-        ? []
-        : [
-            `CoreDNS and kube-proxy still have the version before. Once all masters have the new one, run kube-el7-install upgrade ${settings.kubeVersion} again.`,
-          ]),
-      ...(await nodesLeft(host, upgrade)),
+      ...(addons ? [] : [`CoreDNS and kube-proxy still have the version before. ${again}`]),
+      ...(lost.length === 0
+        ? await nodesLeft(host, upgrade)
+        : [`The kubelets were not upgraded, because their restart could cost etcd its quorum. ${again}`]),
       `Set KUBE_VERSION=${settings.kubeVersion} in your variables file, and remove images of the version before from it, such as COREDNS_IMAGE.`,
     ],
   };

@@ -263,6 +263,7 @@ describe('three masters', () => {
     host.broken.add('master3');
     await apply(await steps(host), host);
     expect(host.versions('master3')).toEqual(['1.20.15']);
+    expect(host.kubelet).toBe('1.20.2');
     // It is still a member of etcd.
     const verify = (await allStages(host))
       .flatMap(stage => stage.steps)

@@ -167,8 +167,11 @@ describe('three masters and a worker, one of which is destroyed while they are u
     expect(complaint(await install(master, readd))).toContain(`kube-el7-install upgrade ${version}`);
 
     expect(complaint(await install(master, `upgrade ${version} --yes --output json`))).toBe('');
+    expect(await versionsOf(master)).not.toContain(`v${version}`);
     expect(complaint(await install(master, readd))).toBe('');
     await becomesWhole(master, nodes.masters, nodes.workers);
+    expect(complaint(await install(master, `upgrade ${version} --yes --output json`))).toBe('');
+    expect(await versionsOf(master)).toContain(`v${version}`);
     await expectImages(master);
     await expectRestored(nodes);
     await expectNothingLost(cluster(), 'a master destroyed during an upgrade', since);
