@@ -4,6 +4,7 @@ import { Failure } from '../../engine/failure';
 import { LocalHost } from '../../hosts/local';
 import type { Arguments } from '../../installer';
 import { recognizeRuntime } from '../../runtime';
+import { rewindSteps } from '../restore/rewind';
 import { EXIT } from '../run/headless';
 import { printResult, type ProcessContext, requireRoot } from '../run/process-context';
 import { listSnapshots, snapshotLines, statusLines, scheduleStatus } from './list';
@@ -71,7 +72,7 @@ export async function sourceMeant(
   context: ProcessContext,
 ): Promise<string | undefined> {
   requireRoot(context, SECRET);
-  const [{ recordOf }, { meantSnapshots }, { findLivePeers, refuseLivePeers }] = await Promise.all([
+  const [{ recordOf }, { meantSnapshots }, { findLivePeers }] = await Promise.all([
     import('../../cluster/record'),
     import('./verify'),
     import('../restore/opened'),
@@ -79,7 +80,13 @@ export async function sourceMeant(
   const host = new LocalHost();
   const record = await recordOf(host);
   const { healthy } = await findLivePeers(host, record);
-  refuseLivePeers({ healthy, answering: [] }, record, false);
+  if (healthy) {
+    throw new Failure({
+      code: 'quorum-not-lost',
+      message: `etcd on ${record.here.hostname} is healthy and has a quorum, so nothing is restored.`,
+      hint: `To replace lost masters, use \`kube-el7-install readd-member\`. You can also take the cluster back to a snapshot, and lose everything that was written since. ${rewindSteps(record, words?.[0] ?? 'SNAPSHOT')}`,
+    });
+  }
   if (words === undefined) return undefined;
   const [path] = await meantSnapshots(host, words, absoluteIn(context));
   return path;

@@ -5,7 +5,7 @@ import type { HostReader } from '../../engine/host';
 import { parseObject, text } from '../../engine/json';
 import type { Step } from '../../engine/step';
 import { listed } from '../../engine/words';
-import { BUNDLE, BUNDLE_REGISTRY } from '../../hosts/paths';
+import { BUNDLE, BUNDLE_REGISTRY, SNAPSHOTS } from '../../hosts/paths';
 import { tagOf } from '../../inputs/images';
 import type { Master } from '../../inputs/master';
 import type { Settings } from '../../inputs/settings';
@@ -15,6 +15,9 @@ import { images } from '../install/checks/images';
 import { otherRun } from '../install/checks/other-run';
 import { packages } from '../install/checks/packages';
 import { registryOf } from '../install/prepare/runtime';
+import { summarize } from '../install/summary';
+import { stamp, verifiedSnapshots } from '../install/steps/etcd-snapshot';
+import { rewindSteps } from '../restore/rewind';
 import { lostMasters } from './check';
 import { backStages } from './index';
 import { readKept } from './steps/keep';
@@ -117,10 +120,26 @@ export async function backWork(
   if (!('back' in found)) return { stages: [], notes: [found.message] };
   const { back, since } = found;
   const { before, settings } = back;
+  const data = await dataNotes(host, found);
   return {
     stages: backStages(back, await lostMasters(host, back), end(since)),
+    summarize: async () => ({ ...(await summarize(host, settings, back.here)), notes: data }),
     notes: [
       `Reverts the masters from Kubernetes ${before.kubeVersion} to ${settings.kubeVersion}. The objects in the cluster stay as they are now.`,
+      ...data,
     ],
   };
+}
+
+/** How etcd's data is reverted too. A run that continued the upgrade may have saved a later snapshot, with parts of the new version. */
+async function dataNotes(host: HostReader, { back, since }: Back): Promise<readonly string[]> {
+  const began = stamp(new Date(since));
+  const name = verifiedSnapshots((await host.list(SNAPSHOTS)) ?? [])
+    .filter(one => one.endsWith(`-before-upgrade-${back.before.kubeVersion}`))
+    .filter(one => one.slice(0, began.length) <= began)
+    .at(-1);
+  if (name === undefined) return [];
+  return [
+    `You can revert etcd's data afterwards, and lose everything that was written since the upgrade began. ${rewindSteps(back, `${name}.db`)}`,
+  ];
 }

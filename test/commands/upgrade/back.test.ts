@@ -1,10 +1,10 @@
 import { beforeAll, expect, it } from 'vitest';
 import { nextToUndo, readUndoRuns } from '../../../source/changes/undo/read';
 import { undoUpgrade } from '../../../source/commands/undo/recipe';
-import { upgradeBack } from '../../../source/commands/upgrade/back';
+import { backWork, upgradeBack } from '../../../source/commands/upgrade/back';
 import { readKept } from '../../../source/commands/upgrade/steps/keep';
 import type { Step } from '../../../source/engine/step';
-import { BEFORE_UPGRADE, UNDO } from '../../../source/hosts/paths';
+import { BEFORE_UPGRADE, SNAPSHOTS, UNDO } from '../../../source/hosts/paths';
 import { COREDNS, KUBEADM_CONFIG_MAP, PROXY } from '../../../source/kubernetes/kubeadm-config';
 import { TAKEN_BACK_KEY } from '../../../source/kubernetes/master-secret';
 import { apply, momentsOf } from '../../support/apply';
@@ -65,6 +65,19 @@ it.each(['1.20.15', '1.21.14'])(
   },
   600_000,
 );
+
+it('names the snapshot from before the upgrade, not one that a later run has saved', async () => {
+  const host = new UpgradeHost(installed);
+  const all = await steps(host);
+  await apply(all.slice(0, all.findIndex(({ id }) => id === 'upgrade-apply') + 1), host);
+  const saved = (await host.list(SNAPSHOTS))?.find(name => name.endsWith('-before-upgrade-1.20.15.db'));
+  for (const end of ['db', 'json'])
+    host.put(`${SNAPSHOTS}/29990101T000000Z-before-upgrade-1.20.15.${end}`, '');
+  const { notes } = await backWork(host, () => []);
+  expect(notes?.at(-1)).toContain(
+    `Switch off master2 and master3, and run \`kube-el7-install snapshot restore ${String(saved)}\``,
+  );
+});
 
 it('taking it back goes on where it was killed, and the upgrade can begin again', async () => {
   const host = new UpgradeHost(installed);

@@ -10,7 +10,11 @@ export async function loseOthers(cluster: Standing, survivor: LabHost): Promise<
 }
 
 /** Asserts that of what was acknowledged until then exactly that is lost which has a later revision than the one reported; how much that is. */
-export async function expectReportedLoss(cluster: Standing, master: LabHost, until: number): Promise<number> {
+export async function expectReportedLoss(
+  cluster: Pick<Standing, 'writer'>,
+  master: LabHost,
+  until: number,
+): Promise<number> {
   await cluster.writer.writesAfter(Date.now());
   const revision = await reportedRevision(master);
   const lost = await cluster.writer.lost({ address: master.address });

@@ -4,6 +4,7 @@ import { Lab, until } from '../../lab';
 import type { LabHost } from '../../lab';
 import { expectInstalled, expectNothingLost, inUse, versionsOf } from '../in-use';
 import { expectKnownImages } from '../known-images';
+import { expectReportedLoss } from '../lost-quorum';
 import { first, freshNodes, installAndJoin, joining, joinInPlace, prepareNew } from '../masters';
 import type { Nodes } from '../masters';
 import { becomesWhole } from '../masters-state';
@@ -148,6 +149,40 @@ describe('three masters and two workers, in use', () => {
     await expectNothingLost(cluster(), 'kubelets that are upgraded', since);
     const both = [before, version].map(one => `${cluster().options} --kube-version ${one}`);
     await expectKnownImages([master, ...joining(nodes)], ...both);
+  });
+});
+
+describe('three masters whose upgrade is reverted', () => {
+  const cluster = inUse();
+
+  test("get etcd's data back too, as undo says, with the loss that was reported", async () => {
+    const { lab, nodes, options } = cluster();
+    const [master, others] = [first(nodes), joining(nodes)];
+    await upgradeUntil(master, 'upgrade-apply');
+    const undo = await install(master, 'undo --yes --output json');
+    expect(complaint(undo)).toBe('');
+    const notes = eventsOfType(undo.events, 'run-finished').flatMap(({ summary }) => summary?.notes ?? []);
+    const [restore = ''] = /snapshot restore \S+\.db/.exec(notes.join(' ')) ?? [];
+    expect((await install(master, restore)).stderr).toContain('Switch off master2');
+
+    await Promise.all(others.map(host => host.powerCut()));
+    const lostAt = Date.now();
+    const refused = await install(master, `${restore} --yes --output json`);
+    expect([refused.code, refused.stdout]).toEqual([2, expect.stringMatching(/at least \d+ changes/)]);
+    expect(complaint(await install(master, `${restore} --yes --accept-data-loss --output json`))).toBe('');
+    expect(await expectReportedLoss(cluster(), master, lostAt)).toBeGreaterThan(0);
+
+    for (const host of others) {
+      await host.boot();
+      const runs = (): boolean => host.processes().some(one => /(^|\/)etcd$/.test(one.arguments[0] ?? ''));
+      await until(`the old etcd on ${host.name} to start`, 120_000, () => expect(runs()).toBe(true));
+      await until(`the old etcd on ${host.name} to stop`, 240_000, () => expect(runs()).toBe(false));
+    }
+    expect(complaint(await install(master, 'readd-member --yes --output json'))).toBe('');
+    await becomesWhole(master, nodes.masters);
+    await expectImages(master, before);
+    await expectRestored(nodes, before);
+    await expectInstalled(lab, master, options, before);
   });
 });
 
