@@ -16,6 +16,7 @@ import { labRuntime } from '../installer';
 import { until } from '../lab';
 import type { Lab } from '../lab';
 import { becomesWhole } from '../scenarios/masters-state';
+import { kubectl } from '../scenarios/support';
 import { order } from './burdened';
 import { startUntilThrough } from './chain';
 import { freshGround, Joining } from './cluster';
@@ -138,6 +139,11 @@ export async function undisturbed(
   }
   const ms = Date.now() - began;
   await joining.stop();
+  // A replica of CoreDNS that was just moved is not part of the end state.
+  await until('all deleted pods to be gone', 180_000, async () => {
+    const deleted = await kubectl(ground.master, `get pods -A -o jsonpath='{..deletionTimestamp}'`);
+    if (deleted.trim() !== '') throw new Error(deleted);
+  });
   const found = {
     ...{ product: productTried(), journal, names, ms },
     state: await endStateOf(ground.nodes),
