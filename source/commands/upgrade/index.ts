@@ -117,14 +117,16 @@ function sharedStages(upgrade: Upgrade, lost: readonly Master[]): readonly [Stag
           ? []
           : sequence(...[...others, here].map(one => upgradeEtcd(upgrade, one))),
     },
-    { id: 'network', title: `${verb} the pod network`, steps: networkSteps(upgrade) },
+    {
+      id: 'network',
+      title: `${verb} the pod network`,
+      // kubeadm removes the rule that spreads CoreDNS. Without it, draining one worker could evict all replicas.
+      steps: sequence(networkSteps(upgrade), dnsApart(present, here)),
+    },
     {
       id: 'verify',
       title: 'Verify',
-      steps: sequence(
-        ...[dnsApart(present, here), verifyEtcd(present, here, [], lost), verifyCluster(present, here)],
-        endLease(upgrade),
-      ),
+      steps: sequence(verifyEtcd(present, here, [], lost), verifyCluster(present, here), endLease(upgrade)),
     },
   ];
 }

@@ -5,7 +5,7 @@ import type { Settings } from '../../../source/inputs/settings';
 import { apply } from '../../support/apply';
 import type { Installed } from '../readd/installed';
 import { certified } from '../renew/certified';
-import { steps, UpgradeHost } from './upgrade-host';
+import { allStages, steps, UpgradeHost } from './upgrade-host';
 
 let installed: Installed;
 
@@ -14,6 +14,13 @@ beforeAll(async () => {
 }, 600_000);
 
 describe('three masters', () => {
+  it('have CoreDNS on different hosts again before a kubelet restarts', async () => {
+    const stages = await allStages(new UpgradeHost(installed), '1.21.14');
+    const ids = stages.flatMap(stage => stage.steps.map(({ id }) => id));
+    const order = ['upgrade-apply', 'dns-apart', 'upgrade-kubelet'];
+    expect(ids.filter(id => order.includes(id))).toEqual(order);
+  });
+
   it('are waited for if the new kubelet of an interrupted upgrade restarts the apiserver here', async () => {
     const host = new UpgradeHost(installed);
     await apply(await steps(host, '1.21.14'), host);
