@@ -2,6 +2,7 @@ import { beforeAll, describe, expect, test } from 'vitest';
 import { upgradeVersions, wantedReleases } from '../../artifacts/releases';
 import { Lab, until } from '../../lab';
 import type { LabHost } from '../../lab';
+import { patiently } from '../../patience';
 import { expectInstalled, expectNothingLost, inUse, versionsOf } from '../in-use';
 import { expectKnownImages } from '../known-images';
 import { expectReportedLoss } from '../lost-quorum';
@@ -152,7 +153,10 @@ describe('three masters and two workers, in use', () => {
   });
 });
 
-describe('three masters whose upgrade is reverted', () => {
+/** For tests that also replace masters. */
+const longer = { timeout: patiently(40 * 60_000) };
+
+describe('three masters whose upgrade is reverted', longer, () => {
   const cluster = inUse();
 
   test("get etcd's data back too, as undo says, with the loss that was reported", async () => {
@@ -186,7 +190,7 @@ describe('three masters whose upgrade is reverted', () => {
   });
 });
 
-describe('three masters and a worker, one of which is destroyed while they are upgraded', () => {
+describe('three masters and a worker, one of which is destroyed while they are upgraded', longer, () => {
   const cluster = inUse('worker1');
 
   test('finish the upgrade without it, as readd-member says, and then put it back with the new version', async () => {
