@@ -167,7 +167,7 @@ describe('three masters whose upgrade is reverted', longer, () => {
     expect(complaint(undo)).toBe('');
     const notes = eventsOfType(undo.events, 'run-finished').flatMap(({ summary }) => summary?.notes ?? []);
     const [restore = ''] = /snapshot restore \S+\.db/.exec(notes.join(' ')) ?? [];
-    expect((await install(master, restore)).stderr).toContain('Switch off master2');
+    expect((await install(master, `${restore} --yes`)).stderr).toContain('Switch off master2');
 
     await Promise.all(others.map(host => host.powerCut()));
     const lostAt = Date.now();
