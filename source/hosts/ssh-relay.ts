@@ -48,8 +48,9 @@ async function socketPair(directory: string): Promise<readonly [Socket, Socket]>
   try {
     await once(server.listen(path), 'listening');
     const near = connect(path);
-    const [[far]] = await Promise.all([once(server, 'connection'), once(near, 'connect')]);
-    return [near, far as Socket];
+    const accepted = once(server, 'connection') as Promise<[Socket]>;
+    const [[far]] = await Promise.all([accepted, once(near, 'connect')]);
+    return [near, far];
   } finally {
     server.close();
   }

@@ -4,7 +4,7 @@ import { Failure } from '../../engine/failure';
 import { LocalHost } from '../../hosts/local';
 import type { Arguments } from '../../installer';
 import { recognizeRuntime } from '../../runtime';
-import { rewindSteps } from '../restore/rewind';
+import { rewindSteps } from './rewind';
 import { EXIT } from '../run/headless';
 import { printResult, type ProcessContext, requireRoot } from '../run/process-context';
 import { listSnapshots, snapshotLines, statusLines, scheduleStatus } from './list';

@@ -17,7 +17,7 @@ import { packages } from '../install/checks/packages';
 import { registryOf } from '../install/prepare/runtime';
 import { summarize } from '../install/summary';
 import { stamp, verifiedSnapshots } from '../install/steps/etcd-snapshot';
-import { rewindSteps } from '../restore/rewind';
+import { rewindSteps } from '../snapshot/rewind';
 import { lostMasters } from './check';
 import { backStages } from './index';
 import { readKept } from './steps/keep';
