@@ -45,6 +45,15 @@ describe('a cluster of three masters', () => {
     await expectFrame(report, 'healthy');
   });
 
+  it('has no problem with its clock if chronyc was only too slow', async () => {
+    const host = new DoctorHost(made)
+      .answer('timedatectl', 'NTP synchronized: no\n')
+      .answer(/^chronyc /, { code: 124, stdout: 'Leap status     : Normal\n' })
+      .answer(/^(?:ntpstat$|vmware-)/, { code: 127 });
+    const report = await examineCluster(host);
+    expect([problems(report), report.notExamined.map(({ title }) => title)]).toEqual([[], ['Clock']]);
+  });
+
   it('is told of with the most urgent first, and a fix for each', async () => {
     const host = new DoctorHost(made, new Date(Date.now() - 12 * 24 * HOUR_MS))
       .answer('timedatectl', 'NTP synchronized: no\n')

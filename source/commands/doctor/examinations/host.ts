@@ -12,7 +12,7 @@ import { MASTERS_SELECTOR } from '../../../kubernetes/master-objects';
 import { runtime } from '../../../runtime';
 import { diskSpace } from '../../install/checks/disk-space';
 import { kernel } from '../../install/checks/kernel';
-import { time } from '../../install/checks/time';
+import { CLOCK_UNKNOWN, time } from '../../install/checks/time';
 import { kernelModules, sysctls } from '../../install/prepare/kernel';
 import { registryOf } from '../../install/prepare/runtime';
 import { selinux } from '../../install/prepare/selinux';
@@ -145,11 +145,15 @@ function disabled(unit: string, { file }: Unit): Nested<Found> {
 export const clock: Examination = {
   id: 'clock',
   title: 'Clock',
-  run: async host =>
-    orWell(
-      problemsOf(await time().run(host), () => 'clock-unsynchronized'),
+  run: async host => {
+    const found = await time().run(host);
+    // On a busy host: reported as not examined.
+    if (found.some(({ message }) => message === CLOCK_UNKNOWN)) throw new Error(CLOCK_UNKNOWN);
+    return orWell(
+      problemsOf(found, () => 'clock-unsynchronized'),
       'the clock here is synchronized',
-    ),
+    );
+  },
 };
 
 /** Free space for etcd, images and the kubelet on this host. Nodes report a lack of space themselves. */

@@ -9,6 +9,9 @@ const OWN_CLOCK = '7F7F0101';
 /** A larger difference is told, in seconds: certificates are made with this host's time. */
 const MUCH = 60;
 
+export const CLOCK_UNKNOWN =
+  'chronyc did not answer in time, so it is not known whether the clock is synchronized';
+
 const SYNCHRONIZE =
   'systemctl enable --now chronyd (or ntpd, if this site uses it), with servers in /etc/chrony.conf (or /etc/ntp.conf) that this host can reach.';
 
@@ -24,6 +27,7 @@ export function time(registry?: Registry): Check {
     if ((await ask(host, 'ntpstat', [])).code === 0) return ok('ntpd keeps the clock synchronized');
     if (/^Enabled/.test((await ask(host, 'vmware-toolbox-cmd', ['timesync', 'status'])).stdout))
       return ok('VMware keeps the clock like that of its host');
+    if (chrony.code === 124) return warning(CLOCK_UNKNOWN, 'Check it with: chronyc tracking');
     const said = chrony.code === 127 ? '' : ` (chronyc: ${firstLine(chrony.stdout + chrony.stderr)})`;
     const differs = registry === undefined ? '' : await difference(host, registry);
     return warning(
