@@ -6,7 +6,8 @@ import { runtime } from '../../runtime';
 export function rewindSteps({ here, masters }: ClusterRecord, snapshot: string): string {
   const others = masters.filter(({ hostname }) => hostname !== here.hostname);
   const restore = `run \`kube-el7-install snapshot restore ${snapshot}\` here: it shows the loss before it changes anything.`;
+  const verify = `First run \`kube-el7-install snapshot verify ${snapshot}\`.`;
   return others.length === 0
-    ? `Stop the kubelet, then etcd's container (\`${runtime.advice.running('etcd')}\` shows it), and ${restore}`
-    : `Switch off ${namesOf(others)}, and ${restore} Then switch them on, each when the one before has stopped its old etcd, and run \`kube-el7-install readd-member\` here.`;
+    ? `${verify} Stop the kubelet, then etcd's container (\`${runtime.advice.running('etcd')}\` shows it), and ${restore}`
+    : `${verify} Switch off ${namesOf(others)}, and ${restore} Then switch them on, each when the one before has stopped its old etcd, and run \`kube-el7-install readd-member\` here.`;
 }
