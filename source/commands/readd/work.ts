@@ -1,3 +1,4 @@
+import { apiAccess } from '../../cluster/access';
 import type { Diagnosis } from '../../cluster/diagnosis';
 import { etcdMembers } from '../../cluster/observers/etcd-members';
 import { masters } from '../../cluster/observers/masters';
@@ -13,6 +14,7 @@ import type { Master } from '../../inputs/master';
 import type { Settings } from '../../inputs/settings';
 import type { Arguments, Work, Recipe } from '../../installer';
 import { kindsOf, quorumOf, quorumText } from '../../kubernetes/etcd-cluster';
+import { askNodes } from '../../kubernetes/master-node';
 import { otherRun } from '../install/checks/other-run';
 import { summarize } from '../install/summary';
 import { restoreStages } from '../restore';
@@ -155,10 +157,26 @@ export async function summaryOf(
 /** Replaces masters whose etcd is lost. It uses the cluster's own record, without a variables file. */
 export const readdRecipe: Recipe = {
   command: 'readd-member',
-  settings: recordedSettings,
+  settings: withoutWorkers,
   checks: (_, __, given) => [otherRun, keepalivedRestarts(warning), verdictCheck(given)],
   work: (_, host, given) => recoveryWork(host, given),
 };
+
+/** A worker has nothing that this command would repair; its problem says what replaces one. */
+async function withoutWorkers(host: HostReader, given: Arguments): Promise<Loaded> {
+  const loaded = await recordedSettings(host, given);
+  if (!('problems' in loaded)) return loaded;
+  const nodes = (await askNodes(host, apiAccess((await recordOf(host)).here))) ?? [];
+  const problems = loaded.problems.map(one =>
+    nodes.some(({ metadata }) => metadata.name === one.value.toLowerCase())
+      ? { ...one, wrong: 'is a worker, which has no etcd member', right: NEW_WORKER }
+      : one,
+  );
+  return { problems };
+}
+
+const NEW_WORKER =
+  'a master. To replace a worker, run `kube-el7-install prepare` on its new host, and then the command that `kube-el7-install join-command` prints here';
 
 /** Settings by what the cluster has recorded of itself; words are names of its masters. */
 export async function recordedSettings(host: HostReader, given: Arguments): Promise<Loaded> {

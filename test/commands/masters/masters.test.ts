@@ -193,6 +193,13 @@ describe("a master's keepalived.yaml that somebody has changed", () => {
 });
 
 describe('names', () => {
+  it('of workers lead from readd-member to what replaces a worker', async () => {
+    const host = three();
+    host.nodes.set('worker1', '10.0.0.9');
+    await expect(stepsOf(host, readdRecipe, 'Worker1')).rejects.toThrow(/is a worker.*prepare.*join-command/);
+    await expect(stepsOf(host, readdRecipe, 'worker2')).rejects.toThrow(/is not a master of this cluster/);
+  });
+
   it.each([
     [addRecipe, ['nowhere'], /does not resolve/],
     [removeRecipe, ['master9'], /is not a master of this cluster/],
