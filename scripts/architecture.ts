@@ -1,6 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { crossings, importsBelow, LAYERS, type Imports } from './layers';
+import { crossings, importsBelow, type Imports } from './imports';
+import { LAYERS } from './layers';
 
 const PAGE = 'docs/architecture.md';
 const [BEGIN, END] = ['<!-- layers: drawn by scripts/architecture.ts -->', '<!-- end of layers -->'];

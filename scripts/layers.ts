@@ -1,7 +1,3 @@
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
-import { dirname, join, relative } from 'node:path';
-import ts from 'typescript';
-
 /** A folder of source/, the folder of one command, or a file that stands beside the folders. */
 interface Layer {
   readonly name: string;
@@ -143,6 +139,12 @@ export const LAYERS: readonly Layer[] = [
     holds: 'adding masters to a running cluster, and removing them',
   },
   {
+    name: 'commands/roll-back',
+    imports:
+      'engine hosts inputs kubernetes cluster installer.ts commands/install commands/restore commands/readd commands/rebuild commands/masters',
+    holds: 'taking a cluster that has its quorum back to a snapshot',
+  },
+  {
     name: 'commands/run',
     imports:
       'engine hosts versions inputs runtime changes registry cluster installer.ts renderers daemon commands/readd',
@@ -157,7 +159,7 @@ export const LAYERS: readonly Layer[] = [
   {
     name: 'commands/upgrade',
     imports:
-      'engine hosts versions inputs runtime changes kubernetes cluster installer.ts commands/install commands/reset commands/readd commands/renew commands/snapshot',
+      'engine hosts versions inputs runtime changes kubernetes cluster installer.ts commands/install commands/reset commands/readd commands/renew commands/restore commands/snapshot commands/roll-back',
     holds: 'upgrading Kubernetes: the masters, etcd, and the other nodes',
   },
   {
@@ -169,7 +171,7 @@ export const LAYERS: readonly Layer[] = [
   {
     name: 'commands/undo',
     imports:
-      'engine hosts inputs runtime changes kubernetes cluster installer.ts commands/install commands/reset commands/upgrade',
+      'engine hosts inputs runtime changes kubernetes cluster installer.ts commands/install commands/reset commands/roll-back commands/upgrade',
     holds: 'the reversal of what a run changed',
   },
   {
@@ -217,7 +219,7 @@ export const LAYERS: readonly Layer[] = [
   {
     name: 'commands',
     imports:
-      'engine package-root.ts pki hosts versions inputs runtime kubernetes cluster installer.ts renderers daemon screens commands/install commands/reset commands/undo commands/readd commands/rebuild commands/renew commands/rotate commands/masters commands/run commands/doctor commands/replay commands/support-bundle commands/snapshot commands/upgrade commands/migrate commands/images commands/rpms commands/bundle commands/versions',
+      'engine package-root.ts pki hosts versions inputs runtime kubernetes cluster installer.ts renderers daemon screens commands/install commands/reset commands/undo commands/readd commands/roll-back commands/renew commands/rotate commands/masters commands/run commands/doctor commands/replay commands/support-bundle commands/snapshot commands/upgrade commands/migrate commands/images commands/rpms commands/bundle commands/versions',
     holds:
       'the table of commands (`index.ts`), what is derived from it (`parse.ts`, `help.ts`), and commands that need only one file',
   },
@@ -227,72 +229,3 @@ export const LAYERS: readonly Layer[] = [
     holds: 'the entry point, and the only place that exits',
   },
 ];
-
-/** Each file below a folder, by its path there, with the files below it that it imports, types and dynamic imports included. */
-export type Imports = ReadonlyMap<string, readonly string[]>;
-
-/** Reads them as TypeScript does. */
-export function importsBelow(root: string): Imports {
-  const files = filesBelow(root).map(path => relative(root, path));
-  return new Map(
-    files.sort().map(file => {
-      const found = ts.preProcessFile(readFileSync(join(root, file), 'utf8'), true, true).importedFiles;
-      const own = found.flatMap(({ fileName }) => resolved(root, file, fileName) ?? []);
-      return [file, [...new Set(own)]];
-    }),
-  );
-}
-
-function filesBelow(folder: string): readonly string[] {
-  return readdirSync(folder, { withFileTypes: true }).flatMap(entry => {
-    const path = join(folder, entry.name);
-    if (entry.isDirectory()) return filesBelow(path);
-    return /\.tsx?$/.test(entry.name) ? [path] : [];
-  });
-}
-
-function resolved(root: string, from: string, name: string): string | undefined {
-  if (!name.startsWith('.')) return undefined;
-  const path = join(root, dirname(from), name);
-  const found = ['.ts', '.tsx', '/index.ts'].map(end => `${path}${end}`).find(one => existsSync(one));
-  return found && relative(root, found);
-}
-
-/** The layer that a file belongs to: "cluster" of "cluster/observers/masters.ts"; each folder of commands/ is one of its own. */
-export function layerOf(file: string): string {
-  const [folder = file, inner, ...below] = file.split('/');
-  return folder === 'commands' && below.length > 0 ? `${folder}/${inner}` : folder;
-}
-
-/** How many imports lead from one layer to another: "steps → engine" -> 269. */
-export function crossings(imports: Imports): ReadonlyMap<string, number> {
-  const counts = new Map<string, number>();
-  for (const [from, targets] of imports) {
-    for (const to of targets) {
-      const key = `${layerOf(from)} → ${layerOf(to)}`;
-      if (layerOf(from) !== layerOf(to)) counts.set(key, (counts.get(key) ?? 0) + 1);
-    }
-  }
-  return counts;
-}
-
-/** Files that can be reached from themselves, in groups that reach each other. */
-export function circles(imports: Imports): readonly (readonly string[])[] {
-  const reach = new Map([...imports.keys()].map(file => [file, reachable(imports, file)]));
-  const inCircle = [...imports.keys()].filter(file => reach.get(file)?.has(file));
-  const groups = inCircle.map(file =>
-    inCircle.filter(other => reach.get(file)?.has(other) && reach.get(other)?.has(file)),
-  );
-  return [...new Map(groups.map(group => [group.join(' '), group])).values()];
-}
-
-function reachable(imports: Imports, from: string): ReadonlySet<string> {
-  const seen = new Set<string>();
-  const open = [...(imports.get(from) ?? [])];
-  for (let file = open.pop(); file !== undefined; file = open.pop()) {
-    if (seen.has(file)) continue;
-    seen.add(file);
-    open.push(...(imports.get(file) ?? []));
-  }
-  return seen;
-}

@@ -58,6 +58,8 @@ export interface Arguments {
   /** The snapshot to restore from, as given. */
   readonly snapshot?: string;
   readonly acceptDataLoss?: true;
+  /** With snapshot restore and undo: discard what a healthy etcd has stored since the snapshot. */
+  readonly rollBackData?: true;
   /** With readd-member: abort a started restore. */
   readonly giveUpRestore?: true;
   readonly keepNothing?: true;

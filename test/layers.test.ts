@@ -3,7 +3,8 @@ import { readdir, readFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { drawn } from '../scripts/architecture';
-import { circles, crossings, importsBelow, layerOf, LAYERS, type Imports } from '../scripts/layers';
+import { circles, crossings, importsBelow, layerOf, type Imports } from '../scripts/imports';
+import { LAYERS } from '../scripts/layers';
 
 /** A path from the repository's root. */
 const PATH = /(?<![\w/.-])(?:source|test|scripts|templates)\/[\w./-]*\w/g;

@@ -59,7 +59,10 @@ export const FLAGS = {
     help: 'show every change without making it; for an installation, use the command plan',
   },
   'accept-data-loss': {
-    help: 'with --yes: reset the only master, which ends its cluster, or restore a cluster that has lost most of its masters',
+    help: 'with --yes: reset the only master, which ends its cluster, restore a cluster that has lost most of its masters, or roll its data back',
+  },
+  'roll-back-data': {
+    help: "with snapshot restore: take a healthy cluster back to the snapshot; with undo of an upgrade: also take etcd's data back to before it",
   },
   snapshot: {
     value: 'PATH|member',
@@ -180,4 +183,5 @@ export const SAME: readonly FlagName[] = [
   ] as const),
   ...(['copy-to', 'every', 'keep', 'keep-days', 'off', 'cis', 'metrics', 'install-timer'] as const),
   ...(['all', 'snapshot', 'accept-data-loss', 'give-up-restore', 'keep-nothing', 'step'] as const),
+  'roll-back-data',
 ];

@@ -1,11 +1,11 @@
 import type { Arguments } from '../installer';
 import type { Commands } from './command';
 import type { ProcessContext } from './run/process-context';
-import { lostCluster, sourceMeant, showSchedule } from './snapshot';
+import { lostCluster, namedSnapshot, sourceMeant, showSchedule } from './snapshot';
 import { startRun } from './start';
 
 /**
- * Restores a cluster that has lost its quorum, as readd-member does; of one that has it nothing is touched.
+ * Restores a cluster that has lost its quorum, as readd-member does; one that has it needs --roll-back-data.
  * On a host without a cluster, the named snapshot is that of a cluster without any master.
  */
 export async function restoreSnapshot(
@@ -14,6 +14,8 @@ export async function restoreSnapshot(
   commands: Commands,
 ): Promise<number> {
   const { words, ...rest } = given;
+  if (given.rollBackData === true)
+    return startRun({ ...rest, snapshot: await namedSnapshot(words, context) }, context, commands);
   const file = await lostCluster(words, context);
   if (file !== undefined) return startRun({ ...rest, snapshot: file }, context, commands);
   const snapshot = await sourceMeant(words, context);

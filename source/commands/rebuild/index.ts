@@ -16,7 +16,7 @@ import { findSources } from '../restore/sources';
 import { filesOf, withFiles, writeFiles, type LostFile, mastersIn } from './files';
 
 /** Creates one of the masters of a cluster that has lost all of them, on a new host, from nothing but a snapshot. */
-export const rebuildRecipe: Recipe = {
+export const rebuildRecipe: Recipe & Required<Pick<Recipe, 'settings'>> = {
   command: 'snapshot restore',
   settings: async (host, given, told) => {
     const version = await preparedVersion(host);

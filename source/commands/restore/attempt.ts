@@ -1,5 +1,5 @@
 import * as v from 'valibot';
-import { apiAccess } from '../../cluster/access';
+import { apiAccess, etcdRequest } from '../../cluster/access';
 import type { RestoreSource } from '../../cluster/diagnosis';
 import { until, type Change } from '../../engine/change';
 import type { HostReader } from '../../engine/host';
@@ -62,6 +62,10 @@ const attempt = v.object({
   known: v.number(),
   /** Where this host's own data was at the start. */
   own: text,
+  /** The cluster had its quorum: it is taken back to the snapshot on purpose. */
+  rollsBack: v.exactOptional(v.literal(true)),
+  /** The version of an upgrade that was reverted, which the snapshot does not know of. */
+  takenBack: v.exactOptional(text),
 });
 
 export type Attempt = Stated<typeof attempt>;
@@ -125,5 +129,19 @@ export function awaitApi(here: Master): Change {
       status: 200,
     },
     10 * 60_000,
+  );
+}
+
+/** Waits until this host's etcd is the only member of its cluster. */
+export function awaitAlone({ hostname, address }: Master): Change {
+  return until(
+    {
+      kind: 'request',
+      title: `etcd has one member, ${hostname}`,
+      request: etcdRequest(address, '/members', { port: 'peers' }),
+      status: 200,
+      matches: '^\\s*\\[\\s*\\{[^{}]*\\}\\s*\\]\\s*$',
+    },
+    5 * 60_000,
   );
 }

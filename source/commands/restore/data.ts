@@ -62,7 +62,7 @@ export async function ownData(host: HostReader, record: ClusterRecord): Promise<
 }
 
 /** The latest revision in a closed database, if it can be read. */
-async function revisionOf(host: HostReader, record: ClusterRecord, database: string) {
+export async function revisionOf(host: HostReader, record: ClusterRecord, database: string) {
   const etcdctl = await etcdctlFor(host, record);
   const directory = database.slice(0, database.lastIndexOf('/'));
   const looked = await host.query(etcdctl(directory, 'snapshot', 'status', database, '--write-out=json'), {

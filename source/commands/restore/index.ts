@@ -1,7 +1,7 @@
 import type { RestoreSource } from '../../cluster/diagnosis';
 import type { ClusterRecord } from '../../cluster/record';
 import { sequence, stageSequence } from '../../engine/schedule';
-import type { Stage } from '../../engine/step';
+import type { Stage, Step } from '../../engine/step';
 import { etcdctl } from '../install/steps/etcdctl';
 import type { Attempt } from './attempt';
 import { OWN } from './sources';
@@ -15,18 +15,19 @@ import { restoreFinish, restoreControlPlane, restoreRevision, restoreStart } fro
 export function restoreStages(
   record: ClusterRecord,
   source: Pick<RestoreSource, 'id'>,
-  { attempt }: { readonly attempt: Attempt },
+  { attempt, beforeStop = [] }: { readonly attempt: Attempt; readonly beforeStop?: readonly Step[] },
 ): readonly Stage[] {
   const own = [restoreCopy(record, attempt), restoreLog(record, attempt), restoreExtract(record, attempt)];
   return stageSequence(
     {
       id: 'restore-keep',
-      title: 'Save the existing data',
+      title: beforeStop.length === 0 ? 'Save the existing data' : 'Save the data, and stop the other members',
       steps: sequence(
         etcdctl(record.settings),
         restoreBegin(record, attempt),
         restoreSafety(record, attempt),
         restoreKubelet(record),
+        beforeStop,
         restoreStop(record, attempt),
       ),
     },

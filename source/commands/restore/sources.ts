@@ -16,6 +16,11 @@ export interface FoundSources {
   readonly known: number;
 }
 
+/** The revision of this host's own etcd, if it is known. */
+interface Revision {
+  readonly revision?: number;
+}
+
 /** An estimate, if this host's own etcd cannot tell how much came after the snapshots: two hours of a small cluster. */
 const UNKNOWN = 20_000;
 
@@ -64,9 +69,10 @@ function memberSource(own: OwnData, { here, masters }: ClusterRecord): readonly 
   return [{ id: OWN, revision, time, bytes, loss }];
 }
 
-function snapshotSource(
+/** A verified snapshot as a source, with what is lost compared with this host's own etcd. */
+export function snapshotSource(
   { path, revision, time, bytes, unsigned, foreign }: Exclude<Snapshot, { readonly rejected: string }>,
-  own: OwnData,
+  own: Revision,
 ): RestoreSource {
   if (foreign === true) return { id: path, revision, time, bytes, foreign, loss: FOREIGN };
   const lost = `Lost: everything after revision ${revision} (${time})`;
@@ -80,7 +86,7 @@ function snapshotSource(
 const FOREIGN =
   "It does not contain this cluster's CA: it is probably of another cluster, or from before the CA was replaced. All data of this cluster would be lost. It is used only if you choose it.";
 
-function since(own: OwnData, revision: number): string {
+function since(own: Revision, revision: number): string {
   if (own.revision === undefined)
     return "; it is not known how much that is, because this host's own etcd cannot be read";
   const ahead = own.revision - revision;

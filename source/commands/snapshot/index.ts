@@ -4,7 +4,6 @@ import { Failure } from '../../engine/failure';
 import { LocalHost } from '../../hosts/local';
 import type { Arguments } from '../../installer';
 import { recognizeRuntime } from '../../runtime';
-import { rewindSteps } from './rewind';
 import { EXIT } from '../run/headless';
 import { printResult, type ProcessContext, requireRoot } from '../run/process-context';
 import { listSnapshots, snapshotLines, statusLines, scheduleStatus } from './list';
@@ -66,6 +65,22 @@ export async function lostCluster(
   return path;
 }
 
+/** The snapshot to roll back to: none is chosen for the operator. */
+export async function namedSnapshot(
+  words: readonly string[] | undefined,
+  context: ProcessContext,
+): Promise<string> {
+  requireRoot(context, SECRET);
+  const { meantSnapshots } = await import('./verify');
+  const [path] = words === undefined ? [] : await meantSnapshots(new LocalHost(), words, absoluteIn(context));
+  if (path !== undefined) return path;
+  throw new Failure({
+    code: 'no-snapshot',
+    message: '--roll-back-data needs the name of a snapshot.',
+    hint: 'Choose one from `kube-el7-install snapshot list`, then run `kube-el7-install snapshot restore SNAPSHOT --roll-back-data`.',
+  });
+}
+
 /** The snapshot to restore from, where one is named; throws where etcd here has a quorum. */
 export async function sourceMeant(
   words: readonly string[] | undefined,
@@ -84,7 +99,7 @@ export async function sourceMeant(
     throw new Failure({
       code: 'quorum-not-lost',
       message: `etcd on ${record.here.hostname} is healthy and has a quorum, so nothing is restored.`,
-      hint: `To replace lost masters, use \`kube-el7-install readd-member\`. You can also take the cluster back to a snapshot, and lose everything that was written since. ${rewindSteps(record, words?.[0] ?? 'SNAPSHOT')}`,
+      hint: `To replace lost masters, use \`kube-el7-install readd-member\`. To take the cluster back to a snapshot, and lose everything that was written since: \`kube-el7-install snapshot restore ${words?.[0] ?? 'SNAPSHOT'} --roll-back-data\`.`,
     });
   }
   if (words === undefined) return undefined;

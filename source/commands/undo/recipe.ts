@@ -12,7 +12,8 @@ import type { Recipe, Arguments } from '../../installer';
 import { askApi, items, type Node } from '../../kubernetes/api';
 import { formerRuntime, runtime } from '../../runtime';
 import { findKeeping } from '../reset/kept';
-import { upgradeBack, backWork } from '../upgrade/back';
+import { rollBackCheck } from '../roll-back';
+import { upgradeBack, backWork, snapshotBefore } from '../upgrade/back';
 import { forgetBefore } from '../upgrade/steps/keep';
 import { undoPurpose, undoNotes, undoStages } from '.';
 import { markUndone } from './steps/end';
@@ -22,7 +23,7 @@ import { toldSsh } from '../../inputs/ssh';
 import { root } from '../install/checks/root';
 
 /** Checks whether there is a run to revert, and whether that would break other hosts. `reached` are the hosts that --ssh reaches. */
-export function takingBack(reached: readonly string[]): Check {
+export function takingBack(reached: readonly string[], withData = false): Check {
   return check('undo', 'What is reverted', async host => {
     const undoing = nextToUndo(await readUndoRuns(host));
     if (undoing === undefined) {
@@ -31,7 +32,8 @@ export function takingBack(reached: readonly string[]): Check {
         'There is nothing to do. To remove this host from a cluster: kube-el7-install reset.',
       );
     }
-    if (isUpgrade(undoing)) return upgradeBack(host);
+    if (isUpgrade(undoing)) return upgradeBack(host, withData);
+    if (withData) return NO_UPGRADE;
     const found =
       refusal(undoing) ??
       (await notOurs(host, undoing)) ??
@@ -39,6 +41,11 @@ export function takingBack(reached: readonly string[]): Check {
     return [found?.level === 'fatal' ? [] : ok(told(undoing)), found ?? [], left(undoing, reached)];
   });
 }
+
+const NO_UPGRADE = fatal(
+  '--roll-back-data is for an unfinished upgrade, and the last run here is none',
+  'To take etcd back to a snapshot: kube-el7-install snapshot restore SNAPSHOT --roll-back-data.',
+);
 
 function told({ runs, targets }: Undoing): string {
   const names = runs.map(({ run, command, time }) => `${command} of ${time.slice(0, 16)}Z, run ${run}`);
@@ -180,26 +187,34 @@ function isUpgrade({ runs }: Undoing): boolean {
 }
 
 /** Reverts an unfinished upgrade, with all runs that continued it. */
-export async function undoUpgrade(host: HostReader): ReturnType<Recipe['work']> {
+export async function undoUpgrade(host: HostReader, withData = false): ReturnType<Recipe['work']> {
   const upgrades = (await readUndoRuns(host)).filter(
     ({ command, undone }) => command === 'upgrade' && !undone,
   );
-  return backWork(host, since => {
-    const first = upgrades.findIndex(({ time }) => time <= since);
-    const runs = upgrades.slice(0, Math.max(first, 0) + 1).map(({ run }) => run);
-    return sequence(markUndone(runs), forgetBefore);
-  });
+  return backWork(
+    host,
+    since => {
+      const first = upgrades.findIndex(({ time }) => time <= since);
+      const runs = upgrades.slice(0, Math.max(first, 0) + 1).map(({ run }) => run);
+      return sequence(markUndone(runs), forgetBefore);
+    },
+    withData,
+  );
 }
 
 export const undoRecipe: Recipe = {
   command: 'undo',
   settings,
-  checks: settings => [root, takingBack(reachedBy(settings))],
-  async work(settings, host) {
+  checks: (settings, _, given) => [
+    root,
+    takingBack(reachedBy(settings), given.rollBackData),
+    ...(given.rollBackData === true ? [rollBackCheck(given, snapshotBefore)] : []),
+  ],
+  async work(settings, host, { rollBackData }) {
     const undoing = nextToUndo(await readUndoRuns(host));
     if (undoing === undefined) return { stages: [], notes: ['There is no run on this host to revert.'] };
-    if (isUpgrade(undoing)) return undoUpgrade(host);
-    const refused = refusal(undoing);
+    if (isUpgrade(undoing)) return undoUpgrade(host, rollBackData);
+    const refused = rollBackData === true ? NO_UPGRADE : refusal(undoing);
     if (refused !== undefined)
       return { stages: [], notes: [`Nothing is reverted: ${refused.message}. ${refused.fix ?? ''}`] };
     const begun = undoing.cluster

@@ -1,15 +1,17 @@
+import { posix } from 'node:path';
 import { etcdRequest } from '../../cluster/access';
 import { readRecord } from '../../cluster/record';
 import { fatal, ok, type Finding } from '../../engine/check';
 import type { HostReader } from '../../engine/host';
 import { parseObject, text } from '../../engine/json';
+import { stageSequence } from '../../engine/schedule';
 import type { Step } from '../../engine/step';
 import { listed } from '../../engine/words';
 import { BUNDLE, BUNDLE_REGISTRY, SNAPSHOTS } from '../../hosts/paths';
 import { tagOf } from '../../inputs/images';
 import type { Master } from '../../inputs/master';
 import type { Settings } from '../../inputs/settings';
-import type { Recipe } from '../../installer';
+import type { Recipe, Work } from '../../installer';
 import { compareVersions } from '../../versions/table';
 import { images } from '../install/checks/images';
 import { otherRun } from '../install/checks/other-run';
@@ -17,7 +19,8 @@ import { packages } from '../install/checks/packages';
 import { registryOf } from '../install/prepare/runtime';
 import { summarize } from '../install/summary';
 import { stamp, verifiedSnapshots } from '../install/steps/etcd-snapshot';
-import { rewindSteps } from '../snapshot/rewind';
+import { unfinishedAttempt } from '../restore/attempt';
+import { rollBackWork } from '../roll-back';
 import { lostMasters } from './check';
 import { backStages } from './index';
 import { readKept } from './steps/keep';
@@ -98,9 +101,18 @@ async function etcdFormat(host: HostReader, masters: readonly Master[]): Promise
 }
 
 /** Whether the last upgrade can be taken back here. */
-export async function upgradeBack(host: HostReader): Promise<readonly Finding[]> {
+export async function upgradeBack(host: HostReader, withData = false): Promise<readonly Finding[]> {
+  if (withData && (await rollingBack(host)) !== undefined) return otherRun.run(host);
   const found = await wayBack(host);
   if (!('back' in found)) return [found];
+  if (withData && (await snapshotBefore(host)) === undefined) {
+    return [
+      fatal(
+        `the snapshot from before the upgrade is not in ${SNAPSHOTS} any more`,
+        'Run undo without --roll-back-data. If you have a copy, then run: kube-el7-install snapshot restore FILE --roll-back-data',
+      ),
+    ];
+  }
   const { before, settings } = found.back;
   const checks = await Promise.all(
     [otherRun, packages(settings), images(settings)].map(check => check.run(host)),
@@ -111,35 +123,71 @@ export async function upgradeBack(host: HostReader): Promise<readonly Finding[]>
   ];
 }
 
-/** How it is taken back; `end` are the last steps, for an upgrade that began at that time. */
+/** How it is taken back; `end` are the last steps, for an upgrade that began at that time. `withData` also takes etcd back to the snapshot from before it. */
 export async function backWork(
   host: HostReader,
   end: (since: string) => readonly Step[],
+  withData = false,
 ): ReturnType<Recipe['work']> {
+  const continued = withData ? await rollingBack(host) : undefined;
+  if (continued !== undefined) return withRollBack(host, { stages: [] }, continued.to, end(continued.since));
   const found = await wayBack(host);
   if (!('back' in found)) return { stages: [], notes: [found.message] };
   const { back, since } = found;
   const { before, settings } = back;
-  const data = await dataNotes(host, found);
+  const [lost, path] = await Promise.all([lostMasters(host, back), snapshotBefore(host)]);
+  const reverts = `Reverts the masters from Kubernetes ${before.kubeVersion} to ${settings.kubeVersion}.`;
+  if (withData) {
+    const first = { stages: backStages(back, lost, []), notes: [reverts] };
+    return withRollBack(host, first, before.kubeVersion, end(since));
+  }
+  const data =
+    path === undefined
+      ? []
+      : [
+          `To revert etcd's data too, and lose everything that was written since the upgrade began, run this afterwards: kube-el7-install snapshot restore ${posix.basename(path)} --roll-back-data`,
+        ];
   return {
-    stages: backStages(back, await lostMasters(host, back), end(since)),
+    stages: backStages(back, lost, end(since)),
     summarize: async () => ({ ...(await summarize(host, settings, back.here)), notes: data }),
-    notes: [
-      `Reverts the masters from Kubernetes ${before.kubeVersion} to ${settings.kubeVersion}. The objects in the cluster stay as they are now.`,
-      ...data,
-    ],
+    notes: [`${reverts} The objects in the cluster stay as they are now.`, ...data],
   };
 }
 
-/** How etcd's data is reverted too. A run that continued the upgrade may have saved a later snapshot, with parts of the new version. */
-async function dataNotes(host: HostReader, { back, since }: Back): Promise<readonly string[]> {
-  const began = stamp(new Date(since));
+/** The upgrade counts as reverted only at the end, so that the same command continues an interrupted run. */
+async function withRollBack(
+  host: HostReader,
+  first: Work,
+  reverted: string,
+  end: readonly Step[],
+): Promise<Work> {
+  const data = await rollBackWork(host, (await snapshotBefore(host)) ?? '', reverted);
+  if (data.refused !== undefined) return data;
+  return {
+    ...data,
+    stages: stageSequence(...first.stages, ...data.stages, { id: 'end', title: 'End', steps: end }),
+    notes: [...(first.notes ?? []), ...(data.notes ?? [])],
+  };
+}
+
+/** The snapshot from before the unfinished upgrade. A run that continued it may have saved a later one, with parts of the new version. */
+export async function snapshotBefore(host: HostReader): Promise<string | undefined> {
+  const kept = await readKept(host);
+  if (kept === undefined) return undefined;
+  const began = stamp(new Date(kept.since));
   const name = verifiedSnapshots((await host.list(SNAPSHOTS)) ?? [])
-    .filter(one => one.endsWith(`-before-upgrade-${back.before.kubeVersion}`))
+    .filter(one => one.endsWith(`-before-upgrade-${kept.to}`))
     .filter(one => one.slice(0, began.length) <= began)
     .at(-1);
-  if (name === undefined) return [];
-  return [
-    `You can revert etcd's data afterwards, and lose everything that was written since the upgrade began. ${rewindSteps(back, `${name}.db`)}`,
-  ];
+  return name && `${SNAPSHOTS}/${name}.db`;
+}
+
+/** An interrupted run that had reverted the masters, and had begun with etcd's data. */
+async function rollingBack(host: HostReader) {
+  const [kept, path, begun] = await Promise.all([
+    readKept(host),
+    snapshotBefore(host),
+    unfinishedAttempt(host),
+  ]);
+  return path !== undefined && begun?.source === path ? kept : undefined;
 }

@@ -6,29 +6,12 @@ import { kubeadmConfig } from '../../../source/kubernetes/kubeadm-config';
 import { FakeHost } from '../../support/fake-host';
 import { NOTHING_TOLD } from '../../../source/inputs/load';
 import { settings } from '../../inputs/told';
+import { openedWith, stored } from './stored-secret';
 
 const KEPT = '/etc/kubernetes/kube-el7-install/kubeadm-init.yaml';
 const APISERVER = '/etc/kubernetes/manifests/kube-apiserver.yaml';
 const POD = 'apiVersion: v1\nkind: Pod\nspec:\n  containers:\n  - command: [kube-apiserver]\n';
 const OTHERS = [2, 3].map(at => ({ hostname: `master${at}`, address: `10.0.0.${at}` }));
-
-/** A field of a protobuf message: its number, its length, its content. */
-function field(number: number, content: Buffer | string): Buffer {
-  const bytes = Buffer.from(content);
-  const length: number[] = [];
-  for (let left = bytes.length; length.length === 0 || left > 0; left >>>= 7)
-    length.push((left & 0x7f) | (left > 0x7f ? 0x80 : 0));
-  return Buffer.concat([Buffer.from([(number << 3) | 2, ...length]), bytes]);
-}
-
-/** A Secret as the apiserver stores it. */
-function stored(data: Readonly<Record<string, string>>): Buffer {
-  const entries = Object.entries(data).map(([key, value]) =>
-    field(2, Buffer.concat([field(1, key), field(2, value)])),
-  );
-  const object = Buffer.concat([field(1, field(1, 'name')), ...entries, field(3, 'Opaque')]);
-  return Buffer.concat([Buffer.from('k8s\0'), field(1, field(1, 'v1')), field(2, object), field(4, '')]);
-}
 
 async function masters(): Promise<Readonly<Record<string, Buffer>>> {
   const site = { ...(await settings({ vip: '10.0.0.100' })), others: OTHERS };
@@ -62,24 +45,17 @@ async function loaded(one: Case) {
     address = '10.0.0.2',
     version = 'Kubernetes v1.20.2',
   } = one;
-  const kvs = Object.entries(values).map(([key, value]) => ({
-    key: Buffer.from(key).toString('base64'),
-    value: value.toString('base64'),
-  }));
   const host = new FakeHost(one.files ?? {}, name)
     .put('/root/etcd.db', 'a snapshot')
     .answer(/^hostname$/, name)
     .answer(/^kubelet --version/, `${version}\n`)
     .answer(/^ip -4 -o addr/, `2: eth0    inet ${address}/24 brd 10.0.0.255 scope global eth0\n`)
-    .answer(
-      /^sh -c [^]* 10\.0\.0\.5:5000\/site\/etcd:3\.4\.13-0 /,
-      `[{"Status":{"header":{"revision":900}}}]\n${JSON.stringify({ kvs })}\n`,
-    );
+    .answer(/^sh -c [^]* 10\.0\.0\.5:5000\/site\/etcd:3\.4\.13-0 /, openedWith(values));
   const given = { snapshot: '/root/etcd.db', yes: true, acceptDataLoss: true, ...one.flags } as Arguments;
   // The host was prepared with --kube-version.
   const file = { label: 'variables', text: 'KUBE_VERSION=1.28.9\n' };
   const told = { ...NOTHING_TOLD, file, flags: { DOCKER_REGISTRY: '10.0.0.5:5000/site' } };
-  return rebuildRecipe.settings?.(host, given, told);
+  return rebuildRecipe.settings(host, given, told);
 }
 
 describe('a cluster that has lost all masters', () => {

@@ -74,9 +74,17 @@ it('names the snapshot from before the upgrade, not one that a later run has sav
   for (const end of ['db', 'json'])
     host.put(`${SNAPSHOTS}/29990101T000000Z-before-upgrade-1.20.15.${end}`, '');
   const { notes } = await backWork(host, () => []);
-  expect(notes?.at(-1)).toContain(
-    `Switch off master2 and master3, and run \`kube-el7-install snapshot restore ${String(saved)}\``,
-  );
+  expect(notes?.at(-1)).toContain(`kube-el7-install snapshot restore ${String(saved)} --roll-back-data`);
+});
+
+it("refuses to revert etcd's data without the snapshot from before the upgrade", async () => {
+  const host = new UpgradeHost(installed);
+  const all = await steps(host);
+  await apply(all.slice(0, all.findIndex(({ id }) => id === 'upgrade-apply') + 1), host);
+  for (const name of (await host.list(SNAPSHOTS)) ?? []) host.drop(`${SNAPSHOTS}/${name}`);
+  expect(await upgradeBack(host, true)).toMatchObject([
+    { level: 'fatal', message: expect.stringContaining('is not in') as string },
+  ]);
 });
 
 it('taking it back goes on where it was killed, and the upgrade can begin again', async () => {

@@ -83,3 +83,11 @@ export class InstallUnderWay {
 export function stepEnded(step: string): (event: Event) => boolean {
   return event => event.type === 'step-finished' && event.step === step;
 }
+
+/** Starts the installer, and kills it after a step. `command` needs --output json. */
+export async function killAfter(host: LabHost, command: string, step: string): Promise<void> {
+  const running = InstallUnderWay.start(host, command);
+  await running.reaches(`${step} to end`, stepEnded(step));
+  await running.kill();
+  await running.ended();
+}

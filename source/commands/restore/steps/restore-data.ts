@@ -14,6 +14,7 @@ import { textOf, isUnsigned } from '../data';
 import { findLivePeers, refuseLivePeers } from '../opened';
 import { OWN } from '../sources';
 import { logIn, commitAll, printable } from '../wal/log';
+import { AWAIT_STOPPED, isIntended } from './restore-keep';
 
 const TIMEOUT_MS = 30 * 60_000;
 
@@ -83,8 +84,11 @@ export function restoreSwap(record: ClusterRecord, attempt: Attempt): Step {
     plan: ({ inPlace, livePeers }) => {
       if (inPlace) return [];
       // Copying takes minutes, in which lost members may have come back: with a quorum, they accept writes.
-      refuseLivePeers(livePeers, record, true);
+      const intended = isIntended(attempt, livePeers);
+      if (!intended) refuseLivePeers(livePeers, record, true);
       return [
+        // Only a plan sees it running.
+        intended ? AWAIT_STOPPED : [],
         // The new cluster has another ID.
         remove(ETCD_CLUSTER_ID),
         run(

@@ -1,4 +1,4 @@
-import { ETCDCTL_LONG, etcdctlCommand } from '../../../cluster/access';
+import { apiAccess, ETCDCTL_LONG, etcdctlCommand } from '../../../cluster/access';
 import { withView, yamlView } from '../../../cluster/disclosure/files';
 import { memberStatus } from '../../../cluster/etcd-answers';
 import { offline } from '../../../cluster/etcdctl';
@@ -9,8 +9,9 @@ import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
 import { kubeletRuns } from '../../../hosts/ask';
 import { SNAPSHOTS } from '../../../hosts/paths';
+import { apiRequest } from '../../../kubernetes/api';
 import { runtime } from '../../../runtime';
-import { attemptText, isInPlace, type Attempt, placesOf, RESTORE, WORK } from '../attempt';
+import { attemptText, awaitAlone, isInPlace, type Attempt, placesOf, RESTORE, WORK } from '../attempt';
 import { ETCD_MANIFESTS, HIDDEN, kindOf, textOf, waitingText, type Kind, controlPlaneOn } from '../data';
 import { findLivePeers, refuseLivePeers, type LivePeers } from '../opened';
 
@@ -18,7 +19,7 @@ import { findLivePeers, refuseLivePeers, type LivePeers } from '../opened';
 export function restoreBegin(record: ClusterRecord, attempt: Attempt): Step {
   return step({
     id: 'restore-begin',
-    title: 'Verify that no other etcd member is running',
+    title: attempt.rollsBack === true ? 'Record the restore' : 'Verify that no other etcd member is running',
     probe: async host => ({
       livePeers: await findLivePeers(host, record),
       // The data has already been replaced: members that come back now find another cluster.
@@ -26,7 +27,8 @@ export function restoreBegin(record: ClusterRecord, attempt: Attempt): Step {
       written: (await host.read(RESTORE))?.toString('utf8') === attemptText(attempt),
     }),
     plan: observed => {
-      if (!observed.inPlace) refuseLivePeers(observed.livePeers, record, observed.written);
+      if (!observed.inPlace && !isIntended(attempt, observed.livePeers))
+        refuseLivePeers(observed.livePeers, record, observed.written);
       if (observed.written) return [];
       return [
         directory(WORK, 0o700),
@@ -35,6 +37,11 @@ export function restoreBegin(record: ClusterRecord, attempt: Attempt): Step {
       ];
     },
   });
+}
+
+/** Whether etcd still has its quorum because its data is rolled back. */
+export function isIntended({ rollsBack }: Attempt, { healthy }: LivePeers): boolean {
+  return rollsBack === true && healthy;
 }
 
 /** Saves a verified snapshot of this host's etcd while it still runs, whatever the source of the restore is: a member can provide one without a quorum. The data of a stopped one is only moved aside. */
@@ -75,6 +82,54 @@ const ENDED_MS = 10 * 60_000;
 const NOBODY_LISTENS =
   '! cat /proc/net/tcp /proc/net/tcp6 2>/dev/null | grep -q ":\\(094B\\|094C\\|192B\\) [0:]* 0A"';
 
+export const AWAIT_STOPPED = until(
+  {
+    kind: 'command',
+    title: 'etcd and the apiserver on this host have stopped',
+    command: { file: 'sh', args: ['-c', NOBODY_LISTENS] },
+  },
+  ENDED_MS,
+);
+
+/** curl's exit code 7: the connection is refused, or there is no such host. A timeout may be a busy apiserver. */
+const REFUSES = 'curl --silent --noproxy "*" --max-time 10 --output /dev/null "$1"; test $? = 7';
+
+/**
+ * Waits until the kubelets of the other masters have stopped their apiservers, which fail their liveness probe without etcd.
+ * One that kept running would continue its watch of etcd later, and keep the discarded objects in its cache.
+ */
+export function awaitApiservers({ settings, here }: ClusterRecord): Step {
+  return step({
+    id: 'restore-apiservers',
+    title: 'Wait until the other apiservers have stopped',
+    probe: async host => {
+      const answers = await Promise.all(
+        settings.others.map(({ address }) =>
+          host.request(apiRequest({ ...apiAccess(here), address }, '/version')),
+        ),
+      );
+      return settings.others.filter((_, at) => 'status' in (answers[at] ?? {}));
+    },
+    plan: serving =>
+      serving.map(({ hostname, address }) =>
+        until(
+          {
+            kind: 'command',
+            title: `the kubelet on ${hostname} has stopped its apiserver, which takes about two minutes`,
+            command: { file: 'sh', args: ['-c', REFUSES, 'sh', `https://${address}:6443/`] },
+            unmet: 'it still accepts connections',
+          },
+          ENDED_MS,
+        ),
+      ),
+    diagnose: (_, failure) =>
+      Promise.resolve({
+        ...failure,
+        hint: `Stop the apiserver's container there (\`${runtime.advice.running('kube-apiserver')}\` shows it), then run the same command again. etcd here still has all data.`,
+      }),
+  });
+}
+
 interface Observed {
   readonly livePeers: LivePeers;
   readonly inPlace: boolean;
@@ -94,24 +149,19 @@ export function restoreStop(record: ClusterRecord, attempt: Attempt): Step {
       if (observed.inPlace) return [];
       const running = observed.etcd.filter(({ kind }) => kind === 'pod');
       // With members that came back, nothing is lost. restoreSwap checks it once more.
-      if (running.length > 0) refuseLivePeers(observed.livePeers, record, true);
+      const intended = isIntended(attempt, observed.livePeers);
+      if (running.length > 0 && !intended) refuseLivePeers(observed.livePeers, record, true);
       const waits = observed.controlPlane.flatMap(({ path, text }): readonly Change[] =>
         kindOf(text) === 'pod' ? [write(path, withView(waitingText(text ?? ''), yamlView), 0o600)] : [],
       );
       const hide = running.map(({ path }): Change => hidden(path));
       if (waits.length === 0 && hide.length === 0 && !observed.listening) return [];
       return [
+        intended && hide.length > 0 ? awaitAlone(record.here) : [],
         waits,
         hide,
         observed.kubelet ? [] : service('start', 'kubelet.service'),
-        until(
-          {
-            kind: 'command',
-            title: 'etcd and the apiserver on this host have stopped',
-            command: { file: 'sh', args: ['-c', NOBODY_LISTENS] },
-          },
-          ENDED_MS,
-        ),
+        AWAIT_STOPPED,
       ];
     },
     diagnose: (_, failure) => Promise.resolve(explained(failure)),

@@ -9,7 +9,7 @@ import type { Master } from '../../../inputs/master';
 import { askApi, WHILE_UNANSWERED, dataIn, patchObject } from '../../../kubernetes/api';
 import { askingOwn } from '../../../kubernetes/etcd-manifests';
 import { APISERVER_KEY } from '../../../kubernetes/master-files';
-import { masterSecretPath, TURN_KEY, turnText } from '../../../kubernetes/master-secret';
+import { masterSecretPath, TAKEN_BACK_KEY, TURN_KEY, turnText } from '../../../kubernetes/master-secret';
 import { awaitApi, type Attempt } from '../attempt';
 import { restoredManifest, textOf } from '../data';
 
@@ -23,6 +23,7 @@ interface Stored {
   readonly manifest: string;
   readonly files: string;
   readonly turn: string;
+  readonly takenBack: string;
   /** The desired apiserver manifest of that master; this one already has it. */
   readonly wanted: string;
 }
@@ -46,7 +47,7 @@ export function restoreSecrets(record: ClusterRecord, attempt: Attempt): Step {
     plan: ({ answering, stored }) => {
       if (!answering) return awaitApi(here);
       return stored.map(one => {
-        const patch = patchOf(one, record);
+        const patch = patchOf(one, record, attempt);
         return Object.keys(patch).length === 0 ? [] : patched(one.master, patch);
       });
     },
@@ -62,10 +63,18 @@ async function storedOf(host: HostReader, record: ClusterRecord, attempt: Attemp
   const manifest = text(APISERVER_KEY);
   const own = master.hostname === here.hostname ? await textOf(host, APISERVER_MANIFEST) : undefined;
   const wanted = own === undefined ? askingOwn(manifest) : restoredManifest(own, attempt.id);
-  return { master, manifest, files: text(FILES), turn: text(TURN_KEY), wanted };
+  return {
+    master,
+    manifest,
+    files: text(FILES),
+    turn: text(TURN_KEY),
+    takenBack: text(TAKEN_BACK_KEY),
+    wanted,
+  };
 }
 
-function patchOf({ master, manifest, files, turn, wanted }: Stored, { here }: ClusterRecord) {
+function patchOf(stored: Stored, { here }: ClusterRecord, { takenBack = stored.takenBack }: Attempt) {
+  const { master, manifest, files, turn, wanted } = stored;
   const turnNow = master.hostname === here.hostname ? 'cluster' : OUT;
   const sum = sha256(wanted);
   // One line each: checksum, mode, key, path.
@@ -75,6 +84,8 @@ function patchOf({ master, manifest, files, turn, wanted }: Stored, { here }: Cl
   );
   return {
     ...(turn === turnNow ? {} : { [TURN_KEY]: turnNow }),
+    // Without it, a master that has seen the newer version restores no lost manifest (make-master.sh).
+    ...(takenBack === stored.takenBack ? {} : { [TAKEN_BACK_KEY]: takenBack }),
     ...(manifest === '' || wanted === manifest ? {} : { [APISERVER_KEY]: wanted }),
     ...(manifest === '' || lines === files ? {} : { [FILES]: lines }),
   };

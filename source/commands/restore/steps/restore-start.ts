@@ -15,8 +15,17 @@ import { kubectl, askApi, runKubectl, type Metadata } from '../../../kubernetes/
 import { parseMembers } from '../../../kubernetes/etcd-cluster';
 import { etcdManifests, runningText } from '../../../kubernetes/etcd-manifests';
 import { etcdFacts } from '../../../kubernetes/etcd-version';
-import { type Attempt, RESTORE, WORK } from '../attempt';
-import { ETCD_MANIFESTS, HIDDEN, kindOf, textOf, restoredManifest, controlPlaneOn, unhide } from '../data';
+import { type Attempt, awaitAlone, placesOf, RESTORE, WORK } from '../attempt';
+import {
+  ETCD_MANIFESTS,
+  HIDDEN,
+  kindOf,
+  textOf,
+  restoredManifest,
+  controlPlaneOn,
+  revisionOf,
+  unhide,
+} from '../data';
 
 const HEALTHY_MS = 10 * 60_000;
 
@@ -59,20 +68,7 @@ export function restoreStart(record: ClusterRecord): Step {
       // It may have more members later, so check their number only here.
       if (back.length === 0 && observed.healthy && observed.members !== undefined) return [];
       if (back.length > 0 && observed.restored.length > 0) throw secondCluster(observed.restored, here);
-      return [
-        back,
-        until(healthy, HEALTHY_MS),
-        until(
-          {
-            kind: 'request',
-            title: `etcd has one member, ${here.hostname}`,
-            request: etcdRequest(here.address, '/members', { port: 'peers' }),
-            status: 200,
-            matches: '^\\s*\\[\\s*\\{[^{}]*\\}\\s*\\]\\s*$',
-          },
-          5 * 60_000,
-        ),
-      ];
+      return [back, until(healthy, HEALTHY_MS), awaitAlone(here)];
     },
     diagnose: (host, failure) => withEvidence(host, failure, ['etcd-init', 'etcd-cluster']),
   });
@@ -127,15 +123,22 @@ function goalOf({ revision, known }: Attempt): number | undefined {
  * and an apiserver whose etcd went back to 4000 sends no events until 5000 is reached again (k8s.io/apiserver, storage/cacher/cacher.go): the client would miss them.
  */
 export function restoreRevision(record: ClusterRecord, attempt: Attempt): Step {
-  const goal = goalOf(attempt);
+  const planned = goalOf(attempt);
+  const database = `${placesOf(attempt.id).aside}/snap/db`;
   return step({
     id: 'restore-revision',
     title: "Raise etcd's revision above any that a client has seen",
-    probe: async host => (await memberStatus(host, record.settings, record.here))?.revision,
-    plan: revision =>
-      goal === undefined || (revision !== undefined && revision >= goal)
-        ? []
-        : raise(record, goal, goal - (revision ?? attempt.revision)),
+    probe: async host => ({
+      revision: (await memberStatus(host, record.settings, record.here))?.revision,
+      // A cluster with a quorum has accepted writes since the attempt began.
+      last: attempt.rollsBack === true ? await revisionOf(host, record, database) : undefined,
+    }),
+    plan: ({ revision, last = 0 }) => {
+      if (planned === undefined) return [];
+      const goal = Math.max(planned, last + MARGIN);
+      if (revision !== undefined && revision >= goal) return [];
+      return raise(record, goal, goal - (revision ?? attempt.revision));
+    },
   });
 }
 

@@ -11,7 +11,7 @@ import type { Nodes } from '../masters';
 import { becomesWhole } from '../masters-state';
 import { authorize, know, siteKey } from '../ssh-keys';
 import { complaint, eventsOfType, home, install, kubectl } from '../support';
-import { InstallUnderWay, stepEnded } from '../under-way';
+import { killAfter } from '../under-way';
 
 const { from: before, to: version } = upgradeVersions();
 
@@ -46,11 +46,8 @@ async function expectRestored({ masters }: Nodes, wanted = version): Promise<voi
 }
 
 /** Starts the upgrade of three masters, and kills the installer after a step. */
-async function upgradeUntil(host: LabHost, step: string): Promise<void> {
-  const running = InstallUnderWay.start(host, `upgrade ${version} --yes --output json`);
-  await running.reaches(`${step} to end`, stepEnded(step));
-  await running.kill();
-  await running.ended();
+function upgradeUntil(host: LabHost, step: string): Promise<void> {
+  return killAfter(host, `upgrade ${version} --yes --output json`, step);
 }
 
 describe.skipIf(wantedReleases().length > 0)('a single master with a worker', () => {
@@ -159,29 +156,20 @@ const longer = { timeout: patiently(40 * 60_000) };
 describe('three masters whose upgrade is reverted', longer, () => {
   const cluster = inUse();
 
-  test("get etcd's data back too, as undo says, with the loss that was reported", async () => {
-    const { lab, nodes, options } = cluster();
-    const [master, others] = [first(nodes), joining(nodes)];
-    await upgradeUntil(master, 'upgrade-apply');
-    const undo = await install(master, 'undo --yes --output json');
-    expect(complaint(undo)).toBe('');
-    const notes = eventsOfType(undo.events, 'run-finished').flatMap(({ summary }) => summary?.notes ?? []);
-    const [restore = ''] = /snapshot restore \S+\.db/.exec(notes.join(' ')) ?? [];
-    expect((await install(master, `${restore} --yes`)).stderr).toContain('Switch off master2');
-
-    await Promise.all(others.map(host => host.powerCut()));
-    const lostAt = Date.now();
-    const refused = await install(master, `${restore} --yes --output json`);
+  test("get etcd's data back too, with the loss that was reported, although undo is killed on the way", async () => {
+    const { lab, nodes, options, writer } = cluster();
+    const master = first(nodes);
+    await upgradeUntil(master, `upgrade-master-${nodes.masters[1]?.name ?? ''}`);
+    const undo = 'undo --roll-back-data --yes --output json';
+    const refused = await install(master, undo);
     expect([refused.code, refused.stdout]).toEqual([2, expect.stringMatching(/at least \d+ changes/)]);
-    expect(complaint(await install(master, `${restore} --yes --accept-data-loss --output json`))).toBe('');
-    expect(await expectReportedLoss(cluster(), master, lostAt)).toBeGreaterThan(0);
 
-    for (const host of others) {
-      await host.boot();
-      const runs = (): boolean => host.processes().some(one => /(^|\/)etcd$/.test(one.arguments[0] ?? ''));
-      await until(`the old etcd on ${host.name} to start`, 120_000, () => expect(runs()).toBe(true));
-      await until(`the old etcd on ${host.name} to stop`, 240_000, () => expect(runs()).toBe(false));
-    }
+    await killAfter(master, `${undo} --accept-data-loss`, `masters-leave-${nodes.masters[1]?.name ?? ''}`);
+    await killAfter(master, `${undo} --accept-data-loss`, 'restore-stop');
+    const stoppedAt = Date.now();
+    expect(complaint(await install(master, `${undo} --accept-data-loss`))).toBe('');
+    const lost = await expectReportedLoss({ writer }, master, stoppedAt);
+    expect(lost).toBeGreaterThan(0);
     expect(complaint(await install(master, 'readd-member --yes --output json'))).toBe('');
     await becomesWhole(master, nodes.masters);
     await expectImages(master, before);

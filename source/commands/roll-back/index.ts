@@ -1,0 +1,182 @@
+import { apiAccess } from '../../cluster/access';
+import type { RestoreSource } from '../../cluster/diagnosis';
+import { memberStatus } from '../../cluster/etcd-answers';
+import { etcdMembers } from '../../cluster/observers/etcd-members';
+import { recordOf, type ClusterRecord } from '../../cluster/record';
+import { readStored } from '../../cluster/stored';
+import { check, fatal, ok, refusing, warning, type Check } from '../../engine/check';
+import type { FailureReport } from '../../engine/failure';
+import type { HostReader } from '../../engine/host';
+import { sequence } from '../../engine/schedule';
+import type { Step } from '../../engine/step';
+import { namesOf } from '../../inputs/master';
+import type { Arguments, Recipe, Work } from '../../installer';
+import { WAITING_KIND } from '../../kubernetes/etcd-manifests';
+import { TAKEN_BACK_KEY } from '../../kubernetes/master-secret';
+import { otherRun } from '../install/checks/other-run';
+import { endLease, takeLease } from '../install/steps/lease';
+import { removalOf, type Planned } from '../masters/plan';
+import { leaveEtcd } from '../masters/steps/leave';
+import { survey } from '../readd/diagnosis/examine';
+import { readdOut } from '../readd/steps/out';
+import { recordedSettings, summaryOf } from '../readd/work';
+import { restoreStages } from '../restore';
+import { attemptFor, progressOf, unfinishedAttempt, type Attempt } from '../restore/attempt';
+import { controlPlaneOn, HIDDEN, snapshot } from '../restore/data';
+import { fitOf } from './fit';
+import { snapshotSource } from '../restore/sources';
+import { awaitApiservers } from '../restore/steps/restore-keep';
+import { restoreNotes } from '../restore/steps/restore-start';
+
+/** `snapshot restore --roll-back-data`: takes a cluster that has its quorum back to a snapshot. */
+export const rollBackRecipe: Recipe & Required<Pick<Recipe, 'settings'>> = {
+  command: 'snapshot restore',
+  settings: recordedSettings,
+  checks: (_, __, given) => [otherRun, rollBackCheck(given, () => given.snapshot ?? '')],
+  work: (_, host, given) => rollBackWork(host, given.snapshot ?? ''),
+};
+
+interface RollBack {
+  readonly record: ClusterRecord;
+  readonly source: RestoreSource;
+  readonly attempt: Attempt;
+  /** What leaves this host's member as the only one; nothing if it has already been stopped. */
+  readonly shrink: readonly Step[];
+}
+
+/** Shows the loss and the effect on the quorum. Refuses a snapshot that does not fit the cluster. `pathOf` may find none, if another check says why. */
+export function rollBackCheck(
+  { yes, planOnly, acceptDataLoss }: Arguments,
+  pathOf: (host: HostReader) => string | undefined | Promise<string | undefined>,
+): Check {
+  return check('roll-back', "etcd's data", async host => {
+    const path = await pathOf(host);
+    if (path === undefined) return [];
+    const planned = await planRollBack(host, path);
+    if ('refusal' in planned) return refusing(planned.refusal);
+    const { record, source, notes } = planned;
+    const loss = `etcd goes back to ${path}. ${source.loss}`;
+    return [
+      (await hasStopped(host)) ? [] : await fitOf(host, record, path),
+      notes.map(ok),
+      yes && planOnly !== true && acceptDataLoss !== true
+        ? fatal(loss, 'If that is intended, add --accept-data-loss.')
+        : warning(loss, 'Nothing, if that is intended. The present data is moved aside, not deleted.'),
+    ];
+  });
+}
+
+/**
+ * Removes all other members from etcd, one at a time, and then restores the snapshot as after a lost quorum. Removed members
+ * never form a quorum again, so the other hosts can stay on. `readd-member` adds them afterwards.
+ * `reverted` is the version of an upgrade that the same run reverts before.
+ */
+export async function rollBackWork(host: HostReader, path: string, reverted?: string): Promise<Work> {
+  const planned = await planRollBack(host, path, reverted);
+  if ('refusal' in planned) return { stages: [], refused: planned.refusal };
+  const { record, source, attempt, shrink, notes } = planned;
+  const { settings, here } = record;
+  // The lease is in the data that is replaced, so it ends before. A run can take it only once.
+  const beforeStop =
+    reverted === undefined && shrink.length > 0
+      ? sequence(takeLease(record, 'snapshot restore'), shrink, endLease(record))
+      : shrink;
+  const next =
+    settings.others.length === 0
+      ? []
+      : [
+          `Afterwards, only ${here.hostname} serves the API. Run \`kube-el7-install readd-member\` here: it adds ${namesOf(settings.others)} to etcd again.`,
+        ];
+  const after = [source.loss, ...restoreNotes(attempt), ...next];
+  return {
+    stages: restoreStages(record, source, { attempt, beforeStop }),
+    observers: [etcdMembers([here, ...settings.others])],
+    summarize: () => summaryOf(host, settings, here, after),
+    notes: [...notes, PAUSE, ...after],
+  };
+}
+
+const PAUSE = 'The API does not answer for one or two minutes. Pods that the snapshot has keep running.';
+
+/** Whether an interrupted restore has already begun to stop etcd and the control plane here. */
+async function hasStopped(host: HostReader): Promise<boolean> {
+  const begun = await unfinishedAttempt(host);
+  if (begun === undefined) return false;
+  if ((await controlPlaneOn(host)).some(({ text }) => text?.includes(`kind: ${WAITING_KIND}`))) return true;
+  return (await host.stat(HIDDEN)) !== undefined || (await progressOf(host, begun)) !== 'untouched';
+}
+
+async function planRollBack(host: HostReader, path: string, reverted?: string): Promise<Planned<RollBack>> {
+  const [record, begun, stopped] = await Promise.all([
+    recordOf(host),
+    unfinishedAttempt(host),
+    hasStopped(host),
+  ]);
+  if (begun !== undefined && (begun.source !== path || begun.rollsBack !== true))
+    return { refusal: anotherRestore(begun) };
+  const found = await snapshot(host, record, path);
+  if ('rejected' in found) return { refusal: unusable(path, found.rejected) };
+  if (found.foreign === true) return { refusal: unusable(path, 'it is of another cluster') };
+  const revision = stopped
+    ? begun?.known
+    : (await memberStatus(host, record.settings, record.here))?.revision;
+  if (revision === undefined) return { refusal: SILENT };
+  const source = snapshotSource(found, { revision });
+  const takenBack = reverted ?? (await storedTakenBack(host, record));
+  const attempt: Attempt = begun ?? {
+    ...(await attemptFor(host, source, revision)),
+    rollsBack: true,
+    ...(takenBack === undefined ? {} : { takenBack }),
+  };
+  if (stopped) return { record, source, attempt, shrink: [], notes: [] };
+  const planned = await planShrink(host, record);
+  return 'refusal' in planned ? planned : { record, source, attempt, ...planned };
+}
+
+async function storedTakenBack(host: HostReader, { here }: ClusterRecord): Promise<string | undefined> {
+  const stored = await readStored(host, apiAccess(here), here.hostname);
+  return stored?.values.get(TAKEN_BACK_KEY)?.toString('utf8');
+}
+
+async function planShrink(
+  host: HostReader,
+  record: ClusterRecord,
+): Promise<Planned<Pick<RollBack, 'shrink'>>> {
+  const { others } = record.settings;
+  if (others.length === 0) return { shrink: [], notes: [] };
+  const examined = await survey(host, record);
+  const names = others.map(({ hostname }) => hostname);
+  const removal = removalOf(record, names, examined);
+  if ('refusal' in removal) return removal;
+  // A master that is off gets its instruction from the restored cluster.
+  const leaving = removal.order.masters.flatMap(master => [
+    leaveEtcd(removal, master),
+    ...(examined.heard.includes(master.hostname)
+      ? [readdOut(removal.readd, { master, recorded: master })]
+      : []),
+  ]);
+  return { shrink: sequence(...leaving, awaitApiservers(record)), notes: removal.notes };
+}
+
+function unusable(path: string, reason: string): FailureReport {
+  return {
+    code: 'no-snapshot',
+    message: `${path} cannot be used: ${reason}.`,
+    hint: 'Choose another one: `kube-el7-install snapshot list` shows those on this host.',
+  };
+}
+
+function anotherRestore({ source, rollsBack }: Attempt): FailureReport {
+  const again = rollsBack === true ? `snapshot restore ${source} --roll-back-data` : 'readd-member';
+  return {
+    code: 'recovery-refused',
+    message: `A restore from ${source} was started here, and is not finished.`,
+    hint: `Continue it first: \`kube-el7-install ${again}\`.`,
+  };
+}
+
+const SILENT: FailureReport = {
+  code: 'recovery-refused',
+  message: 'etcd on this host does not answer, so its data cannot be saved before it is rolled back.',
+  hint: 'See `kube-el7-install doctor`. If the quorum is lost, run `kube-el7-install snapshot restore` without --roll-back-data.',
+};

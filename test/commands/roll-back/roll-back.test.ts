@@ -1,0 +1,197 @@
+import { beforeAll, describe, expect, it } from 'vitest';
+import { restoreStages } from '../../../source/commands/restore';
+import { attemptFor, attemptText, RESTORE, type Attempt } from '../../../source/commands/restore/attempt';
+import { rollBackCheck, rollBackWork } from '../../../source/commands/roll-back';
+import type { Step } from '../../../source/engine/step';
+import { CLUSTER_CA, KEPT_KUBEADM_CONFIG } from '../../../source/hosts/paths';
+import type { Arguments } from '../../../source/installer';
+import { keyOf } from '../../../source/kubernetes/master-files';
+import { TAKEN_BACK_KEY } from '../../../source/kubernetes/master-secret';
+import { apply, momentsOf } from '../../support/apply';
+import { GrowHost } from '../masters/grow-host';
+import { recorded, recordOf } from '../readd/diagnosis/recorded';
+import { installed, type Installed } from '../readd/installed';
+import { LEASE } from '../readd/readd-host';
+import { openedWith, stored } from '../rebuild/stored-secret';
+import { apply as restore, RestoreHost, SNAPSHOT, withSnapshot } from '../restore/restore-host';
+
+let made: Installed;
+
+beforeAll(async () => {
+  [made] = await Promise.all([installed(), recorded()]);
+});
+
+const SUMS = /^sh -c set -e\nhead /;
+const WHOLE = `${'c'.repeat(64)}\n${'c'.repeat(64)}`;
+const DATABASE = '/var/lib/etcd/member/snap/db';
+const ANSWER = { status: 200, headers: {}, body: '{}', roundTripMs: 1 };
+
+/** Three healthy masters with a snapshot, in which master1 has its present files but for those that `then` changes. */
+function three(then: Readonly<Record<string, (text: string) => string>> = {}): GrowHost {
+  const host = new GrowHost(made);
+  const files = Object.fromEntries(host.secrets.get('master1') ?? []);
+  for (const [path, change] of Object.entries(then)) files[keyOf(path)] = change(files[keyOf(path)] ?? '');
+  const secrets = { '/registry/secrets/kube-system/kube-el7-install-master-master1': stored(files) };
+  return host
+    .put(SNAPSHOT, 'a snapshot')
+    .answer(SUMS, WHOLE)
+    .answer(/etcdctl snapshot status /, '{"hash":7,"revision":900}')
+    .answer(/^systemctl is-active/, {})
+    .answer(/^docker image inspect/, 'sha256:1\n')
+    .answer(/^sh -c [^]*# Starts etcd with a copy/, openedWith(secrets))
+    .answer(/^stat --format=%Y/, '1795629577\n')
+    .respond(/maintenance\/status$/, { ...ANSWER, body: '{"header":{"revision":"900"}}' })
+    .respond(/:6443\/version$/, { error: 'connect ECONNREFUSED' });
+}
+
+async function findings(host: GrowHost, flags: Partial<Arguments> = {}): Promise<readonly string[]> {
+  const found = await rollBackCheck(flags as Arguments, () => SNAPSHOT).run(host);
+  return found.map(({ level, message }) => `${level}: ${message}`);
+}
+
+const fatalOf = (found: readonly string[]): readonly string[] => found.filter(one => one.startsWith('fatal'));
+
+describe('the check before a rollback', () => {
+  it('shows the loss and the quorum, and refuses --yes alone', async () => {
+    const found = await findings(three());
+    expect(fatalOf(found)).toEqual([]);
+    expect(found.join('\n')).toMatch(
+      /3 of 3 voters.*Afterwards: 1 of 1[^]*warning: .*Lost: everything after/,
+    );
+    expect(fatalOf(await findings(three(), { yes: true }))).toEqual([expect.stringContaining('Lost:')]);
+    expect(fatalOf(await findings(three(), { yes: true, acceptDataLoss: true }))).toEqual([]);
+  });
+
+  it.each([
+    ['Kubernetes 1.20.1', KEPT_KUBEADM_CONFIG, (text: string) => text.replaceAll('v1.20.2', 'v1.20.1')],
+    ['the masters', KEPT_KUBEADM_CONFIG, (text: string) => text.replaceAll('10.0.0.3', '10.0.0.33')],
+    ['other CAs', CLUSTER_CA.certPath, (text: string) => `${text}another one\n`],
+  ])('refuses a snapshot that has %s', async (what, path, change) => {
+    const found = await findings(three({ [path]: change }));
+    expect(fatalOf(found)).toEqual([expect.stringContaining(`the snapshot has ${what}`)]);
+  });
+
+  it('warns if certificates were renewed since', async () => {
+    const found = await findings(three({ '/etc/kubernetes/pki/apiserver.crt': text => `${text}older\n` }));
+    expect(found[0]).toMatch(/^warning: certificates were renewed/);
+  });
+
+  it.each([
+    ['is damaged', `${'c'.repeat(64)}\n${'d'.repeat(64)}`],
+    ['is of another cluster', `${WHOLE}\n0000\nforeign`],
+  ])('refuses a snapshot that %s', async (why, sums) => {
+    expect(await findings(three().answer(SUMS, sums))).toEqual([expect.stringContaining(why)]);
+  });
+
+  it('refuses while another restore is not finished', async () => {
+    const begun = { id: '20261125T181553Z', source: 'member', revision: 1, known: 1, own: '' };
+    const host = three().put(RESTORE, attemptText(begun));
+    expect(await findings(host)).toEqual([expect.stringMatching(/^fatal: A restore from member/)]);
+  });
+});
+
+describe('a rollback', () => {
+  async function allSteps(host: GrowHost): Promise<readonly Step[]> {
+    const { stages, refused } = await rollBackWork(host, SNAPSHOT);
+    if (refused !== undefined) throw new Error(refused.message);
+    return stages.flatMap(({ steps }) => steps).filter(({ id }) => !/^(etcdctl|restore-kubelet)$/.test(id));
+  }
+
+  async function untilStop(host: GrowHost): Promise<readonly Step[]> {
+    const steps = await allSteps(host);
+    return steps.slice(
+      0,
+      steps.findIndex(({ id }) => id === 'restore-stop'),
+    );
+  }
+
+  function expectAlone(host: GrowHost, at?: string): void {
+    expect(
+      host.members.map(({ name }) => name),
+      at,
+    ).toEqual(['master1']);
+    expect([host.turns.get('master2'), host.turns.get('master3')], at).toEqual(['out', 'out']);
+    expect(host.objects.has(LEASE), at).toBe(false);
+  }
+
+  it('saves a snapshot, and then removes and stops the other members', async () => {
+    const host = three();
+    const changed = await apply(await untilStop(host), host);
+    expect(changed.slice(0, 4)).toEqual([
+      'restore-begin',
+      'restore-safety',
+      'lease',
+      'masters-leave-master2',
+    ]);
+    expectAlone(host);
+  });
+
+  it('continues wherever it was killed while it removed them', async () => {
+    const whole = three();
+    const steps = await untilStop(whole);
+    const moments = await momentsOf(
+      () => whole.duplicate(three()),
+      before => apply(steps, whole, before),
+    );
+    for (const { host, at } of moments) {
+      await apply(await untilStop(host), host);
+      expectAlone(host, at);
+    }
+  });
+
+  it('does not continue while another apiserver still answers from its cache', async () => {
+    const host = three()
+      .respond(/10\.0\.0\.3:6443\/version$/, ANSWER)
+      .answer(/^sh -c curl /, { code: 1 });
+    await expect(apply(await untilStop(host), host)).rejects.toThrow(/master3 has stopped its apiserver/);
+  });
+
+  it('does not stop etcd here while it has other members', async () => {
+    const host = three().answer(/^sh -c ! cat \/proc\/net\/tcp/, { code: 1 });
+    const stop = (await allSteps(host)).filter(({ id }) => id === 'restore-stop');
+    await expect(apply(stop, host)).rejects.toThrow(/etcd has one member, master1/);
+    expect(host.changes).toEqual([]);
+  });
+});
+
+describe('the only member that is left', () => {
+  /** Its etcd has a quorum, and so is healthy. */
+  function healthy(): RestoreHost {
+    return withSnapshot(new RestoreHost(recordOf(3))).put(DATABASE, 'of a new cluster, revision 900', 0o600);
+  }
+
+  async function stagesFor(host: RestoreHost, more: Partial<Attempt>) {
+    const source = { id: SNAPSHOT, revision: 500, time: '', loss: '' };
+    const attempt = { ...(await attemptFor(host, source, 900)), ...more };
+    return restoreStages(host.record, source, { attempt });
+  }
+
+  it('is restored only on purpose', async () => {
+    const host = healthy();
+    await expect(restore(await stagesFor(host, {}), host)).rejects.toThrow(/is healthy and has a quorum/);
+  });
+
+  it('gets a revision above the writes that came after the plan', async () => {
+    const host = healthy();
+    const stages = await stagesFor(host, { rollsBack: true });
+    host.put(DATABASE, 'of a new cluster, revision 7000', 0o600);
+    await restore(stages, host);
+    expect(host.annotation).toContain('revision 500');
+    expect(Number(/revision (\d+)/.exec(host.etcd ?? '')?.[1])).toBeGreaterThan(7000);
+  });
+
+  it('tells the masters again which upgrade was reverted', async () => {
+    const host = healthy();
+    await restore(await stagesFor(host, { rollsBack: true, takenBack: '1.21.2' }), host);
+    expect([...host.secrets.values()].map(one => one.get(TAKEN_BACK_KEY))).toEqual(Array(3).fill('1.21.2'));
+  });
+
+  it('is not replaced if another member answers after etcd here has stopped', async () => {
+    const host = healthy();
+    const back = restore(await stagesFor(host, { rollsBack: true }), host, (_, { id }) => {
+      if (id === 'restore-data') host.others.add('10.0.0.2');
+    });
+    await expect(back).rejects.toMatchObject({ report: { code: 'quorum-not-lost' } });
+    expect(host.text(DATABASE)).toContain('revision 900');
+  });
+});
