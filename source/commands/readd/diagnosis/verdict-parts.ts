@@ -168,12 +168,12 @@ function takesPart(one: ExaminedMember): boolean {
   return isWell(one) || one.condition === 'node-address';
 }
 
-/** The host has joined, but what to do is known only once it is Ready and has reported its state. */
+/** The host has just joined or failed, or is slow. What to do is known only once it is Ready and has reported its state. */
 function comes(coming: readonly ExaminedMember[]): Part {
   const who = names(coming);
   return {
     verdict: 'wait',
-    summary: `The host of ${who} has joined, but is not ready yet: ${coming.map(({ detail }) => detail).join('; ')}. The other masters keep running.`,
+    summary: `The host of ${who} is up, but its etcd is not ready: ${coming.map(({ detail }) => detail).join('; ')}. The other masters keep running.`,
     againForS: COMES_WITHIN_S,
     hint: `A host that has just joined takes a minute or two, and one that has just failed still counts as running for 40 s. If this persists, check there: \`journalctl -u kubelet\`, and \`${runtime.advice.all()}\` for etcd.`,
   };
