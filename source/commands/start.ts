@@ -166,10 +166,16 @@ export async function showScreens(shown: Shown): Promise<number> {
       titles: titlesOf(commands),
       commands: screensCommands(commands),
       // The flags of the command line apply to the other commands, too.
-      open: (changes: OpenChanges) => open({ ...given, ...changes }),
+      open: (changes: OpenChanges) => open({ ...flagsFor(changes.command, given), ...changes }),
       ...(supportBundle === undefined ? {} : { supportBundle }),
       ...(print === undefined ? {} : { print }),
       ...(list === undefined ? {} : { list }),
     },
   });
+}
+
+/** A rollback is meant only for the command that it was given with. */
+function flagsFor(command: string, given: Arguments): Arguments {
+  const { rollBackData, ...others } = given;
+  return rollBackData === true && command === given.command ? given : others;
 }

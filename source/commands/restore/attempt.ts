@@ -62,8 +62,8 @@ const attempt = v.object({
   known: v.number(),
   /** Where this host's own data was at the start. */
   own: text,
-  /** The cluster had its quorum: it is taken back to the snapshot on purpose. */
-  rollsBack: v.exactOptional(v.literal(true)),
+  /** The command that takes the cluster back to the snapshot, although it had its quorum. */
+  rollsBack: v.exactOptional(v.picklist(['snapshot restore', 'undo'])),
   /** The version of an upgrade that was reverted, which the snapshot does not know of. */
   takenBack: v.exactOptional(text),
 });
@@ -88,6 +88,12 @@ export async function attemptFor(
 export async function unfinishedAttempt(host: HostReader): Promise<Attempt | undefined> {
   const written = parsed(await readText(host, RESTORE));
   return fits(attempt, written) ? written : undefined;
+}
+
+/** The command that continues an attempt. */
+export function continuedBy({ source, rollsBack }: Attempt): string {
+  if (rollsBack === undefined) return 'kube-el7-install readd-member';
+  return `kube-el7-install ${rollsBack === 'undo' ? 'undo' : `snapshot restore ${source}`} --roll-back-data`;
 }
 
 export function attemptText(begun: Attempt): string {

@@ -1,8 +1,11 @@
+import { manifestVersion } from '../../cluster/control-plane-version';
 import { readRecord, type ClusterRecord } from '../../cluster/record';
+import type { StoredMaster } from '../../cluster/stored';
 import { fatal, ok, warning, type Findings } from '../../engine/check';
 import type { HostReader } from '../../engine/host';
 import { readText } from '../../hosts/ask';
 import { CLUSTER_CA, ETCD_CA } from '../../hosts/paths';
+import { APISERVER_KEY } from '../../kubernetes/master-files';
 import { masterSecret } from '../../kubernetes/master-secret';
 import { filesOf, mastersIn, withFiles, type LostFile } from '../rebuild/files';
 import { openedSnapshot } from '../restore/opened';
@@ -32,10 +35,13 @@ export async function fitOf(host: HostReader, record: ClusterRecord, path: strin
   if (then === undefined) return fatal(`${here.hostname} is not a master in the snapshot`, LATER);
   const certificates = await changedCertificates(host, files);
   const differences = [
-    differing('Kubernetes', [then, record], one => one.settings.kubeVersion),
-    differing('the masters', [then, record], ({ masters }) =>
-      masters.map(({ hostname, address }) => `${hostname} (${address})`).join(', '),
-    ),
+    // During an upgrade, the record still has the version before.
+    [...new Set([then.settings.kubeVersion, ...stored.flatMap(versionOf)])]
+      .filter(version => version !== settings.kubeVersion)
+      .map(version => `the snapshot has Kubernetes ${version}, but the cluster has ${settings.kubeVersion}`),
+    mastersOf(then) === mastersOf(record)
+      ? []
+      : [`the snapshot has the masters ${mastersOf(then)}, but the cluster has ${mastersOf(record)}`],
     [CLUSTER_CA, ETCD_CA].some(({ certPath }) => certificates.includes(certPath))
       ? ['the snapshot has other CAs than the cluster']
       : [],
@@ -48,13 +54,13 @@ export async function fitOf(host: HostReader, record: ClusterRecord, path: strin
   );
 }
 
-function differing(
-  what: string,
-  records: readonly [then: ClusterRecord, now: ClusterRecord],
-  textOf: (record: ClusterRecord) => string,
-): readonly string[] {
-  const [then, now] = records.map(textOf);
-  return then === now ? [] : [`the snapshot has ${what} ${then}, but the cluster has ${now}`];
+function mastersOf({ masters }: ClusterRecord): string {
+  return masters.map(({ hostname, address }) => `${hostname} (${address})`).join(', ');
+}
+
+function versionOf({ values }: StoredMaster): readonly string[] {
+  const version = manifestVersion(values.get(APISERVER_KEY)?.toString('utf8') ?? '');
+  return version === undefined ? [] : [version.replace(/^v/, '')];
 }
 
 /** The paths of the stored certificates that differ from those on this host. */

@@ -9,20 +9,29 @@ import type { FailureReport } from '../../engine/failure';
 import type { HostReader } from '../../engine/host';
 import { sequence } from '../../engine/schedule';
 import type { Step } from '../../engine/step';
+import { BEFORE_UPGRADE } from '../../hosts/paths';
 import { namesOf } from '../../inputs/master';
 import type { Arguments, Recipe, Work } from '../../installer';
 import { WAITING_KIND } from '../../kubernetes/etcd-manifests';
 import { TAKEN_BACK_KEY } from '../../kubernetes/master-secret';
 import { otherRun } from '../install/checks/other-run';
 import { endLease, takeLease } from '../install/steps/lease';
+import { ownEtcd } from '../install/steps/own-etcd';
 import { removalOf, type Planned } from '../masters/plan';
 import { leaveEtcd } from '../masters/steps/leave';
 import { survey } from '../readd/diagnosis/examine';
 import { readdOut } from '../readd/steps/out';
 import { recordedSettings, summaryOf } from '../readd/work';
 import { restoreStages } from '../restore';
-import { attemptFor, progressOf, unfinishedAttempt, type Attempt } from '../restore/attempt';
-import { controlPlaneOn, HIDDEN, snapshot } from '../restore/data';
+import {
+  attemptFor,
+  continuedBy,
+  isInPlace,
+  progressOf,
+  unfinishedAttempt,
+  type Attempt,
+} from '../restore/attempt';
+import { controlPlaneOn, HIDDEN, snapshot, timeOf } from '../restore/data';
 import { fitOf } from './fit';
 import { snapshotSource } from '../restore/sources';
 import { awaitApiservers } from '../restore/steps/restore-keep';
@@ -32,9 +41,16 @@ import { restoreNotes } from '../restore/steps/restore-start';
 export const rollBackRecipe: Recipe & Required<Pick<Recipe, 'settings'>> = {
   command: 'snapshot restore',
   settings: recordedSettings,
-  checks: (_, __, given) => [otherRun, rollBackCheck(given, () => given.snapshot ?? '')],
-  work: (_, host, given) => rollBackWork(host, given.snapshot ?? ''),
+  checks: (_, __, given) => [otherRun, rollBackCheck(given, () => ({ path: given.snapshot ?? '' }))],
+  work: (_, host, given) => rollBackWork(host, { path: given.snapshot ?? '' }),
 };
+
+/** The snapshot to go back to. */
+export interface Target {
+  readonly path: string;
+  /** With `undo`: the version of the upgrade that the same run reverts before. */
+  readonly reverted?: string;
+}
 
 interface RollBack {
   readonly record: ClusterRecord;
@@ -44,15 +60,16 @@ interface RollBack {
   readonly shrink: readonly Step[];
 }
 
-/** Shows the loss and the effect on the quorum. Refuses a snapshot that does not fit the cluster. `pathOf` may find none, if another check says why. */
+/** Shows the loss and the effect on the quorum. Refuses a snapshot that does not fit the cluster. `targetOf` may find none, if another check says why. */
 export function rollBackCheck(
   { yes, planOnly, acceptDataLoss }: Arguments,
-  pathOf: (host: HostReader) => string | undefined | Promise<string | undefined>,
+  targetOf: (host: HostReader) => Target | undefined | Promise<Target | undefined>,
 ): Check {
   return check('roll-back', "etcd's data", async host => {
-    const path = await pathOf(host);
-    if (path === undefined) return [];
-    const planned = await planRollBack(host, path);
+    const target = await targetOf(host);
+    if (target === undefined) return [];
+    const { path } = target;
+    const planned = await planRollBack(host, target);
     if ('refusal' in planned) return refusing(planned.refusal);
     const { record, source, notes } = planned;
     const loss = `etcd goes back to ${path}. ${source.loss}`;
@@ -69,18 +86,18 @@ export function rollBackCheck(
 /**
  * Removes all other members from etcd, one at a time, and then restores the snapshot as after a lost quorum. Removed members
  * never form a quorum again, so the other hosts can stay on. `readd-member` adds them afterwards.
- * `reverted` is the version of an upgrade that the same run reverts before.
  */
-export async function rollBackWork(host: HostReader, path: string, reverted?: string): Promise<Work> {
-  const planned = await planRollBack(host, path, reverted);
-  if ('refusal' in planned) return { stages: [], refused: planned.refusal };
+export async function rollBackWork(host: HostReader, target: Target): Promise<Work> {
+  const planned = await planRollBack(host, target);
+  if ('refusal' in planned) {
+    const { message, hint = '' } = planned.refusal;
+    return { stages: [], refused: planned.refusal, notes: [`${message} ${hint}`] };
+  }
   const { record, source, attempt, shrink, notes } = planned;
   const { settings, here } = record;
-  // The lease is in the data that is replaced, so it ends before. A run can take it only once.
-  const beforeStop =
-    reverted === undefined && shrink.length > 0
-      ? sequence(takeLease(record, 'snapshot restore'), shrink, endLease(record))
-      : shrink;
+  const taken = takeLease(record, commandOf(target)).map(one => ({ ...one, id: 'roll-back-lease' }));
+  // The lease is in the data that is replaced, so it ends before.
+  const beforeStop = shrink.length === 0 ? [] : sequence(taken, shrink, endLease(record));
   const next =
     settings.others.length === 0
       ? []
@@ -92,7 +109,7 @@ export async function rollBackWork(host: HostReader, path: string, reverted?: st
     stages: restoreStages(record, source, { attempt, beforeStop }),
     observers: [etcdMembers([here, ...settings.others])],
     summarize: () => summaryOf(host, settings, here, after),
-    notes: [...notes, PAUSE, ...after],
+    notes: [...after, PAUSE, ...notes],
   };
 }
 
@@ -106,31 +123,49 @@ async function hasStopped(host: HostReader): Promise<boolean> {
   return (await host.stat(HIDDEN)) !== undefined || (await progressOf(host, begun)) !== 'untouched';
 }
 
-async function planRollBack(host: HostReader, path: string, reverted?: string): Promise<Planned<RollBack>> {
-  const [record, begun, stopped] = await Promise.all([
+function commandOf({ reverted }: Target): NonNullable<Attempt['rollsBack']> {
+  return reverted === undefined ? 'snapshot restore' : 'undo';
+}
+
+async function planRollBack(host: HostReader, target: Target): Promise<Planned<RollBack>> {
+  const { path, reverted } = target;
+  const [record, begun, stopped, upgrade] = await Promise.all([
     recordOf(host),
     unfinishedAttempt(host),
     hasStopped(host),
+    host.stat(BEFORE_UPGRADE),
   ]);
-  if (begun !== undefined && (begun.source !== path || begun.rollsBack !== true))
+  if (begun !== undefined && (begun.source !== path || begun.rollsBack !== commandOf(target)))
     return { refusal: anotherRestore(begun) };
-  const found = await snapshot(host, record, path);
-  if ('rejected' in found) return { refusal: unusable(path, found.rejected) };
-  if (found.foreign === true) return { refusal: unusable(path, 'it is of another cluster') };
-  const revision = stopped
-    ? begun?.known
-    : (await memberStatus(host, record.settings, record.here))?.revision;
-  if (revision === undefined) return { refusal: SILENT };
-  const source = snapshotSource(found, { revision });
+  if (upgrade !== undefined && reverted === undefined) return { refusal: UPGRADING };
+  const source = await sourceFor(host, record, path, stopped ? begun : undefined);
+  if ('code' in source) return { refusal: source };
+  if (stopped && begun !== undefined) return { record, source, attempt: begun, shrink: [], notes: [] };
   const takenBack = reverted ?? (await storedTakenBack(host, record));
   const attempt: Attempt = begun ?? {
-    ...(await attemptFor(host, source, revision)),
-    rollsBack: true,
+    ...(await attemptFor(host, source, source.known)),
+    rollsBack: commandOf(target),
     ...(takenBack === undefined ? {} : { takenBack }),
   };
-  if (stopped) return { record, source, attempt, shrink: [], notes: [] };
   const planned = await planShrink(host, record);
   return 'refusal' in planned ? planned : { record, source, attempt, ...planned };
+}
+
+/** The verified snapshot, with etcd's present revision. `stopped` is an attempt that has stopped etcd: once it has replaced the data, it needs no snapshot. */
+async function sourceFor(
+  host: HostReader,
+  record: ClusterRecord,
+  path: string,
+  stopped: Attempt | undefined,
+): Promise<(RestoreSource & { readonly known: number }) | FailureReport> {
+  const found =
+    stopped !== undefined && (await isInPlace(host, stopped.id))
+      ? { path, revision: stopped.revision, time: await timeOf(host, path), bytes: 0 }
+      : await snapshot(host, record, path);
+  if ('rejected' in found) return unusable(path, found.rejected);
+  if (found.foreign === true) return unusable(path, 'it is of another cluster');
+  const known = stopped?.known ?? (await memberStatus(host, record.settings, record.here))?.revision;
+  return known === undefined ? SILENT : { ...snapshotSource(found, { revision: known }), known };
 }
 
 async function storedTakenBack(host: HostReader, { here }: ClusterRecord): Promise<string | undefined> {
@@ -151,11 +186,13 @@ async function planShrink(
   // A master that is off gets its instruction from the restored cluster.
   const leaving = removal.order.masters.flatMap(master => [
     leaveEtcd(removal, master),
-    ...(examined.heard.includes(master.hostname)
+    ...(examined.heard.includes(master.hostname) || removal.alive.includes(master)
       ? [readdOut(removal.readd, { master, recorded: master })]
       : []),
   ]);
-  return { shrink: sequence(...leaving, awaitApiservers(record)), notes: removal.notes };
+  // An apiserver that uses this host's member, too, would never stop.
+  const shrink = sequence(ownEtcd(record.settings, record.here), ...leaving, awaitApiservers(record));
+  return { shrink, notes: removal.notes };
 }
 
 function unusable(path: string, reason: string): FailureReport {
@@ -166,14 +203,19 @@ function unusable(path: string, reason: string): FailureReport {
   };
 }
 
-function anotherRestore({ source, rollsBack }: Attempt): FailureReport {
-  const again = rollsBack === true ? `snapshot restore ${source} --roll-back-data` : 'readd-member';
+function anotherRestore(begun: Attempt): FailureReport {
   return {
     code: 'recovery-refused',
-    message: `A restore from ${source} was started here, and is not finished.`,
-    hint: `Continue it first: \`kube-el7-install ${again}\`.`,
+    message: `A restore from ${begun.source} was started here, and is not finished.`,
+    hint: `Continue it first: \`${continuedBy(begun)}\`.`,
   };
 }
+
+const UPGRADING: FailureReport = {
+  code: 'recovery-refused',
+  message: 'An upgrade was started here, and is not finished: the masters may run different versions.',
+  hint: "Complete it with `kube-el7-install upgrade`, or revert it together with etcd's data: `kube-el7-install undo --roll-back-data`.",
+};
 
 const SILENT: FailureReport = {
   code: 'recovery-refused',

@@ -20,7 +20,7 @@ import { registryOf } from '../install/prepare/runtime';
 import { summarize } from '../install/summary';
 import { stamp, verifiedSnapshots } from '../install/steps/etcd-snapshot';
 import { unfinishedAttempt } from '../restore/attempt';
-import { rollBackWork } from '../roll-back';
+import { rollBackWork, type Target } from '../roll-back';
 import { lostMasters } from './check';
 import { backStages } from './index';
 import { readKept } from './steps/keep';
@@ -100,9 +100,14 @@ async function etcdFormat(host: HostReader, masters: readonly Master[]): Promise
     .at(-1);
 }
 
+const ROLLING_BACK = fatal(
+  "the masters are reverted, and etcd's data is being taken back, which is not finished",
+  'Continue it: kube-el7-install undo --roll-back-data',
+);
+
 /** Whether the last upgrade can be taken back here. */
 export async function upgradeBack(host: HostReader, withData = false): Promise<readonly Finding[]> {
-  if (withData && (await rollingBack(host)) !== undefined) return otherRun.run(host);
+  if ((await rollingBack(host)) !== undefined) return withData ? otherRun.run(host) : [ROLLING_BACK];
   const found = await wayBack(host);
   if (!('back' in found)) return [found];
   if (withData && (await snapshotBefore(host)) === undefined) {
@@ -129,23 +134,26 @@ export async function backWork(
   end: (since: string) => readonly Step[],
   withData = false,
 ): ReturnType<Recipe['work']> {
-  const continued = withData ? await rollingBack(host) : undefined;
-  if (continued !== undefined) return withRollBack(host, { stages: [] }, continued.to, end(continued.since));
+  const continued = await rollingBack(host);
+  if (continued !== undefined) {
+    if (!withData) return { stages: [], notes: [`${ROLLING_BACK.message}. ${ROLLING_BACK.fix ?? ''}`] };
+    return withRollBack(host, { stages: [] }, end(continued.since));
+  }
   const found = await wayBack(host);
   if (!('back' in found)) return { stages: [], notes: [found.message] };
   const { back, since } = found;
   const { before, settings } = back;
-  const [lost, path] = await Promise.all([lostMasters(host, back), snapshotBefore(host)]);
+  const [lost, saved] = await Promise.all([lostMasters(host, back), snapshotBefore(host)]);
   const reverts = `Reverts the masters from Kubernetes ${before.kubeVersion} to ${settings.kubeVersion}.`;
   if (withData) {
     const first = { stages: backStages(back, lost, []), notes: [reverts] };
-    return withRollBack(host, first, before.kubeVersion, end(since));
+    return withRollBack(host, first, end(since));
   }
   const data =
-    path === undefined
+    saved === undefined
       ? []
       : [
-          `To revert etcd's data too, and lose everything that was written since the upgrade began, run this afterwards: kube-el7-install snapshot restore ${posix.basename(path)} --roll-back-data`,
+          `To revert etcd's data too, and lose everything that was written since the upgrade began, run this afterwards: kube-el7-install snapshot restore ${posix.basename(saved.path)} --roll-back-data`,
         ];
   return {
     stages: backStages(back, lost, end(since)),
@@ -155,39 +163,35 @@ export async function backWork(
 }
 
 /** The upgrade counts as reverted only at the end, so that the same command continues an interrupted run. */
-async function withRollBack(
-  host: HostReader,
-  first: Work,
-  reverted: string,
-  end: readonly Step[],
-): Promise<Work> {
-  const data = await rollBackWork(host, (await snapshotBefore(host)) ?? '', reverted);
+async function withRollBack(host: HostReader, first: Work, end: readonly Step[]): Promise<Work> {
+  const data = await rollBackWork(host, (await snapshotBefore(host)) ?? { path: '', reverted: '' });
   if (data.refused !== undefined) return data;
+  // The rollback ends the lease.
+  const leased = first.stages.map(one => ({
+    ...one,
+    steps: one.steps.filter(({ id }) => id !== 'lease-end'),
+  }));
   return {
     ...data,
-    stages: stageSequence(...first.stages, ...data.stages, { id: 'end', title: 'End', steps: end }),
-    notes: [...(first.notes ?? []), ...(data.notes ?? [])],
+    stages: stageSequence(...leased, ...data.stages, { id: 'end', title: 'End', steps: end }),
+    notes: [...(data.notes ?? []), ...(first.notes ?? [])],
   };
 }
 
 /** The snapshot from before the unfinished upgrade. A run that continued it may have saved a later one, with parts of the new version. */
-export async function snapshotBefore(host: HostReader): Promise<string | undefined> {
-  const kept = await readKept(host);
+export async function snapshotBefore(host: HostReader): Promise<Target | undefined> {
+  const [kept, begun] = await Promise.all([readKept(host), unfinishedAttempt(host)]);
   if (kept === undefined) return undefined;
+  if (begun?.rollsBack === 'undo') return { path: begun.source, reverted: kept.to };
   const began = stamp(new Date(kept.since));
   const name = verifiedSnapshots((await host.list(SNAPSHOTS)) ?? [])
     .filter(one => one.endsWith(`-before-upgrade-${kept.to}`))
     .filter(one => one.slice(0, began.length) <= began)
     .at(-1);
-  return name && `${SNAPSHOTS}/${name}.db`;
+  return name === undefined ? undefined : { path: `${SNAPSHOTS}/${name}.db`, reverted: kept.to };
 }
 
 /** An interrupted run that had reverted the masters, and had begun with etcd's data. */
 async function rollingBack(host: HostReader) {
-  const [kept, path, begun] = await Promise.all([
-    readKept(host),
-    snapshotBefore(host),
-    unfinishedAttempt(host),
-  ]);
-  return path !== undefined && begun?.source === path ? kept : undefined;
+  return (await unfinishedAttempt(host))?.rollsBack === 'undo' ? readKept(host) : undefined;
 }

@@ -1,9 +1,15 @@
 import { beforeAll, describe, expect, it } from 'vitest';
+import { examine } from '../../../source/commands/readd/diagnosis/examine';
 import { restoreStages } from '../../../source/commands/restore';
 import { attemptFor, attemptText, RESTORE, type Attempt } from '../../../source/commands/restore/attempt';
 import { rollBackCheck, rollBackWork } from '../../../source/commands/roll-back';
 import type { Step } from '../../../source/engine/step';
-import { CLUSTER_CA, KEPT_KUBEADM_CONFIG } from '../../../source/hosts/paths';
+import {
+  APISERVER_MANIFEST,
+  BEFORE_UPGRADE,
+  CLUSTER_CA,
+  KEPT_KUBEADM_CONFIG,
+} from '../../../source/hosts/paths';
 import type { Arguments } from '../../../source/installer';
 import { keyOf } from '../../../source/kubernetes/master-files';
 import { TAKEN_BACK_KEY } from '../../../source/kubernetes/master-secret';
@@ -45,7 +51,7 @@ function three(then: Readonly<Record<string, (text: string) => string>> = {}): G
 }
 
 async function findings(host: GrowHost, flags: Partial<Arguments> = {}): Promise<readonly string[]> {
-  const found = await rollBackCheck(flags as Arguments, () => SNAPSHOT).run(host);
+  const found = await rollBackCheck(flags as Arguments, () => ({ path: SNAPSHOT })).run(host);
   return found.map(({ level, message }) => `${level}: ${message}`);
 }
 
@@ -64,6 +70,7 @@ describe('the check before a rollback', () => {
 
   it.each([
     ['Kubernetes 1.20.1', KEPT_KUBEADM_CONFIG, (text: string) => text.replaceAll('v1.20.2', 'v1.20.1')],
+    ['Kubernetes 1.21.2', APISERVER_MANIFEST, () => '    image: site/kube-apiserver:v1.21.2\n'],
     ['the masters', KEPT_KUBEADM_CONFIG, (text: string) => text.replaceAll('10.0.0.3', '10.0.0.33')],
     ['other CAs', CLUSTER_CA.certPath, (text: string) => `${text}another one\n`],
   ])('refuses a snapshot that has %s', async (what, path, change) => {
@@ -83,6 +90,12 @@ describe('the check before a rollback', () => {
     expect(await findings(three().answer(SUMS, sums))).toEqual([expect.stringContaining(why)]);
   });
 
+  it('refuses during an upgrade, also in the plan', async () => {
+    const host = three().put(`${BEFORE_UPGRADE}/kept.json`, '{}');
+    expect(await findings(host)).toEqual([expect.stringMatching(/^fatal: An upgrade was started/)]);
+    expect((await rollBackWork(host, { path: SNAPSHOT })).notes?.[0]).toContain('undo --roll-back-data');
+  });
+
   it('refuses while another restore is not finished', async () => {
     const begun = { id: '20261125T181553Z', source: 'member', revision: 1, known: 1, own: '' };
     const host = three().put(RESTORE, attemptText(begun));
@@ -92,7 +105,7 @@ describe('the check before a rollback', () => {
 
 describe('a rollback', () => {
   async function allSteps(host: GrowHost): Promise<readonly Step[]> {
-    const { stages, refused } = await rollBackWork(host, SNAPSHOT);
+    const { stages, refused } = await rollBackWork(host, { path: SNAPSHOT });
     if (refused !== undefined) throw new Error(refused.message);
     return stages.flatMap(({ steps }) => steps).filter(({ id }) => !/^(etcdctl|restore-kubelet)$/.test(id));
   }
@@ -120,7 +133,7 @@ describe('a rollback', () => {
     expect(changed.slice(0, 4)).toEqual([
       'restore-begin',
       'restore-safety',
-      'lease',
+      'roll-back-lease',
       'masters-leave-master2',
     ]);
     expectAlone(host);
@@ -137,6 +150,15 @@ describe('a rollback', () => {
       await apply(await untilStop(host), host);
       expectAlone(host, at);
     }
+  });
+
+  it('is not continued by readd-member, which would offer the discarded data', async () => {
+    const host = three();
+    await apply(await untilStop(host), host);
+    const diagnosis = await examine(host);
+    expect(diagnosis).toMatchObject({ verdict: 'wait', mayGiveUp: true });
+    expect(diagnosis?.hint).toContain(`snapshot restore ${SNAPSHOT} --roll-back-data`);
+    expect(diagnosis?.sources).toBeUndefined();
   });
 
   it('does not continue while another apiserver still answers from its cache', async () => {
@@ -173,7 +195,7 @@ describe('the only member that is left', () => {
 
   it('gets a revision above the writes that came after the plan', async () => {
     const host = healthy();
-    const stages = await stagesFor(host, { rollsBack: true });
+    const stages = await stagesFor(host, { rollsBack: 'snapshot restore' });
     host.put(DATABASE, 'of a new cluster, revision 7000', 0o600);
     await restore(stages, host);
     expect(host.annotation).toContain('revision 500');
@@ -182,13 +204,13 @@ describe('the only member that is left', () => {
 
   it('tells the masters again which upgrade was reverted', async () => {
     const host = healthy();
-    await restore(await stagesFor(host, { rollsBack: true, takenBack: '1.21.2' }), host);
+    await restore(await stagesFor(host, { rollsBack: 'snapshot restore', takenBack: '1.21.2' }), host);
     expect([...host.secrets.values()].map(one => one.get(TAKEN_BACK_KEY))).toEqual(Array(3).fill('1.21.2'));
   });
 
   it('is not replaced if another member answers after etcd here has stopped', async () => {
     const host = healthy();
-    const back = restore(await stagesFor(host, { rollsBack: true }), host, (_, { id }) => {
+    const back = restore(await stagesFor(host, { rollsBack: 'snapshot restore' }), host, (_, { id }) => {
       if (id === 'restore-data') host.others.add('10.0.0.2');
     });
     await expect(back).rejects.toMatchObject({ report: { code: 'quorum-not-lost' } });

@@ -1,5 +1,6 @@
 import { beforeAll, expect, it } from 'vitest';
 import { nextToUndo, readUndoRuns } from '../../../source/changes/undo/read';
+import { attemptText, RESTORE } from '../../../source/commands/restore/attempt';
 import { undoUpgrade } from '../../../source/commands/undo/recipe';
 import { backWork, upgradeBack } from '../../../source/commands/upgrade/back';
 import { readKept } from '../../../source/commands/upgrade/steps/keep';
@@ -85,6 +86,18 @@ it("refuses to revert etcd's data without the snapshot from before the upgrade",
   expect(await upgradeBack(host, true)).toMatchObject([
     { level: 'fatal', message: expect.stringContaining('is not in') as string },
   ]);
+});
+
+it("does not start the control plane while etcd's data is being reverted", async () => {
+  const host = new UpgradeHost(installed);
+  const all = await steps(host);
+  await apply(all.slice(0, all.findIndex(({ id }) => id === 'upgrade-apply') + 1), host);
+  const begun = { id: '20261125T181553Z', source: '/a.db', revision: 1, known: 1, own: '' };
+  host.put(RESTORE, attemptText({ ...begun, rollsBack: 'undo' }));
+  expect(await upgradeBack(host)).toMatchObject([
+    { level: 'fatal', fix: expect.stringContaining('undo --roll-back-data') as string },
+  ]);
+  expect((await backWork(host, () => [])).stages).toEqual([]);
 });
 
 it('taking it back goes on where it was killed, and the upgrade can begin again', async () => {

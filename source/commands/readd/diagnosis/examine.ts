@@ -15,7 +15,7 @@ import { hasLearners } from '../../../kubernetes/etcd-manifests';
 import { swapName } from '../../../kubernetes/etcd-swap';
 import { askNodes, internalAddress, isHeard, isReady, masterReport } from '../../../kubernetes/master-node';
 import { MASTERS_NAMESPACE } from '../../../kubernetes/master-secret';
-import { unfinishedAttempt, progressOf } from '../../restore/attempt';
+import { continuedBy, unfinishedAttempt, progressOf, type Attempt } from '../../restore/attempt';
 import { findLivePeers, type LivePeers } from '../../restore/opened';
 import { OWN, findSources } from '../../restore/sources';
 import {
@@ -51,6 +51,7 @@ export async function examine(
   if (fault !== undefined && fault.code !== 'etcd-data-missing') return misled(diagnosis, fault);
   if (diagnosis.verdict !== 'quorum-lost' && begun === undefined) return diagnosis;
   const mayGiveUp = begun !== undefined && (await progressOf(host, begun)) !== 'replaced';
+  if (begun?.rollsBack !== undefined) return rollingBack(diagnosis, begun, mayGiveUp);
   const there = mayGiveUp ? await findLivePeers(host, record) : undefined;
   if (there?.healthy === true || (there?.answering ?? []).length > 0) return givenUp(diagnosis, there);
   const { sources, rejected } = await findSources(host, record, also === OWN ? undefined : also);
@@ -73,6 +74,21 @@ export async function examine(
 
 function misled(diagnosis: Diagnosis, { message, hint = '' }: FailureReport): Diagnosis {
   return { ...diagnosis, verdict: 'wait', summary: message, hint, readd: [], willDo: [] };
+}
+
+/** No source is offered: the newest one would be the data that the operator wants to discard. */
+function rollingBack(diagnosis: Diagnosis, begun: Attempt, mayGiveUp: boolean): Diagnosis {
+  const abort = ' Or abort it, and keep all data: `kube-el7-install readd-member --give-up-restore`.';
+  return {
+    ...diagnosis,
+    verdict: 'wait',
+    summary: `etcd is being taken back to ${begun.source}, and that is not finished.`,
+    hint: `If the run was interrupted, continue it: \`${continuedBy(begun)}\`.${mayGiveUp ? abort : ''}`,
+    readd: [],
+    willDo: [],
+    againForS: 0,
+    ...(mayGiveUp ? { mayGiveUp: true } : {}),
+  };
 }
 
 const GO_ON = 'Continue it, from the same source: finished steps are not repeated.';

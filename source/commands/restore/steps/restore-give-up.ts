@@ -9,7 +9,16 @@ import { type Stage, step, type Step } from '../../../engine/step';
 import { kubeletRuns } from '../../../hosts/ask';
 import { quorumOf } from '../../../kubernetes/etcd-cluster';
 import { runningText } from '../../../kubernetes/etcd-manifests';
-import { progressOf, type Attempt, type Progress, MEMBER, placesOf, RESTORE, WORK } from '../attempt';
+import {
+  continuedBy,
+  progressOf,
+  type Attempt,
+  type Progress,
+  MEMBER,
+  placesOf,
+  RESTORE,
+  WORK,
+} from '../attempt';
 import { HIDDEN, kindOf, textOf, controlPlaneOn, unhide } from '../data';
 import { findLivePeers } from '../opened';
 
@@ -59,13 +68,17 @@ function restoreGiveUp(record: ClusterRecord, attempt: Attempt): Step {
 function plan(
   { begun, progress, hidden, controlPlane, kubelet, quorum }: Observed,
   { here }: ClusterRecord,
-  { id }: Attempt,
+  attempt: Attempt,
 ): PlannedChanges {
   if (!begun) return [];
-  if (progress === 'replaced') throw new Failure(tooLate());
+  if (progress === 'replaced') throw new Failure(tooLate(attempt));
   return [
     progress === 'moved'
-      ? run(`Move etcd's data back to ${MEMBER}`, ['mv', '-T', placesOf(id).aside, MEMBER], 5 * 60_000)
+      ? run(
+          `Move etcd's data back to ${MEMBER}`,
+          ['mv', '-T', placesOf(attempt.id).aside, MEMBER],
+          5 * 60_000,
+        )
       : [],
     hidden === undefined ? [] : unhide(hidden),
     controlPlane.map(({ path, text }) =>
@@ -85,10 +98,10 @@ function healthyAgain(here: ClusterRecord['here']): readonly Change[] {
   );
 }
 
-function tooLate(): FailureReport {
+function tooLate(attempt: Attempt): FailureReport {
   return {
     code: 'restore-replaced',
     message: `The restore has already replaced etcd's data in ${MEMBER}, so it cannot be aborted: etcd here is now a cluster of its own.`,
-    hint: 'Continue it: kube-el7-install readd-member, with --accept-data-loss. The previous data is next to it, as member.before-restore-….',
+    hint: `Continue it: ${continuedBy(attempt)}, with --accept-data-loss. The previous data is next to it, as member.before-restore-….`,
   };
 }

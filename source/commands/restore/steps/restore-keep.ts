@@ -19,7 +19,8 @@ import { findLivePeers, refuseLivePeers, type LivePeers } from '../opened';
 export function restoreBegin(record: ClusterRecord, attempt: Attempt): Step {
   return step({
     id: 'restore-begin',
-    title: attempt.rollsBack === true ? 'Record the restore' : 'Verify that no other etcd member is running',
+    title:
+      attempt.rollsBack !== undefined ? 'Record the restore' : 'Verify that no other etcd member is running',
     probe: async host => ({
       livePeers: await findLivePeers(host, record),
       // The data has already been replaced: members that come back now find another cluster.
@@ -41,7 +42,7 @@ export function restoreBegin(record: ClusterRecord, attempt: Attempt): Step {
 
 /** Whether etcd still has its quorum because its data is rolled back. */
 export function isIntended({ rollsBack }: Attempt, { healthy }: LivePeers): boolean {
-  return rollsBack === true && healthy;
+  return rollsBack !== undefined && healthy;
 }
 
 /** Saves a verified snapshot of this host's etcd while it still runs, whatever the source of the restore is: a member can provide one without a quorum. The data of a stopped one is only moved aside. */

@@ -131,7 +131,10 @@ export function restoreRevision(record: ClusterRecord, attempt: Attempt): Step {
     probe: async host => ({
       revision: (await memberStatus(host, record.settings, record.here))?.revision,
       // A cluster with a quorum has accepted writes since the attempt began.
-      last: attempt.rollsBack === true ? await revisionOf(host, record, database) : undefined,
+      last:
+        attempt.rollsBack === undefined || (await host.stat(database)) === undefined
+          ? undefined
+          : await revisionOf(host, record, database),
     }),
     plan: ({ revision, last = 0 }) => {
       if (planned === undefined) return [];
