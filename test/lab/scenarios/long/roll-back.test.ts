@@ -17,13 +17,13 @@ test(
     const { lab, nodes, options, writer } = cluster();
     const [, master = first(nodes)] = nodes.masters;
     const image = `--image=${lab.registry.plain}/lab-probe:1`;
-    await kubectl(master, `create deployment deleted ${image}`);
-    await kubectl(master, 'rollout status deployment deleted --timeout=120s');
+    await kubectl(first(nodes), `create deployment deleted ${image}`);
+    await kubectl(first(nodes), 'rollout status deployment deleted --timeout=120s');
     expect(complaint(await install(master, 'snapshot save --output json'))).toBe('');
     const saved = (await master.succeed('ls /var/lib/kube-el7-install/snapshots/*.db')).trim().split('\n');
-    await kubectl(master, 'delete deployment deleted');
-    await kubectl(master, `create deployment later ${image}`);
-    await kubectl(master, 'rollout status deployment later --timeout=120s');
+    await kubectl(first(nodes), 'delete deployment deleted');
+    await kubectl(first(nodes), `create deployment later ${image}`);
+    await kubectl(first(nodes), 'rollout status deployment later --timeout=120s');
 
     const restore = `snapshot restore ${saved.at(-1) ?? ''}`;
     expect((await install(master, `${restore} --yes --accept-data-loss`)).stderr).toContain(
@@ -42,7 +42,7 @@ test(
     // With resourceVersion=0, an apiserver answers from its cache.
     const cached = '/apis/apps/v1/namespaces/default/deployments?resourceVersion=0';
     for (const { name, address } of nodes.masters) {
-      const list = await kubectl(master, `--server https://${address}:6443 get --raw '${cached}'`);
+      const list = await kubectl(first(nodes), `--server https://${address}:6443 get --raw '${cached}'`);
       const { items } = JSON.parse(list) as { readonly items: { readonly metadata: { name: string } }[] };
       expect(
         items.map(({ metadata }) => metadata.name),
@@ -53,7 +53,7 @@ test(
       const pods = nodes.workers.flatMap(host => host.processes()).map(one => one.arguments[0] ?? '');
       expect(pods.filter(name => name.endsWith('probe'))).toHaveLength(1);
     });
-    await kubectl(master, 'rollout status deployment deleted --timeout=120s');
+    await kubectl(first(nodes), 'rollout status deployment deleted --timeout=120s');
     expect(await alarms(first(nodes), ['pod-restarts'])).toEqual([]);
     await expectKnownImages([first(nodes), ...joining(nodes)], options);
   },
