@@ -65,8 +65,8 @@ export const LATE = 'no answer in time';
 const REQUEST_MS = 3000;
 /** For what may take longer, such as a registry that first has to fetch an image itself, in a second look. */
 export const PATIENT_MS = 8000;
-/** Programs take longer to start on a busy host. */
-const QUERY_MS = 5000;
+/** What a program gets in addition: it takes that long to start on a busy host. */
+const START_MS = 2000;
 
 /**
  * Limits the time of each request and program, and of all of them together, so that a check ends even if hosts are down.
@@ -104,10 +104,11 @@ export class TimeLimitedHost implements HostReader {
     return this.host.list(path);
   }
 
-  query(command: Command, { timeoutMs = QUERY_MS } = {}): Promise<CommandResult> {
+  query(command: Command, { timeoutMs = Infinity } = {}): Promise<CommandResult> {
+    const most = this.mostMs + START_MS;
     const key = JSON.stringify(command);
     const asked =
-      this.#asked.get(key) ?? this.host.query(command, { timeoutMs: this.#limit(timeoutMs, QUERY_MS) });
+      this.#asked.get(key) ?? this.host.query(command, { timeoutMs: this.#limit(timeoutMs, most) });
     this.#asked.set(key, asked);
     return asked;
   }

@@ -58,8 +58,8 @@ const EXAMINATIONS: readonly Examination[] = [
 /** All requests end within this time. Examinations that are still running after the grace period are reported as not checked. */
 const LIMIT_MS = 12_000;
 const GRACE_MS = 1000;
-/** What must be left of the limit for a second look: one program's time, and a request's. */
-const SECOND_LOOK_MS = 8000;
+/** The second look has its own limit: it is needed most where the first one took all of its time. */
+const SECOND_LOOK_MS = 20_000;
 
 /** Checks the cluster from this master and prints a report. Returns 1 if something needs attention. */
 export async function doctor(given: Arguments, context: ProcessContext): Promise<number> {
@@ -78,25 +78,24 @@ export async function health(): Promise<ReturnType<typeof healthOf>> {
 }
 
 /**
- * Runs all examinations in parallel. It only reads, and ends even if hosts do not respond. Those that find a problem run again:
- * on a busy host, a program may miss its time limit once, and a pod may just be restarting.
+ * Runs all examinations in parallel. It only reads, and ends even if hosts do not respond. Those that find a problem or get
+ * no answer run again, with more time: on a busy host, a program may miss its time limit once, and a pod may just be restarting.
  */
 export async function examineCluster(
   reader: HostReader,
-  { examinations = EXAMINATIONS, limitMs = LIMIT_MS, now = new Date() } = {},
+  { examinations = EXAMINATIONS, limitMs = LIMIT_MS, secondLookMs = SECOND_LOOK_MS, now = new Date() } = {},
 ): Promise<Report> {
   const host = new TimeLimitedHost(reader, limitMs);
   const record = await recordOf(host);
-  const late = delay(limitMs + GRACE_MS, LATE, { ref: false });
-  const look = async (at: readonly Examination[], limited: HostReader): Promise<readonly Result[]> => {
+  const look = async (at: readonly Examination[], limited: TimeLimitedHost): Promise<readonly Result[]> => {
+    const late = delay(limited.leftMs + GRACE_MS, LATE, { ref: false });
     const cluster = askCluster(limited, record, now);
     return Promise.all(at.map(one => resultOf(one, limited, cluster, late)));
   };
   const first = await look(examinations, host);
-  const doubtful = examinations.filter((_, index) => first[index]?.findings.some(isProblem));
-  const { leftMs } = host;
-  const isWorth = doubtful.length > 0 && leftMs > SECOND_LOOK_MS;
-  const second = isWorth ? await look(doubtful, new TimeLimitedHost(reader, leftMs, PATIENT_MS)) : [];
+  const doubtful = examinations.filter((_, index) => isDoubtful(first[index]));
+  const patient = new TimeLimitedHost(reader, secondLookMs, PATIENT_MS);
+  const second = doubtful.length === 0 ? [] : await look(doubtful, patient);
   const results = examinations.flatMap((one, index) => {
     const again = second[doubtful.indexOf(one)];
     return (again?.unexamined === undefined ? again : undefined) ?? first[index] ?? [];
@@ -109,8 +108,8 @@ export async function examineCluster(
   );
 }
 
-function isProblem({ level }: Reported): boolean {
-  return level !== 'ok';
+function isDoubtful(result: Result | undefined): boolean {
+  return result?.unexamined !== undefined || result?.findings.some(({ level }) => level !== 'ok') === true;
 }
 
 interface Result {

@@ -203,6 +203,7 @@ describe('whoever is silent', () => {
     const report = await examineCluster(new DoctorHost(made), {
       examinations: [silent, broken, found],
       limitMs: 1,
+      secondLookMs: 1,
     });
     expect(problems(report)).toEqual(['kernel']);
     expect(report.notExamined.map(({ reason }) => reason)).toEqual(['no answer in time', 'out of reach']);
@@ -228,9 +229,14 @@ describe('whoever is silent', () => {
     expect(problems(await examineCluster(answering(5000), { examinations: [asking] }))).toEqual([]);
   });
 
+  it('gets a second look also if the first one had no answer, and took all of its time', async () => {
+    const report = await examineCluster(answering(5000), { examinations: [asking], limitMs: 1000 });
+    expect([problems(report), report.notExamined]).toEqual([[], []]);
+  });
+
   it('is not blamed if the time of the check was too short for its answer', async () => {
     const host = answering(60_000);
-    const short = await examineCluster(host, { examinations: [asking], limitMs: 1000 });
+    const short = await examineCluster(host, { examinations: [asking], limitMs: 1000, secondLookMs: 1000 });
     expect([problems(short), short.notExamined.length]).toEqual([[], 1]);
     const long = await examineCluster(host, { examinations: [asking] });
     expect([problems(long), long.notExamined.length]).toEqual([['registry-silent'], 0]);

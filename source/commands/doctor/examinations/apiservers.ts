@@ -19,6 +19,7 @@ import { staticPodOf } from '../../../kubernetes/names';
 import { runtime } from '../../../runtime';
 import { compareVersions, factsFor } from '../../../versions/table';
 import type { Code } from '../codes';
+import { PATIENT_MS } from '../cluster';
 import { examination, problem, well, type Found } from '../examination';
 
 interface Read {
@@ -103,7 +104,7 @@ export const vip = examination<ReadVip | 'none'>({
     const answers = (await silence) === undefined;
     const asked = answers && settings.vip.carrier === 'keepalived' ? masters : [];
     const [unmet, holder, states] = await Promise.all([
-      unmetOf(host, endpoint, 3000),
+      unmetOf(host, endpoint, PATIENT_MS),
       vipHolder(host, settings, here),
       Promise.all(asked.map(async ({ hostname }) => [hostname, await stateOn(host, hostname)] as const)),
     ]);

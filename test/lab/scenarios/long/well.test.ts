@@ -14,7 +14,10 @@ test(
     const heard = new Set<string>();
     while (Date.now() < until) {
       for (const master of cluster().masters) {
-        for (const alarm of await alarms(master)) heard.add(alarm);
+        for (const alarm of await alarms(master)) {
+          console.log(`${new Date().toISOString()} ${alarm}`);
+          heard.add(alarm);
+        }
         await delay(minute / 2);
       }
     }
