@@ -182,9 +182,17 @@ export function removalStages(removal: Removal): readonly Stage[] {
         recordSteps(readd),
       ),
     },
-    verifyStage(readd, order.masters),
-    { id: 'end', title: 'End', steps: endLease(record) },
+    ...removalEnd(removal),
   );
+}
+
+/** What is left of a removal once the record is updated. */
+export function removalEnd({ readd, record, order }: Removal): readonly Stage[] {
+  return stageSequence(verifyStage(readd, order.masters), {
+    id: 'end',
+    title: 'End',
+    steps: endLease(record),
+  });
 }
 
 function saveSteps(readd: Readd): readonly Step[] {

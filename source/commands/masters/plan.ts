@@ -96,6 +96,9 @@ function repairFirst(ill: readonly Master[], { members }: Examined): FailureRepo
   };
 }
 
+/** In the name of the snapshot before a removal, followed by the masters' names. */
+export const BEFORE_REMOVING = 'before-removing-';
+
 /** Plans the removal of masters, dead ones first. Refuses if etcd would lose its quorum at any point. Pure. */
 export function removalOf(
   record: ClusterRecord,
@@ -136,7 +139,7 @@ export function removalOf(
     addressChanges: new Map(),
     untouched: away.flatMap(one => memberFor(one)?.id ?? []),
     lineup: { settings: after.settings, before: record.masters, after: after.masters },
-    snapshot: `before-removing-${nameList(masters)}`,
+    snapshot: `${BEFORE_REMOVING}${nameList(masters)}`,
   };
   return {
     readd,

@@ -1,6 +1,6 @@
 import { readRecord, recordOf } from '../../cluster/record';
 import type { HostReader } from '../../engine/host';
-import { hostnameOf, readText } from '../../hosts/ask';
+import { hostnameOf } from '../../hosts/ask';
 import { imageFault } from '../../inputs/images';
 import type { Loaded } from '../../inputs/load';
 import type { Master } from '../../inputs/master';
@@ -13,25 +13,26 @@ import type { Arguments, Recipe, Work } from '../../installer';
 import { otherRun } from '../install/checks/other-run';
 import { root } from '../install/checks/root';
 import { vip } from '../install/checks/vip';
+import { verifiedSnapshots } from '../install/steps/etcd-snapshot';
 import { recordedSettings, summaryOf, withHolder } from '../readd/work';
 import { noRotation } from '../renew/check';
 import { apiAccess } from '../../cluster/access';
 import { etcdMembers } from '../../cluster/observers/etcd-members';
 import { masters } from '../../cluster/observers/masters';
 import { readStored } from '../../cluster/stored';
-import { check, fatal, ok, warning, type Check, refusing } from '../../engine/check';
+import { check, fatal, ok, type Check, refusing } from '../../engine/check';
 import { stageSequence } from '../../engine/schedule';
 import { listed } from '../../engine/words';
-import { KEPT_KUBEADM_CONFIG, KUBELET_CONF, CONTROL_PLANE_MANIFESTS } from '../../hosts/paths';
+import { KEPT_KUBEADM_CONFIG, KUBELET_CONF, SNAPSHOTS } from '../../hosts/paths';
 import { apiEndpoint, localEndpoint } from '../../kubernetes/endpoint';
 import { spare } from '../../kubernetes/etcd-cluster';
 import { askNodes } from '../../kubernetes/master-node';
 import { keepalivedRestarts } from '../readd/check';
 import { survey } from '../readd/diagnosis/examine';
 import type { Readd } from '../readd/plan';
-import { additionStages, removalStages, verifyStage, vipStage } from '.';
-import { additionOf, recordWith, removalOf, type Planned, type Removal } from './plan';
-import { masterFilesOf } from '../../kubernetes/master-files';
+import { additionStages, removalEnd, removalStages, verifyStage, vipStage } from '.';
+import { additionOf, BEFORE_REMOVING, recordWith, removalOf, type Planned, type Removal } from './plan';
+import { neededFiles } from './needed-files';
 
 /** Adds masters to a running cluster, and a VIP to a single master without one. */
 export const addRecipe: Recipe = {
@@ -154,7 +155,8 @@ const NO_NAME: Problem = {
 };
 
 async function withoutThisHost(host: HostReader, given: Arguments): Promise<Loaded> {
-  const [loaded, own] = await Promise.all([recordedSettings(host, given), hostnameOf(host)]);
+  const words = await notYetRemoved(host, given);
+  const [loaded, own] = await Promise.all([recordedSettings(host, { ...given, words }), hostnameOf(host)]);
   const named = given.words?.some(word => word.toLowerCase() === own) === true;
   if (!named || 'problems' in loaded) return loaded;
   return {
@@ -170,23 +172,17 @@ async function withoutThisHost(host: HostReader, given: Arguments): Promise<Load
   };
 }
 
-/** Flags with a file that a program reads when it starts. */
-const READ = /^ +- ["']?--(?:[\w-]+-)?(?:file|config|kubeconfig)=(\/[^\s"']+)/gm;
-
-/** New masters get this one's manifests, and the files that every cluster has. What a site has added, such as a CA for OIDC or a key that encrypts Secrets, they do not. */
-export function neededFiles(settings: Settings): Check {
-  return check('needed-files', 'Control plane files', async host => {
-    const here = { hostname: await hostnameOf(host), address: '' };
-    const given = masterFilesOf(settings, [here], 0, 'end').map(({ path }) => path);
-    const texts = await Promise.all(CONTROL_PLANE_MANIFESTS.map(path => readText(host, path)));
-    const needed = texts.flatMap(text => [...text.matchAll(READ)].map(([, path = '']) => path));
-    const missing = [...new Set(needed)].filter(path => !given.includes(path));
-    if (missing.length === 0) return ok('new masters get all of them');
-    return warning(
-      `the control plane here reads ${listed(missing)}, which new masters do not get`,
-      'Copy them to the same place there before you continue: without them, its programs do not start.',
-    );
-  });
+/**
+ * The names without those that a run on this host has already taken out of the record: it may have been interrupted after that.
+ * Its snapshot has their names, which tells them from misspelled ones.
+ */
+async function notYetRemoved(host: HostReader, { words = [] }: Arguments): Promise<readonly string[]> {
+  const [{ masters }, files] = await Promise.all([recordOf(host), host.list(SNAPSHOTS)]);
+  const lists = verifiedSnapshots(files ?? []).flatMap(name => name.split(BEFORE_REMOVING).slice(1));
+  const isRemoved = (name: string): boolean =>
+    masters.every(({ hostname }) => hostname !== name) &&
+    lists.some(list => `-${list}-`.includes(`-${name}-`));
+  return words.filter(word => !isRemoved(word.toLowerCase()));
 }
 
 /** Checks the effect on etcd's quorum, and whether it is allowed. */
@@ -256,6 +252,10 @@ async function removalWork(host: HostReader, given: Arguments): Promise<Work> {
   if ('refusal' in planned) return { stages: [], refused: planned.refusal };
   const { notes, alive, order } = planned;
   const readd = await withHolder(host, planned.readd);
+  if (order.masters.length === 0) {
+    const done = [`${listed(given.words ?? [])}: already removed.`];
+    return workOf(host, readd, { stages: removalEnd(planned), notes: done }, done);
+  }
   const names = listed(order.masters.map(({ hostname }) => hostname));
   const left = listed(alive.map(({ hostname }) => hostname));
   const rest =

@@ -190,7 +190,7 @@ export async function recordedSettings(host: HostReader, given: Arguments): Prom
       value: value.slice(0, 60),
       where: 'command line',
       wrong: 'is not a master of this cluster',
-      right: `one or more of ${known.join(', ')}, or none to check all`,
+      right: `one or more of ${known.join(', ')}${given.command === 'readd-member' ? ', or none to check all' : ''}`,
     })),
   };
 }

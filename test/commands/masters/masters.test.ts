@@ -11,6 +11,7 @@ import { lookedUpHost } from '../../inputs/told';
 import { planAndApply, momentsOf, type Before } from '../../support/apply';
 import { levels } from '../install/checks/found';
 import { installed, type Installed } from '../readd/installed';
+import { LEASE } from '../readd/readd-host';
 import { GrowHost } from './grow-host';
 
 const ELSEWHERE = ['etcdctl', 'verify-cluster', 'join-token', 'join-command'];
@@ -94,6 +95,13 @@ describe('masters of a running cluster', () => {
     expect(await planAndApply(await stepsOf(host, addRecipe, 'master2', 'master3'), host)).toEqual([]);
   });
 
+  it('are removed a second time without a change, but a misspelled name is still refused', async () => {
+    const host = three();
+    await remove(host, ['master3']);
+    expect(await remove(host, ['Master3'])).toEqual([]);
+    await expect(remove(host, ['master'])).rejects.toThrow(/is not a master of this cluster/);
+  });
+
   it('are removed when their host is dead: nothing waits for it', async () => {
     const host = three();
     host.broken.add('master3');
@@ -161,12 +169,13 @@ describe('masters of a running cluster', () => {
       const copy = (): GrowHost => whole.duplicate(three());
       const moments = await momentsOf(copy, before => change(whole, ['master3'], before));
       expect(moments.length).toBeGreaterThan(10);
-      for (const { host, at } of moments.filter((_, index) => index % 4 === 0)) {
-        // Once the record is updated, a removed master is not known any more.
-        if (change === add || (await recorded(host))?.includes('master3') === true)
-          await change(host, ['master3']).catch((error: unknown) =>
-            expect.fail(`after ${at}: ${String(error)}`),
-          );
+      for (const { host, at } of moments.filter(
+        (_, index) => index % 4 === 0 || index === moments.length - 1,
+      )) {
+        await change(host, ['master3']).catch((error: unknown) =>
+          expect.fail(`after ${at}: ${String(error)}`),
+        );
+        expect(host.objects.has(LEASE), at).toBe(false);
         expect([...host.who].sort(), at).toEqual([...whole.who].sort());
         expect(await recorded(host), at).toEqual(await recorded(whole));
       }
