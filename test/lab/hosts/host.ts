@@ -153,7 +153,7 @@ export class LabHost {
       await this.clear();
       await mountRoot(this.files);
       const { cores, fsyncMs } = profiles[profileIn(this.directory)];
-      launch({
+      await launch({
         directory: this.directory,
         root: this.rootPath,
         machine: this.machine,

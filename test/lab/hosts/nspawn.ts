@@ -1,6 +1,7 @@
 import { spawn } from 'node:child_process';
 import { existsSync, openSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import type { Ends } from './network';
 import { argumentsOf, childrenOf } from './processes';
@@ -25,7 +26,7 @@ export interface Chassis {
 }
 
 /** Starts systemd-nspawn in its cgroups and returns at once. */
-export function launch(chassis: Chassis): void {
+export async function launch(chassis: Chassis): Promise<void> {
   const { directory, root, machine, hostname, bridge, other, otherBridge, disk, cgroups } = chassis;
   const log = openSync(join(directory, 'console.log'), 'w');
   const child = spawn(startScript, [machine], {
@@ -46,6 +47,13 @@ export function launch(chassis: Chassis): void {
   });
   child.unref();
   writeFileSync(join(directory, 'pid'), String(child.pid));
+  // spawn returns during the exec, before the process has its arguments: until then, the machine would count as off.
+  while (
+    child.exitCode === null &&
+    child.signalCode === null &&
+    supervisorOf(directory, machine) === undefined
+  )
+    await delay(10);
 }
 
 /** The shell that boots a machine, and boots it again when it reboots itself; undefined when it is off. */
