@@ -92,7 +92,7 @@ export const AWAIT_STOPPED = until(
   ENDED_MS,
 );
 
-/** curl's exit code 7: the connection is refused, or there is no such host. A timeout may be a busy apiserver. */
+/** curl's exit code 7: the connection is refused, or the host is unreachable. A timeout (28) may be a busy apiserver. */
 const REFUSES = 'curl --silent --noproxy "*" --max-time 10 --output /dev/null "$1"; test $? = 7';
 
 /**
