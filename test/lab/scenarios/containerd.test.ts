@@ -3,6 +3,7 @@ import type { CisReport } from '../../../source/commands/doctor/cis';
 import { Lab } from '../lab';
 import type { LabHost } from '../lab';
 import { expectServiceReachable, expectWorkingMaster } from './cluster';
+import { expectKnownImages } from './known-images';
 import {
   complaint,
   eventsOfType,
@@ -74,6 +75,7 @@ describe('a hardened single master with containerd, from a registry with a CA an
     await worker.succeed(command, { timeoutMs: 180_000 });
     await kubectl(master, 'wait --for=condition=Ready node/worker1 --timeout=120s');
     await expectServiceReachable(master, worker, lab.registry.tls);
+    await expectKnownImages([master, worker]);
   });
 
   test('reset removes the node and its containers', async () => {

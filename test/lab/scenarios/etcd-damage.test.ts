@@ -5,6 +5,7 @@ import { labRuntime } from '../installer';
 import { Lab, until } from '../lab';
 import type { LabHost } from '../lab';
 import { doctorCodes } from './doctor-faults';
+import { expectKnownImages } from './known-images';
 import { standingMaster } from './standing-master';
 import { eventsOfType, install, kubectl } from './support';
 
@@ -64,6 +65,7 @@ describe('a single master whose etcd has damaged data', () => {
     await master.succeed(`rm -rf ${MEMBER} && mv ${WHOLE} ${MEMBER} && rm -f ${SNAPSHOTS}/nightly.db`);
     await begin(master, PODS);
     await until('the API answers again', 180_000, () => master.succeed('kubectl get --raw /healthz'));
+    await expectKnownImages([master]);
   });
 
   test.each<readonly [string, (log: LogState, file: string) => string]>([

@@ -8,6 +8,22 @@ then docker images --digests --format '{{.Repository}}:{{.Tag}} {{.Digest}}'
 else ctr --namespace k8s.io images ls | awk '$1 !~ /@|^sha256:|^REF$/ { print $1, $3 }'
 fi | grep -v /lab-probe:`;
 
+/** The images that `images verify` names on a host, each with its digest. */
+export async function knownImages(host: LabHost | undefined, flags: string): Promise<readonly string[]> {
+  const verify = `cd ${home} && ./kube-el7-install images verify --output json ${flags}`;
+  const { images } = JSON.parse((await host?.succeed(verify)) ?? '') as {
+    readonly images: readonly { readonly image: string; readonly digest: string }[];
+  };
+  return images.map(({ image, digest }) => `${image} ${digest}`);
+}
+
+/** Asserts that the hosts together have pulled exactly these images. */
+export async function expectPulled(hosts: readonly LabHost[], known: readonly string[]): Promise<void> {
+  const pulled = await Promise.all(hosts.map(one => one.succeed(pulledImages)));
+  const found = pulled.flatMap(lines => lines.trim().split('\n'));
+  assert.deepEqual([...new Set(found)].sort(), [...new Set(known)].sort());
+}
+
 /**
  * Asserts that the hosts of a cluster have pulled exactly the images that `images verify` names on the first one, with the flags of the installation.
  * An upgraded cluster has the images of several versions, and so several sets of flags.
@@ -17,15 +33,6 @@ export async function expectKnownImages(
   flags = '',
   ...more: readonly string[]
 ): Promise<void> {
-  const named = async (words: string): Promise<readonly string[]> => {
-    const verify = `cd ${home} && ./kube-el7-install images verify --output json ${words}`;
-    const { images } = JSON.parse((await hosts[0]?.succeed(verify)) ?? '') as {
-      readonly images: readonly { readonly image: string; readonly digest: string }[];
-    };
-    return images.map(({ image, digest }) => `${image} ${digest}`);
-  };
-  const known = (await Promise.all([flags, ...more].map(named))).flat();
-  const pulled = await Promise.all(hosts.map(one => one.succeed(pulledImages)));
-  const found = pulled.flatMap(lines => lines.trim().split('\n'));
-  assert.deepEqual([...new Set(found)].sort(), [...new Set(known)].sort());
+  const known = await Promise.all([flags, ...more].map(words => knownImages(hosts[0], words)));
+  await expectPulled(hosts, known.flat());
 }

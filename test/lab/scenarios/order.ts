@@ -21,7 +21,7 @@ export const SCENARIOS: readonly Group[] = [
   { files: ['undo'], seconds: 300 },
   { files: ['foreign-cluster'], seconds: 180 },
   { files: ['single-master-vip'], seconds: 200 },
-  { files: ['detach'], seconds: 150, only: 'docker' },
+  { files: ['detach'], seconds: 150 },
   { files: ['keyboard'], seconds: 90 },
   { files: ['hosts'], seconds: 100, only: 'docker' },
 ];

@@ -100,13 +100,18 @@ export class Standing {
     await this.writer.writesAfter(Date.now());
     await this.prober.answersAfter(Date.now());
     for (const { address } of this.masters) expect(await this.writer.lost({ address })).toEqual([]);
-    await expectKnownImages(this.masters, `--vip ${this.lab.vip.name}`);
+    await this.expectKnownImages();
     const away = this.prober.longestAbsence(since);
     console.log(
       `${what}: API away for ${String(away.ms)} ms at most, from ${new Date(away.from).toISOString()} (${away.met.join('; ') || 'a slow answer'}), ` +
         `longest pause between writes ${String(this.writer.longestPause(since).ms)} ms`,
     );
     if (!withoutRedundancy) expect(away.ms, `${what}: the API was away`).toBeLessThanOrEqual(awayAtMostMs);
+  }
+
+  /** Asserts that the masters have pulled exactly the listed images. */
+  expectKnownImages(): Promise<void> {
+    return expectKnownImages(this.masters, `--vip ${this.lab.vip.name}`);
   }
 
   async stop(): Promise<void> {

@@ -9,6 +9,7 @@ import type { LabHost } from '../../lab';
 import { administratorAccess } from '../../watch/api';
 import { Writer } from '../../watch/writer';
 import { createBundles, cutOff, give } from '../closed-site';
+import { expectPulled, knownImages } from '../known-images';
 import { first, freshNodes, installAndJoin, joining, joinInPlace, namesOf, three } from '../masters';
 import type { Nodes } from '../masters';
 import { becomesWhole } from '../masters-state';
@@ -77,6 +78,8 @@ describe.each(['docker', 'containerd'])('a closed site with %s', runtime => {
   });
 
   test('is upgraded from a second file', async () => {
+    const listed = () => knownImages(first(nodes), `--vip ${lab.vip.name}`);
+    const earlier = await listed();
     for (const host of [first(nodes), ...joining(nodes)]) await give(host, next);
     for (const host of joining(nodes)) await succeeds(host, 'bundle unpack ../site.tar');
     const upgrade = await install(first(nodes), 'upgrade --bundle ../site.tar --yes --output json');
@@ -94,5 +97,6 @@ describe.each(['docker', 'containerd'])('a closed site with %s', runtime => {
     expect(versions.split(' ')).toEqual(Array(4).fill(`v${renamedVersion}`));
     await writer?.writesAfter(Date.now());
     for (const { address } of nodes.masters) expect(await writer?.lost({ address })).toEqual([]);
+    await expectPulled([first(nodes), ...joining(nodes)], [...earlier, ...(await listed())]);
   });
 });

@@ -9,6 +9,7 @@ import { administratorAccess } from '../../watch/api';
 import { ApiProber } from '../../watch/prober';
 import { Writer } from '../../watch/writer';
 import { alarms, isChanging } from '../alarms';
+import { expectKnownImages } from '../known-images';
 import { first, freshNodes, installAndJoin, namesOf, three } from '../masters';
 import type { Nodes } from '../masters';
 import { becomesWhole } from '../masters-state';
@@ -56,12 +57,13 @@ async function lastingAccess(lab: Lab, master: LabHost): Promise<ApiAccess> {
 }
 
 describe(`three masters and a worker whose certificates last for ${String(validity)} minutes`, () => {
+  let lab: Lab;
   let nodes: Nodes;
   let writer: Writer;
   let prober: ApiProber;
 
   beforeAll(async () => {
-    const lab = await Lab.open(undefined, console.log);
+    lab = await Lab.open(undefined, console.log);
     const variables = { CERTIFICATE_VALIDITY: `${String(validity)}m` };
     nodes = await freshNodes(lab, { masters: three, workers: ['worker1'] }, { prepared: true, variables });
     await installAndJoin(nodes, `--vip ${lab.vip.name} --masters ${namesOf(nodes.masters)}`);
@@ -164,6 +166,7 @@ describe(`three masters and a worker whose certificates last for ${String(validi
     for (const worker of nodes.workers) await worker.succeed(command.trim(), { timeoutMs: 5 * minute });
     await becomesWhole(master, nodes.masters, nodes.workers);
     await nothingLost();
+    await expectKnownImages(hosts, `--vip ${lab.vip.name}`);
   });
 });
 

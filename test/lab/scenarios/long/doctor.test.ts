@@ -4,6 +4,7 @@ import type { LabHost } from '../../lab';
 import { doctorCodes, loud, quiet } from '../doctor-faults';
 import type { Fault } from '../doctor-faults';
 import { slow } from '../doctor-slow-faults';
+import { expectKnownImages } from '../known-images';
 import { namesOf, wholeMasters } from '../masters';
 import { complaint, install } from '../support';
 
@@ -80,5 +81,6 @@ describe('doctor, on three masters', () => {
   test('leaves a cluster on which the installer has nothing to do', async () => {
     const flags = `--yes --output json --vip ${lab.vip.name} --masters ${namesOf(masters)}`;
     expect(complaint(await install(host('master1'), flags))).toBe('');
+    await expectKnownImages(masters, `--vip ${lab.vip.name}`);
   });
 });

@@ -131,5 +131,6 @@ describe('three masters whose etcd has raised an alarm', () => {
     expect(eventsOfType(run.events, 'step-finished').map(({ step }) => step)).toContain('etcd-clear-corrupt');
     await repaired(run, since);
     expect(await askEtcd(master, 'maintenance/alarm', { action: 'GET' })).not.toContain('CORRUPT');
+    await cluster().expectKnownImages();
   });
 });

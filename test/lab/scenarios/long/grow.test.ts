@@ -4,6 +4,7 @@ import type { LabHost } from '../../lab';
 import { administratorAccess } from '../../watch/api';
 import { ApiProber } from '../../watch/prober';
 import { Writer } from '../../watch/writer';
+import { expectKnownImages } from '../known-images';
 import { first, freshNodes, joinAll, namesOf } from '../masters';
 import type { Nodes } from '../masters';
 import { becomesWhole } from '../masters-state';
@@ -106,5 +107,6 @@ describe('a single master with a VIP, while clients write', () => {
     await becomesWhole(master(), three);
     expect(await kubectl(master(), 'get nodes -o name')).not.toContain(fifth.name);
     await expectWrites('4 → 3', three, since);
+    await expectKnownImages(three, `--vip ${lab.vip.address}`);
   });
 });

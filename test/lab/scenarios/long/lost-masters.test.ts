@@ -60,5 +60,6 @@ describe('a single hardened master that was lost', () => {
     const first = cluster().lab.host('master1');
     expect(complaint(await install(first, `${restore} --accept-data-loss`))).toBe('');
     await expectReportedLoss(cluster(), first, lostAt);
+    await cluster().expectKnownImages();
   });
 });

@@ -7,6 +7,7 @@ import { administratorAccess } from '../../watch/api';
 import { ApiProber } from '../../watch/prober';
 import { Writer } from '../../watch/writer';
 import { doctorCodes } from '../doctor-faults';
+import { expectKnownImages } from '../known-images';
 import { first, freshNodes, installAndJoin, namesOf, three } from '../masters';
 import type { Nodes } from '../masters';
 import { complaint, install, kubectl } from '../support';
@@ -112,5 +113,6 @@ describe.each(clusters)('$name and a worker get other CAs while somebody writes'
       `get configmap kube-root-ca.crt -n default -o jsonpath='{.data.ca\\.crt}'`,
     );
     expect(namesIn(published)).toBe('kubernetes-2');
+    await expectKnownImages(all, one.masters.length > 1 ? `--vip ${lab.vip.name}` : '');
   });
 });

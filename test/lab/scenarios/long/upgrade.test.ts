@@ -34,6 +34,12 @@ async function expectImages(host: LabHost, wanted = version): Promise<void> {
   });
 }
 
+/** The nodes have pulled the listed images of the two versions, and no others. */
+function expectImagesOfBoth(nodes: Nodes, options = ''): Promise<void> {
+  const both = [before, version].map(one => `${options} --kube-version ${one}`);
+  return expectKnownImages([first(nodes), ...joining(nodes)], ...both);
+}
+
 /** Each master gets a lost manifest again, in the version that the cluster has. */
 async function expectRestored({ masters }: Nodes, wanted = version): Promise<void> {
   const manifest = '/etc/kubernetes/manifests/kube-scheduler.yaml';
@@ -93,6 +99,7 @@ describe.skipIf(wantedReleases().length > 0)('a single master with a worker', ()
     expect(undo.code).toBe(2);
     expect(undo.stdout).toContain('upgraded the cluster');
     await expectInstalled(lab, first(nodes), '', version);
+    await expectImagesOfBoth(nodes);
   });
 });
 
@@ -145,8 +152,7 @@ describe('three masters and two workers, in use', () => {
     expect(await kubectl(master, `get nodes -o jsonpath='{.items[*].spec.unschedulable}'`)).toBe('');
     await becomesWhole(master, nodes.masters, nodes.workers);
     await expectNothingLost(cluster(), 'kubelets that are upgraded', since);
-    const both = [before, version].map(one => `${cluster().options} --kube-version ${one}`);
-    await expectKnownImages([master, ...joining(nodes)], ...both);
+    await expectImagesOfBoth(nodes, cluster().options);
   });
 });
 
@@ -175,6 +181,7 @@ describe('three masters whose upgrade is reverted', longer, () => {
     await expectImages(master, before);
     await expectRestored(nodes, before);
     await expectInstalled(lab, master, options, before);
+    await expectImagesOfBoth(nodes, options);
   });
 });
 
@@ -203,5 +210,6 @@ describe('three masters and a worker, one of which is destroyed while they are u
     await expectRestored(nodes);
     await expectNothingLost(cluster(), 'a master destroyed during an upgrade', since);
     await expectInstalled(lab, master, options, version);
+    await expectImagesOfBoth(nodes, options);
   });
 });

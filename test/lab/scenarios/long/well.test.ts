@@ -22,6 +22,7 @@ test(
       }
     }
     expect([...heard]).toEqual([]);
+    await cluster().expectKnownImages();
   },
   90 * minute,
 );
