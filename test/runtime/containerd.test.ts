@@ -14,6 +14,7 @@ const CONFIG = '/etc/containerd/config.toml';
 const HOSTS = '/etc/containerd/certs.d/10.0.0.5:5000/hosts.toml';
 /** The file in the package containerd.io 1.6.33, without its comments. */
 const OF_PACKAGE = 'disabled_plugins = ["cri"]\n';
+const SOCKET = '/run/containerd/containerd.sock';
 const CRICTL = 'crictl --runtime-endpoint unix:///run/containerd/containerd.sock --timeout 20s';
 
 let plain: Settings;
@@ -143,7 +144,7 @@ it('runs programs as root, for which ctr 1.6 must not know the name of their ima
 });
 
 it('is restarted where it does not answer, its configuration is newer, or the directory that it watches is gone', async () => {
-  const host = new El7().unit('containerd.service', 'active', 'enabled');
+  const host = new El7({ [SOCKET]: '' }).unit('containerd.service', 'active', 'enabled');
   await host.makeDirectory('/etc/cni/net.d', 0o755);
   const actions = async () =>
     (await planOf(runtimeService(tls), host)).map(change =>
@@ -159,6 +160,12 @@ it('is restarted where it does not answer, its configuration is newer, or the di
   expect(await actions()).toEqual([]);
   host.drop('/etc/cni/net.d');
   expect(await actions()).toEqual(['restart', 'await']);
+});
+
+it('is not asked while it has no socket, for which crictl would wait', async () => {
+  const host = new El7();
+  expect(await runtime.info(host)).toBeUndefined();
+  expect(host.calls.filter(({ what }) => what.startsWith('crictl'))).toEqual([]);
 });
 
 it('warns where docker-ce stops with it, and other containers with that', async () => {

@@ -26,6 +26,8 @@ const SOCKET = ENDPOINT.replace('unix://', '');
 
 /** From its CRI plugin, which the package's own configuration disables. */
 export async function info(host: HostReader): Promise<RuntimeInfo | undefined> {
+  // While containerd does not run, crictl would wait for its whole timeout.
+  if ((await host.stat(SOCKET)) === undefined) return undefined;
   const { code, stdout } = await host.query(crictl('info', '--output', 'json'), { timeoutMs: 25_000 });
   const config = parseObject(stdout)?.['config'];
   if (code !== 0 || config === undefined) return undefined;

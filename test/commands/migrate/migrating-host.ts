@@ -49,6 +49,7 @@ export class MigratingHost extends El7 {
       '/etc/kubernetes/kubelet.conf': 'clusters:\n- cluster:\n    server: https://10.0.0.100:6443\n',
       '/etc/docker/daemon.json': `{"insecure-registries": ["${REGISTRY}"]}`,
       '/usr/bin/crictl': '',
+      '/run/containerd/containerd.sock': '',
     });
     for (const name of ['kubelet', 'kubeadm', 'kubectl']) this.packages.set(name, '1.20.2');
     this.packages.set('docker', '1.13.1').set('kubernetes-cni', '0.8.7');

@@ -78,6 +78,7 @@ it.each([
   expect(nodes?.steps.map(({ id }) => id)).toEqual([...expected, 'upgrade-kubelet', 'upgrade-uncordon']);
   // A worker may reach the registry by settings of its own.
   const host = new El7().unit('containerd.service', 'active', 'enabled');
+  host.put('/run/containerd/containerd.sock', '');
   host.answer(/^crictl .* info /, '{"config": {}}').answer(/^find /, '');
   for (const one of nodes?.steps.filter(({ id }) => id === 'containerd') ?? [])
     expect(await planOf(one, host)).toEqual([]);
