@@ -136,9 +136,11 @@ describe('a single master whose etcd has damaged data', () => {
 async function end(host: LabHost): Promise<void> {
   for (const pod of PODS)
     await host.succeed(`cd ${MANIFESTS} && if [ -e ${pod} ]; then mv ${pod} .${pod}; fi`);
-  await until('etcd to end', 60_000, () => host.succeed(`test -z "$(${ETCD.running})"`));
+  const ended = `test -z "$(${ETCD.running})"`;
+  // Without an API, the kubelet may overlook a pod that it had just started. That one is removed below.
+  await until('etcd to end', 30_000, () => host.succeed(ended)).catch(() => undefined);
   // The kubelet may be removing the same containers.
-  await until("etcd's containers to be gone", 60_000, () => host.succeed(ETCD.remove));
+  await until("etcd's containers to be gone", 60_000, () => host.succeed(`${ETCD.remove} && ${ended}`));
 }
 
 async function begin(host: LabHost, pods: readonly string[]): Promise<void> {
