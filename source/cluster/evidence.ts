@@ -62,7 +62,7 @@ function sentence({ what }: EtcdSaid): string {
 }
 
 /** What the programs say then follows from the failure, or has nothing to do with it. */
-const EXPLAINED = ['command-killed', 'etcd-open', 'etcd-other-member'];
+const EXPLAINED = ['bug', 'command-killed', 'etcd-open', 'etcd-other-member'];
 
 /** Adds the host's own logs to a failure: the last lines of the containers of some pods, and the kubelet's last errors. */
 export async function withEvidence(

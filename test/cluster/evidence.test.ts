@@ -18,10 +18,12 @@ describe('what programs say', () => {
       'E1219 dial tcp 10.0.0.1:6443: connect: connection refused',
     );
     const killed = { code: 'command-killed', message: 'kubeadm was ended by SIGTERM.' };
-    expect(await withEvidence(host, killed, [])).toMatchObject({
-      ...killed,
-      seen: [expect.stringContaining('connection refused')],
-    });
+    for (const failure of [killed, { code: 'bug', message: 'The installer has a bug.' }]) {
+      expect(await withEvidence(host, failure, [])).toMatchObject({
+        ...failure,
+        seen: [expect.stringContaining('connection refused')],
+      });
+    }
   });
 
   it.each([
