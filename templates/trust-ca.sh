@@ -33,8 +33,8 @@ kubelet() {
 current=$folder/kubelet-client-current.pem
 sed "s|^\( *certificate-authority-data: \).*|\1$CA|" "$conf" >"$half" || fail "$half cannot be written"
 if [ -s "$secret" ]; then
-  # kubeadm up to 1.16 writes the certificate itself to the first master's file.
-  sed -i -e "s|^\( *client-certificate\)-data: .*|\1: $current|" -e "s|^\( *client-key\)-data: .*|\1: $current|" "$half"
+  # kubeadm up to 1.16 writes the certificate itself to the first master's file, and kubelets up to 1.10 name their first one.
+  sed -i -e "s|^\( *client-certificate\)\(-data\)\{0,1\}: .*|\1: $current|" -e "s|^\( *client-key\)\(-data\)\{0,1\}: .*|\1: $current|" "$half"
   cp "$secret" "$pki/.$NAME" && mv -f "$pki/.$NAME" "$pki/$NAME" || fail "$pki/$NAME cannot be written"
   current=$folder/$NAME
 fi

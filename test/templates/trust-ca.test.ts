@@ -86,6 +86,13 @@ describe.each(SHELLS.map(shell => [shell.join(' '), shell] as const))('with %s',
     expect(text('etc/kubernetes/kubelet.conf')).toBe(CONF.replace('b2xk', 'bmV3'));
   });
 
+  it('makes a kubelet up to 1.10 use that certificate instead of its first one', async () => {
+    writeFileSync(at('secret/client.pem'), 'pair');
+    writeFileSync(at('etc/kubernetes/kubelet.conf'), CONF.replaceAll(CURRENT, `${FOLDER}/kubelet-client.crt`));
+    expect((await run(true)).code).toBe(0);
+    expect(text('etc/kubernetes/kubelet.conf')).toBe(CONF.replace('b2xk', 'bmV3'));
+  });
+
   it('changes nothing where the apiserver refuses the new files', async () => {
     writeFileSync(at('secret/client.pem'), 'pair');
     const { code, output } = await run(false);
