@@ -3,6 +3,7 @@ import type { ImageName } from '../inputs/settings';
 import { askApi } from '../kubernetes/api';
 import { FLANNEL_DAEMON } from '../kubernetes/flannel';
 import type { DaemonSet } from '../kubernetes/master-objects';
+import { served } from '../kubernetes/served';
 import { apiAccess } from './access';
 import type { ClusterRecord } from './record';
 
@@ -25,7 +26,9 @@ export async function withAddonImages(host: HostReader, record: ClusterRecord): 
     `${APPS}/${settings.facts.flannel.namespace}/daemonsets/${FLANNEL_DAEMON.name}`,
     ...(settings.tiller ? [`${APPS}/kube-system/deployments/tiller-deploy`] : []),
   ];
-  const answers = await Promise.all(paths.map(path => askApi(host, apiAccess(here), path)));
+  const answers = await Promise.all(
+    paths.map(path => askApi(host, apiAccess(here), served(settings.facts, path))),
+  );
   const images = { ...settings.images };
   for (const answer of answers) {
     const pod = answer.kind === 'found' ? (answer.body as DaemonSet).spec?.template?.spec : undefined;

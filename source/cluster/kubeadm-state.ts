@@ -11,6 +11,7 @@ import {
 } from '../kubernetes/kubeadm-config';
 import { pathOf } from '../kubernetes/objects';
 import { PERMISSIONS } from '../kubernetes/permissions';
+import { served } from '../kubernetes/served';
 import { fromYaml } from '../kubernetes/yaml';
 import type { Master } from '../inputs/master';
 import { isIn } from '../inputs/own-address';
@@ -25,13 +26,16 @@ interface Service {
   readonly spec?: { readonly clusterIP?: string };
 }
 
+type Subset = Partial<Record<'addresses' | 'notReadyAddresses', readonly unknown[]>>;
+
 /** Reads the objects; undefined if the apiserver does not answer. */
 export async function readKubeadmObjects(
   host: HostReader,
   settings: Settings,
   master: Master,
 ): Promise<KubeadmObjects | undefined> {
-  const ask = (path: string): Promise<ApiAnswer> => askApi(host, apiAccess(master), path);
+  const ask = (path: string): Promise<ApiAnswer> =>
+    askApi(host, apiAccess(master), served(settings.facts, path));
   const paths = [
     ...Object.values(kubeadmPhases(settings.facts)).flatMap(({ writes }) => writes),
     ...[CLUSTER_INFO_MAP, CLUSTER_INFO_BINDING],
@@ -53,8 +57,8 @@ export async function readKubeadmObjects(
   const at = ((items(services) ?? []) as readonly Service[]).filter(({ spec }) =>
     dnsAddresses.includes(spec?.clusterIP ?? ''),
   );
-  const served = await Promise.all(at.map(({ metadata }) => hasEndpoints(ask, metadata)));
-  const found = at.find((_, index) => served[index] === true)?.metadata;
+  const answering = await Promise.all(at.map(({ metadata }) => hasEndpoints(ask, metadata)));
+  const found = at.find((_, index) => answering[index] === true)?.metadata;
   const proxied = answers[paths.indexOf(PROXY)]?.kind === 'found';
   return {
     there: new Map(there),
@@ -81,10 +85,10 @@ export async function otherDnsAnswers(
   );
   if (!told.some(address => isIn(address, settings.serviceSubnet))) return true;
   const services = (items(await ask(SERVICES)) ?? []) as readonly Service[];
-  const served = services
+  const answering = services
     .filter(({ spec }) => told.includes(spec?.clusterIP ?? ''))
     .map(({ metadata }) => hasEndpoints(ask, metadata, true));
-  return (await Promise.all(served)).includes(true);
+  return (await Promise.all(answering)).includes(true);
 }
 
 /** From the kubelet's own configuration, which the operator may have changed, for example for a DNS cache on each node. */
@@ -113,10 +117,9 @@ async function hasEndpoints(
 ): Promise<boolean> {
   const answer = await ask(`/api/v1/namespaces/${namespace}/endpoints/${name}`);
   if (answer.kind !== 'found') return false;
-  const { subsets = [] } = answer.body as {
-    readonly subsets?: readonly { readonly addresses?: unknown[]; readonly notReadyAddresses?: unknown[] }[];
-  };
-  return subsets.some(
+  // Early versions answer with null where later ones omit the field.
+  const { subsets } = answer.body as { readonly subsets?: readonly Subset[] | null };
+  return (subsets ?? []).some(
     ({ addresses = [], notReadyAddresses = [] }) =>
       addresses.length + (ready ? 0 : notReadyAddresses.length) > 0,
   );

@@ -3,7 +3,8 @@ import { apiAccess } from './access';
 import { readRole, otherText } from './role';
 import type { HostReader } from '../engine/host';
 import { etcdTimingsIn, leaseIn, secondsIn, signingMinutesIn } from '../kubernetes/timings';
-import { factsFor, type VersionFacts } from '../versions/table';
+import type { VersionFacts } from '../versions/facts';
+import { factsFor } from '../versions/table';
 import {
   APISERVER_MANIFEST,
   ETCD_CLUSTER_MANIFEST,

@@ -39,6 +39,8 @@ export const KUBELET_CONF = `${KUBERNETES}/kubelet.conf`;
 export const KUBELET_FLAGS = '/var/lib/kubelet/kubeadm-flags.env';
 /** Starts the kubelet without a cluster; it exists only until kubeadm configures the kubelet. */
 export const KUBELET_ALONE = '/etc/systemd/system/kubelet.service.d/20-kube-el7-install-etcd.conf';
+/** The drop-in with the flags of a kubelet up to 1.9. */
+export const KUBELET_BY_FLAGS = '/etc/systemd/system/kubelet.service.d/15-kube-el7-install-flags.conf';
 /** The directories with units, of the host's administrators and of packages; the first one wins. */
 export const UNIT_FOLDERS = ['/etc/systemd/system', '/usr/lib/systemd/system'] as const;
 /** The directory with the administrators' drop-ins of a unit, and the installer's own one there. */

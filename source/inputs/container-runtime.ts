@@ -1,7 +1,7 @@
 import type { HostReader } from '../engine/host';
 import { readText } from '../hosts/ask';
 import { dropInOf, KUBELET_ALONE, KUBELET_FLAGS } from '../hosts/paths';
-import type { VersionFacts } from '../versions/table';
+import type { VersionFacts } from '../versions/facts';
 import type { Collector } from './resolve';
 import type { RuntimeName } from './settings';
 
@@ -48,6 +48,9 @@ function fault(value: string, here: RuntimeName | undefined, facts: VersionFacts
   }
   if (value === 'docker' && facts?.dockershim === false) {
     return { wrong: `is not supported by the kubelet ${facts.minor}`, right: 'containerd' };
+  }
+  if (value === 'containerd' && facts?.containerd === false) {
+    return { wrong: `is not supported by the kubelet ${facts.minor}`, right: 'docker' };
   }
   if (here === undefined || here === value) return undefined;
   return {

@@ -1,4 +1,4 @@
-import type { VersionFacts } from '../versions/table';
+import type { VersionFacts } from '../versions/facts';
 import { asciiOf, type Check, type Fault, isDnsName } from './fields';
 import { addressNumber } from './network';
 import type { Collector, Resolved } from './resolve';

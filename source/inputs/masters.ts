@@ -4,7 +4,7 @@ import { asciiOf, hostIn, isDnsName, type Fault } from './fields';
 import type { Master } from './master';
 import { addressesOf, nameOf, addressNumber } from './network';
 import type { Collector } from './resolve';
-import type { VersionFacts } from '../versions/table';
+import type { VersionFacts } from '../versions/facts';
 
 /** The recommendation of etcd: more members make every write slower, without more safety. */
 const MOST = 7;

@@ -1,6 +1,6 @@
 import type { ShownValue } from '../engine/event';
 import type { Secret } from '../engine/secret';
-import type { VersionFacts } from '../versions/table';
+import type { VersionFacts } from '../versions/facts';
 import type { Master } from './master';
 
 export type ImageName =

@@ -2,6 +2,7 @@ import { ETCD_DATA, ETCD_LOG, ETCD_PKI } from '../hosts/paths';
 import type { Master } from '../inputs/master';
 import type { EtcdTimings, Settings } from '../inputs/settings';
 import { etcdFacts, imageIn } from './etcd-version';
+import { nodeCritical } from './served';
 import { etcdTimingFlags, etcdTimingsIn } from './timings';
 import { DIRECT, ROOT } from './objects';
 import { toYaml } from './yaml';
@@ -25,6 +26,7 @@ export interface EtcdPodSpec {
   readonly timings: EtcdTimings;
   /** Whether the kubelet supports startup probes. */
   readonly startupProbe: boolean;
+  readonly priorities: boolean;
   /** The address of a member that must list this one before it starts; for etcd without learners. */
   readonly awaits?: string;
 }
@@ -51,7 +53,7 @@ export function etcdPod(spec: EtcdPodSpec): object {
     },
     spec: {
       hostNetwork: true,
-      priorityClassName: 'system-node-critical',
+      ...nodeCritical(spec),
       containers: [
         {
           name: 'etcd',
@@ -215,10 +217,10 @@ function member(settings: Settings, all: readonly Master[], index: number): Omit
 /** The properties that all members share: those that depend on the versions of etcd and Kubernetes, and the site's timings. */
 export function podFacts(
   settings: Settings,
-): Pick<EtcdPodSpec, 'preVote' | 'corruptCheck' | 'startupProbe' | 'timings'> {
+): Pick<EtcdPodSpec, 'preVote' | 'corruptCheck' | 'startupProbe' | 'priorities' | 'timings'> {
   const { preVote, corruptCheck } = etcdFacts(settings);
-  const { startupProbe } = settings.facts;
-  return { preVote, corruptCheck, startupProbe, timings: settings.timings.etcd };
+  const { startupProbe, priorities } = settings.facts;
+  return { preVote, corruptCheck, startupProbe, priorities, timings: settings.timings.etcd };
 }
 
 function waiting(spec: EtcdPodSpec): string {

@@ -6,6 +6,7 @@ import { askApi, type ApiAccess } from './api';
 import { DIRECT, type KubeObject } from './objects';
 import { POD_NETWORKS } from './pod-networks';
 import { CNI_NETWORKS } from '../hosts/paths';
+import { asServed, nodeCritical } from './served';
 
 const NAME = 'flannel';
 const CONFIG = 'kube-flannel-cfg';
@@ -23,9 +24,9 @@ export function flannelObjects(settings: Settings, master: Master): readonly Kub
     roleObject(podSecurityPolicy),
     bindingObject(namespace),
     { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: NAME, namespace } },
-    configObject(namespace, settings.podSubnet),
+    configObject(settings),
     daemonObject(settings, master),
-  ];
+  ].map(one => asServed(settings.facts, one));
 }
 
 /**
@@ -142,18 +143,21 @@ function bindingObject(namespace: string): KubeObject {
   };
 }
 
-function configObject(namespace: string, podSubnet: string): KubeObject {
+function configObject({ facts, podSubnet }: Settings): KubeObject {
+  const { namespace, portmap } = facts.flannel;
   const plugins = [
     { type: 'flannel', delegate: { hairpinMode: true, isDefaultGateway: true } },
-    { type: 'portmap', capabilities: { portMappings: true } },
+    ...(portmap ? [{ type: 'portmap', capabilities: { portMappings: true } }] : []),
   ];
+  // The plugins without portmap (0.5.1) know no later one.
+  const cniVersion = portmap ? '0.3.1' : '0.3.0';
   const json = (value: object): string => `${JSON.stringify(value, undefined, 2)}\n`;
   return {
     apiVersion: 'v1',
     kind: 'ConfigMap',
     metadata: { name: CONFIG, namespace, labels: LABELS },
     data: {
-      'cni-conf.json': json({ name: 'cbr0', cniVersion: '0.3.1', plugins }),
+      'cni-conf.json': json({ name: 'cbr0', cniVersion, plugins }),
       [NETWORK]: json({ Network: podSubnet, Backend: { Type: 'vxlan' } }),
     },
   };
@@ -184,7 +188,7 @@ function daemonObject(settings: Settings, master: Master): KubeObject {
             },
           },
           hostNetwork: true,
-          priorityClassName: 'system-node-critical',
+          ...nodeCritical(settings.facts),
           // Tolerates every taint, including those of masters and of nodes that are not Ready because they have no network.
           tolerations: [{ operator: 'Exists', effect: 'NoSchedule' }],
           serviceAccountName: NAME,

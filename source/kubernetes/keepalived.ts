@@ -13,6 +13,7 @@ import type { Settings, Vip } from '../inputs/settings';
 import type { ApiAccess } from './api';
 import { ROOT } from './objects';
 import { podsRun } from './pods-run';
+import { nodeCritical } from './served';
 import { fillTemplate, toYaml } from './yaml';
 
 /** A desired file. */
@@ -38,7 +39,7 @@ export function keepalivedFiles(
   all: readonly Master[],
   index: number,
 ): readonly KeepalivedFile[] {
-  const { vip, images } = settings;
+  const { vip } = settings;
   const master = all[index];
   if (vip?.carrier !== 'keepalived' || master === undefined) return [];
   const configuration = configurationOf(vip, all, index, master);
@@ -49,7 +50,7 @@ export function keepalivedFiles(
     write(CONFIGURATION, withPassword(configuration, vip), 0o600),
     write(START, start, 0o700),
     write(CHECK, check, 0o700),
-    write(KEEPALIVED_MANIFEST, manifest(podOf(images.keepalived, address(vip), master, hash)), 0o600),
+    write(KEEPALIVED_MANIFEST, manifest(podOf(settings, address(vip), master, hash)), 0o600),
   ];
 }
 
@@ -112,7 +113,7 @@ export function withCa(text: string, sum: string): string {
   return text.replace(/(kube-el7-install\/ca: ["']?)[0-9a-f]{64}/, `$1${sum}`);
 }
 
-function podOf(image: string, vip: string, master: Master, hash: string): object {
+function podOf({ images, facts }: Settings, vip: string, master: Master, hash: string): object {
   const configuration = `${COMPLETED}/keepalived.conf`;
   return {
     apiVersion: 'v1',
@@ -126,11 +127,11 @@ function podOf(image: string, vip: string, master: Master, hash: string): object
     },
     spec: {
       hostNetwork: true,
-      priorityClassName: 'system-node-critical',
+      ...nodeCritical(facts),
       containers: [
         {
           name: 'keepalived',
-          image,
+          image: images.keepalived,
           imagePullPolicy: 'IfNotPresent',
           command: ['/bin/sh', START, vip, master.address, CONFIGURATION, configuration],
           // It uses little CPU time; this request lets it send advertisements in time on a busy host.

@@ -34,6 +34,30 @@ export function masterConfiguration(
   };
 }
 
+/** The fields that kubeadm 1.8 and 1.9 have in other places (v1alpha1). It ignores the others, which stay as the cluster's record. */
+export function earlyConfiguration(
+  later: object,
+  { bootstrapTokens: [first], nodeRegistration }: InitConfiguration,
+  { etcd }: { readonly etcd: { readonly external: Readonly<Record<'certFile' | 'keyFile', string>> } },
+): object {
+  const { certFile, keyFile, ...external } = etcd.external;
+  return {
+    ...later,
+    bootstrapTokens: undefined,
+    token: first?.token,
+    tokenTTL: first?.ttl,
+    nodeName: nodeRegistration.name,
+    etcd: external,
+    // Named above, they would make kubeadm 1.8 mount their directory twice, which the kubelet refuses (phases/controlplane/volumes.go).
+    apiServerExtraArgs: { 'etcd-certfile': certFile, 'etcd-keyfile': keyFile },
+  };
+}
+
+interface InitConfiguration {
+  readonly bootstrapTokens: readonly { readonly token: string; readonly ttl: string }[];
+  readonly nodeRegistration: { readonly name: string };
+}
+
 interface MasterConfiguration {
   readonly api?: { readonly controlPlaneEndpoint?: string };
   readonly apiServerCertSANs?: unknown;

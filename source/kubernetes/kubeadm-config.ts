@@ -6,7 +6,7 @@ import type { Node } from './api';
 import { hardened } from './benchmark';
 import { certSans, endpointHost } from './endpoint';
 import { OWN_ETCD } from './etcd-manifests';
-import { alphaPhase, masterConfiguration, type Component } from './kubeadm-alpha';
+import { alphaPhase, masterConfiguration, type Component, earlyConfiguration } from './kubeadm-alpha';
 import { goDuration, leaderElectionArgs, signingArgs } from './timings';
 import { toYaml } from './yaml';
 
@@ -29,7 +29,7 @@ export const TOKEN_PLACE = 'token';
  * (cmd/kubeadm/app/apis/kubeadm).
  */
 export function kubeadmConfig(settings: Settings, host: KubeadmHost): string {
-  const { kubeadmApi: api, oldKubeadm } = settings.facts;
+  const { kubeadmApi: api, oldKubeadm, earlyKubeadm } = settings.facts;
   const init = initConfiguration(settings, host);
   const cluster = clusterConfiguration(settings, host);
   const kubelet = kubeletConfiguration(settings, host.cgroupDriver);
@@ -38,7 +38,10 @@ export function kubeadmConfig(settings: Settings, host: KubeadmHost): string {
     kind: 'KubeProxyConfiguration',
     clusterCIDR: settings.podSubnet,
   };
-  if (oldKubeadm) return toYaml(masterConfiguration(api, init, cluster, kubelet, proxy));
+  if (oldKubeadm) {
+    const master = masterConfiguration(api, init, cluster, kubelet, proxy);
+    return toYaml(earlyKubeadm ? earlyConfiguration(master, init, cluster) : master);
+  }
   return toYaml(
     { apiVersion: api, kind: 'InitConfiguration', ...init },
     { apiVersion: api, kind: 'ClusterConfiguration', ...cluster },
@@ -228,7 +231,7 @@ export function kubeadmPhases(facts: Settings['facts']): KubeadmPhases {
     },
     kubelet: {
       words: ['upload-config', 'kubelet'],
-      writes: [kubeletConfigMap(facts), ...ruled(`kubeadm:${facts.kubeletConfig}`)],
+      writes: facts.earlyKubeadm ? [] : [kubeletConfigMap(facts), ...ruled(`kubeadm:${facts.kubeletConfig}`)],
     },
     coredns: {
       words: ['addon', 'coredns'],

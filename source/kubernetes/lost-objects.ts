@@ -21,6 +21,7 @@ import {
 } from './kubeadm-config';
 import { pathOf, type KubeObject } from './objects';
 import { PERMISSIONS } from './permissions';
+import { asServed } from './served';
 
 /** How to restore one item: with a phase of kubeadm, or by creating it separately. */
 export type Remedy = keyof KubeadmPhases | 'node' | 'labels' | 'cluster-info' | 'dns-service' | 'permission';
@@ -40,7 +41,7 @@ export function lostObjects(found: KubeadmObjects, settings: Settings): readonly
   const labels = unlabelled(found, settings);
   return [
     ...lostUploads(lacks, facts),
-    ...lostPermissions(found),
+    ...lostPermissions(found, facts),
     ...(node === undefined ? [mended('the node of this host', 'node')] : []),
     ...(labels.length === 0 || node === undefined
       ? []
@@ -54,7 +55,7 @@ export function lostObjects(found: KubeadmObjects, settings: Settings): readonly
 /** The last object that each of kubeadm's phases creates (the same in all supported versions): upload-config, mark-control-plane, bootstrap-token, addon coredns, addon kube-proxy. Returns the missing ones. */
 export function unmadeObjects(found: KubeadmObjects, settings: Settings): readonly string[] {
   const last = [
-    ...[KUBEADM_CONFIG_MAP, kubeletConfigMap(settings.facts)],
+    ...[KUBEADM_CONFIG_MAP, settings.facts.earlyKubeadm ? COREDNS : kubeletConfigMap(settings.facts)],
     ...[CLUSTER_INFO_BINDING, KUBE_DNS, settings.facts.oldKubeadm ? PROXIER_BINDING : PROXY_BINDING],
   ];
   return [...last.filter(path => !found.there.has(path)), ...unlabelled(found, settings)];
@@ -82,14 +83,15 @@ function nameAt(path: string): string {
   return `the ${KINDS[kind as keyof typeof KINDS]} ${name}`;
 }
 
-/** Another CoreDNS or kube-proxy has an account and permissions of its own. */
-function lostPermissions({ there }: KubeadmObjects): readonly Lost[] {
+/** Another CoreDNS or kube-proxy has an account and permissions of its own. Kubelets that do not renew their certificates have other ones. */
+function lostPermissions({ there }: KubeadmObjects, facts: Settings['facts']): readonly Lost[] {
   return PERMISSIONS.filter(({ object }) => !there.has(pathOf(object)))
+    .filter(({ by }) => by !== undefined || facts.kubeletRotation)
     .filter(({ by }) => by === undefined || podOf(there.get(by.path)).serviceAccountName === by.account)
     .map(({ object }) => ({
       what: `the ${object.kind} ${object.metadata.name}`,
       remedy: 'permission',
-      object,
+      object: asServed(facts, object),
     }));
 }
 

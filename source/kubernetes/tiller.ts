@@ -1,5 +1,6 @@
 import type { Settings } from '../inputs/settings';
 import type { KubeObject } from './objects';
+import { asServed } from './served';
 
 const NAMESPACE = 'kube-system';
 const LABELS = { app: 'helm', name: 'tiller' };
@@ -37,7 +38,7 @@ export function tillerObjects({ images, facts }: Pick<Settings, 'images' | 'fact
       },
     },
     deploymentObject(images.tiller, facts.osLabel),
-  ];
+  ].map(object => asServed(facts, object));
 }
 
 /** The Secret with tiller's certificate and CA: its values are placeholders for base64, filled from the host's files when it is written. */

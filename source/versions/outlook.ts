@@ -2,6 +2,10 @@ import { compareVersions, DEFAULT_KUBE_VERSION, factsFor } from './table';
 
 const PROBES =
   'the controller manager and the scheduler are restarted again and again, because their probes use ports that are closed (kubernetes#93194)';
+const IPTABLES =
+  'its kube-proxy calls iptables-restore with an option that the iptables of EL 7.6 and later refuses (kubernetes#58956, #61734)';
+const ESCALATION =
+  'whoever may run commands in one pod can take over the cluster (CVE-2018-1002105, kubernetes#71411)';
 const STATIC_PODS =
   'its kubelet may not start a static pod again after its manifest has changed, until it is restarted (kubernetes#104648, #107733)';
 
@@ -16,6 +20,10 @@ interface Trouble {
 }
 
 const TROUBLES: readonly Trouble[] = [
+  { from: '1.9.0', next: '1.9.7', why: IPTABLES, works: false },
+  { from: '1.7.0', next: '1.10.11', why: ESCALATION, works: true },
+  { from: '1.11.0', next: '1.11.5', why: ESCALATION, works: true },
+  { from: '1.12.0', next: '1.12.3', why: ESCALATION, works: true },
   { from: '1.16.13', next: '1.16.14', why: PROBES, works: false },
   { from: '1.22.0', next: '1.22.8', why: STATIC_PODS, works: true },
   { from: '1.23.0', next: '1.23.5', why: STATIC_PODS, works: true },
@@ -29,6 +37,9 @@ export function troubleOf(version: string): Trouble | undefined {
 
 /** The month in which the support of a minor version ended (kubernetes.io/releases/patch-releases). */
 const ENDED: Readonly<Record<string, string>> = {
+  '1.7': '2018-04',
+  '1.8': '2018-07',
+  '1.9': '2018-09',
   '1.10': '2019-02',
   '1.11': '2019-05',
   '1.12': '2019-07',
@@ -53,8 +64,9 @@ const ENDED: Readonly<Record<string, string>> = {
   '1.31': '2025-11',
 };
 
-/** The minor versions of which a release was installed on three masters, outside of `npm test` (docs/tested.md). */
+/** The minor versions of which a release was installed outside of `npm test` (docs/tested.md). */
 const BY_HAND: ReadonlySet<string> = new Set([
+  ...['1.7', '1.8', '1.9'],
   '1.17',
   '1.19',
   '1.21',
@@ -69,6 +81,8 @@ const BY_HAND: ReadonlySet<string> = new Set([
 
 /** What the choice of a version implies. */
 export interface Outlook {
+  /** The container runtime of a new host. */
+  readonly runtime: 'docker' | 'containerd';
   /** The default tags of its images. */
   readonly etcd: string;
   readonly coredns: string;
@@ -86,6 +100,7 @@ export function outlookOf(version: string): Outlook | undefined {
   const facts = factsFor(version);
   if (facts === undefined) return undefined;
   return {
+    runtime: facts.dockershim ? 'docker' : 'containerd',
     etcd: facts.tags.etcd,
     coredns: facts.tags.coredns,
     helm: facts.tillerByDefault ? 2 : 3,

@@ -1,80 +1,4 @@
-/** All differences between Kubernetes versions that a step may use; steps never compare versions. */
-export interface VersionFacts {
-  /** "1.20" */
-  readonly minor: string;
-  /** The version of kubeadm's configuration API that is written, e.g. "kubeadm.k8s.io/v1beta2". */
-  readonly kubeadmApi: string;
-  /**
-   * The version of kubeadm's package, if it is a later one than Kubernetes': each kubeadm also creates clusters of the minor version before its own
-   * (MinimumControlPlaneVersion in cmd/kubeadm/app/constants), so that each way to configure it is needed for two of them. It is the last release whose package requires nothing later.
-   */
-  readonly kubeadmPackage?: string | undefined;
-  /** Whether kubeadm is 1.11, with one MasterConfiguration, `kubeadm alpha phase`, images whose names end in the architecture, and no choice of CoreDNS' image (kubernetes/kubeadm-alpha.ts). */
-  readonly oldKubeadm: boolean;
-  /** Flags that every kubelet needs, because a later kubeadm relies on later defaults (cmd/kubelet/app/options/options.go). */
-  readonly kubeletFlags: readonly string[];
-  /** More of kubeadm's settings for the apiserver. */
-  readonly apiServer: { readonly extraArgs?: Readonly<Record<string, string>> };
-  /** The label of a node with its operating system (pkg/kubelet/apis/well_known_labels.go). */
-  readonly osLabel: 'kubernetes.io/os' | 'beta.kubernetes.io/os';
-  /** Whether there can be several masters: their files go to nodes that are chosen by name (matchFields). By a label, each node could get them. */
-  readonly severalMasters: boolean;
-  /** Whether the apiserver can encrypt Secrets in etcd with a stable configuration (--encryption-provider-config, kubernetes#71206). */
-  readonly encryption: boolean;
-  /** Whether the API serves version v1 of Leases (coordination.k8s.io). */
-  readonly leases: boolean;
-  /** Whether the API serves version v1 of EndpointSlices (discovery.k8s.io). */
-  readonly endpointSlices: boolean;
-  /** Whether the kubelet can use docker itself. Without it, only containerd is possible. */
-  readonly dockershim: boolean;
-  /** Whether the kubelet has the flag --container-runtime. */
-  readonly runtimeFlag: boolean;
-  /** The first version of docker that cannot be used, why, and what to do. */
-  readonly dockerLimit?: DockerLimit | undefined;
-  /** Whether the kubelet exits if a node label of Kubernetes' own namespaces is not for kubelets (cmd/kubelet/app/options/options.go). */
-  readonly refusesLabels: boolean;
-  /** The default image tags, if the variables file sets none. */
-  readonly tags: Tags;
-  /** Whether flannel's manifest contains a PodSecurityPolicy, its namespace, and whether it installs its own CNI program. */
-  readonly flannel: {
-    readonly podSecurityPolicy: boolean;
-    readonly namespace: string;
-    readonly cniPluginImage: boolean;
-  };
-  /** Off by default from 1.17 on, because Helm 3 does not need it. */
-  readonly tillerByDefault: boolean;
-  /** The labels and taint keys that kubeadm sets on a master (cmd/kubeadm/app/phases/markcontrolplane). */
-  readonly masterLabels: readonly string[];
-  readonly masterTaints: readonly string[];
-  /** Whether the kubelet supports startup probes without a feature gate (pkg/features/kube_features.go). */
-  readonly startupProbe: boolean;
-  /** kube-controller-manager's flag for the validity of the certificates that it signs. */
-  readonly signingDuration: string;
-  /** The flag with which `kubectl drain` also removes pods with an emptyDir; the first name is gone in 1.31. */
-  readonly drainFlag: '--delete-local-data' | '--delete-emptydir-data';
-  /** The versions of the package kubernetes-cni, as a pattern for yum, that fit the kubelet's and have the program `flannel`: 1.0 removed it (kubernetes/release, rpm/kubelet.spec). A site's repository may have only one of them. */
-  readonly cniPackage: string;
-  /** Whether kubeadm can upgrade a cluster to it without renewing certificates (cmd/kubeadm/app/cmd/upgrade/apply.go). */
-  readonly upgrades: boolean;
-  /** How many minor versions a kubelet may be older than the apiserver (Kubernetes' version skew policy). */
-  readonly kubeletSkew: number;
-  /** Whether kubeadm upgrades CoreDNS and kube-proxy only once all masters have the new version (cmd/kubeadm/app/phases/upgrade/postupgrade.go). */
-  readonly addonsLast: boolean;
-  /** Whether kubeadm keeps a list of the masters' addresses in its ConfigMap (ClusterStatus). */
-  readonly clusterStatus: boolean;
-  /** The name of the ConfigMap with the kubelets' configuration; its Role is called "kubeadm:" and this name. */
-  readonly kubeletConfig: string;
-  /** The image with a shell, coreutils, grep and sed in which the installer's scripts run; every node has it. */
-  readonly scriptImage: 'kube-proxy' | 'flannel';
-  /** Whether the first connection over flannel's VXLAN takes a minute on EL7's kernel, unless its checksum offload is off (kubernetes#92035). */
-  readonly vxlanChecksums: boolean;
-}
-
-interface DockerLimit {
-  readonly from: string;
-  readonly why: string;
-  readonly fix: string;
-}
+import type { DockerLimit, Tags, VersionFacts } from './facts';
 
 /** Before 1.19, the kubelet reads the size of images from a field that docker 25 omits (moby#47215). */
 const DOCKER_25: DockerLimit = {
@@ -86,19 +10,9 @@ const DOCKER_25: DockerLimit = {
 /** kubeadm up to 1.12 knows later versions only by the suffix -ce, which they do not have any more (cmd/kubeadm/app/util/system/docker_validator.go). */
 const DOCKER_18_09: DockerLimit = {
   from: '18.9',
-  why: 'kubeadm 1.11, which creates the cluster, refuses it ("unsupported docker version")',
+  why: 'kubeadm up to 1.11, which creates the cluster, refuses it ("unsupported docker version")',
   fix: "Use docker before 18.09: docker-ce-18.06.3.ce, or EL7's own package docker.",
 };
-
-interface Tags {
-  readonly etcd: string;
-  readonly pause: string;
-  readonly coredns: string;
-  readonly flannel: string;
-  readonly 'flannel-cni-plugin': string;
-  readonly tiller: string;
-  readonly keepalived: string;
-}
 
 /** The default version. */
 export const DEFAULT_KUBE_VERSION = '1.20.2';
@@ -107,45 +21,60 @@ const CONTROL_PLANE = 'node-role.kubernetes.io/control-plane';
 const NO_LOAD_BALANCER = 'node.kubernetes.io/exclude-from-external-load-balancers';
 
 /** What a version changed. The kubelets' ConfigMap has the minor version in its name where `kubeletConfig` is absent. */
-type Changed = Partial<Omit<VersionFacts, 'minor' | 'tags'>> & { readonly tags?: Partial<Tags> };
+type Changed = Partial<Omit<VersionFacts, 'minor' | 'tags' | 'flannel'>> & {
+  readonly tags?: Partial<Tags>;
+  readonly flannel?: Partial<VersionFacts['flannel']>;
+};
+
+/** Later kubeadm sets them, or they are the kubelet's defaults. */
+const EARLY_FLAGS = ['--allow-privileged=true', '--cadvisor-port=0'];
+const BETA_APPS = { 'apps/v1': 'extensions/v1beta1' };
 
 /** The oldest supported version; all others differ from the one before them. */
 const OLDEST = {
-  kubeadmApi: 'kubeadm.k8s.io/v1alpha2',
-  kubeadmPackage: '1.11.8',
+  kubeadmApi: 'kubeadm.k8s.io/v1alpha1',
+  // The join of kubeadm 1.7 cannot verify the CA's hash.
+  kubeadmPackage: '1.8.15',
+  kubectlPackage: '1.8.15',
   oldKubeadm: true,
-  kubeletFlags: ['--allow-privileged=true', '--cadvisor-port=0'],
-  // Without it, the API removes priorityClassName from objects (pkg/api/pod/util.go), which then never are as they are wanted.
-  apiServer: { extraArgs: { 'feature-gates': 'PodPriority=true' } },
+  earlyKubeadm: true,
+  betaApis: { ...BETA_APPS, 'rbac.authorization.k8s.io/v1': 'rbac.authorization.k8s.io/v1beta1' },
+  priorities: false,
+  kubeletRotation: false,
+  kubeletFlags: [...EARLY_FLAGS, '--require-kubeconfig=true'],
+  apiServer: {},
   osLabel: 'beta.kubernetes.io/os',
   encryption: false,
   severalMasters: false,
   leases: false,
   endpointSlices: false,
   dockershim: true,
+  containerd: false,
   runtimeFlag: true,
   dockerLimit: DOCKER_18_09,
   refusesLabels: false,
   tags: {
     // kubeadm's own defaults, here and below: cmd/kubeadm/app/constants/constants.go. Only etcd is that of 1.14 in all versions before:
-    // 3.2 has no --listen-metrics-urls, and 3.3 is as suitable from 1.10 on (kubernetes/website#10208).
+    // 3.2 has no --listen-metrics-urls, and 3.3 is as suitable from 1.10 on (kubernetes/website#10208). Before 1.10, CoreDNS takes kube-dns' place.
     etcd: '3.3.10',
     pause: '3.1',
     coredns: '1.1.3',
-    // The last flannel without a separate CNI image; its PodSecurityPolicy (policy/v1beta1) and RBAC v1 exist in all of 1.10 to 1.21.
+    // The last flannel without a separate CNI image.
     flannel: 'v0.14.0',
     'flannel-cni-plugin': 'v1.2.0',
     tiller: 'v2.17.0',
     keepalived: '2.0.20',
   },
-  flannel: { podSecurityPolicy: true, namespace: 'kube-system', cniPluginImage: false },
+  flannel: { podSecurityPolicy: false, namespace: 'kube-system', cniPluginImage: false, portmap: false },
   tillerByDefault: true,
   masterLabels: [MASTER],
   masterTaints: [MASTER],
   startupProbe: false,
   signingDuration: 'experimental-cluster-signing-duration',
+  rereadsManifests: false,
+  deleteWaits: false,
   drainFlag: '--delete-local-data',
-  cniPackage: '0.6.0',
+  cniPackage: '0.5.1',
   upgrades: false,
   kubeletSkew: 2,
   addonsLast: false,
@@ -160,8 +89,43 @@ const OLDEST = {
  * use and which must not be used (etcd#13766, #14370, #14685): 3.5.6 of later patches takes their place (kubernetes#114108).
  */
 const CHANGES: readonly (readonly [version: string, changed: Changed])[] = [
-  ['1.10.0', {}],
-  ['1.11.0', { kubeadmPackage: undefined, apiServer: {}, kubeletFlags: [], severalMasters: true }],
+  ['1.7.0', {}],
+  [
+    '1.8.0',
+    {
+      kubeadmPackage: undefined,
+      kubectlPackage: undefined,
+      betaApis: BETA_APPS,
+      kubeletRotation: true,
+      kubeletFlags: [...EARLY_FLAGS, '--rotate-certificates=true'],
+    },
+  ],
+  ['1.9.0', { betaApis: {}, cniPackage: '0.6.0', flannel: { portmap: true } }],
+  [
+    '1.10.0',
+    {
+      kubeadmApi: 'kubeadm.k8s.io/v1alpha2',
+      kubeadmPackage: '1.11.8',
+      earlyKubeadm: false,
+      kubeletFlags: EARLY_FLAGS,
+      containerd: true,
+      flannel: { podSecurityPolicy: true },
+      priorities: true,
+      // Without it, the API removes priorityClassName from objects (pkg/api/pod/util.go), which then never are as they are wanted.
+      apiServer: { extraArgs: { 'feature-gates': 'PodPriority=true' } },
+    },
+  ],
+  [
+    '1.11.0',
+    {
+      kubeadmPackage: undefined,
+      apiServer: {},
+      kubeletFlags: [],
+      severalMasters: true,
+      deleteWaits: true,
+      rereadsManifests: true,
+    },
+  ],
   ['1.11.9', { cniPackage: '0.7.5' }],
   [
     '1.12.0',
@@ -272,7 +236,7 @@ export const MINORS = CHANGES.flatMap(([version]) =>
   version.endsWith('.0') ? [version.slice(0, -'.0'.length)] : [],
 );
 
-/** The supported range, for messages: "1.10.x to 1.31.x". */
+/** The supported range, for messages: "1.7.x to 1.31.x". */
 export const SUPPORTED_RANGE = `${MINORS[0] ?? ''}.x to ${MINORS.at(-1) ?? ''}.x`;
 
 const FULL_VERSION = /^(1\.(?:0|[1-9]\d?))\.(?:0|[1-9]\d{0,2})$/;
@@ -283,7 +247,12 @@ export function factsFor(version: string): VersionFacts | undefined {
   if (minor === undefined || !MINORS.includes(minor)) return undefined;
   const since = CHANGES.filter(([from]) => compareVersions(from, version) <= 0);
   return since.reduce<VersionFacts>(
-    (facts, [, { tags, ...changed }]) => ({ ...facts, ...changed, tags: { ...facts.tags, ...tags } }),
+    (facts, [, { tags, flannel, ...changed }]) => ({
+      ...facts,
+      ...changed,
+      tags: { ...facts.tags, ...tags },
+      flannel: { ...facts.flannel, ...flannel },
+    }),
     { ...OLDEST, minor, kubeletConfig: `kubelet-config-${minor}` },
   );
 }
@@ -297,4 +266,10 @@ export function compareVersions(one: string, other: string): number {
     if (difference !== 0) return difference;
   }
   return 0;
+}
+
+/** The version of the package with one of Kubernetes' programs, for a version of Kubernetes. */
+export function packageVersion(name: string, kubeVersion: string): string {
+  const { kubeadmPackage, kubectlPackage } = factsFor(kubeVersion) ?? {};
+  return { kubeadm: kubeadmPackage, kubectl: kubectlPackage }[name] ?? kubeVersion;
 }

@@ -110,7 +110,13 @@ describe('one thing wrong', () => {
   const cases: readonly (readonly [string, string, RegExp])[] = [
     ['KUBE_VERSION=v1.20.2', 'KUBE_VERSION', /not only a version/],
     ['KUBE_VERSION=1.20.2-0', 'KUBE_VERSION', /not only a version/],
-    ['KUBE_VERSION=1.9.11', 'KUBE_VERSION', /not a supported version/],
+    ['KUBE_VERSION=1.6.13', 'KUBE_VERSION', /not a supported version/],
+    ['KUBE_VERSION=1.9.6', 'KUBE_VERSION', /iptables of EL 7\.6/],
+    [
+      'KUBE_VERSION=1.9.11\nCONTAINER_RUNTIME=containerd',
+      'CONTAINER_RUNTIME',
+      /not supported by the kubelet 1\.9/,
+    ],
     ['KUBE_VERSION=1.20', 'KUBE_VERSION', /not a full version/],
     ['CLUSTER_DOMAIN=Cluster.local', 'CLUSTER_DOMAIN', /lower case/],
     ['CLUSTER_DNS=10.96.0.300', 'CLUSTER_DNS', /not an IPv4 address/],

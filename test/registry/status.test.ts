@@ -59,7 +59,7 @@ Available Packages
 kubelet.x86_64                      1.19.0-0                         kubernetes
 kubelet.x86_64                      1.20.2-0
                                                                      kubernetes-with-a-long-name
-kubelet.x86_64                      1.9.11-0                         kubernetes
+kubelet.x86_64                      1.6.13-0                         kubernetes
 kubelet.x86_64                      1.99.0-0                         kubernetes
 `;
 const DNF = `Available Packages

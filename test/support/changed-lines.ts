@@ -31,3 +31,14 @@ export function changedLines(before: string, after: string): readonly string[] {
   }
   return changed;
 }
+
+/** Texts by the names of their files. */
+export type Files = Readonly<Record<string, string>>;
+
+/** The lines that were removed and added, by file. */
+export function difference(before: Files, after: Files): string {
+  return Object.entries(after)
+    .map(([name, text]) => [name, changedLines(before[name] ?? '', text)] as const)
+    .flatMap(([name, lines]) => (lines.length === 0 ? [] : [`${name}:`, ...lines, '']))
+    .join('\n');
+}

@@ -4,9 +4,9 @@ import { compareVersions, DEFAULT_KUBE_VERSION, factsFor, MINORS } from '../../s
 describe('the facts of a version', () => {
   it('are there for every minor from the oldest to the newest, and for none beside them', () => {
     const numbers = MINORS.map(minor => Number(minor.slice(2)));
-    expect(numbers).toEqual(numbers.map((_, index) => 10 + index));
+    expect(numbers).toEqual(numbers.map((_, index) => 7 + index));
     expect(MINORS.map(minor => factsFor(`${minor}.14`)?.minor)).toEqual(MINORS);
-    expect(factsFor(`1.${10 + numbers.length}.0`)).toBeUndefined();
+    expect(factsFor(`1.${7 + numbers.length}.0`)).toBeUndefined();
   });
 
   // As `kubeadm config images list` of each shows it; 3.5.3 in 1.24.0 has known bugs.
@@ -82,7 +82,7 @@ describe('the facts of a version', () => {
     ]);
   });
 
-  it.each(['1.9.11', '2.20.2', 'v1.20.2', '1.20', '1.20.02', '1.20.2-rc.0', '', '1.20.2 ', '1.1e1.0'])(
+  it.each(['1.6.13', '2.20.2', 'v1.20.2', '1.20', '1.20.02', '1.20.2-rc.0', '', '1.20.2 ', '1.1e1.0'])(
     'are not there for %j',
     version => {
       expect(factsFor(version)).toBeUndefined();

@@ -13,6 +13,7 @@ export async function onlyOfKubeadm(
   host: HostReader,
   settings: Settings,
 ): Promise<readonly string[] | undefined> {
+  if (settings.facts.earlyKubeadm) return undefined;
   const version = await ask(host, 'kubeadm', ['version', '--output', 'short']);
   if (version.stdout.trim() !== `v${settings.facts.kubeadmPackage ?? settings.kubeVersion}`) return undefined;
   const { code, stdout } = await host.query({

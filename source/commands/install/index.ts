@@ -32,6 +32,7 @@ import { helmHome, tiller, tillerCertificates, tillerSecretStep, verifyTiller } 
 import { verifyCluster } from './steps/verify-cluster';
 import { verifyEtcd } from './steps/verify-etcd';
 import { loadBalancer, keepalived } from './steps/vip';
+import { vipObjects } from './steps/vip-objects';
 
 /** All steps of an installation, in order. Start reading here. */
 export function stages(settings: Settings, master: Master): readonly Stage[] {
@@ -146,7 +147,8 @@ function etcdSteps(settings: Settings, master: Master, images: Images) {
   const { etcdImages, etcdPki, configuration, pki } = images;
   // kubeadm's configuration marks the host on which the cluster begins.
   const created = after([etcdImages, configuration], etcdCreate(settings, master));
-  const runs = after([created, etcdPki], etcd(settings, master));
+  // Up to 1.9, the kubelet starts as that of the cluster, which needs its kubeconfig.
+  const runs = after([created, etcdPki, settings.facts.earlyKubeadm ? pki : []], etcd(settings, master));
   const final = after([runs], etcdFinal(settings, master));
   return {
     created,
@@ -186,8 +188,11 @@ function controlPlaneSteps(settings: Settings, master: Master, before: Images & 
 }
 
 function clientSteps(settings: Settings, master: Master, { init, lostObjects }: ControlPlane) {
-  const info = after([lostObjects], clusterInfo(master));
+  const isUnknown = settings.facts.earlyKubeadm && settings.vip !== undefined;
+  const vip = isUnknown ? after([lostObjects], vipObjects(settings, master)) : [];
+  const info = after([lostObjects, vip], clusterInfo(master));
   return {
+    vip,
     administrator: after([init], administrator(settings, master)),
     info,
     joinCommand: after([init, info], joinCommand(settings, master)),
@@ -211,7 +216,7 @@ function tillerSteps(
 ) {
   if (!settings.tiller) return { certificates: [], home: [], secret: [], deployed: [] };
   const certificates = after(prepared, tillerCertificates(settings));
-  const secret = after([certificates, init], tillerSecretStep(master));
+  const secret = after([certificates, init], tillerSecretStep(settings, master));
   return {
     certificates,
     home: after([certificates], helmHome(settings)),

@@ -22,6 +22,7 @@ import { swapsEnd } from '../install/steps/swap-job';
 import { verifyCluster } from '../install/steps/verify-cluster';
 import { verifyEtcd } from '../install/steps/verify-etcd';
 import { keepalived } from '../install/steps/vip';
+import { vipObjects } from '../install/steps/vip-objects';
 import { recordSteps, tellSteps } from '../readd';
 import { additionFor, inTurn, type Readd } from '../readd/plan';
 import { readdOut } from '../readd/steps/out';
@@ -31,7 +32,7 @@ import { readdKeepalived, readdTell } from '../readd/steps/tell';
 import type { Removal } from './plan';
 import { enroll } from './steps/enroll';
 import { forget, leaveEtcd } from './steps/leave';
-import { vipApiserver, vipCertificate, vipKubeconfigs, vipObjects, vipRecord } from './steps/vip';
+import { vipApiserver, vipCertificate, vipKubeconfigs, vipRecord } from './steps/vip';
 
 /**
  * Adds masters, in this order: store their files in the cluster; wait until their hosts have joined; update the cluster's

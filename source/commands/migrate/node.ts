@@ -64,9 +64,9 @@ export async function nodeSettings(host: HostReader, { words = [] }: Arguments):
     const wrong = 'is not a supported container runtime';
     return { problems: [{ ...problem, wrong, right: 'containerd, or docker to go back' }] };
   }
-  if (name === 'docker' && !settings.facts.dockershim) {
+  if (!(name === 'docker' ? settings.facts.dockershim : settings.facts.containerd)) {
     const wrong = `is not supported by the kubelet ${settings.facts.minor}`;
-    return { problems: [{ ...problem, wrong, right: 'containerd' }] };
+    return { problems: [{ ...problem, wrong, right: name === 'docker' ? 'containerd' : 'docker' }] };
   }
   return {
     settings: {

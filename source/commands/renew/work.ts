@@ -241,7 +241,7 @@ export function renewStages(renewal: Renewal): readonly Stage[] {
       id: 'end',
       title: 'End',
       steps: sequence(
-        tiller && !blocked ? tillerSecretStep(here) : [],
+        tiller && !blocked ? tillerSecretStep(settings, here) : [],
         blocked ? [] : endLease(renewal),
         renewEnd(renewal),
       ),

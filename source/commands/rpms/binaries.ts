@@ -4,7 +4,7 @@ import { chmod, copyFile, mkdir, open, readdir, readFile, rm, stat } from 'node:
 import { basename, dirname, join } from 'node:path';
 import type { HostReader } from '../../engine/host';
 import { ask, lines } from '../../hosts/ask';
-import { factsFor } from '../../versions/table';
+import { factsFor, packageVersion } from '../../versions/table';
 import { fits } from '../install/prepare/packages';
 import type { Found, Program, ProgramName } from './contents';
 
@@ -189,14 +189,16 @@ function pluginsFor(kubernetes = ''): { readonly pattern?: string; readonly best
 
 /** The version of one of Kubernetes' programs for a version of Kubernetes. */
 function programVersion(name: ProgramName, kubernetes: string | undefined): string | undefined {
-  return (name === 'kubeadm' ? factsFor(kubernetes ?? '')?.kubeadmPackage : undefined) ?? kubernetes;
+  return kubernetes && packageVersion(name, kubernetes);
 }
 
 /** Where a program can be downloaded. */
 function downloadOf(name: ProgramName, kubernetes?: string): string {
   if (name === 'loopback') {
-    const releases = 'https://github.com/containernetworking/plugins/releases/tag';
-    return `Download cni-plugins for linux and amd64 from ${releases}/v${pluginsFor(kubernetes).best}`;
+    const { best } = pluginsFor(kubernetes);
+    // The plugins have had a project of their own since 0.6.
+    const project = best.startsWith('0.5.') ? 'cni' : 'plugins';
+    return `Download cni-plugins for linux and amd64 from https://github.com/containernetworking/${project}/releases/tag/v${best}`;
   }
   if (name === 'crictl') {
     // It uses version 1 of the CRI, and v1alpha2 (cri-tools 1616f258): each runtime of EL7 has one of them.

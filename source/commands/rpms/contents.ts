@@ -1,4 +1,5 @@
 import { posix } from 'node:path';
+import { factsFor } from '../../versions/table';
 import type { Entry, Rpm } from './format';
 
 /** A program, with the version that it says. */
@@ -52,6 +53,8 @@ ExecStart=/usr/bin/kubelet $KUBELET_KUBECONFIG_ARGS $KUBELET_CONFIG_ARGS $KUBELE
  */
 export function packagesOf({ programs, plugins }: Found): readonly Rpm[] {
   const { kubelet, kubeadm, kubectl, loopback, crictl } = programs;
+  // kubeadm 1.9 refuses to join a host with docker if it finds crictl (RunJoinNodeChecks in cmd/kubeadm/app/preflight/checks.go).
+  const tools = factsFor(kubeadm.version)?.earlyKubeadm ? [] : ['cri-tools >= 1.11.0'];
   return [
     {
       ...packaged('kubelet', kubelet, 'https://kubernetes.io', 'The node agent of Kubernetes'),
@@ -68,7 +71,7 @@ export function packagesOf({ programs, plugins }: Found): readonly Rpm[] {
     },
     {
       ...packaged('kubeadm', kubeadm, 'https://kubernetes.io', 'Creates and joins Kubernetes clusters'),
-      requires: ['kubelet >= 1.6.0', 'kubectl >= 1.6.0', 'kubernetes-cni >= 0.6.0', 'cri-tools >= 1.11.0'],
+      requires: ['kubelet >= 1.6.0', 'kubectl >= 1.6.0', 'kubernetes-cni >= 0.5.1', ...tools],
       entries: [
         program('/usr/bin/kubeadm', kubeadm.path),
         file(`${UNITS}/kubelet.service.d/10-kubeadm.conf`, DROP_IN),

@@ -13,7 +13,7 @@ import { parseImage } from '../../../source/inputs/images';
 import { KUBE_IMAGES } from '../../../source/inputs/table';
 import { neededImages, usedImages } from '../../../source/registry/needed';
 import { publicImage } from '../../../source/registry/public';
-import { MINORS } from '../../../source/versions/table';
+import { factsFor, MINORS } from '../../../source/versions/table';
 import { list } from '../../../source/commands/images';
 import { onlyOfKubeadm } from '../../../source/commands/images/kubeadm';
 import type { ProcessContext } from '../../../source/commands/run/process-context';
@@ -65,7 +65,7 @@ it.each(MINORS)('the images of Kubernetes %s are those in its files', async mino
     { text: text('no'), vip: 'elb.lab', masters: ALL.join(), platform: 'aws' },
   ]) {
     // It can have only one master.
-    if (minor === '1.10' && 'masters' in told) continue;
+    if (!factsFor(`${minor}.14`)?.severalMasters && 'masters' in told) continue;
     const images = neededImages(await settingsOf(told));
     expect([...images].sort(), JSON.stringify(told)).toEqual([...new Set(await rendered(told))].sort());
   }

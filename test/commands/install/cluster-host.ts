@@ -62,8 +62,8 @@ export class ClusterHost extends FakeHost {
       .answer('systemctl is-active --quiet kubelet.service', { code: 3 })
       .answer(/^sh -c ! grep -q/, () => ({ code: Number(hasPod(this, 'etcd-init')) }))
       .answer(/^systemctl (re)?start kubelet\.service$/, () => this.#startKubelet())
-      .answer(/^kubeadm init phase certs all --config /, () => this.#certificates())
-      .answer(/^kubeadm init phase kubeconfig all --config /, () => this.#kubeconfigs())
+      .answer(/^kubeadm \w+ phase certs all --config /, () => this.#certificates())
+      .answer(/^kubeadm \w+ phase kubeconfig all --config /, () => this.#kubeconfigs())
       .answer(/^kubeadm init phase (?!certs|kubeconfig all)/, ({ args }) => this.#phase(args))
       .answer(/^kubectl .* (create|replace) --filename /, ({ args }) =>
         this.#give(args.at(-3) === 'create', args.at(-1) ?? ''),
@@ -101,7 +101,7 @@ export class ClusterHost extends FakeHost {
   }
 
   /** What kubeadm's configuration says of the endpoint and of the apiserver's names. */
-  #told(): { readonly endpoint?: string; readonly names: readonly string[] } {
+  protected told(): { readonly endpoint?: string; readonly names: readonly string[] } {
     const [, cluster] = fromYaml(this.text('/var/lib/kube-el7-install/kubeadm-init.yaml') ?? '') ?? [];
     const { controlPlaneEndpoint, apiServer } = cluster as {
       readonly controlPlaneEndpoint?: string;
@@ -151,10 +151,7 @@ export class ClusterHost extends FakeHost {
     }
     if (cert !== undefined || key !== undefined)
       return { code: 1, stderr: `failure loading ${name} certificate` };
-    const made = await makeCertificate(
-      spec(name, this.#told().names),
-      issuer === undefined ? {} : { issuer },
-    );
+    const made = await makeCertificate(spec(name, this.told().names), issuer === undefined ? {} : { issuer });
     this.put(`${PKI}/${name}.crt`, made.cert).put(`${PKI}/${name}.key`, made.key.reveal(), 0o600);
     return made;
   }
@@ -168,7 +165,7 @@ export class ClusterHost extends FakeHost {
       const certificate = base64(`${PKI}/apiserver-kubelet-client.crt`);
       const key = base64(`${PKI}/apiserver-kubelet-client.key`);
       const local = `${MASTER.address}:6443`;
-      const { endpoint = local } = this.#told();
+      const { endpoint = local } = this.told();
       const cluster = {
         server: `https://${['admin', 'kubelet'].includes(name) ? endpoint : local}`,
         'certificate-authority-data': base64(`${PKI}/ca.crt`),
@@ -187,7 +184,7 @@ export class ClusterHost extends FakeHost {
       if (manifest !== undefined && !passed.includes(check)) return { code: 1, stderr: `[ERROR ${check}]` };
     }
     if (!this.state.etcd) return { code: 1, stderr: '[ERROR ExternalEtcdVersion]: connection refused' };
-    if (this.#told().endpoint !== undefined && !this.hasVip())
+    if (this.told().endpoint !== undefined && !this.hasVip())
       return { code: 1, stderr: '[kubelet-check] timed out waiting for the condition' };
     this.put('/var/lib/kubelet/config.yaml', 'kind: KubeletConfiguration\n');
     for (const name of COMPONENTS) this.put(`/etc/kubernetes/manifests/${name}.yaml`, 'kind: Pod\n', 0o600);

@@ -169,7 +169,9 @@ export function podsOf(
     if (kind !== 'Deployment') return [];
     const made = pod(`${name}-7d8f-abcde`, networked, `${name}-7d8f-`);
     if (name !== 'coredns') return [made];
-    const second = JSON.stringify(objects.get(PATHS.coredns)).includes('topologyKey') ? 'master2' : 'master1';
+    const second = JSON.stringify(objects.get(PATHS.coredns) ?? {}).includes('topologyKey')
+      ? 'master2'
+      : 'master1';
     return ['master1', second].map(nodeName => ({ ...made, spec: { nodeName } }));
   });
   return [...made, ...manifests.map(name => pod(`${name}-master1`, true))];

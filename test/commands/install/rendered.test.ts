@@ -14,10 +14,13 @@ import type { KubeObject } from '../../../source/kubernetes/objects';
 import { tillerObjects } from '../../../source/kubernetes/tiller';
 import { fromYaml, toYaml } from '../../../source/kubernetes/yaml';
 import { useRuntime } from '../../../source/runtime';
-import { factsFor, MINORS } from '../../../source/versions/table';
+import { factsFor, MINORS as ALL } from '../../../source/versions/table';
 import { settings as settingsOf } from '../../inputs/told';
 import { unknownToApi } from '../../support/api-types';
-import { changedLines } from '../../support/changed-lines';
+import { difference, type Files } from '../../support/changed-lines';
+
+/** early-versions.test.ts has the others, which have other files. */
+const MINORS = ALL.filter(minor => factsFor(`${minor}.0`)?.earlyKubeadm === false);
 
 const OWN = { name: 'master1', address: '10.0.0.1' };
 const MASTERS = [
@@ -82,16 +85,6 @@ async function numberless(minor: string): Promise<Files> {
   return Object.fromEntries(
     files.map(([name, text]) => [name, text.replaceAll(versionOf(minor), 'VERSION')]),
   );
-}
-
-type Files = Readonly<Record<string, string>>;
-
-/** The lines that were removed and added, by file. */
-function difference(before: Files, after: Files): string {
-  return Object.entries(after)
-    .map(([name, text]) => [name, changedLines(before[name] ?? '', text)] as const)
-    .flatMap(([name, lines]) => (lines.length === 0 ? [] : [`${name}:`, ...lines, '']))
-    .join('\n');
 }
 
 describe.each(MINORS)('what is written for Kubernetes %s', minor => {

@@ -5,6 +5,7 @@ import { recoveryWork } from '../../../source/commands/readd/work';
 import { restoreStages } from '../../../source/commands/restore';
 import { attemptFor, progressOf } from '../../../source/commands/restore/attempt';
 import { findSources } from '../../../source/commands/restore/sources';
+import { restoreStop } from '../../../source/commands/restore/steps/restore-keep';
 import type { Arguments } from '../../../source/installer';
 import { toYaml } from '../../../source/kubernetes/yaml';
 import { configurationOf, recorded, recordOf } from '../readd/diagnosis/recorded';
@@ -197,4 +198,22 @@ describe('a restore that has replaced the data', () => {
     expect(await progressOf(host, { ...attempt, own: MEMBER })).toBe('untouched');
     expect(await progressOf(host, { ...attempt, own: `${MEMBER}.before-restore-x` })).toBe('replaced');
   });
+});
+
+it.each([
+  [true, 0],
+  [false, 1],
+])('a kubelet that reads manifests again (%s) has the stopped one moved %i times', async (rereads, times) => {
+  const host = master();
+  const { sources, known } = await findSources(host, host.record);
+  const [source] = sources;
+  if (source === undefined) throw new Error('no source');
+  const { settings } = host.record;
+  const record = {
+    ...host.record,
+    settings: { ...settings, facts: { ...settings.facts, rereadsManifests: rereads } },
+  };
+  const stop = restoreStop(record, await attemptFor(host, source, known, NOW));
+  const titles = stop.plan(await stop.probe(host)).map(change => ('title' in change ? change.title : ''));
+  expect(titles.filter(title => title === `Make the kubelet read ${APISERVER} again`)).toHaveLength(times);
 });

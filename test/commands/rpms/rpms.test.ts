@@ -191,7 +191,7 @@ describe('the packages', () => {
     ).toEqual([
       '',
       'cri-tools:',
-      'kubeadm: cri-tools >= 1.11.0, kubectl >= 1.6.0, kubelet >= 1.6.0, kubernetes-cni >= 0.6.0,',
+      'kubeadm: cri-tools >= 1.11.0, kubectl >= 1.6.0, kubelet >= 1.6.0, kubernetes-cni >= 0.5.1,',
       'kubectl:',
       'kubelet: conntrack, ebtables, ethtool, iproute, iptables >= 1.4.21, kubernetes-cni >= 0.8.7, socat, util-linux,',
       'kubernetes-cni: kubelet,',

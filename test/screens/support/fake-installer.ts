@@ -5,7 +5,8 @@ import type { Answers, Installer, Outcome, Plan, RunOptions } from '../../../sou
 import type { RegistryStatus } from '../../../source/registry/presence';
 import type { Diagnosis } from '../../../source/cluster/diagnosis';
 import type { Problem, Settings } from '../../../source/inputs/settings';
-import { DEFAULT_KUBE_VERSION, factsFor, type VersionFacts } from '../../../source/versions/table';
+import type { VersionFacts } from '../../../source/versions/facts';
+import { DEFAULT_KUBE_VERSION, factsFor } from '../../../source/versions/table';
 
 export type StreamName =
   | 'succeeded'

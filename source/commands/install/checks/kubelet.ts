@@ -2,7 +2,7 @@ import { check, fatal, warning, type Check, type Findings, orOk, refusing } from
 import type { HostReader } from '../../../engine/host';
 import { ask, readText, readUnit } from '../../../hosts/ask';
 import { parseEnvironmentFile } from '../../../hosts/environment-file';
-import { dropInsOf, KUBELET_ALONE } from '../../../hosts/paths';
+import { dropInsOf, KUBELET_ALONE, KUBELET_BY_FLAGS } from '../../../hosts/paths';
 import { amountOf } from '../../../inputs/fields';
 import { cardOf, assignedTo } from '../../../inputs/own-address';
 import type { Settings } from '../../../inputs/settings';
@@ -26,7 +26,7 @@ export function kubelet(settings: Settings): Check {
     const text = await readText(host, SYSCONFIG);
     const flags = readFlags(text);
     if (flags === undefined) {
-      return [unread(text), await otherCommand(host), refusing(openQuote().report)];
+      return [unread(text), await otherCommand(host, settings), refusing(openQuote().report)];
     }
     const wanted = wantedArguments(settings, (await runtime.info(host))?.cgroupDriver);
     const address = await knownBy(host, settings);
@@ -34,7 +34,7 @@ export function kubelet(settings: Settings): Check {
     return orOk(
       [
         unread(text),
-        await otherCommand(host),
+        await otherCommand(host, settings),
         (await readUnit(host, 'kubelet.service')).loaded === 'masked'
           ? fatal('kubelet.service is masked', 'systemctl unmask kubelet.service')
           : [],
@@ -125,11 +125,12 @@ const PARTS: readonly (readonly [variable: string, flag: string])[] = [
  * A drop-in that starts the kubelet in another way than 10-kubeadm.conf, such as the one from Kubernetes' instructions for an
  * external etcd, which `kubeadm reset` leaves. The last name counts, and /etc before the packages (systemd.unit(5)).
  */
-async function otherCommand(host: HostReader): Promise<Findings> {
+async function otherCommand(host: HostReader, { facts }: Settings): Promise<Findings> {
   const paths = ((await host.list(DROP_INS)) ?? [])
     .filter(name => name.endsWith('.conf') && name >= '10-kubeadm.conf')
     .map(name => `${DROP_INS}/${name}`)
-    .filter(path => path !== KUBELET_ALONE);
+    // Up to 1.9, the installer's own drop-in replaces the command of all before it.
+    .filter(path => path !== KUBELET_ALONE && (!facts.earlyKubeadm || path > KUBELET_BY_FLAGS));
   const commands = await Promise.all(
     paths.map(async path => {
       const text = (await readText(host, path)).replace(/\\\r?\n/g, ' ');

@@ -4,10 +4,10 @@ import { directory, remove, service, write } from '../../../engine/change';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
 import { readText, readUnit } from '../../../hosts/ask';
-import { CNI_NETWORKS, KUBELET_CONFIG, STATE } from '../../../hosts/paths';
+import { CNI_NETWORKS, KUBELET_CONFIG, STATE, KUBELET_CONF, KUBELET_BY_FLAGS } from '../../../hosts/paths';
 import type { Settings } from '../../../inputs/settings';
 import { platformHere } from '../../../inputs/vip';
-import { templateText } from '../../../kubernetes/yaml';
+import { templateText, fillTemplate } from '../../../kubernetes/yaml';
 import { runtime } from '../../../runtime';
 import {
   COMMENTS,
@@ -110,8 +110,13 @@ const HARDENED: Desired = write(
   0o644,
 );
 
+/** Up to 1.9, the kubelet has no configuration file, and the drop-in of kubeadm's package has a fixed DNS server and cgroup driver. */
+export function byFlags({ clusterDns, clusterDomain }: Settings): Desired {
+  return write(KUBELET_BY_FLAGS, fillTemplate('kubelet-flags.conf', { clusterDns, clusterDomain }), 0o644);
+}
+
 /**
- * The settings that every node needs before it joins, for kubelet 1.11 and later: KUBELET_EXTRA_ARGS in /etc/sysconfig/kubelet, which comes last on the command line and so overrides kubeadm's flags and the cluster's KubeletConfiguration.
+ * The settings that every node needs before it joins: KUBELET_EXTRA_ARGS in /etc/sysconfig/kubelet, which comes last on the command line and so overrides kubeadm's flags and the cluster's KubeletConfiguration.
  * The cluster DNS comes to each node with that KubeletConfiguration. The service is only enabled: without kubeadm's configuration, it could not start.
  */
 export function kubelet(settings: Settings): Step {
@@ -135,6 +140,7 @@ export function kubelet(settings: Settings): Step {
         ),
         write(DROP_IN, DROP_IN_TEXT, 0o644),
         ...kubeletAddress(settings),
+        ...(settings.facts.earlyKubeadm ? [byFlags(settings)] : []),
         ...joinedKubelet,
         ...(settings.hardened ? [HARDENED] : []),
         (await platformHere(host)).name === 'aws'
@@ -185,5 +191,6 @@ async function runningArguments(host: HostReader, pid: number): Promise<readonly
   const found = (await readText(host, `/proc/${pid}/cmdline`))
     .split('\0')
     .filter(argument => argument !== '');
-  return found.includes('--config=/var/lib/kubelet/config.yaml') ? found : [];
+  const ofCluster = [`--config=${KUBELET_CONFIG}`, `--kubeconfig=${KUBELET_CONF}`];
+  return ofCluster.some(argument => found.includes(argument)) ? found : [];
 }

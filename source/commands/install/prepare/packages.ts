@@ -6,7 +6,7 @@ import { ask, lines, present, readText } from '../../../hosts/ask';
 import { UNIT_FOLDERS } from '../../../hosts/paths';
 import type { Settings } from '../../../inputs/settings';
 import { runtime } from '../../../runtime';
-import { compareVersions } from '../../../versions/table';
+import { compareVersions, packageVersion } from '../../../versions/table';
 import { withFix } from '../checks/complaints';
 
 /** The program of the package kubernetes-cni that flannel needs without its own plugin image. */
@@ -93,7 +93,7 @@ export function wantedPackages(settings: Settings, installed: Installed): Wanted
     install.push(runtime.package);
   const pinned: (readonly [string, string])[] = KUBE_PACKAGES.map(name => [
     name,
-    (name === 'kubeadm' ? settings.facts.kubeadmPackage : undefined) ?? settings.kubeVersion,
+    packageVersion(name, settings.kubeVersion),
   ]);
   if (!settings.facts.flannel.cniPluginImage && !installed.flannelProgram) {
     pinned.push(['kubernetes-cni', settings.facts.cniPackage]);

@@ -51,7 +51,7 @@ interface Observed {
   /** The files that start the kubelet without a cluster. */
   readonly alone: readonly Desired[];
   readonly dropIn: boolean;
-  /** kubeadm has configured the kubelet, which then runs static pods by itself. */
+  /** kubeadm has configured the kubelet, or it needs only flags: then it runs static pods by itself. */
   readonly configured: boolean;
 }
 
@@ -72,7 +72,7 @@ export function etcd(settings: Settings, master: Master): Step {
         difference(host, desired),
         host.stat(KUBELET_ALONE),
         cgroupDriver(host),
-        isConfigured(host),
+        settings.facts.earlyKubeadm || isConfigured(host),
         isMet(host, condition),
         memberFault(host, settings, master),
       ]);

@@ -1,6 +1,7 @@
 import { randomInt } from 'node:crypto';
 import { difference, onlyRoot, desiredStep } from '../../../changes/desired';
 import { apiAccess } from '../../../cluster/access';
+import { readConfiguration, word } from '../../../cluster/configuration';
 import { run, type Change, remove, write } from '../../../engine/change';
 import { sha256 } from '../../../engine/digest';
 import type { HostReader } from '../../../engine/host';
@@ -14,15 +15,28 @@ import {
   ADMIN_CONF,
   CLUSTER_CA,
   JOIN_WORKER,
+  APISERVER_MANIFEST,
 } from '../../../hosts/paths';
 import { BOOTSTRAP_TOKEN_FORM } from '../../../inputs/fields';
 import type { Master } from '../../../inputs/master';
 import type { Settings } from '../../../inputs/settings';
-import { askApi, items, type Metadata, patchObject, type ApiAnswer, dataIn } from '../../../kubernetes/api';
+import {
+  askApi,
+  items,
+  type Metadata,
+  patchObject,
+  type ApiAnswer,
+  dataIn,
+  kubectl,
+  KUBECTL_TIMEOUT_MS,
+  WHILE_UNANSWERED,
+} from '../../../kubernetes/api';
 import { endpointHost } from '../../../kubernetes/endpoint';
 import { CLUSTER_INFO_MAP, kubeadmConfig, phaseCommand } from '../../../kubernetes/kubeadm-config';
 import { kubeconfigServer, clusterInfoSignature, signatureKey } from '../../../kubernetes/kubeconfig';
+import { toYaml } from '../../../kubernetes/yaml';
 import { parseCertificate } from '../../../pki/read';
+import { factsFor } from '../../../versions/table';
 import { cgroupDriver, withToken } from './kubeadm-config';
 
 const ALPHABET = 'abcdefghijklmnopqrstuvwxyz0123456789';
@@ -38,7 +52,7 @@ export function bootstrapToken(settings: Settings): Step {
       const [bytes, stat, begun] = await Promise.all([
         host.read(BOOTSTRAP_TOKEN),
         host.stat(BOOTSTRAP_TOKEN),
-        host.stat(KUBELET_CONFIG),
+        host.stat(settings.facts.earlyKubeadm ? APISERVER_MANIFEST : KUBELET_CONFIG),
       ]);
       const usable = BOOTSTRAP_TOKEN_FORM.test(bytes?.toString('utf8') ?? '');
       // A new token has no effect on a cluster that was started with another one.
@@ -63,6 +77,7 @@ export function newToken(): Secret {
 const CONFIG = `${STATE}/kubeadm-token.yaml`;
 /** A token must not expire while a worker is being set up. */
 const LEAST_LEFT_MS = 60 * 60_000;
+const DAY_MS = 24 * 60 * 60_000;
 
 interface TokenSecret {
   readonly metadata: Metadata;
@@ -81,6 +96,7 @@ export function joinToken(settings: Settings, master: Master): Step {
     },
     plan: ({ valid, template }): readonly Change[] => {
       if (valid) return [];
+      if (settings.facts.earlyKubeadm) return [write(JOIN_TOKEN, token, 0o600), storeToken(token)];
       return [
         write(JOIN_TOKEN, token, 0o600),
         write(CONFIG, withToken(template, JOIN_TOKEN), 0o600),
@@ -93,6 +109,31 @@ export function joinToken(settings: Settings, master: Master): Step {
       ];
     },
   });
+}
+
+/** Creates the token's Secret ("Authenticating with Bootstrap Tokens"): kubeadm 1.8 takes a token only as an argument. */
+function storeToken(token: Secret): Change {
+  const expiration = new Date(Date.now() + DAY_MS).toISOString().replace(/\.\d+/, '');
+  const input = token.derive(text => {
+    const [id = '', secret = ''] = text.split('.');
+    return toYaml({
+      apiVersion: 'v1',
+      kind: 'Secret',
+      metadata: { name: `bootstrap-token-${id}`, namespace: 'kube-system' },
+      type: 'bootstrap.kubernetes.io/token',
+      stringData: {
+        'token-id': id,
+        'token-secret': secret,
+        expiration,
+        'usage-bootstrap-authentication': 'true',
+        'usage-bootstrap-signing': 'true',
+        'auth-extra-groups': 'system:bootstrappers:kubeadm:default-node-token',
+      },
+    });
+  });
+  const command = { ...kubectl('create', '--filename', '-'), input };
+  const more = { retry: WHILE_UNANSWERED, already: 'AlreadyExists' };
+  return run('Store the new token in the cluster', command, KUBECTL_TIMEOUT_MS, more);
 }
 
 async function isValid(host: HostReader, master: Master): Promise<boolean> {
@@ -128,6 +169,11 @@ export function joinLine(endpoint: string, token: string, hash: string): string 
 
 /** The endpoint for joining nodes: from the cluster's kubeconfig, if there is one, so that the VIP is not needed again to get the command. */
 export async function joinEndpoint(host: HostReader, settings: Settings, master: Master): Promise<string> {
+  // Up to 1.9, that kubeconfig has the master's own address, and only the record has the VIP.
+  const recorded = await readConfiguration(host);
+  const vip = word(recorded?.controlPlaneEndpoint);
+  if (vip !== undefined && factsFor(word(recorded?.kubernetesVersion)?.slice(1) ?? '')?.earlyKubeadm)
+    return vip;
   const text = (await host.read(ADMIN_CONF))?.toString('utf8') ?? '';
   return kubeconfigServer(text)?.replace(/^https:\/\//, '') ?? endpointHost(settings, master);
 }

@@ -36,7 +36,7 @@ export interface KubeadmFiles {
 }
 
 const SIGNED = ['apiserver', 'apiserver-kubelet-client'];
-/** The kubeconfigs that may use the master's own apiserver: kubeadm does so since 1.20, and both work. */
+/** The kubeconfigs that may use the master's own apiserver: kubeadm does so since 1.20, and both work. Up to 1.9, it knows no VIP, so all do. */
 const KUBECONFIGS = [
   { name: 'admin', local: false },
   { name: 'kubelet', local: false },
@@ -70,7 +70,7 @@ export async function readKubeadmFiles(
   const endpoint = apiEndpoint(settings, master);
   const kubeconfigs = await Promise.all(
     KUBECONFIGS.map(async ({ name, local, optional }) => {
-      const servers = local ? [endpoint, localEndpoint(master)] : [endpoint];
+      const servers = local || settings.facts.earlyKubeadm ? [endpoint, localEndpoint(master)] : [endpoint];
       const file = await readKubeconfig(host, `/etc/kubernetes/${name}.conf`, ca.certificate, servers);
       return optional === true && file.state === 'absent' ? [] : [file];
     }),

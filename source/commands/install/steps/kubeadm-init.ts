@@ -10,10 +10,12 @@ import { isFinished } from '../../../hosts/ask';
 import { STATE, KUBEADM_CONFIG, KUBELET_CONFIG, STATIC_PODS, CONTROL_PLANE } from '../../../hosts/paths';
 import type { Master } from '../../../inputs/master';
 import type { Settings } from '../../../inputs/settings';
+import { kubectl, runKubectl, WHILE_UNANSWERED } from '../../../kubernetes/api';
 import { CRI_ANNOTATION, kubeadmConfig, KUBE_DNS, phaseCommand } from '../../../kubernetes/kubeadm-config';
 import { unmadeObjects } from '../../../kubernetes/lost-objects';
 import { askNode } from '../../../kubernetes/master-node';
-import { fromYaml } from '../../../kubernetes/yaml';
+import { corednsObjects } from '../../../kubernetes/own-coredns';
+import { fromYaml, toYaml } from '../../../kubernetes/yaml';
 import { clusterAt } from '../checks/probe-tcp';
 import { cgroupDriver, withToken } from './kubeadm-config';
 
@@ -21,8 +23,14 @@ import { cgroupDriver, withToken } from './kubeadm-config';
 export const PHASE_CONFIG = `${STATE}/kubeadm-phase.yaml`;
 const TIMEOUT_MS = 5 * 60_000;
 
-/** Runs only one phase of `kubeadm init`. */
-export function kubeadmPhase({ facts }: Settings, title: string, words: readonly string[]): Change {
+/** Runs only one phase of `kubeadm init`, or what takes its place in kubeadm 1.8 and 1.9. */
+export function kubeadmPhase(settings: Settings, title: string, words: readonly string[]): Change {
+  const { facts } = settings;
+  if (facts.earlyKubeadm && words.includes('kubelet-start')) return service('restart', 'kubelet.service');
+  if (facts.earlyKubeadm && words.includes('coredns')) {
+    const command = { ...kubectl('apply', '--filename', '-'), input: toYaml(...corednsObjects(settings)) };
+    return run(title, command, TIMEOUT_MS, { retry: WHILE_UNANSWERED });
+  }
   return run(title, [...phaseCommand(facts, ...words), '--config', PHASE_CONFIG], TIMEOUT_MS);
 }
 
@@ -77,13 +85,13 @@ export function kubeadmInit(settings: Settings, master: Master): Step {
     title: 'Initialize the control plane',
     probe: async host => {
       const [local, finished, found, configuration] = await Promise.all([
-        readLocal(host),
+        readLocal(host, settings),
         isFinished(host),
         readKubeadmObjects(host, settings, master),
         phaseConfiguration(host, settings, master),
       ]);
       const missing = found && unmadeObjects(found, settings);
-      const isFirst = !finished && local.absent.length === FILES.length;
+      const isFirst = !finished && local.absent.length === filesOf(settings).length;
       const rival = isFirst ? await rivalOf(host, settings) : undefined;
       return { ...local, finished: finished || found?.networked === true, missing, configuration, rival };
     },
@@ -105,7 +113,8 @@ async function rivalOf(host: HostReader, { others }: Settings): Promise<string |
   return others[at] && `${others[at].hostname} (${found[at]})`;
 }
 
-function plan(observed: Observed, master: Master, { timings, facts }: Settings): readonly Change[] {
+function plan(observed: Observed, master: Master, settings: Settings): readonly Change[] {
+  const { timings, facts } = settings;
   const { broken, absent, missing, rival } = observed;
   if (rival !== undefined) {
     throw new Failure({
@@ -117,13 +126,25 @@ function plan(observed: Observed, master: Master, { timings, facts }: Settings):
   const timeoutMs = timings.controlPlaneSeconds * 1000 + BESIDE_MS;
   if (broken.length === 0 && missing?.length === 0) return [];
   // Whether an earlier kubeadm got far enough for its own checks to fail on its files.
-  const begun = absent.length < FILES.length;
+  const begun = absent.length < filesOf(settings).length;
+  const ignored = [...PASSED, ...(begun ? traces : [])];
   const passing = [
-    `--ignore-preflight-errors=${[...PASSED, ...(begun ? traces : [])].join(',')}`,
+    // kubeadm 1.8 cannot ignore single checks, and 1.9 at first not with a configuration file.
+    facts.earlyKubeadm ? '--skip-preflight-checks' : `--ignore-preflight-errors=${ignored.join(',')}`,
     // kubeadm would read the version of the CoreDNS that it has created, and fails if it does not know that, or if its pods do not run yet (1.17 to 1.19.0).
     ...(missing?.includes(KUBE_DNS) === false && !facts.oldKubeadm ? ['--skip-phases=addon/coredns'] : []),
   ];
-  return [...broken.map(remove), init(begun, passing, timeoutMs), awaitApi(master)];
+  const dns = facts.earlyKubeadm ? replaceKubeDns(settings) : [];
+  return [...broken.map(remove), init(begun, passing, timeoutMs), ...dns, awaitApi(master)];
+}
+
+/** Before the node has a network, so that kube-dns never starts, and its images are never pulled. */
+function replaceKubeDns(settings: Settings): readonly Change[] {
+  const words = ['delete', 'deployment', 'kube-dns', '--namespace', 'kube-system', '--ignore-not-found'];
+  return [
+    runKubectl("Delete kubeadm's kube-dns", words),
+    kubeadmPhase(settings, 'Deploy CoreDNS in its place', ['addon', 'coredns']),
+  ];
 }
 
 function planFinished(
@@ -131,7 +152,7 @@ function planFinished(
   master: Master,
   settings: Settings,
 ): readonly Change[] {
-  const lost = FILES.filter(path => broken.includes(path) || absent.includes(path));
+  const lost = filesOf(settings).filter(path => broken.includes(path) || absent.includes(path));
   if (lost.length === 0 && missing !== undefined) return [];
   return [
     ...broken.map(remove),
@@ -180,12 +201,16 @@ const PHASES: ReadonlyMap<string, readonly string[]> = new Map<string, readonly 
   ),
   [KUBELET_CONFIG, ['kubelet-start']],
 ]);
-const FILES = [...PHASES.keys()];
 
-async function readLocal(host: HostReader): Promise<Pick<Observed, 'broken' | 'absent'>> {
-  const texts = await Promise.all(FILES.map(path => host.read(path)));
-  const absent = FILES.filter((_, index) => texts[index] === undefined);
-  const broken = FILES.filter((_, index) => {
+function filesOf({ facts }: Settings): readonly string[] {
+  return [...PHASES.keys()].filter(path => !facts.earlyKubeadm || path !== KUBELET_CONFIG);
+}
+
+async function readLocal(host: HostReader, settings: Settings): Promise<Pick<Observed, 'broken' | 'absent'>> {
+  const files = filesOf(settings);
+  const texts = await Promise.all(files.map(path => host.read(path)));
+  const absent = files.filter((_, index) => texts[index] === undefined);
+  const broken = files.filter((_, index) => {
     const text = texts[index]?.toString('utf8');
     return text !== undefined && !isObject(text);
   });

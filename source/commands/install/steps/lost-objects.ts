@@ -88,10 +88,10 @@ function mend(
       return [
         ...registerAgain(),
         until(nodeReady(apiAccess(master), master.hostname), NODE_TIMEOUT_MS),
-        kubeadmPhase(settings, `Label and taint ${what}`, ['mark-control-plane']),
+        ...mark(settings, `Label and taint ${what}`, master, settings.facts.masterTaints),
       ];
     case 'labels':
-      return [kubeadmPhase(settings, `Restore ${what}`, ['mark-control-plane'])];
+      return mark(settings, `Restore ${what}`, master, []);
     case 'cluster-info': {
       const template = toYaml(clusterInfoObject(settings, master));
       const ca = { path: CLUSTER_CA.certPath, encoding: 'base64', secret: false } as const;
@@ -104,6 +104,23 @@ function mend(
     default:
       return byPhase(settings, what, remedy, found);
   }
+}
+
+/** Marks a node as a master. kubeadm 1.8 and 1.9 take different arguments for that, and always set the taint. */
+function mark(settings: Settings, title: string, { hostname }: Master, taints: readonly string[]) {
+  if (!settings.facts.earlyKubeadm) return [kubeadmPhase(settings, title, ['mark-control-plane'])];
+  const set = (verb: string, words: readonly string[]): readonly Change[] =>
+    words.length === 0 ? [] : [runKubectl(title, [verb, 'node', hostname, '--overwrite', ...words])];
+  return [
+    ...set(
+      'taint',
+      taints.map(key => `${key}=:NoSchedule`),
+    ),
+    ...set(
+      'label',
+      settings.facts.masterLabels.map(key => `${key}=`),
+    ),
+  ];
 }
 
 /** Created, never updated: another program may have been faster. */

@@ -98,7 +98,9 @@ export function withoutToken(text: string): string {
   const documents = (fromYaml(text) ?? []) as readonly Readonly<Record<string, unknown>>[];
   return toYaml(
     ...documents.map(document =>
-      Object.fromEntries(Object.entries(document).filter(([field]) => field !== 'bootstrapTokens')),
+      Object.fromEntries(
+        Object.entries(document).filter(([field]) => !['bootstrapTokens', 'token'].includes(field)),
+      ),
     ),
   );
 }

@@ -56,7 +56,7 @@ const KEYS = Object.keys(FILES) as readonly Key[];
 type LiveSecret = 'same' | 'other' | 'copied' | 'absent';
 
 /** The Secret with tiller's certificate. */
-export function tillerSecretStep(master: Master): Step {
+export function tillerSecretStep({ facts }: Settings, master: Master): Step {
   const template = tillerSecret({ 'tls.crt': '{{certificate}}', 'tls.key': '{{key}}', 'ca.crt': '{{ca}}' });
   const place = (path: string, secret: boolean) => ({ path, encoding: 'base64', secret }) as const;
   const files = {
@@ -71,14 +71,17 @@ export function tillerSecretStep(master: Master): Step {
     plan: live => [
       ...(live === 'same' ? [] : [storeSecret("Store tiller's certificate", master, template, files)]),
       // tiller reads its certificate only at its start.
-      ...(live === 'other' ? [restart] : []),
+      ...(live === 'other' ? [restart(facts)] : []),
     ],
   });
 }
 
-const restart = runKubectl('Restart tiller with its new certificate', [
-  ...['delete', 'pods', '--namespace', 'kube-system', '--selector', 'app=helm,name=tiller', '--wait=false'],
-]);
+function restart({ deleteWaits }: Settings['facts']): Change {
+  return runKubectl('Restart tiller with its new certificate', [
+    ...['delete', 'pods', '--namespace', 'kube-system', '--selector', 'app=helm,name=tiller'],
+    ...(deleteWaits ? ['--wait=false'] : []),
+  ]);
+}
 
 async function compare(host: HostReader, master: Master, path: string): Promise<LiveSecret> {
   const [answer, ...contents] = await Promise.all([

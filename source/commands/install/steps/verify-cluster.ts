@@ -16,6 +16,7 @@ import { COREDNS, PROXY } from '../../../kubernetes/kubeadm-config';
 import { masterReport, nodeReady, nodeShows } from '../../../kubernetes/master-node';
 import { MASTERS_DAEMON } from '../../../kubernetes/master-objects';
 import { podsRun, type Workload } from '../../../kubernetes/pods-run';
+import { served } from '../../../kubernetes/served';
 
 const READY_TIMEOUT_MS = 15 * 60_000;
 
@@ -25,7 +26,7 @@ export function verifyCluster(settings: Settings, master: Master): Step {
     id: 'verify-cluster',
     title: 'Verify the cluster',
     probe: async host => {
-      return unmet(host, conditionsOf(settings, master, await deployed(host, master)));
+      return unmet(host, conditionsOf(settings, master, await deployed(host, settings, master)));
     },
     plan: lacking => lacking.map(condition => until(condition, READY_TIMEOUT_MS)),
     diagnose: async (host, failure) =>
@@ -49,11 +50,11 @@ interface Addon {
   readonly status?: { readonly desiredNumberScheduled?: number; readonly observedGeneration?: number };
 }
 
-async function deployed(host: HostReader, master: Master): Promise<Deployed> {
+async function deployed(host: HostReader, { facts }: Settings, master: Master): Promise<Deployed> {
   const placement = readPlacement(host, apiAccess(master));
   const [coredns, proxy] = await Promise.all(
     [COREDNS, PROXY].map(async path => {
-      const answer = await askApi(host, apiAccess(master), path);
+      const answer = await askApi(host, apiAccess(master), served(facts, path));
       if (answer.kind !== 'found') return answer.kind === 'silent';
       const { metadata, spec, status } = answer.body as Addon;
       // As in Calico's documentation, "Enable the eBPF data plane", for kube-proxy.

@@ -1,24 +1,17 @@
 import { desiredStep, type Desired, rewriteStep } from '../../../changes/desired';
-import { apiAccess } from '../../../cluster/access';
-import { CONFIGURATION_KEYS } from '../../../cluster/configuration';
 import { endpointHealthy, silentEndpoint } from '../../../cluster/etcd-health';
 import { withVip } from '../../../cluster/lineup';
 import { isMet } from '../../../engine/ask';
 import { until, write, service } from '../../../engine/change';
-import { Failure } from '../../../engine/failure';
-import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
 import { readText } from '../../../hosts/ask';
 import { ADMIN_CONF, APISERVER_MANIFEST, KUBEADM_CONFIG, KUBELET_CONF, PKI } from '../../../hosts/paths';
 import type { Master } from '../../../inputs/master';
 import type { Settings } from '../../../inputs/settings';
-import { patchObject, askApi } from '../../../kubernetes/api';
 import { apiEndpoint } from '../../../kubernetes/endpoint';
-import { CLUSTER_INFO_MAP, KUBEADM_CONFIG_MAP, PROXY, PROXY_MAP } from '../../../kubernetes/kubeadm-config';
 import { withServer } from '../../../kubernetes/kubeconfig';
 import { markOf, withMark } from '../../../kubernetes/renewal-mark';
 import { apiserverCertificate } from '../../install/steps/cluster-certificates';
-import { objectTitle } from '../../install/steps/manifest';
 import { podRestarted } from '../../install/steps/master-condition';
 import { POD_TIMEOUT_MS } from '../../renew/steps/control-plane';
 
@@ -79,51 +72,4 @@ export function vipRecord(settings: Settings, here: Master): Step {
   return rewriteStep({ id: 'vip-record', title: 'Record the VIP' }, [KUBEADM_CONFIG], text =>
     withVip(text, settings, here),
   );
-}
-
-/** The path of an object of the API, and a change to it. */
-type Patch = readonly [path: string, patch: object];
-
-/** Writes the VIP to the objects from which nodes read it. kube-proxy reads it at its start, so its pods are replaced, one node after the other. */
-export function vipObjects(settings: Settings, here: Master): Step {
-  return step({
-    id: 'vip-objects',
-    title: "Write the VIP to the cluster's configuration",
-    probe: host => patchesOf(host, settings, here),
-    plan: patches =>
-      patches.map(([path, patch]) => patchObject(`Write the VIP to ${objectTitle(path)}`, path, patch)),
-  });
-}
-
-async function patchesOf(host: HostReader, settings: Settings, here: Master): Promise<readonly Patch[]> {
-  const server = apiEndpoint(settings, here);
-  const served = (text: string): string => withServer(text, server);
-  const texts = [
-    ...CONFIGURATION_KEYS.map(
-      key => [KUBEADM_CONFIG_MAP, key, (text: string) => withVip(text, settings, here)] as const,
-    ),
-    [CLUSTER_INFO_MAP, 'kubeconfig', served],
-    [PROXY_MAP, 'kubeconfig.conf', served],
-  ] as const;
-  const maps = texts.map(async ([path, key, change]): Promise<readonly Patch[]> => {
-    const { data } = (await objectAt(host, here, path)) as { readonly data?: Record<string, string> };
-    const text = data?.[key] ?? '';
-    return change(text) === text ? [] : [[path, { data: { [key]: change(text) } }]];
-  });
-  const { spec } = (await objectAt(host, here, PROXY)) as { readonly spec?: object };
-  const annotations = { 'kube-el7-install/endpoint': server };
-  const patch = { spec: { template: { metadata: { annotations } } } };
-  const isCurrent = JSON.stringify(spec ?? annotations).includes(JSON.stringify(annotations).slice(1, -1));
-  return [...(await Promise.all(maps)).flat(), ...(isCurrent ? [] : [[PROXY, patch] as const])];
-}
-
-/** Without fields if it does not exist, as where another program replaces kube-proxy. */
-async function objectAt(host: HostReader, here: Master, path: string): Promise<object> {
-  const answer = await askApi(host, apiAccess(here), path);
-  if (answer.kind !== 'silent') return answer.kind === 'found' ? (answer.body as object) : {};
-  throw new Failure({
-    code: 'cluster-silent',
-    message: `The apiserver on ${here.hostname} does not answer: ${answer.reason}.`,
-    hint: 'Check its container, and run the same command again.',
-  });
 }

@@ -160,6 +160,7 @@ export function restoreStop(record: ClusterRecord, attempt: Attempt): Step {
       return [
         intended && hide.length > 0 ? awaitAlone(record.here) : [],
         waits,
+        record.settings.facts.rereadsManifests ? [] : observed.controlPlane.flatMap(forgotten),
         hide,
         observed.kubelet ? [] : service('start', 'kubelet.service'),
         AWAIT_STOPPED,
@@ -184,6 +185,13 @@ async function look(host: HostReader, record: ClusterRecord, attempt: Attempt): 
     listening: ports.code !== 0,
     kubelet,
   };
+}
+
+/** Up to 1.10, the kubelet keeps the pod of a manifest that has become invalid until the file is moved (pkg/kubelet/config/file_linux.go). */
+function forgotten({ path, text }: Observed['controlPlane'][number]): readonly Change[] {
+  const script = 'mv -T "$1" "$2" && mv -T "$2" "$1"';
+  const words = ['sh', '-c', script, 'sh', path, path.replace(/[^/]+$/, '.$&')];
+  return text === undefined ? [] : [run(`Make the kubelet read ${path} again`, words, 30_000)];
 }
 
 /** One rename: the DaemonSet kube-el7-install-masters always sees either the manifest or its hidden form. */

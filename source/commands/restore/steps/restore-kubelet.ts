@@ -13,7 +13,8 @@ export function restoreKubelet({ settings, here }: ClusterRecord): Step {
     id: 'restore-kubelet',
     title: 'Configure the kubelet',
     probe: async host => {
-      const found = await Promise.all([KUBELET_CONF, KUBELET_CONFIG].map(path => host.stat(path)));
+      const needed = [KUBELET_CONF, ...(settings.facts.earlyKubeadm ? [] : [KUBELET_CONFIG])];
+      const found = await Promise.all(needed.map(path => host.stat(path)));
       return found.includes(undefined) ? { driver: await cgroupDriver(host) } : undefined;
     },
     plan: lacking =>

@@ -10,6 +10,7 @@ import { FLANNEL_DAEMON } from '../../../kubernetes/flannel';
 import { CLUSTER_INFO_MAP, COREDNS, PROXY } from '../../../kubernetes/kubeadm-config';
 import { trustedCas, withTrust } from '../../../kubernetes/kubeconfig';
 import { MASTERS_DAEMON_PATH } from '../../../kubernetes/master-objects';
+import { served } from '../../../kubernetes/served';
 import { objectTitle } from '../../install/steps/manifest';
 import { awaitAll, POD_TIMEOUT_MS } from '../../renew/steps/control-plane';
 import type { Rotation } from '../rotation';
@@ -73,7 +74,7 @@ async function clusterInfoPatch(host: HostReader, { here }: Rotation, ca: Buffer
 function workloadsOf({ settings: { facts } }: Rotation): readonly string[] {
   const flannel = `/apis/apps/v1/namespaces/${facts.flannel.namespace}/daemonsets/${FLANNEL_DAEMON.name}`;
   const tiller = COREDNS.replace(/coredns$/, 'tiller-deploy');
-  return [PROXY, flannel, COREDNS, MASTERS_DAEMON_PATH, tiller];
+  return [PROXY, flannel, COREDNS, MASTERS_DAEMON_PATH, tiller].map(path => served(facts, path));
 }
 
 interface Workload {

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { kubelet } from '../../../../source/commands/install/checks/kubelet';
+import { KUBELET_BY_FLAGS } from '../../../../source/hosts/paths';
 import { factsFor } from '../../../../source/versions/table';
 import { El7, settingsWith } from '../prepare/el7';
 import { found } from './found';
@@ -157,6 +158,15 @@ describe("the kubelet's flags", () => {
     const [finding, ...others] = await found(check, withFile('').put(`${DROP_INS}/${name}`, text));
     expect(finding).toMatchObject({ level: 'fatal', message: expect.stringMatching(missing) as string });
     expect(others).toEqual([]);
+  });
+
+  it("are those of the installer's drop-in up to 1.9, unless a later one starts it otherwise", async () => {
+    const early = kubelet({ ...settings, facts: { ...settings.facts, earlyKubeadm: true } });
+    const text = '[Service]\nExecStart=\nExecStart=/usr/bin/kubelet $KUBELET_EXTRA_ARGS\n';
+    const host = withFile('').put(`${DROP_INS}/10-kubeadm.conf`, text).put(KUBELET_BY_FLAGS, text);
+    expect((await found(early, host)).map(({ level }) => level)).toEqual(['ok']);
+    host.put(`${DROP_INS}/20-site.conf`, text);
+    expect((await found(early, host)).map(({ level }) => level)).toEqual(['fatal']);
   });
 
   it.each([

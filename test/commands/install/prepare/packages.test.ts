@@ -40,13 +40,14 @@ describe('packages', () => {
     expect(await step.diagnose?.(host, other)).toBe(other);
   });
 
-  it('installs 1.10 with a later kubeadm', async () => {
+  it.each([
+    ['1.7.16', 'kubeadm-1.8.15 kubectl-1.8.15 kubernetes-cni-0.5.1'],
+    ['1.10.13', 'kubeadm-1.11.8 kubectl-1.10.13 kubernetes-cni-0.6.0'],
+  ])('installs %s with a later kubeadm', async (version, others) => {
     const host = new El7();
-    const text = 'KUBE_VERSION=1.10.13\nDOCKER_REGISTRY=10.0.0.5:5000\n';
+    const text = `KUBE_VERSION=${version}\nDOCKER_REGISTRY=10.0.0.5:5000\n`;
     await apply(packages(await settingsOf({ text })), host);
-    expect(yum(host).join()).toMatch(
-      / kubelet-1\.10\.13 kubeadm-1\.11\.8 kubectl-1\.10\.13 kubernetes-cni-0\.6\.0$/,
-    );
+    expect(yum(host).join().split(' ').slice(-4).join(' ')).toBe(`kubelet-${version} ${others}`);
   });
 
   it('leaves docker out where docker-ce is there, because the two conflict', async () => {

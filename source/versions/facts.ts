@@ -1,0 +1,104 @@
+/** All differences between Kubernetes versions that a step may use; steps never compare versions. */
+export interface VersionFacts {
+  /** "1.20" */
+  readonly minor: string;
+  /** The version of kubeadm's configuration API that is written, e.g. "kubeadm.k8s.io/v1beta2". */
+  readonly kubeadmApi: string;
+  /**
+   * The version of kubeadm's package, if it is a later one than Kubernetes': each kubeadm also creates clusters of the minor version before its own
+   * (MinimumControlPlaneVersion in cmd/kubeadm/app/constants), so that each way to configure it is needed for two of them. It is the last release whose package requires nothing later.
+   */
+  readonly kubeadmPackage?: string | undefined;
+  /** The version of kubectl's package, if it is a later one than Kubernetes': before 1.8, it has no --cache-dir. */
+  readonly kubectlPackage?: string | undefined;
+  /** Whether kubeadm is 1.11 or earlier, with one MasterConfiguration, `kubeadm alpha phase`, images whose names end in the architecture, and no choice of CoreDNS' image (kubernetes/kubeadm-alpha.ts). */
+  readonly oldKubeadm: boolean;
+  /** Whether kubeadm is 1.8 or 1.9, which does not configure kubelets, knows no VIP, and deploys kube-dns. The installer does those parts itself (docs/decisions/0022). */
+  readonly earlyKubeadm: boolean;
+  /** The versions in which the API serves the groups that are not yet v1, by the later name. */
+  readonly betaApis: Readonly<Record<string, string>>;
+  /** Whether pods have a priorityClassName. */
+  readonly priorities: boolean;
+  /** Whether kubelets renew their client certificates. */
+  readonly kubeletRotation: boolean;
+  /** Flags that every kubelet needs, because its kubeadm does not set them, or relies on later defaults (cmd/kubelet/app/options/options.go). */
+  readonly kubeletFlags: readonly string[];
+  /** More of kubeadm's settings for the apiserver. */
+  readonly apiServer: { readonly extraArgs?: Readonly<Record<string, string>> };
+  /** The label of a node with its operating system (pkg/kubelet/apis/well_known_labels.go). */
+  readonly osLabel: 'kubernetes.io/os' | 'beta.kubernetes.io/os';
+  /** Whether there can be several masters: their files go to nodes that are chosen by name (matchFields). By a label, each node could get them. */
+  readonly severalMasters: boolean;
+  /** Whether the apiserver can encrypt Secrets in etcd with a stable configuration (--encryption-provider-config, kubernetes#71206). */
+  readonly encryption: boolean;
+  /** Whether the API serves version v1 of Leases (coordination.k8s.io). */
+  readonly leases: boolean;
+  /** Whether the API serves version v1 of EndpointSlices (discovery.k8s.io). */
+  readonly endpointSlices: boolean;
+  /** Whether the kubelet can use docker itself. Without it, only containerd is possible. */
+  readonly dockershim: boolean;
+  /** Whether the kubelet can use containerd 1.6, whose oldest CRI is v1alpha2. */
+  readonly containerd: boolean;
+  /** Whether the kubelet has the flag --container-runtime. */
+  readonly runtimeFlag: boolean;
+  /** The first version of docker that cannot be used, why, and what to do. */
+  readonly dockerLimit?: DockerLimit | undefined;
+  /** Whether the kubelet exits if a node label of Kubernetes' own namespaces is not for kubelets (cmd/kubelet/app/options/options.go). */
+  readonly refusesLabels: boolean;
+  /** The default image tags, if the variables file sets none. */
+  readonly tags: Tags;
+  /** Whether flannel's manifest contains a PodSecurityPolicy, its namespace, whether it installs its own CNI program, and whether kubernetes-cni has `portmap`. */
+  readonly flannel: {
+    readonly podSecurityPolicy: boolean;
+    readonly namespace: string;
+    readonly cniPluginImage: boolean;
+    readonly portmap: boolean;
+  };
+  /** Off by default from 1.17 on, because Helm 3 does not need it. */
+  readonly tillerByDefault: boolean;
+  /** The labels and taint keys that kubeadm sets on a master (cmd/kubeadm/app/phases/markcontrolplane). */
+  readonly masterLabels: readonly string[];
+  readonly masterTaints: readonly string[];
+  /** Whether the kubelet supports startup probes without a feature gate (pkg/features/kube_features.go). */
+  readonly startupProbe: boolean;
+  /** kube-controller-manager's flag for the validity of the certificates that it signs. */
+  readonly signingDuration: string;
+  /** Whether the kubelet reads all manifests again from time to time, and so stops the pod of an invalid one (pkg/kubelet/config/file.go). */
+  readonly rereadsManifests: boolean;
+  /** Whether `kubectl delete` waits until the object is gone, and has the flag --wait against that. */
+  readonly deleteWaits: boolean;
+  /** The flag with which `kubectl drain` also removes pods with an emptyDir; the first name is gone in 1.31. */
+  readonly drainFlag: '--delete-local-data' | '--delete-emptydir-data';
+  /** The versions of the package kubernetes-cni, as a pattern for yum, that fit the kubelet's and have the program `flannel`: 1.0 removed it (kubernetes/release, rpm/kubelet.spec). A site's repository may have only one of them. */
+  readonly cniPackage: string;
+  /** Whether kubeadm can upgrade a cluster to it without renewing certificates (cmd/kubeadm/app/cmd/upgrade/apply.go). */
+  readonly upgrades: boolean;
+  /** How many minor versions a kubelet may be older than the apiserver (Kubernetes' version skew policy). */
+  readonly kubeletSkew: number;
+  /** Whether kubeadm upgrades CoreDNS and kube-proxy only once all masters have the new version (cmd/kubeadm/app/phases/upgrade/postupgrade.go). */
+  readonly addonsLast: boolean;
+  /** Whether kubeadm keeps a list of the masters' addresses in its ConfigMap (ClusterStatus). */
+  readonly clusterStatus: boolean;
+  /** The name of the ConfigMap with the kubelets' configuration; its Role is called "kubeadm:" and this name. */
+  readonly kubeletConfig: string;
+  /** The image with a shell, coreutils, grep and sed in which the installer's scripts run; every node has it. */
+  readonly scriptImage: 'kube-proxy' | 'flannel';
+  /** Whether the first connection over flannel's VXLAN takes a minute on EL7's kernel, unless its checksum offload is off (kubernetes#92035). */
+  readonly vxlanChecksums: boolean;
+}
+
+export interface DockerLimit {
+  readonly from: string;
+  readonly why: string;
+  readonly fix: string;
+}
+
+export interface Tags {
+  readonly etcd: string;
+  readonly pause: string;
+  readonly coredns: string;
+  readonly flannel: string;
+  readonly 'flannel-cni-plugin': string;
+  readonly tiller: string;
+  readonly keepalived: string;
+}
