@@ -86,7 +86,7 @@ export const LAYERS: readonly Layer[] = [
   },
   {
     name: 'screens',
-    imports: 'engine package-root.ts inputs registry cluster installer.ts renderers',
+    imports: 'engine package-root.ts versions inputs registry cluster installer.ts renderers',
     holds: 'the terminal interface, drawn from events',
   },
   {
@@ -147,7 +147,7 @@ export const LAYERS: readonly Layer[] = [
   {
     name: 'commands/run',
     imports:
-      'engine hosts versions inputs runtime changes registry cluster installer.ts renderers daemon commands/readd',
+      'engine hosts versions inputs runtime changes registry cluster installer.ts renderers daemon commands/install commands/readd',
     holds: 'what all runs have in common: settings, preflight, plan, run, signals',
   },
   {
@@ -201,8 +201,7 @@ export const LAYERS: readonly Layer[] = [
   },
   {
     name: 'commands/versions',
-    imports:
-      'engine hosts versions inputs changes registry installer.ts renderers commands/install commands/run',
+    imports: 'engine hosts versions inputs registry installer.ts renderers commands/install commands/run',
     holds: 'the versions that a site can install, and what each implies',
   },
   {

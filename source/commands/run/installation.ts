@@ -1,6 +1,5 @@
 import { join } from 'node:path';
 import { changesOn } from '../../changes';
-import { onlyBundleOn, PASS_EXCLUDES } from '../../changes/yum';
 import { UndoFiles, UndoRecord } from '../../changes/undo/record';
 import { plan, run, type Hosts, type RunOptions } from '../../engine/engine';
 import { EventStream, type RunPosition } from '../../engine/events';
@@ -17,7 +16,6 @@ import type { Settings } from '../../inputs/settings';
 import type { Answers, Arguments, Installer, Opened, Recipe } from '../../installer';
 import { useRuntime } from '../../runtime';
 import { registryStatus } from '../../registry/presence';
-import { versionsOnOffer } from '../../versions/on-offer';
 import { DEFAULT_KUBE_VERSION } from '../../versions/table';
 import { type OtherHosts, preflight, tolerant, removeUnfinished } from './preflight';
 import { type Surroundings, gather, withAnswers } from './told';
@@ -100,7 +98,15 @@ export async function openInstaller(
       return loaded;
     },
     examine: async () => (await import('../readd/diagnosis/examine')).examine(host, given.snapshot),
-    versionsOnOffer: async () => versionsOnOffer(host, [PASS_EXCLUDES, ...(await onlyBundleOn(host))]),
+    async versionsOnOffer() {
+      const { versionsAtSite } = await import('../install/checks/offer');
+      // The questions have not been answered yet.
+      const loaded = await loadSettings(
+        { ...withAnswers(told, { vip: '', masters: '' }), registry: 'optional' },
+        host,
+      );
+      return versionsAtSite(host, 'settings' in loaded ? loaded.settings : undefined);
+    },
     registryStatus: settings => registryStatus(host, settings),
     async preflight(settings, listener) {
       const { stream } = streams.for(settings);

@@ -1,4 +1,3 @@
-import { EXPIRE_METADATA, PASS_EXCLUDES } from '../../changes/yum';
 import type { HostReader } from '../../engine/host';
 import { LocalHost } from '../../hosts/local';
 import { loadSettings, type Told } from '../../inputs/load';
@@ -7,10 +6,8 @@ import type { Arguments } from '../../installer';
 import { neededImages } from '../../registry/needed';
 import { imagesMissing } from '../../registry/presence';
 import { table, wrapped } from '../../renderers/texts';
-import { parseOffer } from '../../versions/on-offer';
 import { outlookOf, type Outlook } from '../../versions/outlook';
-import { askYum } from '../install/checks/transaction';
-import { unwrittenRepository } from '../install/prepare/yum-repository';
+import { versionsAtSite } from '../install/checks/offer';
 import { EXIT } from '../run/headless';
 import { printResult, type ProcessContext, siteSettings } from '../run/process-context';
 import { withAnswers } from '../run/told';
@@ -39,12 +36,8 @@ export async function offeredVersions(
   host: HostReader,
   { settings, told }: { readonly settings: Settings; readonly told: Told },
 ): Promise<readonly OfferedVersion[]> {
-  const args = [PASS_EXCLUDES, '--quiet', '--showduplicates', 'list', 'kubelet'];
-  const repositoryText = await unwrittenRepository(host, settings);
-  await askYum(host, EXPIRE_METADATA, repositoryText);
-  const { stdout } = await askYum(host, args, repositoryText);
   const offered = await Promise.all(
-    parseOffer(stdout).map(async version => {
+    (await versionsAtSite(host, settings, { fresh: true })).map(async version => {
       const loaded = await loadSettings(withAnswers(told, { KUBE_VERSION: version }), host);
       if ('settings' in loaded) return { version, images: neededImages(loaded.settings) };
       const problem = loaded.problems
@@ -78,7 +71,7 @@ export function versionLines(all: readonly OfferedVersion[]): readonly string[] 
   const rows = all.map(one => [
     one.version,
     isComplete(one) ? 'all' : one.problem === undefined ? `${one.missing.length} missing` : 'see below',
-    ...[one.etcd, one.coredns, one.helm === 2 ? '2 (tiller)' : '3'],
+    ...[one.runtime, one.etcd, one.coredns, one.helm === 2 ? 'yes' : 'no'],
     one.supportEnded ?? '',
     one.tested,
   ]);
@@ -88,7 +81,7 @@ export function versionLines(all: readonly OfferedVersion[]): readonly string[] 
     ...(missing.length === 0 ? [] : [`${version} lacks ${missing.join(', ')}.`]),
   ]);
   return [
-    ...table([['VERSION', 'IMAGES', 'ETCD', 'COREDNS', 'HELM', 'SUPPORT ENDED', 'TESTED'], ...rows]),
+    ...table([['VERSION', 'IMAGES', 'RUNTIME', 'ETCD', 'COREDNS', 'TILLER', 'EOL', 'TESTED'], ...rows]),
     ...notes.flatMap(note => ['', ...wrapped(note, COLUMNS)]),
   ];
 }

@@ -1,4 +1,5 @@
 import type { Problem } from '../../inputs/settings';
+import { outlookOf, troubleOf } from '../../versions/outlook';
 import { plain, rowText, type Row, ruleRow, type Sheet } from '../frame/rows';
 import { listRows } from '../list/list';
 import { bodyRows, type ScreensState } from '../state';
@@ -20,7 +21,7 @@ import { wizardKeys } from './keys';
 export const WORDS: Readonly<Record<FieldName, { readonly label: string; readonly about: string }>> = {
   KUBE_VERSION: {
     label: 'KUBE_VERSION',
-    about: "The Kubernetes version to install. The list shows the versions in this host's yum repositories.",
+    about: 'The Kubernetes version to install. The list shows those that yum offers.',
   },
   DOCKER_REGISTRY: {
     label: 'DOCKER_REGISTRY',
@@ -133,13 +134,34 @@ function versionRows(wizard: WizardState, height: number): readonly Row[] {
   }
   const marked = choices.indexOf(wizard.texts.KUBE_VERSION.value);
   const items = choices.map(version => {
+    const trouble = troubleOf(version);
     const notes = [
       ...(version === wizard.defaults.KUBE_VERSION ? ['preset'] : []),
       ...(wizard.versions?.includes(version) === false ? ['not available in yum'] : []),
+      ...(trouble === undefined ? [] : [`known bug: use ${trouble.next} or later`]),
     ];
     return { text: fit(version, 10), note: notes.join(', ') };
   });
-  return listRows(items, marked, height).map(row => [{ text: '  ' }, ...row]);
+  const implied = outlookRows(wizard.texts.KUBE_VERSION.value);
+  return [
+    ...listRows(items, marked, height - implied.length).map((row): Row => [{ text: '  ' }, ...row]),
+    ...implied,
+  ];
+}
+
+const TESTED = { installed: 'tested', 'by hand': 'tried', 'files only': 'never run' };
+
+/** What a version implies, as `versions` shows it. */
+function outlookRows(version: string): readonly Row[] {
+  const outlook = outlookOf(version);
+  if (outlook === undefined) return [];
+  const { runtime, etcd, coredns, helm, supportEnded, tested } = outlook;
+  const parts = [
+    ...[runtime, `etcd ${etcd}`, `CoreDNS ${coredns}`, helm === 2 ? 'tiller' : 'Helm 3'],
+    ...(supportEnded === undefined ? [] : [`EOL ${supportEnded}`]),
+    TESTED[tested],
+  ];
+  return [[{ text: ` ${parts.join(', ')}`, tone: 'faint' }]];
 }
 
 /** The problem of the current question, if the two lines below the answer are too short for it. */
@@ -169,7 +191,9 @@ export function panelRows(wizard: WizardState, columns: number, height: number):
   }
   if (wizard.field === 'KUBE_VERSION') return [...about, ...versionRows(wizard, height - about.length)];
   if (wizard.field !== 'DOCKER_REGISTRY') return about;
-  const plainHttp = settingsOf(wizard)?.registry.plainHttp === true;
+  const { registry } = settingsOf(wizard) ?? {};
+  // Images on the loopback interface, such as a bundle's, do not cross a network.
+  const plainHttp = registry?.plainHttp === true && !registry.address.startsWith('127.');
   const answer = registryRows(wizard, columns - 2);
   return [
     ...about,

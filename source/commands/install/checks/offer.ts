@@ -1,5 +1,8 @@
-import { PASS_EXCLUDES } from '../../../changes/yum';
+import { EXPIRE_METADATA, PASS_EXCLUDES } from '../../../changes/yum';
 import type { HostReader } from '../../../engine/host';
+import type { Settings } from '../../../inputs/settings';
+import { parseOffer } from '../../../versions/on-offer';
+import { unwrittenRepository } from '../prepare/yum-repository';
 import { askYum } from './transaction';
 
 /** The versions of packages in the repositories, by name: "kubelet-1.20.2" is queried as "kubelet". */
@@ -19,6 +22,18 @@ export async function packageVersions(
     found.set(name, [...new Set([...(found.get(name) ?? []), version])]);
   }
   return found;
+}
+
+/** The versions of Kubernetes that yum offers, also from the repository of the settings, which a new host does not have yet. Unless `fresh`, yum may answer from its cache. */
+export async function versionsAtSite(
+  host: HostReader,
+  settings: Settings | undefined,
+  { fresh = false } = {},
+): Promise<readonly string[]> {
+  const repositoryText = settings && (await unwrittenRepository(host, settings));
+  if (fresh) await askYum(host, EXPIRE_METADATA, repositoryText);
+  const args = [PASS_EXCLUDES, '--quiet', '--showduplicates', 'list', 'kubelet'];
+  return parseOffer((await askYum(host, args, repositoryText)).stdout);
 }
 
 /** "kubernetes-cni" of "kubernetes-cni-0.*". */
