@@ -103,8 +103,14 @@ describe('a control plane is not made older', () => {
     expect(await refused('1.20.2', {})).toBeUndefined();
     const fresh = host({ manifest: 'v1.22.0' }).drop('/var/lib/kube-el7-install/join-worker');
     expect(await controlPlaneVersion(told).run(fresh)).toEqual([{ level: 'ok', message: 'none runs yet' }]);
-    const [finding] = await controlPlaneVersion({ ...told, kubeVersion: '1.16.13' }).run(fresh);
-    expect(finding).toMatchObject({ level: 'fatal', fix: expect.stringContaining('=1.16.14') as string });
+    for (const [kubeVersion, level, next] of [
+      ['1.16.13', 'fatal', '1.16.14'],
+      ['1.9.6', 'fatal', '1.9.7'],
+      ['1.9.7', 'warning', '1.10.11'],
+    ] as const) {
+      const [finding] = await controlPlaneVersion({ ...told, kubeVersion }).run(fresh);
+      expect(finding).toMatchObject({ level, fix: expect.stringContaining(`=${next},`) as string });
+    }
   });
 
   it('and an older image in the variables is named, with its line', async () => {

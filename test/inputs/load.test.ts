@@ -111,7 +111,6 @@ describe('one thing wrong', () => {
     ['KUBE_VERSION=v1.20.2', 'KUBE_VERSION', /not only a version/],
     ['KUBE_VERSION=1.20.2-0', 'KUBE_VERSION', /not only a version/],
     ['KUBE_VERSION=1.6.13', 'KUBE_VERSION', /not a supported version/],
-    ['KUBE_VERSION=1.9.6', 'KUBE_VERSION', /iptables of EL 7\.6/],
     [
       'KUBE_VERSION=1.9.11\nCONTAINER_RUNTIME=containerd',
       'CONTAINER_RUNTIME',
