@@ -121,8 +121,11 @@ forget() { # NAME
     kubectl -n kube-system exec "etcd-$(hostname)" -- etcdctl --endpoints https://127.0.0.1:2379 \
       --cacert $pki/ca.crt --cert $pki/healthcheck-client.crt --key $pki/healthcheck-client.key "$@"
   }
-  member=$(etcdctl member list | awk -F', ' -v name="$1" '$3 == name { print $1 }')
-  etcdctl member remove "$member"
+  # As an operator would: etcdctl gives up after five seconds, also if the member has been removed.
+  for _ in 1 2 3 4 5; do
+    member=$(etcdctl member list | awk -F', ' -v name="$1" '$3 == name { print $1 }') || continue
+    if [ -z "$member" ] || etcdctl member remove "$member"; then break; fi
+  done
   kubectl delete node "$1"
   key=$(kubeadm init phase upload-certs --upload-certs | tail -n 1)
   token=$(kubeadm token create)
