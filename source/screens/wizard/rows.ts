@@ -149,7 +149,7 @@ function versionRows(wizard: WizardState, height: number): readonly Row[] {
   ];
 }
 
-const TESTED = { installed: 'tested', 'by hand': 'tried', 'files only': 'never run' };
+const TESTED = { installed: 'tested', 'by hand': 'hand-tested', 'files only': 'untested' };
 
 /** What a version implies, as `versions` shows it. */
 function outlookRows(version: string): readonly Row[] {
