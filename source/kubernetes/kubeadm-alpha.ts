@@ -48,7 +48,7 @@ export function earlyConfiguration(
     tokenTTL: first?.ttl,
     nodeName: nodeRegistration.name,
     etcd: external,
-    // Named above, they would make kubeadm 1.8 mount their directory twice, which the kubelet refuses (phases/controlplane/volumes.go).
+    // As fields of `etcd`, they would make kubeadm 1.8 mount their directory twice, which the kubelet refuses (phases/controlplane/volumes.go).
     apiServerExtraArgs: { 'etcd-certfile': certFile, 'etcd-keyfile': keyFile },
   };
 }

@@ -3,6 +3,9 @@ import { compareVersions, factsFor } from './table';
 
 const TIMEOUT_MS = 60_000;
 
+/** The arguments of yum whose output `parseOffer` reads. */
+export const LIST_KUBELETS = ['--quiet', '--showduplicates', 'list', 'kubelet'] as const;
+
 /** name.arch, [epoch:]version-release, repository; yum 3 wraps long lines, so blanks may be line breaks. */
 const PACKAGE = /(?:^|\n)kubelet\.\S+\s+(?:\d+:)?(\d+\.\d+\.\d+)-\S+\s+(\S+)/g;
 
@@ -25,7 +28,7 @@ export async function versionsOnOffer(
   more: readonly string[] = [],
 ): Promise<readonly string[]> {
   const answer = await host.query(
-    { file: 'yum', args: [...more, '--quiet', '--showduplicates', 'list', 'kubelet'] },
+    { file: 'yum', args: [...more, ...LIST_KUBELETS] },
     { timeoutMs: TIMEOUT_MS },
   );
   return parseOffer(answer.stdout);

@@ -26,7 +26,7 @@ type Changed = Partial<Omit<VersionFacts, 'minor' | 'tags' | 'flannel'>> & {
   readonly flannel?: Partial<VersionFacts['flannel']>;
 };
 
-/** Later kubeadm sets them, or they are the kubelet's defaults. */
+/** The kubelet's defaults from 1.11 on. */
 const EARLY_FLAGS = ['--allow-privileged=true', '--cadvisor-port=0'];
 const BETA_APPS = { 'apps/v1': 'extensions/v1beta1' };
 

@@ -188,8 +188,8 @@ function controlPlaneSteps(settings: Settings, master: Master, before: Images & 
 }
 
 function clientSteps(settings: Settings, master: Master, { init, lostObjects }: ControlPlane) {
-  const isUnknown = settings.facts.earlyKubeadm && settings.vip !== undefined;
-  const vip = isUnknown ? after([lostObjects], vipObjects(settings, master)) : [];
+  const kubeadmLacksVip = settings.facts.earlyKubeadm && settings.vip !== undefined;
+  const vip = kubeadmLacksVip ? after([lostObjects], vipObjects(settings, master)) : [];
   const info = after([lostObjects, vip], clusterInfo(master));
   return {
     vip,

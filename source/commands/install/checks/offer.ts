@@ -1,7 +1,7 @@
 import { EXPIRE_METADATA, PASS_EXCLUDES } from '../../../changes/yum';
 import type { HostReader } from '../../../engine/host';
 import type { Settings } from '../../../inputs/settings';
-import { parseOffer } from '../../../versions/on-offer';
+import { LIST_KUBELETS, parseOffer } from '../../../versions/on-offer';
 import { unwrittenRepository } from '../prepare/yum-repository';
 import { askYum } from './transaction';
 
@@ -32,7 +32,7 @@ export async function versionsAtSite(
 ): Promise<readonly string[]> {
   const repositoryText = settings && (await unwrittenRepository(host, settings));
   if (fresh) await askYum(host, EXPIRE_METADATA, repositoryText);
-  const args = [PASS_EXCLUDES, '--quiet', '--showduplicates', 'list', 'kubelet'];
+  const args = [PASS_EXCLUDES, ...LIST_KUBELETS];
   return parseOffer((await askYum(host, args, repositoryText)).stdout);
 }
 
