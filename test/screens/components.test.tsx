@@ -25,6 +25,11 @@ describe('a line', () => {
     expect(lastFrame()).toBe('write /etc/…');
   });
 
+  it('with a line break in its text stays one line', () => {
+    const row = [{ text: 'one\ntwo' }, { text: '\nthree', bold: true }];
+    expect(render(<Line row={row} colour />).lastFrame()).toBe('one two three');
+  });
+
   it('that fills its room by our count does so by that of Ink, whatever the characters', () => {
     const text = ends('⌚ ⚡ ✅ 日本 é', 'right', 24);
     const { lastFrame } = render(

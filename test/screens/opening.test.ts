@@ -31,3 +31,32 @@ it.each([
     expect(paint(paint(undefined, opening, size).painted, frames[0] ?? '', size).codes).toBe('');
   },
 );
+
+it('later frames are complete, though Ink draws only their new rows, also in another width', async () => {
+  const session = new Session({
+    installer: new FakeInstaller(),
+    product: 'kube-el7-install 0.1.0',
+    savePlan: () => Promise.reject(new Error('not asked for')),
+    size: { columns: 80, rows: 24 },
+    clock: () => 0,
+  });
+  const frames: string[] = [];
+  const terminal = { colour: true, ascii: false, draw: (frame: string) => frames.push(frame) };
+  const app = show(session, terminal as unknown as Terminal);
+  const actions = [
+    { type: 'key', key: 'tab' },
+    { type: 'key', key: 'x' },
+    { type: 'resized', size: { columns: 100, rows: 30 } },
+    { type: 'key', key: 'backtab' },
+  ] as const;
+  for (const action of actions) {
+    session.dispatch(action);
+    await Promise.resolve();
+    const { size } = session.state;
+    const whole = paint(undefined, frameText(session.state, terminal), size).painted;
+    expect(paint(whole, frames.at(-1) ?? '', size).codes).toBe('');
+  }
+  expect(new Set(frames).size).toBe(actions.length + 1);
+  app.close();
+  session.close();
+});
