@@ -60,6 +60,10 @@ export async function run(
     log: files.log,
     resumed: files.journal.resumed,
   });
+  let moved = began;
+  const stopListening = stream.add(({ type }) => {
+    if (/^(?:step|change)-/.test(type)) moved = clock.elapsed();
+  });
   for (const observer of options.observers ?? []) {
     void watch(observer, options.host, {
       emit: body => {
@@ -67,6 +71,7 @@ export async function run(
       },
       clock,
       signal: over.signal,
+      stillMs: () => clock.elapsed() - moved,
     });
   }
   for (const step of schedule.steps) void keepUp(step, { ...options, clock, signal: over.signal });
@@ -81,6 +86,7 @@ export async function run(
   const outcome = schedule.complete ? 'succeeded' : signal.aborted ? 'interrupted' : 'failed';
   const summary = outcome === 'succeeded' ? await summarized(options) : undefined;
   over.abort();
+  stopListening();
   const counted = [...outcomes.values()];
   stream.emit({
     type: 'run-finished',

@@ -29,15 +29,24 @@ export interface Observer {
   observe(host: HostReader): Promise<readonly EventBody[]>;
 }
 
+interface WatchOptions {
+  readonly emit: (body: EventBody) => void;
+  readonly clock: Clock;
+  readonly signal: AbortSignal;
+  /** Milliseconds since the last step or change began or ended. */
+  readonly stillMs: () => number;
+}
+
+/** A run that has only waited for this long is observed at every fourth interval: it may wait for an hour, on a small host. */
+const STILL_MS = 30_000;
+const EVERY = 4;
+
 /** Observes until the signal is aborted; emits only changes. */
-export async function watch(
-  observer: Observer,
-  host: HostReader,
-  options: { readonly emit: (body: EventBody) => void; readonly clock: Clock; readonly signal: AbortSignal },
-): Promise<void> {
+export async function watch(observer: Observer, host: HostReader, options: WatchOptions): Promise<void> {
   const last = new Map<string, string>();
-  while (!options.signal.aborted) {
-    const bodies = await observer.observe(host).catch(() => []);
+  for (let round = 0; !options.signal.aborted; round += 1) {
+    const isDue = options.stillMs() < STILL_MS || round % EVERY === 0;
+    const bodies = isDue ? await observer.observe(host).catch(() => []) : [];
     for (const body of bodies) {
       const key = subject(body);
       const text = JSON.stringify(body);

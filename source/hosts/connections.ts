@@ -18,7 +18,7 @@ export interface Connections {
 }
 
 /** Longer than the interval between two checks, and shorter than the idle timeout of the servers. */
-const IDLE_MS = 15_000;
+const IDLE_MS = 25_000;
 const AT_ONCE = 8;
 const KEPT_IDLE = 2;
 const KEPT_CONTENTS = 8;

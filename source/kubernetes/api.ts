@@ -57,6 +57,13 @@ export function dataIn(answer: ApiAnswer): Readonly<Record<string, string>> | un
 const WATCH_S = 10;
 const CHANGED = '^\\{"type":"(?:ADDED|MODIFIED|DELETED)"';
 
+interface Listing {
+  readonly path: string;
+  readonly query?: Readonly<Record<string, string>>;
+  /** Seconds until a watch ends, for a long wait: each one needs a new connection. */
+  readonly watchS?: number;
+}
+
 /**
  * The condition that the objects at an API path are in the expected state. Until then, the API itself reports changes
  * (a watch from the list's own revision on, so that nothing is missed in between): polling would cost more, and be slower.
@@ -64,7 +71,7 @@ const CHANGED = '^\\{"type":"(?:ADDED|MODIFIED|DELETED)"';
 export function listed(
   title: string,
   access: ApiAccess,
-  { path, query }: { readonly path: string; readonly query?: Readonly<Record<string, string>> },
+  { path, query, watchS = WATCH_S }: Listing,
   lacks: (items: readonly unknown[]) => string | undefined,
 ): Question {
   const at = (more: Readonly<Record<string, string>>): string => {
@@ -82,11 +89,8 @@ export function listed(
     changed: body => {
       const resourceVersion = revisionOf(body);
       if (resourceVersion === undefined) return undefined;
-      const request = apiRequest(
-        access,
-        at({ watch: '1', resourceVersion, timeoutSeconds: String(WATCH_S) }),
-      );
-      return { request: { ...request, timeoutMs: (WATCH_S + 2) * 1000, firstLine: true }, matches: CHANGED };
+      const request = apiRequest(access, at({ watch: '1', resourceVersion, timeoutSeconds: String(watchS) }));
+      return { request: { ...request, timeoutMs: (watchS + 2) * 1000, firstLine: true }, matches: CHANGED };
     },
   };
 }

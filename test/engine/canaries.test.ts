@@ -2,6 +2,9 @@ import { describe, expect, it } from 'vitest';
 import { changesOn } from '../../source/changes';
 import { plan } from '../../source/engine/engine';
 import { Secret } from '../../source/engine/secret';
+import { watch } from '../../source/engine/watch';
+import { FakeClock } from '../support/fake-clock';
+import { FakeHost } from '../support/fake-host';
 import { command, fileStep, markedStep, RunFixture, stage } from './run-fixture';
 
 describe('observers', () => {
@@ -37,6 +40,20 @@ describe('observers', () => {
     expect(observed).toBeGreaterThan(5);
     expect(fixture.of('member').map(event => event.member.healthy)).toEqual([false, true]);
     expect(fixture.events.at(-1)?.type).toBe('run-finished');
+  });
+
+  it('look at every fourth interval once the run has only waited for 30 s, and at each when it goes on', async () => {
+    const [clock, over] = [new FakeClock(), new AbortController()];
+    const seconds: number[] = [];
+    const observe = () => {
+      seconds.push(clock.elapsed() / 1000);
+      if (clock.elapsed() >= 110_000) over.abort();
+      return Promise.resolve([]);
+    };
+    const stillMs = () => clock.elapsed() - (clock.elapsed() < 95_000 ? 0 : 95_000);
+    const options = { emit: () => undefined, clock, signal: over.signal, stillMs };
+    await watch({ intervalMs: 10_000, observe }, new FakeHost(), options);
+    expect(seconds).toEqual([0, 10, 20, 40, 80, 100, 110]);
   });
 });
 

@@ -35,8 +35,9 @@ export function awaitStation(
 ): Change {
   const { hostname, address } = other;
   const silence = watchSilence();
+  const nodesList = { path: '/api/v1/nodes', ...(station === 'joined' ? { watchS: 60 } : {}) };
   const shows = (title: string, lack: string, reached: (node: Node) => boolean): Question =>
-    listed(title, apiAccess(first), { path: '/api/v1/nodes' }, found => {
+    listed(title, apiAccess(first), nodesList, found => {
       const nodes = found as readonly Node[];
       const misfit = misfitOf(nodes, other);
       if (misfit !== undefined) throw new Failure(misfit);
