@@ -135,11 +135,16 @@ const RESTORED = [
 export async function survey(host: HostReader, record: ClusterRecord): Promise<Examined> {
   const { here, masters } = record;
   const order = [here, ...masters.filter(one => one !== here)];
-  const [view, nodes = []] = await Promise.all([etcdView(host, order), askNodes(host, apiAccess(here))]);
+  const asked = askNodes(host, apiAccess(here));
+  const [view, nodes = [], before] = await Promise.all([
+    etcdView(host, order),
+    asked,
+    asked.then(all => identitiesBefore(host, masters, all ?? [])),
+  ]);
   const members = view.members ?? [];
   const [own, looked] = await Promise.all([
     askIdentity(host, here),
-    Promise.all(masters.map(master => look(host, record, view, members, master, nodes))),
+    Promise.all(masters.map(master => look(host, record, { view, nodes, before }, master))),
   ]);
   const { alarms } = view;
   // The list of members is from the first one that answers.
@@ -198,17 +203,38 @@ export async function survey(host: HostReader, record: ClusterRecord): Promise<E
   };
 }
 
+type Identity = Pick<Seen, 'clusterId' | 'clockMs'>;
+
+/** What was asked first, all at the same time. */
+interface Overview {
+  readonly view: EtcdView;
+  readonly nodes: readonly Node[];
+  /** By hostname: what answers at the recorded address of a master whose node has another address, or that has no node. */
+  readonly before: ReadonlyMap<string, Identity>;
+}
+
+function nodeOf(nodes: readonly Node[], master: Master) {
+  const node = nodes.find(({ metadata }) => metadata.name === master.hostname);
+  // A node with only IPv6 addresses does not show where its etcd is.
+  return { node, address: node && (internalAddress(node, master.address) ?? master.address) };
+}
+
+/** Such an address usually has no host any more, so each request waits for its timeout. */
+async function identitiesBefore(host: HostReader, masters: readonly Master[], nodes: readonly Node[]) {
+  const moved = masters.filter(master => nodeOf(nodes, master).address !== master.address);
+  return new Map(
+    await Promise.all(moved.map(async one => [one.hostname, await askIdentity(host, one)] as const)),
+  );
+}
+
 async function look(
   host: HostReader,
   { here }: ClusterRecord,
-  view: EtcdView,
-  members: readonly EtcdMember[],
+  { view, nodes, before }: Overview,
   master: Master,
-  nodes: readonly Node[],
 ): Promise<Seen> {
-  const node = nodes.find(({ metadata }) => metadata.name === master.hostname);
-  // A node with only IPv6 addresses does not show where its etcd is.
-  const address = node && (internalAddress(node, master.address) ?? master.address);
+  const { members = [] } = view;
+  const { node, address } = nodeOf(nodes, master);
   const now = address === undefined ? master : { ...master, address };
   // It was already replaced at its new address, before the record was updated.
   const answers = memberOf(members, now) === undefined ? master : now;
@@ -217,9 +243,11 @@ async function look(
       ? view.answers.get(master.hostname)
       : await askMember(host, answers);
   const answer = asked ?? { healthy: false };
+  const known = answers.address === master.address ? before.get(master.hostname) : undefined;
+  const isSilent = answer.roundTripMs === undefined && address === master.address;
   const [identity, stored, said] = await Promise.all([
     // Only the port for health may be closed.
-    answer.roundTripMs === undefined && address === master.address ? {} : askIdentity(host, answers),
+    known ?? (isSilent ? {} : askIdentity(host, answers)),
     nodes.length === 0 ? undefined : readStored(host, apiAccess(here), master.hostname),
     etcdWords(host, here, master, { answer, node }),
   ]);
@@ -250,7 +278,7 @@ async function isSwapping(host: HostReader, here: Master, master: Master): Promi
 }
 
 /** The cluster ID of a member, and the offset of its clock: both are in the headers of any answer from the peer port. */
-async function askIdentity(host: HostReader, { address }: Master) {
+async function askIdentity(host: HostReader, { address }: Master): Promise<Identity> {
   const answer = await host.request(etcdRequest(address, '/members', { port: 'peers' }));
   if (!('status' in answer)) return {};
   const clusterId = answer.headers['x-etcd-cluster-id'];

@@ -1,8 +1,10 @@
 import { apiAccess } from '../../../cluster/access';
+import { askMember } from '../../../cluster/etcd-answers';
 import { awaitVoters, awaitVotersBehindAlarm, withQuorum } from '../../../cluster/etcd-health';
 import { etcdView, type EtcdView } from '../../../cluster/etcd-view';
 import { until } from '../../../engine/change';
 import { Failure, type FailureReport } from '../../../engine/failure';
+import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
 import { apiRequest } from '../../../kubernetes/api';
 import { memberOf, quorumOf, quorumText, spare } from '../../../kubernetes/etcd-cluster';
@@ -26,15 +28,17 @@ export function readdOut(readd: Readd, due: Due): Step {
     id: `readd-out-${hostname}`,
     title: `Stop etcd on ${hostname}`,
     probe: async host => {
-      const [view, turn, node] = await Promise.all([
-        etcdView(host, [...readd.steady, ...readd.away, due.recorded]),
+      const [turn, node] = await Promise.all([
         turnOf(host, here, due.master),
         askNode(host, apiAccess(here), hostname),
       ]);
       const report = node && masterReport(node);
-      return { view, turn, ended: ENDED.test(report?.etcd ?? '') };
+      if (turn?.kind === 'out' && ENDED.test(report?.etcd ?? '')) return undefined;
+      return { view: await viewWithOld(host, readd, due), turn };
     },
-    plan: ({ view, turn, ended }) => {
+    plan: running => {
+      if (running === undefined) return [];
+      const { view, turn } = running;
       const there = view.members?.some(({ id }) => id === due.outgoing) ?? true;
       if (there) refuseWell(due, view);
       const anew =
@@ -42,7 +46,6 @@ export function readdOut(readd: Readd, due: Due): Step {
       // An interrupted run has already added it again, so continue from there.
       if ((!there || due.outgoing === undefined) && attemptOf(turn) !== undefined) return [];
       if (!there && anew && turn?.kind === 'cluster') return [];
-      if (turn?.kind === 'out' && ended) return [];
       const voters = view.members?.filter(({ learner }) => !learner).length ?? 0;
       const alive = view.answers.get(hostname)?.healthy === true;
       // It still counts after it has stopped: without the quorum, it could not be removed any more.
@@ -78,7 +81,7 @@ export function readdRemove(readd: Readd, due: Due): Step {
   return step({
     id: `readd-remove-${hostname}`,
     title: `Remove the old member of ${hostname} from etcd`,
-    probe: host => etcdView(host, [...steady, ...readd.away, due.recorded]),
+    probe: host => viewWithOld(host, readd, due),
     plan: view => {
       const { members } = view;
       if (members === undefined) return awaitMembers({ all: [here] });
@@ -101,6 +104,17 @@ export function readdRemove(readd: Readd, due: Due): Step {
     },
     diagnose: (host, failure) => withQuorum(host, failure, steady),
   });
+}
+
+/** The state of etcd. The old address is asked only while its member is listed: each request to a lost host takes up to five seconds. */
+async function viewWithOld(host: HostReader, { steady, away }: Readd, due: Due): Promise<EtcdView> {
+  const view = await etcdView(host, [...steady, ...away]);
+  const isListed = view.members?.some(({ id }) => id === due.outgoing) ?? true;
+  if (!isListed) return view;
+  const old = await askMember(host, due.recorded);
+  // The quorum is counted from fresh answers.
+  const fresh = await etcdView(host, [...steady, ...away]);
+  return { ...fresh, answers: new Map([...fresh.answers, [due.recorded.hostname, old]]) };
 }
 
 /** The number of healthy members without those that are replaced. */
