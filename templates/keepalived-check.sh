@@ -33,6 +33,12 @@ give_up() {
   exit 1
 }
 
+# The list of masters may have changed, also while this host was down. Comparing the times starts no program.
+template=${0%/*}/keepalived.conf.template
+if [ -e "$template" ] && [ -e "$work/seen" ] && { [ "$template" -nt "$work/seen" ] || [ "$template" -ot "$work/seen" ]; }; then
+  sh "${0%/*}/start.sh" reload &
+fi
+
 # new: not healthy since the pod started. given-up: healthy before; it is a candidate again after three successful checks in a row.
 state=new
 [ ! -e "$work/state" ] || read -r state <"$work/state"

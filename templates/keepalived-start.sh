@@ -2,15 +2,54 @@
 # Starts keepalived in its pod: start.sh VIP OWN TEMPLATE CONFIGURATION
 # Written by kube-el7-install. It finds the interfaces at each start, because their names may change after a reboot.
 # It replaces the image's start script, which would write its own configuration.
+# start.sh reload: gives the running keepalived a changed list of masters. The VIP stays where it is.
+# start.sh loaded: succeeds if keepalived runs with the current template.
+# WORK is the directory of its state.
 set -u
-vip=$1
-own=$2
-template=$3
-configuration=$4
+umask 077
+work=${WORK:-/run/kube-el7-install}
 
 say() {
   printf 'start.sh: %s\n' "$*" >&2
 }
+
+# The lines that do not depend on the other masters. Only a new pod gets changes to these (see configurationHash).
+fixed() { sed -e '/^ *unicast_peer {$/,/}$/d' -e '/^ *priority /d' -e '/^ *script /d' "$1"; }
+
+# Copies the template to `next`, because it may be replaced at any moment, and completes it. The time of `seen` is for check-apiserver.sh.
+prepare() {
+  next=$work/template.$$
+  touch -r "$template" "$work/seen" && cat "$template" >"$next" && sed -f "$work/interfaces" "$next" >"$next.completed"
+}
+
+case $1 in
+  loaded | reload)
+    read -r pid template configuration <"$work/started" || { say "keepalived has not started yet"; exit 1; }
+    if [ "$1" = loaded ]; then
+      [ "$(cat "$template")" = "$(cat "$work/loaded")" ] && exit 0
+      say "keepalived has not loaded $template"
+      exit 1
+    fi
+    # When keepalived reloads, it ends its check, which may have started this script.
+    trap '' TERM
+    trap 'rm -f "$next" "$next.completed"' EXIT
+    prepare || exit 1
+    [ "$(cat "$next")" != "$(cat "$work/loaded")" ] || exit 0
+    if [ "$(fixed "$next")" != "$(fixed "$work/loaded")" ]; then
+      say "more than the list of masters has changed in $template: restart keepalived's container to load it"
+      exit 1
+    fi
+    mv -f "$next.completed" "$configuration" && kill -HUP "$pid" && mv -f "$next" "$work/loaded"
+    exit
+    ;;
+esac
+
+vip=$1
+own=$2
+template=$3
+configuration=$4
+# The directory outlives a container.
+rm -f "$work/started"
 
 for program in ip curl keepalived; do
   command -v "$program" >/dev/null 2>&1 && continue
@@ -54,7 +93,8 @@ esac
 
 tracked='/@tracked@/d'
 [ "$interface" = "$own_interface" ] || tracked='s/@tracked@//'
-umask 077
-sed -e "$tracked" -e "s/@own@/$own_interface/" -e "s/@interface@/$interface/" "$template" >"$configuration" || exit 1
+printf '%s\n' "$tracked" "s/@own@/$own_interface/" "s/@interface@/$interface/" >"$work/interfaces"
+prepare && mv -f "$next.completed" "$configuration" && mv -f "$next" "$work/loaded" || exit 1
+echo "$$ $template $configuration" >"$work/started"
 say "this master uses $interface for $vip"
 exec keepalived --vrrp --use-file="$configuration" --dont-fork --log-console

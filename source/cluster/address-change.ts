@@ -136,7 +136,7 @@ function certificateOf(
   };
 }
 
-/** keepalived's manifest contains a hash of its configuration, so a changed configuration restarts the pod. */
+/** keepalived's manifest contains a hash of its configuration, so a change that keepalived cannot reload restarts the pod. */
 function withHash(stored: StoredMaster, texts: ReadonlyMap<string, string>): ReadonlyMap<string, string> {
   const configuration = texts.get(KEEPALIVED_CONFIGURATION);
   const manifest = texts.get(KEEPALIVED_MANIFEST) ?? textOf(stored, KEEPALIVED_MANIFEST);

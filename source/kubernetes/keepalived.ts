@@ -1,6 +1,7 @@
 import { sha256 } from '../engine/digest';
 import type { Desired } from '../changes/desired';
 import { type Template, type Content, type Question, write } from '../engine/change';
+import type { Command } from '../engine/host';
 import {
   CLUSTER_CA,
   KEEPALIVED,
@@ -10,7 +11,8 @@ import {
 } from '../hosts/paths';
 import type { Master } from '../inputs/master';
 import type { Settings, Vip } from '../inputs/settings';
-import type { ApiAccess } from './api';
+import { type ApiAccess, kubectl } from './api';
+import { staticPodOf } from './names';
 import { ROOT } from './objects';
 import { podsRun } from './pods-run';
 import { nodeCritical } from './served';
@@ -54,10 +56,27 @@ export function keepalivedFiles(
   ];
 }
 
-/** The hash of the configuration in the manifest. Without the password, which anyone who can read a pod could otherwise guess from the hash. */
+/** The lines that depend on the other masters; `fixed` in keepalived-start.sh has the same. */
+const OF_OTHERS = /^ *(?:unicast_peer \{[^}]*\}|priority .*|script .*)\n/gm;
+
+/** Whether keepalived reloads a changed list of masters with this start.sh. With that of an earlier version, its pod has to restart. */
+export function reloads(start: string): boolean {
+  return start.includes('start.sh reload');
+}
+
+/**
+ * The hash in the manifest, whose change restarts the pod; `scripts` are those of KEEPALIVED_SCRIPTS. Without what keepalived reloads,
+ * and without the password, which anyone who can read a pod could otherwise guess from the hash.
+ */
 export function configurationHash(configuration: string, scripts: readonly string[]): string {
   const text = configuration.replace(/^(\s*auth_pass ).*$/m, `$1{{${PASSWORD}}}`);
-  return sha256([text, ...scripts].join('\0'));
+  return sha256([reloads(scripts[0] ?? '') ? text.replace(OF_OTHERS, '') : text, ...scripts].join('\0'));
+}
+
+/** The command that lets keepalived on a master reload its template, or succeeds if it has. */
+export function keepalivedCommand(hostname: string, action: 'reload' | 'loaded'): Command {
+  const pod = staticPodOf('keepalived', hostname);
+  return kubectl('exec', '--namespace', 'kube-system', pod, '--', '/bin/sh', START, action);
 }
 
 /** The only address of the VIP: settings with several require a load balancer. */
@@ -122,7 +141,7 @@ function podOf({ images, facts }: Settings, vip: string, master: Master, hash: s
       name: 'keepalived',
       namespace: 'kube-system',
       labels: { component: 'keepalived', tier: 'control-plane' },
-      // The kubelet restarts the pod when its manifest changes, and so also when the configuration does.
+      // The kubelet restarts the pod when its manifest changes, and so also when the hash does.
       annotations: { [KEEPALIVED_HASH]: hash, 'kube-el7-install/ca': '{{ca}}' },
     },
     spec: {

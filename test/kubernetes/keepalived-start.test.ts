@@ -51,7 +51,7 @@ function start(shell: string, addresses: string, route: string) {
     shell,
     [START, '10.0.0.100', '10.0.0.1', join(folder, 'template'), configuration],
     {
-      env: { PATH: `${join(folder, 'bin')}:/usr/sbin:/usr/bin:/sbin:/bin` },
+      env: { PATH: `${join(folder, 'bin')}:/usr/sbin:/usr/bin:/sbin:/bin`, WORK: folder },
       encoding: 'utf8',
       timeout: 60_000,
     },
@@ -127,7 +127,7 @@ describe.each(SHELLS)('the start of keepalived, in %s', shell => {
     program('keepalived', '');
     const absolute = execFileSync('sh', ['-c', `command -v ${shell}`], { encoding: 'utf8' }).trim();
     const run = spawnSync(absolute, [START, '10.0.0.100', '10.0.0.1', 'a', 'b'], {
-      env: { PATH: `${join(folder, 'bin')}:${bare}` },
+      env: { PATH: `${join(folder, 'bin')}:${bare}`, WORK: folder },
       encoding: 'utf8',
       timeout: 60_000,
     });

@@ -43,7 +43,7 @@ export function isCorrupt({ alarms }: Pick<Readd, 'alarms'>): boolean {
 }
 
 /**
- * The healthy masters in the order in which their keepalived restarts. The one with the VIP is the last, so that the VIP moves only once:
+ * The healthy masters in the order in which they are updated. The one with the VIP is the last, so that it moves only once if keepalived has to restart:
  * each time, the kubelet that loses it pauses for up to 45 s (docs/decisions/0014).
  */
 export function inTurn({ steady, holder }: Pick<Readd, 'steady' | 'holder'>): readonly Master[] {

@@ -4,6 +4,7 @@ import { mastersObjects } from '../../../source/kubernetes/master-objects';
 import { pathOf, type KubeObject } from '../../../source/kubernetes/objects';
 import { fromYaml } from '../../../source/kubernetes/yaml';
 import { sha256 } from '../../../source/engine/digest';
+import { KEEPALIVED_CONFIGURATION } from '../../../source/hosts/paths';
 import type { Master } from '../../../source/inputs/master';
 import type { Answer } from '../../support/fake-host';
 import { EtcdHost, MASTERS } from '../install/etcd-host';
@@ -33,7 +34,8 @@ export class ReaddHost extends EtcdHost {
   readonly #strange = new Set<string>();
   /** Snapshots that a second master has. */
   readonly copies = new Set<string>();
-  /** By owner: the keys of a Secret that it has applied last. */
+  /** By hostname: the template that keepalived runs with, once it has reloaded one. */
+  readonly reloaded = new Map<string, string>();
 
   constructor(
     readonly installed: Installed,
@@ -77,6 +79,7 @@ export class ReaddHost extends EtcdHost {
     for (const name of this.emptied) copy.emptied.add(name);
     for (const [path, object] of this.objects) copy.objects.set(path, object);
     for (const name of this.copies) copy.copies.add(name);
+    for (const [name, text] of this.reloaded) copy.reloaded.set(name, text);
     for (const path of this.#strange) copy.#strange.add(path);
     return copy;
   }
@@ -121,6 +124,7 @@ export class ReaddHost extends EtcdHost {
         this.#lease(args, String(input)),
       )
       .answer(/^kubectl .* delete lease\//, () => (this.objects.delete(LEASE), {}))
+      .answer(/^kubectl .* exec .* keepalived-/, ({ args }) => this.#keepalived(args))
       .accept((path, patch) => this.#store(path, patch))
       .answer(/^kubectl .* patch configmap /, command => this.#patchConfigMap(command))
       .answer(/^kubectl .* apply --filename \S+\/masters-daemon\.yaml$/, ({ args }) => {
@@ -139,6 +143,16 @@ export class ReaddHost extends EtcdHost {
         ({ url }) => this.#object(new URL(url).pathname),
       )
       .respond(/maintenance\/alarm$/, answer({}));
+  }
+
+  #keepalived(args: readonly string[]): Answer {
+    const name = /keepalived-(\S+)/.exec(args.join(' '))?.[1] ?? '';
+    const stored = this.kept(name, KEEPALIVED_CONFIGURATION);
+    if (args.at(-1) === 'reload') this.reloaded.set(name, stored);
+    const began = this.installed.secrets.get(name)?.get(keyOf(KEEPALIVED_CONFIGURATION));
+    // A new host starts keepalived with what is stored for it.
+    const isNew = began?.includes(`unicast_src_ip ${this.nodes.get(name) ?? ''}\n`) !== true;
+    return isNew || (this.reloaded.get(name) ?? began) === stored ? {} : { code: 1 };
   }
 
   /** As the apiserver does: whoever comes second is refused. */

@@ -7,6 +7,8 @@ import { readdStages } from '../../../source/commands/readd';
 import { examine } from '../../../source/commands/readd/diagnosis/examine';
 import { readdOf, type Readd } from '../../../source/commands/readd/plan';
 import type { Step } from '../../../source/engine/step';
+import { KEEPALIVED_SCRIPTS } from '../../../source/kubernetes/keepalived';
+import { keyOf } from '../../../source/kubernetes/master-files';
 import { apply } from '../../support/apply';
 import { failing, of } from '../install/etcd-apply';
 import { MASTERS } from '../install/etcd-host';
@@ -15,6 +17,8 @@ import { ReaddHost } from './readd-host';
 
 const OTHERS = ['etcdctl', 'verify-cluster'];
 const KEEPALIVED = '/etc/kubernetes/keepalived/keepalived.conf.template';
+
+const MANIFEST = '/etc/kubernetes/manifests/keepalived.yaml';
 
 let made: Installed;
 
@@ -96,7 +100,7 @@ describe('a master that has another address is told to all', () => {
     },
   );
 
-  it('in keepalived’s peers, whose hash in the manifest starts the pod anew', () => {
+  it('in keepalived’s peers, which it reloads without a restart of its pod', () => {
     const peers = (name: string) => {
       const text = host.kept(name, KEEPALIVED);
       const block = /unicast_peer \{([^}]*)\}/.exec(text)?.[1]?.trim().split(/\s+/);
@@ -107,13 +111,29 @@ describe('a master that has another address is told to all', () => {
       ['10.0.0.2', ['10.0.0.1', '10.0.0.13']],
       ['10.0.0.13', ['10.0.0.1', '10.0.0.2']],
     ]);
-    for (const { hostname } of MASTERS) {
-      const scripts = ['start.sh', 'check-apiserver.sh'].map(one =>
-        host.kept(hostname, `/etc/kubernetes/keepalived/${one}`),
-      );
-      const hash = sha256([host.kept(hostname, KEEPALIVED), ...scripts].join('\0'));
-      expect(host.kept(hostname, '/etc/kubernetes/manifests/keepalived.yaml')).toContain(hash);
+    for (const name of ['master1', 'master2']) {
+      expect(host.reloaded.get(name)).toContain('10.0.0.13');
+      expect(host.kept(name, MANIFEST)).toBe(made.secrets.get(name)?.get(keyOf(MANIFEST)));
     }
+  });
+
+  it('by a restart of keepalived’s pod, if an earlier version has written its scripts', async () => {
+    const earlier = new ReaddHost(made).replace('master3', '10.0.0.13');
+    const scripts = ['exec keepalived\n', earlier.kept('master2', KEEPALIVED_SCRIPTS[1])];
+    earlier.secrets.get('master2')?.set(keyOf(KEEPALIVED_SCRIPTS[0]), 'exec keepalived\n');
+    await apply(await stepsFor(earlier), earlier);
+    const hash = sha256([earlier.kept('master2', KEEPALIVED), ...scripts].join('\0'));
+    expect(earlier.kept('master2', MANIFEST)).toContain(hash);
+    expect([...earlier.reloaded.keys()]).toEqual(['master1']);
+  });
+
+  it('to a keepalived that has its files but not loaded them, when the run was interrupted in between', async () => {
+    const cut = new ReaddHost(made).replace('master3', '10.0.0.13');
+    const steps = await stepsFor(cut);
+    await apply(steps.slice(0, steps.indexOf(of(steps, 'readd-tell-master2')) + 1), cut);
+    cut.reloaded.delete('master2');
+    expect(await apply([of(steps, 'readd-tell-master2')], cut)).toEqual(['readd-tell-master2']);
+    expect(cut.reloaded.get('master2')).toContain('10.0.0.13');
   });
 
   it.each([
@@ -189,6 +209,18 @@ describe('a cluster that was restored from before it kept its record for its mas
     expect((await readRecord(host))?.masters.at(-1)?.address).toBe('10.0.0.13');
     const again = new Set(await apply(await stepsFor(host), host));
     expect([...again].filter(id => id.startsWith('readd-record'))).toEqual([]);
+  });
+});
+
+describe('the old address of a replaced master, where each request waits for its timeout', () => {
+  it('is asked once before its etcd is stopped, and once before its member is removed', async () => {
+    const host = new ReaddHost(made).replace('master3', '10.0.0.13');
+    const steps = await stepsFor(host);
+    let asked = 0;
+    host.respond(/\/\/10\.0\.0\.3:/, () => ((asked += 1), { error: 'no answer within 5 s' }));
+    await apply([of(steps, 'readd-out-master3'), of(steps, 'readd-remove-master3')], host);
+    expect(host.who).toEqual(['master1', 'master2']);
+    expect(asked).toBe(2);
   });
 });
 

@@ -4,7 +4,7 @@ import type { LabHost } from '../lab';
 import { AddressWatch } from '../watch/address';
 import { expectReportedLoss, loseOthers } from './lost-quorum';
 import { standing } from './replaced';
-import { complaint, eventsOfType, install } from './support';
+import { complaint, eventsOfType, install, kubectl } from './support';
 import { Terminal, wrapped } from './terminal';
 import { InstallUnderWay } from './under-way';
 
@@ -17,6 +17,7 @@ describe('three masters', () => {
     const old = cluster().lab.host('master1');
     await cluster().lose({ master1: 'replaced' });
     await cluster().join('master1');
+    const before = await keepalivedOn(cluster().lab.host('master3'));
     const installer = InstallUnderWay.start(cluster().survivor('master1'), cluster().putBackCommand);
     await installer.reaches(
       'the member to be added, and not yet promoted',
@@ -27,6 +28,10 @@ describe('three masters', () => {
     expect(complaint(run)).toBe('');
     expect(eventsOfType(run.events, 'run-started')[0]?.resumed).toBe(true);
     await cluster().expectWhole('master1, another address, killed on the way', since);
+    const after = await keepalivedOn(cluster().lab.host('master3'));
+    expect(after.container).toBe(before.container);
+    expect([before.peers.includes(old.address), after.peers.includes(old.address)]).toEqual([true, false]);
+    expect(after.peers).toContain(cluster().lab.host('master1').address);
 
     const vip = new AddressWatch(cluster().lab.vip.address, [old]);
     await old.boot();
@@ -82,6 +87,14 @@ describe('three masters', () => {
 
   let lostAt = 0;
 });
+
+/** The container of keepalived on a master, and the peers in the configuration that it has loaded. */
+async function keepalivedOn(host: LabHost) {
+  const pod = `--namespace kube-system keepalived-${host.name}`;
+  const container = await kubectl(host, `get pod ${pod} -o jsonpath={..containerID}`);
+  const text = await kubectl(host, `exec ${pod} -- cat /run/kube-el7-install/keepalived.conf`);
+  return { container, peers: /unicast_peer \{([^}]*)\}/.exec(text)?.[1]?.trim().split(/\s+/) ?? [] };
+}
 
 /** Waits until etcd on a host that came back from the dead has been told that it is not a member any more. */
 async function etcdHasEnded(host: LabHost): Promise<void> {

@@ -4,13 +4,19 @@ import { endpointHealthy } from '../../../cluster/etcd-health';
 import { listOf, storedFor, withRecord, type StoredMaster } from '../../../cluster/stored';
 import { unmet } from '../../../engine/ask';
 import { sha256 } from '../../../engine/digest';
-import { until, type Condition, write } from '../../../engine/change';
+import { until, type Change, type Condition, run, write } from '../../../engine/change';
 import type { HostReader } from '../../../engine/host';
 import { Secret } from '../../../engine/secret';
 import { step, type Step } from '../../../engine/step';
 import { KEEPALIVED_MANIFEST, KEPT_KUBEADM_CONFIG } from '../../../hosts/paths';
 import type { Master } from '../../../inputs/master';
-import { KEEPALIVED_HASH } from '../../../kubernetes/keepalived';
+import {
+  KEEPALIVED_HASH,
+  KEEPALIVED_SCRIPTS,
+  keepalivedCommand,
+  reloads,
+} from '../../../kubernetes/keepalived';
+import { KUBECTL_TIMEOUT_MS, WHILE_UNANSWERED } from '../../../kubernetes/api';
 import { keyOf } from '../../../kubernetes/master-files';
 import { askNode, hasFiles } from '../../../kubernetes/master-node';
 import { evidenceOn, podShows } from '../../install/steps/master-condition';
@@ -41,7 +47,7 @@ const PARTS = {
   },
 } as const;
 
-/** Updates the other masters' addresses on one master through its stored files, and waits until the affected pods run again there. */
+/** Updates the other masters' addresses on one master through its stored files, and waits until keepalived there has them. */
 export function readdTell(readd: Readd, master: Master, part: keyof typeof PARTS): Step {
   const { here, settings, away } = readd;
   const { hostname } = master;
@@ -82,7 +88,9 @@ export function readdTell(readd: Readd, master: Master, part: keyof typeof PARTS
         due,
         own === undefined ? [] : write(KEPT_KUBEADM_CONFIG, new Secret(own), 0o600),
         away.includes(master) ? [] : awaitTaken(master, listOf(change.list).digest, here),
-        all.map(condition => until(condition, POD_TIMEOUT_MS)),
+        all.map(condition =>
+          condition.kind === 'command' ? reload(master) : until(condition, POD_TIMEOUT_MS),
+        ),
       ];
     },
     diagnose: (host, failure) => evidenceOn(host, failure, here, hostname),
@@ -97,7 +105,7 @@ async function ownRecord(host: HostReader, readd: Readd): Promise<string | undef
   return changed === text ? undefined : changed;
 }
 
-/** The condition that keepalived runs with the new addresses, if it manages the VIP. */
+/** The conditions that keepalived runs with the new addresses, if it manages the VIP. A command is met by `reload`. */
 async function conditionsOf(
   host: HostReader,
   { here, settings }: Readd,
@@ -113,7 +121,24 @@ async function conditionsOf(
   const hash = new RegExp(`${KEEPALIVED_HASH}: ["']?([0-9a-f]{64})`).exec(manifest)?.[1];
   if (part !== 'addresses' || settings.vip?.carrier !== 'keepalived' || hash === undefined) return [];
   const title = `keepalived on ${hostname} runs with its new configuration`;
-  return [podShows(here, `keepalived-${hostname}`, title, hash)];
+  const runs = podShows(here, `keepalived-${hostname}`, title, hash);
+  const start = stored?.values.get(keyOf(KEEPALIVED_SCRIPTS[0]))?.toString('utf8') ?? '';
+  if (!reloads(start)) return [runs];
+  return [
+    { ...runs, title: `keepalived runs on ${hostname}` },
+    { kind: 'command', title, command: keepalivedCommand(hostname, 'loaded') },
+  ];
+}
+
+/** keepalived's check would do the same within five seconds. Repeated while the pod cannot be reached, for example because it restarts. */
+function reload({ hostname }: Master): Change {
+  const retry = {
+    while: `${WHILE_UNANSWERED.while}|Error from server|unable to upgrade connection|container not found|not started yet`,
+    meaning: 'its pod cannot be reached',
+    withinMs: POD_TIMEOUT_MS,
+  };
+  const title = `Reload keepalived on ${hostname} with the new list of masters`;
+  return run(title, keepalivedCommand(hostname, 'reload'), KUBECTL_TIMEOUT_MS, { retry });
 }
 
 /** Starts keepalived on a replaced master, last of all: the others know its address by now. */
