@@ -5,6 +5,7 @@ import type { LabHost } from '../lab/lab';
 import { installerDirectory } from '../lab/installer';
 import { accounted } from './accounted';
 import type { Side } from './raising';
+import { confirmedAt } from './timeline';
 
 const LIMIT_MS = 15 * 60_000;
 /** Where the installer puts the whole join command, on the master that it runs on. */
@@ -47,13 +48,13 @@ export function installer(tell: (events: string) => void): Side {
       const names = masters.map(({ name }) => name).join(' ');
       const command = `${installerDirectory}/kube-el7-install join-command`;
       await lost.succeed((await survivor.succeed(command)).trim(), { timeoutMs: LIMIT_MS });
-      // An ordinary node by now: from here on it is what the operator has answered to.
-      const begun = Date.now();
-      await survivor.succeed(
+      const events = await survivor.succeed(
         `cd ${installerDirectory} && ./kube-el7-install readd-member --yes --output json ${names}`,
         { timeoutMs: LIMIT_MS },
       );
-      return (Date.now() - begun) / 1000;
+      const ended = Date.now();
+      tell(events);
+      return (ended - confirmedAt(events)) / 1000;
     },
   };
 }

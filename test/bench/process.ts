@@ -20,3 +20,11 @@ export function cpuUsed(pid: number): number | undefined {
     return undefined;
   }
 }
+
+/** CPU milliseconds of the programs that a process has started and waited for (proc(5), stat: cutime and cstime, in hundredths of a second). */
+export function cpuOfChildren(pid: number): number {
+  const fields = readFileSync(`/proc/${pid}/stat`, 'utf8')
+    .replace(/^.*\) /s, '')
+    .split(' ');
+  return 10 * (Number(fields[13]) + Number(fields[14]));
+}

@@ -21,6 +21,8 @@ const AFTERWARDS_MS = 10_000;
 /** What it was to put a master back whose host was replaced by another one. */
 interface PutBack {
   readonly seconds: number;
+  /** The same with the join of the new host, and the checks before the confirmation. */
+  readonly allSeconds: number;
   /** Seconds that the API was away at most, for one who asks through the VIP every 100 ms. */
   readonly awaySeconds: number;
   readonly without: Without;
@@ -56,6 +58,7 @@ async function round(lab: Lab, profile: Profile, side: Side): Promise<PutBack> {
   await writer.writesAfter(Date.now() + AFTERWARDS_MS);
   const measured = {
     seconds,
+    allSeconds: took,
     awaySeconds: api.longestAbsence(begun).ms / 1000,
     without: prober.without(begun),
     lost: (await writer.lost()).length,
@@ -90,6 +93,7 @@ export async function puttingBack(lab: Lab, rounds: number, profile: Profile): P
   const promised = goals[profile];
   return [
     figure('a master put back, from the answer to the end', promised.readd, ({ seconds }) => seconds),
+    figure('the same from the first command', undefined, ({ allSeconds }) => allSeconds),
     figure('API away meanwhile', promised['readd away'], ({ awaySeconds }) => awaySeconds),
     figure('names in a pod: away meanwhile', podGoals.otherwise, ({ without }) => without.name),
     figure('a service in a pod: away meanwhile', podGoals.otherwise, ({ without }) => without.service),

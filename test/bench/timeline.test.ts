@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { timeline } from './timeline';
+import { confirmedAt, timeline } from './timeline';
 
 it('tells when each step worked, and leaves out those that took no time', () => {
   const line = (second: number, type: string, step?: string): string =>
@@ -13,4 +13,12 @@ it('tells when each step worked, and leaves out those that took no time', () => 
     '',
   ].join('\n');
   expect(timeline(output)).toBe('   1.0 –   4.5    3.5 s  etcd');
+});
+
+it('takes the end of the checks for the confirmation, not the start of the run', () => {
+  const output = ['check-started', 'preflight-finished', 'run-started']
+    .map((type, second) => JSON.stringify({ time: new Date(second * 1000).toISOString(), type }))
+    .join('\n');
+  expect(confirmedAt(output)).toBe(1000);
+  expect(() => confirmedAt('')).toThrow('the checks have not finished');
 });

@@ -20,14 +20,24 @@ function stretches(events: readonly Event[], least = 0.3): readonly Stretch[] {
   });
 }
 
-/** The same as text, of the lines that the installer printed: when each step began and ended, and how long it took. */
-export function timeline(output: string): string {
-  const events = output
+function eventsIn(output: string): readonly Event[] {
+  return output
     .split('\n')
     .filter(line => line !== '')
     .map(line => JSON.parse(line) as Event);
+}
+
+/** When the checks had ended, in milliseconds since 1970: --yes confirms there. Before, they wait for a new node to be Ready. */
+export function confirmedAt(output: string): number {
+  const checked = eventsIn(output).find(({ type }) => type === 'preflight-finished');
+  if (checked === undefined) throw new Error('the checks have not finished');
+  return Date.parse(checked.time);
+}
+
+/** The same as text, of the lines that the installer printed: when each step began and ended, and how long it took. */
+export function timeline(output: string): string {
   const number = (value: number): string => value.toFixed(1).padStart(6);
-  return stretches(events)
+  return stretches(eventsIn(output))
     .map(({ step, from, to }) => `${number(from)} –${number(to)} ${number(to - from)} s  ${step}`)
     .join('\n');
 }

@@ -5,7 +5,7 @@ import type { Lab, LabHost } from '../lab/lab';
 import { installerDirectory } from '../lab/installer';
 import type { Figure } from './figures';
 import { installersOf, Peaks, pristine } from './install-times';
-import { cpuUsed } from './process';
+import { cpuOfChildren, cpuUsed } from './process';
 import { Terminal, nextKey, runScreen } from './terminal';
 
 /** One look at the run, about once a second. */
@@ -44,12 +44,16 @@ function pause(milliseconds: number): Promise<void> {
   });
 }
 
-/** Goes through the screens by keyboard with the answers that are offered, and looks at the run until its summary. */
-async function watch(host: LabHost): Promise<{ readonly samples: readonly Sample[]; readonly peak: number }> {
+/** Goes through the screens by keyboard with the answers that are offered, and looks at the run until its summary, or until `ends`. */
+async function watch(
+  host: LabHost,
+  flags = '',
+  ends: (screen: string) => Promise<boolean> = () => Promise.resolve(false),
+): Promise<{ readonly samples: readonly Sample[]; readonly peak: number }> {
   const folder = await mkdtemp(join(tmpdir(), 'kube-el7-install-bench-'));
   const terminal = await Terminal.open(folder, [
     'ssh',
-    ...host.terminal(`cd ${installerDirectory} && ./kube-el7-install`),
+    ...host.terminal(`cd ${installerDirectory} && ./kube-el7-install ${flags}`),
   ]);
   const samples: Sample[] = [];
   const peaks = new Peaks();
@@ -61,7 +65,7 @@ async function watch(host: LabHost): Promise<{ readonly samples: readonly Sample
       const at = runScreen(screen);
       const pids = installersOf(host);
       peaks.look(pids);
-      if (at === 'summary') return { samples, peak: peaks.sum ?? 0 };
+      if (at === 'summary' || (await ends(screen))) return { samples, peak: peaks.sum ?? 0 };
       if (at === 'failed' || Date.now() > deadline) throw new Error(`the run did not end well:\n${screen}`);
       const cpu = pids.reduce((sum, pid) => sum + (cpuUsed(pid) ?? 0), 0);
       if (at !== undefined && pids.length > 1) {
@@ -80,6 +84,32 @@ async function watch(host: LabHost): Promise<{ readonly samples: readonly Sample
     await terminal.close();
     await rm(folder, { recursive: true, force: true });
   }
+}
+
+/** Until the steps beside the wait have ended. */
+const SETTLE_MS = 45_000;
+const MINUTE_MS = 60_000;
+
+/** Percent of a core, with the programs that the installer starts, in a minute of its longest wait: for masters that do not join. */
+async function waitingForJoins(lab: Lab): Promise<number> {
+  const host = await pristine(lab);
+  const others = ['master2', 'master3'].map(name => lab.host(name));
+  await Promise.all(others.map(other => other.powerCut()));
+  const used = (): number =>
+    installersOf(host).reduce((sum, pid) => sum + (cpuUsed(pid) ?? 0) + cpuOfChildren(pid), 0);
+  let percent: number | undefined;
+  await watch(host, `--vip ${lab.vip.address} --masters master1,master2,master3`, async screen => {
+    if (!/^ Waiting for .* to join/m.test(screen)) return false;
+    await pause(SETTLE_MS);
+    const [before, since] = [used(), performance.now()];
+    await pause(MINUTE_MS);
+    if (installersOf(host).length !== 2) throw new Error('the installer has not waited for a minute');
+    percent = (100 * (used() - before)) / (performance.now() - since);
+    return true;
+  });
+  await host.powerCut();
+  if (percent === undefined) throw new Error('the installer did not wait for a master to join');
+  return percent;
 }
 
 /** What the screens cost while something is waited for, during installations by keyboard. */
@@ -115,6 +145,7 @@ export async function waiting(lab: Lab, rounds: number): Promise<Figure[]> {
       1,
       runs.map(({ cpu }) => cpu),
     ),
+    figure('CPU of a core in a minute of waiting for masters to join', '%', 1, [await waitingForJoins(lab)]),
     figure(
       'peak memory with screens',
       'MiB',
