@@ -37,6 +37,17 @@ describe('the wizard', () => {
     expect(screens.frame).toContain('question 1 of 4');
   });
 
+  it('takes a version that is typed while the list is shown, and returns to the list with an arrow', async () => {
+    const screens = await new Opened({}).sees('1.21.14');
+    screens.press('1.21.1');
+    await screens.sees('KUBE_VERSION     1.21.1▏');
+    screens.press('4');
+    await screens.sees('▸ 1.21.14');
+    screens.press('down', '1.20.9', 'enter');
+    await screens.sees('question 2 of 4');
+    expect(screens.frame).toContain('KUBE_VERSION     1.20.9');
+  });
+
   it('chooses a version with the arrows and gives it on', async () => {
     const screens = await new Opened({}).sees('1.21.14');
     screens.press('up', 'enter');

@@ -24,6 +24,8 @@ export interface WizardState {
   readonly defaults: FullAnswers;
   /** Absent while yum is running; empty if it has none. */
   readonly versions?: readonly string[];
+  /** The version was typed, not selected from them. */
+  readonly typing?: boolean;
   /** The last validation, and its answers. */
   readonly checked?: {
     readonly for: FullAnswers;
@@ -136,7 +138,7 @@ export function pressed(wizard: WizardState, key: Key): WizardState {
   const choices = wizard.field === 'KUBE_VERSION' ? versionChoices(wizard) : [];
   const mark = movedMark(choices.indexOf(wizard.texts.KUBE_VERSION.value), choices.length, key, PAGE);
   const chosen = mark === undefined ? undefined : choices[mark];
-  if (chosen !== undefined) return withText(wizard, textField(chosen));
+  if (chosen !== undefined) return { ...withText(wizard, textField(chosen)), typing: false };
   switch (key) {
     case 'enter':
       return problemOf(wizard, wizard.field) === undefined
@@ -151,9 +153,13 @@ export function pressed(wizard: WizardState, key: Key): WizardState {
       return moved(wizard, -1);
     default: {
       const text = wizard.texts[wizard.field];
-      const field =
-        choices.length > 0 ? undefined : typed(text, wizard.field === 'masters' ? inList(text, key) : key);
-      return field === undefined ? wizard : withText(wizard, field);
+      const replaces = choices.length > 0 && wizard.typing !== true && /^\d$/.test(key);
+      const field = typed(
+        replaces ? textField('') : text,
+        wizard.field === 'masters' ? inList(text, key) : key,
+      );
+      if (field === undefined) return wizard;
+      return { ...withText(wizard, field), ...(wizard.field === 'KUBE_VERSION' ? { typing: true } : {}) };
     }
   }
 }

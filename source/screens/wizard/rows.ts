@@ -44,7 +44,8 @@ const LABEL = 20;
 
 function answerSpans(wizard: WizardState, name: FieldName, room: number): Row {
   const { value, cursor } = wizard.texts[name];
-  if (wizard.field !== name || (name === 'KUBE_VERSION' && versionChoices(wizard).length > 0)) {
+  const isSelected = name === 'KUBE_VERSION' && versionChoices(wizard).length > 0 && wizard.typing !== true;
+  if (wizard.field !== name || isSelected) {
     return [
       { text: cut(value === '' ? EMPTY[name] : value, room), ...(value === '' ? { tone: 'faint' } : {}) },
     ];
