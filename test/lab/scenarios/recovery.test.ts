@@ -90,7 +90,7 @@ describe('three masters', () => {
 
 /** The container of keepalived on a master, and the peers in the configuration that it has loaded. */
 async function keepalivedOn(host: LabHost) {
-  const pod = `--namespace kube-system keepalived-${host.name}`;
+  const pod = `--kubeconfig /etc/kubernetes/admin.conf --namespace kube-system keepalived-${host.name}`;
   const container = await kubectl(host, `get pod ${pod} -o jsonpath={..containerID}`);
   const text = await kubectl(host, `exec ${pod} -- cat /run/kube-el7-install/keepalived.conf`);
   return { container, peers: /unicast_peer \{([^}]*)\}/.exec(text)?.[1]?.trim().split(/\s+/) ?? [] };
