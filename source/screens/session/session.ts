@@ -12,6 +12,9 @@ import { perform, type Asking, type Subject } from './effects';
 const BURST_MS = 100;
 /** Durations and repeated waits are updated once a second. */
 const TICK_MS = 1000;
+/** After this many ticks without a key or a step's event, a run is drawn at every fifth one: it may wait for an hour, on a small host. */
+const STILL_TICKS = 30;
+const EVERY = 5;
 /** Events that only update a wait, a member or a master wait for the next tick. */
 const QUIET: ReadonlySet<Event['type']> = new Set(['wait-progress', 'member', 'master']);
 
@@ -92,6 +95,7 @@ export class Session extends StateHolder<number> {
   #events: Event[] = [];
   #burst: NodeJS.Timeout | undefined;
   #tick: NodeJS.Timeout | undefined;
+  #stillTicks = 0;
   #answer: ((choice: string) => void) | undefined;
   #stop = new AbortController();
   #now = new AbortController();
@@ -131,6 +135,7 @@ export class Session extends StateHolder<number> {
   }
 
   readonly dispatch = (action: Action): void => {
+    if (action.type === 'key') this.#stillTicks = 0;
     const [state, ...effects] = update(this.state, action);
     this.state = state;
     effects.forEach(effect => this.#start(effect));
@@ -140,6 +145,7 @@ export class Session extends StateHolder<number> {
   readonly listen = (event: Event): void => {
     this.#events.push(event);
     if (!QUIET.has(event.type)) {
+      this.#stillTicks = 0;
       this.#burst ??= setTimeout(this.flush, BURST_MS);
     }
   };
@@ -222,6 +228,8 @@ export class Session extends StateHolder<number> {
 
   #onTick(): void {
     const { phase, screen, run } = this.state;
+    this.#stillTicks += 1;
+    if (phase === 'running' && this.#stillTicks > STILL_TICKS && this.#stillTicks % EVERY !== 0) return;
     this.flush();
     const checking = screen.kind === 'preflight' && run.preflight === undefined;
     if (phase === 'running' || checking || looks(this.state) || screen.kind === 'health') {
