@@ -28,7 +28,7 @@ import { apiEndpoint, localEndpoint } from '../../kubernetes/endpoint';
 import { spare } from '../../kubernetes/etcd-cluster';
 import { askNodes } from '../../kubernetes/master-node';
 import { keepalivedRestarts } from '../readd/check';
-import { survey } from '../readd/diagnosis/examine';
+import { survey } from '../readd/diagnosis/survey';
 import type { Readd } from '../readd/plan';
 import { additionStages, removalEnd, removalStages, verifyStage, vipStage } from '.';
 import { additionOf, BEFORE_REMOVING, recordWith, removalOf, type Planned, type Removal } from './plan';

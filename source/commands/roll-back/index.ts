@@ -19,7 +19,7 @@ import { endLease, takeLease } from '../install/steps/lease';
 import { ownEtcd } from '../install/steps/own-etcd';
 import { removalOf, type Planned } from '../masters/plan';
 import { leaveEtcd } from '../masters/steps/leave';
-import { survey } from '../readd/diagnosis/examine';
+import { survey } from '../readd/diagnosis/survey';
 import { readdOut } from '../readd/steps/out';
 import { recordedSettings, summaryOf } from '../readd/work';
 import { restoreStages } from '../restore';

@@ -4,7 +4,7 @@ import { flattened, type Nested } from '../../../engine/nested';
 import { ETCD_CLUSTER_MANIFEST } from '../../../hosts/paths';
 import type { EtcdTimings } from '../../../inputs/settings';
 import { quorumOf, spare } from '../../../kubernetes/etcd-cluster';
-import { survey } from '../../readd/diagnosis/examine';
+import { survey } from '../../readd/diagnosis/survey';
 import { verdictOf } from '../../readd/diagnosis/verdict';
 import type { Examined } from '../../readd/diagnosis/verdict-parts';
 import { unfinishedAttempt } from '../../restore/attempt';
