@@ -14,7 +14,7 @@ say() {
 }
 
 # The lines that do not depend on the other masters. Only a new pod gets changes to these (see configurationHash).
-fixed() { sed -e '/^ *unicast_peer {$/,/}$/d' -e '/^ *priority /d' -e '/^ *script /d' "$1"; }
+fixed() { sed -e '/^ *unicast_peer {$/,/}$/d' -e '/^ *[a-z]*cast_src_ip /d' -e '/^ *priority /d' -e '/^ *script /d' "$1"; }
 
 # Copies the template to `next`, because it may be replaced at any moment, and completes it. The time of `seen` is for check-apiserver.sh.
 prepare() {

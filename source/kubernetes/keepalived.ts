@@ -57,7 +57,7 @@ export function keepalivedFiles(
 }
 
 /** The lines that depend on the other masters; `fixed` in keepalived-start.sh has the same. */
-const OF_OTHERS = /^ *(?:unicast_peer \{[^}]*\}|priority .*|script .*)\n/gm;
+const OF_OTHERS = /^ *(?:unicast_peer \{[^}]*\}|[a-z]*cast_src_ip .*|priority .*|script .*)\n/gm;
 
 /** Whether keepalived reloads a changed list of masters with this start.sh. With that of an earlier version, its pod has to restart. */
 export function reloads(start: string): boolean {

@@ -74,6 +74,16 @@ describe('a changed list of masters', () => {
     expect(textOf('work/keepalived.conf')).toMatch(/interface eth0\n[^]*priority 250\n[^]* 10\.0\.0\.15\n/);
   });
 
+  it('is reloaded between a single master, which uses multicast, and several', async () => {
+    const [single, several] = [await filesFor(masters(2)), await filesFor(masters(2, 3, 4))];
+    expect(several.manifest).toEqual(single.manifest);
+    for (const { template } of [single, several]) {
+      store(template, 3000);
+      expect(script('start.sh', 'reload').status).toBe(0);
+    }
+    expect(textOf('work/keepalived.conf')).toContain('unicast_src_ip 10.0.0.2');
+  });
+
   it.each([3000, 1000])(
     "is reloaded by keepalived's check, if the file has the time %i instead of 2000",
     async time => {

@@ -101,18 +101,14 @@ export function additionStages(readd: Readd, alone: boolean): readonly Stage[] {
 
 /**
  * Names the new masters to the others, and starts their keepalived after that: each would take the VIP from masters that
- * ignore it. Only a single master comes last: nobody else could hold the VIP while its keepalived restarts.
+ * ignore it.
  */
 function meetSteps(readd: Readd): readonly Step[] {
-  const { settings, here, steady } = readd;
+  const { settings, here } = readd;
   const told = inTurn(readd).map(one => readdTell(readd, one, 'addresses'));
   const started =
     settings.vip?.carrier === 'keepalived' ? settings.others.map(one => readdKeepalived(readd, one)) : [];
-  return sequence(
-    ownEtcd(settings, here),
-    ...(steady.length === 1 ? [...started, ...told] : [...told, ...started]),
-    readdConfiguration(readd),
-  );
+  return sequence(ownEtcd(settings, here), ...told, ...started, readdConfiguration(readd));
 }
 
 /** Gives a single master the VIP in the settings. Afterwards the host and the cluster are as after an installation with it. */

@@ -95,6 +95,16 @@ describe('masters of a running cluster', () => {
     expect(await planAndApply(await stepsOf(host, addRecipe, 'master2', 'master3'), host)).toEqual([]);
   });
 
+  it('start keepalived only once a single one knows them: both would have the VIP', async () => {
+    const host = three();
+    await remove(host, ['master2', 'master3']);
+    const order = await add(host, ['master2']);
+    expect(order.filter(id => /^readd-(tell|keepalived)-/.test(id))).toEqual([
+      'readd-tell-master1',
+      'readd-keepalived-master2',
+    ]);
+  });
+
   it('are removed a second time without a change, but a misspelled name is still refused', async () => {
     const host = three();
     await remove(host, ['master3']);
