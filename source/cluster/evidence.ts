@@ -94,7 +94,7 @@ interface Words {
   readonly said?: EtcdSaid;
 }
 
-/** The last log lines of the latest container of a pod, preferably of one that has exited. */
+/** The last log lines of the latest container of a pod. */
 async function ofContainer(host: HostReader, pod: string): Promise<Words> {
   const found = await runtime.containers.newest(host, pod);
   if (found === undefined) return { lines: [] };

@@ -1,3 +1,4 @@
+import { setTimeout as delay } from 'node:timers/promises';
 import type { ExaminedMember, MemberCondition } from '../../../cluster/diagnosis';
 import type { MemberAnswer } from '../../../cluster/etcd-answers';
 import { type EtcdSaid, etcdSaid } from '../../../cluster/etcd-words';
@@ -235,13 +236,30 @@ export async function etcdWords(
   return logs.map(etcdSaid).find(said => said !== undefined);
 }
 
-/** A running member is queried directly; earlier log messages do not explain anything then. */
-async function ownWords(host: HostReader): Promise<EtcdSaid | undefined> {
-  for (const pod of PODS) {
-    const found = await runtime.containers.newest(host, pod);
-    if (found === undefined || !found.status.startsWith('Exited')) continue;
-    const said = etcdSaid(await containerLog(host, found.id, TAIL));
-    if (said !== undefined) return said;
+/** How long a restarted etcd is watched for whether it exits like the one before. */
+const LOOKS = 10;
+const LOOK_PAUSE_MS = 500;
+
+/**
+ * Why etcd on this host has exited. Only the latest container counts, because the cause may have been fixed since an earlier one.
+ * The kubelet restarts a container right after its first crash, so the latest one may still be starting.
+ */
+export async function ownWords(host: HostReader, pauseMs = LOOK_PAUSE_MS): Promise<EtcdSaid | undefined> {
+  for (let look = 1; ; look += 1) {
+    const latest = await Promise.all(PODS.map(pod => runtime.containers.newest(host, pod)));
+    const found = latest.filter(one => one !== undefined);
+    const exited = found.filter(({ status }) => status.startsWith('Exited'));
+    const said = await firstSaid(host, exited);
+    if (said !== undefined || found.length === 0 || look === LOOKS) return said;
+    const others = (await runtime.containers.ofPods(host)).filter(
+      ({ id, pod }) => PODS.some(name => pod.startsWith(name)) && !found.some(one => one.id === id),
+    );
+    if ((await firstSaid(host, others)) === undefined) return undefined;
+    await delay(pauseMs);
   }
-  return undefined;
+}
+
+async function firstSaid(host: HostReader, containers: readonly { readonly id: string }[]) {
+  const logs = await Promise.all(containers.map(({ id }) => containerLog(host, id, TAIL)));
+  return logs.map(etcdSaid).find(said => said !== undefined);
 }
