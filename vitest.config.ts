@@ -4,6 +4,8 @@ import { Sequence } from './test/lab/sequence';
 
 const lab = {
   globalSetup: ['test/lab/scenarios/setup.ts'],
+  // A failure in the lab may not recur, so its message has the whole value.
+  chaiConfig: { truncateThreshold: 0 },
   pool: 'forks' as const,
   poolOptions: { forks: { singleFork: true, isolate: true } },
   testTimeout: patiently(20 * 60 * 1000),
