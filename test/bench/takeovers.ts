@@ -8,7 +8,7 @@ import { installer } from './installer-masters';
 import { recovered } from './power-cuts';
 import { preparedHosts } from './prepared-masters';
 import { raising } from './raising';
-import { ended, keepEvents } from './several-masters';
+import { ended, keepEvents, tellRaised } from './several-masters';
 import { workerDeath } from './worker-death';
 
 const project = fileURLToPath(new URL('../..', import.meta.url));
@@ -28,7 +28,9 @@ async function builds(until: number): Promise<number> {
 /** How often the VIP leaves a master that is well, while somebody writes and the machine builds something; then a worker of that cluster dies. */
 export async function takeovers(lab: Lab, minutes: number, profile: Profile): Promise<Figure[]> {
   const hosts = await preparedHosts(lab, profile);
-  const raised = await raising(lab, hosts, installer(keepEvents('takeovers')));
+  const side = installer(keepEvents('takeovers'));
+  const raised = await raising(lab, hosts, side);
+  tellRaised(side, raised);
   await recovered(hosts.masters);
   const begun = Date.now();
   const times = await builds(begun + minutes * 60_000);
