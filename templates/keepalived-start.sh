@@ -2,7 +2,7 @@
 # Starts keepalived in its pod: start.sh VIP OWN TEMPLATE CONFIGURATION
 # Written by kube-el7-install. It finds the interfaces at each start, because their names may change after a reboot.
 # It replaces the image's start script, which would write its own configuration.
-# start.sh reload: gives the running keepalived a changed list of masters. The VIP stays where it is.
+# start.sh reload: gives the running keepalived a changed list of masters, without a restart.
 # start.sh loaded: succeeds if keepalived runs with the current template.
 # WORK is the directory of its state.
 set -u

@@ -59,9 +59,9 @@ export function keepalivedFiles(
 /** The lines that depend on the other masters; `fixed` in keepalived-start.sh has the same. */
 const OF_OTHERS = /^ *(?:unicast_peer \{[^}]*\}|[a-z]*cast_src_ip .*|priority .*|script .*)\n/gm;
 
-/** Whether keepalived reloads a changed list of masters with this start.sh. With that of an earlier version, its pod has to restart. */
+/** Whether this start.sh has the action `reload`. With that of an earlier version, a changed list of masters needs a new pod. */
 export function reloads(start: string): boolean {
-  return start.includes('start.sh reload');
+  return /^ *loaded \| reload\)$/m.test(start);
 }
 
 /**

@@ -137,6 +137,17 @@ describe('a master that has another address is told to all', () => {
   });
 
   it.each([
+    'Error from server (Forbidden): pods "keepalived" is forbidden: cannot exec into or attach to a container using host network',
+    'Error from server: admission webhook "validate.kyverno.svc-fail" denied the request:',
+    'Error from server (InternalError): Internal error occurred: failed calling webhook "exec.example.org": Post',
+  ])("by keepalived's own check, where kubectl exec ends with: %s", async stderr => {
+    const strict = new ReaddHost(made).replace('master3', '10.0.0.13');
+    strict.answer(/^kubectl .*exec .*keepalived/, { code: 1, stderr }).answer('sleep 15');
+    expect(await apply(await stepsFor(strict), strict)).toEqual(order);
+    expect(strict.executed.filter(one => /^sleep|reload$/.test(one))).toEqual(['sleep 15', 'sleep 15']);
+  });
+
+  it.each([
     [
       'master1',
       'apiserver',

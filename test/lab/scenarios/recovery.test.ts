@@ -8,6 +8,24 @@ import { complaint, eventsOfType, install, kubectl } from './support';
 import { Terminal, wrapped } from './terminal';
 import { InstallUnderWay } from './under-way';
 
+const ADMIN = '--kubeconfig /etc/kubernetes/admin.conf';
+
+/** A policy for `kubectl exec` whose webhook does not answer, as if it had run on a lost host. */
+const NO_EXEC = {
+  apiVersion: 'admissionregistration.k8s.io/v1',
+  kind: 'ValidatingWebhookConfiguration',
+  metadata: { name: 'no-exec' },
+  webhooks: [
+    {
+      name: 'exec.example.org',
+      clientConfig: { url: 'https://127.0.0.1:9/' },
+      rules: [{ apiGroups: [''], apiVersions: ['v1'], operations: ['CONNECT'], resources: ['pods/exec'] }],
+      admissionReviewVersions: ['v1'],
+      sideEffects: 'None',
+    },
+  ],
+};
+
 /** One cluster that suffers what there is to suffer; each cause alone, and more of each, is in `long`. */
 describe('three masters', () => {
   const cluster = standing();
@@ -67,12 +85,15 @@ describe('three masters', () => {
     await expectReportedLoss(cluster(), survivor, lostAt);
   });
 
-  test('grow again by the screen, two at once, one of them at its old address', async () => {
+  test('grow again by the screen, two at once, one of them at its old address, though kubectl exec is denied', async () => {
     const survivor = cluster().lab.host('master2');
     const since = Date.now();
     await cluster().writeAnew();
     await cluster().lose({ master1: 'replaced', master3: 'wiped' });
     for (const name of ['master1', 'master3']) await cluster().join(name, survivor);
+    await survivor.write('/root/no-exec.json', JSON.stringify(NO_EXEC), 0o600);
+    await kubectl(survivor, `${ADMIN} create --filename /root/no-exec.json`);
+    await expect(keepalivedOn(survivor)).rejects.toThrow('failed calling webhook');
     const terminal = await Terminal.openInstaller(survivor, 'readd-member');
     try {
       const [one, other] = ['master1', 'master3'].map(role => cluster().lab.host(role).name);
@@ -82,7 +103,9 @@ describe('three masters', () => {
     } finally {
       await terminal.close();
     }
+    await kubectl(survivor, `${ADMIN} delete --filename /root/no-exec.json`);
     await cluster().expectWhole('grown again from master2, by screen', since, { withoutRedundancy: true });
+    expect((await keepalivedOn(survivor)).peers).toContain(cluster().lab.host('master1').address);
   });
 
   let lostAt = 0;
@@ -90,7 +113,7 @@ describe('three masters', () => {
 
 /** The container of keepalived on a master, and the peers in the configuration that it has loaded. */
 async function keepalivedOn(host: LabHost) {
-  const pod = `--kubeconfig /etc/kubernetes/admin.conf --namespace kube-system keepalived-${host.name}`;
+  const pod = `${ADMIN} --namespace kube-system keepalived-${host.name}`;
   const container = await kubectl(host, `get pod ${pod} -o jsonpath={..containerID}`);
   const text = await kubectl(host, `exec ${pod} -- cat /run/kube-el7-install/keepalived.conf`);
   return { container, peers: /unicast_peer \{([^}]*)\}/.exec(text)?.[1]?.trim().split(/\s+/) ?? [] };

@@ -2,7 +2,7 @@ import { apiAccess } from '../../../cluster/access';
 import { withMasterChanges } from '../../../cluster/address-change';
 import { endpointHealthy } from '../../../cluster/etcd-health';
 import { listOf, storedFor, withRecord, type StoredMaster } from '../../../cluster/stored';
-import { unmet } from '../../../engine/ask';
+import { isMet } from '../../../engine/ask';
 import { sha256 } from '../../../engine/digest';
 import { until, type Change, type Condition, run, write } from '../../../engine/change';
 import type { HostReader } from '../../../engine/host';
@@ -32,6 +32,12 @@ import type { Readd } from '../plan';
 
 /** The kubelet stops the old pod first, which takes time, and retries a new one that was too early ten seconds later. */
 const POD_TIMEOUT_MS = 10 * 60_000;
+const ASK_TIMEOUT_MS = 30_000;
+
+/** An admission plugin such as DenyEscalatingExec, or a webhook that denies the request or was on the lost host. */
+const EXEC_DENIED = /\(Forbidden\)|admission webhook|failed calling webhook/;
+const POD_UNREACHABLE =
+  'Error from server(?! \\(Forbidden)|unable to upgrade connection|container not found|not started yet';
 
 /** What is updated on a master together: certificates and keepalived's files, which contain the others' addresses; the record separately. */
 const PARTS = {
@@ -63,9 +69,10 @@ export function readdTell(readd: Readd, master: Master, part: keyof typeof PARTS
       ]);
       const stored = found && part === 'record' ? await withRecord(host, found) : found;
       const change = stored && (await addressChangeOf(host, stored, master, readd, chosen));
-      const conditions = away.includes(master)
-        ? []
-        : await conditionsOf(host, readd, master, part, stored, change);
+      const keepalived =
+        part === 'addresses' && !away.includes(master)
+          ? await keepalivedOn(host, readd, master, stored, change)
+          : undefined;
       const taken = stored !== undefined && hasFiles(node, listOf(stored.files).digest);
       const own = part === 'record' && master === here ? await ownRecord(host, readd) : undefined;
       return {
@@ -73,24 +80,22 @@ export function readdTell(readd: Readd, master: Master, part: keyof typeof PARTS
         change,
         // The master has reported that it has all its stored files.
         taken: taken || away.includes(master),
-        conditions,
-        lacking: await unmet(host, conditions),
+        keepalived,
         own,
       };
     },
-    plan: ({ stored, change, taken, conditions, lacking, own }) => {
+    plan: ({ stored, change, taken, keepalived, own }) => {
       if (stored === undefined || change === undefined) return [];
       const due = isStored(stored, change) ? [] : [storeChange(here, master, change)];
-      const waits = due.length > 0 ? conditions : lacking;
-      if (due.length === 0 && taken && waits.length === 0 && own === undefined) return [];
-      const all = [...waits, ...(endpoint === undefined || waits.length === 0 ? [] : [endpoint])];
+      const isNew = due.length > 0 || !taken;
+      const loading = keepalived === undefined ? [] : loadChanges(master, keepalived, isNew);
+      if (!isNew && loading.length === 0 && own === undefined) return [];
       return [
         due,
         own === undefined ? [] : write(KEPT_KUBEADM_CONFIG, new Secret(own), 0o600),
         away.includes(master) ? [] : awaitTaken(master, listOf(change.list).digest, here),
-        all.map(condition =>
-          condition.kind === 'command' ? reload(master) : until(condition, POD_TIMEOUT_MS),
-        ),
+        loading,
+        endpoint === undefined || loading.length === 0 ? [] : until(endpoint, POD_TIMEOUT_MS),
       ];
     },
     diagnose: (host, failure) => evidenceOn(host, failure, here, hostname),
@@ -105,40 +110,65 @@ async function ownRecord(host: HostReader, readd: Readd): Promise<string | undef
   return changed === text ? undefined : changed;
 }
 
-/** The conditions that keepalived runs with the new addresses, if it manages the VIP. A command is met by `reload`. */
-async function conditionsOf(
+/** keepalived on one master, compared with the files that it is to have. */
+interface Keepalived {
+  /** The condition that its pod runs with the manifest. */
+  readonly pod: Condition;
+  readonly runs: boolean;
+  /** Whether it has loaded its template; `denied` if the cluster allows no command in its pod. Absent if it needs a new pod for that. */
+  readonly template?: 'loaded' | 'stale' | 'denied';
+}
+
+/** Undefined if keepalived does not manage the VIP. */
+async function keepalivedOn(
   host: HostReader,
   { here, settings }: Readd,
   { hostname }: Master,
-  part: keyof typeof PARTS,
   stored: StoredMaster | undefined,
   change: StoredChange | undefined,
-): Promise<readonly Condition[]> {
+): Promise<Keepalived | undefined> {
   const key = keyOf(KEEPALIVED_MANIFEST);
   const copy = change?.files.find(file => file.key === key)?.source;
   const manifest =
     (copy === undefined ? stored?.values.get(key) : await host.read(copy))?.toString('utf8') ?? '';
   const hash = new RegExp(`${KEEPALIVED_HASH}: ["']?([0-9a-f]{64})`).exec(manifest)?.[1];
-  if (part !== 'addresses' || settings.vip?.carrier !== 'keepalived' || hash === undefined) return [];
-  const title = `keepalived on ${hostname} runs with its new configuration`;
-  const runs = podShows(here, `keepalived-${hostname}`, title, hash);
-  const start = stored?.values.get(keyOf(KEEPALIVED_SCRIPTS[0]))?.toString('utf8') ?? '';
-  if (!reloads(start)) return [runs];
-  return [
-    { ...runs, title: `keepalived runs on ${hostname}` },
-    { kind: 'command', title, command: keepalivedCommand(hostname, 'loaded') },
-  ];
+  if (settings.vip?.carrier !== 'keepalived' || hash === undefined) return undefined;
+  const stays = reloads(stored?.values.get(keyOf(KEEPALIVED_SCRIPTS[0]))?.toString('utf8') ?? '');
+  const title = stays
+    ? `keepalived runs on ${hostname}`
+    : `keepalived on ${hostname} runs with its new configuration`;
+  const pod = podShows(here, `keepalived-${hostname}`, title, hash);
+  const [runs, asked] = await Promise.all([
+    isMet(host, pod),
+    stays ? host.query(keepalivedCommand(hostname, 'loaded'), { timeoutMs: ASK_TIMEOUT_MS }) : undefined,
+  ]);
+  if (asked === undefined) return { pod, runs };
+  if (asked.code === 0) return { pod, runs, template: 'loaded' };
+  return { pod, runs, template: EXEC_DENIED.test(asked.stderr) ? 'denied' : 'stale' };
+}
+
+/** `isNew`: the master gets other files first. */
+function loadChanges(master: Master, { pod, runs, template }: Keepalived, isNew: boolean): readonly Change[] {
+  const started = isNew || !runs ? [until(pod, POD_TIMEOUT_MS)] : [];
+  if (template === 'denied') return isNew ? [...started, leaveToCheck(master)] : started;
+  return template === 'stale' || (template === 'loaded' && isNew) ? [...started, reload(master)] : started;
 }
 
 /** keepalived's check would do the same within five seconds. Repeated while the pod cannot be reached, for example because it restarts. */
 function reload({ hostname }: Master): Change {
   const retry = {
-    while: `${WHILE_UNANSWERED.while}|Error from server|unable to upgrade connection|container not found|not started yet`,
+    while: `${WHILE_UNANSWERED.while}|${POD_UNREACHABLE}`,
     meaning: 'its pod cannot be reached',
     withinMs: POD_TIMEOUT_MS,
   };
   const title = `Reload keepalived on ${hostname} with the new list of masters`;
   return run(title, keepalivedCommand(hostname, 'reload'), KUBECTL_TIMEOUT_MS, { retry });
+}
+
+/** The result cannot be verified, so this waits for three runs of the check. */
+function leaveToCheck({ hostname }: Master): Change {
+  const title = `Wait 15 s for keepalived on ${hostname} to reload by itself: the cluster denies kubectl exec`;
+  return run(title, ['sleep', '15'], KUBECTL_TIMEOUT_MS);
 }
 
 /** Starts keepalived on a replaced master, last of all: the others know its address by now. */
