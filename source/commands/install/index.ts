@@ -91,7 +91,8 @@ export function stages(settings: Settings, master: Master): readonly Stage[] {
       end: after(verified, endLease({ here: master, settings }, { first: true })),
     }),
     stage('renewal', 'Automatic renewal of certificates', {
-      timer: after([plane.daemon, plane.lostObjects], renewalTimer(settings)),
+      // systemd reloads twice for it. While the masters join, a small host needs that CPU time for its apiserver.
+      timer: after([plane.daemon, plane.lostObjects, masters.grow.slice(-1)], renewalTimer(settings)),
       // Last, because it copies a hundred megabytes, which would delay etcd on a slow disk.
       program: after(verified, sequence(...renewalProgram(settings, master))),
     }),
