@@ -167,7 +167,7 @@ function reload({ hostname }: Master): Change {
 
 /** The result cannot be verified, so this waits for three runs of the check. */
 function leaveToCheck({ hostname }: Master): Change {
-  const title = `Wait 15 s for keepalived on ${hostname} to reload by itself: the cluster denies kubectl exec`;
+  const title = `Wait 15 s (kubectl exec is denied) for keepalived on ${hostname} to reload by itself`;
   return run(title, ['sleep', '15'], KUBECTL_TIMEOUT_MS);
 }
 
