@@ -236,7 +236,7 @@ export async function etcdWords(
   return logs.map(etcdSaid).find(said => said !== undefined);
 }
 
-/** How long a restarted etcd is watched for whether it exits like the one before. */
+/** A restarted etcd gets about five seconds to exit again. */
 const LOOKS = 10;
 const LOOK_PAUSE_MS = 500;
 
