@@ -4,7 +4,7 @@
 # It replaces the image's start script, which would write its own configuration.
 # start.sh reload: gives the running keepalived a changed list of masters, without a restart.
 # start.sh loaded: succeeds if keepalived runs with the current template.
-# WORK is the directory of its state.
+# WORK is the directory of its state. LATE is how many seconds to wait for an interface in the VIP's network.
 set -u
 umask 077
 work=${WORK:-/run/kube-el7-install}
@@ -71,12 +71,17 @@ done
 
 # The interface to the other masters, and the interface in whose network the VIP is: usually the same.
 told=no
+late=${LATE:-30}
 while :; do
   own_interface=$(addresses | sed -n "s|^\([^ ]*\) $own/.*\$|\1|p" | head -n 1)
   route=$(ip -o -4 route get "$vip" 2>/dev/null)
   interface=$(printf '%s\n' "$route" | sed -n 's/^.* dev \([^ ]*\).*$/\1/p' | head -n 1)
-  [ -n "$own_interface" ] && [ -n "$interface" ] && break
-  [ "$told" = yes ] || say "waiting until this host has the address $own and a route to $vip"
+  if [ -n "$own_interface" ] && [ -n "$interface" ]; then
+    # Until a second interface has its address, as after a boot, the default route leads to the VIP.
+    case $route in *' via '*) [ "$late" -gt 0 ] || break ;; *) break ;; esac
+    late=$((late - 1))
+  fi
+  [ "$told" = yes ] || say "waiting until this host has the address $own and an interface in the network of $vip"
   told=yes
   sleep 1
 done

@@ -51,7 +51,7 @@ function start(shell: string, addresses: string, route: string) {
     shell,
     [START, '10.0.0.100', '10.0.0.1', join(folder, 'template'), configuration],
     {
-      env: { PATH: `${join(folder, 'bin')}:/usr/sbin:/usr/bin:/sbin:/bin`, WORK: folder },
+      env: { PATH: `${join(folder, 'bin')}:/usr/sbin:/usr/bin:/sbin:/bin`, WORK: folder, LATE: '1' },
       encoding: 'utf8',
       timeout: 60_000,
     },
@@ -113,6 +113,12 @@ describe.each(SHELLS)('the start of keepalived, in %s', shell => {
     const run = start(shell, ETH0, '10.0.0.100 via 10.0.0.254 dev eth0 src 10.0.0.1 \n');
     expect(run.stderr).toMatch(/uses a router/);
     expect(run.status).toBe(0);
+  });
+
+  it('waits for a second interface that gets its address late, instead of taking that of the default route', () => {
+    program('sleep', `echo '10.0.0.100 dev eth1 src 10.1.0.1 ' >"${folder}/route"`);
+    const run = start(shell, ETH0, '10.0.0.100 via 10.0.0.254 dev eth0 src 10.0.0.1 \n');
+    expect(run.configuration).toContain('10.0.0.100/32 dev eth1\n');
   });
 
   it('says what the image lacks', () => {

@@ -208,7 +208,7 @@ function option(text: string): string {
 }
 
 const KEEPALIVED_WORD =
-  /^(?:global_defs|vrrp_instance|vrrp_script|vrrp_track_process|state|interface|virtual_router_id|priority|advert_int|unicast_src_ip|unicast_peer|virtual_ipaddress|track_script|track_interface|authentication|auth_type|script|interval|timeout|fall|rise|weight|user|nopreempt|preempt_delay|vrrp_version|vrrp_[a-z_]+|router_id|script_user|enable_script_security|notify(?:_[a-z]+)?|garp_[a-z_]+|dynamic_interfaces|use_vmac|check_apiserver|dev|label|[{}]|\d[\d.]*(?:\/\d+)?)$/;
+  /^(?:global_defs|vrrp_instance|vrrp_script|vrrp_track_process|state|interface|virtual_router_id|priority|advert_int|unicast_src_ip|unicast_peer|virtual_ipaddress|track_script|track_interface|authentication|auth_type|script|interval|timeout|fall|rise|weight|user|nopreempt|higher_prio_send_advert|preempt_delay|vrrp_version|vrrp_[a-z_]+|router_id|script_user|enable_script_security|notify(?:_[a-z]+)?|garp_[a-z_]+|dynamic_interfaces|use_vmac|check_apiserver|dev|label|[{}]|\d[\d.]*(?:\/\d+)?)$/;
 
 /** keepalived.conf(5), line by line. */
 export const keepalivedView: View = text =>
