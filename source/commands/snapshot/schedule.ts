@@ -29,6 +29,9 @@ export const SERVICE_UNIT = posix.basename(SNAPSHOT_SERVICE);
 /** What came of the last one, as snapshot.sh notes it. */
 export const LAST_SCHEDULED = `${SNAPSHOTS}/last-scheduled`;
 
+/** How long a scheduled snapshot may take with its copy: less than the shortest interval. */
+export const TIME_LIMIT_MINUTES = 55;
+
 const HOURS = [1, 2, 3, 4, 6, 8, 12, 24];
 const DEFAULT: Schedule = { hours: 24, keep: 7 };
 /** Nothing in it that a shell, systemd or ssh would read otherwise. */
@@ -99,6 +102,8 @@ export function scheduleFiles(
   const words = [SNAPSHOT_PROGRAM, 'scheduled', SNAPSHOTS, clusterName(record), ...ownEtcdctl(record.here)];
   const service = [
     'Type=oneshot',
+    // A timer does not start a service that still runs, and a copy to a lost NFS server never ends by itself.
+    `TimeoutStartSec=${TIME_LIMIT_MINUTES}min`,
     ...Object.entries(environment).flatMap(([name, value]) =>
       value === undefined ? [] : [`Environment=${name}=${value}`],
     ),

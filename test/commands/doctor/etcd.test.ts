@@ -189,4 +189,12 @@ describe('snapshots', () => {
     expect(failed).toMatchObject({ code: 'snapshot-schedule' });
     expect(failed?.message).toContain('The disk is full.');
   });
+
+  it('are a problem while one runs for longer than an hour, as with a lost NFS server', () => {
+    const since = (minutes: number) => {
+      const time = new Date(NOW.getTime() - minutes * 60_000).toISOString();
+      return judge({ schedule: { ...schedule, last: { time, outcome: 'running', said: [] } } })?.code;
+    };
+    expect([since(50), since(70)]).toEqual(['ok', 'snapshot-schedule']);
+  });
 });

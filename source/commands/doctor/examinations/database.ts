@@ -14,6 +14,7 @@ import {
 import { MEMBER } from '../../restore/attempt';
 import { droppedEntries, type Entries } from '../../restore/wal/log';
 import { listSnapshots, scheduleStatus, type ListedSnapshot, type ScheduleStatus } from '../../snapshot/list';
+import { SERVICE_UNIT, TIME_LIMIT_MINUTES } from '../../snapshot/schedule';
 import { examination, orWell, problem, type Found, well } from '../examination';
 
 /** Log entries that a member has not applied yet. At 5000, etcd rejects requests (etcdserver/v3_server.go, maxGapBetweenApplyAndCommitIndex). */
@@ -145,10 +146,18 @@ export const snapshots = examination<ReadSnapshots>({
     const [since] = all.flatMap(({ metadata }) => metadata.creationTimestamp ?? []).sort();
     return { now, saved, schedule, since };
   },
-  judge: read => (read.schedule === undefined ? unscheduled(read) : scheduled(read.schedule)),
+  judge: read => (read.schedule === undefined ? unscheduled(read) : scheduled(read.schedule, read.now)),
 });
 
-function scheduled({ hours, next, last, outdated }: ScheduleStatus): Found {
+function scheduled({ hours, next, last, outdated, copyTo }: ScheduleStatus, now: Date): Found {
+  const runsMs = last?.outcome === 'running' ? now.getTime() - Date.parse(last.time) : 0;
+  if (runsMs > (TIME_LIMIT_MINUTES + 5) * 60_000) {
+    return problem(
+      'snapshot-schedule',
+      `A scheduled snapshot of etcd has been running for ${ageText(runsMs)}. No other one is saved until it ends.`,
+      `Check whether ${copyTo ?? 'the disk'} answers. Then run \`systemctl stop ${SERVICE_UNIT}\`, and \`kube-el7-install snapshot schedule --yes\`.`,
+    );
+  }
   if (next === undefined) {
     const message = 'Snapshots of etcd are scheduled, but the timer on this host is not active.';
     return problem('snapshot-schedule', message, 'Run `kube-el7-install snapshot schedule --yes`.');
