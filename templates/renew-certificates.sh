@@ -56,11 +56,13 @@ send() {
       "nodeName": "'"$1"'", "hostPID": true, "hostNetwork": true, "tolerations": [{"operator": "Exists"}], "automountServiceAccountToken": false,
       "containers": [{"name": "receive", "image": "'"$2"'", "imagePullPolicy": "IfNotPresent", "stdin": true, "stdinOnce": true,
         "securityContext": {"privileged": true},
-        "command": ["sh", "-c", "PATH=$PATH:/proc/1/root/usr/sbin exec chroot /proc/1/root \"$@\"", "sh", "/bin/sh", "-c", "umask 077; tar -x -C / && exec sh '"$program"'/templates/renew-certificates.sh received"]}]}}'
+        "command": ["sh", "-c", "PATH=$PATH:/proc/1/root/usr/sbin exec chroot /proc/1/root \"$@\"", "sh", "/bin/sh", "-c", "umask 077; tar -x -C / && sync && exec sh '"$program"'/templates/renew-certificates.sh received"]}]}}'
 }
 
 # Masters that joined later, or whose host was replaced, have no program; others have an older one.
+# A clone of the same image may have the machine ID of the host that it replaces. Then only the missing checks show that.
 share() {
+  overdue=$(date -u -d '3 days ago' +%Y-%m-%dT%H:%M:%SZ)
   masters=$(kubectl get pods --namespace kube-system --selector app=kube-el7-install-masters --request-timeout=30s \
     -o go-template='{{range .items}}{{.spec.nodeName}} {{(index .spec.containers 0).image}}{{"\n"}}{{end}}') || return 0
   failed=
@@ -73,7 +75,7 @@ share() {
     said=$(annotation "$other") || continue
     [ "$said" != off ] || continue
     set -- $(echo "$said" | head -n 1)
-    if [ "${5:-}" != "$its_machine" ] || [ "${4:-}" \< "$made" ]; then
+    if [ "${5:-}" != "$its_machine" ] || [ "${4:-}" \< "$made" ] || { [ "$4" = "$made" ] && [ "$1" \< "$overdue" ]; }; then
       said=$(send "$other" "$image" 2>&1 </dev/null) || failed="This program could not be copied to $other: $(echo "$said" | tail -n 1)"
     fi
   done <<END

@@ -55,7 +55,7 @@ beforeEach(() => {
   write(`${STATE}/program/made`, '20261201T000000Z sum\n');
   for (const end of ['service', 'timer']) write(`${UNITS}.${end}`, '');
   // master2 has this program already, master3 an older one.
-  const said = (name: string, made: string) => `2026-12-18T01:40:00Z 0 - ${made} machine-of-${name}\n`;
+  const said = (name: string, made: string) => `${new Date().toISOString().slice(0, 19)}Z 0 - ${made} machine-of-${name}\n`;
   write('nodes/master2', said('master2', '20261201T000000Z'));
   write('nodes/master3', said('master3', '20260101T000000Z'));
 });
@@ -93,6 +93,13 @@ describe.each(['dash', 'bash'])('the program that renews certificates automatica
     rmSync(join(root, 'overrides'));
     run();
     expect(JSON.parse(sent())).toMatchObject({ spec: { nodeName: 'master2' } });
+  });
+
+  it('sends itself to a master that has stopped checking, such as a clone with the same machine ID, unless that had a newer program', () => {
+    write('nodes/master2', '2026-01-02T01:40:00Z 0 - 20261201T000000Z machine-of-master2\n');
+    write('nodes/master3', '2026-01-02T01:40:00Z 0 - 20261202T000000Z machine-of-master3\n');
+    run();
+    expect(read('overrides').match(/"nodeName": "\w+"/g)).toEqual(['"nodeName": "master2"']);
   });
 
   it.each([
