@@ -10,6 +10,7 @@ import { namesOf } from '../../inputs/master';
 import type { ImageName, Settings } from '../../inputs/settings';
 import type { Recipe } from '../../installer';
 import { runtime } from '../../runtime';
+import { upgradeSpace } from '../install/checks/disk-space';
 import { images } from '../install/checks/images';
 import { otherRun } from '../install/checks/other-run';
 import { packages } from '../install/checks/packages';
@@ -41,7 +42,7 @@ export const upgradeRecipe: Recipe = {
     });
     const here = [
       ...[mastersWell(settings), ownFlags, lostPlugins(settings), removedApis(settings)],
-      ...[masterNames(settings), keptFlags(settings), packages(settings), images(settings)],
+      ...[masterNames(settings), keptFlags(settings), upgradeSpace, packages(settings), images(settings)],
     ];
     return [root, otherRun, noRotation, ...here, ...there];
   },

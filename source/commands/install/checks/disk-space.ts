@@ -13,7 +13,7 @@ import { ask, lines } from '../../../hosts/ask';
 import { runtime } from '../../../runtime';
 import type { RuntimeInfo } from '../../../runtime/runtime';
 import { nearestDirectory } from './directory';
-import { ETCD_DATA } from '../../../hosts/paths';
+import { ETCD_DATA, SNAPSHOTS } from '../../../hosts/paths';
 
 const GIB = 1024 ** 3;
 /** How many files must still be possible: those in Kubernetes' images. */
@@ -49,6 +49,18 @@ export function diskSpace(purpose: Purpose): Check {
     ];
   });
 }
+
+/** The space for what an upgrade adds on this host: a snapshot of etcd, and the images of another version. */
+export const upgradeSpace = check('disk-space', 'Disk space', async host => {
+  const [info, database] = await Promise.all([runtime.info(host), host.stat(`${ETCD_DATA}/member/snap/db`)]);
+  const { rootDirectory: images = runtime.rootDirectory, pool } = info ?? {};
+  const snapshot = database?.size ?? 0;
+  const needs: readonly Need[] = [
+    { path: SNAPSHOTS, least: snapshot + GIB / 4, comfortable: snapshot + 2 * GIB },
+    { path: images, pool, least: GIB, comfortable: 3 * GIB, evictionPercent: 15 },
+  ];
+  return Promise.all(needs.map(need => judge(host, need)));
+});
 
 /** yum notices only after all downloads that /usr is full. What it installs there is about 400 MiB. */
 async function forPackages(host: HostReader): Promise<Findings> {

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { diskLatency } from '../../../../source/commands/install/checks/disk-latency';
-import { diskSpace } from '../../../../source/commands/install/checks/disk-space';
+import { diskSpace, upgradeSpace } from '../../../../source/commands/install/checks/disk-space';
 import { mounts } from '../../../../source/commands/install/checks/mounts';
 import { xfs } from '../../../../source/commands/install/checks/xfs';
 import type { Answer } from '../../../support/fake-host';
@@ -152,6 +152,22 @@ describe('disk-space', () => {
     if (message === undefined) expect(warned).toBeUndefined();
     else expect(warned?.message).toMatch(message);
   });
+
+  it.each([
+    [5 * GIB, 0, ['ok', 'ok']],
+    [2 * GIB, 0, ['ok', 'warning']],
+    [1.5 * GIB, 2 * GIB, ['fatal', 'warning']],
+    [GIB / 2, 0, ['warning', 'fatal']],
+  ])(
+    'wants room for a snapshot and for images before an upgrade: %i free, %i in etcd',
+    async (free, size, expected) => {
+      const one = host(free, 10 * GIB);
+      const stat = one.stat.bind(one);
+      one.stat = path =>
+        path.endsWith('/snap/db') ? Promise.resolve({ kind: 'file', size, mode: 0o600 }) : stat(path);
+      expect(await levels(upgradeSpace, one)).toEqual(expected);
+    },
+  );
 
   it('asks for no room for etcd in an image', async () => {
     expect((await found(diskSpace('prepare'), host(50 * GIB))).map(one => one.message).join()).not.toContain(
