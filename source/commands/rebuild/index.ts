@@ -2,6 +2,7 @@ import { readRecord, type ClusterRecord } from '../../cluster/record';
 import type { StoredMaster } from '../../cluster/stored';
 import { Failure } from '../../engine/failure';
 import type { HostReader } from '../../engine/host';
+import { sequence, stageSequence } from '../../engine/schedule';
 import { hostnameOf } from '../../hosts/ask';
 import { loadSettings, type Loaded } from '../../inputs/load';
 import { assignedTo } from '../../inputs/own-address';
@@ -11,6 +12,7 @@ import { masterSecret } from '../../kubernetes/master-secret';
 import { useRuntime } from '../../runtime';
 import { root } from '../install/checks/root';
 import { system } from '../install/checks/system';
+import { keepProgram, renewalTimer } from '../install/steps/automatic-renewal';
 import { restoreWork } from '../readd/work';
 import { findSources } from '../restore/sources';
 import { filesOf, withFiles, writeFiles, type LostFile, mastersIn } from './files';
@@ -38,11 +40,12 @@ interface LostMaster {
 
 type Found = LostMaster | { readonly problems: readonly Problem[] };
 
-/** The cluster's record does not say how its registry is reached. */
-function settingsOf(found: Found, { registry }: Settings): Loaded {
+/** The cluster's record does not say how its registry is reached, nor whether its certificates are renewed automatically. */
+function settingsOf(found: Found, { registry, renewsCertificates }: Settings): Loaded {
   if ('problems' in found) return found;
   const { settings } = found.record;
-  return { settings: { ...settings, registry: { ...registry, address: settings.registry.address } } };
+  const { address } = settings.registry;
+  return { settings: { ...settings, renewsCertificates, registry: { ...registry, address } } };
 }
 
 async function rebuildWork(settings: Settings, host: HostReader, given: Arguments): Promise<Work> {
@@ -57,10 +60,26 @@ async function rebuildWork(settings: Settings, host: HostReader, given: Argument
   const first = {
     id: 'lost-master',
     title: `Create ${here.hostname} again`,
-    steps: [writeFiles(here.hostname, files)],
+    // The other masters get the program from this one. It comes first, because `readd-member` may finish an interrupted restore.
+    steps: sequence(
+      writeFiles(here.hostname, files),
+      settings.renewsCertificates ? sequence(keepProgram(), renewalTimer(settings)) : [],
+    ),
   };
-  return { ...work, stages: [first, ...work.stages] };
+  const { summarize } = work;
+  if (summarize === undefined) return work;
+  return {
+    ...work,
+    stages: stageSequence(first, ...work.stages),
+    summarize: async () => {
+      const { notes = [], ...rest } = await summarize();
+      return { ...rest, notes: [...notes, NO_SCHEDULE] };
+    },
+  };
 }
+
+const NO_SCHEDULE =
+  'Schedules of snapshots and of `doctor` were on the lost hosts. If you had them, set them up again: `kube-el7-install snapshot schedule`, `kube-el7-install doctor --install-timer`.';
 
 function changed([problem]: readonly Problem[]): Failure {
   const { field = '', wrong = '', right = '' } = problem ?? {};

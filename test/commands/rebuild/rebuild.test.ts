@@ -63,6 +63,7 @@ describe('a cluster that has lost all masters', () => {
     expect(await loaded({})).toMatchObject({
       settings: {
         kubeVersion: '1.20.2',
+        renewsCertificates: true,
         vip: { endpoint: '10.0.0.100' },
         others: [{ hostname: 'master1' }, { hostname: 'master3' }],
       },

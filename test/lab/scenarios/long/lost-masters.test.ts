@@ -2,6 +2,7 @@ import { copyFileSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import type { LabHost } from '../../lab';
 import { expectReportedLoss } from '../lost-quorum';
 import { standing, type Standing } from '../replaced';
 import { complaint, install } from '../support';
@@ -31,6 +32,12 @@ async function loseAll(cluster: Standing, ...kept: readonly string[]): Promise<n
   return lostAt;
 }
 
+/** The timer for certificates runs, and the program that it starts is there. */
+async function expectRenewal(host: LabHost): Promise<void> {
+  expect((await host.run('systemctl is-active kube-el7-install-renewal.timer')).stdout).toBe('active\n');
+  expect((await host.run('/usr/bin/kube-el7-install certs')).code).toBe(0);
+}
+
 describe('a cluster that has lost all masters', () => {
   const cluster = standing();
 
@@ -49,6 +56,7 @@ describe('a cluster that has lost all masters', () => {
       expect(complaint(await install(first, `readd-member --yes --output json ${name}`))).toBe('');
     }
     await cluster().expectWhole('restored on new hosts', since, { withoutRedundancy: true });
+    await expectRenewal(first);
   });
 });
 
@@ -60,6 +68,7 @@ describe('a single hardened master that was lost', () => {
     const first = cluster().lab.host('master1');
     expect(complaint(await install(first, `${restore} --accept-data-loss`))).toBe('');
     await expectReportedLoss(cluster(), first, lostAt);
+    await expectRenewal(first);
     await cluster().expectKnownImages();
   });
 });
