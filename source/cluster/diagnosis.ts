@@ -1,3 +1,4 @@
+import { SNAPSHOTS } from '../hosts/paths';
 import type { EtcdAlarm } from '../kubernetes/etcd-cluster';
 
 /** The condition of one master's etcd. `node-address`: healthy, but its node reports another address; `ended`: stopped by an interrupted run that was about to remove it; `absent`: not a member; `unlisted`: its etcd is healthy, but the list of members cannot be read; `full`: healthy, but its quota is used up. */
@@ -24,6 +25,8 @@ export interface ExaminedMember {
   readonly address: string;
   /** The current address of its node, if it differs. */
   readonly newAddress?: string;
+  /** Other addresses that its stored files have had, in replacements that were not finished. */
+  readonly triedAddresses?: readonly string[];
   readonly role: 'leader' | 'voter' | 'learner' | 'none';
   /** Its member ID, hexadecimal; absent if etcd does not list it. */
   readonly id?: string;
@@ -56,6 +59,21 @@ export interface RestoreSource {
   readonly loss: string;
   /** It is probably of another cluster: never used unless it is named. */
   readonly foreign?: true;
+}
+
+/** The id of this host's own etcd data as a source of a restore. */
+export const OWN = 'member';
+
+/** The name of a source for a sentence. */
+export function sourceName({ id }: Pick<RestoreSource, 'id'>): string {
+  return id === OWN ? "this host's own etcd data" : id;
+}
+
+/** What to do if the quorum is lost, and this host has no source for a restore. */
+export function noSourceText({ members }: Pick<Diagnosis, 'members'>): string {
+  const elsewhere =
+    members.length > 1 ? ' Or run readd-member on another master that still has its disk.' : '';
+  return `This host has no usable etcd data and no usable snapshot. Copy a snapshot (NAME.db) to ${SNAPSHOTS}, and check again.${elsewhere}`;
 }
 
 /** The diagnosis of the cluster's etcd, and the possible repair. */

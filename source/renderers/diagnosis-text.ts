@@ -3,6 +3,9 @@ import {
   type ExaminedMember,
   type RestoreSource,
   memberText,
+  noSourceText,
+  OWN,
+  sourceName,
   VERDICT_WORDS,
 } from '../cluster/diagnosis';
 import { table } from './texts';
@@ -13,14 +16,14 @@ function memberCells(member: ExaminedMember): readonly string[] {
 }
 
 function sourceLines({ id, revision, time, bytes, loss }: RestoreSource): readonly string[] {
-  const name = id === 'member' ? "this host's own etcd data (member)" : id;
+  const name = id === OWN ? `${sourceName({ id })} (${OWN})` : id;
   const size = bytes === undefined ? '' : `, ${bytes} bytes`;
   return [`  ${name}: revision ${revision}, ${time}${size}`, `    ${loss}`];
 }
 
-function restoreLines({ verdict, sources = [] }: Diagnosis): readonly string[] {
+function restoreLines({ verdict, members, sources = [] }: Diagnosis): readonly string[] {
   if (verdict !== 'quorum-lost') return [];
-  if (sources.length === 0) return ['', 'There is nothing here to restore the cluster from.'];
+  if (sources.length === 0) return ['', noSourceText({ members })];
   return [
     '',
     'The cluster can be restored from (newest first):',

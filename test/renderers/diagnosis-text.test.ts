@@ -28,7 +28,12 @@ describe('a diagnosis as lines', () => {
     expect(text).toContain("this host's own etcd data (member): revision 5123, 2026-03-02T02:41:07Z");
     for (const { loss } of lost.sources ?? []) expect(text).toContain(loss);
     expect(text).toContain('--accept-data-loss --snapshot WHICH');
-    expect(diagnosisLines({ ...lost, sources: [] }).join('\n')).toContain('There is nothing here');
+  });
+
+  it('of a lost quorum without a source says where a snapshot has to be, and names other masters only if there are some', () => {
+    const last = (members: typeof lost.members) => diagnosisLines({ ...lost, members, sources: [] }).at(-1);
+    expect(last(lost.members)).toMatch(/to \/var\/lib\/kube-el7-install\/snapshots, .* on another master/);
+    expect(last(lost.members.slice(0, 1))).toMatch(/snapshots, and check again\.$/);
   });
 
   it('of a whole cluster has nothing to do', () => {

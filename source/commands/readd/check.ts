@@ -5,7 +5,12 @@ import { check, ok, type Check, type fatal, type Finding } from '../../engine/ch
 import type { HostReader } from '../../engine/host';
 import { listed } from '../../engine/words';
 import { KEEPALIVED_MANIFEST } from '../../hosts/paths';
-import type { Diagnosis, ExaminedMember, RestoreSource } from '../../cluster/diagnosis';
+import {
+  noSourceText,
+  type Diagnosis,
+  type ExaminedMember,
+  type RestoreSource,
+} from '../../cluster/diagnosis';
 import { askNodes, isHeard, masterReport } from '../../kubernetes/master-node';
 import { examine } from './diagnosis/examine';
 import { storedVersions } from './steps/save';
@@ -109,8 +114,7 @@ export function sourceOf(
 
 function restoreHint(diagnosis: Diagnosis, given: Given): string {
   const { sources = [] } = diagnosis;
-  if (sources.length === 0)
-    return 'There is nothing here to restore a cluster from: name a snapshot with --snapshot FILE.';
+  if (sources.length === 0) return noSourceText(diagnosis);
   const chosen = sourceOf(diagnosis, given);
   if (chosen === undefined && given.snapshot !== undefined)
     return `${given.snapshot} is not a usable snapshot.`;

@@ -1,5 +1,5 @@
 import { apiAccess } from '../../cluster/access';
-import type { Diagnosis } from '../../cluster/diagnosis';
+import { OWN, type Diagnosis } from '../../cluster/diagnosis';
 import { etcdMembers } from '../../cluster/observers/etcd-members';
 import { masters } from '../../cluster/observers/masters';
 import { vipHolder } from '../../cluster/place';
@@ -19,7 +19,7 @@ import { otherRun } from '../install/checks/other-run';
 import { summarize } from '../install/summary';
 import { restoreStages } from '../restore';
 import { unfinishedAttempt, attemptFor } from '../restore/attempt';
-import { OWN, findSources } from '../restore/sources';
+import { findSources } from '../restore/sources';
 import { giveUpStages } from '../restore/steps/restore-give-up';
 import { restoreNotes } from '../restore/steps/restore-start';
 import { keepalivedRestarts, settled, sourceOf, verdictCheck } from './check';

@@ -45,7 +45,7 @@ export async function ownData(host: HostReader, record: ClusterRecord): Promise<
     const revision = running ?? (file === undefined ? undefined : await revisionOf(host, record, database));
     return { unusable: reason, ...(revision === undefined ? {} : { revision }) };
   };
-  if (file === undefined) return unusable(`its data does not exist (${database})`);
+  if (file === undefined) return unusable(`${database} does not exist`);
   if ('damage' in log) return unusable(`its log in ${directory}/wal is damaged or missing: ${log.damage}`);
   const found = await opened(host, record, directory, log);
   if ('unusable' in found) return unusable(found.unusable);

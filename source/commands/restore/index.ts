@@ -1,10 +1,9 @@
-import type { RestoreSource } from '../../cluster/diagnosis';
+import { OWN, type RestoreSource } from '../../cluster/diagnosis';
 import type { ClusterRecord } from '../../cluster/record';
 import { sequence, stageSequence } from '../../engine/schedule';
 import type { Stage, Step } from '../../engine/step';
 import { etcdctl } from '../install/steps/etcdctl';
 import type { Attempt } from './attempt';
-import { OWN } from './sources';
 import { restoreCopy, restoreLog, restoreData, restoreSwap, restoreExtract } from './steps/restore-data';
 import { restoreBegin, restoreSafety, restoreStop } from './steps/restore-keep';
 import { restoreKubelet } from './steps/restore-kubelet';

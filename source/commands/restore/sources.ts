@@ -1,11 +1,8 @@
-import type { RestoreSource } from '../../cluster/diagnosis';
+import { OWN, type RestoreSource } from '../../cluster/diagnosis';
 import type { ClusterRecord } from '../../cluster/record';
 import type { HostReader } from '../../engine/host';
 import { listed } from '../../engine/words';
 import { ownData, type OwnData, snapshot, snapshots, type Snapshot } from './data';
-
-/** The id of this host's own etcd data. */
-export const OWN = 'member';
 
 /** The usable sources of a restore, and the unusable ones with the reason. */
 export interface FoundSources {

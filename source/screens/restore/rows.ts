@@ -1,4 +1,10 @@
-import { type Diagnosis, type RestoreSource, illMembers } from '../../cluster/diagnosis';
+import {
+  type Diagnosis,
+  type RestoreSource,
+  illMembers,
+  noSourceText,
+  sourceName,
+} from '../../cluster/diagnosis';
 import { listed } from '../../engine/words';
 import { labelledRows, plain, type Row, bytes } from '../frame/rows';
 import { fieldRow } from '../frame/text-field';
@@ -10,13 +16,6 @@ import { shorten, textWidth, wrap } from '../terminal/width';
 /** The number of visible sources. */
 const LISTED = 3;
 const LABEL = 12;
-/** The id of this host's own etcd data. */
-const OWN = 'member';
-
-/** The name of a source for a sentence. */
-export function sourceName({ id }: RestoreSource): string {
-  return id === OWN ? "this host's own etcd data" : id;
-}
 
 function utc(time: string): string {
   return time.slice(0, 19).replace('T', ' ');
@@ -92,12 +91,11 @@ export function lostRows(state: ScreensState, { choice }: ScreenOf<'restore'>): 
     ];
   }
   const sourceless = source === undefined && examination?.asking === undefined;
-  const none = 'There is nothing here to restore it from: no readable etcd data, and no snapshot.';
   return [
     ...verdictRows(found, columns),
     ...examinedRows(found.members, columns),
     ...diagnosisRows({ ...found, quorum: [], willDo: [] }, columns),
-    ...(sourceless ? labelledRows('Sources', wrap(none, room), LABEL, 'warning') : []),
+    ...(sourceless ? labelledRows('Sources', wrap(noSourceText(found), room), LABEL, 'warning') : []),
   ];
 }
 

@@ -1,11 +1,10 @@
-import type { RestoreSource } from '../../cluster/diagnosis';
+import { sourceName, type RestoreSource } from '../../cluster/diagnosis';
 import type { CertificateExpiry, Summary } from '../../engine/event';
 import type { RunState } from '../../engine/view/run-types';
 import { stageMs } from '../../engine/view/stage';
 import { listed } from '../../engine/words';
 import { changedLines } from '../failure/rows';
 import { plain, type Row, clock, count, labelledRows } from '../frame/rows';
-import { sourceName } from '../restore/rows';
 import { quorumText, memberRows } from '../run/member-rows';
 import { commandOf, type ScreensState } from '../state';
 import { cut, fit, shorten, textWidth, wrap } from '../terminal/width';

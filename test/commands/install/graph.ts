@@ -1,3 +1,4 @@
+import { OWN } from '../../../source/cluster/diagnosis';
 import { readPlace } from '../../../source/cluster/place';
 import { stages, prepareStages, joinStages } from '../../../source/commands/install';
 import { readdStages } from '../../../source/commands/readd';
@@ -5,7 +6,6 @@ import { resetStages } from '../../../source/commands/reset';
 import { findKeeping, RESET } from '../../../source/commands/reset/kept';
 import { restoreStages } from '../../../source/commands/restore';
 import { attemptFor } from '../../../source/commands/restore/attempt';
-import { OWN } from '../../../source/commands/restore/sources';
 import type { Stage } from '../../../source/engine/step';
 import { settings as settingsOf, type Shortened } from '../../inputs/told';
 import { changedLines } from '../../support/changed-lines';

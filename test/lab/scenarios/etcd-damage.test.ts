@@ -123,8 +123,8 @@ describe('a single master whose etcd has damaged data', () => {
       expect(await outcome(master)).toBe('ended');
       const told = await examined(master);
       expect(told).toMatch(why);
-      expect(told).toMatch(/\bmember cannot be used: /);
-      expect(told).not.toMatch(/\bmember: revision/);
+      expect(told).toContain("This host's own etcd data cannot be used: ");
+      expect(told).not.toMatch(/\bmember\)?: revision/);
       expect(told).not.toContain('Nothing that had reached its disk is lost');
       expect(told).toContain(`${SNAPSHOTS}/nightly.db: revision`);
       await end(master);

@@ -1,4 +1,4 @@
-import type { Diagnosis } from '../../../cluster/diagnosis';
+import { OWN, type Diagnosis } from '../../../cluster/diagnosis';
 import { dataFault } from '../../../cluster/etcd-data';
 import { readRecord } from '../../../cluster/record';
 import type { FailureReport } from '../../../engine/failure';
@@ -6,7 +6,7 @@ import type { HostReader } from '../../../engine/host';
 import { listed } from '../../../engine/words';
 import { continuedBy, unfinishedAttempt, progressOf, type Attempt } from '../../restore/attempt';
 import { findLivePeers, type LivePeers } from '../../restore/opened';
-import { OWN, findSources } from '../../restore/sources';
+import { findSources } from '../../restore/sources';
 import { survey } from './survey';
 import { verdictOf } from './verdict';
 
@@ -35,7 +35,9 @@ export async function examine(
   const there = mayGiveUp ? await findLivePeers(host, record) : undefined;
   if (there?.healthy === true || (there?.answering ?? []).length > 0) return givenUp(diagnosis, there);
   const { sources, rejected } = await findSources(host, record, also === OWN ? undefined : also);
-  const unusable = rejected.map(({ id, reason }) => `${id} cannot be used: ${reason}.`).join(' ');
+  const unusable = rejected
+    .map(({ id, reason }) => `${id === OWN ? "This host's own etcd data" : id} cannot be used: ${reason}.`)
+    .join(' ');
   const hint =
     `${begun === undefined ? (diagnosis.hint ?? '') : GO_ON}${mayGiveUp ? ` ${OR_GIVE_UP}` : ''} ${unusable}`.trim();
   const summary =

@@ -1,3 +1,4 @@
+import { OWN } from '../../../cluster/diagnosis';
 import { etcdSaid } from '../../../cluster/etcd-words';
 import { offline, parseVerdict } from '../../../cluster/etcdctl';
 import { containerLog } from '../../../cluster/evidence';
@@ -12,7 +13,6 @@ import { runtime } from '../../../runtime';
 import { isInPlace, type Attempt, MARK, MEMBER, placesOf, memberDirectory } from '../attempt';
 import { textOf, isUnsigned } from '../data';
 import { findLivePeers, refuseLivePeers } from '../opened';
-import { OWN } from '../sources';
 import { logIn, commitAll, printable } from '../wal/log';
 import { AWAIT_STOPPED, isIntended } from './restore-keep';
 
