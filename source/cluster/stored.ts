@@ -2,7 +2,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { Failure } from '../engine/failure';
 import { sha256 } from '../engine/digest';
 import type { HostReader } from '../engine/host';
-import { KEPT_KUBEADM_CONFIG } from '../hosts/paths';
+import { KEEPALIVED_MANIFEST, KEPT_KUBEADM_CONFIG } from '../hosts/paths';
 import { askApi, type ApiAccess, type ApiAnswer, dataIn } from '../kubernetes/api';
 import { CONFIG_WITHOUT_TOKEN, keyOf } from '../kubernetes/master-files';
 import { masterSecretPath, parseTurn, TURN_KEY, type EtcdTurn } from '../kubernetes/master-secret';
@@ -86,6 +86,19 @@ export function storedFrom(values: StoredMaster['values'], hostname: string): St
   };
 }
 
+/** The key for the addresses that a master's files were stored for since its replacement began, oldest first, separated by spaces. */
+export const ADDRESSES_KEY = 'addresses';
+
+/**
+ * The addresses that a master has had since the recorded one, which is the first. There are more than one if a replacement was not
+ * finished: the stored files of any master may still name each of them.
+ */
+export function addressesSince(recorded: string, stored: StoredMaster): readonly string[] {
+  const kept = (stored.values.get(ADDRESSES_KEY)?.toString('utf8') ?? '').split(' ');
+  const since = kept.slice(0, -1).includes(recorded) ? kept : [];
+  return [...new Set([recorded, ...since, stored.address])].filter(address => address !== '');
+}
+
 /** Adds this host's record if the cluster has none, as after a restore from a snapshot of an unfinished installation. */
 export async function withRecord(host: HostReader, stored: StoredMaster): Promise<StoredMaster> {
   const path = KEPT_KUBEADM_CONFIG;
@@ -99,6 +112,14 @@ export async function withRecord(host: HostReader, stored: StoredMaster): Promis
     values: new Map([...stored.values, [key, Buffer.from(text)]]),
     lent: [path],
   };
+}
+
+/** The entry for keepalived's manifest, if that is stored but not in the list of files: keepalived does not run there yet. */
+export function unlistedKeepalived({ files, values }: StoredMaster): StoredFile | undefined {
+  const [key, path] = [keyOf(KEEPALIVED_MANIFEST), KEEPALIVED_MANIFEST];
+  const value = values.get(key);
+  if (value === undefined || files.some(file => file.path === path)) return undefined;
+  return { sum: sha256(value), mode: '600', key, path };
 }
 
 function fileOf(line: string): readonly StoredFile[] {

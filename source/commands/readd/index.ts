@@ -23,11 +23,11 @@ import { readdConfiguration, readdOwnRecord, readdProgram, readdFiles, readdStor
 import { readdKeepalived, readdTell } from './steps/tell';
 
 /**
- * Replaces masters, in this order: save a snapshot of etcd; remove all old members, because etcd adds none
- * while a voter does not answer; add, start and promote each new member, after which its control plane starts; when all are
- * voters, replace their init pods with the cluster pods; update the addresses on all masters, one at a time. The cluster's record is updated last, so that
- * the next run knows what an interrupted one has left to do. If no master has to be replaced, all members are healthy: then everything from the
- * replacement of the pods on is checked, because a run may have been interrupted there.
+ * Replaces masters, in this order: save a snapshot of etcd; remove all old members, because etcd adds none while a voter
+ * does not answer; add, start and promote each new member; update the addresses on the other masters while the new control
+ * planes start; replace the init pods with the cluster pods. The cluster's record is updated last, so that the next run
+ * knows what an interrupted one has left to do. If no master has to be replaced, all members are healthy: then the
+ * replacement of the pods is checked, because a run may have been interrupted there.
  */
 export function readdStages(readd: Readd): readonly Stage[] {
   const { due, settings, here } = readd;
@@ -35,29 +35,27 @@ export function readdStages(readd: Readd): readonly Stage[] {
   // The replaced masters were already waited for before their pods were replaced.
   const ready = isAlone ? settings.others.map(master => otherMaster(settings, here, master, 'ready')) : [];
   const present = { ...settings, others: settings.others.filter(one => !readd.away.includes(one)) };
-  return stageSequence(
-    ...(isAlone ? inPlaceStages(readd) : backStages(readd)),
-    { id: 'tell', title: 'Update all masters', steps: tellSteps(readd) },
-    {
-      id: 'verify',
-      title: 'Verify',
-      steps: sequence(
-        ready,
-        isChange(readd) ? recordSteps(readd) : [],
-        parallel(
-          verifyEtcd(present, here, expectedOf(readd)),
-          sequence(dnsApart(present, here), verifyCluster(present, here)),
-        ),
-        endLease(readd),
+  return stageSequence(...(isAlone ? inPlaceStages(readd) : backStages(readd)), {
+    id: 'verify',
+    title: 'Verify',
+    steps: sequence(
+      ready,
+      isChange(readd) ? recordSteps(readd) : [],
+      parallel(
+        verifyEtcd(present, here, expectedOf(readd)),
+        sequence(dnsApart(present, here), verifyCluster(present, here)),
       ),
-    },
-  );
+      endLease(readd),
+    ),
+  });
 }
 
 function backStages(readd: Readd): readonly Stage[] {
   const { due, settings, here } = readd;
-  const names = due.map(({ master }) => master.hostname).join(', ');
+  const replaced = due.map(({ master }) => master);
+  const names = replaced.map(({ hostname }) => hostname).join(', ');
   const isRemoved = isCorrupt(readd);
+  const startsKeepalived = isChange(readd) && settings.vip?.carrier === 'keepalived';
   return [
     ...clearStages(readd),
     {
@@ -72,15 +70,24 @@ function backStages(readd: Readd): readonly Stage[] {
     {
       id: 'add',
       title: `Add ${names} again`,
-      // A cluster pod replaces an init pod only when all members are voters, because with two voters neither may
-      // stop, and when the local apiserver has started, because it uses only this member.
+      steps: sequence(...due.map(one => backSteps(readd, one))),
+    },
+    {
+      id: 'tell',
+      title: 'Update all masters',
+      steps: tellSteps(
+        readd,
+        replaced.map(master => otherMaster(settings, here, master, 'ready')),
+      ),
+    },
+    {
+      // All members are voters by now: with two voters, neither may stop. The apiservers have started, which need their members for that.
+      id: 'swap',
+      title: `Finish ${names}`,
+      // The replacement of the pods is last: until then, the next run finds the master unfinished.
       steps: sequence(
-        ...due.map(one => backSteps(readd, one)),
-        ...due.map(({ master }) => otherMaster(settings, here, master, 'ready')),
-        ...swapSteps(
-          readd,
-          due.map(({ master }) => master),
-        ),
+        startsKeepalived ? replaced.map(master => readdKeepalived(readd, master)) : [],
+        swapSteps(readd, replaced),
       ),
     },
   ];
@@ -97,6 +104,7 @@ function inPlaceStages(readd: Readd): readonly Stage[] {
       title: "Replace etcd's init pods",
       steps: swapSteps(readd, all),
     },
+    { id: 'tell', title: 'Update all masters', steps: tellSteps(readd) },
   ];
 }
 
@@ -148,28 +156,30 @@ function swapSteps(readd: Readd, masters: readonly Master[]): readonly Step[] {
   return sequence(...swaps, swaps.length === 0 ? [] : swapsEnd(masters, here));
 }
 
-/** Other masters know only the address of a master: each apiserver uses its local etcd. */
-export function tellSteps(readd: Readd): readonly Step[] {
-  const { away, due, settings, here } = readd;
-  const keepalived = settings.vip?.carrier === 'keepalived' ? due : [];
-  const told = [
-    ...[...inTurn(readd), ...away].flatMap(master => [
-      readdFiles(readd, master),
-      readdTell(readd, master, 'addresses'),
-    ]),
-    ...keepalived.map(({ master }) => readdKeepalived(readd, master)),
-    readdConfiguration(readd),
-  ];
-  return sequence(ownEtcd(settings, here), ...(isChange(readd) ? told : []));
+/**
+ * Tells the masters that stay about changed addresses, one at a time. They know only the address of another master: each
+ * apiserver uses its local etcd. The steps `meanwhile` must not depend on the stored files of those masters.
+ */
+export function tellSteps(readd: Readd, meanwhile: readonly Step[] = []): readonly Step[] {
+  const { away, settings, here } = readd;
+  const told = [...inTurn(readd), ...away].flatMap(master => [
+    readdFiles(readd, master),
+    readdTell(readd, master, 'addresses'),
+  ]);
+  return sequence(
+    ownEtcd(settings, here),
+    parallel(isChange(readd) ? sequence(...told, readdConfiguration(readd)) : [], meanwhile),
+  );
 }
 
 export function recordSteps(readd: Readd): readonly Step[] {
   const { settings, here, steady, away, due } = readd;
-  const all = [...steady, ...away, ...due.map(({ master }) => master)];
+  const others = [...steady, ...away, ...due.map(({ master }) => master)].filter(one => one !== here);
   return sequence(
     settings.facts.clusterStatus ? clusterStatus(settings, here) : [],
     readdOwnRecord(readd),
+    parallel(...others.map(master => readdTell(readd, master, 'record'))),
     // This host's record is the last, because the next run reads it.
-    ...[...all.filter(one => one !== here), here].map(master => readdTell(readd, master, 'record')),
+    readdTell(readd, here, 'record'),
   );
 }

@@ -106,10 +106,14 @@ export function readdOf(record: ClusterRecord, diagnosis: Diagnosis): Readd {
         return { recorded, master: now(recorded), ...(outgoing === undefined ? {} : { outgoing }) };
       }),
     addressChanges: new Map(
-      record.masters.flatMap((before, index) => {
-        const after = masters[index]?.address ?? before.address;
-        return after === before.address ? [] : [[before.address, after] as const];
-      }),
+      masters
+        .filter(({ hostname }) => names.includes(hostname))
+        .flatMap(({ hostname, address }) => {
+          const recorded = record.masters.find(one => one.hostname === hostname)?.address ?? address;
+          return [recorded, ...(found(hostname)?.triedAddresses ?? [])]
+            .filter(before => !masters.some(one => one.address === before))
+            .map(before => [before, address] as const);
+        }),
     ),
   };
 }

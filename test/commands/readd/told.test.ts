@@ -2,6 +2,7 @@ import { X509Certificate } from 'node:crypto';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { withNewAddresses } from '../../../source/cluster/address-change';
 import { readRecord } from '../../../source/cluster/record';
+import { ADDRESSES_KEY } from '../../../source/cluster/stored';
 import { sha256 } from '../../../source/engine/digest';
 import { readdStages } from '../../../source/commands/readd';
 import { examine } from '../../../source/commands/readd/diagnosis/examine';
@@ -67,14 +68,13 @@ describe('a master that has another address is told to all', () => {
     order = await apply(await stepsFor(host), host);
   }, 60_000);
 
-  it('after it is a voter, one at a time, once its apiserver answers, the record last and here last of all', () => {
+  it('after it is a voter, one at a time, before its own keepalived starts, the record last and here last of all', () => {
     expect(order).toEqual([
       ...['readd-save', 'readd-copy', 'lease', 'readd-out-master3', 'readd-remove-master3'],
       ...['readd-files-master3', 'readd-store-master3'],
-      ...['etcd-add-master3', 'etcd-start-master3', 'etcd-promote-master3', 'etcd-swap-master3'],
-      'etcd-swaps-end',
+      ...['etcd-add-master3', 'etcd-start-master3', 'etcd-promote-master3'],
       ...['readd-files-master1', 'readd-tell-master1', 'readd-files-master2', 'readd-tell-master2'],
-      ...['readd-keepalived-master3', 'readd-configuration'],
+      ...['readd-configuration', 'readd-keepalived-master3', 'etcd-swap-master3', 'etcd-swaps-end'],
       ...['cluster-status', 'readd-record-master2', 'readd-record-master3', 'readd-record-master1'],
       'lease-end',
     ]);
@@ -177,7 +177,7 @@ describe('a master that has another address is told to all', () => {
 
   it('nowhere as it was, and each file with the sum of its content', () => {
     for (const [hostname, values] of host.secrets) {
-      for (const [key, value] of values)
+      for (const [key, value] of [...values].filter(([one]) => one !== ADDRESSES_KEY))
         expect(value, `${key} of ${hostname}`).not.toMatch(/(?<![\d.])10\.0\.0\.3(?![\d.])/);
       for (const line of (values.get('files') ?? '').split('\n').filter(one => one !== '')) {
         const [sum, , key = ''] = line.split(' ');

@@ -28,6 +28,8 @@ export interface Seen {
   readonly node?: { readonly address: string; readonly ready: boolean; readonly report?: MasterReport };
   /** The instruction for its etcd in its Secret. */
   readonly turn?: EtcdTurn;
+  /** The addresses that its stored files have had since the recorded one. */
+  readonly addresses?: readonly string[];
   /** The replacement of its etcd pod is not finished: it does not accept clients yet, or the Job still exists. */
   readonly swapping?: true;
   /** Why its etcd does not run, from its log. */
@@ -64,13 +66,17 @@ export function examined(seen: Seen, common: Common): ExaminedMember {
   const moved = old !== undefined && isSameHost(seen, common) ? undefined : reported;
   const member = old ?? newMember(common.members, master, moved);
   const [condition, detail] = conditionOf(seen, common, member, { moved, reported });
+  // A member that an unfinished run has added at the new address stays, unless it was lost again.
+  const [own] = old === undefined ? conditionOf(seen, common, member, {}) : [condition];
+  const tried = (seen.addresses ?? []).filter(one => one !== master.address && one !== moved);
   return {
     name: master.hostname,
     address: master.address,
     ...(moved === undefined ? {} : { newAddress: moved }),
+    ...(tried.length === 0 ? {} : { triedAddresses: tried }),
     role: roleOf(answer, member),
     ...(member === undefined ? {} : { id: member.id }),
-    ...(old === undefined || !REPLACED.includes(condition) ? {} : { outgoing: old.id }),
+    ...(member === undefined || !REPLACED.includes(own) ? {} : { outgoing: member.id }),
     healthy: answer.healthy,
     condition,
     detail,
@@ -117,7 +123,7 @@ function conditionOf(
   seen: Seen,
   common: Common,
   member: EtcdMember | undefined,
-  { moved, reported }: { readonly moved: string | undefined; readonly reported: string | undefined },
+  { moved, reported }: { readonly moved?: string | undefined; readonly reported?: string | undefined },
 ): Found {
   const { answer, node, clusterId, said, turn } = seen;
   // The DaemonSet's pod does not see a disk that was mounted after its start, but etcd, which was waiting for that, runs by now.

@@ -2,7 +2,7 @@ import { apiAccess, etcdRequest } from '../../../cluster/access';
 import { askMember } from '../../../cluster/etcd-answers';
 import { etcdView, type EtcdView } from '../../../cluster/etcd-view';
 import { clusterName, type ClusterRecord } from '../../../cluster/record';
-import { readStored } from '../../../cluster/stored';
+import { addressesSince, readStored } from '../../../cluster/stored';
 import type { HostReader, HttpOutcome } from '../../../engine/host';
 import type { Master } from '../../../inputs/master';
 import { askApi, type Node } from '../../../kubernetes/api';
@@ -152,7 +152,7 @@ async function look(
     ...(address === undefined
       ? {}
       : { node: { address, ready: isReady(node as Node), ...(report === undefined ? {} : { report }) } }),
-    ...(stored === undefined ? {} : { turn: stored.turn }),
+    ...(stored === undefined ? {} : { turn: stored.turn, addresses: addressesSince(master.address, stored) }),
     ...(swapping ? { swapping } : {}),
     ...(said === undefined ? {} : { said }),
   };

@@ -94,15 +94,47 @@ function beyondAlarms(examined: Examined, only: readonly string[]): Part {
   if (own !== undefined) return elsewhere(own, members);
   const asked = only.length === 0 ? ill : ill.filter(({ name }) => only.includes(name));
   if (asked.length === 0) return unconcerned(only, ill);
+  const taken = takenAddresses(asked, members);
   const mendable = asked.filter(
-    ({ name, condition }) => MENDABLE.includes(condition) && examined.ready.includes(name),
+    one =>
+      MENDABLE.includes(one.condition) &&
+      examined.ready.includes(one.name) &&
+      !taken.some(({ member }) => member === one),
   );
+  const [first] = taken;
+  if (first !== undefined && (mendable.length === 0 || taken.some(({ member }) => hindersGrowth(member))))
+    return addressTaken(first);
   if (mendable.length === 0) return waits(asked, examined.heard);
   const silent = ill.filter(one => !mendable.includes(one) && hindersGrowth(one));
   if (silent.length > 0) return hindered(mendable, silent, examined.heard);
   const due = affordable(mendable, examined);
   if (due.length === 0) return refused(mendable, ill, examined);
   return readd(due, ill, examined);
+}
+
+/** A master whose new host has an address that the cluster still knows as that of `owner`. */
+interface Taken {
+  readonly member: ExaminedMember;
+  readonly owner: ExaminedMember;
+}
+
+/** Addresses are replaced in the stored files as text, so one address must never stand for two masters. */
+function takenAddresses(asked: readonly ExaminedMember[], all: readonly ExaminedMember[]): readonly Taken[] {
+  return asked.flatMap(member => {
+    const owner = all.find(one => {
+      const known = [one.address, ...(isWell(one) ? [] : (one.triedAddresses ?? []))];
+      return one !== member && known.includes(member.newAddress ?? '');
+    });
+    return owner === undefined ? [] : [{ member, owner }];
+  });
+}
+
+function addressTaken({ member: { name, address, newAddress = '' }, owner }: Taken): Part {
+  return {
+    verdict: 'wait',
+    summary: `${name} cannot be replaced yet: its new host has the address ${newAddress}, which the cluster still knows as that of ${owner.name}.`,
+    hint: `Give the host its recorded address ${address}, or one that no master has had. Then run \`kubeadm reset\` there, join it again, and check again.`,
+  };
 }
 
 /** etcd adds no member while one of its voters does not answer, and no second learner (etcdserver/server.go, mayAddMember; api/membership, ErrTooManyLearners). */

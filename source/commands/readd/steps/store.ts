@@ -10,7 +10,15 @@ import {
 } from '../../../cluster/address-change';
 import { clusterConfiguration, writeClusterConfiguration } from '../../../cluster/configuration';
 import { etcdView, type EtcdView } from '../../../cluster/etcd-view';
-import { readStored, storedFor, type StoredMaster, withRecord } from '../../../cluster/stored';
+import {
+  ADDRESSES_KEY,
+  addressesSince,
+  readStored,
+  storedFor,
+  type StoredMaster,
+  unlistedKeepalived,
+  withRecord,
+} from '../../../cluster/stored';
 import type { FailureReport } from '../../../engine/failure';
 import type { HostReader } from '../../../engine/host';
 import { Secret } from '../../../engine/secret';
@@ -56,14 +64,30 @@ export function readdStore(readd: Readd, due: Due): Step {
 
 const NOTHING: StoredChange = { files: [], texts: {}, list: [] };
 
+/** An unfinished replacement has taken keepalived's manifest off the list. It needs the new address, too. */
+function withKeepalived(stored: StoredMaster, { address }: Master): StoredMaster {
+  const entry = unlistedKeepalived(stored);
+  return entry === undefined || stored.address === address
+    ? stored
+    : { ...stored, files: [...stored.files, entry] };
+}
+
 async function changeOf(host: HostReader, readd: Readd, due: Due, stored: StoredMaster, view: EtcdView) {
-  const change = await addressChangeOf(host, stored, due.master, readd, path => path !== KEPT_KUBEADM_CONFIG);
+  const change = await addressChangeOf(
+    host,
+    withKeepalived(stored, due.master),
+    due.master,
+    readd,
+    path => path !== KEPT_KUBEADM_CONFIG,
+  );
   const first = stored.address !== due.master.address;
+  const addresses = [...addressesSince(due.recorded.address, stored), due.master.address];
   const cluster = stored.values.get('etcd-cluster.yaml')?.toString('utf8') ?? '';
   return {
     ...change,
     texts: {
       address: due.master.address,
+      ...(first ? { [ADDRESSES_KEY]: addresses.join(' ') } : {}),
       // etcd's timings may have changed since the manifest was stored.
       'etcd-cluster.yaml': withEtcdTimings(
         withNewAddresses(cluster, readd.addressChanges),
@@ -122,7 +146,7 @@ export function readdFiles(readd: Readd, master: Master): Step {
   const { hostname } = master;
   return desiredStep({ id: `readd-files-${hostname}`, title: `Update ${hostname}'s files` }, async host => {
     const stored = await storedFor(host, apiAccess(readd.here), hostname);
-    const whole = stored && (await withRecord(host, stored));
+    const whole = stored && (await withRecord(host, withKeepalived(stored, master)));
     if (whole === undefined) return [];
     return desiredFiles(master, readdressedFiles(whole, readd, readd.settings.certificateMinutes));
   });

@@ -1,9 +1,14 @@
 import { apiAccess } from '../../../cluster/access';
 import { withMasterChanges } from '../../../cluster/address-change';
 import { endpointHealthy } from '../../../cluster/etcd-health';
-import { listOf, storedFor, withRecord, type StoredMaster } from '../../../cluster/stored';
+import {
+  listOf,
+  storedFor,
+  unlistedKeepalived,
+  withRecord,
+  type StoredMaster,
+} from '../../../cluster/stored';
 import { isMet } from '../../../engine/ask';
-import { sha256 } from '../../../engine/digest';
 import { until, type Change, type Condition, run, write } from '../../../engine/change';
 import type { HostReader } from '../../../engine/host';
 import { Secret } from '../../../engine/secret';
@@ -174,16 +179,13 @@ function leaveToCheck({ hostname }: Master): Change {
 /** Starts keepalived on a replaced master, last of all: the others know its address by now. */
 export function readdKeepalived(readd: Readd, master: Master): Step {
   const { here } = readd;
-  const key = keyOf(KEEPALIVED_MANIFEST);
   return step({
     id: `readd-keepalived-${master.hostname}`,
     title: `Start keepalived on ${master.hostname}`,
     probe: host => storedFor(host, apiAccess(here), master.hostname),
     plan: stored => {
-      const value = stored?.values.get(key);
-      if (stored === undefined || value === undefined) return [];
-      if (stored.files.some(({ path }) => path === KEEPALIVED_MANIFEST)) return [];
-      const entry = { sum: sha256(value), mode: '600', key, path: KEEPALIVED_MANIFEST };
+      const entry = stored && unlistedKeepalived(stored);
+      if (stored === undefined || entry === undefined) return [];
       const change = { files: [], texts: {}, list: [...stored.files, entry] };
       const title = `keepalived runs on ${master.hostname}`;
       const condition = podShows(here, `keepalived-${master.hostname}`, title, KEEPALIVED_HASH);

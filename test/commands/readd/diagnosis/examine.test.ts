@@ -248,6 +248,7 @@ describe('the check before anything is done', () => {
       'out',
       'add',
       'tell',
+      'swap',
       'verify',
     ]);
   });
@@ -277,6 +278,11 @@ describe('where the quorum is lost', () => {
     expect(findings.at(-1)?.level).toBe('fatal');
     expect(findings.at(-1)?.fix).toMatch(/none\.db/);
     expect((await recoveryWork(lost(), none)).stages).toEqual([]);
+  });
+
+  it('the data of this host is named in words if it cannot be used, and the operator is told what to bring', async () => {
+    const findings = await verdictCheck(given()).run(lost());
+    expect(findings.at(-1)?.fix).toMatch(/This host's own etcd data cannot be used: .* Copy a snapshot /);
   });
 
   it('a restore that was begun comes before everything else', async () => {

@@ -48,18 +48,23 @@ describe('what the steps are made for', () => {
     expect(made.due[0]?.master).toBe(made.due[0]?.recorded);
   });
 
-  it('goes by the order of the record, and knows two members that change places', () => {
+  it('goes by the order of the record, and replaces the addresses of earlier attempts unless a master has one', () => {
     const made = readd(recordOf(3), ['master3', 'master2'], {
-      master2: { condition: 'address-changed', newAddress: '10.0.0.3' },
-      master3: { condition: 'address-changed', newAddress: '10.0.0.2' },
+      master2: { condition: 'address-changed', newAddress: '10.0.0.12' },
+      master3: {
+        condition: 'address-changed',
+        newAddress: '10.0.0.13',
+        triedAddresses: ['10.0.0.9', '10.0.0.1'],
+      },
     });
     expect(made.due.map(({ master }) => `${master.hostname} ${master.address}`)).toEqual([
-      'master2 10.0.0.3',
-      'master3 10.0.0.2',
+      'master2 10.0.0.12',
+      'master3 10.0.0.13',
     ]);
     expect([...made.addressChanges]).toEqual([
-      ['10.0.0.2', '10.0.0.3'],
-      ['10.0.0.3', '10.0.0.2'],
+      ['10.0.0.2', '10.0.0.12'],
+      ['10.0.0.3', '10.0.0.13'],
+      ['10.0.0.9', '10.0.0.13'],
     ]);
   });
 
