@@ -5,7 +5,7 @@ import type { FailureReport } from './engine/failure';
 import type { HostReader } from './engine/host';
 import type { Stage } from './engine/step';
 import type { Observer } from './engine/watch';
-import type { Loaded, Told } from './inputs/load';
+import type { Loaded, RawInputs } from './inputs/load';
 import type { Problem, Settings } from './inputs/settings';
 import type { RegistryStatus } from './registry/presence';
 
@@ -141,7 +141,7 @@ export interface Recipe {
   /** It pulls no images, so it needs no registry. */
   readonly registry?: 'optional';
   /** How its settings are created, if not from the site's files and flags alone; `told` has their values. */
-  settings?(host: HostReader, given: Arguments, told: Told): Loaded | Promise<Loaded>;
+  settings?(host: HostReader, given: Arguments, inputs: RawInputs): Loaded | Promise<Loaded>;
   /** `others` are the hosts that are reached over ssh, by name. */
   checks(
     settings: Settings,

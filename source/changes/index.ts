@@ -6,7 +6,7 @@ import { octal, seconds } from '../engine/words';
 import { DAY_MINUTES, MINUTE_MS } from '../pki/holds';
 import { isMerged } from './fill-template';
 import { perform, serviceCommand } from './perform';
-import type { UndoRecord } from './undo/record';
+import type { UndoRecord } from './undo/undo-record';
 import { yumCommand } from './yum';
 
 /** Where the undo information is recorded before each change, if at all; `place` is the name of another host. */

@@ -31,7 +31,7 @@ import {
 } from '../pki/read';
 import type { StoredMaster } from './stored';
 
-export interface CertificatePlace {
+export interface CertificateLocation {
   readonly path: string;
   /** Who shows it to whom, for people. */
   readonly use: string;
@@ -41,13 +41,13 @@ export interface CertificatePlace {
   readonly form: 'pair' | 'kubeconfig' | 'kubelet' | 'copy';
 }
 
-const pair = (path: string, use: string, ca?: Pair): CertificatePlace => ({
+const pair = (path: string, use: string, ca?: Pair): CertificateLocation => ({
   path,
   use,
   form: 'pair',
   ...(ca === undefined ? {} : { ca }),
 });
-const kubeconfig = (path: string, use: string): CertificatePlace => ({
+const kubeconfig = (path: string, use: string): CertificateLocation => ({
   path,
   use,
   ca: CLUSTER_CA,
@@ -55,7 +55,7 @@ const kubeconfig = (path: string, use: string): CertificatePlace => ({
 });
 
 /** All of them, etcd's first: nothing works without those. */
-export const CERTIFICATE_PLACES: readonly CertificatePlace[] = [
+export const CERTIFICATE_PLACES: readonly CertificateLocation[] = [
   pair(ETCD_CA.certPath, "etcd's CA"),
   pair(CLUSTER_CA.certPath, "the cluster's CA"),
   pair(FRONT_PROXY_CA.certPath, 'the front proxy CA'),
@@ -91,7 +91,7 @@ export function pairOf(certPath: string): Pair {
 export type CertificateStatus = 'valid' | 'expiring' | 'expired';
 
 export interface FoundCertificate {
-  readonly place: CertificatePlace;
+  readonly place: CertificateLocation;
   readonly facts: CertificateFacts;
   readonly issuer: string;
   /** A CA that lies beside it has signed it; true for a CA. */
@@ -127,7 +127,7 @@ export function readerOf({ files, values }: StoredMaster): Read {
   return path => Promise.resolve(values.get(files.find(file => file.path === path)?.key ?? ''));
 }
 
-async function foundAt(place: CertificatePlace, read: Read, now: Date, readCa: Read) {
+async function foundAt(place: CertificateLocation, read: Read, now: Date, readCa: Read) {
   const content = await read(place.path);
   const pem = content && (place.form === 'kubeconfig' ? clientCertificate(content.toString()) : content);
   const certificate = pem && parseCertificate(pem);

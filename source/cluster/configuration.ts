@@ -46,7 +46,7 @@ export function configurationIn(text: string): Configuration | undefined {
 }
 
 /** The cluster that an installation started on this host. */
-export interface Begun {
+export interface BootstrapState {
   /** Whether kubeadm has created it: from then on its settings are fixed. */
   readonly finished: boolean;
   /** Its VIP. */
@@ -56,7 +56,10 @@ export interface Begun {
 }
 
 /** The cluster that was started on this host, not on another master; undefined if there is none. */
-export async function begunHere(host: HostReader, { began, finished }: Role): Promise<Begun | undefined> {
+export async function readBootstrapState(
+  host: HostReader,
+  { began, finished }: Role,
+): Promise<BootstrapState | undefined> {
   if (!began) return undefined;
   const configuration = await readConfiguration(host);
   return {
@@ -66,7 +69,7 @@ export async function begunHere(host: HostReader, { began, finished }: Role): Pr
   };
 }
 
-/** The initial masters of a cluster, in their order: in the names of the apiserver's certificate, each is followed by its address (certSans in kubernetes/endpoint.ts). After them come the VIP and this host's loopback address. */
+/** The initial masters of a cluster, in their order: in the names of the apiserver's certificate, each is followed by its address (certSans in kubernetes/api-endpoint.ts). After them come the VIP and this host's loopback address. */
 export function recordedMasters({ apiServer, controlPlaneEndpoint }: Configuration): readonly Master[] {
   const names = texts(apiServer?.certSANs);
   const endpoint = word(controlPlaneEndpoint)?.replace(/:\d+$/, '');

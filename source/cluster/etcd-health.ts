@@ -1,11 +1,11 @@
-import { isMet } from '../engine/ask';
+import { isMet } from '../engine/condition';
 import { until, type Change, type Question, type Condition } from '../engine/change';
 import { Failure, type FailureReport } from '../engine/failure';
 import type { HostReader } from '../engine/host';
 import { namesOf, type Master } from '../inputs/master';
 import type { Settings, Vip } from '../inputs/settings';
 import { apiRequest } from '../kubernetes/api';
-import { allMasters } from '../kubernetes/endpoint';
+import { allMasters } from '../kubernetes/api-endpoint';
 import { type EtcdMember, memberOf, quorumOf } from '../kubernetes/etcd-cluster';
 import { runtime } from '../runtime';
 import { etcdctlText, etcdHealthy, etcdVotes, apiAccess } from './access';

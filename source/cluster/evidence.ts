@@ -5,7 +5,7 @@ import { shortened } from '../engine/secret-shapes';
 import { kubectl } from '../kubernetes/api';
 import { runtime } from '../runtime';
 import { causes } from './causes';
-import { etcdCause, etcdSaid, withoutTrace, type EtcdSaid } from './etcd-words';
+import { etcdCause, etcdLogCause, withoutTrace, type EtcdLogCause } from './etcd-log';
 
 /** Go's stack traces of a large program have some thousand lines. */
 const WHOLE = 5000;
@@ -57,7 +57,7 @@ export function explain(lines: readonly string[]): Pick<FailureReport, 'message'
 }
 
 /** "etcd does not run: its log is damaged." */
-function sentence({ what }: EtcdSaid): string {
+function sentence({ what }: EtcdLogCause): string {
   return `etcd does not run: ${what}.`;
 }
 
@@ -88,14 +88,14 @@ export async function withEvidence(
   };
 }
 
-interface Words {
+interface ContainerLog {
   readonly lines: readonly string[];
   /** Why etcd exited, if the container is etcd's and has exited. */
-  readonly said?: EtcdSaid;
+  readonly said?: EtcdLogCause;
 }
 
 /** The last log lines of the latest container of a pod. */
-async function ofContainer(host: HostReader, pod: string): Promise<Words> {
+async function ofContainer(host: HostReader, pod: string): Promise<ContainerLog> {
   const found = await runtime.containers.newest(host, pod);
   if (found === undefined) return { lines: [] };
   const { id, status } = found;
@@ -104,7 +104,7 @@ async function ofContainer(host: HostReader, pod: string): Promise<Words> {
     runtime.containers.startError(host, id),
   ]);
   const ended = pod.startsWith('etcd-') && !status.startsWith('Up');
-  const said = ended ? etcdSaid(log) : undefined;
+  const said = ended ? etcdLogCause(log) : undefined;
   const last = lastLines(withoutTrace(log.split('\n')).join('\n'));
   // The line with the cause may be far above the last ones.
   const why = said === undefined || last.some(line => line.includes(said.line)) ? [] : [said.line];

@@ -15,7 +15,7 @@ import { served } from '../kubernetes/served';
 import { fromYaml } from '../kubernetes/yaml';
 import type { Master } from '../inputs/master';
 import { isIn } from '../inputs/own-address';
-import { addressText, aligned, parseNetwork } from '../inputs/network';
+import { addressText, aligned, parseNetwork } from '../inputs/ipv4';
 import type { Settings } from '../inputs/settings';
 import { apiAccess } from './access';
 import { KUBELET_CONFIG } from '../hosts/paths';
@@ -47,7 +47,7 @@ export async function readKubeadmObjects(
     ask(`/api/v1/nodes/${master.hostname}`),
     ask(SERVICES),
     ask(`/apis/apps/v1/namespaces/${namespace}/daemonsets/${FLANNEL_DAEMON.name}`),
-    toldAddresses(host, settings),
+    kubeletDnsAddresses(host, settings),
   ]);
   if ([...answers, node, services, network].some(answer => answer.kind === 'silent')) return undefined;
   const there = paths.flatMap((path, index) => {
@@ -80,7 +80,7 @@ export async function otherDnsAnswers(
   master: Master,
 ): Promise<boolean> {
   const ask = (path: string): Promise<ApiAnswer> => askApi(host, apiAccess(master), path);
-  const told = (await toldAddresses(host, settings)).map(address =>
+  const told = (await kubeletDnsAddresses(host, settings)).map(address =>
     address.startsWith('169.254.') ? settings.clusterDns : address,
   );
   if (!told.some(address => isIn(address, settings.serviceSubnet))) return true;
@@ -92,7 +92,7 @@ export async function otherDnsAnswers(
 }
 
 /** From the kubelet's own configuration, which the operator may have changed, for example for a DNS cache on each node. */
-async function toldAddresses(host: HostReader, settings: Settings): Promise<readonly string[]> {
+async function kubeletDnsAddresses(host: HostReader, settings: Settings): Promise<readonly string[]> {
   const text = await readText(host, KUBELET_CONFIG);
   const [document] = fromYaml(text) ?? [];
   const { clusterDNS } = (document ?? {}) as { readonly clusterDNS?: readonly string[] };

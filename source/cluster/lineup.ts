@@ -2,7 +2,7 @@ import { texts } from '../engine/json';
 import { KEEPALIVED_CONFIGURATION } from '../hosts/paths';
 import type { Master } from '../inputs/master';
 import type { Settings } from '../inputs/settings';
-import { certSans, endpointHost } from '../kubernetes/endpoint';
+import { certSans, endpointHost } from '../kubernetes/api-endpoint';
 import { keepalivedFiles } from '../kubernetes/keepalived';
 import { fromYaml, toYaml } from '../kubernetes/yaml';
 

@@ -48,12 +48,12 @@ export const DEFAULT_COMMAND = 'install';
 export type Commands = Readonly<Record<string, Command> & Record<typeof DEFAULT_COMMAND, Command>>;
 
 /** The commands for users, with their names. */
-export function spokenOf(commands: Commands): readonly (readonly [string, Command])[] {
+export function visibleCommands(commands: Commands): readonly (readonly [string, Command])[] {
   return Object.entries(commands).filter(([, { hidden }]) => hidden !== true);
 }
 
 export function subcommandsOf(commands: Commands, name: string): readonly string[] {
-  return spokenOf(commands).flatMap(([one]) => (one.startsWith(`${name} `) ? [one] : []));
+  return visibleCommands(commands).flatMap(([one]) => (one.startsWith(`${name} `) ? [one] : []));
 }
 
 export async function recipeOf(commands: Commands, name: string): Promise<Recipe> {

@@ -1,4 +1,4 @@
-import { runEngine } from '../daemon/engine';
+import { runEngine } from '../daemon/main';
 import type { Arguments } from '../installer';
 import { openInstaller } from './run/installation';
 import { portsOf, type ProcessContext } from './run/process-context';

@@ -1,5 +1,5 @@
 import { wrapped } from '../renderers/texts';
-import { DEFAULT_COMMAND, spokenOf, type Command, type Commands, subcommandsOf } from './command';
+import { DEFAULT_COMMAND, visibleCommands, type Command, type Commands, subcommandsOf } from './command';
 import { FLAG_NAMES, flagOf, type FlagName } from './flags';
 import { COMMANDS } from './index';
 
@@ -63,11 +63,11 @@ export function taken({ flags, hosts }: Command): readonly FlagName[] {
 }
 
 /** The command that the first words name, and those below it: "certs" and "certs renew". */
-function named(words: readonly string[], commands: Commands): ReturnType<typeof spokenOf> {
+function named(words: readonly string[], commands: Commands): ReturnType<typeof visibleCommands> {
   const [first = '', second = ''] = words;
   const [found = []] = [`${first} ${second}`, first]
     .map(said =>
-      spokenOf(commands).filter(
+      visibleCommands(commands).filter(
         ([name, { spellings = [] }]) => `${name} `.startsWith(`${said} `) || spellings.includes(said),
       ),
     )
@@ -79,7 +79,7 @@ function named(words: readonly string[], commands: Commands): ReturnType<typeof 
 export function helpText(commands: Commands = COMMANDS, words: readonly string[] = []): string {
   const asked = named(words, commands);
   const isGeneral = asked.length === 0;
-  const shown = isGeneral ? spokenOf(commands) : asked;
+  const shown = isGeneral ? visibleCommands(commands) : asked;
   const usage = shown.flatMap(([name, { summary, usage: words = '', unasked }]) => {
     const line = (more: string, text: string) =>
       entry([PROGRAM, name === DEFAULT_COMMAND ? '' : name, more, words].filter(Boolean).join(' '), text, 36);
@@ -111,7 +111,7 @@ function item(term: string, text: string): string {
 
 /** The manual page, from the same table as the help. */
 export function manPage(version: string, commands: Commands = COMMANDS): string {
-  const all = spokenOf(commands).map(([name, command]) => {
+  const all = visibleCommands(commands).map(([name, command]) => {
     const { summary, usage = '' } = command;
     const flags = taken(command)
       .map(flag => `--${flag}`)
@@ -139,7 +139,7 @@ export function manPage(version: string, commands: Commands = COMMANDS): string 
 
 /** The bash completion: commands, their flags, and the values of flags with few choices. */
 export function bashCompletion(commands: Commands = COMMANDS): string {
-  const spoken = spokenOf(commands);
+  const spoken = visibleCommands(commands);
   const firstWords = [...new Set(spoken.map(([name]) => name.replace(/ .*/, '')))];
   const parents = firstWords.filter(name => subcommandsOf(commands, name).length > 0);
   const cases = spoken.map(

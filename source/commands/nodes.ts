@@ -3,7 +3,7 @@ import { kubeletStatus, kubeletCertificates } from '../cluster/certificate-list'
 import type { CertificateStatus } from '../cluster/certificates';
 import { runningVersions } from '../cluster/control-plane-version';
 import { apiserverHealthy } from '../cluster/etcd-health';
-import { isMet } from '../engine/ask';
+import { isMet } from '../engine/condition';
 import { Failure } from '../engine/failure';
 import type { HostReader } from '../engine/host';
 import { LocalHost } from '../hosts/local';

@@ -1,8 +1,8 @@
 import type { Arguments } from '../installer';
 import { MASK } from '../engine/secret';
-import { nearest, withForeign } from '../inputs/parse';
+import { nearest, withForeign } from '../inputs/variables-file';
 import type { Problem } from '../inputs/settings';
-import { DEFAULT_COMMAND, spokenOf, subcommandsOf, type Command, type Commands } from './command';
+import { DEFAULT_COMMAND, visibleCommands, subcommandsOf, type Command, type Commands } from './command';
 import { EXCLUSIVE, FLAG_NAMES, flagOf, SAME, type FlagName } from './flags';
 import { COMMANDS } from './index';
 
@@ -105,7 +105,7 @@ function commandOf(reader: Reader, commands: Commands): Named {
   );
   const [found] = named.sort((one, other) => other.length - one.length);
   if (found !== undefined) return found;
-  const spoken = spokenOf(commands).map(([name]) => name);
+  const spoken = visibleCommands(commands).map(([name]) => name);
   const below = subcommandsOf(commands, first);
   const said = below.length === 0 ? first : words.slice(0, 2).join(' ');
   // "renew" means "certs renew", not "reset".

@@ -9,7 +9,7 @@ import { STATE, UNDO } from '../hosts/paths';
 import type { Arguments, Installer, Opened } from '../installer';
 import { jsonListener, plainListener } from '../renderers/plain';
 import { problemsText } from '../renderers/texts';
-import type { Standing, Offers, OpenChanges, Opening, ScreensCommand, Titles } from '../screens/offers';
+import type { HostState, Offers, OpenChanges, Opening, ScreensCommand, Titles } from '../screens/offers';
 import { attach, attachScreens, engineAtWork } from './attach';
 import { recipeOf, type Commands } from './command';
 import { EXIT, runHeadless } from './run/headless';
@@ -66,7 +66,7 @@ export async function startRun(
     installer,
     commands,
     open: async other => (await open(other)).installer,
-    standing: async () => readStanding(new LocalHost(), (await holderOf(LOCK)) !== undefined),
+    hostState: async () => readHostState(new LocalHost(), (await holderOf(LOCK)) !== undefined),
     attach: () => attach({ ...given, command: 'attach' }, context),
     print: command => inPlain(command, true, context),
     list: async command => {
@@ -89,7 +89,7 @@ async function withSnapshot(given: Arguments): Promise<Arguments> {
 }
 
 /** Determines the state of this host from a few files; it must be fast, because the first screen waits for it. */
-export async function readStanding(host: HostReader, underWay: boolean): Promise<Standing> {
+export async function readHostState(host: HostReader, underWay: boolean): Promise<HostState> {
   const [role, records] = await Promise.all([readRole(host), host.list(UNDO)]);
   return {
     host: host.name,
@@ -106,7 +106,7 @@ interface Shown {
   readonly installer: Installer;
   readonly commands: Commands;
   readonly open: (given: Arguments) => Promise<Installer>;
-  readonly standing: Offers['standing'];
+  readonly hostState: Offers['hostState'];
   readonly attach: () => Promise<number>;
   readonly print?: NonNullable<Offers['print']>;
   readonly list?: NonNullable<Offers['list']>;
@@ -115,7 +115,7 @@ interface Shown {
 }
 
 /** The first screen: questions on a new host, the menu on others. */
-async function openingOf({ given, commands, context, standing }: Shown): Promise<Opening> {
+async function openingOf({ given, commands, context, hostState }: Shown): Promise<Opening> {
   const screens = commands[given.command]?.screens;
   switch (screens?.opens) {
     case 'members':
@@ -124,10 +124,10 @@ async function openingOf({ given, commands, context, standing }: Shown): Promise
       return { kind: 'plan', command: screens.command };
     default: {
       // A user who is not root can see a plan, but not the state of the host.
-      const stands = context.root ? await standing() : undefined;
+      const stands = context.root ? await hostState() : undefined;
       return stands === undefined || ['nothing', 'prepared'].includes(stands.kind)
         ? { kind: 'wizard' }
-        : { kind: 'menu', standing: stands };
+        : { kind: 'menu', hostState: stands };
     }
   }
 }
@@ -144,7 +144,7 @@ export function titlesOf(commands: Commands): Titles {
 }
 
 export async function showScreens(shown: Shown): Promise<number> {
-  const { given, context, installer, commands, open, standing, attach, print, list, doctor, supportBundle } =
+  const { given, context, installer, commands, open, hostState, attach, print, list, doctor, supportBundle } =
     shown;
   const { product, signal, now, workingDirectory } = context;
   const [opening, { openScreens }] = await Promise.all([openingOf(shown), import('../screens')]);
@@ -160,7 +160,7 @@ export async function showScreens(shown: Shown): Promise<number> {
       return path;
     },
     offers: {
-      standing,
+      hostState,
       attach,
       doctor,
       titles: titlesOf(commands),

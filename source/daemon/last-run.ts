@@ -10,7 +10,7 @@ import type { Hello } from './messages';
 import { engineSocket } from './protocol';
 
 /** A run as described by its events. */
-export interface ToldRun {
+export interface RecordedRun {
   readonly run: RunState;
   readonly id: string;
   readonly command: string;
@@ -23,7 +23,7 @@ export interface ToldRun {
 }
 
 /** The run in a list of events; undefined if none has started. Invalid events are skipped and counted. */
-export function toldRun(events: readonly Event[], skipped = 0): ToldRun | undefined {
+export function recordedRun(events: readonly Event[], skipped = 0): RecordedRun | undefined {
   const start = events.find(event => event.type === 'run-started');
   if (start?.type !== 'run-started') return undefined;
   let run = EMPTY_RUN;
@@ -55,16 +55,16 @@ async function earlier(stateDirectory: string): Promise<readonly string[]> {
 /** The latest run in the journal, with the journal's path; without a run, the number of invalid lines. */
 export async function lastRun(
   stateDirectory: string,
-): Promise<{ readonly path: string; readonly told?: ToldRun; readonly lost: number }> {
+): Promise<{ readonly path: string; readonly inputs?: RecordedRun; readonly lost: number }> {
   const path = join(stateDirectory, 'journal.jsonl');
   try {
     let lost = 0;
     for (const each of [path, ...(await earlier(stateDirectory))]) {
       const { events, skipped } = await readJournal(each);
       lost += skipped;
-      const told = toldRun(events, skipped);
+      const inputs = recordedRun(events, skipped);
       // A run that was interrupted before its first event leaves an empty journal, so use the previous one.
-      if (told !== undefined) return { path: each, lost, told };
+      if (inputs !== undefined) return { path: each, lost, inputs };
     }
     return { path, lost };
   } catch (error) {

@@ -5,7 +5,7 @@ import { holderOf } from '../engine/lock';
 import { type RunState, type StepStatus, memberState } from '../engine/view/run-types';
 import { stageStatus, stepTitle, waits } from '../engine/view/stage';
 import { failureLines } from '../renderers/texts';
-import { lastRun, toldRun, type ToldRun, peek } from './last-run';
+import { lastRun, recordedRun, type RecordedRun, peek } from './last-run';
 
 interface ShownStage {
   readonly id: string;
@@ -59,14 +59,14 @@ export async function statusOf(directory: string, stateDirectory: string): Promi
     holderOf(join(stateDirectory, 'lock')),
     lastRun(stateDirectory),
   ]);
-  const told = (live === undefined ? undefined : toldRun(live.events)) ?? journal.told;
+  const inputs = (live === undefined ? undefined : recordedRun(live.events)) ?? journal.inputs;
   const { question } = live ?? {};
   const held = live !== undefined || holder !== undefined;
   return {
     v: 1,
-    state: stateOf(told, held, question !== undefined),
+    state: stateOf(inputs, held, question !== undefined),
     ...processOf(live?.hello, holder),
-    ...(told === undefined ? {} : { run: shownRun(told) }),
+    ...(inputs === undefined ? {} : { run: shownRun(inputs) }),
     ...(question === undefined ? {} : { question: { text: question.text, choices: question.choices } }),
     journal: { path: journal.path, unreadableLines: journal.lost },
   };
@@ -81,14 +81,14 @@ function processOf(
   return { process: { pid: holder.pid, since: holder.since.toISOString(), attachable: false } };
 }
 
-function stateOf(told: ToldRun | undefined, held: boolean, asked: boolean): Status['state'] {
+function stateOf(inputs: RecordedRun | undefined, held: boolean, asked: boolean): Status['state'] {
   if (asked) return 'waits-for-answer';
   if (held) return 'at-work';
-  if (told === undefined) return 'none';
-  return told.run.end === undefined ? 'cut-off' : 'ended';
+  if (inputs === undefined) return 'none';
+  return inputs.run.end === undefined ? 'cut-off' : 'ended';
 }
 
-function shownRun({ run, id, command, since, until }: ToldRun): NonNullable<Status['run']> {
+function shownRun({ run, id, command, since, until }: RecordedRun): NonNullable<Status['run']> {
   const report = run.failures[0]?.report ?? run.end?.failure;
   return {
     id,

@@ -5,7 +5,7 @@ const STRIDE = 8;
 const BASE = 0x01000193;
 const SLOTS = 1 << 16;
 
-interface Place {
+interface SecretOffset {
   readonly value: Uint8Array;
   readonly offset: number;
 }
@@ -21,7 +21,7 @@ interface Telling {
  * compared. It needs one pass over the text, regardless of the number of secrets.
  */
 export class Fragments {
-  readonly #places = new Map<number, Place[]>();
+  readonly #places = new Map<number, SecretOffset[]>();
   readonly #slots = new Uint8Array(SLOTS);
   readonly #known = new Set<string>();
   /** BASE to the power of SEED - 1: the weight of the oldest character of a seed. */
@@ -81,7 +81,7 @@ export class Fragments {
 
   /** The longest piece of a secret around a seed. */
   #piece(
-    places: readonly Place[],
+    places: readonly SecretOffset[],
     start: number,
     free: number,
     length: number,

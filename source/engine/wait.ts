@@ -1,4 +1,4 @@
-import { matches, unmetOf } from './ask';
+import { matches, unmetOf } from './condition';
 import type { ChangeContext, Changes, Condition, NextAnswer, PerformableChange, Retry } from './change';
 import { Failure } from './failure';
 import type { HostReader } from './host';

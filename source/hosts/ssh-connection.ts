@@ -8,7 +8,7 @@ import type { Secret } from '../engine/secret';
 import { runProgram } from './program';
 import { scratchDirectory } from './spool';
 import { loginFailure, shellFailure, SSH_FAILED, sudoFailure, type SshTarget } from './ssh-failures';
-import { Frame, remoteInput, remoteLine, type Manner } from './ssh-frame';
+import { Frame, remoteInput, remoteLine, type SshLogin } from './ssh-frame';
 import { relay } from './ssh-relay';
 
 const CONNECT_SECONDS = 10;
@@ -39,7 +39,7 @@ export class SshConnection {
   /** Runs a command on the other host. Throws a Failure if ssh cannot connect; the command's own errors are in the result. */
   async run(
     command: Command,
-    options: ExecuteOptions & Pick<Manner, 'run'> & { readonly outlive?: boolean },
+    options: ExecuteOptions & Pick<SshLogin, 'run'> & { readonly outlive?: boolean },
   ): Promise<CommandResult> {
     const release = await this.#session();
     try {

@@ -79,7 +79,7 @@ export class Frame {
 const GRACE_SECONDS = 5;
 
 /** How a command is passed to another host. */
-export interface Manner {
+export interface SshLogin {
   /** The login user; if it is not root, sudo is used. */
   readonly user: string;
   /** If sudo needs one. It is not a part of the line: see `remoteInput`. */
@@ -101,14 +101,17 @@ const SUDO_WITH_PASSWORD = [
 ];
 
 /** The input of a remote line: sudo's password, then that of the command. */
-export function remoteInput({ input }: Pick<Command, 'input'>, { password }: Manner): Pick<Command, 'input'> {
+export function remoteInput(
+  { input }: Pick<Command, 'input'>,
+  { password }: SshLogin,
+): Pick<Command, 'input'> {
   if (password === undefined) return input === undefined ? {} : { input };
   const rest = input === undefined ? '' : `\n${input instanceof Secret ? input.reveal() : input}`;
   return { input: password.derive(value => `${value}\n${rest}`) };
 }
 
 /** A command as a single line for ssh, with the same environment as on this host: kubeadm would use a proxy that the login sets (/etc/environment, /etc/profile.d), and write it into manifests. */
-export function remoteLine({ file, args, env }: Command, { user, run, password }: Manner): string {
+export function remoteLine({ file, args, env }: Command, { user, run, password }: SshLogin): string {
   const variables = {
     PATH,
     HOME: '/root',

@@ -13,7 +13,7 @@ import type {
 } from '../engine/host';
 import { Secret } from '../engine/secret';
 import { systemRoots } from './connections';
-import { PATIENCE_MS } from './leftovers';
+import { PATIENCE_MS } from './orphans';
 import { localRequest } from './local-request';
 import { RUN_VARIABLE } from './program';
 import * as scripts from './ssh-files';

@@ -9,7 +9,7 @@ import {
   networkText,
   overlap,
   parseNetwork,
-} from './network';
+} from './ipv4';
 import type { Collector } from './resolve';
 
 /** The cluster's own networks, in which no host has an address. */

@@ -1,9 +1,9 @@
 import type { VersionFacts } from '../versions/facts';
 import { asciiOf, type Check, type Fault, isDnsName } from './fields';
-import { addressNumber } from './network';
+import { addressNumber } from './ipv4';
 import type { Collector, Resolved } from './resolve';
 import type { ImageName, Settings } from './settings';
-import { IMAGE_NAMES, IMAGE_VARIABLES, KUBE_IMAGES } from './table';
+import { IMAGE_NAMES, IMAGE_VARIABLES, KUBE_IMAGES } from './variables';
 
 /** A parsed image reference: "10.0.0.5:5000/kube/etcd:3.4.13-0". */
 export interface ImageReference {

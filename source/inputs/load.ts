@@ -10,26 +10,26 @@ import { containerRuntime } from './container-runtime';
 import { type Check, bootstrapToken, systemReserved, url, yesOrNo, type Fault, isDnsName } from './fields';
 import { clusterImages, withNewerImages } from './images';
 import { severalPossible, mastersOf } from './masters';
-import { addressesOf, addressNumber } from './network';
+import { addressesOf, addressNumber } from './ipv4';
 import { findMaster, assignedTo } from './own-address';
-import { withForeign } from './parse';
+import { withForeign } from './variables-file';
 import { hasRegistry, registryAccess, yumAccess, type NotAsked } from './registry-access';
-import { Collector, type Given, resolve } from './resolve';
+import { Collector, type RawVariables, resolve } from './resolve';
 import type { Problem, Settings } from './settings';
-import { sshAccess, type ToldSsh } from './ssh';
+import { sshAccess, type RawSsh } from './ssh';
 import { timingsOf } from './timings';
 import { platformOf, vipOf } from './vip';
 
 /** A token from the operator, and its flag. */
-export interface GivenToken {
+export interface RawToken {
   readonly value: string;
   readonly flag: '--token' | '--token-file';
 }
 
 /** All inputs from the operator, from every source. */
-export interface Told extends Given {
+export interface RawInputs extends RawVariables {
   readonly topology: Topology;
-  readonly token?: GivenToken;
+  readonly token?: RawToken;
   /** The command does not connect to the registry: it needs no registry, or only its name. */
   readonly registry?: NotAsked;
   /** Only the images matter, perhaps on a machine that is not part of the cluster: names of its hosts need not resolve there. */
@@ -39,7 +39,7 @@ export interface Told extends Given {
 }
 
 /** For commands that read nothing from the site's files, its environment or its answers. */
-export const NOTHING_TOLD: Told = {
+export const NO_INPUTS: RawInputs = {
   ...{ answers: {}, flags: {}, environment: {} },
   topology: { vip: '', masters: '', where: { vip: 'flag', masters: 'flag' } },
 };
@@ -76,16 +76,16 @@ const hardening =
       : yesOrNo(value);
 
 /** Validates all inputs, using the host for files and names: returns complete settings, or all problems. */
-export async function loadSettings(told: Told, host: HostReader): Promise<Loaded> {
-  const { cluster } = told;
-  const given = resolve(told);
+export async function loadSettings(inputs: RawInputs, host: HostReader): Promise<Loaded> {
+  const { cluster } = inputs;
+  const given = resolve(inputs);
   // With another version, the run is refused.
   const isSame = cluster?.kubeVersion === (given.values.get('KUBE_VERSION')?.value ?? DEFAULT_KUBE_VERSION);
   const collector = new Collector(cluster && isSame ? withNewerImages(given, cluster) : given);
   const version = kubeVersion(collector);
   const facts = factsFor(version);
   const runtime = await containerRuntime(collector, host, facts);
-  const registry = await registryAccess(collector, host, told.registry);
+  const registry = await registryAccess(collector, host, inputs.registry);
   const yum = yumAccess(collector);
   const network = clusterNetwork(collector);
   const reserved = collector.take('KUBELET_SYSTEM_RESERVED', '', systemReserved);
@@ -96,14 +96,14 @@ export async function loadSettings(told: Told, host: HostReader): Promise<Loaded
   const renews = collector.optional('CERTIFICATE_RENEWAL', yesOrNo) !== 'no';
   const hardened = collector.optional('HARDENING', hardening(facts)) === 'yes';
   const images = clusterImages(collector, registry.address, version, facts);
-  if (told.token !== undefined) {
-    const fault = bootstrapToken(told.token.value);
-    const field = told.token.flag;
+  if (inputs.token !== undefined) {
+    const fault = bootstrapToken(inputs.token.value);
+    const field = inputs.token.flag;
     if (fault !== undefined) collector.problems.push({ field, value: MASK, where: 'flag', ...fault });
     collector.shown.push({ name: field, value: MASK, source: `flag ${field}` });
   }
-  const topology = await topologyOf(collector, host, told, network);
-  const { masters: text, where } = told.topology;
+  const topology = await topologyOf(collector, host, inputs, network);
+  const { masters: text, where } = inputs.topology;
   if (topology.others.length > 0) severalPossible(collector, { text, where: where.masters }, facts);
   const problems = collector.problems.map(withForeign);
   if (problems.length > 0 || facts === undefined) return { problems };
@@ -124,7 +124,7 @@ export async function loadSettings(told: Told, host: HostReader): Promise<Loaded
       renewsCertificates: renews,
       hardened,
       ...topology,
-      ...(told.token === undefined ? {} : { token: new Secret(told.token.value) }),
+      ...(inputs.token === undefined ? {} : { token: new Secret(inputs.token.value) }),
       values: shownOf(collector, registry),
     },
   };
@@ -166,7 +166,7 @@ interface Topology {
   readonly where: { readonly vip: string; readonly masters: string };
   readonly platform?: string;
   /** Present with --ssh. */
-  readonly ssh?: ToldSsh;
+  readonly ssh?: RawSsh;
 }
 
 /** This host as a master; read only with a VIP or masters, because `prepare` needs no address. */
@@ -208,7 +208,7 @@ async function resolvedOf(host: HostReader, text: string): Promise<readonly stri
 async function topologyOf(
   collector: Collector,
   host: HostReader,
-  { topology: told, onlyImages = false }: Told,
+  { topology: told, onlyImages = false }: RawInputs,
   network: ClusterNetwork,
 ): Promise<Pick<Settings, 'own' | 'others' | 'vip' | 'platform' | 'ssh'>> {
   const { where } = told;

@@ -2,7 +2,7 @@ import type { HostReader } from '../engine/host';
 import { type ClusterNetwork, addressFault } from './cluster-network';
 import { asciiOf, hostIn, isDnsName, type Fault } from './fields';
 import type { Master } from './master';
-import { addressesOf, nameOf, addressNumber } from './network';
+import { addressesOf, nameOf, addressNumber } from './ipv4';
 import type { Collector } from './resolve';
 import type { VersionFacts } from '../versions/facts';
 
@@ -18,7 +18,7 @@ export interface Here {
 }
 
 /** The value of --masters, and its source: "flag" or "answer". */
-interface Given {
+interface RawMasters {
   readonly text: string;
   readonly where: string;
 }
@@ -122,7 +122,7 @@ async function lookUp(
 /** Adds a problem if the version cannot have several masters. */
 export function severalPossible(
   { problems }: Collector,
-  { text, where }: Given,
+  { text, where }: RawMasters,
   facts: VersionFacts | undefined,
 ): void {
   if (facts === undefined || facts.severalMasters) return;
@@ -152,7 +152,7 @@ export async function mastersOf(
   collector: Collector,
   host: HostReader,
   here: Here,
-  given: Given,
+  given: RawMasters,
   network: ClusterNetwork,
 ): Promise<readonly Master[]> {
   const { text, where } = given;

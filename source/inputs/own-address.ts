@@ -9,7 +9,7 @@ import {
   KUBEADM_CONFIG,
 } from '../hosts/paths';
 import type { Master } from './master';
-import { addressesOf, addressNumber, aligned, contains, parseNetwork } from './network';
+import { addressesOf, addressNumber, aligned, contains, parseNetwork } from './ipv4';
 import type { Settings } from './settings';
 
 /** An IPv4 address of a host that others can reach. */

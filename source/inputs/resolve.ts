@@ -2,12 +2,12 @@ import type { ShownValue } from '../engine/event';
 import { MASK } from '../engine/secret';
 import { isSecretName } from '../engine/secret-shapes';
 import { shownValue, type Check, type Fault } from './fields';
-import { nearest, parseVariables } from './parse';
+import { nearest, parseVariables } from './variables-file';
 import type { Problem } from './settings';
-import { type VariableName, FROM_ENVIRONMENT, VARIABLES, isVariable } from './table';
+import { type VariableName, FROM_ENVIRONMENT, VARIABLES, isVariable } from './variables';
 
 /** The sources of variables, by priority, after the answers. */
-export interface Given {
+export interface RawVariables {
   /** The answers in the wizard. */
   readonly answers: Readonly<Partial<Record<VariableName, string>>>;
   readonly flags: Readonly<Partial<Record<VariableName, string>>>;
@@ -33,7 +33,7 @@ function flagOf(name: VariableName): string {
   return `--${name.toLowerCase().replace(/_/g, '-')}`;
 }
 
-function overriding(given: Given): Map<VariableName, Value> {
+function overriding(given: RawVariables): Map<VariableName, Value> {
   const values = new Map<VariableName, Value>();
   for (const name of VARIABLES) {
     const answer = given.answers[name];
@@ -66,7 +66,7 @@ function meant(name: string): string {
 }
 
 /** Applies the priorities: answer, flag, environment, file; defaults are added during validation. An empty value in the environment or the file counts as not set. */
-export function resolve(given: Given): Resolved {
+export function resolve(given: RawVariables): Resolved {
   const values = overriding(given);
   const problems: Problem[] = [];
   const ignored = VARIABLES.filter(

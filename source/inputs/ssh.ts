@@ -7,17 +7,17 @@ import type { SshAccess } from './settings';
 import { messageOf } from '../engine/failure';
 
 /** --ssh and its related flags, as given. */
-export interface ToldSsh {
+export interface RawSsh {
   readonly user?: string;
   readonly keyFile?: { readonly given: string; readonly path: string };
   readonly password?: Secret;
 }
 
 /** What the flags say; a relative path of a key is below the working directory. */
-export function toldSsh(
+export function rawSsh(
   { user, keyFile: given, password }: Partial<Record<'user' | 'keyFile' | 'password', string>>,
   workingDirectory: string,
-): ToldSsh {
+): RawSsh {
   return {
     ...(user === undefined ? {} : { user }),
     ...(password === undefined ? {} : { password: new Secret(password) }),
@@ -68,10 +68,10 @@ async function keyFault(host: HostReader, path: string): Promise<Fault | undefin
 export async function sshAccess(
   collector: Pick<Collector, 'problems' | 'shown'>,
   host: HostReader,
-  told: ToldSsh | undefined,
+  inputs: RawSsh | undefined,
 ): Promise<SshAccess | undefined> {
-  if (told === undefined) return undefined;
-  const { user = 'root', keyFile, password } = told;
+  if (inputs === undefined) return undefined;
+  const { user = 'root', keyFile, password } = inputs;
   if (!USER.test(user)) {
     collector.problems.push({
       field: '--ssh-user',

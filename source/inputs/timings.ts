@@ -1,7 +1,7 @@
 import type { Collector } from './resolve';
 import type { Check, Fault } from './fields';
 import type { Timings } from './settings';
-import type { VariableName } from './table';
+import type { VariableName } from './variables';
 
 /** The defaults of the programs: etcd (embed/config.go), kube-controller-manager and kube-scheduler (component-base/config), kubeadm (constants.go). */
 export const OWN_TIMINGS: Timings = {

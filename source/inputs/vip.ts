@@ -2,7 +2,7 @@ import type { HostReader } from '../engine/host';
 import { type ClusterNetwork, addressFault } from './cluster-network';
 import { type Check, type Fault, hostIn, isDnsName } from './fields';
 import type { Master } from './master';
-import { addressesOf, addressNumber } from './network';
+import { addressesOf, addressNumber } from './ipv4';
 import type { Collector } from './resolve';
 import type { Platform, Vip } from './settings';
 
@@ -67,7 +67,7 @@ function taken(address: string, masters: readonly Master[], network: ClusterNetw
   return addressFault(address, network);
 }
 
-interface GivenVip {
+interface RawVip {
   readonly text: string;
   readonly where: string;
   /** A name need not resolve. */
@@ -81,7 +81,7 @@ interface GivenVip {
 async function endpointOf(
   collector: Collector,
   host: HostReader,
-  given: GivenVip,
+  given: RawVip,
 ): Promise<Pick<Vip, 'endpoint' | 'addresses' | 'carrier'> | undefined> {
   const { text: endpoint, where, onlyImages = false, platform, masters, network } = given;
   if (endpoint === '') return undefined;
@@ -114,11 +114,7 @@ async function endpointOf(
 }
 
 /** The VIP and how it is provided; undefined if there is none or it is invalid. Its variables are validated in any case. */
-export async function vipOf(
-  collector: Collector,
-  host: HostReader,
-  given: GivenVip,
-): Promise<Vip | undefined> {
+export async function vipOf(collector: Collector, host: HostReader, given: RawVip): Promise<Vip | undefined> {
   const found = await endpointOf(collector, host, given);
   const rule = routerIdOf(found?.addresses[0] ?? '0.0.0.0');
   const vrrp = found?.carrier === 'keepalived';

@@ -68,7 +68,7 @@ interface Listing {
  * The condition that the objects at an API path are in the expected state. Until then, the API itself reports changes
  * (a watch from the list's own revision on, so that nothing is missed in between): polling would cost more, and be slower.
  */
-export function listed(
+export function listCondition(
   title: string,
   access: ApiAccess,
   { path, query, watchS = WATCH_S }: Listing,

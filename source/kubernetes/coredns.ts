@@ -4,7 +4,7 @@ import {
   askApi,
   isTrue,
   items,
-  listed,
+  listCondition,
   runKubectl,
   type ApiAccess,
   type Node,
@@ -196,7 +196,7 @@ export async function dnsHosts(host: HostReader, access: ApiAccess): Promise<rea
 /** The condition that one replica is ready, and another one on another host is ready too, or was when that host last reported. */
 export function runsApart(access: ApiAccess): Question {
   const query = { labelSelector: LABEL };
-  return listed('CoreDNS runs on different hosts', access, { path: PODS, query }, pods => {
+  return listCondition('CoreDNS runs on different hosts', access, { path: PODS, query }, pods => {
     const hosts = hostsOf(pods as readonly Pod[]);
     const others = hostsOf(pods as readonly Pod[], CONTAINERS_READY);
     if (hosts.length > 0 && new Set([...hosts, ...others]).size > 1) return undefined;
@@ -207,7 +207,7 @@ export function runsApart(access: ApiAccess): Question {
 /** The condition that enough nodes can run a replica. */
 export function roomComes(access: ApiAccess, room: Omit<Room, 'usable'>): Question {
   const title = 'CoreDNS can run on different hosts';
-  return listed(title, access, { path: NODES }, nodes => {
+  return listCondition(title, access, { path: NODES }, nodes => {
     const usable = usableOf(nodes as readonly Node[], room);
     if (hasRoom({ ...room, usable })) return undefined;
     return `${usable.length} of ${room.replicas + room.spare} nodes can run a replica`;

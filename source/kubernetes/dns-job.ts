@@ -1,7 +1,7 @@
 import type { Master } from '../inputs/master';
 import type { Settings } from '../inputs/settings';
 import type { Room } from './coredns';
-import { allMasters } from './endpoint';
+import { allMasters } from './api-endpoint';
 import { accountObjects, DIRECT, type KubeObject } from './objects';
 import { templateText } from './yaml';
 

@@ -1,6 +1,6 @@
 import type { Question } from '../engine/change';
 import type { Master } from '../inputs/master';
-import { listed, type ApiAccess, type Pod } from './api';
+import { listCondition, type ApiAccess, type Pod } from './api';
 import { MASTERS_NAMESPACE } from './master-secret';
 import { masterJob, jobPath } from './master-job';
 import { jobOf, staticPodOf } from './names';
@@ -29,7 +29,7 @@ export function swapJob(master: Master, image: string, script: string, vip?: str
 export function clusterPodRuns(access: ApiAccess, { hostname }: Master): Question {
   const name = staticPodOf('etcd-cluster', hostname);
   const query = { labelSelector: 'component=etcd', fieldSelector: `spec.nodeName=${hostname}` };
-  return listed(
+  return listCondition(
     `the cluster pod of etcd runs on ${hostname}`,
     access,
     { path: `/api/v1/namespaces/${MASTERS_NAMESPACE}/pods`, query },

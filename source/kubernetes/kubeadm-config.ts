@@ -4,7 +4,7 @@ import type { Settings } from '../inputs/settings';
 import { runtime } from '../runtime';
 import type { Node } from './api';
 import { hardened } from './benchmark';
-import { certSans, endpointHost } from './endpoint';
+import { certSans, endpointHost } from './api-endpoint';
 import { OWN_ETCD } from './etcd-manifests';
 import { alphaPhase, masterConfiguration, type Component, earlyConfiguration } from './kubeadm-alpha';
 import { goDuration, leaderElectionArgs, signingArgs } from './timings';

@@ -1,5 +1,5 @@
 import { KUBEADM_CONFIG } from '../hosts/paths';
-import { tenthAddress } from '../inputs/network';
+import { tenthAddress } from '../inputs/ipv4';
 import type { Settings } from '../inputs/settings';
 import { roleLabels } from '../versions/table';
 import {

@@ -6,7 +6,7 @@ import { runKubectl, apiRequest, type ApiAccess } from './api';
 import { MASTERS_NAMESPACE } from './master-secret';
 import { ROOT, type KubeObject } from './objects';
 
-interface Moving {
+interface MasterJobSpec {
   readonly name: string;
   readonly container: string;
   readonly image: string;
@@ -35,7 +35,7 @@ export function masterJob(
     mounts = { [STATIC_PODS]: 'Directory' },
     privileged,
     secret,
-  }: Moving,
+  }: MasterJobSpec,
 ): KubeObject {
   const paths = Object.entries(mounts).map(([path, type]) => ({ name: posix.basename(path), path, type }));
   return {

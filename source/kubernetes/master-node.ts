@@ -5,7 +5,7 @@ import type { HostReader } from '../engine/host';
 import { isObject, parsed } from '../engine/json';
 import { completed, text, texts, truth, type Stated } from '../engine/schema';
 import { FLANNEL_SUBNET } from '../hosts/paths';
-import { askApi, isTrue, items, listed, type ApiAccess, type Node } from './api';
+import { askApi, isTrue, items, listCondition, type ApiAccess, type Node } from './api';
 import { MASTER_ANNOTATION } from './master-secret';
 
 /** The report of the DaemonSet kube-el7-install-masters, in an annotation of its node. Anyone who can change a node can change it, so its fields are validated. */
@@ -128,7 +128,7 @@ export function nodeShows(
 ): Question {
   const list = { path: '/api/v1/nodes', query: { fieldSelector: `metadata.name=${hostname}` } };
   const silence = watchSilence();
-  return listed(title, access, list, nodes => {
+  return listCondition(title, access, list, nodes => {
     const node = (nodes as readonly Node[]).find(({ metadata }) => metadata.name === hostname);
     if (node === undefined) return 'there is no such node yet';
     const lack = lacks(node);

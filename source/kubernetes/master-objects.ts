@@ -2,7 +2,7 @@ import type { Master } from '../inputs/master';
 import { sha256 } from '../engine/digest';
 import type { Settings } from '../inputs/settings';
 import { CRI_SOCKETS } from '../runtime';
-import { allMasters } from './endpoint';
+import { allMasters } from './api-endpoint';
 import { MASTERS_NAMESPACE, masterSecret } from './master-secret';
 import { accountObjects, DIRECT, ROOT, type KubeObject } from './objects';
 import { templateText } from './yaml';

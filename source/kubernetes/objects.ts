@@ -1,10 +1,10 @@
 import type { HostReader } from '../engine/host';
 import { sha256 } from '../engine/digest';
 import type { Master } from '../inputs/master';
-import { tenthAddress } from '../inputs/network';
+import { tenthAddress } from '../inputs/ipv4';
 import type { Settings } from '../inputs/settings';
 import { askApi, type ApiAccess } from './api';
-import { apiEndpoint } from './endpoint';
+import { apiEndpoint } from './api-endpoint';
 import { CLUSTER_INFO } from './kubeconfig';
 import { toYaml } from './yaml';
 

@@ -1,5 +1,5 @@
 import type { Question } from '../engine/change';
-import { isTrue, listed, type ApiAccess, type Metadata, type Pod } from './api';
+import { isTrue, listCondition, type ApiAccess, type Metadata, type Pod } from './api';
 
 /** The source of a pod: a DaemonSet, a Deployment, or a manifest on a node, whose name is a part of the pod's. */
 export interface Workload {
@@ -58,7 +58,7 @@ export function podsRun(
     ...(labels === undefined ? {} : { labelSelector: labels }),
     ...(node === undefined ? {} : { fieldSelector: `spec.nodeName=${node}` }),
   };
-  return listed(title, access, { path: `/api/v1/namespaces/${namespace}/pods`, query }, pods => {
+  return listCondition(title, access, { path: `/api/v1/namespaces/${namespace}/pods`, query }, pods => {
     const lacks = workloads.flatMap(workload => lackIn(pods as readonly Pod[], workload) ?? []);
     return lacks.length === 0 ? undefined : lacks.join('; ');
   });

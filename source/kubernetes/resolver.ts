@@ -1,7 +1,7 @@
 import type { HostReader } from '../engine/host';
 import { readText } from '../hosts/ask';
 import { lastAssignment } from '../hosts/environment-file';
-import { addressNumber } from '../inputs/network';
+import { addressNumber } from '../inputs/ipv4';
 
 /** The content of a resolv.conf, as the kubelet parses it (parseResolvConf in pkg/kubelet/network/dns/dns.go): the last of several search lines counts. */
 export interface ResolverFile {

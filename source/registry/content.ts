@@ -63,7 +63,7 @@ class LostSource extends Refusal {}
 /** For parts that are large, or that a registry stores slowly once it has them. */
 const UPLOAD_MS = 10 * 60_000;
 /** The delays before a lost connection is opened again; after any progress, they start anew. */
-const AGAIN_MS = [500, 2000, 5000, 10_000, 20_000];
+const RETRY_DELAYS_MS = [500, 2000, 5000, 10_000, 20_000];
 
 /** One repository of a registry, for copying images to and from it. Its errors are Refusals. */
 export class Repository {
@@ -97,7 +97,7 @@ export class Repository {
         reason = error instanceof Error ? error.message : String(error);
       }
       failed = at > before ? 1 : failed + 1;
-      const wait = AGAIN_MS[failed - 1];
+      const wait = RETRY_DELAYS_MS[failed - 1];
       if (at < size && wait === undefined)
         throw new LostSource({ reason, fix: 'Run the same command again.', whole: true });
       if (at < size) await delay(wait);
@@ -163,7 +163,7 @@ export class Repository {
 
 /** Repeats what a lost connection has interrupted, or a registry that restarts. */
 async function repeated(act: () => Promise<void>): Promise<void> {
-  for (const wait of [...AGAIN_MS, undefined]) {
+  for (const wait of [...RETRY_DELAYS_MS, undefined]) {
     try {
       await act();
       return;

@@ -20,12 +20,12 @@ import {
 import { said, refusal, type Answer } from './refusal';
 import { refusedImage, type Ping } from './refused';
 import { parseChallenges, basic, tokenFor, type Challenge, type Login } from './token';
-import { follow, get, type Headers, type Manner } from './transport';
+import { follow, get, type Headers, type TransportOptions } from './transport';
 
 export interface EndpointOptions {
   /** "https://registry.example:5000" */
   readonly base: string;
-  readonly manner: Manner;
+  readonly manner: TransportOptions;
   readonly login: Login | undefined;
   /** Whether the login may be sent unencrypted. */
   readonly plainHttp: boolean;

@@ -3,7 +3,7 @@ import { parseObject, text } from '../engine/json';
 import { Secret } from '../engine/secret';
 import type { Registry } from '../inputs/settings';
 import { isPage, PROJECT, said, Refusal, refusal, type Answer } from './refusal';
-import { addCaOf, get, type Manner } from './transport';
+import { addCaOf, get, type TransportOptions } from './transport';
 
 /** The challenge in a 401 answer (RFC 7235; docker's registry token authentication). */
 export interface Challenge {
@@ -51,7 +51,7 @@ export type Login = NonNullable<Registry['login']>;
 
 interface Asked {
   readonly host: HostReader;
-  readonly manner: Manner;
+  readonly manner: TransportOptions;
   readonly challenge: Challenge;
   /** "kube/etcd" */
   readonly repository: string;

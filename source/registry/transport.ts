@@ -7,7 +7,7 @@ import { connectionReason, isPage, type Answer, refusal } from './refusal';
 export type Headers = NonNullable<HttpRequest['headers']>;
 
 /** The options of all requests to one registry and its redirects: docker has one transport for all of them. */
-export interface Manner extends Pick<HttpRequest, 'trust' | 'certFile' | 'keyFile'> {
+export interface TransportOptions extends Pick<HttpRequest, 'trust' | 'certFile' | 'keyFile'> {
   /** The proxy for a URL. */
   readonly proxyTo?: ((url: URL) => Secret | undefined) | undefined;
   /** User-Agent: zot asks docker for a login where it does not ask others, and some firewalls refuse requests without one. */
@@ -36,7 +36,7 @@ export function addCaOf({ host }: URL): string {
 /** Sends a request, and follows its redirects. `headersFor` is called for each URL, so that logins are sent only to the right host. */
 export async function get(
   host: HostReader,
-  manner: Manner,
+  manner: TransportOptions,
   from: URL,
   headersFor: (url: URL) => Promise<Headers> | Headers,
   how: Pick<HttpRequest, 'method' | 'timeoutMs'> = {},
@@ -51,7 +51,7 @@ export async function follow<
   Found extends Pick<Answer, 'status' | 'headers'> & { readonly body: string | Readable },
 >(
   send: (request: HttpRequest) => Promise<Found | { readonly error: string }>,
-  manner: Manner,
+  manner: TransportOptions,
   from: URL,
   headersFor: (url: URL) => Promise<Headers> | Headers,
   again = true,

@@ -10,7 +10,7 @@ import type { Abilities, Certificates, Puller } from './puller';
  * The container runtime of hosts. All other code uses this interface, and knows no programs, files or units of a runtime.
  * A `Command` is run like any other; files on a host are the same for every runtime.
  */
-export interface Runtime extends Places {
+export interface Runtime extends RuntimePaths {
   /** Also in sentences, step ids and systemctl. */
   readonly name: RuntimeName;
   /** The package that is installed if none of `packages` exists; they conflict with each other. */
@@ -72,7 +72,7 @@ export interface RuntimeInfo {
 }
 
 /** Its paths on a host. */
-interface Places {
+interface RuntimePaths {
   /** Images and containers, unless configured otherwise. */
   readonly rootDirectory: string;
   /** Its state of pods, if that can be deleted while it runs. */

@@ -1,7 +1,7 @@
 import { EMPTY_RUN, without } from '../engine/view/run-types';
 import { listed } from '../engine/words';
-import type { Offer, OpenChanges, Opening, Onward } from './offers';
-import { lookAgain, restoreScreen } from './recovery/examination';
+import type { Offer, OpenChanges, Opening, NextAction } from './offers';
+import { recheck, restoreScreen } from './recovery/refresh';
 import { RUN_SCREEN, uncovered, type Action, type Next, type ScreensState, commandOf } from './state';
 import { openWizard } from './wizard/answers';
 
@@ -11,11 +11,11 @@ export function openedWith(state: ScreensState, opening: Opening, offers: readon
     case 'wizard':
       return open;
     case 'menu':
-      return { ...open, screen: { kind: 'menu' }, standing: opening.standing };
+      return { ...open, screen: { kind: 'menu' }, hostState: opening.hostState };
     case 'recovery':
       return { ...open, screen: { kind: 'recovery', top: 0 }, command: 'readd-member' };
     case 'plan':
-      return { ...open, screen: { kind: 'loading', onward: 'check' }, command: opening.command };
+      return { ...open, screen: { kind: 'loading', nextAction: 'check' }, command: opening.command };
   }
 }
 
@@ -26,22 +26,22 @@ function cleared(state: ScreensState): ScreensState {
 }
 
 /** Requests another command's installer, and stores what follows. */
-export function openOther(state: ScreensState, changes: OpenChanges, onward: Onward): Next {
+export function openOther(state: ScreensState, changes: OpenChanges, nextAction: NextAction): Next {
   const { command } = changes;
   return [
-    { ...cleared(state), screen: { kind: 'loading', onward }, command },
+    { ...cleared(state), screen: { kind: 'loading', nextAction }, command },
     { kind: 'open', changes },
   ];
 }
 
 /** Continues with the current installer: reads its settings first. */
-export function goOn(state: ScreensState, onward: Onward): Next {
-  return [{ ...cleared(state), screen: { kind: 'loading', onward } }, { kind: 'load' }];
+export function goOn(state: ScreensState, nextAction: NextAction): Next {
+  return [{ ...cleared(state), screen: { kind: 'loading', nextAction } }, { kind: 'load' }];
 }
 
 /** The screen before a command; undefined if there is none. */
 export function before(state: ScreensState): ScreensState | undefined {
-  const { command, standing, examination, aim } = state;
+  const { command, hostState, examination, aim } = state;
   if (command === 'readd-member' && examination !== undefined) {
     const lost = examination.found?.verdict === 'quorum-lost' ? examination.found : undefined;
     const chosen = aim !== undefined && 'restored' in aim ? aim.restored.id : undefined;
@@ -50,7 +50,7 @@ export function before(state: ScreensState): ScreensState | undefined {
       screen: lost === undefined ? { kind: 'recovery', top: 0 } : restoreScreen(lost, chosen),
     };
   }
-  return standing === undefined ? undefined : { ...cleared(state), screen: { kind: 'menu' } };
+  return hostState === undefined ? undefined : { ...cleared(state), screen: { kind: 'menu' } };
 }
 
 /** Back to the screen before the checks. */
@@ -61,11 +61,11 @@ export function back(state: ScreensState): Next {
 
 export function installed(state: ScreensState, action: Extract<Action, { type: 'installer' }>): Next {
   if (state.screen.kind !== 'loading') return [state];
-  switch (state.screen.onward) {
+  switch (state.screen.nextAction) {
     case 'wizard':
       return [{ ...state, screen: { kind: 'wizard' }, wizard: openWizard(action.defaults) }];
     case 'examine':
-      return lookAgain({ ...state, screen: { kind: 'recovery', top: 0 } });
+      return recheck({ ...state, screen: { kind: 'recovery', top: 0 } });
     default:
       return [state, { kind: 'load' }];
   }
@@ -74,12 +74,12 @@ export function installed(state: ScreensState, action: Extract<Action, { type: '
 /** The settings are available: show the plan, or run the checks first. */
 export function loaded(state: ScreensState, { settings }: Extract<Action, { type: 'loaded' }>): Next {
   if (state.screen.kind !== 'loading') return [state];
-  const { onward } = state.screen;
+  const { nextAction } = state.screen;
   const ready: ScreensState = { ...state, settings };
-  return onward === 'plan'
-    ? toPlan(ready, onward)
+  return nextAction === 'plan'
+    ? toPlan(ready, nextAction)
     : [
-        { ...ready, screen: { kind: 'preflight', top: 0, onward }, run: EMPTY_RUN },
+        { ...ready, screen: { kind: 'preflight', top: 0, nextAction }, run: EMPTY_RUN },
         { kind: 'preflight', settings },
       ];
 }
@@ -87,17 +87,17 @@ export function loaded(state: ScreensState, { settings }: Extract<Action, { type
 /** The checks are done. If the run is already confirmed, it starts, unless there is a fatal finding. */
 export function checked(state: ScreensState): Next {
   const { screen, run } = state;
-  const agreed = screen.kind === 'preflight' && screen.onward === 'run';
+  const agreed = screen.kind === 'preflight' && screen.nextAction === 'run';
   return agreed && run.preflight?.fatal === 0 ? starting(state) : [state];
 }
 
 /** Requests a new plan, opened at a step if one is given. */
-export function toPlan(state: ScreensState, onward: Onward, at?: string): Next {
+export function toPlan(state: ScreensState, nextAction: NextAction, at?: string): Next {
   const { settings } = state;
   if (settings === undefined) return [state];
   const step = at === undefined ? {} : { at };
   return [
-    { ...uncovered(state), screen: { kind: 'plan', onward, ...step } },
+    { ...uncovered(state), screen: { kind: 'plan', nextAction, ...step } },
     { kind: 'plan', settings, ...step },
   ];
 }

@@ -57,7 +57,7 @@ function pressedLoading(state: ScreensState, screen: ScreenOf<'loading'>, key: K
     case 'escape':
       return [before(state) ?? state];
     case 'r':
-      return mayRetry(screen) ? goOn(state, screen.onward) : [state];
+      return mayRetry(screen) ? goOn(state, screen.nextAction) : [state];
     case 'q':
       return [state, { kind: 'exit', code: screen.unready === undefined ? 130 : 3 }];
     default:

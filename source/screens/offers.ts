@@ -45,7 +45,7 @@ export interface Offers {
   readonly titles: Titles;
   /** Opens an installer for another command, or for the same one with other settings. */
   open(changes: OpenChanges): Promise<Installer>;
-  standing(): Promise<Standing>;
+  hostState(): Promise<HostState>;
   /** Shows the run in progress after the screens have closed; returns the exit code. */
   readonly attach?: () => Promise<number>;
   /** Runs a command that prints text after the screens have closed; returns the exit code. */
@@ -58,12 +58,12 @@ export interface Offers {
 }
 
 /** What follows when an installer is available: the questions, etcd's members, the checks and then the plan, only the plan, or the checks and then the run. */
-export type Onward = 'wizard' | 'examine' | 'check' | 'plan' | 'run';
+export type NextAction = 'wizard' | 'examine' | 'check' | 'plan' | 'run';
 
 /** The first screen. */
 export type Opening =
   | { readonly kind: 'wizard' }
-  | { readonly kind: 'menu'; readonly standing: Standing }
+  | { readonly kind: 'menu'; readonly hostState: HostState }
   | { readonly kind: 'recovery' }
   /** Without questions: checks, plan, run. */
   | { readonly kind: 'plan'; readonly command: ScreensCommand };
@@ -81,7 +81,7 @@ export function offered(offers: Offers | undefined): readonly Offer[] {
 }
 
 /** The state of a host, determined from a few files. */
-export interface Standing {
+export interface HostState {
   readonly host: string;
   readonly kind: 'nothing' | 'prepared' | 'begun' | 'master' | 'worker';
   /** The node of another tool, with the evidence: "a master of a cluster that was created by kubeadm …". */

@@ -1,4 +1,4 @@
-import { content } from './content';
+import { content } from './scroll';
 import { failureKeys } from './failure/keys';
 import { commandTitle } from './flow';
 import { frameRows, lines, plain, type Row, ruleRow, scrollKeys, type Sheet, TONES } from './frame/rows';

@@ -11,12 +11,12 @@ import type {
   Health,
   Listed,
   Offer,
-  Onward,
+  NextAction,
   OpenChanges,
   Printed,
   Prompted,
   ScreensCommand,
-  Standing,
+  HostState,
   Titles,
 } from './offers';
 import type { PlanState } from './plan/tree';
@@ -97,16 +97,16 @@ export type Screen =
   | { readonly kind: 'restore'; readonly top: number; readonly choice?: RestoreChoice }
   | {
       readonly kind: 'loading';
-      readonly onward: Onward;
+      readonly nextAction: NextAction;
       /** What was typed for it in the menu. */
       readonly prompt?: Prompt;
       /** Why the command cannot continue. */
       readonly unready?: { readonly problems: readonly Problem[] } | { readonly reason: string };
     }
-  | { readonly kind: 'preflight'; readonly top: number; readonly onward: Onward }
+  | { readonly kind: 'preflight'; readonly top: number; readonly nextAction: NextAction }
   | {
       readonly kind: 'plan';
-      readonly onward: Onward;
+      readonly nextAction: NextAction;
       /** The step at which it is opened, to start again there. */
       readonly at?: string;
       /** Absent until it is loaded. */
@@ -146,7 +146,7 @@ export interface ScreensState {
   /** The settings from the answers, once all are valid. */
   readonly settings?: Settings;
   /** The state of this host; present if the menu was the first screen, to which `back` returns. */
-  readonly standing?: Standing;
+  readonly hostState?: HostState;
   /** The state of etcd's members, after the first check. */
   readonly examination?: Examination;
   /** The health of the whole cluster, after the first check; with the fields of `Examination`. */
@@ -211,7 +211,7 @@ export type Action =
   | { readonly type: 'examined'; readonly found?: Diagnosis; readonly reason?: string; readonly now: number }
   | { readonly type: 'health'; readonly found?: Health; readonly reason?: string; readonly now: number }
   | { readonly type: 'listed'; readonly command: Listed; readonly text: string }
-  | { readonly type: 'stands'; readonly standing: Standing }
+  | { readonly type: 'stands'; readonly hostState: HostState }
   | { readonly type: 'bundled'; readonly note: string };
 
 /** Effects: the session performs them, and their results come back as actions. */

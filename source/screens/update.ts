@@ -7,7 +7,7 @@ import { listed } from './menu/listing';
 import { refused } from './menu/prompt';
 import { pressed as pressedOverlay } from './overlay/keys';
 import { openPlan } from './plan/tree';
-import { examined, lookAgain, ticked } from './recovery/examination';
+import { examined, recheck, ticked } from './recovery/refresh';
 import { stopped, stoppedAtOnce } from './run/keys';
 import {
   failureAsked,
@@ -89,7 +89,7 @@ export function update(state: ScreensState, action: Action): Next {
     case 'listed':
       return listed(state, action);
     case 'stands':
-      return [state.standing === undefined ? state : { ...state, standing: action.standing }];
+      return [state.hostState === undefined ? state : { ...state, hostState: action.hostState }];
     case 'bundled':
       return [{ ...state, bundle: action.note }];
     case 'gone':
@@ -112,7 +112,7 @@ function onOpened(state: ScreensState): Next {
   if (state.attached === true) return [state, { kind: 'follow' }];
   const { screen } = state;
   if (screen.kind === 'wizard') return asking(state);
-  return screen.kind === 'loading' ? goOn(state, screen.onward) : lookAgain(state);
+  return screen.kind === 'loading' ? goOn(state, screen.nextAction) : recheck(state);
 }
 
 function onKey(state: ScreensState, key: string): Next {

@@ -7,7 +7,7 @@ import { parseJournal, type Event } from '../../source/engine/event';
 import { openJournal } from '../../source/engine/journal';
 import { currentStage } from '../../source/engine/view/stage';
 import { jsonListener, plainListener } from '../../source/renderers/plain';
-import { content } from '../../source/screens/content';
+import { content } from '../../source/screens/scroll';
 import { type Row, rowText } from '../../source/screens/frame/rows';
 import { joinRows } from '../../source/screens/overlay/join-rows';
 import { logRows } from '../../source/screens/overlay/view';
@@ -46,7 +46,7 @@ function allRows(state: ScreensState): readonly Row[] {
     ...detailRows(run, now, 80),
     ...joinRows(run, 80),
     ...logRows(state, run.lines.length, 0),
-    ...content({ ...state, screen: { kind: 'preflight', top: 0, onward: 'check' } }).rows,
+    ...content({ ...state, screen: { kind: 'preflight', top: 0, nextAction: 'check' } }).rows,
     ...(['failure', 'summary'] as const).flatMap(
       kind => content({ ...state, screen: { kind, top: 0 } }).rows,
     ),

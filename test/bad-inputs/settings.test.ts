@@ -2,12 +2,12 @@ import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import type { Arguments } from '../../source/installer';
 import { Failure } from '../../source/engine/failure';
-import { gather } from '../../source/commands/run/told';
+import { gather } from '../../source/commands/run/raw-inputs';
 import { stages } from '../../source/commands/install';
 import { loadSettings } from '../../source/inputs/load';
 import { findMaster } from '../../source/inputs/own-address';
 import type { Problem, Settings } from '../../source/inputs/settings';
-import { VARIABLES } from '../../source/inputs/table';
+import { VARIABLES } from '../../source/inputs/variables';
 import { given } from '../commands/run/ports';
 import { Random } from '../support/random';
 import { damaged, ODD, tried } from './damage';
@@ -137,8 +137,8 @@ function generated(random: Random): Said {
 }
 
 async function loaded(said: Said, host: WatchedHost): Promise<Settings | readonly Problem[]> {
-  const { told, problems } = await gather(host, said.arguments, around);
-  const result = await loadSettings(told, host);
+  const { inputs, problems } = await gather(host, said.arguments, around);
+  const result = await loadSettings(inputs, host);
   if ('problems' in result) return [...problems, ...result.problems];
   return problems.length > 0 ? problems : result.settings;
 }

@@ -13,7 +13,7 @@ import { describe, expect, it, vi } from 'vitest';
 import { changesOn } from '../../source/changes';
 import { inversesOf } from '../../source/changes/undo/look';
 import { nextToUndo, readUndoRuns } from '../../source/changes/undo/read';
-import { UndoFiles, UndoRecord } from '../../source/changes/undo/record';
+import { UndoFiles, UndoRecord } from '../../source/changes/undo/undo-record';
 import type { PerformableChange } from '../../source/engine/change';
 import { LocalHost } from '../../source/hosts/local';
 import { UNDO } from '../../source/hosts/paths';

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { helpText } from '../../source/commands/help';
 import { parseArguments } from '../../source/commands/parse';
 import { factsFor, MINORS, SUPPORTED_RANGE } from '../../source/versions/table';
-import { FROM_ENVIRONMENT, VARIABLES } from '../../source/inputs/table';
+import { FROM_ENVIRONMENT, VARIABLES } from '../../source/inputs/variables';
 import { EVENTS } from '../../source/engine/event';
 
 const eventsPage = readFileSync('docs/events.md', 'utf8');

@@ -5,7 +5,7 @@ import { etcdManifests } from '../../source/kubernetes/etcd-manifests';
 import { keepalivedFiles } from '../../source/kubernetes/keepalived';
 import { damaged } from '../bad-inputs/damage';
 import { configurationOf, recorded, recordOf } from '../commands/readd/diagnosis/recorded';
-import { NOTHING_TOLD } from '../../source/inputs/load';
+import { NO_INPUTS } from '../../source/inputs/load';
 import { settings as settingsOf } from '../inputs/told';
 import { FakeHost } from '../support/fake-host';
 import { Random } from '../support/random';
@@ -183,7 +183,7 @@ describe('a damaged record', () => {
   async function comesToAnEnd(text: string | Buffer): Promise<'read' | 'refused'> {
     const host = master().put(KEPT, text);
     const record = await readRecord(host);
-    const load = () => readdRecipe.settings?.(host, { command: 'readd-member' } as never, NOTHING_TOLD);
+    const load = () => readdRecipe.settings?.(host, { command: 'readd-member' } as never, NO_INPUTS);
     if (record === undefined) {
       await expect(load()).rejects.toMatchObject({ report: { code: 'no-master' } });
       return 'refused';

@@ -240,7 +240,7 @@ it('a command that the screens bring about is a line of their menu, and opens wi
   installer.defaults = { ...installer.defaults, DOCKER_REGISTRY: 'r' };
   installer.diagnoses = [whole];
   const screens = await new Opened({
-    ...{ installer, opening: { kind: 'menu', standing: MASTER } },
+    ...{ installer, opening: { kind: 'menu', hostState: MASTER } },
     offers: { commands: screensCommands(more), titles: titlesOf(more) },
   }).sees('all are healthy');
   const lines = [...screens.frame.matchAll(/(\d) (Undo the most|Reset this host|Renew the cert)/g)];

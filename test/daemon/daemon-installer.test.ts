@@ -1,7 +1,7 @@
 import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { runEngine } from '../../source/daemon/engine';
+import { runEngine } from '../../source/daemon/main';
 import { daemonInstaller, type DaemonOptions } from '../../source/daemon/daemon-installer';
 import { takeRequest } from '../../source/daemon/request';
 import type { Arguments, Recipe } from '../../source/installer';

@@ -13,7 +13,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Secret } from '../../source/engine/secret';
-import { leftovers, settleLeftovers } from '../../source/hosts/leftovers';
+import { leftovers, settleLeftovers } from '../../source/hosts/orphans';
 import { LocalHost } from '../../source/hosts/local';
 
 const host = new LocalHost({ name: 'here' });

@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { addressNumber, contains, overlap, parseNetwork } from '../../source/inputs/network';
+import { addressNumber, contains, overlap, parseNetwork } from '../../source/inputs/ipv4';
 import type { Settings } from '../../source/inputs/settings';
-import { VARIABLES } from '../../source/inputs/table';
+import { VARIABLES } from '../../source/inputs/variables';
 import { Random } from '../support/random';
 import { load } from './told';
 

@@ -2,7 +2,7 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { parseVariables } from '../../source/inputs/parse';
+import { parseVariables } from '../../source/inputs/variables-file';
 import { Random } from '../support/random';
 import type { ShellFile } from './shell-file';
 import { shellFile } from './shell-file';

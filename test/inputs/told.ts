@@ -1,20 +1,20 @@
-import type { Loaded, Told } from '../../source/inputs/load';
+import type { Loaded, RawInputs } from '../../source/inputs/load';
 import { loadSettings } from '../../source/inputs/load';
 import type { Problem, Settings } from '../../source/inputs/settings';
 import { FakeHost } from '../support/fake-host';
 
 export interface Shortened {
   readonly text?: string;
-  readonly answers?: Told['answers'];
-  readonly flags?: Told['flags'];
-  readonly environment?: Told['environment'];
+  readonly answers?: RawInputs['answers'];
+  readonly flags?: RawInputs['flags'];
+  readonly environment?: RawInputs['environment'];
   readonly vip?: string;
   readonly masters?: string;
   readonly platform?: string;
-  readonly ssh?: Told['topology']['ssh'];
+  readonly ssh?: RawInputs['topology']['ssh'];
   readonly token?: string;
   readonly host?: FakeHost;
-  readonly registry?: Told['registry'];
+  readonly registry?: RawInputs['registry'];
   readonly cluster?: Settings;
 }
 

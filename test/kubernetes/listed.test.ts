@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { ask } from '../../source/engine/ask';
-import { listed } from '../../source/kubernetes/api';
+import { ask } from '../../source/engine/condition';
+import { listCondition } from '../../source/kubernetes/api';
 import { clusterPodRuns } from '../../source/kubernetes/etcd-swap';
 import { FakeHost } from '../support/fake-host';
 import { nodeReady } from '../../source/kubernetes/master-node';
@@ -15,7 +15,7 @@ function answering(body: object, status = 200): FakeHost {
 }
 
 describe('what is awaited of a list', () => {
-  const anything = listed(
+  const anything = listCondition(
     'there is one',
     ACCESS,
     { path: '/apis/x/things', query: { fieldSelector: 'a=b,c!=d' } },

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { ask } from '../../source/engine/ask';
+import { ask } from '../../source/engine/condition';
 import { podsRun, type Workload } from '../../source/kubernetes/pods-run';
 import { FakeHost } from '../support/fake-host';
 

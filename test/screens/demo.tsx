@@ -15,7 +15,7 @@ import { puttingBack } from './support/putting-back';
 
 const [name = 'succeeded', speed = '1'] = process.argv.slice(2);
 const recovery = ['menu', 'recovery', 'lost'].includes(name);
-const standing = { host: 'master1', kind: 'master', underWay: false, undoable: true } as const;
+const hostState = { host: 'master1', kind: 'master', underWay: false, undoable: true } as const;
 
 const installer = new FakeInstaller();
 installer.defaults = { ...installer.defaults, DOCKER_REGISTRY: '10.160.24.5:5000' };
@@ -51,12 +51,12 @@ const code = await openScreens({
   installer,
   product: 'kube-el7-install 0.1.0',
   signal: new AbortController().signal,
-  opening: name === 'menu' ? { kind: 'menu', standing } : { kind: recovery ? 'recovery' : 'wizard' },
+  opening: name === 'menu' ? { kind: 'menu', hostState } : { kind: recovery ? 'recovery' : 'wizard' },
   offers: {
     commands: screensCommands(COMMANDS),
     titles: titlesOf(COMMANDS),
     open: () => Promise.resolve(installer),
-    standing: () => Promise.resolve(standing),
+    hostState: () => Promise.resolve(hostState),
     supportBundle: () => Promise.resolve('/tmp/kube-el7-install-support.tar.gz'),
   },
   savePlan: async text => {

@@ -47,7 +47,7 @@ describe('a restore that was begun and can be given up', () => {
 
   it('is what the menu says, before everything else', () => {
     const state = openingState('p', { columns: 80, rows: 24 }, 0, ANSWERS);
-    const menu = openedWith(state, { kind: 'menu', standing: MASTER }, ['readd-member']);
+    const menu = openedWith(state, { kind: 'menu', hostState: MASTER }, ['readd-member']);
     const [found] = update(menu, { type: 'examined', now: 1000, found: back });
     expect(entries(found, { kind: 'menu' })[0]?.title).toBe('Abort the restore that was started here');
   });

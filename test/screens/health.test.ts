@@ -38,7 +38,7 @@ function opened(size: { readonly columns?: number; readonly rows?: number }, ...
   const screens = new Opened({
     ...size,
     installer,
-    opening: { kind: 'menu', standing: MASTER },
+    opening: { kind: 'menu', hostState: MASTER },
     offers: {
       doctor: () => {
         const answer = answers[Math.min(asked, answers.length - 1)];

@@ -113,11 +113,11 @@ describe("a master's menu", () => {
   });
 
   it('opens nothing by its letter during a run, or on a worker', async () => {
-    const busy = await menu({ offers: { print }, standing: { ...MASTER, underWay: true } }, whole).sees(
+    const busy = await menu({ offers: { print }, hostState: { ...MASTER, underWay: true } }, whole).sees(
       'all are healthy',
     );
     await busy.press('d').sees('Remove masters: a run is in progress.');
-    const worker = await menu({ offers: { print }, standing: { ...MASTER, kind: 'worker' } }).sees(
+    const worker = await menu({ offers: { print }, hostState: { ...MASTER, kind: 'worker' } }).sees(
       'a worker',
     );
     await worker.press('d', 'down').sees('▸ 4 Reset this host');

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { Event, EventBody, RunCommand } from '../../source/engine/event';
-import type { Standing } from '../../source/screens/offers';
+import type { HostState } from '../../source/screens/offers';
 import { events } from '../renderers/events';
 import { gone, lost, replaced, whole } from './support/diagnoses';
 import { menu } from './support/menu';
@@ -79,8 +79,8 @@ describe.each([
   });
 
   it('shows what cannot be done with the reason, and says it again when it is chosen', async () => {
-    const standing: Standing = { host: 'node7', kind: 'worker', underWay: false, undoable: false };
-    const screens = await menu({ columns, rows, standing }).sees('a worker of a cluster');
+    const hostState: HostState = { host: 'node7', kind: 'worker', underWay: false, undoable: false };
+    const screens = await menu({ columns, rows, hostState }).sees('a worker of a cluster');
     screens.press('4');
     await screens.sees('reset this host');
     screens.press('b');
@@ -157,7 +157,7 @@ describe('the menu', () => {
     let attached = 0;
     const screens = await menu(
       {
-        standing: { ...MASTER, underWay: true },
+        hostState: { ...MASTER, underWay: true },
         offers: {
           attach: () => {
             attached += 1;

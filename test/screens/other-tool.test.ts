@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import type { Standing } from '../../source/screens/offers';
+import type { HostState } from '../../source/screens/offers';
 import { FakeInstaller } from './support/fake-installer';
 import { Opened } from './support/opened';
 
-const standing: Standing = {
+const hostState: HostState = {
   host: 'node7',
   kind: 'master',
   other:
@@ -16,8 +16,8 @@ describe('the menu on a master that another tool made', () => {
   it('says whose it is, asks its etcd nothing, and offers reset alone', async () => {
     const screens = new Opened({
       installer: new FakeInstaller(),
-      opening: { kind: 'menu', standing },
-      offers: { standing: () => Promise.resolve(standing) },
+      opening: { kind: 'menu', hostState },
+      offers: { hostState: () => Promise.resolve(hostState) },
     });
     await screens.sees('created by kubeadm');
     await expect(screens.frame).toMatchFileSnapshot('frames/menu-other-80x24.txt');

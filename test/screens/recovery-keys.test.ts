@@ -60,7 +60,7 @@ describe('what is opened', () => {
     [{ kind: 'recovery' }, 'recovery', ['examine']],
     [{ kind: 'plan', command: 'undo' }, 'loading', ['load']],
     [{ kind: 'plan', command: 'reset' }, 'loading', ['load']],
-    [{ kind: 'menu', standing: MASTER }, 'menu', ['examine', 'stand']],
+    [{ kind: 'menu', hostState: MASTER }, 'menu', ['examine', 'stand']],
     [{ kind: 'wizard' }, 'wizard', ['ask-versions', 'validate', 'ask-registry']],
   ] as const)('%j is the screen %s and asks %j', (opening, screen, effects) => {
     const state = openedWith(openingState('p', { columns: 80, rows: 24 }, 0, ANSWERS), opening, ALL);
@@ -71,8 +71,8 @@ describe('what is opened', () => {
 
 describe('a key of the recovery screen', () => {
   it.each<[string, Diagnosis, Screen, readonly string[]]>([
-    ['y', replaced, { kind: 'loading', onward: 'run' }, ['load']],
-    ['c', replaced, { kind: 'loading', onward: 'plan' }, ['load']],
+    ['y', replaced, { kind: 'loading', nextAction: 'run' }, ['load']],
+    ['c', replaced, { kind: 'loading', nextAction: 'plan' }, ['load']],
     ['y', whole, SHOWN, []],
     ['y', gone, SHOWN, []],
     ['y', refused, SHOWN, []],
@@ -143,14 +143,14 @@ describe('a plan to begin again from', () => {
   const loaded: Action = { type: 'loaded', settings: SETTINGS };
   const failed: ScreensState = {
     ...after(opened({ kind: 'plan', command: 'reset' }), loaded)[0],
-    screen: { kind: 'plan', onward: 'check', at: 'files' },
+    screen: { kind: 'plan', nextAction: 'check', at: 'files' },
     phase: 'over',
     notes: ['as it was planned at first'],
   };
 
   it.each(['b', 'escape'])('is left for the failure card by %s where nothing else came before', name => {
     expect(after(failed, plan(), key(name))[0].screen).toEqual({ kind: 'failure', top: 0 });
-    const [menu] = after({ ...failed, standing: MASTER }, plan(), key(name));
+    const [menu] = after({ ...failed, hostState: MASTER }, plan(), key(name));
     expect(menu.screen).toEqual({ kind: 'menu' });
   });
 
@@ -241,7 +241,7 @@ describe('a key of the screen of a lost quorum', () => {
 });
 
 describe('a key of the menu', () => {
-  const menu = after(opened({ kind: 'menu', standing: MASTER }), examined(whole))[0];
+  const menu = after(opened({ kind: 'menu', hostState: MASTER }), examined(whole))[0];
 
   it.each([
     ['1', 'loading', ['open install']],
@@ -267,7 +267,7 @@ describe('a key of the menu', () => {
   });
 
   it('begins nothing beside a run that is under way', () => {
-    const [busy] = after(menu, { type: 'stands', standing: { ...MASTER, underWay: true } });
+    const [busy] = after(menu, { type: 'stands', hostState: { ...MASTER, underWay: true } });
     for (const name of ['2', '4', '5']) expect(after(busy, key(name))[1]).toEqual([]);
     expect(after(busy, key('1'))[1]).toEqual(['exit 0']);
     expect(after(busy, key('1'))[0].left).toBe('attaching');
@@ -275,8 +275,8 @@ describe('a key of the menu', () => {
 });
 
 describe('the entry of the menu for recovery', () => {
-  const reason = (standing: typeof MASTER): string | undefined => {
-    const [state] = after(opened({ kind: 'menu', standing }), examined());
+  const reason = (hostState: typeof MASTER): string | undefined => {
+    const [state] = after(opened({ kind: 'menu', hostState }), examined());
     return entries(state, { kind: 'menu' }).find(({ id }) => id === 'recovery')?.reason;
   };
 

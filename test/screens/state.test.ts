@@ -5,7 +5,7 @@ import { EMPTY_RUN, type RunState, type StepStatus } from '../../source/engine/v
 import { clean, currentStage, stageMs, stageStatus, waits } from '../../source/engine/view/stage';
 import type { Plan } from '../../source/installer';
 import { collapsed } from '../../source/screens/failure/rows';
-import { bytes, clock, spoken } from '../../source/screens/frame/rows';
+import { bytes, clock, durationText } from '../../source/screens/frame/rows';
 import { textField, typed } from '../../source/screens/frame/text-field';
 import { changesIn, openPlan, planRows, pressed } from '../../source/screens/plan/tree';
 import { stream } from './support/fake-installer';
@@ -186,12 +186,9 @@ describe("the plan's tree", () => {
 describe('units', () => {
   it('are those of a sentence', () => {
     expect([clock(0), clock(74_999), clock(3_723_000)]).toEqual(['0:00', '1:14', '1:02:03']);
-    expect([spoken(4200), spoken(119_999), spoken(240_000), spoken(125_000)]).toEqual([
-      '4 s',
-      '119 s',
-      '4 min',
-      '2 min 5 s',
-    ]);
+    expect([durationText(4200), durationText(119_999), durationText(240_000), durationText(125_000)]).toEqual(
+      ['4 s', '119 s', '4 min', '2 min 5 s'],
+    );
     expect([bytes(999), bytes(20_480), bytes(2_097_152)]).toEqual(['999 B', '20.5 kB', '2.1 MB']);
     expect(collapsed(['a', 'a', 'b'])).toEqual(['a   (2 times)', 'b']);
   });

@@ -1,6 +1,6 @@
 import { expect } from 'vitest';
 import { changesOn } from '../../source/changes';
-import { isMet } from '../../source/engine/ask';
+import { isMet } from '../../source/engine/condition';
 import type { Change } from '../../source/engine/change';
 import { Failure } from '../../source/engine/failure';
 import type { Stage, Step } from '../../source/engine/step';

@@ -15,7 +15,7 @@ import {
   isHarmlessForm,
   FLAG_VARIABLES,
   KNOWN_OPTIONS,
-} from './words';
+} from './allowlist';
 
 /** Fields whose keys are chosen by the operator, and so say nothing about the values. */
 const FREE_NAMES = /^(?:labels|annotations|matchLabels|nodeSelector|selector)$/;

@@ -2,7 +2,7 @@ import type { MasterStatus } from '../../engine/event';
 import type { HostReader } from '../../engine/host';
 import type { Observer } from '../../engine/watch';
 import { apiRequest, type Node } from '../../kubernetes/api';
-import { allMasters } from '../../kubernetes/endpoint';
+import { allMasters } from '../../kubernetes/api-endpoint';
 import { askNodes, deletedNode, isHeard, isReady, masterReport } from '../../kubernetes/master-node';
 import { apiAccess } from '../access';
 import type { Master } from '../../inputs/master';

@@ -3,7 +3,7 @@ import type { HostReader } from '../../engine/host';
 import { list, object, text } from '../../engine/json';
 import { lines, readText } from '../../hosts/ask';
 import { BUNDLE, BUNDLE_REGISTRY } from '../../hosts/paths';
-import type { VariableName } from '../../inputs/table';
+import type { VariableName } from '../../inputs/variables';
 import { openArchive, type Archive } from '../images/archive-reader';
 import { fromSystem } from '../images/copies';
 import type { Problem } from '../rpms/binaries';

@@ -5,7 +5,7 @@ import type { HostReader } from '../../engine/host';
 import { LocalHost } from '../../hosts/local';
 import { BUNDLE_REGISTRY } from '../../hosts/paths';
 import { isFault, parseImage } from '../../inputs/images';
-import type { Told } from '../../inputs/load';
+import type { RawInputs } from '../../inputs/load';
 import type { Settings } from '../../inputs/settings';
 import type { Arguments } from '../../installer';
 import { digestOf } from '../../registry/manifest';
@@ -36,7 +36,7 @@ export function create(
   yumHost: HostReader = new LocalHost({ signal: either(context.signal, context.hangUp) }),
 ): Promise<number> {
   const answers = { ...given.answers, DOCKER_REGISTRY: BUNDLE_REGISTRY };
-  return withSettings({ ...given, answers }, context, async (settings, host, told) => {
+  return withSettings({ ...given, answers }, context, async (settings, host, inputs) => {
     const path = fileIn(given, context);
     const parts = `${path}.parts`;
     const at = (name: string): string => resolve(context.workingDirectory, name);
@@ -78,7 +78,7 @@ export function create(
             const mode = EXECUTABLE.includes(file) ? 0o755 : 0o644;
             await writer.copy(`${PROGRAM}/${file}`, join(context.packageRoot, file), mode);
           }
-          const variables = variablesOf(told, { KUBE_VERSION: settings.kubeVersion, ...SERVED });
+          const variables = variablesOf(inputs, { KUBE_VERSION: settings.kubeVersion, ...SERVED });
           await writer.content(`${PROGRAM}/variables`, variables);
           await writer.content(BILL, bill);
           const sums = writer.sums();
@@ -127,7 +127,7 @@ async function lacking(host: HostReader, { root, packageRoot, product }: Process
 }
 
 /** The variables file that was used, with other values for some variables. */
-function variablesOf({ file }: Told, values: Readonly<Record<string, string>>): string {
+function variablesOf({ file }: RawInputs, values: Readonly<Record<string, string>>): string {
   let text = file?.text ?? '';
   for (const [name, value] of Object.entries(values)) {
     const line = new RegExp(`^[ \\t]*(export[ \\t]+)?${name}=.*$`, 'm');

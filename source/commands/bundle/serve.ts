@@ -6,7 +6,7 @@ import { pipeline } from 'node:stream';
 import { list, object, parseObject, text } from '../../engine/json';
 import { BUNDLE } from '../../hosts/paths';
 import type { Arguments } from '../../installer';
-import { NAME, placeOf } from '../images/archive-writer';
+import { NAME, blobPath } from '../images/archive-writer';
 import { EXIT } from '../run/headless';
 import type { ProcessContext } from '../run/process-context';
 
@@ -61,7 +61,7 @@ async function answer(folder: string, request: IncomingMessage, response: Server
   const found: Found | undefined =
     kind === 'manifests' ? await manifestOf(folder, name, reference) : { digest: reference };
   const isStored = /^sha256:[0-9a-f]{64}$/.test(found?.digest ?? '');
-  const path = join(folder, placeOf(found ?? { digest: '' }));
+  const path = join(folder, blobPath(found ?? { digest: '' }));
   const size = isStored ? (await stat(path).catch(() => undefined))?.size : undefined;
   if (found === undefined || size === undefined) {
     refuse(response, 404, kind === 'manifests' ? 'MANIFEST_UNKNOWN' : 'BLOB_UNKNOWN');

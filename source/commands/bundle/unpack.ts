@@ -8,7 +8,7 @@ import { sequence } from '../../engine/schedule';
 import { step, type Step } from '../../engine/step';
 import { ask, readText } from '../../hosts/ask';
 import { BUNDLE, BUNDLE_KEY, BUNDLE_REGISTRY, BUNDLE_SOCKET, KUBELET_CONF } from '../../hosts/paths';
-import { loadSettings, NOTHING_TOLD, type Loaded } from '../../inputs/load';
+import { loadSettings, NO_INPUTS, type Loaded } from '../../inputs/load';
 import type { Arguments, Recipe } from '../../installer';
 import { targetFault } from '../../versions/skew';
 import { openArchive } from '../images/archive-reader';
@@ -31,7 +31,7 @@ export const unpackRecipe: Recipe = {
 
 /** No settings of a cluster are needed. */
 async function settings(host: HostReader, given: Arguments): Promise<Loaded> {
-  const loaded = await loadSettings({ ...NOTHING_TOLD, registry: 'optional' }, host);
+  const loaded = await loadSettings({ ...NO_INPUTS, registry: 'optional' }, host);
   const values = [{ name: 'bundle', value: fileOf(given), source: 'command line' }];
   return 'problems' in loaded ? loaded : { settings: { ...loaded.settings, values } };
 }

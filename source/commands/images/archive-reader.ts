@@ -4,7 +4,7 @@ import { list, object, parseObject, text } from '../../engine/json';
 import { TAR_BLOCK } from '../../hosts/tar';
 import { blobsOf } from '../../registry/content';
 import { digestOf } from '../../registry/manifest';
-import { bytesOf, digestOfPart, NAME, placeOf, ROLE } from './archive-writer';
+import { bytesOf, digestOfPart, NAME, blobPath, ROLE } from './archive-writer';
 import type { Readable } from './copy';
 
 interface ArchivedImage extends Readable {
@@ -23,7 +23,7 @@ export interface Archive {
   close(): Promise<void>;
 }
 
-interface Place {
+interface TarSpan {
   readonly begin: number;
   readonly size: number;
 }
@@ -45,10 +45,10 @@ export async function openArchive(path: string): Promise<Archive> {
     for (const one of list(manifests).map(object)) {
       const annotations = object(one['annotations']);
       const digest = text(one['digest']);
-      const manifest = await read(placeOf({ digest }));
+      const manifest = await read(blobPath({ digest }));
       if (digestOf(manifest) !== digest) throw damaged(path, `${digest} has other content`);
       if (text(annotations[ROLE]) === '') throw damaged(path, 'it was written by another program');
-      const lacking = blobsOf(manifest).find(blob => places.get(placeOf(blob))?.size !== blob.size);
+      const lacking = blobsOf(manifest).find(blob => places.get(blobPath(blob))?.size !== blob.size);
       if (lacking !== undefined) throw damaged(path, `${lacking.digest} is missing`);
       images.push({
         role: text(annotations[ROLE]),
@@ -56,7 +56,7 @@ export async function openArchive(path: string): Promise<Archive> {
         type: text(one['mediaType']),
         text: manifest,
         read: (blob, from = 0) => {
-          const { begin = 0, size = 0 } = places.get(placeOf(blob)) ?? {};
+          const { begin = 0, size = 0 } = places.get(blobPath(blob)) ?? {};
           return bytesOf(file, begin + from, size - from);
         },
       });
@@ -73,8 +73,8 @@ export async function openArchive(path: string): Promise<Archive> {
 }
 
 /** Where each file of a tar archive begins, by its name. */
-async function placesIn(file: FileHandle): Promise<ReadonlyMap<string, Place>> {
-  const places = new Map<string, Place>();
+async function placesIn(file: FileHandle): Promise<ReadonlyMap<string, TarSpan>> {
+  const places = new Map<string, TarSpan>();
   const header = Buffer.alloc(TAR_BLOCK);
   for (let at = 0; ;) {
     const { bytesRead } = await file.read(header, 0, TAR_BLOCK, at);

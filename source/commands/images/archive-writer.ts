@@ -39,7 +39,7 @@ export class ArchiveWriter {
 
   /** Adds a part of an image, unless it is there. */
   async part(blob: Blob, read: Read, passed: (bytes: number) => void): Promise<void> {
-    await this.#add(placeOf(blob), blob, read, { passed });
+    await this.#add(blobPath(blob), blob, read, { passed });
   }
 
   /** Adds a file of this machine. */
@@ -181,12 +181,12 @@ export const ROLE = 'kube-el7-install.role';
 export const NAME = 'io.containerd.image.name';
 
 /** Where a part is in an archive of images (OCI image layout). */
-export function placeOf({ digest }: { readonly digest: string }): string {
+export function blobPath({ digest }: { readonly digest: string }): string {
   return `blobs/${digest.replace(':', '/')}`;
 }
 
-export function manifestPlace({ text: manifest }: Pick<Readable, 'text'>): string {
-  return placeOf({ digest: digestOf(manifest) });
+export function manifestPath({ text: manifest }: Pick<Readable, 'text'>): string {
+  return blobPath({ digest: digestOf(manifest) });
 }
 
 /** index.json, where an OCI image layout begins. */
@@ -209,7 +209,7 @@ export function dockerIndexOf(sources: readonly Source[]): string {
   return JSON.stringify(
     sources.map(({ image, content }) => {
       const { config, layers } = parseObject(content.text) ?? {};
-      const place = (part: unknown): string => placeOf({ digest: text(object(part)['digest']) });
+      const place = (part: unknown): string => blobPath({ digest: text(object(part)['digest']) });
       return { Config: place(config), RepoTags: [image], Layers: list(layers).map(place) };
     }),
   );

@@ -12,7 +12,7 @@ import { EXIT } from '../run/headless';
 import { interrupted } from '../run/interruptions';
 import type { ProcessContext } from '../run/process-context';
 import { openArchive, type Archive } from './archive-reader';
-import { ArchiveWriter, dockerIndexOf, indexOf, manifestPlace } from './archive-writer';
+import { ArchiveWriter, dockerIndexOf, indexOf, manifestPath } from './archive-writer';
 import { push, readable, type Source } from './copy';
 import { originOf, referenceOf, Registries, sourceOf } from './registries';
 import { Report } from './report';
@@ -68,7 +68,7 @@ async function saveImage({ image, content }: Source, writer: ArchiveWriter, repo
   const passed = (bytes: number): void => report.passed(bytes);
   report.begin(blobs);
   for (const blob of blobs) await writer.part(blob, from => content.read(blob, from), passed);
-  await writer.content(manifestPlace(content), content.text);
+  await writer.content(manifestPath(content), content.text);
   report.done(image, 'saved');
 }
 

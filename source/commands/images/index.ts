@@ -1,7 +1,7 @@
 import { resolve } from 'node:path';
 import { LocalHost } from '../../hosts/local';
 import { registryAddress } from '../../inputs/images';
-import type { Told } from '../../inputs/load';
+import type { RawInputs } from '../../inputs/load';
 import type { Settings } from '../../inputs/settings';
 import type { Arguments } from '../../installer';
 import { usedImages } from '../../registry/needed';
@@ -18,7 +18,7 @@ const OUTSIDE = ['images list', 'images save', 'bundle create'];
 export async function withSettings(
   given: Arguments,
   context: ProcessContext,
-  run: (settings: Settings, host: LocalHost, told: Told) => Promise<number>,
+  run: (settings: Settings, host: LocalHost, inputs: RawInputs) => Promise<number>,
 ): Promise<number> {
   const host = new LocalHost();
   const { address } = originOf(given.from);
@@ -26,7 +26,7 @@ export async function withSettings(
   const wrong = fault && { field: '--from', value: given.from ?? '', where: 'flag', ...fault };
   const needs = OUTSIDE.includes(given.command) ? ({ registry: 'name' } as const) : {};
   const site = await siteSettings(given, context, host, wrong && [wrong], needs);
-  return site === undefined ? EXIT.invalid : run(site.settings, host, site.told);
+  return site === undefined ? EXIT.invalid : run(site.settings, host, site.inputs);
 }
 
 export function list(given: Arguments, context: ProcessContext): Promise<number> {

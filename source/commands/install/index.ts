@@ -10,7 +10,7 @@ import {
   clusterCertificates,
   masterCertificates,
 } from './steps/cluster-certificates';
-import { clusterDns, corefile, dnsApart } from './steps/dns';
+import { clusterDns, corefile, spreadDns } from './steps/dns';
 import { etcd, etcdFinal } from './steps/etcd';
 import { etcdCreate } from './steps/etcd-create';
 import { etcdCertificates } from './steps/etcd-certificates';
@@ -23,7 +23,7 @@ import { endLease } from './steps/lease';
 import { lostObjects } from './steps/lost-objects';
 import { masterFiles } from './steps/master-files';
 import { mastersDaemon } from './steps/masters-daemon';
-import { isNamed, kubeProxies, flannel } from './steps/network';
+import { isNamed, kubeProxies, flannel } from './steps/pod-network';
 import { otherMasters, prepareOtherStages } from './steps/other-masters';
 import { ownEtcd } from './steps/own-etcd';
 import { pullImages, pullNodeImages } from './steps/pull-images';
@@ -52,7 +52,7 @@ export function stages(settings: Settings, master: Master): readonly Stage[] {
   // Runs in parallel to the following steps: moving all replicas takes a minute, and the verification waits for it.
   const apart = after(
     [network.corefile, network.flannel, plane.lostObjects, masters.joins.slice(0, 1)],
-    dnsApart(settings, master),
+    spreadDns(settings, master),
   );
   // Runs again to include what was created in parallel to the control plane, such as tiller's PKI.
   const storedAgain = after(

@@ -1,5 +1,5 @@
 import { apiAccess } from '../../cluster/access';
-import { vipHolder } from '../../cluster/place';
+import { vipHolder } from '../../cluster/membership';
 import type { CertificateExpiry, Summary } from '../../engine/event';
 import type { HostReader } from '../../engine/host';
 import { MASK } from '../../engine/secret';
@@ -23,7 +23,7 @@ import { quorumNote } from '../../inputs/masters';
 import type { Settings, Vip } from '../../inputs/settings';
 import { isTrue, type Node } from '../../kubernetes/api';
 import { dnsHosts } from '../../kubernetes/coredns';
-import { allMasters, apiEndpoint } from '../../kubernetes/endpoint';
+import { allMasters, apiEndpoint } from '../../kubernetes/api-endpoint';
 import { askNodes } from '../../kubernetes/master-node';
 import { parseCertificate } from '../../pki/read';
 import { caHash, joinEndpoint, joinLine } from './steps/join';

@@ -5,7 +5,7 @@ import { hasLearners } from '../../kubernetes/etcd-manifests';
 import { firewalld } from '../install/prepare/firewalld';
 import { administrator } from '../install/steps/cluster-certificates';
 import { clusterStatus } from '../install/steps/cluster-status';
-import { dnsApart } from '../install/steps/dns';
+import { spreadDns } from '../install/steps/dns';
 import { addSteps } from '../install/steps/etcd-add';
 import { etcdSwap } from '../install/steps/etcd-swap';
 import { etcdctl } from '../install/steps/etcdctl';
@@ -13,7 +13,7 @@ import { clusterInfo, joinCommand, joinToken } from '../install/steps/join';
 import { endLease, takeLease } from '../install/steps/lease';
 import { masterFiles } from '../install/steps/master-files';
 import { mastersDaemon } from '../install/steps/masters-daemon';
-import { isNamed, kubeProxies, flannel } from '../install/steps/network';
+import { isNamed, kubeProxies, flannel } from '../install/steps/pod-network';
 import { otherMaster } from '../install/steps/other-masters';
 import { ownEtcd } from '../install/steps/own-etcd';
 import { pullImages } from '../install/steps/pull-images';
@@ -23,12 +23,12 @@ import { verifyCluster } from '../install/steps/verify-cluster';
 import { verifyEtcd } from '../install/steps/verify-etcd';
 import { keepalived } from '../install/steps/vip';
 import { vipObjects } from '../install/steps/vip-objects';
-import { recordSteps, tellSteps } from '../readd';
+import { recordSteps, updateSteps } from '../readd';
 import { additionFor, inTurn, type Readd } from '../readd/plan';
 import { readdOut } from '../readd/steps/out';
 import { readdCopy, readdSave } from '../readd/steps/save';
 import { readdConfiguration, readdProgram, readdFiles, readdStore } from '../readd/steps/store';
-import { readdKeepalived, readdTell } from '../readd/steps/tell';
+import { readdKeepalived, readdUpdate } from '../readd/steps/update-masters';
 import type { Removal } from './plan';
 import { enroll } from './steps/enroll';
 import { forget, leaveEtcd } from './steps/leave';
@@ -105,7 +105,7 @@ export function additionStages(readd: Readd, alone: boolean): readonly Stage[] {
  */
 function meetSteps(readd: Readd): readonly Step[] {
   const { settings, here } = readd;
-  const told = inTurn(readd).map(one => readdTell(readd, one, 'addresses'));
+  const told = inTurn(readd).map(one => readdUpdate(readd, one, 'addresses'));
   const started =
     settings.vip?.carrier === 'keepalived' ? settings.others.map(one => readdKeepalived(readd, one)) : [];
   return sequence(ownEtcd(settings, here), ...told, ...started, readdConfiguration(readd));
@@ -172,7 +172,7 @@ export function removalStages(removal: Removal): readonly Stage[] {
       id: 'tell',
       title: 'Update all masters',
       steps: sequence(
-        tellSteps(readd),
+        updateSteps(readd),
         settings.facts.clusterStatus
           ? { ...clusterStatus(settings, here, order.masters), id: 'masters-status' }
           : [],
@@ -209,7 +209,7 @@ export function verifyStage(
   const present = { ...settings, others: settings.others.filter(one => !away.includes(one)) };
   const steps = sequence(
     verifyEtcd(present, here, untouched, removed),
-    dnsApart(present, here),
+    spreadDns(present, here),
     verifyCluster(present, here),
   );
   return { id: 'verify', title: 'Verify', steps };

@@ -6,7 +6,7 @@ import type { Loaded } from '../../inputs/load';
 import type { Master } from '../../inputs/master';
 import { mastersOf, severalPossible } from '../../inputs/masters';
 import { assignedTo } from '../../inputs/own-address';
-import { Collector, resolve, type Given } from '../../inputs/resolve';
+import { Collector, resolve, type RawVariables } from '../../inputs/resolve';
 import type { Problem, Settings } from '../../inputs/settings';
 import { platformOf, vipOf } from '../../inputs/vip';
 import type { Arguments, Recipe, Work } from '../../installer';
@@ -24,7 +24,7 @@ import { check, fatal, ok, type Check, refusing } from '../../engine/check';
 import { stageSequence } from '../../engine/schedule';
 import { listed } from '../../engine/words';
 import { KEPT_KUBEADM_CONFIG, KUBELET_CONF, SNAPSHOTS } from '../../hosts/paths';
-import { apiEndpoint, localEndpoint } from '../../kubernetes/endpoint';
+import { apiEndpoint, localEndpoint } from '../../kubernetes/api-endpoint';
 import { spare } from '../../kubernetes/etcd-cluster';
 import { askNodes } from '../../kubernetes/master-node';
 import { keepalivedRestarts } from '../readd/check';
@@ -67,7 +67,7 @@ export const removeRecipe: Recipe = {
 };
 
 /** The cluster's recorded settings, with the named hosts among its masters, and with a VIP if it gets one. */
-async function withNewMasters(host: HostReader, given: Arguments, told: Given): Promise<Loaded> {
+async function withNewMasters(host: HostReader, given: Arguments, told: RawVariables): Promise<Loaded> {
   const { words = [], ...rest } = given;
   const [loaded, record] = await Promise.all([recordedSettings(host, rest), readRecord(host)]);
   if ('problems' in loaded || record === undefined) return loaded;

@@ -1,5 +1,5 @@
 import { etcdHealthy } from '../../cluster/access';
-import { isMet } from '../../engine/ask';
+import { isMet } from '../../engine/condition';
 import { write } from '../../engine/change';
 import type { HostReader } from '../../engine/host';
 import { sequence, stageSequence } from '../../engine/schedule';
@@ -9,7 +9,7 @@ import { formerRuntime, runtime } from '../../runtime';
 import { sysctls } from '../install/prepare/kernel';
 import { packages } from '../install/prepare/packages';
 import { registryLogin, runtimeConfiguration, runtimeService } from '../install/prepare/runtime';
-import { dnsApart } from '../install/steps/dns';
+import { spreadDns } from '../install/steps/dns';
 import { saveBefore } from '../install/steps/etcd-snapshot';
 import { etcdctl } from '../install/steps/etcdctl';
 import { endLease, takeLease } from '../install/steps/lease';
@@ -102,7 +102,7 @@ function verifySteps({ settings, record }: Migration): readonly Step[] {
     // Each runtime has its own id for the image that it is from.
     etcdctl(settings),
     verifyEtcd(settings, here),
-    dnsApart(settings, here),
+    spreadDns(settings, here),
     verifyCluster(settings, here),
   );
 }

@@ -7,7 +7,7 @@ import { ask, hostnameOf, readText } from '../../hosts/ask';
 import { CLUSTER_CA, KUBELET_CLIENT, KUBELET_CONF, KUBELET_FLAGS, STATE } from '../../hosts/paths';
 import { runtimeOfNode } from '../../inputs/container-runtime';
 import { registryHost } from '../../inputs/images';
-import { loadSettings, NOTHING_TOLD, type Loaded } from '../../inputs/load';
+import { loadSettings, NO_INPUTS, type Loaded } from '../../inputs/load';
 import type { ImageName, Problem, Registry, RuntimeName, Settings } from '../../inputs/settings';
 import type { Arguments } from '../../installer';
 import type { ApiAccess } from '../../kubernetes/api';
@@ -99,7 +99,7 @@ async function workerSettings(host: HostReader): Promise<Loaded> {
   const version = /v(\d+\.\d+\.\d+)/.exec(stdout)?.[1];
   if (pause === undefined || version === undefined) return { problems: [unknown(host, pause)] };
   const flags = { KUBE_VERSION: version, DOCKER_REGISTRY: pause.slice(0, pause.lastIndexOf('/')) };
-  const loaded = await loadSettings({ ...NOTHING_TOLD, flags }, host);
+  const loaded = await loadSettings({ ...NO_INPUTS, flags }, host);
   if ('problems' in loaded) return loaded;
   // Those of its pods are read from the cluster.
   const names = Object.keys(loaded.settings.images) as ImageName[];

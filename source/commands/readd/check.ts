@@ -18,7 +18,7 @@ import { storedVersions } from './steps/save';
 const PAUSE_MS = 3000;
 
 /** The operator's choices for the repair, from the flags. */
-interface Given {
+interface ReaddFlags {
   /** The source of a restore: a file, or the id of a source. */
   readonly snapshot?: string | undefined;
   readonly acceptDataLoss?: boolean | undefined;
@@ -31,7 +31,7 @@ interface Given {
  * The diagnosis as a preflight check. If no repair is possible, it is fatal and says what would help. It waits for a
  * host that has just joined.
  */
-export function verdictCheck(given: Given, pauseMs = PAUSE_MS): Check {
+export function verdictCheck(given: ReaddFlags, pauseMs = PAUSE_MS): Check {
   return check('recovery', 'etcd (waits up to 3 min)', async host => {
     const diagnosis = await settled(host, given, pauseMs);
     if (diagnosis === undefined) return [];
@@ -46,7 +46,7 @@ export function verdictCheck(given: Given, pauseMs = PAUSE_MS): Check {
 /** Examines etcd's members, and repeats that while the state may improve by itself. */
 export async function settled(
   host: HostReader,
-  { snapshot, words }: Given,
+  { snapshot, words }: ReaddFlags,
   pauseMs = PAUSE_MS,
 ): Promise<Diagnosis | undefined> {
   for (let waitedMs = 0; ; waitedMs += pauseMs) {
@@ -62,7 +62,7 @@ function memberFinding({ name, address, role, condition, detail }: ExaminedMembe
   return { level: 'warning', message, fix: 'The diagnosis below says what to do.' };
 }
 
-function verdictFinding(diagnosis: Diagnosis, given: Given): Finding {
+function verdictFinding(diagnosis: Diagnosis, given: ReaddFlags): Finding {
   const { verdict, summary, hint = '', quorum, cluster } = diagnosis;
   const message = [summary, ...(quorum.length === 0 ? [] : [`Quorum: ${quorum.join('; ')}.`])].join(' ');
   if (given.giveUpRestore === true) return givingUp(diagnosis);
@@ -107,12 +107,12 @@ function givingUp({ summary, mayGiveUp, willDo, verdict }: Diagnosis): Finding {
 /** The source of the restore: the named one, or else the newest of this cluster. */
 export function sourceOf(
   { sources = [] }: Pick<Diagnosis, 'sources'>,
-  { snapshot }: Given,
+  { snapshot }: ReaddFlags,
 ): RestoreSource | undefined {
   return sources.find(({ id, foreign }) => (snapshot === undefined ? foreign !== true : id === snapshot));
 }
 
-function restoreHint(diagnosis: Diagnosis, given: Given): string {
+function restoreHint(diagnosis: Diagnosis, given: ReaddFlags): string {
   const { sources = [] } = diagnosis;
   if (sources.length === 0) return noSourceText(diagnosis);
   const chosen = sourceOf(diagnosis, given);

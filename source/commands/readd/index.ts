@@ -5,7 +5,7 @@ import type { Master } from '../../inputs/master';
 import { kindsOf } from '../../kubernetes/etcd-cluster';
 import { hasLearners } from '../../kubernetes/etcd-manifests';
 import { clusterStatus } from '../install/steps/cluster-status';
-import { dnsApart } from '../install/steps/dns';
+import { spreadDns } from '../install/steps/dns';
 import { addSteps } from '../install/steps/etcd-add';
 import { etcdSwap } from '../install/steps/etcd-swap';
 import { etcdctl } from '../install/steps/etcdctl';
@@ -20,7 +20,7 @@ import { clearCorrupt, makeRoom } from './steps/alarms';
 import { readdOut, readdRemove } from './steps/out';
 import { readdCopy, readdSave, readdVersion } from './steps/save';
 import { readdConfiguration, readdOwnRecord, readdProgram, readdFiles, readdStore } from './steps/store';
-import { readdKeepalived, readdTell } from './steps/tell';
+import { readdKeepalived, readdUpdate } from './steps/update-masters';
 
 /**
  * Replaces masters, in this order: save a snapshot of etcd; remove all old members, because etcd adds none while a voter
@@ -43,7 +43,7 @@ export function readdStages(readd: Readd): readonly Stage[] {
       isChange(readd) ? recordSteps(readd) : [],
       parallel(
         verifyEtcd(present, here, expectedOf(readd)),
-        sequence(dnsApart(present, here), verifyCluster(present, here)),
+        sequence(spreadDns(present, here), verifyCluster(present, here)),
       ),
       endLease(readd),
     ),
@@ -75,7 +75,7 @@ function backStages(readd: Readd): readonly Stage[] {
     {
       id: 'tell',
       title: 'Update all masters',
-      steps: tellSteps(
+      steps: updateSteps(
         readd,
         replaced.map(master => otherMaster(settings, here, master, 'ready')),
       ),
@@ -104,7 +104,7 @@ function inPlaceStages(readd: Readd): readonly Stage[] {
       title: "Replace etcd's init pods",
       steps: swapSteps(readd, all),
     },
-    { id: 'tell', title: 'Update all masters', steps: tellSteps(readd) },
+    { id: 'tell', title: 'Update all masters', steps: updateSteps(readd) },
   ];
 }
 
@@ -160,11 +160,11 @@ function swapSteps(readd: Readd, masters: readonly Master[]): readonly Step[] {
  * Tells the masters that stay about changed addresses, one at a time. They know only the address of another master: each
  * apiserver uses its local etcd. The steps `meanwhile` must not depend on the stored files of those masters.
  */
-export function tellSteps(readd: Readd, meanwhile: readonly Step[] = []): readonly Step[] {
+export function updateSteps(readd: Readd, meanwhile: readonly Step[] = []): readonly Step[] {
   const { away, settings, here } = readd;
   const told = [...inTurn(readd), ...away].flatMap(master => [
     readdFiles(readd, master),
-    readdTell(readd, master, 'addresses'),
+    readdUpdate(readd, master, 'addresses'),
   ]);
   return sequence(
     ownEtcd(settings, here),
@@ -178,8 +178,8 @@ export function recordSteps(readd: Readd): readonly Step[] {
   return sequence(
     settings.facts.clusterStatus ? clusterStatus(settings, here) : [],
     readdOwnRecord(readd),
-    parallel(...others.map(master => readdTell(readd, master, 'record'))),
+    parallel(...others.map(master => readdUpdate(readd, master, 'record'))),
     // This host's record is the last, because the next run reads it.
-    readdTell(readd, here, 'record'),
+    readdUpdate(readd, here, 'record'),
   );
 }

@@ -2,7 +2,7 @@ import { apiAccess } from '../../cluster/access';
 import { OWN, type Diagnosis } from '../../cluster/diagnosis';
 import { etcdMembers } from '../../cluster/observers/etcd-members';
 import { masters } from '../../cluster/observers/masters';
-import { vipHolder } from '../../cluster/place';
+import { vipHolder } from '../../cluster/membership';
 import { readRecord, recordOf, type ClusterRecord } from '../../cluster/record';
 import { warning } from '../../engine/check';
 import type { Summary } from '../../engine/event';

@@ -10,7 +10,7 @@ import { waitingText } from '../restore/data';
 import type { Settings } from '../../inputs/settings';
 import { masterSecret, MASTERS_NAMESPACE } from '../../kubernetes/master-secret';
 import { valuesIn } from '../restore/opened';
-import { fieldAt } from '../restore/wal/record';
+import { fieldAt } from '../restore/wal/codec';
 
 /** A file of a lost master, as it is written on its new host. */
 export interface LostFile {

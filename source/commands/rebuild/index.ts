@@ -20,10 +20,10 @@ import { filesOf, withFiles, writeFiles, type LostFile, mastersIn } from './file
 /** Creates one of the masters of a cluster that has lost all of them, on a new host, from nothing but a snapshot. */
 export const rebuildRecipe: Recipe & Required<Pick<Recipe, 'settings'>> = {
   command: 'snapshot restore',
-  settings: async (host, given, told) => {
+  settings: async (host, given, inputs) => {
     const version = await preparedVersion(host);
-    const answers = version === undefined ? told.answers : { ...told.answers, KUBE_VERSION: version };
-    const site = await loadSettings({ ...told, answers }, host);
+    const answers = version === undefined ? inputs.answers : { ...inputs.answers, KUBE_VERSION: version };
+    const site = await loadSettings({ ...inputs, answers }, host);
     if ('problems' in site) return site;
     useRuntime(site.settings.runtime);
     return settingsOf(await lostMaster(host, site.settings, given), site.settings);

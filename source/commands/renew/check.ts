@@ -6,7 +6,7 @@ import { flattened } from '../../engine/nested';
 import { namesOf, type Master } from '../../inputs/master';
 import type { Settings } from '../../inputs/settings';
 import { clockSkewMs } from '../../pki/holds';
-import { spoken } from '../install/checks/time';
+import { skewText } from '../install/checks/time';
 import { apiAccess } from '../../cluster/access';
 import { readRecord } from '../../cluster/record';
 import { readStored } from '../../cluster/stored';
@@ -81,7 +81,7 @@ export function clock({ others, certificateMinutes }: Settings): Check {
     if (first === undefined || known.some(({ aheadMs }) => Math.abs(aheadMs) <= limit))
       return ok('no other master contradicts it');
     return fatal(
-      `this host's clock is ${spoken(first.aheadMs / 1000)} that of ${namesOf(known.map(({ master }) => master))}, where certificates that are made here would not be valid`,
+      `this host's clock is ${skewText(first.aheadMs / 1000)} that of ${namesOf(known.map(({ master }) => master))}, where certificates that are made here would not be valid`,
       'Correct the clock that is wrong: chronyc makestep, or date --set. Then run this again.',
     );
   });

@@ -14,7 +14,7 @@ import { readText } from '../../hosts/ask';
 import { CONTROL_PLANE_MANIFESTS } from '../../hosts/paths';
 import type { Master } from '../../inputs/master';
 import { askApi, type Node } from '../../kubernetes/api';
-import { allMasters } from '../../kubernetes/endpoint';
+import { allMasters } from '../../kubernetes/api-endpoint';
 import { masterFilesOf, type MasterFile } from '../../kubernetes/master-files';
 import { isHeard, masterReport } from '../../kubernetes/master-node';
 import { markIn } from '../../kubernetes/renewal-mark';

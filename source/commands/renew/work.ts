@@ -8,7 +8,7 @@ import type { Stage } from '../../engine/step';
 import { listed } from '../../engine/words';
 import { readText } from '../../hosts/ask';
 import { ADMIN_KUBECONFIG, ADMINISTRATOR, APISERVER_MANIFEST, ETCD_CA } from '../../hosts/paths';
-import { nearest } from '../../inputs/parse';
+import { nearest } from '../../inputs/variables-file';
 import type { Problem } from '../../inputs/settings';
 import type { Arguments, Recipe, Work } from '../../installer';
 import { quorumOf } from '../../kubernetes/etcd-cluster';

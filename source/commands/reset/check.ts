@@ -1,5 +1,5 @@
 import { alarmReport } from '../../cluster/etcd-view';
-import { departureOf, figuresText, readPlace, type Place } from '../../cluster/place';
+import { departureOf, figuresText, readMembership, type Membership } from '../../cluster/membership';
 import { otherFix, otherText, strayText } from '../../cluster/role';
 import {
   check,
@@ -15,20 +15,20 @@ import { quorumNote } from '../../inputs/masters';
 import { findKeeping, RESET } from './kept';
 
 /** What the operator has confirmed with flags. */
-interface Said {
+interface ResetFlags {
   /** There is no prompt, so nobody sees the plan first. */
   readonly unasked: boolean;
   readonly acceptsLoss: boolean;
 }
 
 /** Checks whether this host may leave its cluster: not if the others need it, not without confirmation if it is the last master, and not if it is a type of cluster that this installer cannot remove. */
-export function departure(said: Said): Check {
+export function departure(said: ResetFlags): Check {
   return check('departure', 'Role in the cluster', async host => {
     const { left, data } = await findKeeping(host, RESET, { now: new Date(), keeps: true });
     if (left) return ok('an interrupted reset has already removed it from etcd; this one continues');
-    const place = await readPlace(host);
-    const { role, beyond } = place;
-    if (beyond !== undefined) return cannot(place, beyond);
+    const membership = await readMembership(host);
+    const { role, beyond } = membership;
+    if (beyond !== undefined) return cannot(membership, beyond);
     const strays = role.strays.filter(({ directory }) => directory !== data);
     const [needing] = strays.filter(({ needsKubernetes }) => needsKubernetes === true);
     // In this case, reset would delete files of other programs, too.
@@ -39,8 +39,8 @@ export function departure(said: Said): Check {
       );
     return [
       role.maker === 'other' ? warning(`this host is ${otherText(role)}`, PLAN) : [],
-      findings(place, said),
-      place.strange ? otherData(place) : [],
+      findings(membership, said),
+      membership.strange ? otherData(membership) : [],
       strays.length === 0
         ? []
         : warning(
@@ -53,14 +53,14 @@ export function departure(said: Said): Check {
 
 const PLAN = 'Check the plan first (reset --plan): everything of Kubernetes on this host is removed.';
 
-function otherData({ own: { hostname } }: Place): Finding {
+function otherData({ own: { hostname } }: Membership): Finding {
   return warning(
     `etcd on ${hostname} has the data of another cluster than the other masters`,
     `Nothing, if that cluster is not needed. ${hostname} is removed from the cluster of the other masters, and its data is kept, unless you use --keep-nothing.`,
   );
 }
 
-function cannot({ own, role }: Place, beyond: string): Finding {
+function cannot({ own, role }: Membership, beyond: string): Finding {
   return role.maker === 'other'
     ? fatal(`this host is ${otherText(role)}; ${beyond}, which reset cannot remove`, otherFix(role))
     : fatal(
@@ -69,15 +69,15 @@ function cannot({ own, role }: Place, beyond: string): Finding {
       );
 }
 
-function findings(place: Place, said: Said): Findings {
-  const { own, role, others, external } = place;
-  const found = departureOf(place);
+function findings(membership: Membership, said: ResetFlags): Findings {
+  const { own, role, others, external } = membership;
+  const found = departureOf(membership);
   switch (found.kind) {
     case 'free':
       // None of its data is here.
       if (external.length > 0)
         return warning(
-          `${place.own.hostname} is a master whose etcd is on other hosts (${place.external.join(', ')}): that etcd and its data are not changed`,
+          `${membership.own.hostname} is a master whose etcd is on other hosts (${membership.external.join(', ')}): that etcd and its data are not changed`,
           'Nothing, if another master remains or the data is not needed any more.',
         );
       return role.kind === 'worker'
@@ -85,18 +85,18 @@ function findings(place: Place, said: Said): Findings {
             `${own.hostname} is a worker: its Node object stays in the cluster, because a worker cannot delete it`,
             `Afterwards, run on a master: kubectl delete node ${own.hostname}`,
           )
-        : ok(freeText(place));
+        : ok(freeText(membership));
     case 'last':
-      return lastMaster(place, said);
+      return lastMaster(membership, said);
     case 'unknown':
-      return unknownOthers(place, said);
+      return unknownOthers(membership, said);
     case 'alarm':
-      return refusing(alarmReport(place, [own, ...others]));
+      return refusing(alarmReport(membership, [own, ...others]));
     case 'leaves': {
       const note = quorumNote(found.figures.votersAfter);
       return [
         ok(`a master that the others do not need: ${figuresText(found.figures)}`),
-        note === undefined ? [] : warning(note, putBack(place)),
+        note === undefined ? [] : warning(note, putBack(membership)),
       ];
     }
     case 'costs-quorum': {
@@ -111,7 +111,7 @@ function findings(place: Place, said: Said): Findings {
   }
 }
 
-function freeText({ role }: Place): string {
+function freeText({ role }: Membership): string {
   if (role.maker === 'other') return 'an unfinished installation without etcd data';
   if (role.kind === 'nothing' || role.kind === 'prepared') return 'none';
   return role.kind === 'begun'
@@ -119,18 +119,18 @@ function freeText({ role }: Place): string {
     : 'a master that is not an etcd member any more';
 }
 
-function putBack({ role }: Place): string {
+function putBack({ role }: Membership): string {
   return role.maker === 'ours' ? 'Replace the lost master soon: readd-member.' : 'Join another master soon.';
 }
 
-function lastMaster({ own }: Place, { unasked, acceptsLoss }: Said): Findings {
+function lastMaster({ own }: Membership, { unasked, acceptsLoss }: ResetFlags): Findings {
   const what = `${own.hostname} is the cluster's only master: the cluster and all its data are deleted`;
   return unasked && !acceptsLoss
     ? fatal(what, 'Add --accept-data-loss to --yes, if that is intended.')
     : warning(what, 'Nothing, if that is intended. A snapshot is kept, unless you use --keep-nothing.');
 }
 
-function unknownOthers({ own, others }: Place, { acceptsLoss }: Said): Findings {
+function unknownOthers({ own, others }: Membership, { acceptsLoss }: ResetFlags): Findings {
   const names = others.map(({ address }) => address).join(', ');
   const who = names === '' ? 'etcd here does not answer' : `neither etcd here nor on ${names} answers`;
   const what = `${who}, so the effect of removing ${own.hostname} is unknown`;

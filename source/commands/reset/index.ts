@@ -1,4 +1,4 @@
-import { readPlace, type Place, departureOf } from '../../cluster/place';
+import { readMembership, type Membership, departureOf } from '../../cluster/membership';
 import type { Role } from '../../cluster/role';
 import { sequence, stageSequence } from '../../engine/schedule';
 import type { Stage } from '../../engine/step';
@@ -31,32 +31,32 @@ export const resetRecipe: Recipe = {
     departure({ unasked: yes, acceptsLoss: acceptDataLoss === true }),
   ],
   async work(settings, host, { keepNothing }) {
-    const [place, keeping] = await Promise.all([
-      readPlace(host),
+    const [membership, keeping] = await Promise.all([
+      readMembership(host),
       findKeeping(host, RESET, { now: new Date(), keeps: keepNothing !== true }),
     ]);
     // Otherwise, the run would fail when the cluster is already gone.
     const problem = hasRegistry(settings)
       ? (await runtime.configuration.read(host, settings)).problem
       : undefined;
-    const stages = resetStages(settings, place, keeping, problem === undefined);
+    const stages = resetStages(settings, membership, keeping, problem === undefined);
     const unprepared =
       problem &&
       `The host is not prepared again: ${problem.message} ${problem.hint ?? ''} Then run \`kube-el7-install prepare\`.`;
-    return { stages, notes: resetNotes(settings, place, keeping).concat(unprepared ?? []) };
+    return { stages, notes: resetNotes(settings, membership, keeping).concat(unprepared ?? []) };
   },
 };
 
 /** The host is prepared again only if the site's settings are available, and the runtime's configuration allows it. */
 export function resetStages(
   settings: Settings,
-  place: Place,
+  membership: Membership,
   keeping: Keeping,
   prepares = true,
 ): readonly Stage[] {
   const prepare = prepares && hasRegistry(settings) ? prepareSteps(settings) : [];
   return stageSequence(
-    ...takeDown(settings, place, keeping, RESET),
+    ...takeDown(settings, membership, keeping, RESET),
     // The steps run one at a time, even if they are independent: only one thing is removed at any moment.
     { id: 'prepare', title: 'Prepare host', steps: sequence(...prepare.map(one => ({ ...one, after: [] }))) },
     { id: 'end', title: 'End', steps: [endKeeping(keeping)] },
@@ -66,7 +66,7 @@ export function resetStages(
 /** Notes for the operator, in addition to the steps. */
 export function resetNotes(
   settings: Settings,
-  { own, role, others, external }: Place,
+  { own, role, others, external }: Membership,
   keeping: Keeping,
 ): readonly string[] {
   const { hostname } = own;
@@ -99,14 +99,14 @@ export function resetNotes(
 /** How a host leaves its cluster: first its data is kept, then the other hosts forget it, then everything here is deleted. */
 export function takeDown(
   settings: Settings,
-  place: Place,
+  membership: Membership,
   keeping: Keeping,
   purpose: string,
 ): readonly Stage[] {
-  const { own, others, role, external } = place;
+  const { own, others, role, external } = membership;
   const data = keeping.data ?? dataOf(role);
   const etcdImage = role.etcd?.image ?? '';
-  const leaves = !keeping.left && departureOf(place).kind === 'leaves';
+  const leaves = !keeping.left && departureOf(membership).kind === 'leaves';
   const saves = keeping.keeps && role.kind === 'master';
   const withImage = { ...settings, images: { ...settings.images, etcd: etcdImage } };
   const asksEtcd = etcdImage !== '' && (leaves || saves);
@@ -121,7 +121,7 @@ export function takeDown(
         endRenewal(),
         startRuntime(),
         asksEtcd ? etcdctl(withImage) : [],
-        asksEtcd && saves ? keepEtcd(keeping, place) : [],
+        asksEtcd && saves ? keepEtcd(keeping, membership) : [],
         keeping.keeps ? keepFiles(keeping) : [],
       ),
     },
@@ -129,7 +129,8 @@ export function takeDown(
       id: 'leave',
       title: 'Leave the cluster',
       // An etcd that has just started stops when it is instructed to wait, so it must leave first.
-      steps: leaves || keeping.left ? sequence(handVipOver(), leaveEtcd(keeping, place), waitAgain(own)) : [],
+      steps:
+        leaves || keeping.left ? sequence(handVipOver(), leaveEtcd(keeping, membership), waitAgain(own)) : [],
     },
     {
       id: 'take-down',

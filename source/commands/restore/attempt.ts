@@ -24,7 +24,7 @@ export const MARK = 'kube-el7-install-restored';
 export const WORK = `${ETCD_DATA}/kube-el7-install-restore`;
 
 /** The working directory of an attempt: in the same file system as etcd's data, so that moving is renaming. */
-export interface Places {
+export interface RestorePaths {
   readonly work: string;
   /** The copy in which the log is completed; the original is only moved. */
   readonly copy: string;
@@ -38,7 +38,7 @@ export interface Places {
   readonly aside: string;
 }
 
-export function placesOf(attempt: string): Places {
+export function restorePaths(attempt: string): RestorePaths {
   const work = `${WORK}/${attempt}`;
   return {
     work,
@@ -110,7 +110,7 @@ export type Progress = 'untouched' | 'moved' | 'replaced';
 
 /** Until this host's own data has been replaced, everything can be reverted. */
 export async function progressOf(host: HostReader, { id, own }: Attempt): Promise<Progress> {
-  const [aside, member] = await Promise.all([host.stat(placesOf(id).aside), host.stat(MEMBER)]);
+  const [aside, member] = await Promise.all([host.stat(restorePaths(id).aside), host.stat(MEMBER)]);
   // Data from an earlier attempt is not the cluster's data any more.
   if (own !== MEMBER || (await isInPlace(host, id))) return 'replaced';
   if (aside === undefined) return 'untouched';
@@ -121,7 +121,7 @@ export async function progressOf(host: HostReader, { id, own }: Attempt): Promis
 export async function memberDirectory(host: HostReader): Promise<string> {
   const begun = await unfinishedAttempt(host);
   if (begun === undefined || begun.own !== MEMBER) return begun?.own ?? MEMBER;
-  const { aside } = placesOf(begun.id);
+  const { aside } = restorePaths(begun.id);
   return (await host.stat(aside)) === undefined ? MEMBER : aside;
 }
 

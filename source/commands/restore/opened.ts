@@ -1,5 +1,5 @@
 import { ETCD_HEALTHY, etcdRequest } from '../../cluster/access';
-import { etcdSaid } from '../../cluster/etcd-words';
+import { etcdLogCause } from '../../cluster/etcd-log';
 import type { ClusterRecord } from '../../cluster/record';
 import { Failure } from '../../engine/failure';
 import type { HostReader } from '../../engine/host';
@@ -109,7 +109,7 @@ async function stateOf(host: HostReader, directory: string, log: string, last: b
 }
 
 function refusal(code: number, stdout: string, stderr: string): string {
-  const said = etcdSaid(stdout);
+  const said = etcdLogCause(stdout);
   if (code === NO_ROOM) {
     const [need = '?', free = '?'] = stdout.trim().split(' ');
     return `there is too little space to test whether it can be opened: that needs ${need} MiB on the file system of ${ETCD_DATA}, which has ${free} MiB free`;

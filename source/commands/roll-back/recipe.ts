@@ -7,7 +7,7 @@ const meant = ({ rollBackData }: Arguments) => (rollBackData === true ? rollBack
 /** The two restores that are not readd-member's: of a cluster that has its quorum, and of one that has lost all masters. */
 export const restoreRecipe: Recipe = {
   command: 'snapshot restore',
-  settings: (host, given, told) => meant(given).settings(host, given, told),
+  settings: (host, given, inputs) => meant(given).settings(host, given, inputs),
   checks: (settings, others, given) => meant(given).checks(settings, others, given),
   work: (settings, host, given) => meant(given).work(settings, host, given),
 };

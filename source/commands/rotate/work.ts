@@ -29,7 +29,7 @@ import { renewOwn } from '../renew/steps/own';
 import { NO_RECORD, renewalOn } from '../renew/work';
 import { clients, namespacesBehind, restartText } from './clients';
 import { type Rotation, aheadOf } from './rotation';
-import { hasNextBegun, rotateAuthorities, rotateEnd } from './steps/authorities';
+import { hasNextStarted, rotateAuthorities, rotateEnd } from './steps/authorities';
 import { rotateKeepalived } from './steps/keepalived';
 import { rotateKubelets } from './steps/kubelets';
 import { rotateObjects } from './steps/objects';
@@ -70,7 +70,7 @@ export async function rotationWork(host: HostReader, given: Arguments): Promise<
     },
   });
   const last = await rotationPhase(host, nodes);
-  if (last !== undefined && !(await hasNextBegun(host))) {
+  if (last !== undefined && !(await hasNextStarted(host))) {
     const stages = rotationStages(to(last));
     if (begun || (await isPending(host, stages))) return workOf(host, to(last), stages);
   }
@@ -115,7 +115,7 @@ function workOf(host: HostReader, rotation: Rotation, stages: readonly Stage[]):
   };
 }
 
-const AGAIN = 'kube-el7-install certs rotate-ca';
+const RERUN_HINT = 'kube-el7-install certs rotate-ca';
 
 const BEFORE: Readonly<Record<Phase, readonly string[]>> = {
   trust: [
@@ -131,11 +131,11 @@ const BEFORE: Readonly<Record<Phase, readonly string[]>> = {
 
 const AFTER: Readonly<Record<Phase, readonly string[]>> = {
   trust: [
-    `The old and the new CAs are trusted. To continue, run "${AGAIN}" again (run 2 of 3).`,
+    `The old and the new CAs are trusted. To continue, run "${RERUN_HINT}" again (run 2 of 3).`,
     'Before that, give clients outside the cluster the new certificate-authority-data of /etc/kubernetes/admin.conf.',
   ],
   sign: [
-    `The new CAs sign. To remove the old ones, run "${AGAIN}" again (run 3 of 3).`,
+    `The new CAs sign. To remove the old ones, run "${RERUN_HINT}" again (run 3 of 3).`,
     'Before that, replace kubeconfigs and client certificates that the old CA has signed, such as copies of /etc/kubernetes/admin.conf.',
   ],
   end: [

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { changesOn } from '../../changes';
-import { UndoFiles, UndoRecord } from '../../changes/undo/record';
+import { UndoFiles, UndoRecord } from '../../changes/undo/undo-record';
 import { plan, run, type Hosts, type RunOptions } from '../../engine/engine';
 import { EventStream, type RunPosition } from '../../engine/events';
 import { Failure } from '../../engine/failure';
@@ -9,8 +9,8 @@ import { Redactor } from '../../engine/redact';
 import { openRun, type RunFiles } from '../../engine/run-files';
 import { outlines } from '../../engine/schedule';
 import { isFinished } from '../../hosts/ask';
-import { PATIENCE_MS, type SettleOptions } from '../../hosts/leftovers';
-import { loadSettings, type Told } from '../../inputs/load';
+import { PATIENCE_MS, type SettleOptions } from '../../hosts/orphans';
+import { loadSettings, type RawInputs } from '../../inputs/load';
 import { resolve } from '../../inputs/resolve';
 import type { Settings } from '../../inputs/settings';
 import type { Answers, Arguments, Installer, Opened, Recipe } from '../../installer';
@@ -18,10 +18,10 @@ import { useRuntime } from '../../runtime';
 import { registryStatus } from '../../registry/presence';
 import { DEFAULT_KUBE_VERSION } from '../../versions/table';
 import { type OtherHosts, preflight, tolerant, removeUnfinished } from './preflight';
-import { type Surroundings, gather, withAnswers } from './told';
+import { type InputContext, gather, withAnswers } from './raw-inputs';
 
 /** All external dependencies of an installation. */
-export interface Ports extends Surroundings {
+export interface Ports extends InputContext {
   /** The host; the programs that it starts are marked with the run, if there is one. */
   host(run?: string): Host;
   /** The other hosts that are reached from this one; their programs are marked, too. */
@@ -79,21 +79,21 @@ export async function openInstaller(
   from?: RunPosition,
 ): Promise<Opened> {
   const host = ports.host();
-  const { told, problems } = await gather(host, given, ports);
-  const { values, problems: fileProblems } = resolve(told);
+  const { inputs, problems } = await gather(host, given, ports);
+  const { values, problems: fileProblems } = resolve(inputs);
   const streams = new Streams(from);
   const defaults: Required<Answers> = {
     KUBE_VERSION: values.get('KUBE_VERSION')?.value ?? DEFAULT_KUBE_VERSION,
     DOCKER_REGISTRY: values.get('DOCKER_REGISTRY')?.value ?? '',
-    vip: told.topology.vip,
-    masters: told.topology.masters,
+    vip: inputs.topology.vip,
+    masters: inputs.topology.masters,
   };
   const needs = recipe.registry === undefined ? {} : { registry: recipe.registry };
   const installer: Installer = {
     defaults,
     async settings(answers) {
-      const loaded = await (recipe.settings?.(host, given, told) ??
-        loadSettings({ ...withAnswers(told, answers), ...needs, ...(await clusterOn(host)) }, host));
+      const loaded = await (recipe.settings?.(host, given, inputs) ??
+        loadSettings({ ...withAnswers(inputs, answers), ...needs, ...(await clusterOn(host)) }, host));
       if ('settings' in loaded) useRuntime(loaded.settings.runtime);
       return loaded;
     },
@@ -102,7 +102,7 @@ export async function openInstaller(
       const { versionsAtSite } = await import('../install/checks/offer');
       // The questions have not been answered yet.
       const loaded = await loadSettings(
-        { ...withAnswers(told, { vip: '', masters: '' }), registry: 'optional' },
+        { ...withAnswers(inputs, { vip: '', masters: '' }), registry: 'optional' },
         host,
       );
       return versionsAtSite(host, 'settings' in loaded ? loaded.settings : undefined);
@@ -160,7 +160,7 @@ export async function openInstaller(
 }
 
 /** The settings of the cluster that this host is a master of; none for a user who may not read them. */
-async function clusterOn(all: HostReader): Promise<Pick<Told, 'cluster'>> {
+async function clusterOn(all: HostReader): Promise<Pick<RawInputs, 'cluster'>> {
   const { host } = tolerant(all);
   if (!(await isFinished(host))) return {};
   const { readRecord } = await import('../../cluster/record');

@@ -1,20 +1,20 @@
 import type { DaemonOptions } from '../../daemon/daemon-installer';
 import { Failure } from '../../engine/failure';
 import type { HostReader } from '../../engine/host';
-import { settleLeftovers } from '../../hosts/leftovers';
+import { settleLeftovers } from '../../hosts/orphans';
 import { LocalHost } from '../../hosts/local';
 import { LOGS, RUN_DIRECTORY, STATE, homeOf } from '../../hosts/paths';
 import { startOwnProcess } from '../../hosts/unit';
-import { loadSettings, type Told } from '../../inputs/load';
+import { loadSettings, type RawInputs } from '../../inputs/load';
 import type { Problem, Settings } from '../../inputs/settings';
-import { VARIABLES } from '../../inputs/table';
+import { VARIABLES } from '../../inputs/variables';
 import type { Arguments } from '../../installer';
 import { useRuntime } from '../../runtime';
 import { soundSettings } from './headless';
 import type { Ports } from './installation';
 import type { Interruptions } from './interruptions';
 import { otherHosts } from './preflight';
-import { gather } from './told';
+import { gather } from './raw-inputs';
 
 /** What a command needs from the process. */
 export interface ProcessContext extends Interruptions {
@@ -65,15 +65,15 @@ export async function siteSettings(
   context: ProcessContext,
   host: HostReader,
   more: readonly Problem[] = [],
-  needs: Pick<Told, 'registry'> = {},
-): Promise<{ readonly settings: Settings; readonly told: Told } | undefined> {
-  const { told: said, problems } = await gather(host, given, context);
-  const told: Told = { ...said, ...needs, onlyImages: given.ssh === undefined };
-  const loaded = await loadSettings(told, host);
+  needs: Pick<RawInputs, 'registry'> = {},
+): Promise<{ readonly settings: Settings; readonly inputs: RawInputs } | undefined> {
+  const { inputs: said, problems } = await gather(host, given, context);
+  const inputs: RawInputs = { ...said, ...needs, onlyImages: given.ssh === undefined };
+  const loaded = await loadSettings(inputs, host);
   const settings = soundSettings(loaded, [...problems, ...more], context.complain);
   if (settings === undefined) return undefined;
   useRuntime(settings.runtime);
-  return { settings, told };
+  return { settings, inputs };
 }
 
 /** For what only root can do; `why` is a sentence. */

@@ -5,7 +5,7 @@ import { SNAPSHOT_PROGRAM } from '../../hosts/paths';
 import { templateText } from '../../kubernetes/yaml';
 import { table } from '../../renderers/texts';
 import { timeOf, snapshotPaths } from '../restore/data';
-import { LAST_SCHEDULED, readSchedule, SERVICE_UNIT, TIMER_UNIT, type Schedule } from './schedule';
+import { LAST_SCHEDULED, readSchedule, SERVICE_UNIT, TIMER_UNIT, type Schedule } from './scheduled';
 
 /** A snapshot as its name and the notes beside it tell of it; nothing of it is read. */
 export interface ListedSnapshot {

@@ -5,7 +5,7 @@ import { sequence } from '../../engine/schedule';
 import type { Step } from '../../engine/step';
 import type { Loaded } from '../../inputs/load';
 import type { Problem } from '../../inputs/settings';
-import { sshAccess, toldSsh } from '../../inputs/ssh';
+import { sshAccess, rawSsh } from '../../inputs/ssh';
 import type { Arguments, Recipe } from '../../installer';
 import { root } from '../install/checks/root';
 import { sameRuntime } from '../install/checks/same-runtime';
@@ -15,7 +15,7 @@ import { etcdctl } from '../install/steps/etcdctl';
 import { onOther } from '../install/steps/join-other';
 import { recordedSettings } from '../readd/work';
 import { endSchedule } from '../reset/steps/clear';
-import { placeProblems, readSchedule, scheduleOf, startSchedule, saveNow } from './schedule';
+import { placeProblems, readSchedule, scheduleOf, startSchedule, saveNow } from './scheduled';
 import { snapshotProgram } from '../../cluster/etcdctl';
 import { check, fatal, ok, warning, type Check, type Finding } from '../../engine/check';
 import { lines } from '../../hosts/ask';
@@ -77,8 +77,8 @@ export async function withSsh(
   load: () => Promise<Loaded>,
 ): Promise<Loaded> {
   const found = { problems: [...problems], shown: [] as ShownValue[] };
-  const told = given.ssh && toldSsh(given.ssh, process.cwd());
-  const ssh = await sshAccess(found, host, told);
+  const inputs = given.ssh && rawSsh(given.ssh, process.cwd());
+  const ssh = await sshAccess(found, host, inputs);
   const loaded = refused(found.problems) ?? (await load());
   if ('problems' in loaded || ssh === undefined) return loaded;
   const { settings } = loaded;

@@ -1,6 +1,6 @@
 import { promisify } from 'node:util';
 import { gzip } from 'node:zlib';
-import { shownText } from '../../cluster/disclosure/words';
+import { shownText } from '../../cluster/disclosure/allowlist';
 import { messageOf } from '../../engine/failure';
 import type { HostReader } from '../../engine/host';
 import type { Redactor } from '../../engine/redact';

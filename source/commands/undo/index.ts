@@ -1,6 +1,6 @@
 import { LARGE } from '../../changes/undo/look';
 import type { Undoing } from '../../changes/undo/read';
-import type { Place } from '../../cluster/place';
+import type { Membership } from '../../cluster/membership';
 import type { HostReader } from '../../engine/host';
 import { sequence, stageSequence } from '../../engine/schedule';
 import type { Stage } from '../../engine/step';
@@ -19,8 +19,8 @@ export function undoPurpose({ runs }: Undoing): string {
 }
 
 /** A cluster that a run created on this host. */
-export interface Begun {
-  readonly place: Place;
+export interface ResetState {
+  readonly membership: Membership;
   readonly keeping: Keeping;
 }
 
@@ -30,7 +30,7 @@ export async function undoStages(
   settings: Settings,
   undoing: Undoing,
   reached: readonly string[],
-  begun: Begun | undefined,
+  begun: ResetState | undefined,
 ): Promise<readonly Stage[]> {
   const targets = undoing.targets.filter(
     ({ host: on, step }) =>
@@ -46,7 +46,7 @@ export async function undoStages(
   const aside = `${KEPT}/${runs[0] ?? ''}-changed-since`;
   const hosts = [...new Set(targets.map(target => target.host))];
   return stageSequence(
-    ...(begun === undefined ? [] : takeDown(settings, begun.place, begun.keeping, undoPurpose(undoing))),
+    ...(begun === undefined ? [] : takeDown(settings, begun.membership, begun.keeping, undoPurpose(undoing))),
     {
       id: 'take-back',
       title: 'Revert',
@@ -86,7 +86,7 @@ function grouped(all: readonly Loaded[]): readonly (readonly Loaded[])[] {
 export function undoNotes(
   undoing: Undoing,
   reached: readonly string[],
-  begun: Begun | undefined,
+  begun: ResetState | undefined,
 ): readonly string[] {
   const { runs, targets } = undoing;
   const what = runs.map(({ run, command, time }) => `${run} (${command}, started ${time.slice(0, 16)}Z)`);

@@ -1,7 +1,7 @@
 import type { Inverse } from '../../changes/undo/entry';
 import { nextToUndo, readUndoRuns, type Undoing } from '../../changes/undo/read';
 import { apiAccess } from '../../cluster/access';
-import { readPlace } from '../../cluster/place';
+import { readMembership } from '../../cluster/membership';
 import { readRole, otherText } from '../../cluster/role';
 import { check, fatal, ok, warning, type Check, type Finding } from '../../engine/check';
 import type { HostReader } from '../../engine/host';
@@ -17,9 +17,9 @@ import { upgradeBack, backWork, snapshotBefore } from '../upgrade/back';
 import { forgetBefore } from '../upgrade/steps/keep';
 import { undoPurpose, undoNotes, undoStages } from '.';
 import { markUndone } from './steps/end';
-import { loadSettings, NOTHING_TOLD, type Loaded } from '../../inputs/load';
+import { loadSettings, NO_INPUTS, type Loaded } from '../../inputs/load';
 import type { Settings } from '../../inputs/settings';
-import { toldSsh } from '../../inputs/ssh';
+import { rawSsh } from '../../inputs/ssh';
 import { root } from '../install/checks/root';
 
 /** Checks whether there is a run to revert, and whether that would break other hosts. `reached` are the hosts that --ssh reaches. */
@@ -143,7 +143,7 @@ async function breaks(host: HostReader, undoing: Undoing): Promise<Finding | und
   // An interrupted undo has already passed this check.
   const { begun } = await findKeeping(host, undoPurpose(undoing), { now: new Date(), keeps: true });
   if (begun) return undefined;
-  const { own, role, members, others } = await readPlace(host);
+  const { own, role, members, others } = await readMembership(host);
   const masters = members === undefined ? [] : others.map(({ hostname }) => hostname);
   const answer = await askApi(host, apiAccess(own), '/api/v1/nodes');
   const nodes = (items(answer) as readonly Node[] | undefined)?.map(({ metadata }) => metadata.name);
@@ -219,7 +219,7 @@ export const undoRecipe: Recipe = {
       return { stages: [], notes: [`Nothing is reverted: ${refused.message}. ${refused.fix ?? ''}`] };
     const begun = undoing.cluster
       ? {
-          place: await readPlace(host),
+          membership: await readMembership(host),
           keeping: await findKeeping(host, undoPurpose(undoing), { now: new Date(), keeps: true }),
         }
       : undefined;
@@ -234,9 +234,9 @@ export const undoRecipe: Recipe = {
 /** The site's files are not needed: the record contains the hosts. */
 async function settings(host: HostReader, given: Arguments): Promise<Loaded> {
   const undoing = nextToUndo(await readUndoRuns(host));
-  const ssh = given.ssh && toldSsh(given.ssh, process.cwd());
-  const topology = { ...NOTHING_TOLD.topology, ...(ssh === undefined ? {} : { ssh }) };
-  const loaded = await loadSettings({ ...NOTHING_TOLD, registry: 'optional', topology }, host);
+  const ssh = given.ssh && rawSsh(given.ssh, process.cwd());
+  const topology = { ...NO_INPUTS.topology, ...(ssh === undefined ? {} : { ssh }) };
+  const loaded = await loadSettings({ ...NO_INPUTS, registry: 'optional', topology }, host);
   if ('problems' in loaded) return loaded;
   const named = new Map(
     (undoing?.runs ?? []).flatMap(({ others }) => others).map(other => [other.hostname, other]),

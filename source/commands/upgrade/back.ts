@@ -55,14 +55,14 @@ async function wayBack(host: HostReader): Promise<Back | Finding> {
       'Run kube-el7-install doctor, and repair etcd first.',
     );
   }
-  if (format !== undefined && compareVersions(format, minorOf(etcd)) > 0) {
+  if (format !== undefined && compareVersions(format, releaseOf(etcd)) > 0) {
     return fatal(
       `all members of etcd have been upgraded: their data has the format of ${format}, which etcd ${etcd} cannot read`,
       complete,
     );
   }
   const newer = (await nodesOf(host, record)).filter(
-    node => compareVersions(minorOf(kubeletOf(node)), minorOf(from)) > 0,
+    node => compareVersions(releaseOf(kubeletOf(node)), releaseOf(from)) > 0,
   );
   if (newer.length > 0) {
     return fatal(
@@ -81,7 +81,7 @@ async function wayBack(host: HostReader): Promise<Back | Finding> {
 }
 
 /** "3.5" of "3.5.6-0" */
-function minorOf(version: string): string {
+function releaseOf(version: string): string {
   return /^v?(\d+\.\d+)/.exec(version)?.[1] ?? '0';
 }
 
@@ -95,7 +95,7 @@ async function etcdFormat(host: HostReader, masters: readonly Master[]): Promise
   );
   return found
     .filter(version => version !== '')
-    .map(minorOf)
+    .map(releaseOf)
     .sort(compareVersions)
     .at(-1);
 }

@@ -3,7 +3,7 @@ import { apiAccess } from '../../cluster/access';
 import { manifestVersion, runningVersions } from '../../cluster/control-plane-version';
 import { apiserverHealthy, areVoters } from '../../cluster/etcd-health';
 import { aboutCopies, manifestCopies } from '../../cluster/manifest-copies';
-import { unmet } from '../../engine/ask';
+import { unmet } from '../../engine/condition';
 import { check, fatal, ok, warning, type Check, type Finding } from '../../engine/check';
 import type { HostReader } from '../../engine/host';
 import { listed } from '../../engine/words';

@@ -4,17 +4,23 @@ import type { Master } from '../../inputs/master';
 import type { Settings } from '../../inputs/settings';
 import { packages } from '../install/prepare/packages';
 import { runtimeService } from '../install/prepare/runtime';
-import { dnsApart } from '../install/steps/dns';
+import { spreadDns } from '../install/steps/dns';
 import { etcdctl } from '../install/steps/etcdctl';
 import { onOther } from '../install/steps/join-other';
 import { endLease, takeLease } from '../install/steps/lease';
 import { masterCopies } from '../install/steps/master-files';
 import { mastersDaemon } from '../install/steps/masters-daemon';
-import { flannel } from '../install/steps/network';
+import { flannel } from '../install/steps/pod-network';
 import { pullImages } from '../install/steps/pull-images';
 import { verifyCluster } from '../install/steps/verify-cluster';
 import { verifyEtcd } from '../install/steps/verify-etcd';
-import { areAddonsLast, upgradeAddons, upgradeApply, upgradeRecord, removeFlannel } from './steps/apply';
+import {
+  areAddonsLast,
+  upgradeAddons,
+  upgradeApply,
+  upgradeRecord,
+  removeFlannel,
+} from './steps/kubeadm-upgrade';
 import { upgradeDns } from './steps/dns';
 import { drainWorker, uncordon } from './steps/drain';
 import { forgetBefore, keepBefore, restoreHere, restoreLost, restoreObjects } from './steps/keep';
@@ -121,7 +127,7 @@ function sharedStages(upgrade: Upgrade, lost: readonly Master[]): readonly [Stag
       id: 'network',
       title: `${verb} the pod network`,
       // kubeadm removes the rule that spreads CoreDNS. Without it, draining one worker could evict all replicas.
-      steps: sequence(networkSteps(upgrade), dnsApart(present, here)),
+      steps: sequence(networkSteps(upgrade), spreadDns(present, here)),
     },
     {
       id: 'verify',

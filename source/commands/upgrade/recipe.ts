@@ -22,7 +22,7 @@ import { withSsh } from '../snapshot/recipe';
 import { keptFlags, mastersWell, removedApis, lostMasters, leftFix } from './check';
 import { upgradeStages } from '.';
 import { lostPlugins, ownFlags, ownSettings, masterNames } from './site-changes';
-import { haveNewAddons } from './steps/apply';
+import { haveNewAddons } from './steps/kubeadm-upgrade';
 import { drainArguments } from './steps/drain';
 import { FLAG_FILES, KEEP_PROGRAM, RESTORE_PROGRAM } from './steps/node';
 import { upgradedSettings, kubeletOf, nodesOf } from './target';

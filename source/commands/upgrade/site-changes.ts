@@ -111,11 +111,11 @@ const KINDS = ['daemonsets', 'deployments', 'statefulsets'] as const;
 
 interface Workload {
   readonly metadata: Metadata;
-  readonly spec?: { readonly template?: { readonly spec?: PodPlace } };
+  readonly spec?: { readonly template?: { readonly spec?: PodScheduling } };
 }
 
 /** What decides on which nodes a pod may run. */
-interface PodPlace {
+interface PodScheduling {
   readonly nodeSelector?: Readonly<Record<string, string>>;
   readonly affinity?: { readonly nodeAffinity?: object };
   readonly tolerations?: readonly { readonly key?: string }[];

@@ -1,6 +1,6 @@
 import type { HostReader } from '../../engine/host';
 import { LocalHost } from '../../hosts/local';
-import { loadSettings, type Told } from '../../inputs/load';
+import { loadSettings, type RawInputs } from '../../inputs/load';
 import type { Settings } from '../../inputs/settings';
 import type { Arguments } from '../../installer';
 import { neededImages } from '../../registry/needed';
@@ -10,7 +10,7 @@ import { outlookOf, type Outlook } from '../../versions/outlook';
 import { versionsAtSite } from '../install/checks/offer';
 import { EXIT } from '../run/headless';
 import { printResult, type ProcessContext, siteSettings } from '../run/process-context';
-import { withAnswers } from '../run/told';
+import { withAnswers } from '../run/raw-inputs';
 
 /** A version of the kubelet in the yum repositories. */
 interface OfferedVersion extends Outlook {
@@ -34,11 +34,11 @@ export async function versions(given: Arguments, context: ProcessContext): Promi
 /** Every version that yum offers, newest first, with its images in the registry. */
 export async function offeredVersions(
   host: HostReader,
-  { settings, told }: { readonly settings: Settings; readonly told: Told },
+  { settings, inputs }: { readonly settings: Settings; readonly inputs: RawInputs },
 ): Promise<readonly OfferedVersion[]> {
   const offered = await Promise.all(
     (await versionsAtSite(host, settings, { fresh: true })).map(async version => {
-      const loaded = await loadSettings(withAnswers(told, { KUBE_VERSION: version }), host);
+      const loaded = await loadSettings(withAnswers(inputs, { KUBE_VERSION: version }), host);
       if ('settings' in loaded) return { version, images: neededImages(loaded.settings) };
       const problem = loaded.problems
         .map(({ field, value, wrong }) => `${field} "${value}" ${wrong}`)

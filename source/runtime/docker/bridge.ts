@@ -1,7 +1,7 @@
 import type { HostReader } from '../../engine/host';
 import { list, object, parseObject, text } from '../../engine/json';
 import { readText } from '../../hosts/ask';
-import { aligned, networkText, parseNetwork } from '../../inputs/network';
+import { aligned, networkText, parseNetwork } from '../../inputs/ipv4';
 import { DAEMON_JSON, readDockerFlags, valuesOf } from './containers';
 
 /** Docker's own pools: 172.17 to 172.31, then 192.168 (libnetwork ipamutils, PredefinedBroadNetworks). */

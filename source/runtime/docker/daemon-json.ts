@@ -16,10 +16,10 @@ import {
   valuesOf,
 } from './containers';
 import { malformed } from './daemon-settings';
-import { signatureProblem } from './signatures';
+import { signatureProblem } from './image-signatures';
 
 /** Docker's current configuration, from files and flags. */
-interface Told {
+interface DaemonConfig {
   /** The text of daemon.json, '' if it does not exist. */
   readonly json: string;
   readonly exists: boolean;
@@ -39,7 +39,7 @@ export async function readConfiguration(
 ): Promise<Configured> {
   const flags = await readDockerFlags(host);
   const info = await readDockerInfo(host);
-  const told: Told = {
+  const inputs: DaemonConfig = {
     json: await readText(host, DAEMON_JSON),
     exists: (await host.stat(DAEMON_JSON)) !== undefined,
     flags,
@@ -47,8 +47,8 @@ export async function readConfiguration(
     insecure: info?.insecureRegistries ?? valuesOf(flags, 'insecure-registry'),
     selinux: (await host.stat('/sys/fs/selinux/enforce')) !== undefined,
   };
-  const problem = configurationProblem(registry, told) ?? (await signatureProblem(host, registry, told));
-  const content = daemonJson(registry, told);
+  const problem = configurationProblem(registry, inputs) ?? (await signatureProblem(host, registry, inputs));
+  const content = daemonJson(registry, inputs);
   // Unchanged.
   const mode = await fileMode(host, DAEMON_JSON);
   const options = await readText(host, OPTIONS_FILE);
@@ -56,7 +56,7 @@ export async function readConfiguration(
     problem: problem && { code: 'docker-configuration', ...problem },
     files: [
       ...(content === undefined ? [] : [{ path: DAEMON_JSON, content, mode }]),
-      ...(told.selinux && LABELS.test(options)
+      ...(inputs.selinux && LABELS.test(options)
         ? [
             {
               path: OPTIONS_FILE,
@@ -77,7 +77,7 @@ function isBlocked(flags: string, registry: string): boolean {
 }
 
 /** Why docker cannot start, or cannot be configured, in the current state. */
-function configurationProblem(registry: Registry, { json, flags, insecure, version }: Told) {
+function configurationProblem(registry: Registry, { json, flags, insecure, version }: DaemonConfig) {
   if (json.trim() !== '' && parseObject(json) === undefined) {
     return {
       message: `${DAEMON_JSON} is not a JSON object${jsonFault(json)}, so docker cannot start.`,
@@ -166,7 +166,7 @@ export function setTwice(json: string, flags: string): readonly string[] {
 }
 
 /** The desired file; unchanged if it needs no setting, undefined if it does not have to exist. */
-function daemonJson(registry: Registry, { json, exists, flags, insecure, selinux }: Told) {
+function daemonJson(registry: Registry, { json, exists, flags, insecure, selinux }: DaemonConfig) {
   const present = parseObject(json) ?? {};
   const added: Record<string, unknown> = {};
   const host = registryHost(registry);

@@ -1,5 +1,5 @@
 import { isObject, object, parseObject, text } from '../../engine/json';
-import { aligned, parseNetwork } from '../../inputs/network';
+import { aligned, parseNetwork } from '../../inputs/ipv4';
 import { compareVersions } from '../../versions/table';
 import { valuesOf } from './containers';
 

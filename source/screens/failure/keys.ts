@@ -1,4 +1,4 @@
-import { anywhere } from '../content';
+import { anywhere } from '../scroll';
 import { bundled, openOther, starting, toPlan } from '../flow';
 import type { KeyHint } from '../frame/rows';
 import { detached } from '../run/keys';

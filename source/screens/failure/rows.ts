@@ -49,7 +49,7 @@ export function changedLines(changed: readonly ChangeSummary[], room: number): r
 }
 
 /** The rollback of a failed step, and the part of it that did not succeed. */
-function withdrawnRows(failures: readonly RunFailure[], room: number): readonly Row[] {
+function rollbackRows(failures: readonly RunFailure[], room: number): readonly Row[] {
   const lines = (changes: readonly ChangeSummary[]) =>
     changes.map(change => shorten(changeText(change), room));
   const all = failures.flatMap(({ rollback }) => rollback ?? []);
@@ -112,7 +112,7 @@ export function failureRows(run: RunState, columns: number, goOn: GoOn = 'again'
       also.flatMap(line => wrap(line, room)),
     ),
     ...labelled('Changed', changedLines(run.changed, room)),
-    ...withdrawnRows(run.failures, room),
+    ...rollbackRows(run.failures, room),
     ...labelled('Continue', wrap(GO_ON[goOn], room)),
     ...(run.log === '' ? [] : labelled('Log', [run.log])),
   ];

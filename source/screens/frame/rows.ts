@@ -119,7 +119,7 @@ export function clock(ms: number): string {
 }
 
 /** "4 s", "2 min 5 s", "10 min": for sentences. */
-export function spoken(ms: number): string {
+export function durationText(ms: number): string {
   const seconds = Math.floor(ms / 1000);
   if (seconds < 120) return `${seconds} s`;
   const rest = seconds % 60;

@@ -1,11 +1,11 @@
-import { scrolled } from '../content';
+import { scrolled } from '../scroll';
 import { bundled } from '../flow';
 import type { KeyHint } from '../frame/rows';
 import type { Action, Next, ScreensState } from '../state';
 import type { Key } from '../terminal/keys';
 
 /** The pause between two automatic checks: one check asks every host, and takes seconds. */
-const AGAIN_MS = 30_000;
+const RECHECK_MS = 30_000;
 
 /** Starts a check of the whole cluster, unless one is running. */
 export function checkHealth(state: ScreensState): Next {
@@ -16,10 +16,10 @@ export function checkHealth(state: ScreensState): Next {
 
 /** Called every second: checks a master's cluster as long as its state is on the screen. */
 export function healthTicked(state: ScreensState): Next {
-  const { screen, standing, offers, health, now } = state;
-  const shown = screen.kind === 'health' || (screen.kind === 'menu' && standing?.kind === 'master');
-  const due = health?.at === undefined || now - health.at >= AGAIN_MS;
-  const ours = standing?.other === undefined && standing?.underWay !== true;
+  const { screen, hostState, offers, health, now } = state;
+  const shown = screen.kind === 'health' || (screen.kind === 'menu' && hostState?.kind === 'master');
+  const due = health?.at === undefined || now - health.at >= RECHECK_MS;
+  const ours = hostState?.other === undefined && hostState?.underWay !== true;
   return shown && ours && due && offers.includes('doctor') ? checkHealth(state) : [state];
 }
 

@@ -47,7 +47,7 @@ function recoveryTitle({ examination }: ScreensState): string {
 }
 
 function reasonOf(state: ScreensState, id: EntryId): string | undefined {
-  const { kind, other, undoable, underWay } = state.standing ?? {};
+  const { kind, other, undoable, underWay } = state.hostState ?? {};
   const none = state.examination?.none === true;
   switch (id) {
     case 'install':
@@ -85,7 +85,7 @@ function reasonOf(state: ScreensState, id: EntryId): string | undefined {
 }
 
 function titleOf(state: ScreensState, id: EntryId): string {
-  const kind = state.standing?.kind;
+  const kind = state.hostState?.kind;
   switch (id) {
     case 'recovery':
       return recoveryTitle(state);
@@ -106,10 +106,10 @@ function titleOf(state: ScreensState, id: EntryId): string {
 
 /** The entries of the first page, the most urgent first. */
 function firstPage(state: ScreensState): readonly EntryId[] {
-  const { offers, standing } = state;
+  const { offers, hostState } = state;
   const has = (offer: Offer) => offers.includes(offer);
   const recovery: readonly EntryId[] = has('readd-member') ? ['recovery'] : [];
-  const isMaster = standing?.kind === 'master' && standing.other === undefined;
+  const isMaster = hostState?.kind === 'master' && hostState.other === undefined;
   const others = offers.flatMap(offer =>
     offer === 'attach' ||
     offer === 'doctor' ||
@@ -121,7 +121,7 @@ function firstPage(state: ScreensState): readonly EntryId[] {
   );
   const health: readonly EntryId[] = has('doctor') && isMaster ? ['doctor'] : [];
   return [
-    ...(has('attach') && standing?.underWay === true ? (['attach'] as const) : []),
+    ...(has('attach') && hostState?.underWay === true ? (['attach'] as const) : []),
     // Whether a member is known to be lost, so that the repair comes first.
     ...(state.examination?.found !== undefined && state.examination.found.verdict !== 'whole'
       ? [...recovery, ...health, 'install' as const]

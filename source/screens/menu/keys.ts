@@ -2,7 +2,7 @@ import { bundled, openOther } from '../flow';
 import type { KeyHint } from '../frame/rows';
 import { textField } from '../frame/text-field';
 import { pressedList } from '../list/list';
-import { lookAgain } from '../recovery/examination';
+import { recheck } from '../recovery/refresh';
 import type { Next, ScreenOf, ScreensState } from '../state';
 import type { Key } from '../terminal/keys';
 import { entries, LETTERS, markedEntry, type Entry } from './entries';
@@ -92,7 +92,7 @@ export function pressedMenu(state: ScreensState, menu: Menu, key: Key): Next {
     case 'q':
       return [state, { kind: 'exit', code: 0 }];
     case 'r':
-      return lookAgain(state);
+      return recheck(state);
     case '?':
       return [{ ...state, overlay: { kind: 'help' } }];
     default:

@@ -1,4 +1,4 @@
-import { scrolled } from '../content';
+import { scrolled } from '../scroll';
 import type { KeyHint } from '../frame/rows';
 import type { Listed } from '../offers';
 import type { Action, Next, ScreenOf, ScreensState } from '../state';

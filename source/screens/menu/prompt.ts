@@ -33,7 +33,7 @@ export function pressedPrompt(state: ScreensState, prompt: Prompt, key: Key): Ne
     const answers = vip === undefined ? {} : { answers: { vip: vip.value } };
     const changes = { command: isList ? id : 'upgrade', words, ...answers } as const;
     const [opening, ...effects] = openOther(state, changes, 'check');
-    return [{ ...opening, screen: { kind: 'loading', onward: 'check', prompt } }, ...effects];
+    return [{ ...opening, screen: { kind: 'loading', nextAction: 'check', prompt } }, ...effects];
   }
   if (vip !== undefined) return [prompting(state, { ...prompt, vip: typed(vip, key) ?? vip })];
   return [prompting(state, { ...prompt, field: typed(field, isList && key === ' ' ? ',' : key) ?? field })];

@@ -6,7 +6,7 @@ import {
   memberText,
 } from '../../cluster/diagnosis';
 import { summaryRow, urgentRows } from '../health/rows';
-import { labelledRows, type Row, count, spoken } from '../frame/rows';
+import { labelledRows, type Row, count, durationText } from '../frame/rows';
 import { MARK } from '../list/list';
 import type { ListSheet } from '../list/sheet';
 import { ageText } from '../recovery/rows';
@@ -15,13 +15,13 @@ import { cut, wrap, wrapError } from '../terminal/width';
 import { entries, LETTERS, markedEntry, type Entry } from './entries';
 import { MENU_KEYS } from './keys';
 import { promptRows } from './prompt';
-import type { Standing } from '../offers';
+import type { HostState } from '../offers';
 
 const LABEL = 12;
 /** The number of lines for etcd's problems. */
 const ILL_LINES = 3;
 
-function kindText({ kind, other }: Standing, found: Diagnosis | undefined): string {
+function kindText({ kind, other }: HostState, found: Diagnosis | undefined): string {
   if (other !== undefined) return other;
   switch (kind) {
     case 'nothing':
@@ -39,11 +39,11 @@ function kindText({ kind, other }: Standing, found: Diagnosis | undefined): stri
   }
 }
 
-function hostRows({ standing, examination }: ScreensState, columns: number): readonly Row[] {
-  if (standing === undefined) return [];
-  const { host, underWay } = standing;
+function hostRows({ hostState, examination }: ScreensState, columns: number): readonly Row[] {
+  if (hostState === undefined) return [];
+  const { host, underWay } = hostState;
   const run = underWay ? '; a run is in progress' : '';
-  const text = `${host}: ${kindText(standing, examination?.found)}${run}`;
+  const text = `${host}: ${kindText(hostState, examination?.found)}${run}`;
   return labelledRows('This host', wrapError(text, columns - LABEL - 1, 3), LABEL);
 }
 
@@ -58,15 +58,15 @@ function illText(found: Diagnosis, fits: (text: string) => boolean): string {
   return [said(memberText), said(({ condition }) => CONDITION_WORDS[condition])].find(fits) ?? found.summary;
 }
 
-function etcdRows({ standing, examination, now }: ScreensState, columns: number): readonly Row[] {
+function etcdRows({ hostState, examination, now }: ScreensState, columns: number): readonly Row[] {
   const { found, asking, failed, none } = examination ?? {};
-  if (none === true || standing?.kind !== 'master' || standing.other !== undefined) return [];
+  if (none === true || hostState?.kind !== 'master' || hostState.other !== undefined) return [];
   const room = columns - LABEL - 1;
   const row = (text: string, lines: number, tone?: 'good' | 'bad' | 'warning') =>
     labelledRows('etcd', wrapError(text, room, lines), LABEL, tone);
   if (failed !== undefined) return row(`▲ not known: ${failed}`, 2, 'warning');
   if (found === undefined) {
-    const since = asking === undefined ? '' : `, for ${spoken(Math.max(0, now - asking))}`;
+    const since = asking === undefined ? '' : `, for ${durationText(Math.max(0, now - asking))}`;
     return row(`● checking its members${since}`, 1);
   }
   if (found.verdict === 'whole')

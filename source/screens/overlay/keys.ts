@@ -1,4 +1,4 @@
-import { content, scrolledTop } from '../content';
+import { content, scrolledTop } from '../scroll';
 import { detached, stopped, stoppedAtOnce } from '../run/keys';
 import { bodyRows, uncovered, type Next, type Overlay, type ScreensState } from '../state';
 import type { Key } from '../terminal/keys';

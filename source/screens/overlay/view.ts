@@ -1,4 +1,4 @@
-import { content } from '../content';
+import { content } from '../scroll';
 import { plain, type Row, scrollKeys, type Sheet } from '../frame/rows';
 import { listSheet } from '../list/sheet';
 import { REPLAY_HELP } from '../replay/playback';

@@ -3,13 +3,13 @@ import { planText } from '../../renderers/texts';
 import { answered } from '../failure/keys';
 import { back, goOn, starting, toPlan } from '../flow';
 import type { KeyHint } from '../frame/rows';
-import { restoreScreen } from '../recovery/examination';
+import { restoreScreen } from '../recovery/refresh';
 import { bodyRows, failureAsked, type Next, type ScreenOf, type ScreensState, type Shown } from '../state';
 import type { Key } from '../terminal/keys';
 import { pressed, type PlanState } from './tree';
 
 export function pressedPlan(state: ScreensState, screen: ScreenOf<'plan'>, key: Key): Next {
-  const { plan, onward, at } = screen;
+  const { plan, nextAction, at } = screen;
   switch (key) {
     case 'b':
     case 'escape':
@@ -18,7 +18,7 @@ export function pressedPlan(state: ScreensState, screen: ScreenOf<'plan'>, key: 
       if (failureAsked(state)) return left(state, screen);
       return [state, { kind: 'exit', code: state.phase === 'not-begun' ? 130 : 1 }];
     case 'r':
-      if (plan !== undefined && 'failed' in plan) return toPlan(state, onward, at);
+      if (plan !== undefined && 'failed' in plan) return toPlan(state, nextAction, at);
       break;
     default:
   }
@@ -44,9 +44,9 @@ function pressedTree(state: ScreensState, screen: ScreenOf<'plan'>, plan: PlanSt
 }
 
 /** Without questions, the previous screen is the report of the checks. A plan to start again from a step was opened on the failure screen. */
-function left(state: ScreensState, { onward, at }: ScreenOf<'plan'>): Next {
-  if (!failureAsked(state) && onward === 'check' && at === undefined) {
-    return [{ ...state, screen: { kind: 'preflight', top: 0, onward } }];
+function left(state: ScreensState, { nextAction, at }: ScreenOf<'plan'>): Next {
+  if (!failureAsked(state) && nextAction === 'check' && at === undefined) {
+    return [{ ...state, screen: { kind: 'preflight', top: 0, nextAction } }];
   }
   const earlier = back(state);
   return failureAsked(state) || (at !== undefined && earlier[0] === state)
@@ -55,8 +55,8 @@ function left(state: ScreensState, { onward, at }: ScreenOf<'plan'>): Next {
 }
 
 /** The user has confirmed the plan. A plan from before the checks is created again after them; if data may be lost, a single key is not enough. */
-function agreed(state: ScreensState, { onward }: ScreenOf<'plan'>, { plan: { notes } }: PlanState): Next {
-  if (onward !== 'plan')
+function agreed(state: ScreensState, { nextAction }: ScreenOf<'plan'>, { plan: { notes } }: PlanState): Next {
+  if (nextAction !== 'plan')
     return starting({ ...without(state, 'notes'), ...(notes === undefined ? {} : { notes }) });
   const { aim, examination } = state;
   const found = examination?.found;
@@ -86,7 +86,7 @@ const KEYS: readonly KeyHint[] = [
 
 /** If data may be lost, the user types the cluster's name first. */
 function keyOf({ state: { command, aim }, screen }: Shown<'plan'>, hint: KeyHint): readonly KeyHint[] {
-  const restores = screen.onward === 'plan' && aim !== undefined && 'restored' in aim;
+  const restores = screen.nextAction === 'plan' && aim !== undefined && 'restored' in aim;
   return hint[0] === 'y' && command !== 'install' && restores ? [['y', 'type the name']] : [hint];
 }
 

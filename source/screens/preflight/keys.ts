@@ -1,5 +1,5 @@
 import { EMPTY_RUN } from '../../engine/view/run-types';
-import { anywhere } from '../content';
+import { anywhere } from '../scroll';
 import { back, before, toPlan } from '../flow';
 import type { KeyHint } from '../frame/rows';
 import type { Next, ScreenOf, ScreensState } from '../state';
@@ -24,7 +24,7 @@ export function pressedPreflight(state: ScreensState, screen: ScreenOf<'prefligh
             { kind: 'preflight', settings },
           ];
     case 'enter':
-      return result?.fatal === 0 ? toPlan(state, screen.onward) : [state];
+      return result?.fatal === 0 ? toPlan(state, screen.nextAction) : [state];
     default:
       return [key === 'l' ? state : anywhere(state, key)];
   }

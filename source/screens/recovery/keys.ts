@@ -1,7 +1,7 @@
 import type { Diagnosis } from '../../cluster/diagnosis';
-import { scrolled } from '../content';
+import { scrolled } from '../scroll';
 import type { Key } from '../terminal/keys';
-import { lookAgain, saying } from './examination';
+import { recheck, saying } from './refresh';
 import { bundled, goOn, openOther } from '../flow';
 import type { KeyHint } from '../frame/rows';
 import type { Next, ScreensState } from '../state';
@@ -21,11 +21,11 @@ const WHY_NOT: Readonly<Record<Exclude<Diagnosis['verdict'], 'readd' | 'give-up'
 };
 
 /** An installer for a restore, which may lose data, is not used for anything else. */
-function putBack(state: ScreensState, { readd }: Diagnosis, onward: 'run' | 'plan'): Next {
+function putBack(state: ScreensState, { readd }: Diagnosis, nextAction: 'run' | 'plan'): Next {
   const agreed: ScreensState = { ...saying(state, undefined), aim: { putBack: readd } };
   return state.aim !== undefined && 'restored' in state.aim
-    ? openOther(agreed, { command: 'readd-member' }, onward)
-    : goOn(agreed, onward);
+    ? openOther(agreed, { command: 'readd-member' }, nextAction)
+    : goOn(agreed, nextAction);
 }
 
 function done(state: ScreensState): Next {
@@ -51,12 +51,12 @@ function commands(state: ScreensState): Next {
 export function shared(state: ScreensState, key: Key): Next {
   switch (key) {
     case 'r':
-      return lookAgain(saying(state, undefined));
+      return recheck(saying(state, undefined));
     case 's':
       return bundled(state);
     case 'b':
     case 'escape':
-      return state.standing === undefined ? [state] : [{ ...state, screen: { kind: 'menu' } }];
+      return state.hostState === undefined ? [state] : [{ ...state, screen: { kind: 'menu' } }];
     case 'q':
       return left(state);
     case '?':
@@ -78,7 +78,7 @@ export function pressedRecovery(state: ScreensState, key: Key): Next {
 }
 
 /** The keys in the footer: those with an effect come first. */
-export function recoveryKeys({ examination, offers, standing }: ScreensState): readonly KeyHint[] {
+export function recoveryKeys({ examination, offers, hostState }: ScreensState): readonly KeyHint[] {
   const may = ['readd', 'give-up'].includes(examination?.found?.verdict ?? '');
   return [
     ...(may
@@ -88,7 +88,7 @@ export function recoveryKeys({ examination, offers, standing }: ScreensState): r
         ] as const)
       : []),
     ['r', 'check again'],
-    ...(standing === undefined ? [] : [['b', 'menu'] as const]),
+    ...(hostState === undefined ? [] : [['b', 'menu'] as const]),
     ['q', examination?.found?.verdict === 'whole' ? 'quit' : 'leave unchanged'],
     ...(offers.includes('support-bundle') ? [['s', 'support bundle'] as const] : []),
   ];

@@ -6,7 +6,7 @@ import {
   VERDICT_WORDS,
 } from '../../cluster/diagnosis';
 import { listed } from '../../engine/words';
-import { plain, type Row, type Span, labelledRows, type Tone, spoken } from '../frame/rows';
+import { plain, type Row, type Span, labelledRows, type Tone, durationText } from '../frame/rows';
 import { ROLE_SIGNS } from '../run/rows';
 import type { Examination, ScreensState } from '../state';
 import { cut, fit, textWidth, wrapError, wrap } from '../terminal/width';
@@ -110,8 +110,8 @@ export function verdictRows({ verdict, readd }: Diagnosis, columns: number): rea
 export function ageText(now: number, { asking, at }: Pick<Examination, 'asking' | 'at'> = {}): string {
   if (at === undefined) return '';
   return asking !== undefined
-    ? `checking again, ${spoken(Math.max(0, now - asking))}`
-    : `checked ${spoken(Math.max(0, now - at))} ago`;
+    ? `checking again, ${durationText(Math.max(0, now - asking))}`
+    : `checked ${durationText(Math.max(0, now - at))} ago`;
 }
 
 /** What is being checked if there is no result yet, or why there is none. */
@@ -123,7 +123,7 @@ function unknownRows({ asking, none, failed }: Examination, now: number, columns
     return wrap(text, room).map(line => [{ text: ` ${line}`, tone: 'warning' }]);
   }
   if (failed !== undefined) return [];
-  const since = asking === undefined ? '' : `, for ${spoken(Math.max(0, now - asking))}`;
+  const since = asking === undefined ? '' : `, for ${durationText(Math.max(0, now - asking))}`;
   const what =
     'The installer asks each member at its own address for its state and its member list, and the apiserver here for the nodes and their addresses. It waits a few seconds for members that do not answer. Nothing is changed.';
   return [

@@ -137,7 +137,7 @@ function screenOf(run: RunState): Screen {
   if (run.end?.outcome === 'succeeded') return { kind: 'summary', top: 0 };
   if (run.end?.outcome === 'failed') return { kind: 'failure', top: 0 };
   return run.startedAt === undefined && run.checks.length > 0
-    ? { kind: 'preflight', top: 0, onward: 'check' }
+    ? { kind: 'preflight', top: 0, nextAction: 'check' }
     : RUN_SCREEN;
 }
 

@@ -1,6 +1,6 @@
 import type { Diagnosis, RestoreSource } from '../../cluster/diagnosis';
 import { without } from '../../engine/view/run-types';
-import { scrolled } from '../content';
+import { scrolled } from '../scroll';
 import { openOther } from '../flow';
 import type { KeyHint } from '../frame/rows';
 import { textField, typed } from '../frame/text-field';
@@ -81,7 +81,7 @@ export function pressedRestore(state: ScreensState, screen: Restore, key: Key): 
 
 /** The keys in the footer: enter starts the restore only with the right name. */
 export function restoreKeys(state: ScreensState, { choice }: ScreenOf<'restore'>): readonly KeyHint[] {
-  const { examination, standing } = state;
+  const { examination, hostState } = state;
   if (choice?.typing === true) {
     const armed = choice.name.value === examination?.found?.cluster;
     return [
@@ -101,6 +101,6 @@ export function restoreKeys(state: ScreensState, { choice }: ScreenOf<'restore'>
     ...(examination?.found?.mayGiveUp === true ? [['g', 'abort the restore'] as const] : []),
     ['q', 'leave unchanged'],
     ['r', 'check again'],
-    ...(standing === undefined ? [] : [['b', 'menu'] as const]),
+    ...(hostState === undefined ? [] : [['b', 'menu'] as const]),
   ];
 }

@@ -1,7 +1,7 @@
 import { awaitedMasters } from '../../engine/view/run';
 import { without } from '../../engine/view/run-types';
 import { currentStage } from '../../engine/view/stage';
-import { anywhere } from '../content';
+import { anywhere } from '../scroll';
 import { type KeyHint, plain, type Row } from '../frame/rows';
 import { movedMark } from '../list/list';
 import { type Next, type ScreenOf, type ScreensState, type Shown, uncovered } from '../state';

@@ -3,7 +3,7 @@ import { awaitedMasters, masterSteps, stepOf } from '../../engine/view/run';
 import type { StageState, StepState, RunState, Wait } from '../../engine/view/run-types';
 import { changeText, currentStep, stepTitle, waits } from '../../engine/view/stage';
 import { listed } from '../../engine/words';
-import { plain, type Row, clock, count, spoken } from '../frame/rows';
+import { plain, type Row, clock, count, durationText } from '../frame/rows';
 import type { ScreensState } from '../state';
 import { shorten, textWidth, wrap, wrapShort, wrapError } from '../terminal/width';
 
@@ -88,7 +88,7 @@ function busyText({ run, now }: ScreensState, but: readonly string[]): string {
   );
   const looking = run.checks.filter(({ findings }) => findings === undefined);
   if (running.length > 0) {
-    return `Now: ${running.map(step => `${stepTitle(step)}, ${spoken(Math.max(0, now - (step.startedAt ?? now)))}`).join(' · ')}`;
+    return `Now: ${running.map(step => `${stepTitle(step)}, ${durationText(Math.max(0, now - (step.startedAt ?? now)))}`).join(' · ')}`;
   }
   if (but.length > 0) return '';
   return looking.length > 0 ? `Checking: ${looking.map(({ title }) => title).join(' · ')}` : 'Preparing …';
@@ -101,7 +101,7 @@ const MACHINES_MS = 600_000;
 function awaitedRow(what: string, { since, timeoutMs }: Wait, now: number, room: number): Row {
   const ms = Math.max(0, now - since);
   const late = ms > USUAL_MS && timeoutMs <= MACHINES_MS ? ': longer than usual' : '';
-  const times = `, ${spoken(ms)} of at most ${spoken(timeoutMs)}${late}`;
+  const times = `, ${durationText(ms)} of at most ${durationText(timeoutMs)}${late}`;
   return plain(` ${shorten(what, room - times.length)}${times}`);
 }
 

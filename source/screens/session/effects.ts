@@ -154,8 +154,8 @@ async function beyond(
       return;
     }
     case 'stand': {
-      const standing = await offers?.standing();
-      if (standing !== undefined) session.dispatch({ type: 'stands', standing });
+      const hostState = await offers?.hostState();
+      if (hostState !== undefined) session.dispatch({ type: 'stands', hostState });
       return;
     }
     case 'support-bundle': {

@@ -2,7 +2,7 @@ import type { Event, Question } from '../../engine/event';
 import type { Installer, RunOptions } from '../../installer';
 import { openedWith } from '../flow';
 import { offered, type Offers, type Opening } from '../offers';
-import { looks } from '../recovery/examination';
+import { looks } from '../recovery/refresh';
 import { attachedState, openingState, type Action, type Effect, type ScreensState } from '../state';
 import type { Size } from '../terminal/painter';
 import { update } from '../update';

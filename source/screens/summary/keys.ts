@@ -1,6 +1,6 @@
-import { anywhere } from '../content';
+import { anywhere } from '../scroll';
 import type { KeyHint } from '../frame/rows';
-import { lookAgain } from '../recovery/examination';
+import { recheck } from '../recovery/refresh';
 import { commandOf, type Next, type ScreensState } from '../state';
 import type { Key } from '../terminal/keys';
 
@@ -15,10 +15,10 @@ export function pressedSummary(state: ScreensState, key: Key): Next {
         : [anywhere(state, key)];
     case 'r':
       return commandOf(state) === 'readd-member' && state.attached !== true
-        ? lookAgain({ ...state, screen: { kind: 'recovery', top: 0 } })
+        ? recheck({ ...state, screen: { kind: 'recovery', top: 0 } })
         : [state];
     case 'b':
-      return state.standing === undefined ? [state] : lookAgain({ ...state, screen: { kind: 'menu' } });
+      return state.hostState === undefined ? [state] : recheck({ ...state, screen: { kind: 'menu' } });
     default:
       return [anywhere(state, key)];
   }
@@ -31,7 +31,7 @@ export function summaryKeys(state: ScreensState): readonly KeyHint[] {
     ['q', 'quit'],
     ...(command === 'install' ? [['c', 'certificates and notes'] as const] : []),
     ...(again ? [['r', 'show the members'] as const] : []),
-    ...(state.standing === undefined ? [] : [['b', 'menu'] as const]),
+    ...(state.hostState === undefined ? [] : [['b', 'menu'] as const]),
     ['l', 'log'],
   ];
 }

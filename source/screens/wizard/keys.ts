@@ -1,6 +1,6 @@
 import { EMPTY_RUN } from '../../engine/view/run-types';
 import type { KeyHint } from '../frame/rows';
-import { lookAgain } from '../recovery/examination';
+import { recheck } from '../recovery/refresh';
 import type { Action, Effect, Next, ScreensState } from '../state';
 import type { Key } from '../terminal/keys';
 import {
@@ -17,8 +17,8 @@ import {
 /** The keys of the questions: `back` on the first one returns to the menu, if that was the first screen. */
 export function pressedWizard(state: ScreensState, key: Key): Next {
   const first = state.wizard.field === FIELDS[0];
-  if (first && key === 'escape' && state.standing !== undefined) {
-    return lookAgain({ ...state, screen: { kind: 'menu' } });
+  if (first && key === 'escape' && state.hostState !== undefined) {
+    return recheck({ ...state, screen: { kind: 'menu' } });
   }
   return withWizard(state, pressed(state.wizard, key));
 }
@@ -68,20 +68,20 @@ export function withWizard(state: ScreensState, changed: WizardState): Next {
       ...next,
       wizard: { ...next.wizard, leaving: false },
       settings,
-      screen: { kind: 'preflight', top: 0, onward: 'wizard' },
+      screen: { kind: 'preflight', top: 0, nextAction: 'wizard' },
       run: EMPTY_RUN,
     },
     { kind: 'preflight', settings },
   ];
 }
 
-export function wizardKeys({ wizard, phase, standing }: ScreensState): readonly KeyHint[] {
+export function wizardKeys({ wizard, phase, hostState }: ScreensState): readonly KeyHint[] {
   const last = wizard.field === 'masters';
   const choosing = wizard.field === 'KUBE_VERSION' && versionChoices(wizard).length > 0;
   return [
     ...(choosing ? [['↑↓', 'choose'] as const] : []),
     ['enter', last ? 'check this host' : 'next'],
-    ...(wizard.field === 'KUBE_VERSION' && standing === undefined ? [] : [['esc', 'back'] as const]),
+    ...(wizard.field === 'KUBE_VERSION' && hostState === undefined ? [] : [['esc', 'back'] as const]),
     ['Ctrl-C', phase === 'not-begun' ? 'quit, change nothing' : 'quit'],
   ];
 }

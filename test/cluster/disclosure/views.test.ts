@@ -10,7 +10,7 @@ import {
   variablesView,
   yamlView,
 } from '../../../source/cluster/disclosure/files';
-import { shownText } from '../../../source/cluster/disclosure/words';
+import { shownText } from '../../../source/cluster/disclosure/allowlist';
 
 /** Each in a form that no program's documentation calls a secret's: only by being unknown are they kept back. */
 const canary = (at: number): string => `Cn${at}q-Zx81`;

@@ -10,7 +10,7 @@ import { mastersObjects } from '../../../source/kubernetes/master-objects';
 import { tillerObjects } from '../../../source/kubernetes/tiller';
 import { toYaml } from '../../../source/kubernetes/yaml';
 import { parseImage } from '../../../source/inputs/images';
-import { KUBE_IMAGES } from '../../../source/inputs/table';
+import { KUBE_IMAGES } from '../../../source/inputs/variables';
 import { neededImages, usedImages } from '../../../source/registry/needed';
 import { publicImage } from '../../../source/registry/public';
 import { factsFor, MINORS } from '../../../source/versions/table';

@@ -4,7 +4,7 @@ import { Schedule } from '../../../source/engine/schedule';
 import type { Stage, Step } from '../../../source/engine/step';
 import { ThreeMastersHost } from './three-masters-host';
 import type { ClusterHost } from './cluster-host';
-import { isMet } from '../../../source/engine/ask';
+import { isMet } from '../../../source/engine/condition';
 
 /** Of the steps that may begin, the one that is done next. */
 export type Choose = (ready: readonly Step[]) => Step;

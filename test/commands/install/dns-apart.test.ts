@@ -1,5 +1,5 @@
 import { beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import { dnsApart } from '../../../source/commands/install/steps/dns';
+import { spreadDns } from '../../../source/commands/install/steps/dns';
 import { notes } from '../../../source/commands/install/summary';
 import type { Change } from '../../../source/engine/change';
 import type { Step } from '../../../source/engine/step';
@@ -28,8 +28,8 @@ beforeEach(() => {
   host.state.apiserver = true;
   for (const [path, object] of initObjects) host.state.objects.set(path, object);
   host.state.objects.set(PATHS.proxy.replace('kube-proxy', 'kube-flannel-ds'), { kind: 'DaemonSet' });
-  alone = dnsApart(single, MASTER);
-  several = dnsApart(three, MASTER);
+  alone = spreadDns(single, MASTER);
+  several = spreadDns(three, MASTER);
 });
 
 const joins = (name: string): void => {

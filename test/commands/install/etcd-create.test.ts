@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, readdirSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { departureOf, readPlace } from '../../../source/cluster/place';
+import { departureOf, readMembership } from '../../../source/cluster/membership';
 import { stages } from '../../../source/commands/install';
 import { leftovers } from '../../../source/commands/install/checks/leftovers';
 import { etcdCreate } from '../../../source/commands/install/steps/etcd-create';
@@ -41,7 +41,7 @@ it('an installation that was cut off while etcd began is continued, or reset wit
       },
     );
     const [finding] = await leftovers(settings, 'install').run(host);
-    expect([at, finding?.level, departureOf(await readPlace(host)).kind]).toEqual([at, 'ok', 'free']);
+    expect([at, finding?.level, departureOf(await readMembership(host)).kind]).toEqual([at, 'ok', 'free']);
   }
   expect(done).toBeGreaterThan(10);
 });

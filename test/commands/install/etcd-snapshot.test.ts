@@ -1,6 +1,6 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { memberAdditionSteps } from '../../../source/commands/install/steps/etcd-add';
-import { begunMark, saveBefore } from '../../../source/commands/install/steps/etcd-snapshot';
+import { startMark, saveBefore } from '../../../source/commands/install/steps/etcd-snapshot';
 import { UNDO } from '../../../source/hosts/paths';
 import type { Settings } from '../../../source/inputs/settings';
 import { settings as settingsOf } from '../../inputs/told';
@@ -53,7 +53,7 @@ describe('a snapshot', () => {
         who === 'an installation' && added ? added : saveBefore(MASTER, 'save', 'before-x', 600_000);
       await apply([save], host);
       const saved = names(host);
-      const { path, text } = begunMark((saved[0] ?? '').replace(/\.db$/, ''));
+      const { path, text } = startMark((saved[0] ?? '').replace(/\.db$/, ''));
       await apply([save], host.put(path, text));
       expect(names(host)).toEqual(saved);
     },

@@ -4,7 +4,7 @@ import { etcd, etcdFinal } from '../../../source/commands/install/steps/etcd';
 import { etcdCreate } from '../../../source/commands/install/steps/etcd-create';
 import { etcdctl } from '../../../source/commands/install/steps/etcdctl';
 import { verifyEtcd } from '../../../source/commands/install/steps/verify-etcd';
-import { isMet } from '../../../source/engine/ask';
+import { isMet } from '../../../source/engine/condition';
 import { Failure } from '../../../source/engine/failure';
 import type { Step } from '../../../source/engine/step';
 import type { Settings } from '../../../source/inputs/settings';

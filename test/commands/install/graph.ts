@@ -1,5 +1,5 @@
 import { OWN } from '../../../source/cluster/diagnosis';
-import { readPlace } from '../../../source/cluster/place';
+import { readMembership } from '../../../source/cluster/membership';
 import { stages, prepareStages, joinStages } from '../../../source/commands/install';
 import { readdStages } from '../../../source/commands/readd';
 import { resetStages } from '../../../source/commands/reset';
@@ -78,7 +78,7 @@ export async function graphs(): Promise<ReadonlyMap<string, readonly Stage[]>> {
 async function reset(masters: 1 | 3): Promise<readonly Stage[]> {
   const host = new ResetHost(masters);
   const keeping = await findKeeping(host, RESET, { now: new Date(0), keeps: true });
-  return resetStages(await settingsOf({}), await readPlace(host), keeping);
+  return resetStages(await settingsOf({}), await readMembership(host), keeping);
 }
 
 /**

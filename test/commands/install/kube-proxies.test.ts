@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { isNamed, kubeProxies } from '../../../source/commands/install/steps/network';
+import { isNamed, kubeProxies } from '../../../source/commands/install/steps/pod-network';
 import type { HttpOutcome } from '../../../source/engine/host';
 import { FakeHost } from '../../support/fake-host';
 import { MASTER } from './cluster-host';

@@ -3,7 +3,7 @@ import { beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { masterCertificates } from '../../../source/commands/install/steps/cluster-certificates';
 import { masterFiles } from '../../../source/commands/install/steps/master-files';
 import { storeMasters } from '../../../source/commands/install/steps/store-masters';
-import { unmetOf } from '../../../source/engine/ask';
+import { unmetOf } from '../../../source/engine/condition';
 import type { Step } from '../../../source/engine/step';
 import type { Settings } from '../../../source/inputs/settings';
 import type { KubeObject } from '../../../source/kubernetes/objects';

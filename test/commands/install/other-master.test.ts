@@ -3,7 +3,7 @@ import { masterCertificates } from '../../../source/commands/install/steps/clust
 import { masterFiles } from '../../../source/commands/install/steps/master-files';
 import { otherMaster } from '../../../source/commands/install/steps/other-masters';
 import { storeMasters } from '../../../source/commands/install/steps/store-masters';
-import { isMet } from '../../../source/engine/ask';
+import { isMet } from '../../../source/engine/condition';
 import type { Change } from '../../../source/engine/change';
 import { Failure, type FailureReport } from '../../../source/engine/failure';
 import type { Step } from '../../../source/engine/step';

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { kubeletAlone } from '../../../source/commands/install/steps/etcd';
 import { Secret } from '../../../source/engine/secret';
-import { tenthAddress } from '../../../source/inputs/network';
+import { tenthAddress } from '../../../source/inputs/ipv4';
 import type { Settings } from '../../../source/inputs/settings';
 import { dnsJobObjects, ROOM_TO_COME } from '../../../source/kubernetes/dns-job';
 import { etcdManifests, firstEtcdManifest } from '../../../source/kubernetes/etcd-manifests';

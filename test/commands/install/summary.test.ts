@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { vipHolder } from '../../../source/cluster/place';
+import { vipHolder } from '../../../source/cluster/membership';
 import { notes, planNotes, summarize } from '../../../source/commands/install/summary';
 import { findMaster } from '../../../source/inputs/own-address';
 import { makeCertificate } from '../../../source/pki/make';

@@ -1,6 +1,6 @@
 import { beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { stages } from '../../../source/commands/install';
-import { flannel } from '../../../source/commands/install/steps/network';
+import { flannel } from '../../../source/commands/install/steps/pod-network';
 import { verifyCluster } from '../../../source/commands/install/steps/verify-cluster';
 import type { Step } from '../../../source/engine/step';
 import type { Settings } from '../../../source/inputs/settings';

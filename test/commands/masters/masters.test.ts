@@ -6,7 +6,7 @@ import { readdRecipe } from '../../../source/commands/readd/work';
 import { rotateRecipe } from '../../../source/commands/rotate/work';
 import type { Step } from '../../../source/engine/step';
 import type { Arguments, Recipe } from '../../../source/installer';
-import { NOTHING_TOLD } from '../../../source/inputs/load';
+import { NO_INPUTS } from '../../../source/inputs/load';
 import { lookedUpHost } from '../../inputs/told';
 import { planAndApply, momentsOf, type Before } from '../../support/apply';
 import { levels } from '../install/checks/found';
@@ -34,7 +34,7 @@ function three(): GrowHost {
 
 async function stepsOf(host: GrowHost, recipe: Recipe, ...words: string[]): Promise<readonly Step[]> {
   const given = { command: recipe.command, answers: {}, words } as unknown as Arguments;
-  const loaded = await recipe.settings?.(host, given, NOTHING_TOLD);
+  const loaded = await recipe.settings?.(host, given, NO_INPUTS);
   if (loaded === undefined || 'problems' in loaded) throw new Error(JSON.stringify(loaded));
   const { stages, refused } = await recipe.work(loaded.settings, host, given);
   if (refused !== undefined) throw new Error(refused.message);

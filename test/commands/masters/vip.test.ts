@@ -6,7 +6,7 @@ import { addRecipe } from '../../../source/commands/masters/recipe';
 import type { Readd } from '../../../source/commands/readd/plan';
 import { Schedule } from '../../../source/engine/schedule';
 import type { Step } from '../../../source/engine/step';
-import { NOTHING_TOLD, type Loaded } from '../../../source/inputs/load';
+import { NO_INPUTS, type Loaded } from '../../../source/inputs/load';
 import type { Vip } from '../../../source/inputs/settings';
 import type { Arguments } from '../../../source/installer';
 import { lookedUpHost, settings as settingsOf } from '../../inputs/told';
@@ -93,7 +93,7 @@ describe('masters add', () => {
   const load = async (flags: Arguments['answers'], ...words: string[]): Promise<Loaded | undefined> => {
     const given = { answers: flags, ...(words.length === 0 ? {} : { words }) } as unknown as Arguments;
     const file = { label: 'variables', text: 'VIP_ROUTER_ID=7\nKEEPALIVED_IMAGE=10.0.0.5:5000/k:1\n' };
-    return addRecipe.settings?.(scripted(single.copy()), given, { ...NOTHING_TOLD, file });
+    return addRecipe.settings?.(scripted(single.copy()), given, { ...NO_INPUTS, file });
   };
 
   it("takes the VIP from its flag, and keepalived's settings from the site's variables", async () => {
@@ -110,7 +110,7 @@ describe('masters add', () => {
   it('sets up the VIP before anything else, and can plan all of it', async () => {
     const host = scripted(single.copy());
     const given = { answers: { vip: '10.0.0.100' }, words: ['master2', 'master3'] } as unknown as Arguments;
-    const loaded = await addRecipe.settings?.(host, given, NOTHING_TOLD);
+    const loaded = await addRecipe.settings?.(host, given, NO_INPUTS);
     if (loaded === undefined || 'problems' in loaded) throw new Error(JSON.stringify(loaded));
     const work = await addRecipe.work(loaded.settings, host, given);
     expect(work.refused).toBeUndefined();

@@ -2,7 +2,7 @@ import { sha256 } from '../../../source/engine/digest';
 import { memberCertificates } from '../../../source/commands/install/steps/etcd-certificates';
 import type { CertificateSpec } from '../../../source/engine/change';
 import type { Settings } from '../../../source/inputs/settings';
-import { certSans } from '../../../source/kubernetes/endpoint';
+import { certSans } from '../../../source/kubernetes/api-endpoint';
 import { etcdManifests, OWN_ETCD } from '../../../source/kubernetes/etcd-manifests';
 import { keepalivedFiles } from '../../../source/kubernetes/keepalived';
 import { keyOf, masterFilesOf } from '../../../source/kubernetes/master-files';

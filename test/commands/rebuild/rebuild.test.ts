@@ -4,7 +4,7 @@ import { secretData } from '../../../source/commands/rebuild/files';
 import type { Arguments } from '../../../source/installer';
 import { kubeadmConfig } from '../../../source/kubernetes/kubeadm-config';
 import { FakeHost } from '../../support/fake-host';
-import { NOTHING_TOLD } from '../../../source/inputs/load';
+import { NO_INPUTS } from '../../../source/inputs/load';
 import { settings } from '../../inputs/told';
 import { openedWith, stored } from './stored-secret';
 
@@ -54,7 +54,7 @@ async function loaded(one: Case) {
   const given = { snapshot: '/root/etcd.db', yes: true, acceptDataLoss: true, ...one.flags } as Arguments;
   // The host was prepared with --kube-version.
   const file = { label: 'variables', text: 'KUBE_VERSION=1.28.9\n' };
-  const told = { ...NOTHING_TOLD, file, flags: { DOCKER_REGISTRY: '10.0.0.5:5000/site' } };
+  const told = { ...NO_INPUTS, file, flags: { DOCKER_REGISTRY: '10.0.0.5:5000/site' } };
   return rebuildRecipe.settings(host, given, told);
 }
 

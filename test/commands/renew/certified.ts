@@ -1,5 +1,5 @@
 import { X509Certificate } from 'node:crypto';
-import { CERTIFICATE_PLACES, pairOf, type CertificatePlace } from '../../../source/cluster/certificates';
+import { CERTIFICATE_PLACES, pairOf, type CertificateLocation } from '../../../source/cluster/certificates';
 import { sha256 } from '../../../source/engine/digest';
 import type { CertificateSpec } from '../../../source/engine/change';
 import type { Settings } from '../../../source/inputs/settings';
@@ -31,7 +31,7 @@ export async function certified({
     const spec = specOf(place, `ca of ${place.use}`, 'ca');
     authorities.set(place.path, await makeCertificate(spec, { now }));
   }
-  const leaf = async (place: CertificatePlace, master: (typeof MASTERS)[number]) => {
+  const leaf = async (place: CertificateLocation, master: (typeof MASTERS)[number]) => {
     const issuer = authorities.get(place.ca?.certPath ?? '');
     if (issuer === undefined) return undefined;
     const own = NAMES.some(name => place.path.endsWith(`${name}.crt`));
@@ -80,7 +80,7 @@ function stored(
 }
 
 function specOf(
-  place: CertificatePlace,
+  place: CertificateLocation,
   commonName: string,
   usage: CertificateSpec['usage'],
 ): CertificateSpec {
@@ -92,7 +92,7 @@ function specOf(
 }
 
 /** As the installation has them, as far as anything goes by it. */
-function nameOf({ path, use }: CertificatePlace): string {
+function nameOf({ path, use }: CertificateLocation): string {
   return path.includes('administrator') || path.startsWith('/root/.kube') ? 'administrator' : use;
 }
 

@@ -1,4 +1,4 @@
-import { readPlace } from '../../../source/cluster/place';
+import { readMembership } from '../../../source/cluster/membership';
 import { takeDown } from '../../../source/commands/reset';
 import { endKeeping, findKeeping, RESET } from '../../../source/commands/reset/kept';
 import { stageSequence } from '../../../source/engine/schedule';
@@ -237,7 +237,7 @@ export class ResetHost extends EtcdHost {
 
 /** The steps of a reset but those that prepare. */
 export async function resetSteps(host: ResetHost, keeps = true): Promise<readonly Step[]> {
-  const [place, keeping] = [await readPlace(host), await findKeeping(host, RESET, { now: NOW, keeps })];
+  const [place, keeping] = [await readMembership(host), await findKeeping(host, RESET, { now: NOW, keeps })];
   const outlines = takeDown(await settingsWith(), place, keeping, RESET);
   const end = { id: 'end', title: '', steps: [endKeeping(keeping)] };
   return stageSequence(...outlines, end).flatMap(({ steps }) => steps);

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { readStanding } from '../../../source/commands/start';
+import { readHostState } from '../../../source/commands/start';
 import { KUBEADM_FILES } from '../../cluster/kubeadm-host';
 import { FakeHost } from '../../support/fake-host';
 
@@ -23,7 +23,7 @@ describe('what a host is already', () => {
     ['a master', [KUBELET, APISERVER, FINISHED, '/etc/kubernetes/manifests/etcd-cluster.yaml'], 'master'],
   ])('%s', async (_, paths, kind) => {
     const host = new FakeHost(Object.fromEntries(paths.map(path => [path, 'x'])));
-    expect(await readStanding(host, false)).toEqual({
+    expect(await readHostState(host, false)).toEqual({
       host: 'master1',
       kind,
       underWay: false,
@@ -32,7 +32,7 @@ describe('what a host is already', () => {
   });
 
   it('is a master that another tool made, with what shows it', async () => {
-    expect(await readStanding(new FakeHost(KUBEADM_FILES), false)).toMatchObject({
+    expect(await readHostState(new FakeHost(KUBEADM_FILES), false)).toMatchObject({
       kind: 'master',
       other:
         'a master of a cluster that was created by kubeadm, not by this installer (/etc/kubernetes/manifests/etcd.yaml)',
@@ -41,7 +41,7 @@ describe('what a host is already', () => {
 
   it('has something to undo where a run has left a record, and starts no program to find out', async () => {
     const host = new FakeHost({ '/var/lib/kube-el7-install/undo/20260302.jsonl': 'x' });
-    expect(await readStanding(host, true)).toMatchObject({ underWay: true, undoable: true });
+    expect(await readHostState(host, true)).toMatchObject({ underWay: true, undoable: true });
     expect(host.calls.every(({ kind }) => ['stat', 'list', 'read'].includes(kind))).toBe(true);
     expect(host.calls.length).toBeLessThan(100);
   });

@@ -1,13 +1,13 @@
 import { describe, expect, it } from 'vitest';
 import type { Arguments } from '../../../source/installer';
-import { gather, withAnswers } from '../../../source/commands/run/told';
+import { gather, withAnswers } from '../../../source/commands/run/raw-inputs';
 import { FakeHost } from '../../support/fake-host';
 import { given } from './ports';
 
 const around = { environment: {}, workingDirectory: '/site', packageRoot: '/package' };
 
 async function topology(more: Partial<Arguments>) {
-  return (await gather(new FakeHost(), { ...given, ...more }, around)).told.topology;
+  return (await gather(new FakeHost(), { ...given, ...more }, around)).inputs.topology;
 }
 
 describe('VIP and masters', () => {
@@ -17,7 +17,7 @@ describe('VIP and masters', () => {
 
   it('keep their own source where the wizard changes only one', async () => {
     const said = await gather(new FakeHost(), { ...given, answers: { vip: 'a', masters: 'b' } }, around);
-    const told = withAnswers(said.told, { masters: 'c', KUBE_VERSION: '1.19.16' });
+    const told = withAnswers(said.inputs, { masters: 'c', KUBE_VERSION: '1.19.16' });
     expect(told.topology).toEqual({ vip: 'a', masters: 'c', where: { vip: 'flag', masters: 'answer' } });
     expect(told.answers).toEqual({ KUBE_VERSION: '1.19.16' });
     expect(withAnswers(told, {}).topology).toEqual(told.topology);
@@ -29,7 +29,7 @@ describe('VIP and masters', () => {
       { ...given, platform: 'aws', ssh: { user: 'admin', keyFile: 'key' } },
       around,
     );
-    expect(withAnswers(said.told, { vip: 'a' }).topology).toMatchObject({
+    expect(withAnswers(said.inputs, { vip: 'a' }).topology).toMatchObject({
       vip: 'a',
       platform: 'aws',
       ssh: { user: 'admin', keyFile: { given: 'key', path: '/site/key' } },

@@ -1,10 +1,10 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { saveRecipe, scheduleRecipe } from '../../../source/commands/snapshot/recipe';
-import { readSchedule } from '../../../source/commands/snapshot/schedule';
+import { readSchedule } from '../../../source/commands/snapshot/scheduled';
 import type { Finding } from '../../../source/engine/check';
 import type { Step } from '../../../source/engine/step';
 import type { Arguments, Recipe } from '../../../source/installer';
-import { NOTHING_TOLD } from '../../../source/inputs/load';
+import { NO_INPUTS } from '../../../source/inputs/load';
 import { recorded } from '../readd/diagnosis/recorded';
 import { given } from '../run/ports';
 import { apply, PROGRAM, SERVICE, SnapshotHost, SNAPSHOTS, TIMER } from './snapshot-host';
@@ -21,7 +21,7 @@ interface Said {
 /** What a command line comes to. */
 async function said(recipe: Recipe, host: SnapshotHost, flags: Partial<Arguments> = {}): Promise<Said> {
   const all = { ...given, ...flags };
-  const loaded = await recipe.settings?.(host, all, NOTHING_TOLD);
+  const loaded = await recipe.settings?.(host, all, NO_INPUTS);
   if (loaded === undefined || 'problems' in loaded)
     return { steps: [], wrong: (loaded?.problems ?? []).map(({ field }) => field), found: [] };
   const checks = await recipe.checks(loaded.settings, new Map(), all);

@@ -5,7 +5,7 @@ import {
   statusLines,
   scheduleStatus,
 } from '../../../source/commands/snapshot/list';
-import { scheduleFiles } from '../../../source/commands/snapshot/schedule';
+import { scheduleFiles } from '../../../source/commands/snapshot/scheduled';
 import { meantSnapshots, verifiedLine, verifySnapshot } from '../../../source/commands/snapshot/verify';
 import { snapshotScript } from '../../../source/commands/install/steps/etcd-snapshot';
 import { SNAPSHOT_PROGRAM } from '../../../source/hosts/paths';

@@ -1,6 +1,6 @@
 import { changesOn } from '../../../source/changes';
 import { nextToUndo, readUndoRuns } from '../../../source/changes/undo/read';
-import { UndoRecord, type UndoStore } from '../../../source/changes/undo/record';
+import { UndoRecord, type UndoStore } from '../../../source/changes/undo/undo-record';
 import type { Change } from '../../../source/engine/change';
 import type { Step } from '../../../source/engine/step';
 import { UNDO } from '../../../source/hosts/paths';

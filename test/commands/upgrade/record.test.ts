@@ -6,7 +6,7 @@ import { otherSettings } from '../../../source/commands/install/steps/created-wi
 import { nodeCommand } from '../../../source/commands/upgrade/recipe';
 import { upgradePause } from '../../../source/commands/upgrade/steps/node';
 import { settingsAt, upgradedRecord } from '../../../source/commands/upgrade/upgrade';
-import { IMAGE_NAMES, IMAGE_VARIABLES } from '../../../source/inputs/table';
+import { IMAGE_NAMES, IMAGE_VARIABLES } from '../../../source/inputs/variables';
 import { kubeadmConfig } from '../../../source/kubernetes/kubeadm-config';
 import { factsFor, MINORS } from '../../../source/versions/table';
 import { useRuntime } from '../../../source/runtime';

@@ -22,11 +22,11 @@ async function offered(text: string) {
     .answer(/^yum --disableexcludes=all /, `Available Packages\n${OFFER}`)
     .respond(/./, REGISTRY)
     .respond(/coredns\/manifests\/1\.6\.7/, { ...REGISTRY, status: 404 });
-  const told = {
+  const inputs = {
     ...{ answers: {}, flags: {}, environment: {}, file: { label: 'variables', text } },
     topology: { vip: '', masters: '', where: { vip: 'flag', masters: 'flag' } as const },
   };
-  return offeredVersions(host, { settings: await settingsOf({ text }), told });
+  return offeredVersions(host, { settings: await settingsOf({ text }), inputs });
 }
 
 it('lists what yum offers, newest first, with the images that the registry lacks', async () => {

@@ -4,7 +4,7 @@ import { COMMANDS } from '../../../source/commands/index';
 import { screensCommands, titlesOf } from '../../../source/commands/start';
 import type { Event, Listener } from '../../../source/engine/event';
 import { openScreens } from '../../../source/screens/index';
-import type { Offers, Opening, Standing } from '../../../source/screens/offers';
+import type { Offers, Opening, HostState } from '../../../source/screens/offers';
 import { FakeInstaller } from './fake-installer';
 import { VirtualTerminal } from './virtual-terminal';
 
@@ -52,7 +52,7 @@ export class Keyboard extends EventEmitter {
 const LINES: readonly string[] = ['install', 'readd-member', 'undo', 'reset'];
 
 /** A master on which nothing is at work. */
-export const MASTER: Standing = { host: 'master1', kind: 'master', underWay: false, undoable: true };
+export const MASTER: HostState = { host: 'master1', kind: 'master', underWay: false, undoable: true };
 
 interface OpenedOptions {
   readonly installer?: FakeInstaller;
@@ -172,7 +172,7 @@ export class Opened extends Driven {
         this.installer.calls.push(`open ${JSON.stringify(changes)}`);
         return Promise.resolve(this.installer);
       },
-      standing: () => Promise.resolve(MASTER),
+      hostState: () => Promise.resolve(MASTER),
       ...offers,
     };
   }

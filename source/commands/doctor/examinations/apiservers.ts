@@ -3,8 +3,8 @@ import { newestOf, runningVersions, type Running } from '../../../cluster/contro
 import { endpointHealthy } from '../../../cluster/etcd-health';
 import { withEvidence, podLog } from '../../../cluster/evidence';
 import { masters } from '../../../cluster/observers/masters';
-import { vipHolder } from '../../../cluster/place';
-import { unmetOf } from '../../../engine/ask';
+import { vipHolder } from '../../../cluster/membership';
+import { unmetOf } from '../../../engine/condition';
 import { flattened, type Nested } from '../../../engine/nested';
 import type { MasterStatus } from '../../../engine/event';
 import type { FailureReport } from '../../../engine/failure';

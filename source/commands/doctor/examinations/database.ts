@@ -14,7 +14,7 @@ import {
 import { MEMBER } from '../../restore/attempt';
 import { droppedEntries, type Entries } from '../../restore/wal/log';
 import { listSnapshots, scheduleStatus, type ListedSnapshot, type ScheduleStatus } from '../../snapshot/list';
-import { SERVICE_UNIT, TIME_LIMIT_MINUTES } from '../../snapshot/schedule';
+import { SERVICE_UNIT, TIME_LIMIT_MINUTES } from '../../snapshot/scheduled';
 import { examination, orWell, problem, type Found, well } from '../examination';
 
 /** Log entries that a member has not applied yet. At 5000, etcd rejects requests (etcdserver/v3_server.go, maxGapBetweenApplyAndCommitIndex). */

@@ -1,6 +1,6 @@
 import { newestOf, runningVersions, versionRefusal } from '../../../cluster/control-plane-version';
 import { check, fatal, ok, warning, type Check, type Findings, refusing } from '../../../engine/check';
-import { allMasters } from '../../../kubernetes/endpoint';
+import { allMasters } from '../../../kubernetes/api-endpoint';
 import { isFinished } from '../../../hosts/ask';
 import { INSTEAD_OF } from '../../../inputs/images';
 import { findMaster } from '../../../inputs/own-address';

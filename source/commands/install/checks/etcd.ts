@@ -7,7 +7,7 @@ import { readText } from '../../../hosts/ask';
 import { ETCD_CLUSTER_MANIFEST, ETCD_INIT_MANIFEST } from '../../../hosts/paths';
 import { masterHere } from '../../../inputs/own-address';
 import type { Settings } from '../../../inputs/settings';
-import { allMasters } from '../../../kubernetes/endpoint';
+import { allMasters } from '../../../kubernetes/api-endpoint';
 import { fullnessText, isNearlyFull } from '../../../kubernetes/etcd-cluster';
 import { nearlyFullFix } from '../../../cluster/access';
 import { faultIn, imageIn, type EtcdFault } from '../../../kubernetes/etcd-version';

@@ -4,7 +4,7 @@ import { readText } from '../../../hosts/ask';
 import { BUNDLE_REGISTRY } from '../../../hosts/paths';
 import { tagOf } from '../../../inputs/images';
 import type { Registry, Settings } from '../../../inputs/settings';
-import { IMAGE_VARIABLES } from '../../../inputs/table';
+import { IMAGE_VARIABLES } from '../../../inputs/variables';
 import { certificatesIn } from '../../../pki/read';
 import { neededImages, usedImages } from '../../../registry/needed';
 import { imagesFound, isMissing, type MissingImage, type PresentImage } from '../../../registry/presence';

@@ -5,7 +5,7 @@ import { runtime } from '../../../runtime';
 import type { Settings } from '../../../inputs/settings';
 
 /** The properties of the host and the cluster that flags must match. */
-export interface Surroundings {
+export interface KubeletContext {
   readonly settings: Settings;
   /** In lower case, as kubeadm names the node. */
   readonly hostname: string;
@@ -16,7 +16,7 @@ export interface Surroundings {
 }
 
 /** What contradicts the value of a flag; undefined if nothing does. */
-type Rule = (value: string, surroundings: Surroundings) => string | undefined;
+type Rule = (value: string, surroundings: KubeletContext) => string | undefined;
 
 const only =
   (expected: string | readonly string[], why: string): Rule =>
@@ -138,7 +138,7 @@ const WARNING: ReadonlyMap<string, Rule> = new Map(
 );
 
 /** Reports every flag that contradicts the other settings, with the right value. */
-export function judge(flags: readonly Flag[], surroundings: Surroundings): readonly Finding[] {
+export function judge(flags: readonly Flag[], surroundings: KubeletContext): readonly Finding[] {
   return flags.flatMap(({ name, value, words }) => {
     if (name === '') {
       const word = words.map(({ text }) => text).join(' ');

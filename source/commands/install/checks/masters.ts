@@ -1,4 +1,4 @@
-import { begunHere, type Begun } from '../../../cluster/configuration';
+import { readBootstrapState, type BootstrapState } from '../../../cluster/configuration';
 import { readRole } from '../../../cluster/role';
 import { check, fatal, warning, type Check, type Finding, type Findings, orOk } from '../../../engine/check';
 import type { HostReader } from '../../../engine/host';
@@ -17,7 +17,7 @@ import { clusterAt, pings } from './probe-tcp';
 export function masters(settings: Settings): Check {
   const { others } = settings;
   return check('masters', 'Masters', async host => {
-    const begun = await begunHere(host, await readRole(host));
+    const begun = await readBootstrapState(host, await readRole(host));
     const elsewhere = await madeElsewhere(host, begun !== undefined);
     if (elsewhere !== undefined) return elsewhere;
     const note = quorumNote(others.length + 1);
@@ -55,7 +55,7 @@ async function madeElsewhere(host: HostReader, begun: boolean): Promise<Finding 
 }
 
 /** A cluster keeps its VIP and its masters: they are in its certificates, in etcd and in the nodes' configuration. */
-function otherwise({ vip, others, own }: Settings, { endpoint, members }: Begun): Findings {
+function otherwise({ vip, others, own }: Settings, { endpoint, members }: BootstrapState): Findings {
   if (members.length === 0) return [];
   const given = others.map(({ address }) => address);
   const had = members.map(({ address }) => address);

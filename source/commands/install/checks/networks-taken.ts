@@ -10,7 +10,7 @@ import {
   overlap,
   parseNetwork,
   type Network,
-} from '../../../inputs/network';
+} from '../../../inputs/ipv4';
 import { isInside, parseAddresses } from '../../../inputs/own-address';
 import type { Settings } from '../../../inputs/settings';
 import { isOfCluster } from '../../../kubernetes/pod-networks';

@@ -2,7 +2,7 @@ import { readRole } from '../../../cluster/role';
 import { check, fatal, warning, type Check, type Findings, orOk } from '../../../engine/check';
 import type { HostReader } from '../../../engine/host';
 import { KUBELET_CONF } from '../../../hosts/paths';
-import { freeNetwork, overlap, parseNetwork, type Network } from '../../../inputs/network';
+import { freeNetwork, overlap, parseNetwork, type Network } from '../../../inputs/ipv4';
 import type { Settings } from '../../../inputs/settings';
 import { takenAddresses, type Taken } from './networks-taken';
 

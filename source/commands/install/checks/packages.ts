@@ -12,7 +12,7 @@ import { complaints, fixFor, unavailable } from './complaints';
 import { nameOf, packageVersions } from './offer';
 import { signatures } from './signatures';
 import { undelivered } from './undelivered';
-import { TIMEOUT_MS, askYum, resolve, type Manner, type Transaction } from './transaction';
+import { TIMEOUT_MS, askYum, resolve, type YumOptions, type Transaction } from './transaction';
 
 /**
  * Lets yum resolve the installation, with all dependencies, from the same repositories and with the same options, without installing anything.
@@ -88,7 +88,7 @@ interface Asked {
 }
 
 async function transaction(host: HostReader, settings: Settings, asked: Asked): Promise<Findings> {
-  const again = (manner: Manner): Promise<Transaction> =>
+  const again = (manner: YumOptions): Promise<Transaction> =>
     resolve(host, asked.action, asked.names, { repositoryText: asked.repositoryText, ...manner });
   let found = await again({});
   if (lacking(asked.names, found).length > 0) {
@@ -165,7 +165,7 @@ async function refused(
   host: HostReader,
   { action, names, repositoryText }: Asked,
   found: Transaction,
-  again: (manner: Manner) => Promise<Transaction>,
+  again: (manner: YumOptions) => Promise<Transaction>,
 ): Promise<Findings> {
   if (found.code === 127) {
     return fatal('there is no yum on this host', 'Install on an EL7 host, which has yum.');

@@ -2,7 +2,7 @@ import { check, fatal, warning, type Check, type Purpose, type Findings, orOk } 
 import type { HostReader } from '../../../engine/host';
 import { listed } from '../../../engine/words';
 import { ask, lines, readText } from '../../../hosts/ask';
-import { addressesOf } from '../../../inputs/network';
+import { addressesOf } from '../../../inputs/ipv4';
 import type { Settings } from '../../../inputs/settings';
 import {
   localhostFault,

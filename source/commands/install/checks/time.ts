@@ -41,7 +41,7 @@ export function time(registry?: Registry): Check {
 function byChrony(tracking: string): Finding {
   const [, seconds = '0', way] = /^System time\s*:\s*([\d.]+) seconds (slow|fast)/m.exec(tracking) ?? [];
   if (Number(seconds) >= MUCH) {
-    const off = spoken(Number(seconds) * (way === 'fast' ? 1 : -1));
+    const off = skewText(Number(seconds) * (way === 'fast' ? 1 : -1));
     return warning(
       `the clock is ${off} that of the time servers, and chronyd corrects it slowly`,
       'chronyc makestep',
@@ -61,11 +61,11 @@ async function difference(host: HostReader, registry: Registry): Promise<string>
   const answer = await host.request({ url, trust: 'anyone', timeoutMs: 5000 });
   const there = 'status' in answer ? Date.parse(answer.headers['date'] ?? '') / 1000 : NaN;
   const here = Number((await ask(host, 'date', ['+%s'])).stdout.trim() || NaN);
-  return Math.abs(here - there) >= MUCH ? `, and is ${spoken(here - there)} that of ${name}` : '';
+  return Math.abs(here - there) >= MUCH ? `, and is ${skewText(here - there)} that of ${name}` : '';
 }
 
 /** "3 h ahead of" */
-export function spoken(ahead: number): string {
+export function skewText(ahead: number): string {
   const seconds = Math.abs(ahead);
   const [size, unit] =
     seconds < 3600

@@ -28,7 +28,7 @@ export interface Transaction {
   readonly code: number;
 }
 
-export interface Manner {
+export interface YumOptions {
   /** The text of the site's .repo file, if it is not written yet. */
   readonly repositoryText?: string | undefined;
   /** With the excludes in yum's configuration, which the installation ignores. */
@@ -73,7 +73,7 @@ export async function resolve(
   host: HostReader,
   action: YumAction,
   names: readonly string[],
-  manner: Manner,
+  manner: YumOptions,
 ): Promise<Transaction> {
   const args = [
     ...ONLY_TELL,

@@ -1,6 +1,6 @@
 import { posix } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { begunHere } from '../../../cluster/configuration';
+import { readBootstrapState } from '../../../cluster/configuration';
 import { readRole } from '../../../cluster/role';
 import { check, fatal, ok, warning, type Check, type Finding, type Findings } from '../../../engine/check';
 import type { HostReader } from '../../../engine/host';
@@ -101,7 +101,7 @@ async function isOurs(host: HostReader, endpoint: string, address: string): Prom
   const carried = new RegExp(`(^|[^\\d.])${address.replaceAll('.', '\\.')}([^\\d.]|$)`);
   return texts.length > 0
     ? texts.some(text => carried.test(text))
-    : (await begunHere(host, await readRole(host)))?.endpoint === endpoint;
+    : (await readBootstrapState(host, await readRole(host)))?.endpoint === endpoint;
 }
 
 /** A configuration of keepalived with the files that it includes: "include conf.d/*.conf", relative to its own directory. */

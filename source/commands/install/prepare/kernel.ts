@@ -1,6 +1,6 @@
 import { type Desired, difference } from '../../../changes/desired';
 import { type View, withView } from '../../../cluster/disclosure/files';
-import { HIDDEN } from '../../../cluster/disclosure/words';
+import { HIDDEN } from '../../../cluster/disclosure/allowlist';
 import { run, type Change, type Undo, revert, write } from '../../../engine/change';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';

@@ -5,7 +5,7 @@ import type { HostReader } from '../../../engine/host';
 import type { Step } from '../../../engine/step';
 import { readText } from '../../../hosts/ask';
 import { REPOSITORY_FILE } from '../../../hosts/paths';
-import { addressesOf, addressNumber } from '../../../inputs/network';
+import { addressesOf, addressNumber } from '../../../inputs/ipv4';
 import { isIn } from '../../../inputs/own-address';
 import type { Settings } from '../../../inputs/settings';
 

@@ -10,7 +10,7 @@ import { KEPT_PROGRAM, LAST_RENEWAL, LAUNCHER, RENEWAL_TIMER } from '../../../ho
 import type { Master } from '../../../inputs/master';
 import type { Settings } from '../../../inputs/settings';
 import { runKubectl } from '../../../kubernetes/api';
-import { allMasters } from '../../../kubernetes/endpoint';
+import { allMasters } from '../../../kubernetes/api-endpoint';
 import { askNodes } from '../../../kubernetes/master-node';
 import { markOf } from '../../../kubernetes/renewal-mark';
 import { templateText } from '../../../kubernetes/yaml';

@@ -16,9 +16,9 @@ import {
   pairAt,
 } from '../../../hosts/paths';
 import type { Master } from '../../../inputs/master';
-import { addressNumber, addressText, aligned, parseNetwork } from '../../../inputs/network';
+import { addressNumber, addressText, aligned, parseNetwork } from '../../../inputs/ipv4';
 import type { Settings } from '../../../inputs/settings';
-import { allMasters, certSans, apiEndpoint } from '../../../kubernetes/endpoint';
+import { allMasters, certSans, apiEndpoint } from '../../../kubernetes/api-endpoint';
 import { phaseCommand } from '../../../kubernetes/kubeadm-config';
 import { hasOthers, kubeconfigTemplate } from '../../../kubernetes/kubeconfig';
 import { ownCopy, ownDirectories } from '../../../kubernetes/master-files';

@@ -4,7 +4,7 @@ import { step, type Step } from '../../../engine/step';
 import type { Master } from '../../../inputs/master';
 import type { Settings } from '../../../inputs/settings';
 import { askApi, dataIn, patchObject } from '../../../kubernetes/api';
-import { allMasters } from '../../../kubernetes/endpoint';
+import { allMasters } from '../../../kubernetes/api-endpoint';
 import { KUBEADM_CONFIG_MAP } from '../../../kubernetes/kubeadm-config';
 import { askNodes } from '../../../kubernetes/master-node';
 import { fromYaml, toYaml } from '../../../kubernetes/yaml';

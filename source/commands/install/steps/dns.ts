@@ -7,7 +7,7 @@ import { step, type Step } from '../../../engine/step';
 import { APISERVER_MANIFEST } from '../../../hosts/paths';
 import { isNewerTag, tagOf } from '../../../inputs/images';
 import type { Master } from '../../../inputs/master';
-import { tenthAddress } from '../../../inputs/network';
+import { tenthAddress } from '../../../inputs/ipv4';
 import type { Settings } from '../../../inputs/settings';
 import {
   askApi,
@@ -29,12 +29,12 @@ import {
   type Deployment,
 } from '../../../kubernetes/coredns';
 import { DNS_JOB, DNS_JOB_PATH, dnsJobObjects, ROOM_TO_COME } from '../../../kubernetes/dns-job';
-import { allMasters } from '../../../kubernetes/endpoint';
+import { allMasters } from '../../../kubernetes/api-endpoint';
 import { COREDNS } from '../../../kubernetes/kubeadm-config';
 import { marked, servicePort, type KubeObject } from '../../../kubernetes/objects';
 import { readResolver, upstreamOf } from '../../../kubernetes/resolver';
 import { toYaml } from '../../../kubernetes/yaml';
-import { apply, manifestFile, manifestStep } from './manifest';
+import { apply, manifestFile, manifestStep } from './manifest-step';
 import { jobState, type JobState } from './swap-job';
 import { deleteJob } from '../../../kubernetes/master-job';
 
@@ -57,7 +57,7 @@ interface Observed {
  * where they stay (kubernetes/kubeadm#1931). The rule is not set earlier: with a single node, the second replica would stay Pending.
  * If no other node is expected during this run, a Job in the cluster waits for one and sets the rule.
  */
-export function dnsApart(settings: Settings, master: Master): Step {
+export function spreadDns(settings: Settings, master: Master): Step {
   const access = apiAccess(master);
   const masters = allMasters(settings, master);
   return step({

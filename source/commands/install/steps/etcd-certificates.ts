@@ -1,7 +1,7 @@
 import { desiredStep, type Desired } from '../../../changes/desired';
 import type { CertificateSpec } from '../../../engine/change';
 import type { Step } from '../../../engine/step';
-import { allMasters } from '../../../kubernetes/endpoint';
+import { allMasters } from '../../../kubernetes/api-endpoint';
 import type { Settings } from '../../../inputs/settings';
 import { CA_MINUTES, LEAF_MINUTES } from '../../../pki/holds';
 import type { Master } from '../../../inputs/master';

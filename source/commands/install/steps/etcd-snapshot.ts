@@ -17,7 +17,7 @@ const VERIFY_MS = 10 * 60_000;
 const OURS = /^\d{8}T\d{6}Z-before-[A-Za-z0-9.-]+$/;
 
 /** Exists next to a snapshot from the start of its creation until it is verified. */
-export function begunMark(name: string): { readonly path: string; readonly text: string } {
+export function startMark(name: string): { readonly path: string; readonly text: string } {
   return { path: `${SNAPSHOTS}/${name}.begun`, text: `kube-el7-install is saving ${name}.db\n` };
 }
 
@@ -57,7 +57,7 @@ async function cutOff(host: HostReader, files: readonly string[]): Promise<reado
   const found: string[] = [];
   for (const file of files) {
     const name = file.replace(/\.begun$/, '');
-    const { path, text } = begunMark(name);
+    const { path, text } = startMark(name);
     if (name === file || !OURS.test(name) || !(await isFile(host, file))) continue;
     if ((await host.read(path))?.toString('utf8') !== text) continue;
     const parts = files.includes(`${name}.json`) ? [] : [`${name}.db`, `${name}.db.part`];
@@ -115,7 +115,7 @@ function hasFresh(files: readonly string[], now: Date): boolean {
 /** Saves a snapshot of etcd on this host, verifies it, and deletes the old files that oldSnapshots found. */
 export function saveSnapshot(master: Master, name: string, old: readonly string[]): readonly Change[] {
   const path = `${SNAPSHOTS}/${name}.db`;
-  const begun = begunMark(name);
+  const begun = startMark(name);
   // An interrupted one from the same second has the same name.
   const others = old.filter(file => !file.startsWith(`${SNAPSHOTS}/${name}.`) && file !== begun.path);
   const run = (title: string, ...args: readonly string[]): Extract<Change, { kind: 'run' }> => ({

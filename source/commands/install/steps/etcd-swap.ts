@@ -9,14 +9,14 @@ import {
 } from '../../../cluster/etcd-health';
 import { etcdView, type EtcdView } from '../../../cluster/etcd-view';
 import { podLines } from '../../../cluster/evidence';
-import { isMet } from '../../../engine/ask';
+import { isMet } from '../../../engine/condition';
 import { type Change, until } from '../../../engine/change';
 import type { HostReader } from '../../../engine/host';
 import { sequence } from '../../../engine/schedule';
 import { step, type Step } from '../../../engine/step';
 import type { Master } from '../../../inputs/master';
 import type { Settings } from '../../../inputs/settings';
-import { allMasters } from '../../../kubernetes/endpoint';
+import { allMasters } from '../../../kubernetes/api-endpoint';
 import { quorumOf, quorumText } from '../../../kubernetes/etcd-cluster';
 import { clusterPodRuns, swapJob, swapName, swapPath } from '../../../kubernetes/etcd-swap';
 import { keepalivedRuns } from '../../../kubernetes/keepalived';
@@ -24,7 +24,7 @@ import { deleteJob } from '../../../kubernetes/master-job';
 import { giveTurn, type EtcdTurn } from '../../../kubernetes/master-secret';
 import { staticPodOf } from '../../../kubernetes/names';
 import { toYaml, templateText } from '../../../kubernetes/yaml';
-import { create, manifestFile } from './manifest';
+import { create, manifestFile } from './manifest-step';
 import { awaitMembers, turnOf, type MemberAddition } from './member-addition';
 import { awaitSwap, jobState, type JobState, swapsEnd } from './swap-job';
 

@@ -3,7 +3,7 @@ import { etcdHealthy } from '../../../cluster/access';
 import { hasFinished, dataFault } from '../../../cluster/etcd-data';
 import { withAlarm } from '../../../cluster/etcd-health';
 import { listMembers } from '../../../cluster/etcd-view';
-import { isMet } from '../../../engine/ask';
+import { isMet } from '../../../engine/condition';
 import { until, type Change, type Question, directory, remove, service, write } from '../../../engine/change';
 import { Failure, type FailureReport } from '../../../engine/failure';
 import type { HostReader } from '../../../engine/host';
@@ -23,7 +23,7 @@ import {
 } from '../../../hosts/paths';
 import type { Master } from '../../../inputs/master';
 import type { Settings, EtcdTimings } from '../../../inputs/settings';
-import { allMasters } from '../../../kubernetes/endpoint';
+import { allMasters } from '../../../kubernetes/api-endpoint';
 import {
   etcdManifests,
   firstEtcdManifest,

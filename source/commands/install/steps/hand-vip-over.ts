@@ -7,7 +7,7 @@ import { keepalivedRuns } from '../../../kubernetes/keepalived';
 import { masterJob, deleteJob, jobSucceeded } from '../../../kubernetes/master-job';
 import { jobOf } from '../../../kubernetes/names';
 import { templateText, toYaml } from '../../../kubernetes/yaml';
-import { create } from './manifest';
+import { create } from './manifest-step';
 
 /** A kubelet that reached the API over the VIP needs half a minute to notice that the VIP has left, and then tells that the Job has ended. */
 const TIMEOUT_MS = 5 * 60_000;

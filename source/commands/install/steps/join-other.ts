@@ -106,13 +106,13 @@ function plan(settings: Settings, other: Master, observed: Observed): readonly C
   if (node === 'joined' || node === 'silent') return cleared;
   return [
     ...cleared,
-    ...(node === 'absent' ? [...registerAgain(), until(registered(other), REGISTER_MS)] : []),
+    ...(node === 'absent' ? [...reregister(), until(registered(other), REGISTER_MS)] : []),
     finish(other),
   ];
 }
 
 /** Makes the kubelet create its node again, which somebody has deleted: it does so only when it starts. */
-export function registerAgain(): readonly Change[] {
+export function reregister(): readonly Change[] {
   const forget = ['sh', '-c', `${FORGET_NETWORK} || true`];
   return [
     run("Remove the deleted node's pod network", forget, 30_000, { undo: [] }),

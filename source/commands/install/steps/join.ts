@@ -31,7 +31,7 @@ import {
   KUBECTL_TIMEOUT_MS,
   WHILE_UNANSWERED,
 } from '../../../kubernetes/api';
-import { endpointHost } from '../../../kubernetes/endpoint';
+import { endpointHost } from '../../../kubernetes/api-endpoint';
 import { CLUSTER_INFO_MAP, kubeadmConfig, phaseCommand } from '../../../kubernetes/kubeadm-config';
 import { kubeconfigServer, clusterInfoSignature, signatureKey } from '../../../kubernetes/kubeconfig';
 import { toYaml } from '../../../kubernetes/yaml';

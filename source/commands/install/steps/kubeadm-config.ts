@@ -17,7 +17,7 @@ import {
 } from '../../../hosts/paths';
 import type { Master } from '../../../inputs/master';
 import type { Settings } from '../../../inputs/settings';
-import { allMasters } from '../../../kubernetes/endpoint';
+import { allMasters } from '../../../kubernetes/api-endpoint';
 import { kubeadmConfig, TOKEN_PLACE } from '../../../kubernetes/kubeadm-config';
 import { templateText, toYaml } from '../../../kubernetes/yaml';
 import { runtime } from '../../../runtime';

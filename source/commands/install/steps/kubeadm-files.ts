@@ -1,7 +1,7 @@
 import { createPublicKey, type KeyObject, type X509Certificate } from 'node:crypto';
 import { Failure } from '../../../engine/failure';
 import type { HostReader } from '../../../engine/host';
-import { apiEndpoint, certSans, localEndpoint } from '../../../kubernetes/endpoint';
+import { apiEndpoint, certSans, localEndpoint } from '../../../kubernetes/api-endpoint';
 import { kubeconfigShortcoming } from '../../../kubernetes/kubeconfig';
 import { certificateFacts, isSignedBy, parseCertificate, parseKey } from '../../../pki/read';
 import type { Master } from '../../../inputs/master';

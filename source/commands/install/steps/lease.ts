@@ -13,7 +13,7 @@ import {
   CHANGED_SINCE,
   kubectl,
   KUBECTL_TIMEOUT_MS,
-  listed,
+  listCondition,
   runKubectl,
   WHILE_UNANSWERED,
   type ApiAccess,
@@ -49,7 +49,7 @@ function hasEnded(lease: Lease, leased: Leased, access: ApiAccess, clock: Clock)
   const query = { fieldSelector: `metadata.name=${NAME}` };
   let since = clock.elapsed();
   let last = since;
-  return listed(`${runOf(lease)}, has ended`, access, { path, query }, found => {
+  return listCondition(`${runOf(lease)}, has ended`, access, { path, query }, found => {
     const [now] = found as readonly Lease[];
     if (now === undefined) throw new Failure(justEnded(lease));
     if (!isSame(now, lease)) throw new Failure(refusalBy(now));

@@ -19,7 +19,7 @@ import { lostObjects as lostOf, type Lost, type Remedy } from '../../../kubernet
 import { clusterInfoObject, kubeDnsService } from '../../../kubernetes/objects';
 import { nodeReady } from '../../../kubernetes/master-node';
 import { toYaml } from '../../../kubernetes/yaml';
-import { registerAgain } from './join-other';
+import { reregister } from './join-other';
 import { kubeadmPhase, PHASE_CONFIG, phaseConfiguration } from './kubeadm-init';
 
 /** Its pods were deleted with it, also those of the pod network. */
@@ -86,7 +86,7 @@ function mend(
   switch (remedy) {
     case 'node':
       return [
-        ...registerAgain(),
+        ...reregister(),
         until(nodeReady(apiAccess(master), master.hostname), NODE_TIMEOUT_MS),
         ...mark(settings, `Label and taint ${what}`, master, settings.facts.masterTaints),
       ];

@@ -6,7 +6,7 @@ import { Failure, type FailureReport } from '../../../engine/failure';
 import type { HostReader } from '../../../engine/host';
 import { JOIN_WORKER } from '../../../hosts/paths';
 import type { Master } from '../../../inputs/master';
-import { apiRequest, type Node, kubectl, listed } from '../../../kubernetes/api';
+import { apiRequest, type Node, kubectl, listCondition } from '../../../kubernetes/api';
 import { MASTERS_SELECTOR } from '../../../kubernetes/master-objects';
 import {
   askNode,
@@ -24,20 +24,20 @@ const JOIN_TIMEOUT_MS = 60 * 60_000;
 const MADE_TIMEOUT_MS = 15 * 60_000;
 
 /** The stages of a node on its way to a master. */
-export type Station = 'joined' | 'made' | 'ready';
+export type JoinPhase = 'joined' | 'made' | 'ready';
 
 /** Waits for one stage. Each answer lists all nodes, so that a wrong node ends the wait at once. */
-export function awaitStation(
-  station: Station,
+export function awaitJoinPhase(
+  phase: JoinPhase,
   first: Master,
   other: Master,
   { digest, healthy }: { readonly digest: string | undefined; readonly healthy: boolean },
 ): Change {
   const { hostname, address } = other;
   const silence = watchSilence();
-  const nodesList = { path: '/api/v1/nodes', ...(station === 'joined' ? { watchS: 60 } : {}) };
+  const nodesList = { path: '/api/v1/nodes', ...(phase === 'joined' ? { watchS: 60 } : {}) };
   const shows = (title: string, lack: string, reached: (node: Node) => boolean): Question =>
-    listed(title, apiAccess(first), nodesList, found => {
+    listCondition(title, apiAccess(first), nodesList, found => {
       const nodes = found as readonly Node[];
       const misfit = misfitOf(nodes, other);
       if (misfit !== undefined) throw new Failure(misfit);
@@ -45,7 +45,7 @@ export function awaitStation(
       if (node === undefined) return lack;
       return reached(node) ? undefined : (silence(node) ?? lack);
     });
-  switch (station) {
+  switch (phase) {
     case 'joined': {
       const { message, fix } = deletedNode(hostname);
       const title = healthy

@@ -6,7 +6,7 @@ import { step, type Step } from '../../../engine/step';
 import { KUBEADM_CONFIG, MASTERS } from '../../../hosts/paths';
 import type { Master } from '../../../inputs/master';
 import type { Settings } from '../../../inputs/settings';
-import { allMasters } from '../../../kubernetes/endpoint';
+import { allMasters } from '../../../kubernetes/api-endpoint';
 import { etcdManifests, askingOwn } from '../../../kubernetes/etcd-manifests';
 import { keepalivedFiles } from '../../../kubernetes/keepalived';
 import { CONFIG_WITHOUT_TOKEN, etcdCopy, OWN_TEXTS, ownCopy } from '../../../kubernetes/master-files';

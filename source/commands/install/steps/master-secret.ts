@@ -10,7 +10,7 @@ import { MASTERS_NAMESPACE, masterSecret, parseTurn, TURN_KEY } from '../../../k
 import { labelOf } from '../../../kubernetes/names';
 import { hasAppliedCopy, pathOf, type KubeObject } from '../../../kubernetes/objects';
 import { markIn, withMark } from '../../../kubernetes/renewal-mark';
-import { storeSecret } from './manifest';
+import { storeSecret } from './manifest-step';
 
 /** A key of a master's Secret, and the file on this host with its value; `file` if the DaemonSet writes it unchanged. */
 export interface Entry {

@@ -5,7 +5,7 @@ import type { Step } from '../../../engine/step';
 import type { Master } from '../../../inputs/master';
 import type { Settings } from '../../../inputs/settings';
 import { askApi, dataIn } from '../../../kubernetes/api';
-import { allMasters } from '../../../kubernetes/endpoint';
+import { allMasters } from '../../../kubernetes/api-endpoint';
 import {
   mastersObjects,
   MASTERS_CONTAINER,
@@ -16,7 +16,7 @@ import {
 } from '../../../kubernetes/master-objects';
 import { MASTERS_NAMESPACE } from '../../../kubernetes/master-secret';
 import { templateText } from '../../../kubernetes/yaml';
-import { manifestStep } from './manifest';
+import { manifestStep } from './manifest-step';
 
 /** Deploys the DaemonSet that turns each host of --masters into a master after it has joined. This step does not wait for it: each master reports when it has run there, this host at the end. */
 export function mastersDaemon(settings: Settings, master: Master): Step {

@@ -5,7 +5,7 @@ import { until, type Change, run } from '../../../engine/change';
 import type { HostReader } from '../../../engine/host';
 import type { Master } from '../../../inputs/master';
 import type { Settings } from '../../../inputs/settings';
-import { allMasters } from '../../../kubernetes/endpoint';
+import { allMasters } from '../../../kubernetes/api-endpoint';
 import { memberOf, peerUrl } from '../../../kubernetes/etcd-cluster';
 import { hasLearners } from '../../../kubernetes/etcd-manifests';
 import type { EtcdTurn } from '../../../kubernetes/master-secret';

@@ -1,6 +1,6 @@
 import { apiAccess } from '../../../cluster/access';
 import { apiserverHealthy } from '../../../cluster/etcd-health';
-import { unmetOf } from '../../../engine/ask';
+import { unmetOf } from '../../../engine/condition';
 import { Failure, type FailureReport } from '../../../engine/failure';
 import type { HostReader } from '../../../engine/host';
 import { after, sequence } from '../../../engine/schedule';
@@ -16,7 +16,7 @@ import { clusterStatus } from './cluster-status';
 import { memberAdditionSteps } from './etcd-add';
 import { swapSteps } from './etcd-swap';
 import { joinOther, prepareOther } from './join-other';
-import { awaitStation, type Station, masterEvidence, misfitOf } from './master-condition';
+import { awaitJoinPhase, type JoinPhase, masterEvidence, misfitOf } from './master-condition';
 import { storedDigest } from './master-secret';
 
 /** The stages on the other masters over ssh, one for each; only with --ssh. */
@@ -89,18 +89,18 @@ interface Observed {
 interface Part {
   readonly id: string;
   readonly title: (hostname: string) => string;
-  readonly stations: readonly Station[];
+  readonly phases: readonly JoinPhase[];
 }
 
 const joining = { id: 'join', title: (hostname: string) => `Wait for ${hostname} to join` };
 
 const PARTS = {
-  joined: { ...joining, stations: ['joined'] },
-  made: { ...joining, stations: ['joined', 'made'] },
+  joined: { ...joining, phases: ['joined'] },
+  made: { ...joining, phases: ['joined', 'made'] },
   ready: {
     id: 'master',
     title: hostname => `Wait for the control plane on ${hostname}`,
-    stations: ['joined', 'made', 'ready'],
+    phases: ['joined', 'made', 'ready'],
   },
 } as const satisfies Record<string, Part>;
 
@@ -111,7 +111,7 @@ export function otherMaster(
   other: Master,
   part: keyof typeof PARTS,
 ): Step {
-  const { id, title, stations }: Part = PARTS[part];
+  const { id, title, phases }: Part = PARTS[part];
   return step({
     id: `${id}-${other.hostname}`,
     title: title(other.hostname),
@@ -128,10 +128,10 @@ export function otherMaster(
       return { nodes, digest, healthy };
     },
     plan: observed => {
-      const missing = missingStations(observed, settings, other);
-      return stations
-        .filter(station => missing.includes(station))
-        .map(station => awaitStation(station, master, other, observed));
+      const missing = missingPhases(observed, settings, other);
+      return phases
+        .filter(phase => missing.includes(phase))
+        .map(phase => awaitJoinPhase(phase, master, other, observed));
     },
     diagnose: (host, failure) => diagnose(host, failure, master, other),
   });
@@ -145,7 +145,7 @@ function nodeOf(nodes: readonly Node[] = [], { hostname }: Master): Node | undef
   return nodes.find(({ metadata }) => metadata.name === hostname);
 }
 
-function missingStations(observed: Observed, settings: Settings, other: Master): readonly Station[] {
+function missingPhases(observed: Observed, settings: Settings, other: Master): readonly JoinPhase[] {
   const { nodes = [], digest, healthy } = observed;
   const misfit = misfitOf(nodes, other);
   if (misfit !== undefined) throw new Failure(misfit);
@@ -153,12 +153,12 @@ function missingStations(observed: Observed, settings: Settings, other: Master):
   // The taint is set before the labels, once; if it is removed later, that is intended.
   const labelled = roleLabels(settings.facts).every(label => node?.metadata.labels?.[label] !== undefined);
   const made = hasFiles(node, digest) && labelled;
-  const reached: Readonly<Record<Station, boolean>> = {
+  const reached: Readonly<Record<JoinPhase, boolean>> = {
     joined: node !== undefined,
     made,
     ready: healthy && node !== undefined && isReady(node),
   };
-  return PARTS.ready.stations.filter(station => !reached[station]);
+  return PARTS.ready.phases.filter(phase => !reached[phase]);
 }
 
 async function diagnose(host: HostReader, failure: FailureReport, master: Master, other: Master) {

@@ -14,11 +14,11 @@ import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
 import { namesOf, type Master } from '../../../inputs/master';
 import type { Settings } from '../../../inputs/settings';
-import { allMasters } from '../../../kubernetes/endpoint';
+import { allMasters } from '../../../kubernetes/api-endpoint';
 import { type Part, ownCopy } from '../../../kubernetes/master-files';
 import { askNode, hasFiles, nodeShows } from '../../../kubernetes/master-node';
 import { MASTERS_NAMESPACE, masterSecret } from '../../../kubernetes/master-secret';
-import { storeSecret } from './manifest';
+import { storeSecret } from './manifest-step';
 import { evidenceOn } from './master-condition';
 import {
   compareSecret,

@@ -1,7 +1,7 @@
 import { type Desired, desiredStep } from '../../../changes/desired';
 import { apiAccess } from '../../../cluster/access';
 import { withEvidence } from '../../../cluster/evidence';
-import { isMet } from '../../../engine/ask';
+import { isMet } from '../../../engine/condition';
 import {
   type CertificateSpec,
   until,
@@ -22,7 +22,7 @@ import { podsRun } from '../../../kubernetes/pods-run';
 import { TILLER_SELECTOR, tillerObjects, tillerSecret, TILLER_PORT } from '../../../kubernetes/tiller';
 import { fromYaml, toYaml } from '../../../kubernetes/yaml';
 import { CA_MINUTES } from '../../../pki/holds';
-import { manifestStep, storeSecret } from './manifest';
+import { manifestStep, storeSecret } from './manifest-step';
 
 /** Deploys the server side of Helm 2; from Kubernetes 1.17 on only on request, because Helm 3 does not need it. */
 export function tiller(settings: Settings, master: Master): Step {

@@ -1,7 +1,7 @@
 import { apiAccess } from '../../../cluster/access';
 import { apiserverHealthy, endpointHealthy, silentEndpoint } from '../../../cluster/etcd-health';
 import { withEvidence } from '../../../cluster/evidence';
-import { unmet } from '../../../engine/ask';
+import { unmet } from '../../../engine/condition';
 import { until, type Condition } from '../../../engine/change';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
@@ -9,7 +9,7 @@ import { namesOf, type Master } from '../../../inputs/master';
 import type { Settings } from '../../../inputs/settings';
 import { askApi, type ApiAccess } from '../../../kubernetes/api';
 import { hasRoom, readPlacement, runsApart } from '../../../kubernetes/coredns';
-import { allMasters } from '../../../kubernetes/endpoint';
+import { allMasters } from '../../../kubernetes/api-endpoint';
 import { FLANNEL_DAEMON, isReplaced } from '../../../kubernetes/flannel';
 import { keepalivedRuns } from '../../../kubernetes/keepalived';
 import { COREDNS, PROXY } from '../../../kubernetes/kubeadm-config';

@@ -2,7 +2,7 @@ import { ETCD_HEALTHY, ETCD_PORTS, etcdRequest } from '../../../cluster/access';
 import { clusterIdOf } from '../../../cluster/etcd-data';
 import { areVoters, refuseStrangers, withAlarm } from '../../../cluster/etcd-health';
 import { etcdView, isAgreed, type EtcdView } from '../../../cluster/etcd-view';
-import { unmet } from '../../../engine/ask';
+import { unmet } from '../../../engine/condition';
 import { until, type Change, type Condition, type Question, write } from '../../../engine/change';
 import { Failure, type FailureReport } from '../../../engine/failure';
 import type { HostReader } from '../../../engine/host';
@@ -11,7 +11,7 @@ import { readText } from '../../../hosts/ask';
 import { ETCD_CLUSTER_ID } from '../../../hosts/paths';
 import { namesOf, type Master } from '../../../inputs/master';
 import type { Settings } from '../../../inputs/settings';
-import { allMasters } from '../../../kubernetes/endpoint';
+import { allMasters } from '../../../kubernetes/api-endpoint';
 
 interface Observed {
   readonly view: EtcdView;

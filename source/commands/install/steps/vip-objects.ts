@@ -8,11 +8,11 @@ import { APISERVER_MANIFEST } from '../../../hosts/paths';
 import type { Master } from '../../../inputs/master';
 import type { Settings } from '../../../inputs/settings';
 import { askApi, patchObject } from '../../../kubernetes/api';
-import { apiEndpoint } from '../../../kubernetes/endpoint';
+import { apiEndpoint } from '../../../kubernetes/api-endpoint';
 import { CLUSTER_INFO_MAP, KUBEADM_CONFIG_MAP, PROXY, PROXY_MAP } from '../../../kubernetes/kubeadm-config';
 import { withServer } from '../../../kubernetes/kubeconfig';
 import { served } from '../../../kubernetes/served';
-import { objectTitle } from './manifest';
+import { objectTitle } from './manifest-step';
 
 /** The path of an object of the API, and a change to it. */
 type Patch = readonly [path: string, patch: object];

@@ -2,7 +2,7 @@ import { randomInt } from 'node:crypto';
 import { type Desired, difference } from '../../../changes/desired';
 import { endpointHealthy, silentEndpoint } from '../../../cluster/etcd-health';
 import { withEvidence } from '../../../cluster/evidence';
-import { isMet } from '../../../engine/ask';
+import { isMet } from '../../../engine/condition';
 import { until, directory, write } from '../../../engine/change';
 import { Failure, type FailureReport } from '../../../engine/failure';
 import type { HostReader } from '../../../engine/host';
@@ -12,7 +12,7 @@ import { isFinished, readText } from '../../../hosts/ask';
 import { KEEPALIVED, KEEPALIVED_CONFIGURATION, KEEPALIVED_PASSWORD } from '../../../hosts/paths';
 import type { Master } from '../../../inputs/master';
 import type { Settings } from '../../../inputs/settings';
-import { allMasters } from '../../../kubernetes/endpoint';
+import { allMasters } from '../../../kubernetes/api-endpoint';
 import { keepalivedFiles } from '../../../kubernetes/keepalived';
 
 const ALPHABET = 'abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789';

@@ -1,14 +1,14 @@
 import { desiredStep, type Desired, rewriteStep } from '../../../changes/desired';
 import { endpointHealthy, silentEndpoint } from '../../../cluster/etcd-health';
 import { withVip } from '../../../cluster/lineup';
-import { isMet } from '../../../engine/ask';
+import { isMet } from '../../../engine/condition';
 import { until, write, service } from '../../../engine/change';
 import { step, type Step } from '../../../engine/step';
 import { readText } from '../../../hosts/ask';
 import { ADMIN_CONF, APISERVER_MANIFEST, KUBEADM_CONFIG, KUBELET_CONF, PKI } from '../../../hosts/paths';
 import type { Master } from '../../../inputs/master';
 import type { Settings } from '../../../inputs/settings';
-import { apiEndpoint } from '../../../kubernetes/endpoint';
+import { apiEndpoint } from '../../../kubernetes/api-endpoint';
 import { withServer } from '../../../kubernetes/kubeconfig';
 import { markOf, withMark } from '../../../kubernetes/renewal-mark';
 import { apiserverCertificate } from '../../install/steps/cluster-certificates';

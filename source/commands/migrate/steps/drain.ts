@@ -1,6 +1,6 @@
 import { run, until, type Change } from '../../../engine/change';
 import { step, type Step } from '../../../engine/step';
-import { KUBECTL_TIMEOUT_MS, listed, WHILE_UNANSWERED, type Pod } from '../../../kubernetes/api';
+import { KUBECTL_TIMEOUT_MS, listCondition, WHILE_UNANSWERED, type Pod } from '../../../kubernetes/api';
 import { askNode, MIGRATES } from '../../../kubernetes/master-node';
 import { ownKubectl } from '../../install/steps/join-other';
 import { hasController, isMovable, readPods } from '../../upgrade/steps/drain';
@@ -35,9 +35,9 @@ export function drain({ hostname, access, settings }: Migration): Step {
     ],
   });
 
-  function left(): ReturnType<typeof listed> {
+  function left(): ReturnType<typeof listCondition> {
     const query = { fieldSelector: `spec.nodeName=${hostname}` };
-    return listed(`the pods have left ${hostname}`, access, { path: '/api/v1/pods', query }, pods => {
+    return listCondition(`the pods have left ${hostname}`, access, { path: '/api/v1/pods', query }, pods => {
       const names = (pods as readonly Pod[]).filter(leaves).map(({ metadata }) => metadata.name);
       return names.length === 0 ? undefined : `still there: ${names.join(', ')}`;
     });

@@ -1,13 +1,13 @@
 import { areVoters, awaitVoters, withQuorum } from '../../../cluster/etcd-health';
 import { withEvidence } from '../../../cluster/evidence';
 import type { ClusterRecord } from '../../../cluster/record';
-import { unmet } from '../../../engine/ask';
+import { unmet } from '../../../engine/condition';
 import { run, type Change, until, type Question, service, write } from '../../../engine/change';
 import { step, type Step } from '../../../engine/step';
 import { readUnit, readText } from '../../../hosts/ask';
 import { KUBELET_FLAGS } from '../../../hosts/paths';
 import type { Settings } from '../../../inputs/settings';
-import { isTrue, listed, type Node, type Pod } from '../../../kubernetes/api';
+import { isTrue, listCondition, type Node, type Pod } from '../../../kubernetes/api';
 import { quorumOf, quorumText } from '../../../kubernetes/etcd-cluster';
 import { CRI_ANNOTATION } from '../../../kubernetes/kubeadm-config';
 import { askNode } from '../../../kubernetes/master-node';
@@ -158,7 +158,7 @@ export function startKubelet(migration: Migration): Step {
 
 function usesRuntime({ hostname, access }: Migration): Question {
   const list = { path: '/api/v1/nodes', query: { fieldSelector: `metadata.name=${hostname}` } };
-  return listed(`${hostname} is Ready with ${runtime.name}`, access, list, nodes => {
+  return listCondition(`${hostname} is Ready with ${runtime.name}`, access, list, nodes => {
     const [node] = nodes as readonly Node[];
     const uses = node?.status.nodeInfo?.containerRuntimeVersion ?? 'no runtime yet';
     if (!uses.startsWith(`${runtime.name}:`)) return `it still reports ${uses}`;
@@ -169,7 +169,7 @@ function usesRuntime({ hostname, access }: Migration): Question {
 /** The cluster shows the containers before until the kubelet reports the new ones. */
 function podsRun({ hostname, access }: Migration): Question {
   const list = { path: '/api/v1/pods', query: { fieldSelector: `spec.nodeName=${hostname}` } };
-  return listed(`the system pods of ${hostname} run with ${runtime.name}`, access, list, pods => {
+  return listCondition(`the system pods of ${hostname} run with ${runtime.name}`, access, list, pods => {
     const late = (pods as readonly Pod[]).filter(
       one =>
         isSystem(one) &&

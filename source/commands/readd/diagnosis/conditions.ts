@@ -1,7 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ExaminedMember, MemberCondition } from '../../../cluster/diagnosis';
 import type { MemberAnswer } from '../../../cluster/etcd-answers';
-import { type EtcdSaid, etcdSaid } from '../../../cluster/etcd-words';
+import { type EtcdLogCause, etcdLogCause } from '../../../cluster/etcd-log';
 import { containerLog, podLog } from '../../../cluster/evidence';
 import { compareHashes, majorityOf, type Comparison } from '../../../cluster/hashes';
 import type { ClusterRecord } from '../../../cluster/record';
@@ -33,7 +33,7 @@ export interface Seen {
   /** The replacement of its etcd pod is not finished: it does not accept clients yet, or the Job still exists. */
   readonly swapping?: true;
   /** Why its etcd does not run, from its log. */
-  readonly said?: EtcdSaid;
+  readonly said?: EtcdLogCause;
   /** Its data differs from that of a majority of the voters. */
   readonly diverged?: true;
 }
@@ -63,16 +63,16 @@ export function examined(seen: Seen, common: Common): ExaminedMember {
   const answer = isForeign(seen, common) ? { ...seen.answer, healthy: false, leader: false } : seen.answer;
   const old = memberOf(common.members, master);
   const reported = node !== undefined && node.address !== master.address ? node.address : undefined;
-  const moved = old !== undefined && isSameHost(seen, common) ? undefined : reported;
-  const member = old ?? newMember(common.members, master, moved);
-  const [condition, detail] = conditionOf(seen, common, member, { moved, reported });
+  const newAddress = old !== undefined && isSameHost(seen, common) ? undefined : reported;
+  const member = old ?? newMember(common.members, master, newAddress);
+  const [condition, detail] = conditionOf(seen, common, member, { newAddress, reported });
   // A member that an unfinished run has added at the new address stays, unless it was lost again.
   const [own] = old === undefined ? conditionOf(seen, common, member, {}) : [condition];
-  const tried = (seen.addresses ?? []).filter(one => one !== master.address && one !== moved);
+  const tried = (seen.addresses ?? []).filter(one => one !== master.address && one !== newAddress);
   return {
     name: master.hostname,
     address: master.address,
-    ...(moved === undefined ? {} : { newAddress: moved }),
+    ...(newAddress === undefined ? {} : { newAddress }),
     ...(tried.length === 0 ? {} : { triedAddresses: tried }),
     role: roleOf(answer, member),
     ...(member === undefined ? {} : { id: member.id }),
@@ -106,9 +106,9 @@ export function isForeign({ clusterId }: Seen, common: Common): boolean {
 function newMember(
   members: readonly EtcdMember[],
   { hostname }: Master,
-  moved: string | undefined,
+  newAddress: string | undefined,
 ): EtcdMember | undefined {
-  return moved === undefined ? undefined : memberOf(members, { hostname, address: moved });
+  return newAddress === undefined ? undefined : memberOf(members, { hostname, address: newAddress });
 }
 
 function roleOf(answer: MemberAnswer, member: EtcdMember | undefined): ExaminedMember['role'] {
@@ -123,14 +123,17 @@ function conditionOf(
   seen: Seen,
   common: Common,
   member: EtcdMember | undefined,
-  { moved, reported }: { readonly moved?: string | undefined; readonly reported?: string | undefined },
+  {
+    newAddress,
+    reported,
+  }: { readonly newAddress?: string | undefined; readonly reported?: string | undefined },
 ): Found {
   const { answer, node, clusterId, said, turn } = seen;
   // The DaemonSet's pod does not see a disk that was mounted after its start, but etcd, which was waiting for that, runs by now.
   const dataGone = !answer.healthy && node?.report?.etcd.includes('data is gone') === true;
-  if (moved !== undefined) {
+  if (newAddress !== undefined) {
     const refused = node?.report?.refused === undefined ? '' : ', and it did not get the files of a master';
-    return ['address-changed', `its node now has the address ${moved}${refused}`];
+    return ['address-changed', `its node now has the address ${newAddress}${refused}`];
   }
   if (isForeign(seen, common)) {
     const ids = `${clusterId ?? ''}, not ${common.clusterId ?? ''}`;
@@ -160,7 +163,7 @@ function conditionOf(
 }
 
 /** "its etcd does not work: its log is damaged (walpb: crc mismatch)". */
-function told({ what, line }: EtcdSaid): string {
+function told({ what, line }: EtcdLogCause): string {
   return `its etcd does not work: ${what} (${line})`;
 }
 
@@ -229,17 +232,17 @@ const PODS = ['etcd-cluster', 'etcd-init'] as const;
 const TAIL = 100;
 
 /** Why a master's etcd does not run, from its log: read from the runtime on this host, and through the API for others. */
-export async function etcdWords(
+export async function logCauseOf(
   host: HostReader,
   here: Master,
   { hostname }: Master,
   { answer, node }: { readonly answer: MemberAnswer; readonly node: Node | undefined },
-): Promise<EtcdSaid | undefined> {
+): Promise<EtcdLogCause | undefined> {
   if (answer.healthy) return undefined;
-  if (hostname === here.hostname) return answer.roundTripMs === undefined ? ownWords(host) : undefined;
+  if (hostname === here.hostname) return answer.roundTripMs === undefined ? ownLogCause(host) : undefined;
   if (node === undefined || !isReady(node)) return undefined;
   const logs = await Promise.all(PODS.map(pod => podLog(host, staticPodOf(pod, hostname), TAIL)));
-  return logs.map(etcdSaid).find(said => said !== undefined);
+  return logs.map(etcdLogCause).find(said => said !== undefined);
 }
 
 /** A restarted etcd gets about five seconds to exit again. */
@@ -250,22 +253,25 @@ const LOOK_PAUSE_MS = 500;
  * Why etcd on this host has exited. Only the latest container counts, because the cause may have been fixed since an earlier one.
  * The kubelet restarts a container right after its first crash, so the latest one may still be starting.
  */
-export async function ownWords(host: HostReader, pauseMs = LOOK_PAUSE_MS): Promise<EtcdSaid | undefined> {
+export async function ownLogCause(
+  host: HostReader,
+  pauseMs = LOOK_PAUSE_MS,
+): Promise<EtcdLogCause | undefined> {
   for (let look = 1; ; look += 1) {
     const latest = await Promise.all(PODS.map(pod => runtime.containers.newest(host, pod)));
     const found = latest.filter(one => one !== undefined);
     const exited = found.filter(({ status }) => status.startsWith('Exited'));
-    const said = await firstSaid(host, exited);
+    const said = await firstLogCause(host, exited);
     if (said !== undefined || found.length === 0 || look === LOOKS) return said;
     const others = (await runtime.containers.ofPods(host)).filter(
       ({ id, pod }) => PODS.some(name => pod.startsWith(name)) && !found.some(one => one.id === id),
     );
-    if ((await firstSaid(host, others)) === undefined) return undefined;
+    if ((await firstLogCause(host, others)) === undefined) return undefined;
     await delay(pauseMs);
   }
 }
 
-async function firstSaid(host: HostReader, containers: readonly { readonly id: string }[]) {
+async function firstLogCause(host: HostReader, containers: readonly { readonly id: string }[]) {
   const logs = await Promise.all(containers.map(({ id }) => containerLog(host, id, TAIL)));
-  return logs.map(etcdSaid).find(said => said !== undefined);
+  return logs.map(etcdLogCause).find(said => said !== undefined);
 }

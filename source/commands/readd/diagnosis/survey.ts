@@ -18,7 +18,7 @@ import {
   type Seen,
   compareWhereDoubtful,
   withComparison,
-  etcdWords,
+  logCauseOf,
 } from './conditions';
 import type { Examined } from './verdict-parts';
 
@@ -140,7 +140,7 @@ async function look(
     // Only the port for health may be closed.
     known ?? (isSilent ? {} : askIdentity(host, answers)),
     nodes.length === 0 ? undefined : readStored(host, apiAccess(here), master.hostname),
-    etcdWords(host, here, master, { answer, node }),
+    logCauseOf(host, here, master, { answer, node }),
   ]);
   const swapping =
     answer.healthy && stored?.turn.kind === 'cluster' && (await isSwapping(host, here, answers));

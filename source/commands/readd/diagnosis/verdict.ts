@@ -102,10 +102,10 @@ function beyondAlarms(examined: Examined, only: readonly string[]): Part {
       !taken.some(({ member }) => member === one),
   );
   const [first] = taken;
-  if (first !== undefined && (mendable.length === 0 || taken.some(({ member }) => hindersGrowth(member))))
+  if (first !== undefined && (mendable.length === 0 || taken.some(({ member }) => blocksAddition(member))))
     return addressTaken(first);
   if (mendable.length === 0) return waits(asked, examined.heard);
-  const silent = ill.filter(one => !mendable.includes(one) && hindersGrowth(one));
+  const silent = ill.filter(one => !mendable.includes(one) && blocksAddition(one));
   if (silent.length > 0) return hindered(mendable, silent, examined.heard);
   const due = affordable(mendable, examined);
   if (due.length === 0) return refused(mendable, ill, examined);
@@ -138,7 +138,7 @@ function addressTaken({ member: { name, address, newAddress = '' }, owner }: Tak
 }
 
 /** etcd adds no member while one of its voters does not answer, and no second learner (etcdserver/server.go, mayAddMember; api/membership, ErrTooManyLearners). */
-function hindersGrowth({ role, healthy }: ExaminedMember): boolean {
+function blocksAddition({ role, healthy }: ExaminedMember): boolean {
   return role === 'learner' || (role !== 'none' && !healthy);
 }
 

@@ -2,7 +2,7 @@ import { etcdRequest } from '../../../cluster/access';
 import { certificatesOn, type FoundCertificate } from '../../../cluster/certificates';
 import { apiserverHealthy } from '../../../cluster/etcd-health';
 import { withEvidence } from '../../../cluster/evidence';
-import { isMet, unmet } from '../../../engine/ask';
+import { isMet, unmet } from '../../../engine/condition';
 import { until, type Question, type PlannedChanges, write } from '../../../engine/change';
 import { step, type Step } from '../../../engine/step';
 import { readText } from '../../../hosts/ask';

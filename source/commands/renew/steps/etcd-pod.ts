@@ -2,21 +2,21 @@ import { apiAccess } from '../../../cluster/access';
 import { apiserverHealthy, awaitVoters, withQuorum } from '../../../cluster/etcd-health';
 import type { ClusterRecord } from '../../../cluster/record';
 import { storedFor } from '../../../cluster/stored';
-import { isMet } from '../../../engine/ask';
+import { isMet } from '../../../engine/condition';
 import { until, write } from '../../../engine/change';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
 import { readText } from '../../../hosts/ask';
 import { ETCD_CLUSTER_MANIFEST, ETCD_INIT_MANIFEST, MANIFESTS, STATIC_PODS } from '../../../hosts/paths';
 import type { Master } from '../../../inputs/master';
-import { askApi, listed, type Pod } from '../../../kubernetes/api';
+import { askApi, listCondition, type Pod } from '../../../kubernetes/api';
 import { quorumOf, quorumText } from '../../../kubernetes/etcd-cluster';
 import { masterJob, deleteJob, jobPath } from '../../../kubernetes/master-job';
 import { MASTERS_NAMESPACE } from '../../../kubernetes/master-secret';
 import { jobOf } from '../../../kubernetes/names';
 import { toYaml } from '../../../kubernetes/yaml';
 import { handVipOver } from '../../install/steps/hand-vip-over';
-import { create } from '../../install/steps/manifest';
+import { create } from '../../install/steps/manifest-step';
 import { storeChange } from '../../install/steps/store-masters';
 import { POD_TIMEOUT_MS } from './control-plane';
 
@@ -92,7 +92,7 @@ export function restartEtcd(record: ClusterRecord, master: Master, { id, what, c
 function etcdRuns({ here }: ClusterRecord, { hostname }: Master, what: string, { has }: ManifestChange) {
   const query = { labelSelector: 'component=etcd', fieldSelector: `spec.nodeName=${hostname}` };
   const path = `/api/v1/namespaces/${MASTERS_NAMESPACE}/pods`;
-  return listed(`etcd on ${hostname} runs with ${what}`, apiAccess(here), { path, query }, pods => {
+  return listCondition(`etcd on ${hostname} runs with ${what}`, apiAccess(here), { path, query }, pods => {
     const all = pods as readonly Pod[];
     if (all.some(has)) return undefined;
     const images = all.flatMap(({ spec }) => spec?.containers.map(({ image }) => image) ?? []);

@@ -3,7 +3,7 @@ import { apiAccess } from '../../../cluster/access';
 import { isSecretFile, withSums } from '../../../cluster/address-change';
 import { certificatesOn, pairOf } from '../../../cluster/certificates';
 import { listOf, type StoredFile } from '../../../cluster/stored';
-import { unmet } from '../../../engine/ask';
+import { unmet } from '../../../engine/condition';
 import { sha256 } from '../../../engine/digest';
 import { type Change, type Question, directory, write } from '../../../engine/change';
 import type { HostReader } from '../../../engine/host';

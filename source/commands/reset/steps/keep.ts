@@ -1,7 +1,7 @@
 import { ETCDCTL_LONG, etcdctlOver, type EtcdAccess } from '../../../cluster/access';
 import { askMember } from '../../../cluster/etcd-answers';
 import { isMemberData } from '../../../cluster/etcd-data';
-import type { Place } from '../../../cluster/place';
+import type { Membership } from '../../../cluster/membership';
 import { run, type Change, type PlannedChanges } from '../../../engine/change';
 import { step, type Step } from '../../../engine/step';
 import { KUBEADM_CONFIG, KUBERNETES, SNAPSHOTS } from '../../../hosts/paths';
@@ -14,7 +14,7 @@ function snapshotOf({ path }: Keeping): { readonly data: string; readonly status
 }
 
 /** Saves and verifies a snapshot of etcd. If no member can provide one, the data directory is kept instead. */
-export function keepEtcd(keeping: Keeping, { own, others, access, strange }: Place): Step {
+export function keepEtcd(keeping: Keeping, { own, others, access, strange }: Membership): Step {
   const { data, status } = snapshotOf(keeping);
   return step({
     id: 'keep-etcd',

@@ -5,9 +5,9 @@ import {
   figuresText,
   type Figures,
   memberAt,
-  readPlace,
-  type Place,
-} from '../../../cluster/place';
+  readMembership,
+  type Membership,
+} from '../../../cluster/membership';
 import { run, until, type Change, type PlannedChanges } from '../../../engine/change';
 import { Failure, type FailureReport } from '../../../engine/failure';
 import type { HostReader } from '../../../engine/host';
@@ -27,30 +27,30 @@ import { removeMember, moveLeader } from '../../install/steps/member-addition';
 import { noteLeft, type Keeping } from '../kept';
 
 /** Removes this host's member from etcd through a remaining one, after the leadership has moved there; not if that would cost the quorum. */
-export function leaveEtcd(keeping: Keeping, place: Place): Step {
+export function leaveEtcd(keeping: Keeping, membership: Membership): Step {
   const { path } = keeping;
   return step({
     id: 'leave-etcd',
-    title: title(place),
+    title: title(membership),
     probe: async host => {
       const left = (await host.stat(`${path}/left-etcd`)) !== undefined;
-      return { left, place: left ? place : await readPlace(host) };
+      return { left, place: left ? membership : await readMembership(host) };
     },
     plan: observed => (observed.left ? [] : leave(keeping, observed.place)),
   });
 }
 
-function title(place: Place): string {
-  const departure = departureOf(place);
+function title(membership: Membership): string {
+  const departure = departureOf(membership);
   return 'figures' in departure
-    ? `Remove ${place.own.hostname} from etcd (${figuresText(departure.figures)})`
-    : `Remove ${place.own.hostname} from etcd`;
+    ? `Remove ${membership.own.hostname} from etcd (${figuresText(departure.figures)})`
+    : `Remove ${membership.own.hostname} from etcd`;
 }
 
-function leave(keeping: Keeping, place: Place): PlannedChanges {
-  const departure = departureOf(place);
-  const { own, others, members, mine, answers, access } = place;
-  if (departure.kind === 'alarm') throw new Failure(alarmReport(place, [own, ...others]));
+function leave(keeping: Keeping, membership: Membership): PlannedChanges {
+  const departure = departureOf(membership);
+  const { own, others, members, mine, answers, access } = membership;
+  if (departure.kind === 'alarm') throw new Failure(alarmReport(membership, [own, ...others]));
   if (departure.kind === 'costs-quorum') throw new Failure(quorumCost(own, departure.figures));
   const survivor = others.find(
     one => answers.get(one.address)?.healthy === true && memberAt(members, one)?.learner === false,
@@ -65,12 +65,12 @@ function leave(keeping: Keeping, place: Place): PlannedChanges {
       mine.id,
       access,
     ),
-    gone(place, mine, survivor),
+    gone(membership, mine, survivor),
     noteLeft(keeping),
   ];
 }
 
-function gone({ own, access }: Place, mine: EtcdMember, survivor: Master): Change {
+function gone({ own, access }: Membership, mine: EtcdMember, survivor: Master): Change {
   // The list has decimal IDs.
   const id = BigInt(`0x${mine.id}`).toString();
   return until(

@@ -1,5 +1,5 @@
 import { OWN } from '../../../cluster/diagnosis';
-import { etcdSaid } from '../../../cluster/etcd-words';
+import { etcdLogCause } from '../../../cluster/etcd-log';
 import { offline, parseVerdict } from '../../../cluster/etcdctl';
 import { containerLog } from '../../../cluster/evidence';
 import type { ClusterRecord } from '../../../cluster/record';
@@ -10,7 +10,7 @@ import { step, type Step } from '../../../engine/step';
 import { ETCD_CLUSTER_ID } from '../../../hosts/paths';
 import { peerUrl } from '../../../kubernetes/etcd-cluster';
 import { runtime } from '../../../runtime';
-import { isInPlace, type Attempt, MARK, MEMBER, placesOf, memberDirectory } from '../attempt';
+import { isInPlace, type Attempt, MARK, MEMBER, restorePaths, memberDirectory } from '../attempt';
 import { textOf, isUnsigned } from '../data';
 import { findLivePeers, refuseLivePeers } from '../opened';
 import { logIn, commitAll, printable } from '../wal/log';
@@ -20,7 +20,7 @@ const TIMEOUT_MS = 30 * 60_000;
 
 /** Creates new data for etcd: a cluster with only this member and a new cluster ID, so that members with old data cannot join it. */
 export function restoreData({ here }: ClusterRecord, attempt: Attempt): Step {
-  const { snapshot, data, dataVerdict } = placesOf(attempt.id);
+  const { snapshot, data, dataVerdict } = restorePaths(attempt.id);
   const from = attempt.source === OWN ? snapshot : attempt.source;
   const half = `${data}.new`;
   return step({
@@ -73,7 +73,7 @@ export function restoreData({ here }: ClusterRecord, attempt: Attempt): Step {
 
 /** Replaces etcd's data with the new data. The old data stays next to it. */
 export function restoreSwap(record: ClusterRecord, attempt: Attempt): Step {
-  const { data, aside } = placesOf(attempt.id);
+  const { data, aside } = restorePaths(attempt.id);
   return step({
     id: 'restore-swap',
     title: "Replace etcd's data, which is moved aside",
@@ -114,7 +114,7 @@ const COPY_MS = 30 * 60_000;
 
 /** Copies this host's data, so that the original stays unchanged. */
 export function restoreCopy(record: ClusterRecord, attempt: Attempt): Step {
-  const { copy } = placesOf(attempt.id);
+  const { copy } = restorePaths(attempt.id);
   return step({
     id: 'restore-copy',
     title: `Copy etcd's data on ${record.here.hostname}`,
@@ -142,7 +142,7 @@ const COPY = [
  * so the last entries may have been acknowledged to clients although this member did not know it; etcd alone would drop them.
  */
 export function restoreLog(record: ClusterRecord, attempt: Attempt): Step {
-  const { copy } = placesOf(attempt.id);
+  const { copy } = restorePaths(attempt.id);
   return step({
     id: 'restore-log',
     title: 'Mark the last entries of its log as committed',
@@ -189,7 +189,7 @@ const READ_MS = 10 * 60_000;
  * --force-new-cluster alone would also create a cluster of one member, but with the old cluster's ID.
  */
 export function restoreExtract(record: ClusterRecord, attempt: Attempt): Step {
-  const { snapshot, verdict } = placesOf(attempt.id);
+  const { snapshot, verdict } = restorePaths(attempt.id);
   return step({
     id: 'restore-extract',
     title: 'Open the copy with etcd in an isolated container, and save a snapshot',
@@ -220,7 +220,7 @@ export function restoreExtract(record: ClusterRecord, attempt: Attempt): Step {
 
 /** Why etcd cannot open the copy, from its log. */
 async function withReason(host: HostReader, failure: FailureReport): Promise<FailureReport> {
-  const said = etcdSaid(await containerLog(host, CONTAINER, 100));
+  const said = etcdLogCause(await containerLog(host, CONTAINER, 100));
   if (said === undefined) return failure;
   return {
     ...failure,
@@ -231,7 +231,7 @@ async function withReason(host: HostReader, failure: FailureReport): Promise<Fai
 }
 
 function extract({ settings, here }: ClusterRecord, attempt: Attempt): readonly Change[] {
-  const { work, copy, snapshot, verdict } = placesOf(attempt.id);
+  const { work, copy, snapshot, verdict } = restorePaths(attempt.id);
   const client = ['etcdctl', '--endpoints=http://127.0.0.1:2379'];
   const etcd = { image: settings.images.etcd, program: 'etcd', network: 'none', directory: work } as const;
   return [

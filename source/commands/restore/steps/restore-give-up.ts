@@ -15,7 +15,7 @@ import {
   type Attempt,
   type Progress,
   MEMBER,
-  placesOf,
+  restorePaths,
   RESTORE,
   WORK,
 } from '../attempt';
@@ -76,7 +76,7 @@ function plan(
     progress === 'moved'
       ? run(
           `Move etcd's data back to ${MEMBER}`,
-          ['mv', '-T', placesOf(attempt.id).aside, MEMBER],
+          ['mv', '-T', restorePaths(attempt.id).aside, MEMBER],
           5 * 60_000,
         )
       : [],

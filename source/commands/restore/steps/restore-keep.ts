@@ -11,7 +11,7 @@ import { kubeletRuns } from '../../../hosts/ask';
 import { SNAPSHOTS } from '../../../hosts/paths';
 import { apiRequest } from '../../../kubernetes/api';
 import { runtime } from '../../../runtime';
-import { attemptText, awaitAlone, isInPlace, type Attempt, placesOf, RESTORE, WORK } from '../attempt';
+import { attemptText, awaitAlone, isInPlace, type Attempt, restorePaths, RESTORE, WORK } from '../attempt';
 import { ETCD_MANIFESTS, HIDDEN, kindOf, textOf, waitingText, type Kind, controlPlaneOn } from '../data';
 import { findLivePeers, refuseLivePeers, type LivePeers } from '../opened';
 
@@ -33,7 +33,7 @@ export function restoreBegin(record: ClusterRecord, attempt: Attempt): Step {
       if (observed.written) return [];
       return [
         directory(WORK, 0o700),
-        directory(placesOf(attempt.id).work, 0o700),
+        directory(restorePaths(attempt.id).work, 0o700),
         write(RESTORE, attemptText(attempt), 0o600),
       ];
     },

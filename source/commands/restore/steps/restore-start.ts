@@ -4,7 +4,7 @@ import { memberStatus } from '../../../cluster/etcd-answers';
 import { apiserverHealthy, awaitVoters } from '../../../cluster/etcd-health';
 import { withEvidence } from '../../../cluster/evidence';
 import type { ClusterRecord } from '../../../cluster/record';
-import { isMet } from '../../../engine/ask';
+import { isMet } from '../../../engine/condition';
 import { run, until, type Change, write, remove } from '../../../engine/change';
 import { Failure } from '../../../engine/failure';
 import type { HostReader } from '../../../engine/host';
@@ -15,7 +15,7 @@ import { kubectl, askApi, runKubectl, type Metadata } from '../../../kubernetes/
 import { parseMembers } from '../../../kubernetes/etcd-cluster';
 import { etcdManifests, runningText } from '../../../kubernetes/etcd-manifests';
 import { etcdFacts } from '../../../kubernetes/etcd-version';
-import { type Attempt, awaitAlone, placesOf, RESTORE, WORK } from '../attempt';
+import { type Attempt, awaitAlone, restorePaths, RESTORE, WORK } from '../attempt';
 import {
   ETCD_MANIFESTS,
   HIDDEN,
@@ -124,7 +124,7 @@ function goalOf({ revision, known }: Attempt): number | undefined {
  */
 export function restoreRevision(record: ClusterRecord, attempt: Attempt): Step {
   const planned = goalOf(attempt);
-  const database = `${placesOf(attempt.id).aside}/snap/db`;
+  const database = `${restorePaths(attempt.id).aside}/snap/db`;
   return step({
     id: 'restore-revision',
     title: "Raise etcd's revision above any that a client has seen",

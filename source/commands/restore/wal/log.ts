@@ -16,7 +16,7 @@ import {
   LIMIT,
   ENTRY,
   STATE,
-} from './record';
+} from './codec';
 
 /** The state in etcd's write-ahead log (go.etcd.io/etcd/wal, the same from 3.0 to 3.5). */
 export interface LogState {

@@ -37,7 +37,7 @@ const TITLES: Readonly<Record<Phase, string>> = {
 const LEAVING = `${RENEWAL}/leaving.crt`;
 
 /** Whether the next run has begun, although the certificates of the CAs do not show it yet: their keys are changed first. */
-export async function hasNextBegun(host: HostReader): Promise<boolean> {
+export async function hasNextStarted(host: HostReader): Promise<boolean> {
   const cluster = (await authoritiesOn(host)).find(({ pair }) => pair === CLUSTER_CA);
   return (await readText(host, LEAVING)) === cluster?.certificates.join('');
 }

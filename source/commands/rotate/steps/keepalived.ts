@@ -1,7 +1,7 @@
 import { apiAccess } from '../../../cluster/access';
 import { storedFor } from '../../../cluster/stored';
 import { sha256 } from '../../../engine/digest';
-import { isMet } from '../../../engine/ask';
+import { isMet } from '../../../engine/condition';
 import { until, type Change, write } from '../../../engine/change';
 import { step, type Step } from '../../../engine/step';
 import { readText } from '../../../hosts/ask';

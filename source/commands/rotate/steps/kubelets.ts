@@ -17,7 +17,7 @@ import {
   askApi,
   items,
   kubectl,
-  listed,
+  listCondition,
   runKubectl,
   WHILE_UNANSWERED,
   type Metadata,
@@ -28,7 +28,7 @@ import { isReady } from '../../../kubernetes/master-node';
 import { MASTERS_NAMESPACE } from '../../../kubernetes/master-secret';
 import { jobOf } from '../../../kubernetes/names';
 import { templateText, toYaml } from '../../../kubernetes/yaml';
-import { create } from '../../install/steps/manifest';
+import { create } from '../../install/steps/manifest-step';
 import { POD_TIMEOUT_MS } from '../../renew/steps/control-plane';
 import type { Rotation } from '../rotation';
 
@@ -174,7 +174,7 @@ interface Job {
 
 function succeeded({ here }: Rotation, due: readonly string[]) {
   const path = `/apis/batch/v1/namespaces/${MASTERS_NAMESPACE}/jobs`;
-  return listed('the kubelets have restarted with the CAs', apiAccess(here), { path }, jobs => {
+  return listCondition('the kubelets have restarted with the CAs', apiAccess(here), { path }, jobs => {
     const done = (jobs as readonly Job[])
       .filter(({ status }) => (status?.succeeded ?? 0) > 0)
       .map(({ metadata }) => metadata.name);

@@ -1,17 +1,17 @@
 import { apiAccess } from '../../../cluster/access';
 import { trustMark, TRUST_ANNOTATION } from '../../../cluster/authorities';
-import { unmet } from '../../../engine/ask';
+import { unmet } from '../../../engine/condition';
 import type { Question } from '../../../engine/change';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
 import { CLUSTER_CA } from '../../../hosts/paths';
-import { patchObject, askApi, listed, type Metadata, dataIn, type Pod } from '../../../kubernetes/api';
+import { patchObject, askApi, listCondition, type Metadata, dataIn, type Pod } from '../../../kubernetes/api';
 import { FLANNEL_DAEMON } from '../../../kubernetes/flannel';
 import { CLUSTER_INFO_MAP, COREDNS, PROXY } from '../../../kubernetes/kubeadm-config';
 import { trustedCas, withTrust } from '../../../kubernetes/kubeconfig';
 import { MASTERS_DAEMON_PATH } from '../../../kubernetes/master-objects';
 import { served } from '../../../kubernetes/served';
-import { objectTitle } from '../../install/steps/manifest';
+import { objectTitle } from '../../install/steps/manifest-step';
 import { awaitAll, POD_TIMEOUT_MS } from '../../renew/steps/control-plane';
 import type { Rotation } from '../rotation';
 
@@ -53,7 +53,7 @@ function published({ here }: Rotation, ca: Buffer): readonly Question[] {
   return places.map(([kind, fieldSelector, content]) => {
     const path = `/api/v1/namespaces/kube-system/${kind}`;
     const title = `pods find the CAs beside their tokens (${kind})`;
-    return listed(title, apiAccess(here), { path, query: { fieldSelector } }, all =>
+    return listCondition(title, apiAccess(here), { path, query: { fieldSelector } }, all =>
       (all as readonly { readonly data?: Readonly<Record<string, string>> }[]).every(
         ({ data }) => data?.['ca.crt'] === content,
       )
@@ -100,7 +100,7 @@ function ownPods(rotation: Rotation, mark: string): readonly Question[] {
     const names = parts.filter(([, , one]) => one === namespace).map(([name = '']) => name);
     const path = `/api/v1/namespaces/${namespace}/pods`;
     const title = `the pods of ${names.join(', ')} have restarted`;
-    return listed(title, apiAccess(rotation.here), { path }, pods => {
+    return listCondition(title, apiAccess(rotation.here), { path }, pods => {
       const before = (pods as readonly Pod[]).find(
         ({ metadata: { generateName = '', annotations }, status }) =>
           names.some(name => generateName.startsWith(`${name}-`)) &&

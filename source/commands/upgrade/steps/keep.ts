@@ -4,7 +4,7 @@ import { apiAccess } from '../../../cluster/access';
 import { manifestVersion } from '../../../cluster/control-plane-version';
 import { apiserverHealthy } from '../../../cluster/etcd-health';
 import { withEvidence } from '../../../cluster/evidence';
-import { isMet, unmet } from '../../../engine/ask';
+import { isMet, unmet } from '../../../engine/condition';
 import { type Change, type Question, directory, write } from '../../../engine/change';
 import { Failure } from '../../../engine/failure';
 import type { HostReader } from '../../../engine/host';

@@ -3,7 +3,7 @@ import { withSums } from '../../../cluster/address-change';
 import { manifestVersion } from '../../../cluster/control-plane-version';
 import { apiserverHealthy } from '../../../cluster/etcd-health';
 import { listOf, storedFor, type StoredMaster } from '../../../cluster/stored';
-import { unmet } from '../../../engine/ask';
+import { unmet } from '../../../engine/condition';
 import { sha256 } from '../../../engine/digest';
 import type { Question } from '../../../engine/change';
 import type { HostReader } from '../../../engine/host';

@@ -1,6 +1,6 @@
 import { rewriteStep } from '../../../changes/desired';
 import { run, until, type Change, type Question, service, write } from '../../../engine/change';
-import { isMet } from '../../../engine/ask';
+import { isMet } from '../../../engine/condition';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
 import { ask, lines, readText } from '../../../hosts/ask';

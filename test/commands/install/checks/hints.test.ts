@@ -13,8 +13,8 @@ const NO_HINTS = [
   'commands/help.ts',
   'renderers/',
   'inputs/word.ts',
-  'inputs/parse.ts',
-  'cluster/disclosure/words.ts',
+  'inputs/variables-file.ts',
+  'cluster/disclosure/allowlist.ts',
   'screens/',
 ];
 

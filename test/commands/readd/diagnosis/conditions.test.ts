@@ -1,4 +1,4 @@
-import { etcdSaid, type EtcdSaid } from '../../../../source/cluster/etcd-words';
+import { etcdLogCause, type EtcdLogCause } from '../../../../source/cluster/etcd-log';
 import { describe, expect, it } from 'vitest';
 import type { EtcdMember } from '../../../../source/kubernetes/etcd-cluster';
 import type { MasterReport } from '../../../../source/kubernetes/master-node';
@@ -183,7 +183,7 @@ describe('one master', () => {
     ],
     [
       'has damaged data',
-      { answer: SILENT, said: etcdSaid('panic: wal: crc mismatch') as EtcdSaid },
+      { answer: SILENT, said: etcdLogCause('panic: wal: crc mismatch') as EtcdLogCause },
       {},
       {
         condition: 'corrupt',
@@ -193,7 +193,7 @@ describe('one master', () => {
     ],
     [
       'has said that its disk is full',
-      { answer: SILENT, said: etcdSaid('panic: write /x: no space left on device') as EtcdSaid },
+      { answer: SILENT, said: etcdLogCause('panic: write /x: no space left on device') as EtcdLogCause },
       {},
       {
         condition: 'unreachable',
@@ -203,7 +203,7 @@ describe('one master', () => {
     ],
     [
       'says why it does not run, though nobody can be asked who the members are',
-      { answer: SILENT, said: etcdSaid('panic: write /x: no space left on device') as EtcdSaid },
+      { answer: SILENT, said: etcdLogCause('panic: write /x: no space left on device') as EtcdLogCause },
       { members: [] },
       {
         condition: 'unreachable',
@@ -213,7 +213,7 @@ describe('one master', () => {
     ],
     [
       'once had damaged data, and is healthy',
-      { said: etcdSaid('panic: wal: crc mismatch') as EtcdSaid },
+      { said: etcdLogCause('panic: wal: crc mismatch') as EtcdLogCause },
       {},
       { condition: 'well' },
     ],

@@ -1,4 +1,4 @@
-import { crc32c, frameOf } from '../../../../source/commands/restore/wal/record';
+import { crc32c, frameOf } from '../../../../source/commands/restore/wal/codec';
 
 /** The first eight records of a member's log, as etcd 3.4 wrote them: checksum, metadata, snapshot, state (term 2), and four entries, none of which it knows to be agreed on. */
 export const LOG = Buffer.from(

@@ -2,7 +2,7 @@ import { MASK } from '../engine/secret';
 import { replaceSecrets } from '../engine/secret-shapes';
 import { asciiOf, shownValue } from './fields';
 import type { Problem } from './settings';
-import { isVariable } from './table';
+import { isVariable } from './variables';
 import { Unsupported, WordReader } from './word';
 
 /** One `NAME=value` line. */

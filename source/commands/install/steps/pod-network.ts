@@ -15,7 +15,7 @@ import {
   keepingNetwork,
 } from '../../../kubernetes/flannel';
 import { podsRun } from '../../../kubernetes/pods-run';
-import { manifestStep } from './manifest';
+import { manifestStep } from './manifest-step';
 
 /** The pod network. Without flannel, the node is not Ready, and no pod of CoreDNS starts. */
 export function flannel(settings: Settings, master: Master): Step {

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { etcdCause, etcdSaid } from '../../source/cluster/etcd-words';
+import { etcdCause, etcdLogCause } from '../../source/cluster/etcd-log';
 
 /** As real etcd said it, with the traces behind it. */
 function logOf(name: string): string {
@@ -30,7 +30,7 @@ describe('why etcd does not run', () => {
     ['address-3.4', 'etcd-address-gone', /cannot assign requested address/],
     ['flag-3.3', 'etcd-flag', /nonsense-flag/],
   ])('is read from the log %s', (name, code, line) => {
-    const said = etcdSaid(logOf(name));
+    const said = etcdLogCause(logOf(name));
     expect(said?.code).toBe(code);
     expect(said?.line).toMatch(line);
     expect(said?.hint).not.toBe('');
@@ -189,7 +189,7 @@ describe('why etcd does not run', () => {
     ],
     ['panic: something that nobody knows yet', 'etcd-ended', false],
   ])('is told by %s', (log, code, damaged) => {
-    expect(etcdSaid(log)).toMatchObject({ code, damaged });
+    expect(etcdLogCause(log)).toMatchObject({ code, damaged });
   });
 
   it.each([
@@ -217,7 +217,7 @@ describe('why etcd does not run', () => {
       '\t/go/x.go:5',
       frame,
     ];
-    expect(etcdSaid([`panic: runtime error: ${error}`, ...trace].join('\n'))?.code).toBe(code);
+    expect(etcdLogCause([`panic: runtime error: ${error}`, ...trace].join('\n'))?.code).toBe(code);
   });
 
   it.each([
@@ -232,7 +232,7 @@ describe('why etcd does not run', () => {
   ])('is found in a log as %s has it', (_, wrap) => {
     for (const name of ['walzero-3.4', 'walcrc-3.5', 'zero-3.4']) {
       const whole = logOf(name);
-      expect(etcdSaid(whole.split('\n').map(wrap).join('\n'))?.code).toBe(etcdSaid(whole)?.code);
+      expect(etcdLogCause(whole.split('\n').map(wrap).join('\n'))?.code).toBe(etcdLogCause(whole)?.code);
     }
   });
 
@@ -242,7 +242,7 @@ describe('why etcd does not run', () => {
     '2026-11-30 12:57:50.47 W | snap: cannot rename broken snapshot file x.snap to x.snap.broken: crc mismatch',
     '{"level":"warn","msg":"failed to read a snap file","error":"snap: empty snapshot"}',
   ])('is no damage where etcd goes on: %s', line => {
-    expect(etcdSaid(line)).toBeUndefined();
+    expect(etcdLogCause(line)).toBeUndefined();
   });
 
   it.each([
@@ -250,16 +250,16 @@ describe('why etcd does not run', () => {
     ['open wal error: open /x/wal: permission denied', 'etcd-no-permission'],
     ['cannot open database at /x/db (open /x/db: is a directory)', 'etcd-place-taken'],
   ])('is no damage where its data cannot be reached: %s', (said, code) => {
-    expect(etcdSaid(`2026-11-30 12:57:50.47 C | etcdserver: ${said}`)).toMatchObject({
+    expect(etcdLogCause(`2026-11-30 12:57:50.47 C | etcdserver: ${said}`)).toMatchObject({
       code,
       damaged: false,
     });
   });
 
   it('is nothing where etcd runs, and nothing of what other programs say', () => {
-    expect(etcdSaid('2026-11-30 12:57:50.47 I | embed: ready to serve client requests')).toBeUndefined();
+    expect(etcdLogCause('2026-11-30 12:57:50.47 I | embed: ready to serve client requests')).toBeUndefined();
     expect(
-      etcdSaid(
+      etcdLogCause(
         '2026-11-30 12:57:50.47 I | embed: rejected connection (error "remote error: tls: bad certificate")',
       ),
     ).toBeUndefined();
@@ -270,6 +270,6 @@ describe('why etcd does not run', () => {
     const lines = logOf('zero-3.4').split('\n');
     const at = lines.findIndex(line => line.includes('freepages: failed'));
     for (let end = at + 1; end < lines.length; end += 9)
-      expect(etcdSaid(lines.slice(0, end).join('\n'))?.code).toBe('etcd-database-damaged');
+      expect(etcdLogCause(lines.slice(0, end).join('\n'))?.code).toBe('etcd-database-damaged');
   });
 });

@@ -2,7 +2,7 @@ import { shortened } from '../engine/secret-shapes';
 import { CAUSES, type EtcdCause } from './etcd-causes';
 
 /** The meaning of etcd's log. */
-export interface EtcdSaid {
+export interface EtcdLogCause {
   /** A stable code, such as "etcd-log-damaged". */
   readonly code: string;
   /** The cause, as the end of a sentence about etcd: "its log is damaged". */
@@ -42,7 +42,7 @@ interface Line {
 }
 
 /** Finds the reason in etcd's log why it exited or does not work; a long trace may follow that line. Undefined if there is none. */
-export function etcdSaid(log: string): EtcdSaid | undefined {
+export function etcdLogCause(log: string): EtcdLogCause | undefined {
   const lines = linesOf(log);
   const deadly = lines.filter(line => line.deadly);
   const known = first(deadly, CAUSES) ?? first(lines, OWN);
@@ -59,7 +59,7 @@ export function etcdSaid(log: string): EtcdSaid | undefined {
 }
 
 /** The same for lines that may be from other programs: considers only messages that are specific to etcd. */
-export function etcdCause(log: string): EtcdSaid | undefined {
+export function etcdCause(log: string): EtcdLogCause | undefined {
   return first(linesOf(log), OWN);
 }
 
@@ -71,7 +71,7 @@ export function withoutTrace(lines: readonly string[]): readonly string[] {
 const LOOK = 'Fix the cause that its last line shows, then check again.';
 
 /** The latest line with a known cause; more specific causes come first. Damage counts only where etcd ends with it, because it also tells of what it has repaired. */
-function first(lines: readonly Line[], causes: readonly EtcdCause[]): EtcdSaid | undefined {
+function first(lines: readonly Line[], causes: readonly EtcdCause[]): EtcdLogCause | undefined {
   for (const cause of causes) {
     const found = [...lines]
       .reverse()
@@ -81,7 +81,7 @@ function first(lines: readonly Line[], causes: readonly EtcdCause[]): EtcdSaid |
   return undefined;
 }
 
-function said({ code, what, hint, damaged = false }: EtcdCause, line: string): EtcdSaid {
+function said({ code, what, hint, damaged = false }: EtcdCause, line: string): EtcdLogCause {
   return { code, what, hint, damaged, line: shortened(line, LONGEST) };
 }
 

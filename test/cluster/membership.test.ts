@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { departureOf, readPlace } from '../../source/cluster/place';
+import { departureOf, readMembership } from '../../source/cluster/membership';
 import { OWN_ETCD } from '../../source/kubernetes/etcd-manifests';
 import { ResetHost } from '../commands/reset/reset-host';
 import { kubeadmEtcd, kubeadmMaster, MANIFESTS } from './kubeadm-host';
@@ -18,7 +18,7 @@ function host(): ResetHost {
 }
 
 const addresses = async (made: ResetHost): Promise<readonly string[]> =>
-  (await readPlace(made)).others.map(({ address }) => address);
+  (await readMembership(made)).others.map(({ address }) => address);
 
 describe('the other masters of a cluster', () => {
   it('are those that etcd lists', async () => {
@@ -32,13 +32,13 @@ describe('the other masters of a cluster', () => {
     }));
     const body = JSON.stringify(list);
     const made = host().respond(/:2380\/members$/, { status: 200, headers: {}, body, roundTripMs: 1 });
-    const place = await readPlace(made);
+    const place = await readMembership(made);
     expect(place.others.map(({ address }) => address)).toEqual(['10.0.0.2', '10.0.0.3']);
     expect(departureOf(place).kind).toBe('leaves');
   });
 
   it('cannot remove this one while etcd has no quorum, even if they would have one without it', async () => {
-    const place = await readPlace(host());
+    const place = await readMembership(host());
     const two = { ...place, members: place.members?.slice(0, 2), others: place.others.slice(0, 1) };
     const learner = { id: '9', name: 'master3', peerUrls: ['https://10.0.0.3:2380'], learner: true };
     const grown = { ...two, members: [...(two.members ?? []), learner] };
@@ -53,7 +53,7 @@ describe('the other masters of a cluster', () => {
   it('are told by another member where the one here does not run', async () => {
     const made = host();
     made.broken.add('master1');
-    const place = await readPlace(made);
+    const place = await readMembership(made);
     expect(place.members?.map(({ name }) => name)).toEqual(['master1', 'master2', 'master3']);
     expect(place.external).toEqual([]);
   });
@@ -61,7 +61,7 @@ describe('the other masters of a cluster', () => {
   it('are those of the record where nobody answers', async () => {
     const made = host();
     for (const name of ['master1', 'master2', 'master3']) made.broken.add(name);
-    expect((await readPlace(made)).members).toBeUndefined();
+    expect((await readMembership(made)).members).toBeUndefined();
     expect(await addresses(made)).toEqual(['10.0.0.2', '10.0.0.3']);
   });
 });
@@ -116,7 +116,7 @@ describe("another tool's etcd is found where it serves", () => {
       'leaves',
     ],
   ])('%s', async (_, manifest, urls, kind) => {
-    const place = await readPlace(etcdAt(manifest, urls));
+    const place = await readMembership(etcdAt(manifest, urls));
     expect([place.beyond, departureOf(place).kind]).toEqual([undefined, kind]);
   });
 
@@ -125,6 +125,6 @@ describe("another tool's etcd is found where it serves", () => {
       [`https://10.0.0.${at}:2380`],
       `https://${at === 1 ? '10.0.0.1' : '127.0.0.1'}:2379`,
     ]);
-    expect(departureOf(await readPlace(etcdAt(kubeadmEtcd(), urls))).kind).toBe('costs-quorum');
+    expect(departureOf(await readMembership(etcdAt(kubeadmEtcd(), urls))).kind).toBe('costs-quorum');
   });
 });

@@ -11,7 +11,7 @@ import {
 import type { Master } from '../inputs/master';
 import { findMaster, assignedTo } from '../inputs/own-address';
 import type { Settings } from '../inputs/settings';
-import { allMasters } from '../kubernetes/endpoint';
+import { allMasters } from '../kubernetes/api-endpoint';
 import { type EtcdAlarm, memberOf, type EtcdMember, quorumOf } from '../kubernetes/etcd-cluster';
 import { OUR_ETCD, type EtcdAccess } from './access';
 import { readConfiguration, recordedMasters } from './configuration';
@@ -22,7 +22,7 @@ import { readRole, type Role } from './role';
 import type { StaticEtcd } from './static-pods';
 
 /** The role of a host in its cluster, from its files and etcd's answers. */
-export interface Place {
+export interface Membership {
   /** With the address that etcd's members use. */
   readonly own: Master;
   readonly role: Role;
@@ -45,7 +45,7 @@ export interface Place {
 }
 
 /** Reads this host's files, and queries each etcd that they name. */
-export async function readPlace(host: HostReader): Promise<Place> {
+export async function readMembership(host: HostReader): Promise<Membership> {
   const [role, assigned, hostname] = await Promise.all([readRole(host), assignedTo(host), hostnameOf(host)]);
   const addresses = assigned.map(({ address }) => address);
   const { etcd, data, maker } = role;
@@ -205,10 +205,10 @@ export interface Figures {
 }
 
 /** Whether a host can be removed: the remaining members must have a quorum, and etcd must have one now to remove it. */
-export function departureOf(place: Place): Departure {
-  const { role, members, mine, others } = place;
+export function departureOf(membership: Membership): Departure {
+  const { role, members, mine, others } = membership;
   if (role.kind !== 'master' && role.kind !== 'begun') return { kind: 'free' };
-  if (role.maker !== 'ours') return ofAnother(place);
+  if (role.maker !== 'ours') return ofAnother(membership);
   const { kind, data, etcd, asks } = role;
   if (others.length === 0)
     // Its data may be on a disk that is not mounted now.
@@ -218,18 +218,18 @@ export function departureOf(place: Place): Departure {
     const first = etcd?.named.includes(',') !== true && asks.length === 0;
     return kind === 'begun' && first ? { kind: 'free' } : { kind: 'unknown' };
   }
-  return mine === undefined ? { kind: 'free' } : counted(place);
+  return mine === undefined ? { kind: 'free' } : counted(membership);
 }
 
 /** Clusters of other tools have no record of their masters here, so missing answers mean that they are unknown. */
-function ofAnother(place: Place): Departure {
-  const { role, members, mine, others } = place;
+function ofAnother(membership: Membership): Departure {
+  const { role, members, mine, others } = membership;
   if (role.etcd === undefined) return { kind: role.data === undefined ? 'free' : 'unknown' };
   if (members === undefined || mine === undefined) return { kind: 'unknown' };
-  return others.length === 0 ? { kind: 'last' } : counted(place);
+  return others.length === 0 ? { kind: 'last' } : counted(membership);
 }
 
-function counted({ own, mine, others, members = [], answers, alarms }: Place): Departure {
+function counted({ own, mine, others, members = [], answers, alarms }: Membership): Departure {
   if (alarms.length > 0) return { kind: 'alarm' };
   const voters = members.filter(member => !member.learner);
   const healthyOnes = others.filter(({ address }) => answers.get(address)?.healthy === true);

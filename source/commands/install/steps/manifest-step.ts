@@ -1,7 +1,7 @@
 import type { FailureReport } from '../../../engine/failure';
 import { type Desired, difference } from '../../../changes/desired';
 import { apiAccess } from '../../../cluster/access';
-import { isMet } from '../../../engine/ask';
+import { isMet } from '../../../engine/condition';
 import { type Change, type Condition, type Content, type Template, run, write } from '../../../engine/change';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';

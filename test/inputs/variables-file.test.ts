@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { parseVariables } from '../../source/inputs/parse';
+import { parseVariables } from '../../source/inputs/variables-file';
 
 const REFUSED: readonly (readonly [string, RegExp])[] = [
   ['A=$(reboot)', /\$\(.*never executed/],

@@ -2,12 +2,12 @@ import { isAbsolute, join } from 'node:path';
 import type { Answers, Arguments } from '../../installer';
 import type { HostReader } from '../../engine/host';
 import { secretIn } from '../../inputs/fields';
-import type { GivenToken, Told } from '../../inputs/load';
+import type { RawToken, RawInputs } from '../../inputs/load';
 import type { Problem } from '../../inputs/settings';
-import { toldSsh } from '../../inputs/ssh';
+import { rawSsh } from '../../inputs/ssh';
 
 /** The sources of settings other than the command line. */
-export interface Surroundings {
+export interface InputContext {
   readonly environment: Readonly<Record<string, string | undefined>>;
   readonly workingDirectory: string;
   /** The directory with the variables files of the package. */
@@ -15,8 +15,8 @@ export interface Surroundings {
 }
 
 /** The settings before any answers: the files are read, but not validated yet. */
-interface Said {
-  readonly told: Told;
+interface InputsResult {
+  readonly inputs: RawInputs;
   readonly problems: readonly Problem[];
 }
 
@@ -40,14 +40,14 @@ async function readText(host: HostReader, path: string): Promise<Read | undefine
   }
 }
 
-function absolute(path: string, around: Pick<Surroundings, 'workingDirectory'>): string {
+function absolute(path: string, around: Pick<InputContext, 'workingDirectory'>): string {
   return isAbsolute(path) ? path : join(around.workingDirectory, path);
 }
 
 async function variablesFile(
   host: HostReader,
   given: Arguments,
-  around: Surroundings,
+  around: InputContext,
 ): Promise<{ readonly file?: { label: string; text: string }; readonly problem?: Problem }> {
   const named = given.variablesFile;
   const candidates =
@@ -76,8 +76,8 @@ function fileProblem(path: string, wrong: string): Problem {
 async function tokenOf(
   host: HostReader,
   given: Arguments,
-  around: Surroundings,
-): Promise<{ readonly token?: GivenToken; readonly problem?: Problem }> {
+  around: InputContext,
+): Promise<{ readonly token?: RawToken; readonly problem?: Problem }> {
   if (given.token !== undefined) return { token: { value: given.token, flag: '--token' } };
   const file = given.tokenFile;
   if (file === undefined) return {};
@@ -96,7 +96,11 @@ async function tokenOf(
 }
 
 /** Collects the settings from the command line, the environment and the files. */
-export async function gather(host: HostReader, given: Arguments, around: Surroundings): Promise<Said> {
+export async function gather(
+  host: HostReader,
+  given: Arguments,
+  around: InputContext,
+): Promise<InputsResult> {
   const [{ file, problem: fileFault }, { token, problem: tokenFault }] = await Promise.all([
     variablesFile(host, given, around),
     tokenOf(host, given, around),
@@ -104,7 +108,7 @@ export async function gather(host: HostReader, given: Arguments, around: Surroun
   const { vip = '', masters = '', ...flags } = given.answers;
   return {
     problems: [fileFault, tokenFault].filter((problem): problem is Problem => problem !== undefined),
-    told: {
+    inputs: {
       answers: {},
       flags,
       environment: around.environment,
@@ -114,7 +118,7 @@ export async function gather(host: HostReader, given: Arguments, around: Surroun
         masters,
         where: { vip: 'flag', masters: 'flag' },
         ...(given.platform === undefined ? {} : { platform: given.platform }),
-        ...(given.ssh === undefined ? {} : { ssh: toldSsh(given.ssh, around.workingDirectory) }),
+        ...(given.ssh === undefined ? {} : { ssh: rawSsh(given.ssh, around.workingDirectory) }),
       },
       ...(token === undefined ? {} : { token }),
     },
@@ -122,18 +126,18 @@ export async function gather(host: HostReader, given: Arguments, around: Surroun
 }
 
 /** Adds the wizard's answers, which override the other settings. */
-export function withAnswers(told: Told, answers: Answers): Told {
+export function withAnswers(inputs: RawInputs, answers: Answers): RawInputs {
   const { vip, masters, ...variables } = answers;
   return {
-    ...told,
+    ...inputs,
     answers: variables,
     topology: {
-      ...told.topology,
-      vip: vip ?? told.topology.vip,
-      masters: masters ?? told.topology.masters,
+      ...inputs.topology,
+      vip: vip ?? inputs.topology.vip,
+      masters: masters ?? inputs.topology.masters,
       where: {
-        vip: vip === undefined ? told.topology.where.vip : 'answer',
-        masters: masters === undefined ? told.topology.where.masters : 'answer',
+        vip: vip === undefined ? inputs.topology.where.vip : 'answer',
+        masters: masters === undefined ? inputs.topology.where.masters : 'answer',
       },
     },
   };

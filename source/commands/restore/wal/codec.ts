@@ -14,7 +14,7 @@ const SECTOR = 512;
 const FRAME = 8;
 
 /** The position of a record, the state before it, and the limit for its size. */
-interface Place {
+interface WalCursor {
   readonly file: Buffer;
   readonly offset: number;
   /** The running checksum up to there. */
@@ -34,7 +34,7 @@ export const SUM = 4;
 export const LIMIT = 10 * 1024 * 1024;
 
 /** Reads a record like etcd 3.3 to 3.5 (wal/decoder.go, decodeRecord and isTornEntry). */
-export function recordAt({ file, offset, sum, limit, unchecked }: Place): LogRecord | Unread {
+export function recordAt({ file, offset, sum, limit, unchecked }: WalCursor): LogRecord | Unread {
   if (offset === file.length) return 'end';
   if (offset + FRAME > file.length) return 'torn';
   const high = file.readUInt32LE(offset + 4);

@@ -4,7 +4,7 @@ import { textField } from '../frame/text-field';
 import { without } from '../../engine/view/run-types';
 
 /** The interval of automatic checks: short enough to notice a member that comes back, without loading an unhealthy cluster. */
-const AGAIN_MS = 5000;
+const RECHECK_MS = 5000;
 
 const LOOKING: readonly Screen['kind'][] = ['menu', 'recovery', 'restore'];
 
@@ -14,7 +14,7 @@ export function looks({ screen }: ScreensState): boolean {
 }
 
 /** Starts a check, unless one is running. */
-export function lookAgain(state: ScreensState): Next {
+export function recheck(state: ScreensState): Next {
   const { examination = {}, screen, now } = state;
   const stand = screen.kind === 'menu' ? [{ kind: 'stand' } as const] : [];
   if (examination.asking !== undefined) return [state, ...stand];
@@ -24,7 +24,7 @@ export function lookAgain(state: ScreensState): Next {
 /** Called every second. */
 export function ticked(state: ScreensState): Next {
   const { at = state.now, asking } = state.examination ?? {};
-  return looks(state) && asking === undefined && state.now - at >= AGAIN_MS ? lookAgain(state) : [state];
+  return looks(state) && asking === undefined && state.now - at >= RECHECK_MS ? recheck(state) : [state];
 }
 
 /** The screen for a lost quorum, with a selected source: the one with this id, otherwise the first. */

@@ -8,7 +8,7 @@ import {
   withRecord,
   type StoredMaster,
 } from '../../../cluster/stored';
-import { isMet } from '../../../engine/ask';
+import { isMet } from '../../../engine/condition';
 import { until, type Change, type Condition, run, write } from '../../../engine/change';
 import type { HostReader } from '../../../engine/host';
 import { Secret } from '../../../engine/secret';
@@ -59,7 +59,7 @@ const PARTS = {
 } as const;
 
 /** Updates the other masters' addresses on one master through its stored files, and waits until keepalived there has them. */
-export function readdTell(readd: Readd, master: Master, part: keyof typeof PARTS): Step {
+export function readdUpdate(readd: Readd, master: Master, part: keyof typeof PARTS): Step {
   const { here, settings, away } = readd;
   const { hostname } = master;
   const { id, title, chosen } = PARTS[part];
