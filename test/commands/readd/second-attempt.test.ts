@@ -60,8 +60,6 @@ describe('a replacement that was not finished, and whose host is replaced again'
     'before %s, by one at %s: no stored file names an earlier address',
     async (step, address) => {
       const host = interruptedAt(step).replace('master3', address);
-      // The diagnosis has the operator remove a member at an address that no master has.
-      host.members = host.members.filter(({ url }) => !url.includes(FIRST_TRY));
       await mend(host);
       await expectReplaced(host, address);
     },

@@ -61,7 +61,7 @@ const REPLACED: readonly MemberCondition[] = [
 export function examined(seen: Seen, common: Common): ExaminedMember {
   const { master, node } = seen;
   const answer = isForeign(seen, common) ? { ...seen.answer, healthy: false, leader: false } : seen.answer;
-  const old = memberOf(common.members, master);
+  const old = memberOf(common.members, master) ?? abandoned(seen, common);
   const reported = node !== undefined && node.address !== master.address ? node.address : undefined;
   const newAddress = old !== undefined && isSameHost(seen, common) ? undefined : reported;
   const member = old ?? newMember(common.members, master, newAddress);
@@ -87,6 +87,13 @@ export function examined(seen: Seen, common: Common): ExaminedMember {
 
 /** The report of a host that has joined at an address other than the master's (make-master.sh). */
 const ELSEWHERE = /^refused: another address/;
+
+/** The member that an unfinished replacement has added, if its host was then replaced by one at yet another address. */
+function abandoned({ master, node, addresses = [] }: Seen, { members }: Common): EtcdMember | undefined {
+  if (!ELSEWHERE.test(node?.report?.etcd ?? '')) return undefined;
+  const tried = addresses.filter(address => address !== master.address && address !== node?.address);
+  return tried.map(address => memberOf(members, { ...master, address })).find(one => one !== undefined);
+}
 
 /**
  * Whether it is still the member's host, which has its recorded address, whatever its node reports, as with a second network. Its etcd may only not answer
@@ -141,7 +148,8 @@ function conditionOf(
   }
   if (seen.diverged === true) return ['corrupt', "its data differs from the majority's"];
   if (said?.damaged === true && !answer.healthy) return ['corrupt', told(said)];
-  if (dataGone) return ['wiped', "its node has joined, but etcd's data is gone"];
+  if (dataGone || abandoned(seen, common) !== undefined)
+    return ['wiped', "its node has joined, but etcd's data is gone"];
   if (member === undefined && common.members.length === 0)
     return answer.healthy
       ? ['unlisted', 'its etcd answers, but the list of members cannot be read']

@@ -3,6 +3,7 @@ import { standing } from '../replaced';
 import type { Standing } from '../replaced';
 import { complaint, eventsOfType, install } from '../support';
 import { Terminal, wrapped } from '../terminal';
+import { killAfter } from '../under-way';
 
 const masters = ['master1', 'master2', 'master3'];
 const ways = ['command', 'screen'] as const;
@@ -20,6 +21,25 @@ describe('a master whose host was destroyed', () => {
     if (way === 'command') expect(complaint(await cluster().putBack(name))).toBe('');
     else await byScreen(cluster(), name);
     await cluster().expectWhole(`${name}, ${how}, by ${way}`, since);
+  });
+
+  test('is put back although the new host fails, too: at the same new address, and then at yet another one', async () => {
+    const since = Date.now();
+    const step = `etcd-swap-${cluster().lab.host('master2').name}`;
+    for (const how of ['replaced', 'wiped'] as const) {
+      await cluster().lose({ master2: how });
+      await cluster().join('master2');
+      // It can vote by then, and the other masters have its address, but the record has not.
+      await killAfter(cluster().survivor('master2'), cluster().putBackCommand, step);
+    }
+    await cluster().lose({ master2: 'replaced' });
+    await cluster().join('master2');
+    expect(complaint(await cluster().putBack('master2'))).toBe('');
+    await cluster().expectWhole('master2, three times', since);
+    const peers = await cluster()
+      .survivor('master2')
+      .read('/etc/kubernetes/keepalived/keepalived.conf.template');
+    expect(peers).toContain(`${cluster().lab.host('master2').address}\n`);
   });
 
   test('is left as it is where only another one is asked for, which is well', async () => {
