@@ -2,7 +2,7 @@ import { runCommand } from './commands/index';
 import { parseArguments } from './commands/parse';
 import { interruptions, closeLostTerminal } from './commands/run/interruptions';
 import { complain, exit, FAILED, print } from './commands/run/output';
-import { failureIn } from './engine/failure';
+import { failureIn, stackOf } from './engine/failure';
 import { settleUmask, settledDirectory } from './hosts/paths';
 import { packageRoot, product } from './package-root';
 import { failureLines, problemsText } from './renderers/texts';
@@ -15,7 +15,7 @@ const LOGS = '/var/log/kube-el7-install';
 function explain(error: unknown): string {
   const failure = failureIn(error);
   if (failure !== undefined) return `${failureLines(failure.report).join('\n')}\n`;
-  const stack = error instanceof Error ? (error.stack ?? error.message) : String(error);
+  const stack = stackOf(error);
   return [
     `This is a bug in ${product}. Please report it with the lines below`,
     `and the newest folder under ${LOGS}, if there is one. If you run it again, it continues where it stopped.`,

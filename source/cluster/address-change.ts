@@ -1,4 +1,5 @@
 import type { CertificateSpec } from '../engine/change';
+import { escapeRegExp } from '../engine/words';
 import { configurationHash, KEEPALIVED_HASH, KEEPALIVED_SCRIPTS } from '../kubernetes/keepalived';
 import { keyOf, ownCopy } from '../kubernetes/master-files';
 import { askingOwn } from '../kubernetes/etcd-manifests';
@@ -40,7 +41,7 @@ export function withMasterChanges(text: string, { addressChanges, lineup }: Mast
 /** Replaces all changed addresses in a text, at the same time, and only whole addresses. */
 export function withNewAddresses(text: string, addressChanges: AddressChanges): string {
   if (addressChanges.size === 0) return text;
-  const any = [...addressChanges.keys()].map(address => address.replace(/\./g, '\\.')).join('|');
+  const any = [...addressChanges.keys()].map(escapeRegExp).join('|');
   return text.replace(
     new RegExp(`(?<![\\d.])(?:${any})(?!\\.?\\d)`, 'g'),
     one => addressChanges.get(one) ?? one,

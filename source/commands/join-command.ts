@@ -1,6 +1,7 @@
 import type { Event } from '../engine/event';
 import { Failure } from '../engine/failure';
 import type { HostReader } from '../engine/host';
+import { readOptionalText } from '../hosts/ask';
 import type { Arguments, Installer } from '../installer';
 import { problemsText } from '../renderers/texts';
 import { LocalHost } from '../hosts/local';
@@ -43,7 +44,7 @@ export async function printJoinCommand(options: {
     })
     .catch(busy);
   if (outcome === 'interrupted' || outcome === 'left') return EXIT.interrupted;
-  const command = (await host.read(JOIN_WORKER))?.toString('utf8').trim();
+  const command = (await readOptionalText(host, JOIN_WORKER))?.trim();
   if (typeof outcome !== 'string') {
     if (command === undefined || command === '') throw outcome;
     options.complain(`The installer is running on this host; the join command is in ${JOIN_WORKER}.\n`);

@@ -1,5 +1,5 @@
 import { dirname } from 'node:path';
-import { Failure } from '../engine/failure';
+import { Failure, stackOf } from '../engine/failure';
 import { Redactor } from '../engine/redact';
 import type { Opened } from '../installer';
 import { problemsText } from '../renderers/texts';
@@ -44,9 +44,7 @@ export async function runEngine(options: EngineOptions): Promise<number> {
   });
   const told = (error: unknown): Final => {
     if (error instanceof Failure) return { kind: 'refused', report: error.report };
-    const stack = new Redactor().text(
-      error instanceof Error ? (error.stack ?? error.message) : String(error),
-    );
+    const stack = new Redactor().text(stackOf(error));
     complain(`${new Date().toISOString()} ${stack}\n`);
     return { kind: 'fault', stack };
   };

@@ -1,6 +1,6 @@
 import type { Change, ChangeContext, Changes, ChangeSummary } from './change';
 import type { EventStream } from './events';
-import { Failure, failureIn, messageOf, type FailureReport } from './failure';
+import { Failure, failureIn, messageOf, stackOf, type FailureReport } from './failure';
 import type { HostReader } from './host';
 import type { Redactor } from './redact';
 import type { RunFiles } from './run-files';
@@ -85,7 +85,7 @@ export async function planStep(
 export function reportOf(error: unknown): FailureReport {
   const failure = failureIn(error);
   if (failure !== undefined) return failure.report;
-  const text = error instanceof Error ? (error.stack ?? error.message) : String(error);
+  const text = stackOf(error);
   return {
     code: 'bug',
     message: `A bug in the installer: ${messageOf(error)}`,

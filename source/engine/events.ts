@@ -2,11 +2,11 @@ import { randomBytes } from 'node:crypto';
 import { systemClock, type Clock } from './watch';
 import type { Event, EventBody, Listener } from './event';
 import type { Redactor } from './redact';
+import { stamp } from './words';
 
 /** Sorts by time, and differs for two runs in the same second: 20261123T052415Z-1a2b. */
 export function newRunId(date: Date): string {
-  const second = date.toISOString().replace(/[-:]|\.\d+/g, '');
-  return `${second}-${randomBytes(2).toString('hex')}`;
+  return `${stamp(date)}-${randomBytes(2).toString('hex')}`;
 }
 
 /** The position in a run's events: the next one gets the next number. */

@@ -13,3 +13,18 @@ export function seconds(ms: number): string {
 export function octal(mode: number): string {
   return `0${mode.toString(8)}`;
 }
+
+/** "1 change", "7 changes" */
+export function count(number: number, one: string, many = `${one}s`): string {
+  return `${number} ${number === 1 ? one : many}`;
+}
+
+/** "20261123T090400Z", which sorts by time, and which YAML takes for text. */
+export function stamp(time: Date): string {
+  return time.toISOString().replace(/[-:]|\.\d+/g, '');
+}
+
+/** A regular expression that matches exactly this text. */
+export function escapeRegExp(text: string): string {
+  return text.replace(/[.*+?^${}()|[\]\\]/g, '\\$&');
+}

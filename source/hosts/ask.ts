@@ -13,7 +13,12 @@ export function ask(
 
 /** The content of a text file; empty if it does not exist. */
 export async function readText(host: HostReader, path: string): Promise<string> {
-  return (await host.read(path))?.toString('utf8') ?? '';
+  return (await readOptionalText(host, path)) ?? '';
+}
+
+/** The same; undefined if it does not exist. */
+export async function readOptionalText(host: HostReader, path: string): Promise<string | undefined> {
+  return (await host.read(path))?.toString('utf8');
 }
 
 /** The mode for a file that is written again: its own; 0644 for a new one, and for one that replaces a link, whose mode is 0777. */

@@ -2,6 +2,7 @@ import { messageOf } from '../engine/failure';
 import type { FileStat, HostReader } from '../engine/host';
 import { parseObject } from '../engine/json';
 import { Secret } from '../engine/secret';
+import { readOptionalText } from '../hosts/ask';
 import { certificatesIn } from '../pki/read';
 import { type Check, type Fault, absolutePath, secretIn, userName, yesOrNo, url } from './fields';
 import { DOCKER_IO, registryAddress, registryName } from './images';
@@ -19,7 +20,7 @@ interface Looked {
 
 async function look(host: HostReader, path: string): Promise<Looked> {
   try {
-    return { stat: await host.stat(path), text: (await host.read(path))?.toString('utf8') };
+    return { stat: await host.stat(path), text: await readOptionalText(host, path) };
   } catch (error) {
     return {
       stat: undefined,

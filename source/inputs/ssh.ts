@@ -1,6 +1,7 @@
 import { isAbsolute, join } from 'node:path';
 import type { HostReader } from '../engine/host';
 import { Secret } from '../engine/secret';
+import { readOptionalText } from '../hosts/ask';
 import type { Fault } from './fields';
 import type { Collector } from './resolve';
 import type { SshAccess } from './settings';
@@ -37,7 +38,7 @@ async function keyFault(host: HostReader, path: string): Promise<Fault | undefin
   const right = 'the file of a private key of this host, mode 0600';
   try {
     const stat = await host.stat(path);
-    const text = (await host.read(path))?.toString('utf8');
+    const text = await readOptionalText(host, path);
     if (text === undefined) return { wrong: `does not exist on ${host.name}`, right };
     if (text.startsWith('PuTTY-User-Key-File')) {
       const right = `the key in the form of OpenSSH (puttygen ${path} -O private-openssh -o ${path}.pem)`;

@@ -1,4 +1,5 @@
 import type { HostReader } from '../engine/host';
+import { readText } from '../hosts/ask';
 import { type ClusterNetwork, addressFault } from './cluster-network';
 import { type Check, type Fault, hostIn, isDnsName } from './fields';
 import type { Master } from './master';
@@ -135,7 +136,7 @@ const HYPERVISOR = '/sys/hypervisor/uuid';
 /** One line of a file in /sys or /proc; empty if it does not exist, or only root can read it. */
 async function fact(host: HostReader, path: string): Promise<string> {
   try {
-    return ((await host.read(path))?.toString('utf8') ?? '').trim();
+    return (await readText(host, path)).trim();
   } catch {
     return '';
   }

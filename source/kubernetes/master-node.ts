@@ -96,7 +96,7 @@ const WATCHED_MS = 60_000;
 export function watchSilence(): (node: Node) => string | undefined {
   let seen: number | undefined;
   return ({ metadata: { name }, status }) => {
-    const ready = status.conditions?.find(({ type }) => type === 'Ready');
+    const ready = readyCondition({ status });
     if (ready?.status !== 'Unknown') {
       seen = undefined;
       return undefined;
@@ -140,7 +140,12 @@ export function nodeShows(
 export function nodeReady(access: ApiAccess, hostname: string): Question {
   return nodeShows(`node ${hostname} is Ready`, access, hostname, node => {
     if (isReady(node)) return undefined;
-    const { message } = node.status.conditions?.find(({ type }) => type === 'Ready') ?? {};
+    const { message } = readyCondition(node) ?? {};
     return message ?? 'it has not reported it yet';
   });
+}
+
+/** A node's condition Ready, whatever its status. */
+export function readyCondition({ status }: Pick<Node, 'status'>) {
+  return status.conditions?.find(({ type }) => type === 'Ready');
 }

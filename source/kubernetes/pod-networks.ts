@@ -1,4 +1,6 @@
+import { escapeRegExp } from '../engine/words';
 import { FLANNEL_SUBNET } from '../hosts/paths';
+import { aligned, contains, parseNetwork } from '../inputs/ipv4';
 
 /** A pod network and its traces on a host: its interfaces, its files in /etc/cni/net.d, and its data. */
 export interface PodNetwork {
@@ -110,7 +112,7 @@ function ruleIsOfCluster(line: string, own: RegExp, podSubnet: string | undefine
   if (own.test(target)) return true;
   if (podSubnet === undefined) return false;
   // flanneld's rules (network/iptables.go): in these two chains, for the whole pod network.
-  const network = podSubnet.replace(/[.]/g, '\\.');
+  const network = escapeRegExp(podSubnet);
   return (
     ['FORWARD', 'POSTROUTING'].includes(chain) &&
     new RegExp(`(^| )-[sd] ${network} `).test(line) &&
@@ -120,23 +122,14 @@ function ruleIsOfCluster(line: string, own: RegExp, podSubnet: string | undefine
 
 /** Routes to the pod network through other hosts; those on flannel's own interface disappear with it. */
 export function podRoutes(routes: string, podSubnet: string): readonly string[] {
-  const [network = '', length = '32'] = podSubnet.split('/');
-  const size = 2 ** (32 - Number(length));
-  const base = Math.floor(numberOf(network) / size);
+  const pods = parseNetwork(podSubnet);
+  if (pods === undefined) return [];
   return routes
     .split('\n')
     .filter(line => / via /.test(line))
     .map(line => line.split(/\s+/)[0] ?? '')
     .filter(destination => {
-      const [address = '', bits = '32'] = destination.split('/');
-      return (
-        /^\d+\.\d+\.\d+\.\d+$/.test(address) &&
-        Number(bits) >= Number(length) &&
-        Math.floor(numberOf(address) / size) === base
-      );
+      const route = parseNetwork(destination) ?? parseNetwork(`${destination}/32`);
+      return route !== undefined && route.prefix >= pods.prefix && contains(aligned(pods), route.first);
     });
-}
-
-function numberOf(address: string): number {
-  return address.split('.').reduce((sum, octet) => sum * 256 + Number(octet), 0);
 }

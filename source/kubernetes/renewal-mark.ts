@@ -2,12 +2,7 @@
 export const MARK_ANNOTATION = 'kube-el7-install/certificates';
 const LINE = new RegExp(`^    ${MARK_ANNOTATION}: (\\S+)\\n`, 'm');
 
-/** A moment as a manifest has it: words that sort as times do, and that YAML takes for text. */
-export function markOf(time: Date): string {
-  return time.toISOString().replace(/[-:]|\.\d+/g, '');
-}
-
-/** The other way round; undefined where it is no mark. */
+/** The time of a mark, which `stamp` has written; undefined for any other text. */
 export function timeOf(mark: string): Date | undefined {
   const [, ...parts] = /^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z$/.exec(mark.trim()) ?? [];
   const [year = 0, month = 0, ...rest] = parts.map(Number);

@@ -1,5 +1,5 @@
 import type { HostReader } from '../engine/host';
-import { readText } from '../hosts/ask';
+import { readOptionalText, readText } from '../hosts/ask';
 import { lastAssignment } from '../hosts/environment-file';
 import { addressNumber } from '../inputs/ipv4';
 
@@ -50,7 +50,7 @@ export async function readResolver(host: HostReader, clusterDns: string): Promis
   const flags = lastAssignment(await readText(host, '/etc/sysconfig/kubelet'), 'KUBELET_EXTRA_ARGS')?.value;
   const named = [...(flags ?? '').matchAll(/--resolv[-_]conf[= ]["']?(\/[^\s"']+)/g)];
   const path = named.at(-1)?.[1] ?? RESOLV_CONF;
-  const text = (await host.read(path))?.toString('utf8');
+  const text = await readOptionalText(host, path);
   const file = parseResolver(text ?? '');
   const isCircular = (one: string): boolean => /^(127\.|0\.0\.0\.0$|::1?$)/.test(one) || one === clusterDns;
   // Pods have only IPv4 addresses.

@@ -1,5 +1,6 @@
 import { createHash, type Hash } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
+import { messageOf } from '../engine/failure';
 import { list, object, parseObject, text } from '../engine/json';
 import type { StreamAnswer } from '../hosts/stream-request';
 import type { ImageReference } from '../inputs/images';
@@ -94,7 +95,7 @@ export class Repository {
         reason = `the connection ended after ${at} of ${size} bytes`;
       } catch (error) {
         if (error instanceof Refusal && !error.problem.whole) throw error;
-        reason = error instanceof Error ? error.message : String(error);
+        reason = messageOf(error);
       }
       failed = at > before ? 1 : failed + 1;
       const wait = RETRY_DELAYS_MS[failed - 1];

@@ -2,6 +2,7 @@ import type { Finding } from '../engine/check';
 import type { Event, Listener, MasterStatus, MemberStatus, StageOutline } from '../engine/event';
 import { masterWords, memberState } from '../engine/view/run-types';
 import { stepTitle } from '../engine/view/stage';
+import { count } from '../engine/words';
 import { planText, failureLines, summaryLines } from './texts';
 
 /** The minimum interval between reports on the same wait: a log is read later, not watched. */
@@ -14,10 +15,6 @@ export function duration(ms: number): string {
   const hours = Math.floor(seconds / 3600);
   const minutes = Math.floor(seconds / 60) % 60;
   return hours > 0 ? `${hours}:${two(minutes)}:${two(seconds % 60)}` : `${minutes}:${two(seconds % 60)}`;
-}
-
-function count(number: number, thing: string, things = `${thing}s`): string {
-  return `${number} ${number === 1 ? thing : things}`;
 }
 
 function findingLines(title: string, { level, message, fix }: Finding): readonly string[] {

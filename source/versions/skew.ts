@@ -1,5 +1,5 @@
 import { troubleOf } from './outlook';
-import { compareVersions, factsFor, MINORS, SUPPORTED_RANGE } from './table';
+import { compareVersions, factsFor, minorOf, MINORS, SUPPORTED_RANGE } from './table';
 
 /** What is wrong with a version to upgrade to, and what would be right. */
 export interface TargetFault {
@@ -9,8 +9,6 @@ export interface TargetFault {
 
 /** The versions that a control plane runs, oldest first; several while an upgrade is not finished. */
 export type Running = readonly [string, ...string[]];
-
-const minorOf = (version: string): number => Number(version.split('.')[1]);
 
 /**
  * The version to upgrade to if none is named: the newest patch release on offer for the minor version that runs, or what a bundle

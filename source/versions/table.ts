@@ -257,6 +257,11 @@ export function factsFor(version: string): VersionFacts | undefined {
   );
 }
 
+/** 20 for "1.20.2" */
+export function minorOf(version: string): number {
+  return Number(version.split('.')[1]);
+}
+
 /** Sorts versions, oldest first, for lists; to determine features, use the facts. */
 export function compareVersions(one: string, other: string): number {
   const left = one.split('.').map(Number);

@@ -2,6 +2,7 @@ import { Failure } from '../../engine/failure';
 import type { HostReader } from '../../engine/host';
 import { isObject, parsed } from '../../engine/json';
 import { fits, read } from '../../engine/schema';
+import { readText } from '../../hosts/ask';
 import { UNDO } from '../../hosts/paths';
 import { undoEntry, undoHeader, type Inverse, type UndoEntry, type UndoHeader } from './entry';
 import { subjectOf } from './look';
@@ -41,7 +42,7 @@ export async function readUndoRuns(host: HostReader): Promise<readonly UndoRun[]
   const runs = await Promise.all(
     records.map(async name => {
       const path = `${UNDO}/${name}`;
-      const [first, ...rest] = ((await host.read(path))?.toString('utf8') ?? '').split('\n').map(parsed);
+      const [first, ...rest] = (await readText(host, path)).split('\n').map(parsed);
       if (!isObject(first) || !('run' in first)) return [];
       const header = read(undoHeader, first, wrong => unreadable(`${path}, line 1`, wrong));
       const undone = names.includes(`${header.run}.undone`);

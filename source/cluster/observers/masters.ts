@@ -3,7 +3,14 @@ import type { HostReader } from '../../engine/host';
 import type { Observer } from '../../engine/watch';
 import { apiRequest, type Node } from '../../kubernetes/api';
 import { allMasters } from '../../kubernetes/api-endpoint';
-import { askNodes, deletedNode, isHeard, isReady, masterReport } from '../../kubernetes/master-node';
+import {
+  askNodes,
+  deletedNode,
+  isHeard,
+  isReady,
+  masterReport,
+  readyCondition,
+} from '../../kubernetes/master-node';
 import { apiAccess } from '../access';
 import type { Master } from '../../inputs/master';
 import type { Settings } from '../../inputs/settings';
@@ -83,5 +90,5 @@ function errorOf(
   const [changed] = report?.changed ?? [];
   if (changed !== undefined) return `${changed} was changed by someone else`;
   if (ready) return undefined;
-  return node.status.conditions?.find(({ type }) => type === 'Ready')?.message ?? 'not Ready';
+  return readyCondition(node)?.message ?? 'not Ready';
 }

@@ -9,6 +9,7 @@ import { benchmarkItems, benchmarkVersion, type Numbered } from '../../kubernete
 import { ENCRYPTION_PROVIDER } from '../../kubernetes/benchmark/items';
 import type { FileRule, FlagRule } from '../../kubernetes/benchmark/rules';
 import { fromYaml } from '../../kubernetes/yaml';
+import { minorOf } from '../../versions/table';
 import { EXIT } from '../run/headless';
 import { printResult, type ProcessContext, requireRoot } from '../run/process-context';
 import { labelled } from './report';
@@ -67,7 +68,7 @@ export async function examineCis(host: HostReader): Promise<CisReport> {
     modesAndOwners(host),
   ]);
   const kubernetes = /v(\S+)/.exec(version.stdout)?.[1] ?? '';
-  const minor = Number(kubernetes.split('.')[1]);
+  const minor = minorOf(kubernetes);
   const [kubelet] = fromYaml(await readText(host, flags.get('kubelet')?.['config'] ?? KUBELET_CONFIG)) ?? [];
   const items = benchmarkItems(minor, role).map(item => judged(item, { flags, kubelet, files, minor }));
   return { v: 1, host: name, role, benchmark: benchmarkVersion(minor), kubernetes, items };

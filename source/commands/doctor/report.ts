@@ -1,3 +1,4 @@
+import { count } from '../../engine/words';
 import { wrapped } from '../../renderers/texts';
 import { byUrgency } from './codes';
 import type { Found } from './examination';
@@ -100,12 +101,12 @@ export function healthOf(report: Report) {
 }
 
 function verdictLine({ cluster, verdict, findings, notExamined }: Report): string {
-  const count = (level: Found['level']): number => findings.filter(one => one.level === level).length;
+  const of = (level: Found['level']): number => findings.filter(one => one.level === level).length;
   if (verdict === 'ok') return `Cluster ${cluster} is healthy.`;
-  const [fatal, warnings, unknown] = [count('fatal'), count('warning'), notExamined.length];
+  const [fatal, warnings, unknown] = [of('fatal'), of('warning'), notExamined.length];
   const counts = [
     ...(fatal === 0 ? [] : [`${fatal} fatal`]),
-    ...(warnings === 0 ? [] : [`${warnings} warning${warnings === 1 ? '' : 's'}`]),
+    ...(warnings === 0 ? [] : [count(warnings, 'warning')]),
     ...(unknown === 0 ? [] : [`${unknown} not checked`]),
   ];
   return `Cluster ${cluster} needs attention: ${counts.join(', ')}.`;

@@ -5,7 +5,7 @@ import type { Summary } from '../../engine/event';
 import type { HostReader } from '../../engine/host';
 import { sequence, stageSequence } from '../../engine/schedule';
 import type { Stage } from '../../engine/step';
-import { listed } from '../../engine/words';
+import { listed, stamp } from '../../engine/words';
 import { readText } from '../../hosts/ask';
 import { ADMIN_KUBECONFIG, ADMINISTRATOR, APISERVER_MANIFEST, ETCD_CA } from '../../hosts/paths';
 import { nearest } from '../../inputs/variables-file';
@@ -13,7 +13,7 @@ import type { Problem } from '../../inputs/settings';
 import type { Arguments, Recipe, Work } from '../../installer';
 import { quorumOf } from '../../kubernetes/etcd-cluster';
 import { askNodes, isReady } from '../../kubernetes/master-node';
-import { markIn, markOf, timeOf } from '../../kubernetes/renewal-mark';
+import { markIn, timeOf } from '../../kubernetes/renewal-mark';
 import { otherRun } from '../install/checks/other-run';
 import { root } from '../install/checks/root';
 import { endLease, takeLease } from '../install/steps/lease';
@@ -99,7 +99,7 @@ export async function renewalOn(
   };
   const due = found.filter(one => isDue(one, choice)).length;
   const carried = markIn(manifest) === pending.trim();
-  const mark = since === undefined || (carried && due > 0) ? markOf(now) : pending.trim();
+  const mark = since === undefined || (carried && due > 0) ? stamp(now) : pending.trim();
   return { renewal: { ...record, choice, mark, blocked }, begun: since !== undefined, due };
 }
 

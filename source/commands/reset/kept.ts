@@ -1,9 +1,9 @@
 import { run, type Change, directory, write, remove } from '../../engine/change';
 import type { HostReader } from '../../engine/host';
 import { step, type Step } from '../../engine/step';
+import { stamp } from '../../engine/words';
 import { readText } from '../../hosts/ask';
 import { KEPT } from '../../hosts/paths';
-import { stamp } from '../install/steps/etcd-snapshot';
 
 /** Where one reset stores the data that it keeps. */
 export interface Keeping {

@@ -5,11 +5,11 @@ import { until, type Change } from '../../engine/change';
 import type { HostReader } from '../../engine/host';
 import { parsed } from '../../engine/json';
 import { fits, text, type Stated } from '../../engine/schema';
-import { readText } from '../../hosts/ask';
+import { stamp } from '../../engine/words';
+import { readOptionalText, readText } from '../../hosts/ask';
 import { ETCD_DATA, STATE } from '../../hosts/paths';
 import type { Master } from '../../inputs/master';
 import { apiRequest } from '../../kubernetes/api';
-import { stamp } from '../install/steps/etcd-snapshot';
 
 /** This host's etcd data. */
 export const MEMBER = `${ETCD_DATA}/member`;
@@ -102,7 +102,7 @@ export function attemptText(begun: Attempt): string {
 
 /** Whether this attempt's data has replaced etcd's. */
 export async function isInPlace(host: HostReader, id: string): Promise<boolean> {
-  return (await host.read(`${MEMBER}/${MARK}`))?.toString('utf8').trim() === id;
+  return (await readOptionalText(host, `${MEMBER}/${MARK}`))?.trim() === id;
 }
 
 /** How far an attempt is with etcd's data. `moved` is between the two renames, when the old data is still the only one. */

@@ -3,7 +3,7 @@ import { memberStatus } from '../../cluster/etcd-answers';
 import { etcdctlFor, parseVerdict } from '../../cluster/etcdctl';
 import type { ClusterRecord } from '../../cluster/record';
 import type { HostReader } from '../../engine/host';
-import { readText } from '../../hosts/ask';
+import { readOptionalText, readText } from '../../hosts/ask';
 import {
   CLUSTER_CA,
   ETCD_CLUSTER_MANIFEST,
@@ -107,15 +107,13 @@ export function restoredManifest(text: string, attempt: string): string {
   return `# Restored by kube-el7-install, ${attempt}: no other master's etcd is asked.\n${askingOwn(rest)}`;
 }
 
-export async function textOf(host: HostReader, path: string): Promise<string | undefined> {
-  return (await host.read(path))?.toString('utf8');
-}
-
 /** The control plane's manifests on this host. */
 export function controlPlaneOn(
   host: HostReader,
 ): Promise<readonly { readonly path: string; readonly text: string | undefined }[]> {
-  return Promise.all(CONTROL_PLANE_MANIFESTS.map(async path => ({ path, text: await textOf(host, path) })));
+  return Promise.all(
+    CONTROL_PLANE_MANIFESTS.map(async path => ({ path, text: await readOptionalText(host, path) })),
+  );
 }
 
 /** Gives the kubelet a hidden etcd manifest back. */

@@ -1,3 +1,4 @@
+import { count } from '../../engine/words';
 import type { Arguments, Installer } from '../../installer';
 import type { Listener } from '../../engine/event';
 import { EventStream } from '../../engine/events';
@@ -68,9 +69,7 @@ async function prepare(run: Headless): Promise<Settings | number> {
   if (run.arguments.planOnly) return showPlan(run, settings);
   const { fatal } = await run.installer.preflight(settings, run.listener);
   if (fatal === 0) return settings;
-  run.complain(
-    `${fatal} fatal finding${fatal === 1 ? '' : 's'} of the preflight checks; nothing was changed.\n`,
-  );
+  run.complain(`${count(fatal, 'fatal finding')} of the preflight checks; nothing was changed.\n`);
   return EXIT.preflight;
 }
 

@@ -1,7 +1,7 @@
 import { posix } from 'node:path';
 import type { Check, Finding } from '../../engine/check';
 import type { EventStream } from '../../engine/events';
-import { failureIn } from '../../engine/failure';
+import { failureIn, messageOf } from '../../engine/failure';
 import type { HostReader, Host } from '../../engine/host';
 import type { Unfinished } from '../../engine/journal';
 import { isTemporaryOf } from '../../hosts/paths';
@@ -18,7 +18,7 @@ async function findings(check: Check, host: HostReader): Promise<readonly Findin
       const { message, hint } = failure.report;
       return [{ level: 'fatal', message, ...(hint === undefined ? {} : { fix: hint }) }];
     }
-    const reason = error instanceof Error ? error.message : String(error);
+    const reason = messageOf(error);
     return [
       {
         level: 'fatal',

@@ -1,4 +1,5 @@
 import { isAbsolute, join } from 'node:path';
+import { messageOf } from '../../engine/failure';
 import type { Answers, Arguments } from '../../installer';
 import type { HostReader } from '../../engine/host';
 import { secretIn } from '../../inputs/fields';
@@ -36,7 +37,7 @@ async function readText(host: HostReader, path: string): Promise<Read | undefine
     const text = content.toString('utf8');
     return Buffer.from(text).equals(content) ? { text } : { wrong: 'is not UTF-8 text' };
   } catch (error) {
-    return { wrong: `cannot be read: ${error instanceof Error ? error.message : String(error)}` };
+    return { wrong: `cannot be read: ${messageOf(error)}` };
   }
 }
 

@@ -1,5 +1,6 @@
 import { parseVerdict } from '../../cluster/etcdctl';
 import type { HostReader } from '../../engine/host';
+import { count } from '../../engine/words';
 import { readText, ask } from '../../hosts/ask';
 import { SNAPSHOT_PROGRAM } from '../../hosts/paths';
 import { templateText } from '../../kubernetes/yaml';
@@ -106,7 +107,7 @@ export function statusLines(status: ScheduleStatus | undefined): readonly string
       '  kube-el7-install snapshot schedule --every 24h --keep 7',
     ];
   const { hours, keep, days, copyTo, next, last, outdated } = status;
-  const age = days === undefined ? '' : `, none older than ${days} ${days === 1 ? 'day' : 'days'}`;
+  const age = days === undefined ? '' : `, none older than ${count(days, 'day')}`;
   return [
     `every    ${hours}h, by the master that leads etcd`,
     `keeps    ${keep}${age}`,

@@ -2,6 +2,7 @@ import { open, rm, type FileHandle } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import type { HostReader } from '../../engine/host';
 import { Redactor } from '../../engine/redact';
+import { stamp } from '../../engine/words';
 import { LocalHost } from '../../hosts/local';
 import type { Problem } from '../../inputs/settings';
 import type { Arguments, Opened } from '../../installer';
@@ -34,7 +35,7 @@ export async function supportBundle(given: Arguments, context: BundleContext): P
   const { host, product, root, signal } = context;
   const date = (context.date ?? (() => new Date()))();
   const name = `kube-el7-install-support-${host.name.replace(/[^A-Za-z0-9._-]/g, '-').slice(0, 100)}`;
-  const [word = `${name}-${date.toISOString().replace(/[-:]|\.\d+/g, '')}.tar.gz`] = given.words ?? [];
+  const [word = `${name}-${stamp(date)}.tar.gz`] = given.words ?? [];
   const path = resolve(context.workingDirectory, word);
   const file = await created(path);
   if ('problem' in file) {

@@ -1,5 +1,5 @@
 import { parse, stringify } from 'smol-toml';
-import { Failure } from '../../engine/failure';
+import { Failure, messageOf } from '../../engine/failure';
 import { isObject, object, text, texts } from '../../engine/json';
 import type { Secret } from '../../engine/secret';
 import { DOCKER_IO, registryName } from '../../inputs/images';
@@ -31,7 +31,7 @@ function parsed(given: string): Table {
   try {
     return parse(given, { integersAsBigInt: true });
   } catch (error) {
-    const [line = ''] = String(error instanceof Error ? error.message : error).split('\n');
+    const [line = ''] = messageOf(error).split('\n');
     throw refusal(`is not valid TOML (${line})`, 'Fix it, or move it elsewhere.');
   }
 }

@@ -1,5 +1,6 @@
 import type { FailureReport } from '../../engine/failure';
 import type { HostReader } from '../../engine/host';
+import { escapeRegExp } from '../../engine/words';
 import { ask, readText } from '../../hosts/ask';
 import { registryHost } from '../../inputs/images';
 import type { Registry } from '../../inputs/settings';
@@ -96,7 +97,7 @@ const pathOf = (registry: string): string => `${CERTIFICATES}/${registry}/hosts.
 
 /** Whether a hosts.toml names a registry with http, in either kind of quotes. */
 function namesHttp(text: string, name: string): boolean {
-  return new RegExp(`^[^#\\n]*["']http://${name.replace(/\./g, '\\.')}/?["']`, 'm').test(text);
+  return new RegExp(`^[^#\\n]*["']http://${escapeRegExp(name)}/?["']`, 'm').test(text);
 }
 
 /** The registries that are used over plain HTTP, by host[:port]. */

@@ -134,11 +134,6 @@ export function bytes(count: number): string {
   return `${(count / 1000 ** exponent).toFixed(1)} ${units[exponent - 1] ?? ''}`;
 }
 
-/** "1 change", "7 changes". */
-export function count(number: number, one: string, many = `${one}s`): string {
-  return `${number} ${number === 1 ? one : many}`;
-}
-
 /** The width of the backslash at the end of a continued line. */
 const BACKSLASH = 2;
 

@@ -5,8 +5,9 @@ import {
   illMembers,
   memberText,
 } from '../../cluster/diagnosis';
+import { count } from '../../engine/words';
 import { summaryRow, urgentRows } from '../health/rows';
-import { labelledRows, type Row, count, durationText } from '../frame/rows';
+import { labelledRows, type Row, durationText } from '../frame/rows';
 import { MARK } from '../list/list';
 import type { ListSheet } from '../list/sheet';
 import { ageText } from '../recovery/rows';

@@ -1,7 +1,8 @@
 import type { ShownValue } from '../../engine/event';
+import { count } from '../../engine/words';
 import type { Settings } from '../../inputs/settings';
 import type { Plan } from '../../installer';
-import { plain, type Row, count } from '../frame/rows';
+import { plain, type Row } from '../frame/rows';
 import { cut, ends, fit, shorten, wrap } from '../terminal/width';
 import { changesIn, planRows, type PlanState } from './tree';
 

@@ -1,10 +1,10 @@
 import type { ChangeSummary } from '../../engine/change';
 import type { StepOutline } from '../../engine/event';
+import { count } from '../../engine/words';
 import type { Plan } from '../../installer';
 import { movedMark } from '../list/list';
 import type { Key } from '../terminal/keys';
 import { changeText, stepTitle } from '../../engine/view/stage';
-import { count } from '../frame/rows';
 
 /** One line of the tree: a stage, a step, a change, or a line of a change's content. */
 interface PlanRow {

@@ -1,6 +1,7 @@
 import type { Finding } from '../../engine/check';
 import type { CheckState, RunState } from '../../engine/view/run-types';
-import { type Row, type Tone, count } from '../frame/rows';
+import { count } from '../../engine/words';
+import { type Row, type Tone } from '../frame/rows';
 import { fit, wrap } from '../terminal/width';
 
 type Level = Finding['level'];

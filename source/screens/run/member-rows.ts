@@ -1,6 +1,7 @@
 import type { MemberStatus } from '../../engine/event';
 import type { RunState } from '../../engine/view/run-types';
-import { plain, type Row, bytes, count } from '../frame/rows';
+import { count } from '../../engine/words';
+import { plain, type Row, bytes } from '../frame/rows';
 import { cut, fit, textWidth, wrapError } from '../terminal/width';
 import { ROLE_SIGNS } from './rows';
 

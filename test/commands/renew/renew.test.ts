@@ -4,10 +4,11 @@ import { secretKeys } from '../../../source/commands/renew/check';
 import { MARK } from '../../../source/commands/renew/steps/own';
 import { renewalWork } from '../../../source/commands/renew/work';
 import type { Step } from '../../../source/engine/step';
+import { stamp } from '../../../source/engine/words';
 import type { Arguments } from '../../../source/installer';
 import { clientCertificate } from '../../../source/kubernetes/kubeconfig';
 import { keyOf, ownCopy } from '../../../source/kubernetes/master-files';
-import { markOf, withMark } from '../../../source/kubernetes/renewal-mark';
+import { withMark } from '../../../source/kubernetes/renewal-mark';
 import { planAndApply, momentsOf, type Before } from '../../support/apply';
 import { found } from '../install/checks/found';
 import { MASTERS } from '../install/etcd-host';
@@ -108,7 +109,7 @@ describe('certificates are renewed', () => {
 
   it('with --all also after a run that was cut off while the clock was ahead', async () => {
     const host = new RenewHost(young);
-    host.put(MARK, `${markOf(new Date(Date.now() + 1000 * DAY))}\n`);
+    host.put(MARK, `${stamp(new Date(Date.now() + 1000 * DAY))}\n`);
     await renew(host, { all: true });
     expectRenewed(host);
   });

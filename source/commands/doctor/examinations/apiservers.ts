@@ -17,7 +17,7 @@ import { deletedNode } from '../../../kubernetes/master-node';
 import { faultIn } from '../../../kubernetes/etcd-version';
 import { staticPodOf } from '../../../kubernetes/names';
 import { runtime } from '../../../runtime';
-import { compareVersions, factsFor } from '../../../versions/table';
+import { compareVersions, factsFor, minorOf } from '../../../versions/table';
 import type { Code } from '../codes';
 import { PATIENT_MS } from '../cluster';
 import { examination, problem, well, type Found } from '../examination';
@@ -221,7 +221,7 @@ export function kubeletProblems({
 }: Pick<ReadVersions, 'running' | 'kubelets'>): readonly Found[] {
   const newest = newestOf(running);
   if (newest === undefined) return [];
-  const minor = ({ version }: Running): number => Number(version.split('.')[1]);
+  const minor = ({ version }: Running): number => minorOf(version);
   const { kubeletSkew = 3 } = factsFor(newest.version) ?? {};
   const isNewer = ({ version }: Running): boolean => compareVersions(version, newest.version) > 0;
   const misfits = all.filter(one => isNewer(one) || minor(newest) - minor(one) > kubeletSkew);

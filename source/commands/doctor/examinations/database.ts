@@ -2,7 +2,7 @@ import { nearlyFullFix } from '../../../cluster/access';
 import type { Master } from '../../../inputs/master';
 import type { HostReader } from '../../../engine/host';
 import type { Nested } from '../../../engine/nested';
-import { listed } from '../../../engine/words';
+import { count, listed } from '../../../engine/words';
 import { SNAPSHOTS } from '../../../hosts/paths';
 import {
   fullnessText,
@@ -11,6 +11,7 @@ import {
   sizeText,
   type EtcdMetrics,
 } from '../../../kubernetes/etcd-cluster';
+import { DAY_MS } from '../../../pki/holds';
 import { MEMBER } from '../../restore/attempt';
 import { droppedEntries, type Entries } from '../../restore/wal/log';
 import { listSnapshots, scheduleStatus, type ListedSnapshot, type ScheduleStatus } from '../../snapshot/list';
@@ -115,7 +116,6 @@ function summary(read: Read): string {
   return `${sizeText(databaseBytes)}${of}${grows}; no member is behind`;
 }
 
-export const DAY_MS = 24 * 60 * 60_000;
 /** A restore loses all changes since the snapshot. */
 const OLD_MS = 7 * DAY_MS;
 
@@ -204,6 +204,5 @@ export function ageText(ms: number): string {
       : ms >= 2 * 60 * 60_000
         ? [ms / (60 * 60_000), 'hour']
         : [ms / 60_000, 'minute'];
-  const count = Math.max(0, Math.floor(amount));
-  return `${count} ${unit}${count === 1 ? '' : 's'}`;
+  return count(Math.max(0, Math.floor(amount)), unit);
 }

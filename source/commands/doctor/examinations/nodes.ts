@@ -6,13 +6,14 @@ import { listed } from '../../../engine/words';
 import { isTrue, type Node, type Pod } from '../../../kubernetes/api';
 import { dnsHosts, hasRoom, readPlacement } from '../../../kubernetes/coredns';
 import { lostObjects, type Lost } from '../../../kubernetes/lost-objects';
-import { isReady, MIGRATES } from '../../../kubernetes/master-node';
+import { isReady, MIGRATES, readyCondition } from '../../../kubernetes/master-node';
+import { DAY_MS } from '../../../pki/holds';
 import { neededImages } from '../../../registry/needed';
 import { imagesMissing } from '../../../registry/presence';
 import { runtime } from '../../../runtime';
 import { registryOf } from '../../install/prepare/runtime';
 import { examination, orWell, problem, well, type Found } from '../examination';
-import { ageText, DAY_MS } from './database';
+import { ageText } from './database';
 
 /** Conditions that make a kubelet evict pods. */
 const PRESSURES = ['DiskPressure', 'MemoryPressure', 'PIDPressure'] as const;
@@ -33,7 +34,7 @@ function notReady(node: Node): Nested<Found> {
   if (isReady(node)) return [];
   const { name, labels = {} } = node.metadata;
   const isMaster = Object.keys(labels).some(label => MASTER_LABELS.includes(label));
-  const { message = '' } = node.status.conditions?.find(({ type }) => type === 'Ready') ?? {};
+  const { message = '' } = readyCondition(node) ?? {};
   const why = message === '' ? '' : ` (${message})`;
   return problem(
     'node-not-ready',

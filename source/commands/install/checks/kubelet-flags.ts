@@ -1,4 +1,5 @@
 import { fatal, warning, type Finding } from '../../../engine/check';
+import { minorOf } from '../../../versions/table';
 import { SYSCONFIG } from '../prepare/kubelet-arguments';
 import type { Flag } from '../prepare/kubelet-arguments';
 import { runtime } from '../../../runtime';
@@ -155,7 +156,7 @@ export function judge(flags: readonly Flag[], surroundings: KubeletContext): rea
     const { runtimeFlag, minor } = surroundings.settings.facts;
     const isGone =
       (name === 'container-runtime' && !runtimeFlag) ||
-      REMOVED.some(([since, flags]) => since <= Number(minor.split('.')[1]) && flags.test(name));
+      REMOVED.some(([since, flags]) => since <= minorOf(minor) && flags.test(name));
     const known = own === undefined ? FATAL.get(name) : only(own.values, own.why);
     const rule = isGone ? never(GONE) : known;
     const wrong = rule?.(value, surroundings);

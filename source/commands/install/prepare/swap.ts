@@ -2,6 +2,7 @@ import { fstabView, withView } from '../../../cluster/disclosure/files';
 import { run, type Undo, revert, service, write } from '../../../engine/change';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
+import { escapeRegExp } from '../../../engine/words';
 import { ask, lines, fileMode, readText, blocks } from '../../../hosts/ask';
 
 const FSTAB = '/etc/fstab';
@@ -71,7 +72,7 @@ function startsAgain({ unit, action }: SwapUnit): Undo {
 }
 
 function switchOn(path: string): Undo {
-  const literal = path.replace(/[.*+?^${}()|[\]\\]/g, '\\$&');
+  const literal = escapeRegExp(path);
   const isOff = `^Filename(?![^]*\\n${literal}\\s)`;
   return revert(`Turn swap on: ${path}`, ['swapon', path], 60_000, ['cat', '/proc/swaps'], isOff);
 }

@@ -5,6 +5,7 @@ import { apiAccess } from '../../../cluster/access';
 import { RENEWAL_ANNOTATION, RENEWAL_OFF } from '../../../cluster/renewals';
 import { run, revert, type Change, write } from '../../../engine/change';
 import { step, type Step } from '../../../engine/step';
+import { stamp } from '../../../engine/words';
 import { readText } from '../../../hosts/ask';
 import { KEPT_PROGRAM, LAST_RENEWAL, LAUNCHER, RENEWAL_TIMER } from '../../../hosts/paths';
 import type { Master } from '../../../inputs/master';
@@ -12,7 +13,6 @@ import type { Settings } from '../../../inputs/settings';
 import { runKubectl } from '../../../kubernetes/api';
 import { allMasters } from '../../../kubernetes/api-endpoint';
 import { askNodes } from '../../../kubernetes/master-node';
-import { markOf } from '../../../kubernetes/renewal-mark';
 import { templateText } from '../../../kubernetes/yaml';
 import { packageRoot, programFile } from '../../../package-root';
 import { DAY_MINUTES } from '../../../pki/holds';
@@ -82,7 +82,7 @@ export function keepProgram(): Step {
             ],
           },
         ),
-        write(MADE, `${markOf(now)} ${sum}\n`, 0o600),
+        write(MADE, `${stamp(now)} ${sum}\n`, 0o600),
         ...start,
       ];
     },

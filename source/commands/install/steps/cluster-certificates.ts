@@ -5,6 +5,7 @@ import { remove, run, type Change, type CertificateSpec, directory, write } from
 import type { HostReader } from '../../../engine/host';
 import { Secret } from '../../../engine/secret';
 import { step, type Step } from '../../../engine/step';
+import { readOptionalText } from '../../../hosts/ask';
 import {
   KUBEADM_CONFIG,
   ADMINISTRATOR,
@@ -200,7 +201,7 @@ export function administrator(settings: Settings, master: Master): Step {
     id: 'administrator',
     title: "Write the administrator's kubeconfig",
     probe: async host => {
-      const text = (await host.read(ADMIN_KUBECONFIG))?.toString('utf8');
+      const text = await readOptionalText(host, ADMIN_KUBECONFIG);
       const paths = [CLUSTER_CA.certPath, ADMINISTRATOR.certPath, ADMINISTRATOR.keyPath];
       const files = await Promise.all(paths.map(path => host.read(path)));
       const parts = [

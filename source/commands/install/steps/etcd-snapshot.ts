@@ -3,7 +3,8 @@ import { parseVerdict, type Verdict } from '../../../cluster/etcdctl';
 import { type Change, directory, write } from '../../../engine/change';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
-import { readText } from '../../../hosts/ask';
+import { stamp } from '../../../engine/words';
+import { readOptionalText, readText } from '../../../hosts/ask';
 import { SNAPSHOT_PROGRAM, SNAPSHOTS } from '../../../hosts/paths';
 import type { Master } from '../../../inputs/master';
 import { templateText } from '../../../kubernetes/yaml';
@@ -59,7 +60,7 @@ async function cutOff(host: HostReader, files: readonly string[]): Promise<reado
     const name = file.replace(/\.begun$/, '');
     const { path, text } = startMark(name);
     if (name === file || !OURS.test(name) || !(await isFile(host, file))) continue;
-    if ((await host.read(path))?.toString('utf8') !== text) continue;
+    if ((await readOptionalText(host, path)) !== text) continue;
     const parts = files.includes(`${name}.json`) ? [] : [`${name}.db`, `${name}.db.part`];
     for (const part of parts) if (await isFile(host, part)) found.push(`${SNAPSHOTS}/${part}`);
     found.push(path);
@@ -73,7 +74,7 @@ async function isFile(host: HostReader, name: string): Promise<boolean> {
 
 async function noted(host: HostReader, name: string): Promise<Verdict | undefined> {
   if (!(await isFile(host, `${name}.json`))) return undefined;
-  return parseVerdict((await host.read(`${SNAPSHOTS}/${name}.json`))?.toString('utf8'));
+  return parseVerdict(await readOptionalText(host, `${SNAPSHOTS}/${name}.json`));
 }
 
 /** Reads the whole file: if the content differs, it belongs to someone else. */
@@ -139,11 +140,6 @@ export function saveSnapshot(master: Master, name: string, old: readonly string[
 
 function removals(paths: readonly string[]): readonly Change[] {
   return paths.map(path => ({ kind: 'remove', path, product: true }));
-}
-
-/** "20261123T090400Z", which sorts by time. */
-export function stamp(time: Date): string {
-  return `${time.toISOString().slice(0, 19).replace(/[-:]/g, '')}Z`;
 }
 
 /** Whether the snapshot with this name is recent enough, and not from the future. */

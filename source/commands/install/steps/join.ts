@@ -7,6 +7,7 @@ import { sha256 } from '../../../engine/digest';
 import type { HostReader } from '../../../engine/host';
 import { Secret } from '../../../engine/secret';
 import { step, type Step } from '../../../engine/step';
+import { readText } from '../../../hosts/ask';
 import {
   BOOTSTRAP_TOKEN,
   KUBELET_CONFIG,
@@ -35,6 +36,7 @@ import { endpointHost } from '../../../kubernetes/api-endpoint';
 import { CLUSTER_INFO_MAP, kubeadmConfig, phaseCommand } from '../../../kubernetes/kubeadm-config';
 import { kubeconfigServer, clusterInfoSignature, signatureKey } from '../../../kubernetes/kubeconfig';
 import { toYaml } from '../../../kubernetes/yaml';
+import { DAY_MS } from '../../../pki/holds';
 import { parseCertificate } from '../../../pki/read';
 import { factsFor } from '../../../versions/table';
 import { cgroupDriver, withToken } from './kubeadm-config';
@@ -77,7 +79,6 @@ export function newToken(): Secret {
 const CONFIG = `${STATE}/kubeadm-token.yaml`;
 /** A token must not expire while a worker is being set up. */
 const LEAST_LEFT_MS = 60 * 60_000;
-const DAY_MS = 24 * 60 * 60_000;
 
 interface TokenSecret {
   readonly metadata: Metadata;
@@ -174,7 +175,7 @@ export async function joinEndpoint(host: HostReader, settings: Settings, master:
   const vip = word(recorded?.controlPlaneEndpoint);
   if (vip !== undefined && factsFor(word(recorded?.kubernetesVersion)?.slice(1) ?? '')?.earlyKubeadm)
     return vip;
-  const text = (await host.read(ADMIN_CONF))?.toString('utf8') ?? '';
+  const text = await readText(host, ADMIN_CONF);
   return kubeconfigServer(text)?.replace(/^https:\/\//, '') ?? endpointHost(settings, master);
 }
 
@@ -212,7 +213,7 @@ export function clusterInfo(master: Master): Step {
 }
 
 async function observeInfo(host: HostReader, master: Master): Promise<Observed> {
-  const token = (await host.read(BOOTSTRAP_TOKEN))?.toString('utf8').trim() ?? '';
+  const token = (await readText(host, BOOTSTRAP_TOKEN)).trim();
   const [id = '', secret = ''] = token.split('.');
   const ask = (path: string): Promise<ApiAnswer> => askApi(host, apiAccess(master), path);
   const [taken, map] = await Promise.all([

@@ -6,7 +6,7 @@ import { kubeconfigShortcoming } from '../../../kubernetes/kubeconfig';
 import { certificateFacts, isSignedBy, parseCertificate, parseKey } from '../../../pki/read';
 import type { Master } from '../../../inputs/master';
 import type { Settings } from '../../../inputs/settings';
-import { isFinished } from '../../../hosts/ask';
+import { isFinished, readOptionalText } from '../../../hosts/ask';
 import {
   APISERVER_MANIFEST,
   CLUSTER_CA,
@@ -175,7 +175,7 @@ async function readKubeconfig(
   ca: X509Certificate | undefined,
   servers: readonly string[],
 ): Promise<KubeadmFile> {
-  const text = (await host.read(path))?.toString('utf8');
+  const text = await readOptionalText(host, path);
   if (text === undefined) return stateOf([path], ABSENT);
   if (ca === undefined) return stateOf([path], 'its CA does not exist');
   return stateOf([path], kubeconfigShortcoming(text, { ca, servers }));

@@ -15,6 +15,7 @@ import {
   internalAddress,
   isReady,
   masterReport,
+  readyCondition,
   watchSilence,
 } from '../../../kubernetes/master-node';
 import { MASTERS_NAMESPACE } from '../../../kubernetes/master-secret';
@@ -153,7 +154,7 @@ export async function evidenceOn(
 function reported(node: Node): readonly string[] {
   const { name } = node.metadata;
   const report = masterReport(node);
-  const ready = node.status.conditions?.find(({ type }) => type === 'Ready')?.message;
+  const ready = readyCondition(node)?.message;
   return [
     ...(isReady(node) || ready === undefined ? [] : [`${name} is not Ready: ${ready}`]),
     ...(report === undefined

@@ -3,6 +3,8 @@ import { type Content, directory, write } from '../../../engine/change';
 import type { HostReader } from '../../../engine/host';
 import { Secret } from '../../../engine/secret';
 import { step, type Step } from '../../../engine/step';
+import { escapeRegExp } from '../../../engine/words';
+import { readOptionalText } from '../../../hosts/ask';
 import { KUBEADM_CONFIG, MASTERS } from '../../../hosts/paths';
 import type { Master } from '../../../inputs/master';
 import type { Settings } from '../../../inputs/settings';
@@ -63,7 +65,7 @@ export function etcdFiles(settings: Settings, all: readonly Master[], index: num
 export function textsOf(host: HostReader, master: Master, other: Master): Promise<readonly Desired[]> {
   return Promise.all(
     OWN_TEXTS.map(async path => {
-      const text = (await host.read(path))?.toString('utf8');
+      const text = await readOptionalText(host, path);
       const content = text === undefined ? notYet(path) : ownText(path, text, master, other);
       return file(ownCopy(other, path), content);
     }),
@@ -83,13 +85,13 @@ function notYet(path: string): Content {
 
 /** Replaces the first master's address with another master's. */
 export function withOwnAddress(text: string, address: string, own: string): string {
-  const whole = new RegExp(`(?<![\\d.])${address.replace(/\./g, '\\.')}(?![\\d.])`, 'g');
+  const whole = new RegExp(`(?<![\\d.])${escapeRegExp(address)}(?![\\d.])`, 'g');
   return text.replace(whole, own);
 }
 
 /** kubeadm's configuration, for the case that the first master is lost. */
 async function keptConfiguration(host: HostReader): Promise<Content> {
-  const text = (await host.read(KUBEADM_CONFIG))?.toString('utf8');
+  const text = await readOptionalText(host, KUBEADM_CONFIG);
   return text === undefined ? notYet(KUBEADM_CONFIG) : withoutToken(text);
 }
 

@@ -3,6 +3,7 @@ import { etcdView, type EtcdView } from '../../../cluster/etcd-view';
 import { readStored } from '../../../cluster/stored';
 import { until, type Change, run } from '../../../engine/change';
 import type { HostReader } from '../../../engine/host';
+import { escapeRegExp } from '../../../engine/words';
 import type { Master } from '../../../inputs/master';
 import type { Settings } from '../../../inputs/settings';
 import { allMasters } from '../../../kubernetes/api-endpoint';
@@ -89,7 +90,7 @@ export function awaitMembers({ all: [first] }: Pick<MemberAddition, 'all'>): rea
         title: `etcd on ${first.hostname} lists its members`,
         request: etcdRequest(first.address, '/members', { port: 'peers' }),
         status: 200,
-        matches: peerUrl(first).replace(/\./g, '\\.'),
+        matches: escapeRegExp(peerUrl(first)),
       },
       5 * 60_000,
     ),

@@ -8,6 +8,7 @@ import { type Change, until, write } from '../../../engine/change';
 import { sha256 } from '../../../engine/digest';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
+import { escapeRegExp } from '../../../engine/words';
 import { APISERVER_MANIFEST } from '../../../hosts/paths';
 import type { Master } from '../../../inputs/master';
 import type { Settings } from '../../../inputs/settings';
@@ -168,7 +169,7 @@ function move(settings: Settings, here: Master, { master, stored, holds }: Due):
     here,
     `kube-apiserver-${hostname}`,
     `the apiserver on ${hostname} uses its local etcd`,
-    `--etcd-servers=${OWN_ETCD.replace(/\./g, '\\.')}"`,
+    `--etcd-servers=${escapeRegExp(OWN_ETCD)}"`,
   );
   const endpoint = endpointHealthy(settings, here);
   const waits = [pod, apiserverHealthy(`the apiserver on ${hostname} is healthy`, master), endpoint];

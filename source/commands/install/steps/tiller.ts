@@ -13,6 +13,7 @@ import {
 import { Failure } from '../../../engine/failure';
 import type { HostReader, Command } from '../../../engine/host';
 import { type Step, step } from '../../../engine/step';
+import { readText } from '../../../hosts/ask';
 import { TILLER_CA, TILLER_SERVER, HELM_CLIENT, HELM_HOME } from '../../../hosts/paths';
 import type { Master } from '../../../inputs/master';
 import type { Settings } from '../../../inputs/settings';
@@ -167,7 +168,7 @@ function file(path: string, content: object): Desired {
 
 /** An operator adds repositories, and Helm rewrites the file: it is correct as long as stable is HELM_REPO. */
 async function hasStable(host: HostReader, url: string): Promise<boolean> {
-  const [document] = fromYaml((await host.read(REPOSITORIES))?.toString('utf8') ?? '') ?? [];
+  const [document] = fromYaml(await readText(host, REPOSITORIES)) ?? [];
   const list = (
     document as { readonly repositories?: readonly Readonly<Record<string, unknown>>[] } | undefined
   )?.repositories;

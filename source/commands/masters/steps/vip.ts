@@ -4,13 +4,14 @@ import { withVip } from '../../../cluster/lineup';
 import { isMet } from '../../../engine/condition';
 import { until, write, service } from '../../../engine/change';
 import { step, type Step } from '../../../engine/step';
+import { stamp } from '../../../engine/words';
 import { readText } from '../../../hosts/ask';
 import { ADMIN_CONF, APISERVER_MANIFEST, KUBEADM_CONFIG, KUBELET_CONF, PKI } from '../../../hosts/paths';
 import type { Master } from '../../../inputs/master';
 import type { Settings } from '../../../inputs/settings';
 import { apiEndpoint } from '../../../kubernetes/api-endpoint';
 import { withServer } from '../../../kubernetes/kubeconfig';
-import { markOf, withMark } from '../../../kubernetes/renewal-mark';
+import { withMark } from '../../../kubernetes/renewal-mark';
 import { apiserverCertificate } from '../../install/steps/cluster-certificates';
 import { podRestarted } from '../../install/steps/master-condition';
 import { POD_TIMEOUT_MS } from '../../renew/steps/control-plane';
@@ -25,7 +26,7 @@ export function vipCertificate(settings: Settings, here: Master): Step {
 /** Restarts the apiserver, which before 1.17 reads its certificate only at the start, and waits until it answers at the VIP. */
 export function vipApiserver(settings: Settings, here: Master): Step {
   const endpoint = endpointHealthy(settings, here);
-  const mark = markOf(new Date());
+  const mark = stamp(new Date());
   const pod = `kube-apiserver-${here.hostname}`;
   const restarted = podRestarted(here, pod, 'the apiserver has restarted with its new certificate', mark);
   return step({

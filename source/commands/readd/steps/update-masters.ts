@@ -13,6 +13,7 @@ import { until, type Change, type Condition, run, write } from '../../../engine/
 import type { HostReader } from '../../../engine/host';
 import { Secret } from '../../../engine/secret';
 import { step, type Step } from '../../../engine/step';
+import { readOptionalText } from '../../../hosts/ask';
 import { KEEPALIVED_MANIFEST, KEPT_KUBEADM_CONFIG } from '../../../hosts/paths';
 import type { Master } from '../../../inputs/master';
 import {
@@ -109,7 +110,7 @@ export function readdUpdate(readd: Readd, master: Master, part: keyof typeof PAR
 
 /** The record is updated after all other masters, because the next run starts from it. The DaemonSet kube-el7-install-masters does not change a file that it has not written, as after a restore from before there was a record. */
 async function ownRecord(host: HostReader, readd: Readd): Promise<string | undefined> {
-  const text = (await host.read(KEPT_KUBEADM_CONFIG))?.toString('utf8');
+  const text = await readOptionalText(host, KEPT_KUBEADM_CONFIG);
   if (text === undefined) return undefined;
   const changed = withMasterChanges(text, readd);
   return changed === text ? undefined : changed;

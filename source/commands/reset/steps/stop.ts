@@ -1,6 +1,7 @@
 import { run, until, type Change, type PlannedChanges, service } from '../../../engine/change';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
+import { escapeRegExp } from '../../../engine/words';
 import { readText, readUnit } from '../../../hosts/ask';
 import { KEEPALIVED_CONFIGURATION, KEEPALIVED_HIDDEN, KEEPALIVED_MANIFEST } from '../../../hosts/paths';
 import { runtime } from '../../../runtime';
@@ -95,7 +96,7 @@ function isGone({ address }: NonNullable<Vip['held']>): Change {
       kind: 'command',
       title: `this host does not have ${address} any more`,
       command: { file: 'ip', args: ['-4', '-o', 'addr', 'show'] },
-      matches: `^(?![^]* inet ${address.replace(/\./g, '\\.')}/32 )`,
+      matches: `^(?![^]* inet ${escapeRegExp(address)}/32 )`,
     },
     15_000,
   );

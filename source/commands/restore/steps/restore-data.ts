@@ -7,11 +7,12 @@ import { run, until, type Change, write, remove } from '../../../engine/change';
 import { Failure, type FailureReport } from '../../../engine/failure';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
+import { readOptionalText } from '../../../hosts/ask';
 import { ETCD_CLUSTER_ID } from '../../../hosts/paths';
 import { peerUrl } from '../../../kubernetes/etcd-cluster';
 import { runtime } from '../../../runtime';
 import { isInPlace, type Attempt, MARK, MEMBER, restorePaths, memberDirectory } from '../attempt';
-import { textOf, isUnsigned } from '../data';
+import { isUnsigned } from '../data';
 import { findLivePeers, refuseLivePeers } from '../opened';
 import { logIn, commitAll, printable } from '../wal/log';
 import { AWAIT_STOPPED, isIntended } from './restore-keep';
@@ -27,7 +28,7 @@ export function restoreData({ here }: ClusterRecord, attempt: Attempt): Step {
     id: 'restore-data',
     title: 'Create a cluster of one member from it',
     probe: async host => {
-      const revision = parseVerdict(await textOf(host, dataVerdict))?.revision;
+      const revision = parseVerdict(await readOptionalText(host, dataVerdict))?.revision;
       return {
         inPlace: await isInPlace(host, attempt.id),
         unsigned: isUnsigned((await host.stat(from))?.size ?? 0),
@@ -194,7 +195,7 @@ export function restoreExtract(record: ClusterRecord, attempt: Attempt): Step {
     id: 'restore-extract',
     title: 'Open the copy with etcd in an isolated container, and save a snapshot',
     probe: async host => {
-      const revision = parseVerdict(await textOf(host, verdict))?.revision;
+      const revision = parseVerdict(await readOptionalText(host, verdict))?.revision;
       return {
         inPlace: await isInPlace(host, attempt.id),
         leftover: await runtime.containers.named(host, CONTAINER),

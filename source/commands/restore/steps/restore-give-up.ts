@@ -6,7 +6,7 @@ import type { ClusterRecord } from '../../../cluster/record';
 import { run, until, type Change, type PlannedChanges, write, service, remove } from '../../../engine/change';
 import { Failure, type FailureReport } from '../../../engine/failure';
 import { type Stage, step, type Step } from '../../../engine/step';
-import { kubeletRuns } from '../../../hosts/ask';
+import { kubeletRuns, readOptionalText } from '../../../hosts/ask';
 import { quorumOf } from '../../../kubernetes/etcd-cluster';
 import { runningText } from '../../../kubernetes/etcd-manifests';
 import {
@@ -19,7 +19,7 @@ import {
   RESTORE,
   WORK,
 } from '../attempt';
-import { HIDDEN, kindOf, textOf, controlPlaneOn, unhide } from '../data';
+import { HIDDEN, kindOf, controlPlaneOn, unhide } from '../data';
 import { findLivePeers } from '../opened';
 
 const HEALTHY_MS = 10 * 60_000;
@@ -51,7 +51,7 @@ function restoreGiveUp(record: ClusterRecord, attempt: Attempt): Step {
         await Promise.all([
           host.stat(RESTORE),
           progressOf(host, attempt),
-          textOf(host, HIDDEN),
+          readOptionalText(host, HIDDEN),
           controlPlaneOn(host),
           kubeletRuns(host),
           findLivePeers(host, record),

@@ -7,12 +7,12 @@ import { run, until, type Change, directory, write, service } from '../../../eng
 import type { FailureReport } from '../../../engine/failure';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
-import { kubeletRuns } from '../../../hosts/ask';
+import { kubeletRuns, readOptionalText } from '../../../hosts/ask';
 import { SNAPSHOTS } from '../../../hosts/paths';
 import { apiRequest } from '../../../kubernetes/api';
 import { runtime } from '../../../runtime';
 import { attemptText, awaitAlone, isInPlace, type Attempt, restorePaths, RESTORE, WORK } from '../attempt';
-import { ETCD_MANIFESTS, HIDDEN, kindOf, textOf, waitingText, type Kind, controlPlaneOn } from '../data';
+import { ETCD_MANIFESTS, HIDDEN, kindOf, waitingText, type Kind, controlPlaneOn } from '../data';
 import { findLivePeers, refuseLivePeers, type LivePeers } from '../opened';
 
 /** Verifies that the cluster is lost, and records the restore, so that an interrupted run continues. */
@@ -25,7 +25,7 @@ export function restoreBegin(record: ClusterRecord, attempt: Attempt): Step {
       livePeers: await findLivePeers(host, record),
       // The data has already been replaced: members that come back now find another cluster.
       inPlace: await isInPlace(host, attempt.id),
-      written: (await host.read(RESTORE))?.toString('utf8') === attemptText(attempt),
+      written: (await readOptionalText(host, RESTORE)) === attemptText(attempt),
     }),
     plan: observed => {
       if (!observed.inPlace && !isIntended(attempt, observed.livePeers))
@@ -172,7 +172,9 @@ export function restoreStop(record: ClusterRecord, attempt: Attempt): Step {
 
 async function look(host: HostReader, record: ClusterRecord, attempt: Attempt): Promise<Observed> {
   const [etcd, controlPlane, ports, kubelet] = await Promise.all([
-    Promise.all(ETCD_MANIFESTS.map(async path => ({ path, kind: kindOf(await textOf(host, path)) }))),
+    Promise.all(
+      ETCD_MANIFESTS.map(async path => ({ path, kind: kindOf(await readOptionalText(host, path)) })),
+    ),
     controlPlaneOn(host),
     host.query({ file: 'sh', args: ['-c', NOBODY_LISTENS] }),
     kubeletRuns(host),

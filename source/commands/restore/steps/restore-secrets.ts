@@ -4,6 +4,8 @@ import type { Change } from '../../../engine/change';
 import { sha256 } from '../../../engine/digest';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
+import { escapeRegExp } from '../../../engine/words';
+import { readOptionalText } from '../../../hosts/ask';
 import { APISERVER_MANIFEST } from '../../../hosts/paths';
 import type { Master } from '../../../inputs/master';
 import { askApi, WHILE_UNANSWERED, dataIn, patchObject } from '../../../kubernetes/api';
@@ -11,7 +13,7 @@ import { askingOwn } from '../../../kubernetes/etcd-manifests';
 import { APISERVER_KEY } from '../../../kubernetes/master-files';
 import { masterSecretPath, TAKEN_BACK_KEY, TURN_KEY, turnText } from '../../../kubernetes/master-secret';
 import { awaitApi, type Attempt } from '../attempt';
-import { restoredManifest, textOf } from '../data';
+import { restoredManifest } from '../data';
 
 const FILES = 'files';
 /** The instruction for a master that is not a member any more: no etcd may run there. */
@@ -61,7 +63,8 @@ async function storedOf(host: HostReader, record: ClusterRecord, attempt: Attemp
   if (data === undefined) return answer.kind === 'silent' ? 'silent' : undefined;
   const text = (key: string): string => Buffer.from(data[key] ?? '', 'base64').toString('utf8');
   const manifest = text(APISERVER_KEY);
-  const own = master.hostname === here.hostname ? await textOf(host, APISERVER_MANIFEST) : undefined;
+  const own =
+    master.hostname === here.hostname ? await readOptionalText(host, APISERVER_MANIFEST) : undefined;
   const wanted = own === undefined ? askingOwn(manifest) : restoredManifest(own, attempt.id);
   return {
     master,
@@ -79,7 +82,7 @@ function patchOf(stored: Stored, { here }: ClusterRecord, { takenBack = stored.t
   const sum = sha256(wanted);
   // One line each: checksum, mode, key, path.
   const lines = files.replace(
-    new RegExp(`^[0-9a-f]{64}( \\d+ ${APISERVER_KEY.replace(/[.]/g, '\\.')} )`, 'm'),
+    new RegExp(`^[0-9a-f]{64}( \\d+ ${escapeRegExp(APISERVER_KEY)} )`, 'm'),
     `${sum}$1`,
   );
   return {

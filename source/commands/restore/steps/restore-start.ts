@@ -9,6 +9,7 @@ import { run, until, type Change, write, remove } from '../../../engine/change';
 import { Failure } from '../../../engine/failure';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
+import { readOptionalText } from '../../../hosts/ask';
 import { ETCD_CLUSTER_MANIFEST, ETCD_CA, ETCD_HEALTH_CHECK, APISERVER_MANIFEST } from '../../../hosts/paths';
 import { namesOf, type Master } from '../../../inputs/master';
 import { kubectl, askApi, runKubectl, type Metadata } from '../../../kubernetes/api';
@@ -20,7 +21,6 @@ import {
   ETCD_MANIFESTS,
   HIDDEN,
   kindOf,
-  textOf,
   restoredManifest,
   controlPlaneOn,
   revisionOf,
@@ -49,8 +49,8 @@ export function restoreStart(record: ClusterRecord): Step {
     probe: async host => {
       const others = record.masters.filter(({ hostname }) => hostname !== here.hostname);
       const [hidden, kinds, isHealthy, members, counts] = await Promise.all([
-        textOf(host, HIDDEN),
-        Promise.all(ETCD_MANIFESTS.map(async path => kindOf(await textOf(host, path)))),
+        readOptionalText(host, HIDDEN),
+        Promise.all(ETCD_MANIFESTS.map(async path => kindOf(await readOptionalText(host, path)))),
         isMet(host, healthy),
         memberCount(host, here),
         Promise.all(others.map(other => memberCount(host, other))),

@@ -8,6 +8,7 @@ import { sha256 } from '../../../engine/digest';
 import type { Question } from '../../../engine/change';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
+import { escapeRegExp } from '../../../engine/words';
 import { readText } from '../../../hosts/ask';
 import {
   ADMIN_CONF,
@@ -134,7 +135,7 @@ export function runsNew({ here, settings }: Upgrade, master: Master): readonly Q
         here,
         `${pod}-${master.hostname}`,
         `${pod} on ${master.hostname} runs ${version}`,
-        `/${pod}:${version.replace(/\./g, '\\.')}\\b`,
+        `/${pod}:${escapeRegExp(version)}\\b`,
       ),
     ),
   ];

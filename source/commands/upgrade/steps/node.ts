@@ -3,6 +3,7 @@ import { run, until, type Change, type Question, service, write } from '../../..
 import { isMet } from '../../../engine/condition';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
+import { escapeRegExp } from '../../../engine/words';
 import { ask, lines, readText } from '../../../hosts/ask';
 import type { Master } from '../../../inputs/master';
 import type { Settings } from '../../../inputs/settings';
@@ -142,7 +143,7 @@ function kubeletRuns({ hostname }: Master, state: string): Question {
     kind: 'command',
     title: `${hostname} is Ready with kubelet ${state.split(' ')[0] ?? ''}`,
     command: ownKubectl('get', 'node', hostname, `--output=jsonpath=${path}`),
-    matches: `^v${state.replace(/\./g, '\\.')}`,
+    matches: `^v${escapeRegExp(state)}`,
   };
 }
 
