@@ -8,7 +8,9 @@ import { warning } from '../../engine/check';
 import type { Summary } from '../../engine/event';
 import type { FailureReport } from '../../engine/failure';
 import type { HostReader } from '../../engine/host';
-import { ADMIN_KUBECONFIG } from '../../hosts/paths';
+import { sequence, stageSequence } from '../../engine/schedule';
+import { present } from '../../hosts/ask';
+import { ADMIN_KUBECONFIG, KEPT_PROGRAM, LAUNCHER, RENEWAL_TIMER } from '../../hosts/paths';
 import type { Loaded } from '../../inputs/load';
 import type { Master } from '../../inputs/master';
 import type { Settings } from '../../inputs/settings';
@@ -16,6 +18,7 @@ import type { Arguments, Work, Recipe } from '../../installer';
 import { kindsOf, quorumOf, quorumText } from '../../kubernetes/etcd-cluster';
 import { askNodes } from '../../kubernetes/master-node';
 import { otherRun } from '../install/checks/other-run';
+import { keepProgram, renewalTimer } from '../install/steps/automatic-renewal';
 import { summarize } from '../install/summary';
 import { restoreStages } from '../restore';
 import { unfinishedAttempt, attemptFor } from '../restore/attempt';
@@ -40,7 +43,8 @@ export async function recoveryWork(host: HostReader, given: Arguments): Promise<
   const givesUp =
     diagnosis.verdict === 'give-up' ? given.acceptDataLoss !== true : given.giveUpRestore === true;
   if (givesUp) return giveUpWork(host, record, diagnosis);
-  if (diagnosis.verdict === 'quorum-lost') return restoreWork(host, record, diagnosis, given);
+  if (diagnosis.verdict === 'quorum-lost')
+    return restoreWork(host, record, diagnosis, given, await copiedHost(host));
   if (!['readd', 'whole'].includes(diagnosis.verdict)) return refusal(diagnosis);
   // The selected masters need no repair; the others are not changed.
   if (diagnosis.verdict === 'whole' && !diagnosis.members.every(({ condition }) => condition === 'well'))
@@ -87,12 +91,28 @@ async function giveUpWork(host: HostReader, record: ClusterRecord, diagnosis: Di
 const GIVEN_UP =
   'The restore was aborted: etcd here has its previous data. Check its members again: kube-el7-install readd-member --plan.';
 
+/** A host that replaces a lost master, and so has none of its timers. */
+interface NewHost {
+  /** Whether it is to renew certificates automatically. The other masters get the program for that from it. */
+  readonly renews: boolean;
+}
+
+/** A new host with copies of a master's directories has the kept program, but not the command that starts it. After an interrupted restore, it may have only the timer. */
+async function copiedHost(host: HostReader): Promise<NewHost | undefined> {
+  const found = await present(host, [KEPT_PROGRAM, RENEWAL_TIMER, LAUNCHER]);
+  return found.length > 0 && !found.includes(LAUNCHER) ? { renews: true } : undefined;
+}
+
+const NO_SCHEDULES =
+  'Schedules of snapshots and of `doctor` were on the lost hosts. If you had them, set them up again: `kube-el7-install snapshot schedule`, `kube-el7-install doctor --install-timer`.';
+
 /** Restores the cluster from one of the sources; nothing if that was not confirmed. */
 export async function restoreWork(
   host: HostReader,
   record: ClusterRecord,
   diagnosis: Pick<Diagnosis, 'summary' | 'hint' | 'sources'>,
   given: Arguments,
+  newHost?: NewHost,
 ): Promise<Work> {
   const source = sourceOf(diagnosis, given);
   if (source === undefined || given.acceptDataLoss !== true) return refusal(diagnosis);
@@ -108,9 +128,19 @@ export async function restoreWork(
           `${lost} must not come back with their old disks. Replace each with a newly installed host: run \`kube-el7-install prepare\` there, then the command that \`kube-el7-install join-command\` prints here, then \`kube-el7-install readd-member\` here.`,
         ]),
     ...restoreNotes(attempt),
+    ...(newHost === undefined ? [] : [NO_SCHEDULES]),
   ];
+  // First, because no run follows a finished restore. The command is written last: without it, this is done again.
+  const renewal = {
+    id: 'renewal',
+    title: 'Automatic renewal of certificates',
+    steps:
+      newHost?.renews === true
+        ? sequence(renewalTimer({ ...settings, renewsCertificates: true }), keepProgram())
+        : [],
+  };
   return {
-    stages: restoreStages(record, source, { attempt }),
+    stages: stageSequence(renewal, ...restoreStages(record, source, { attempt })),
     observers: [etcdMembers([here, ...settings.others])],
     summarize: () => summaryOf(host, settings, here, after),
     notes: [diagnosis.summary, source.loss, ...restoreNotes(attempt)],

@@ -2,7 +2,7 @@ import { readRecord, type ClusterRecord } from '../../cluster/record';
 import type { StoredMaster } from '../../cluster/stored';
 import { Failure } from '../../engine/failure';
 import type { HostReader } from '../../engine/host';
-import { sequence, stageSequence } from '../../engine/schedule';
+import { stageSequence } from '../../engine/schedule';
 import { hostnameOf } from '../../hosts/ask';
 import { loadSettings, type Loaded } from '../../inputs/load';
 import { assignedTo } from '../../inputs/own-address';
@@ -12,7 +12,6 @@ import { masterSecret } from '../../kubernetes/master-secret';
 import { useRuntime } from '../../runtime';
 import { root } from '../install/checks/root';
 import { system } from '../install/checks/system';
-import { keepProgram, renewalTimer } from '../install/steps/automatic-renewal';
 import { restoreWork } from '../readd/work';
 import { findSources } from '../restore/sources';
 import { filesOf, withFiles, writeFiles, type LostFile, mastersIn } from './files';
@@ -56,30 +55,17 @@ async function rebuildWork(settings: Settings, host: HostReader, given: Argument
   const then = withFiles(host, files);
   const { sources } = await findSources(then, record, given.snapshot);
   const summary = `${here.hostname} is created again from the snapshot, with its certificates and settings.`;
-  const work = await restoreWork(then, record, { summary, sources }, { ...given, acceptDataLoss: true });
+  const flags = { ...given, acceptDataLoss: true } as const;
+  const work = await restoreWork(then, record, { summary, sources }, flags, {
+    renews: settings.renewsCertificates,
+  });
   const first = {
     id: 'lost-master',
     title: `Create ${here.hostname} again`,
-    // The other masters get the program from this one. It comes first, because `readd-member` may finish an interrupted restore.
-    steps: sequence(
-      writeFiles(here.hostname, files),
-      settings.renewsCertificates ? sequence(keepProgram(), renewalTimer(settings)) : [],
-    ),
+    steps: [writeFiles(here.hostname, files)],
   };
-  const { summarize } = work;
-  if (summarize === undefined) return work;
-  return {
-    ...work,
-    stages: stageSequence(first, ...work.stages),
-    summarize: async () => {
-      const { notes = [], ...rest } = await summarize();
-      return { ...rest, notes: [...notes, NO_SCHEDULE] };
-    },
-  };
+  return { ...work, stages: stageSequence(first, ...work.stages) };
 }
-
-const NO_SCHEDULE =
-  'Schedules of snapshots and of `doctor` were on the lost hosts. If you had them, set them up again: `kube-el7-install snapshot schedule`, `kube-el7-install doctor --install-timer`.';
 
 function changed([problem]: readonly Problem[]): Failure {
   const { field = '', wrong = '', right = '' } = problem ?? {};

@@ -272,6 +272,14 @@ describe('where the quorum is lost', () => {
     expect(notes?.join(' ')).toContain('Lost: everything after revision 500');
   });
 
+  it('a new host with copies of the files of a master gets the timer for certificates, too', async () => {
+    const firstStep = async (host: ReaddHost) =>
+      (await recoveryWork(host, given({ acceptDataLoss: true, snapshot: SNAPSHOT }))).stages[0]?.steps[0]?.id;
+    const copied = () => lost().put('/var/lib/kube-el7-install/program/made', 'x');
+    expect(await firstStep(copied())).toBe('renewal-timer');
+    expect(await firstStep(copied().put('/usr/bin/kube-el7-install', 'x'))).toBe('etcdctl');
+  });
+
   it('a snapshot that is not there, or nothing at all, is refused even then', async () => {
     const none = given({ acceptDataLoss: true, snapshot: '/root/none.db' });
     const findings = await verdictCheck(none).run(lost().put(SNAPSHOT, 'x'));
