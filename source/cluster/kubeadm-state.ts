@@ -1,4 +1,5 @@
 import type { HostReader } from '../engine/host';
+import { object, texts } from '../engine/json';
 import { askApi, items, type ApiAnswer, type Metadata, type Node } from '../kubernetes/api';
 import { FLANNEL_DAEMON } from '../kubernetes/flannel';
 import {
@@ -95,8 +96,8 @@ export async function otherDnsAnswers(
 async function kubeletDnsAddresses(host: HostReader, settings: Settings): Promise<readonly string[]> {
   const text = await readText(host, KUBELET_CONFIG);
   const [document] = fromYaml(text) ?? [];
-  const { clusterDNS } = (document ?? {}) as { readonly clusterDNS?: readonly string[] };
-  return clusterDNS ?? [settings.clusterDns];
+  const { clusterDNS } = object(document);
+  return Array.isArray(clusterDNS) ? texts(clusterDNS) : [settings.clusterDns];
 }
 
 /** The first address of the service subnet belongs to the Service of the API, and is in the apiserver's certificate. */

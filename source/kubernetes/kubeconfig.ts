@@ -1,11 +1,19 @@
 import { type X509Certificate, createHmac } from 'node:crypto';
+import { isObject, list, object } from '../engine/json';
 import { certificateFacts, isSignedBy, parseCertificate, parseKey } from '../pki/read';
 import { fromYaml } from './yaml';
 
-/** The parts of a kubeconfig that are used. */
-interface Kubeconfig {
-  readonly clusters?: readonly { readonly cluster?: Readonly<Record<string, string>> }[];
-  readonly users?: readonly { readonly user?: Readonly<Record<string, string>> }[];
+/** The text fields of the first cluster or user of a kubeconfig; undefined if it has none. */
+function firstEntry(
+  document: unknown,
+  kind: 'cluster' | 'user',
+): Readonly<Record<string, string>> | undefined {
+  const entry = object(list(object(document)[`${kind}s`])[0])[kind];
+  if (!isObject(entry)) return undefined;
+  const fields = Object.entries(entry).flatMap(([name, value]) =>
+    typeof value === 'string' ? [[name, value] as const] : [],
+  );
+  return Object.fromEntries(fields);
 }
 
 /** Why a kubeconfig cannot be used for a cluster, as a message; undefined if it can. The client certificate may be in the file or referenced by path. */
@@ -15,9 +23,7 @@ export function kubeconfigShortcoming(
 ): string | undefined {
   const [document] = fromYaml(text) ?? [];
   if (typeof document !== 'object' || document === null) return 'it is not a kubeconfig';
-  const { clusters, users } = document as Kubeconfig;
-  const entry = clusters?.[0]?.cluster;
-  const user = users?.[0]?.user;
+  const [entry, user] = [firstEntry(document, 'cluster'), firstEntry(document, 'user')];
   if (entry === undefined || user === undefined) return 'it is truncated';
   if (!cluster.servers.includes(entry['server'] ?? ''))
     return `its server is ${entry['server'] ?? 'missing'}`;
@@ -109,8 +115,7 @@ export function withServer(text: string, server: string): string {
 /** The server in a kubeconfig: "https://10.0.0.100:6443"; undefined if there is none. */
 export function kubeconfigServer(text: string): string | undefined {
   const [document] = fromYaml(text) ?? [];
-  if (typeof document !== 'object' || document === null) return undefined;
-  return (document as Kubeconfig).clusters?.[0]?.cluster?.['server'];
+  return firstEntry(document, 'cluster')?.['server'];
 }
 
 /** A kubeconfig with placeholders for the base64 of the CA, the certificate and the key. */

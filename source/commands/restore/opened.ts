@@ -3,6 +3,7 @@ import { etcdLogCause } from '../../cluster/etcd-log';
 import type { ClusterRecord } from '../../cluster/record';
 import { Failure } from '../../engine/failure';
 import type { HostReader } from '../../engine/host';
+import { list, object, parseObject, text } from '../../engine/json';
 import { readText } from '../../hosts/ask';
 import { ETCD_CLUSTER_ID, ETCD_DATA } from '../../hosts/paths';
 import { templateText } from '../../kubernetes/yaml';
@@ -61,10 +62,11 @@ export async function valuesIn(
 ): Promise<ReadonlyMap<string, Buffer> | { readonly unusable: string }> {
   const { outcome, printed } = await open(host, cluster, path, ['', '0', ''], keys);
   if ('unusable' in outcome) return outcome;
-  const { kvs = [] } = JSON.parse(printed) as { readonly kvs?: readonly Record<'key' | 'value', string>[] };
-  return new Map(
-    kvs.map(({ key, value }) => [Buffer.from(key, 'base64').toString('utf8'), Buffer.from(value, 'base64')]),
-  );
+  const answer = parseObject(printed);
+  if (answer === undefined) return { unusable: 'etcd has opened it, but its keys could not be read' };
+  const decoded = (value: unknown): Buffer => Buffer.from(text(value), 'base64');
+  const pairs = list(answer['kvs']).map(object);
+  return new Map(pairs.map(({ key, value }) => [decoded(key).toString('utf8'), decoded(value)]));
 }
 
 /** `log`: its newest file, where it ends, and what is added there. */

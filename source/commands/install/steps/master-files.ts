@@ -1,6 +1,7 @@
 import { desiredStep, type Desired } from '../../../changes/desired';
 import { type Content, directory, write } from '../../../engine/change';
 import type { HostReader } from '../../../engine/host';
+import { isObject } from '../../../engine/json';
 import { Secret } from '../../../engine/secret';
 import { step, type Step } from '../../../engine/step';
 import { escapeRegExp } from '../../../engine/words';
@@ -97,7 +98,7 @@ async function keptConfiguration(host: HostReader): Promise<Content> {
 
 /** kubeadm's configuration without the token, which expires. */
 export function withoutToken(text: string): string {
-  const documents = (fromYaml(text) ?? []) as readonly Readonly<Record<string, unknown>>[];
+  const documents = (fromYaml(text) ?? []).filter(isObject);
   return toYaml(
     ...documents.map(document =>
       Object.fromEntries(

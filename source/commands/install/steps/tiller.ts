@@ -12,6 +12,7 @@ import {
 } from '../../../engine/change';
 import { Failure } from '../../../engine/failure';
 import type { HostReader, Command } from '../../../engine/host';
+import { list, object } from '../../../engine/json';
 import { type Step, step } from '../../../engine/step';
 import { readText } from '../../../hosts/ask';
 import { TILLER_CA, TILLER_SERVER, HELM_CLIENT, HELM_HOME } from '../../../hosts/paths';
@@ -169,10 +170,8 @@ function file(path: string, content: object): Desired {
 /** An operator adds repositories, and Helm rewrites the file: it is correct as long as stable is HELM_REPO. */
 async function hasStable(host: HostReader, url: string): Promise<boolean> {
   const [document] = fromYaml(await readText(host, REPOSITORIES)) ?? [];
-  const list = (
-    document as { readonly repositories?: readonly Readonly<Record<string, unknown>>[] } | undefined
-  )?.repositories;
-  return list?.some(one => one['name'] === 'stable' && one['url'] === url) ?? false;
+  const known = list(object(document)['repositories']).map(object);
+  return known.some(one => one['name'] === 'stable' && one['url'] === url);
 }
 
 function repositories(url: string): object {

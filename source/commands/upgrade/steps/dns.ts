@@ -1,17 +1,15 @@
 import { apiAccess } from '../../../cluster/access';
 import type { Change } from '../../../engine/change';
-import type { HostReader } from '../../../engine/host';
-import { list, parseObject } from '../../../engine/json';
+import { object, text } from '../../../engine/json';
 import { step, type Step } from '../../../engine/step';
-import { readText } from '../../../hosts/ask';
 import { isNewerTag, tagOf } from '../../../inputs/images';
 import { askApi } from '../../../kubernetes/api';
 import { imageOf, isKubeadms, onDns, withoutRemoved, type Deployment } from '../../../kubernetes/coredns';
 import { COREDNS, COREDNS_MAP } from '../../../kubernetes/kubeadm-config';
-import { pathOf, type KubeObject } from '../../../kubernetes/objects';
+import { pathOf } from '../../../kubernetes/objects';
 import { readCorefile, replaceCorefile, type CorefileMap } from '../../install/steps/dns';
 import type { Upgrade } from '../upgrade';
-import { KEPT_OBJECTS } from './keep';
+import { keptObjects } from './keep';
 
 /**
  * Whether kubeadm would stop because of the version of the running CoreDNS: it wants to migrate the Corefile, and only knows the releases
@@ -36,7 +34,7 @@ export function upgradeDns({ here, settings }: Upgrade): Step {
     title: 'Keep the configuration of CoreDNS',
     probe: async host => {
       const [kept, now, map] = await Promise.all([
-        keptObjects(host),
+        keptObjects(host).then(all => new Map<string, object>(all.map(one => [pathOf(one), one]))),
         askApi(host, apiAccess(here), COREDNS),
         readCorefile(host, here),
       ]);
@@ -47,7 +45,7 @@ export function upgradeDns({ here, settings }: Upgrade): Step {
       const { replicas = 1 } = deployment.spec ?? {};
       const wantedReplicas = before.spec?.replicas ?? replicas;
       return [
-        ...(typeof map === 'object' ? restored(kept.get(COREDNS_MAP) as CorefileMap | undefined, map) : []),
+        ...(typeof map === 'object' ? restored(kept.get(COREDNS_MAP), map) : []),
         ...(imageOf(deployment) === wanted
           ? []
           : [onDns(`Upgrade CoreDNS to ${tagOf(wanted)}`, 'set image', `coredns=${wanted}`)]),
@@ -60,14 +58,8 @@ export function upgradeDns({ here, settings }: Upgrade): Step {
   });
 }
 
-/** What was kept before the upgrade, by path. */
-async function keptObjects(host: HostReader): Promise<ReadonlyMap<string, object>> {
-  const kept = list(parseObject(await readText(host, KEPT_OBJECTS))?.['items']) as readonly KubeObject[];
-  return new Map(kept.map(object => [pathOf(object), object]));
-}
-
-function restored(before: CorefileMap | undefined, now: CorefileMap): readonly Change[] {
-  const own = before?.data['Corefile'] ?? '';
+function restored(before: unknown, now: CorefileMap): readonly Change[] {
+  const own = text(object(object(before)['data'])['Corefile']);
   if (own === '' || isKubeadms(own) || !isKubeadms(now.data['Corefile'] ?? '')) return [];
   const title = 'Restore the Corefile, which kubeadm has replaced with its own';
   return [replaceCorefile(title, now, withoutRemoved(own))];

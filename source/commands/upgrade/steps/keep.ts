@@ -195,13 +195,25 @@ export function restoreLost({ here }: Upgrade): Step {
   });
 }
 
+const KEPT_OBJECT = v.looseObject({
+  apiVersion: v.string(),
+  kind: v.string(),
+  metadata: v.looseObject({ name: v.string() }),
+});
+
+/** The objects of the cluster that were kept before the upgrade. */
+export async function keptObjects(host: HostReader): Promise<readonly KubeObject[]> {
+  const items = list(parseObject(await readText(host, KEPT_OBJECTS))?.['items']);
+  return items.filter(item => fits(KEPT_OBJECT, item));
+}
+
 /** Puts kubeadm's configuration in the cluster back, CoreDNS, and kube-proxy. */
 export function restoreObjects({ here, settings }: Upgrade): Step {
   return step({
     id: 'upgrade-restore-objects',
     title: `Restore kubeadm's configuration, CoreDNS and kube-proxy of ${settings.kubeVersion}`,
     probe: async host => {
-      const kept = list(parseObject(await readText(host, KEPT_OBJECTS))?.['items']) as readonly KubeObject[];
+      const kept = await keptObjects(host);
       const observed = await observeObjects(host, apiAccess(here), kept);
       return 'unknown' in observed || observed.differing.length > 0;
     },
