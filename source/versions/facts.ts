@@ -2,6 +2,8 @@
 export interface VersionFacts {
   /** "1.20" */
   readonly minor: string;
+  /** The month in which the support of the minor version ended: "2022-02" (kubernetes.io/releases/patch-releases). */
+  readonly supportEnded: string;
   /** The version of kubeadm's configuration API that is written, e.g. "kubeadm.k8s.io/v1beta2". */
   readonly kubeadmApi: string;
   /**

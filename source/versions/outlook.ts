@@ -35,35 +35,6 @@ export function troubleOf(version: string): Trouble | undefined {
   );
 }
 
-/** The month in which the support of a minor version ended (kubernetes.io/releases/patch-releases). */
-const ENDED: Readonly<Record<string, string>> = {
-  '1.7': '2018-04',
-  '1.8': '2018-07',
-  '1.9': '2018-09',
-  '1.10': '2019-02',
-  '1.11': '2019-05',
-  '1.12': '2019-07',
-  '1.13': '2019-10',
-  '1.14': '2019-12',
-  '1.15': '2020-05',
-  '1.16': '2020-09',
-  '1.17': '2021-01',
-  '1.18': '2021-06',
-  '1.19': '2021-10',
-  '1.20': '2022-02',
-  '1.21': '2022-06',
-  '1.22': '2022-10',
-  '1.23': '2023-02',
-  '1.24': '2023-07',
-  '1.25': '2023-10',
-  '1.26': '2024-02',
-  '1.27': '2024-07',
-  '1.28': '2024-10',
-  '1.29': '2025-02',
-  '1.30': '2025-07',
-  '1.31': '2025-11',
-};
-
 /** The minor versions of which a release was installed outside of `npm test` (docs/tested.md). */
 const BY_HAND: ReadonlySet<string> = new Set([
   ...['1.7', '1.8', '1.9'],
@@ -89,7 +60,7 @@ export interface Outlook {
   /** The Helm that fits it by default: with version 2, tiller is installed. */
   readonly helm: 2 | 3;
   /** "2022-02" */
-  readonly supportEnded: string | undefined;
+  readonly supportEnded: string;
   /** Whether this project installs clusters of this version in its tests, has installed some by hand, or only compares its files with what the version accepts. */
   readonly tested: 'installed' | 'by hand' | 'files only';
   readonly trouble: Trouble | undefined;
@@ -104,7 +75,7 @@ export function outlookOf(version: string): Outlook | undefined {
     etcd: facts.tags.etcd,
     coredns: facts.tags.coredns,
     helm: facts.tillerByDefault ? 2 : 3,
-    supportEnded: ENDED[facts.minor],
+    supportEnded: facts.supportEnded,
     tested:
       version === DEFAULT_KUBE_VERSION ? 'installed' : BY_HAND.has(facts.minor) ? 'by hand' : 'files only',
     trouble: troubleOf(version),

@@ -231,17 +231,12 @@ it('chooses the first stage', () => {
   {
     adds: 'a version',
     names: { minor: '1.32' },
-    limit: 2,
+    limit: 1,
     edits: [
       {
-        file: 'source/versions/table.ts',
+        file: 'source/versions/releases.ts',
         behind: "  ['1.31.14', { tags: { etcd: '3.5.24-0' } }],\n",
-        text: "  ['1.32.0', { tags: { etcd: '3.5.16-0', coredns: 'v1.11.3' } }],\n",
-      },
-      {
-        file: 'source/versions/outlook.ts',
-        behind: "  '1.31': '2025-11',\n",
-        text: "  '1.32': '2026-02',\n",
+        text: "  ['1.32.0', { supportEnded: '2026-02', tags: { etcd: '3.5.16-0', coredns: 'v1.11.3' } }],\n",
       },
     ],
   },

@@ -72,7 +72,7 @@ export function versionLines(all: readonly OfferedVersion[]): readonly string[] 
     one.version,
     isComplete(one) ? 'all' : one.problem === undefined ? `${one.missing.length} missing` : 'see below',
     ...[one.runtime, one.etcd, one.coredns, one.helm === 2 ? 'yes' : 'no'],
-    one.supportEnded ?? '',
+    one.supportEnded,
     one.tested,
   ]);
   const notes = all.flatMap(({ version, missing, problem, trouble }) => [

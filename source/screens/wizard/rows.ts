@@ -159,7 +159,7 @@ function outlookRows(version: string): readonly Row[] {
   const { runtime, etcd, coredns, helm, supportEnded, tested } = outlook;
   const parts = [
     ...[runtime, `etcd ${etcd}`, `CoreDNS ${coredns}`, helm === 2 ? 'tiller' : 'Helm 3'],
-    ...(supportEnded === undefined ? [] : [`EOL ${supportEnded}`]),
+    `EOL ${supportEnded}`,
     TESTED[tested],
   ];
   return [[{ text: ` ${parts.join(', ')}`, tone: 'faint' }]];

@@ -47,7 +47,8 @@ it('lists what yum offers, newest first, with the images that the registry lacks
 });
 
 it('knows when the support of each version ended', () => {
-  expect(MINORS.filter(minor => outlookOf(`${minor}.0`)?.supportEnded === undefined)).toEqual([]);
+  const months = MINORS.map(minor => outlookOf(`${minor}.0`)?.supportEnded);
+  expect([...new Set(months)].sort()).toEqual(months);
 });
 
 it('says for which versions the variables file names the images of another one', async () => {

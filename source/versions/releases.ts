@@ -1,0 +1,263 @@
+import type { DockerLimit, Tags, VersionFacts } from './facts';
+
+/** Before 1.19, the kubelet reads the size of images from a field that docker 25 omits (moby#47215). */
+const DOCKER_25: DockerLimit = {
+  from: '25.0',
+  why: 'its kubelet would start no container ("Id or size of image is not set")',
+  fix: 'Use docker before 25: yum downgrade docker-ce-24.0.9 docker-ce-cli-24.0.9.',
+};
+
+/** kubeadm up to 1.12 knows later versions only by the suffix -ce, which they do not have any more (cmd/kubeadm/app/util/system/docker_validator.go). */
+const DOCKER_18_09: DockerLimit = {
+  from: '18.9',
+  why: 'kubeadm up to 1.11, which creates the cluster, refuses it ("unsupported docker version")',
+  fix: "Use docker before 18.09: docker-ce-18.06.3.ce, or EL7's own package docker.",
+};
+
+const MASTER = 'node-role.kubernetes.io/master';
+const CONTROL_PLANE = 'node-role.kubernetes.io/control-plane';
+export const NO_LOAD_BALANCER = 'node.kubernetes.io/exclude-from-external-load-balancers';
+
+/** What a version changed. The kubelets' ConfigMap has the minor version in its name where `kubeletConfig` is absent. */
+type Changed = Partial<Omit<VersionFacts, 'minor' | 'tags' | 'flannel'>> & {
+  readonly tags?: Partial<Tags>;
+  readonly flannel?: Partial<VersionFacts['flannel']>;
+};
+
+/** The kubelet's defaults from 1.11 on. */
+const EARLY_FLAGS = ['--allow-privileged=true', '--cadvisor-port=0'];
+const BETA_APPS = { 'apps/v1': 'extensions/v1beta1' };
+
+/** The oldest supported version; all others differ from the one before them. */
+export const OLDEST = {
+  supportEnded: '2018-04',
+  kubeadmApi: 'kubeadm.k8s.io/v1alpha1',
+  // The join of kubeadm 1.7 cannot verify the CA's hash.
+  kubeadmPackage: '1.8.15',
+  kubectlPackage: '1.8.15',
+  oldKubeadm: true,
+  earlyKubeadm: true,
+  betaApis: { ...BETA_APPS, 'rbac.authorization.k8s.io/v1': 'rbac.authorization.k8s.io/v1beta1' },
+  priorities: false,
+  kubeletRotation: false,
+  kubeletFlags: [...EARLY_FLAGS, '--require-kubeconfig=true'],
+  apiServer: {},
+  osLabel: 'beta.kubernetes.io/os',
+  encryption: false,
+  severalMasters: false,
+  leases: false,
+  endpointSlices: false,
+  dockershim: true,
+  containerd: false,
+  runtimeFlag: true,
+  dockerLimit: DOCKER_18_09,
+  refusesLabels: false,
+  tags: {
+    // kubeadm's own defaults, here and below: cmd/kubeadm/app/constants/constants.go. Only etcd is that of 1.14 in all versions before:
+    // 3.2 has no --listen-metrics-urls, and 3.3 is as suitable from 1.10 on (kubernetes/website#10208). Before 1.10, CoreDNS takes kube-dns' place.
+    etcd: '3.3.10',
+    pause: '3.1',
+    coredns: '1.1.3',
+    // The last flannel without a separate CNI image.
+    flannel: 'v0.14.0',
+    'flannel-cni-plugin': 'v1.2.0',
+    tiller: 'v2.17.0',
+    keepalived: '2.0.20',
+  },
+  flannel: { podSecurityPolicy: false, namespace: 'kube-system', cniPluginImage: false, portmap: false },
+  tillerByDefault: true,
+  masterLabels: [MASTER],
+  masterTaints: [MASTER],
+  startupProbe: false,
+  signingDuration: 'experimental-cluster-signing-duration',
+  rereadsManifests: false,
+  deleteWaits: false,
+  drainFlag: '--delete-local-data',
+  cniPackage: '0.5.1',
+  upgrades: false,
+  kubeletSkew: 2,
+  addonsLast: false,
+  clusterStatus: false,
+  scriptImage: 'kube-proxy',
+  vxlanChecksums: false,
+} as const satisfies Changed;
+
+/**
+ * What changed since the oldest version, in order. Each minor version has one entry, and so has each patch release that differs from the one before.
+ * The tags are those of `kubeadm config images list` in that release, except for etcd 3.5.0 to 3.5.5, which early patches of 1.22 to 1.25
+ * use and which must not be used (etcd#13766, #14370, #14685): 3.5.6 of later patches takes their place (kubernetes#114108).
+ */
+export const CHANGES: readonly (readonly [version: string, changed: Changed])[] = [
+  ['1.7.0', {}],
+  [
+    '1.8.0',
+    {
+      supportEnded: '2018-07',
+      kubeadmPackage: undefined,
+      kubectlPackage: undefined,
+      betaApis: BETA_APPS,
+      kubeletRotation: true,
+      kubeletFlags: [...EARLY_FLAGS, '--rotate-certificates=true'],
+    },
+  ],
+  ['1.9.0', { supportEnded: '2018-09', betaApis: {}, cniPackage: '0.6.0', flannel: { portmap: true } }],
+  [
+    '1.10.0',
+    {
+      supportEnded: '2019-02',
+      kubeadmApi: 'kubeadm.k8s.io/v1alpha2',
+      kubeadmPackage: '1.11.8',
+      earlyKubeadm: false,
+      kubeletFlags: EARLY_FLAGS,
+      containerd: true,
+      flannel: { podSecurityPolicy: true },
+      priorities: true,
+      // Without it, the API removes priorityClassName from objects (pkg/api/pod/util.go), which then never are as they are wanted.
+      apiServer: { extraArgs: { 'feature-gates': 'PodPriority=true' } },
+    },
+  ],
+  [
+    '1.11.0',
+    {
+      supportEnded: '2019-05',
+      kubeadmPackage: undefined,
+      apiServer: {},
+      kubeletFlags: [],
+      severalMasters: true,
+      deleteWaits: true,
+      rereadsManifests: true,
+    },
+  ],
+  ['1.11.9', { cniPackage: '0.7.5' }],
+  [
+    '1.12.0',
+    {
+      supportEnded: '2019-07',
+      tags: { coredns: '1.2.6' },
+      kubeadmApi: 'kubeadm.k8s.io/v1beta1',
+      kubeadmPackage: '1.13.4',
+      oldKubeadm: false,
+      clusterStatus: true,
+      dockerLimit: DOCKER_25,
+      cniPackage: '0.6.0',
+    },
+  ],
+  ['1.12.7', { cniPackage: '0.7.5' }],
+  ['1.12.10', { cniPackage: '0.*' }],
+  ['1.13.0', { supportEnded: '2019-10', encryption: true, kubeadmPackage: undefined, cniPackage: '0.6.0' }],
+  ['1.13.5', { cniPackage: '0.7.5' }],
+  ['1.13.7', { cniPackage: '0.*' }],
+  [
+    '1.14.0',
+    {
+      supportEnded: '2019-12',
+      tags: { coredns: '1.3.1' },
+      leases: true,
+      osLabel: 'kubernetes.io/os',
+      cniPackage: '0.7.5',
+    },
+  ],
+  ['1.14.3', { cniPackage: '0.*' }],
+  ['1.15.0', { supportEnded: '2020-05', kubeadmApi: 'kubeadm.k8s.io/v1beta2', upgrades: true }],
+  ['1.16.0', { supportEnded: '2020-09', tags: { etcd: '3.3.15-0', coredns: '1.6.2' }, refusesLabels: true }],
+  ['1.16.10', { vxlanChecksums: true }],
+  ['1.16.13', { vxlanChecksums: false }],
+  [
+    '1.17.0',
+    {
+      supportEnded: '2021-01',
+      tags: { etcd: '3.4.3-0', coredns: '1.6.5' },
+      tillerByDefault: false,
+      vxlanChecksums: true,
+    },
+  ],
+  ['1.17.9', { vxlanChecksums: false }],
+  [
+    '1.18.0',
+    {
+      supportEnded: '2021-06',
+      tags: { pause: '3.2', coredns: '1.6.7' },
+      startupProbe: true,
+      vxlanChecksums: true,
+    },
+  ],
+  ['1.18.6', { vxlanChecksums: false }],
+  [
+    '1.19.0',
+    {
+      supportEnded: '2021-10',
+      tags: { etcd: '3.4.9-1', coredns: '1.7.0' },
+      signingDuration: 'cluster-signing-duration',
+      dockerLimit: undefined,
+    },
+  ],
+  ['1.19.1', { tags: { etcd: '3.4.13-0' } }],
+  [
+    '1.20.0',
+    { supportEnded: '2022-02', masterLabels: [MASTER, CONTROL_PLANE], drainFlag: '--delete-emptydir-data' },
+  ],
+  [
+    '1.21.0',
+    {
+      supportEnded: '2022-06',
+      tags: { pause: '3.4.1', coredns: 'v1.8.0' },
+      masterLabels: [MASTER, CONTROL_PLANE, NO_LOAD_BALANCER],
+      endpointSlices: true,
+    },
+  ],
+  [
+    '1.22.0',
+    {
+      supportEnded: '2022-10',
+      tags: { etcd: '3.5.6-0', pause: '3.5', coredns: 'v1.8.4', flannel: 'v0.22.3' },
+      // From 1.22.14, 1.23.11 and 1.24.5 on, the kubelet's package requires kubernetes-cni 1.1.1, which has no program flannel (kubernetes/release e35146e8, packages/rpm/kubelet.spec).
+      flannel: { podSecurityPolicy: false, namespace: 'kube-flannel', cniPluginImage: true },
+      kubeadmApi: 'kubeadm.k8s.io/v1beta3',
+      clusterStatus: false,
+    },
+  ],
+  ['1.23.0', { supportEnded: '2023-02', tags: { pause: '3.6', coredns: 'v1.8.6' } }],
+  [
+    '1.24.0',
+    {
+      supportEnded: '2023-07',
+      tags: { pause: '3.7' },
+      dockershim: false,
+      kubeletConfig: 'kubelet-config',
+      masterLabels: [CONTROL_PLANE, NO_LOAD_BALANCER],
+      masterTaints: [CONTROL_PLANE, MASTER],
+    },
+  ],
+  [
+    '1.25.0',
+    {
+      supportEnded: '2023-10',
+      tags: { pause: '3.8', coredns: 'v1.9.3' },
+      masterTaints: [CONTROL_PLANE],
+      // kube-proxy's image is distroless (kubernetes#111060).
+      scriptImage: 'flannel',
+    },
+  ],
+  ['1.25.15', { tags: { etcd: '3.5.9-0' } }],
+  ['1.26.0', { supportEnded: '2024-02', tags: { etcd: '3.5.6-0', pause: '3.9' } }],
+  ['1.26.10', { tags: { etcd: '3.5.9-0' } }],
+  ['1.26.13', { tags: { etcd: '3.5.10-0' } }],
+  ['1.27.0', { supportEnded: '2024-07', tags: { etcd: '3.5.7-0', coredns: 'v1.10.1' }, runtimeFlag: false }],
+  ['1.27.7', { tags: { etcd: '3.5.9-0' } }],
+  ['1.27.10', { tags: { etcd: '3.5.10-0' } }],
+  ['1.27.12', { tags: { etcd: '3.5.12-0' } }],
+  ['1.28.0', { supportEnded: '2024-10', tags: { etcd: '3.5.9-0' }, kubeletSkew: 3, addonsLast: true }],
+  ['1.28.6', { tags: { etcd: '3.5.10-0' } }],
+  ['1.28.8', { tags: { etcd: '3.5.12-0' } }],
+  ['1.28.14', { tags: { etcd: '3.5.15-0' } }],
+  ['1.29.0', { supportEnded: '2025-02', tags: { etcd: '3.5.10-0', coredns: 'v1.11.1' } }],
+  ['1.29.3', { tags: { etcd: '3.5.12-0' } }],
+  ['1.29.9', { tags: { etcd: '3.5.15-0' } }],
+  ['1.29.13', { tags: { etcd: '3.5.16-0' } }],
+  ['1.30.0', { supportEnded: '2025-07', tags: { etcd: '3.5.12-0' } }],
+  ['1.30.5', { tags: { etcd: '3.5.15-0', coredns: 'v1.11.3' } }],
+  // kubeadm also accepts v1beta3 here, and only warns that v1beta4 is newer.
+  ['1.31.0', { supportEnded: '2025-11', tags: { etcd: '3.5.15-0', pause: '3.10', coredns: 'v1.11.1' } }],
+  ['1.31.1', { tags: { coredns: 'v1.11.3' } }],
+  ['1.31.14', { tags: { etcd: '3.5.24-0' } }],
+];
