@@ -1,7 +1,7 @@
 import { runCommand } from './commands/index';
 import { parseArguments } from './commands/parse';
 import { interruptions, closeLostTerminal } from './commands/run/interruptions';
-import { complain, exit, FAILED, print } from './commands/run/output';
+import { complain, FAILED, flush, print } from './commands/run/output';
 import { failureIn, stackOf } from './engine/failure';
 import { settleUmask, settledDirectory } from './hosts/paths';
 import { packageRoot, product } from './package-root';
@@ -22,6 +22,15 @@ function explain(error: unknown): string {
     stack,
     '',
   ].join('\n');
+}
+
+/** Exits once the output is written, even if something is still pending. */
+function exit(code: number): void {
+  flush(() => process.exit(code === 0 ? process.exitCode : code));
+}
+
+function exitNow(code: number): void {
+  process.exit(code);
 }
 
 async function main(): Promise<number> {
@@ -57,7 +66,8 @@ async function main(): Promise<number> {
         product,
         root: process.getuid() === 0,
         program: [process.execPath, ...process.execArgv, process.argv[1] ?? ''],
-        ...interruptions(),
+        ...interruptions(exitNow),
+        exitNow,
         print,
         complain,
       });

@@ -16,6 +16,6 @@ export function engine(given: Arguments, context: ProcessContext, commands: Comm
       const ports = portsOf({ ...context, environment, workingDirectory });
       return openInstaller(asked, await recipeOf(commands, asked.command), ports, { run, seq });
     },
-    exit: code => process.exit(code),
+    exit: context.exitNow,
   });
 }

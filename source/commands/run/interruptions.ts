@@ -17,15 +17,15 @@ export interface Interruptions {
 }
 
 /** Starts to handle signals. The third one exits immediately; so does the first one if nothing has to be finished, because the command does not listen. */
-export function interruptions(): Interruptions {
+export function interruptions(exitNow: (code: number) => void): Interruptions {
   const [stop, now, hangUp] = [new AbortController(), new AbortController(), new AbortController()];
   for (const name of ['SIGINT', 'SIGTERM'] as const) {
     process.on(name, () => {
       const isHeard = getEventListeners(stop.signal, 'abort').length > 0;
-      if (now.signal.aborted || !isHeard) process.exit(INTERRUPTED);
+      if (now.signal.aborted || !isHeard) exitNow(INTERRUPTED);
       if (stop.signal.aborted) {
         now.abort();
-        setTimeout(() => process.exit(INTERRUPTED), AT_ONCE_MS).unref();
+        setTimeout(() => exitNow(INTERRUPTED), AT_ONCE_MS).unref();
       }
       stop.abort();
     });

@@ -37,11 +37,9 @@ function write(stream: Output, text: string, done: () => void = () => undefined)
   done();
 }
 
-/** Waits until the output is flushed, then exits, even if something is still pending. */
-export function exit(code: number): void {
-  write(process.stdout, '', () => {
-    write(process.stderr, '', () => process.exit(code === 0 ? process.exitCode : code));
-  });
+/** Calls back when all output is written. */
+export function flush(done: () => void): void {
+  write(process.stdout, '', () => write(process.stderr, '', done));
 }
 
 export function print(text: string): void {

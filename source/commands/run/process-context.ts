@@ -27,6 +27,8 @@ export interface ProcessContext extends Interruptions {
   readonly root: boolean;
   readonly print: (text: string) => void;
   readonly complain: (text: string) => void;
+  /** Ends the process without waiting for anything. */
+  readonly exitNow: (code: number) => void;
 }
 
 /** The external dependencies of an installation, in this process. */

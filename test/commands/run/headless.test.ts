@@ -87,10 +87,10 @@ it('a plan or a check that takes long ends at once if it is interrupted', async 
 });
 
 it.each([true, false])('the first Ctrl-C ends a command only if it has nothing to finish: %s', busy => {
-  const exit = vi.spyOn(process, 'exit').mockReturnValue(undefined as never);
+  const exit = vi.fn();
   const names = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
   const before = names.map(name => process.listeners(name));
-  const { signal } = interruptions();
+  const { signal } = interruptions(exit);
   const added = names.map((name, at) => process.listeners(name).filter(one => !before[at]?.includes(one)));
   try {
     const stopped = vi.fn();
@@ -103,6 +103,5 @@ it.each([true, false])('the first Ctrl-C ends a command only if it has nothing t
   } finally {
     // They would end the tests that follow in this process.
     names.forEach((name, at) => added[at]?.forEach(one => process.removeListener(name, one)));
-    exit.mockRestore();
   }
 });
