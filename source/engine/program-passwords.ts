@@ -1,4 +1,4 @@
-/** A word that is none of a language. */
+/** A word with letters and digits, which natural language does not have. */
 export const NO_WORD = String.raw`(?=[^\s\d]*\d)(?=\S*[A-Za-z])[^\s"'/([:][^\s"']{5,}`;
 
 /** Programs, and their short flags for a password. */

@@ -10,12 +10,12 @@ export function timeOf(mark: string): Date | undefined {
   return parts.length === 0 ? undefined : new Date(Date.UTC(year, month - 1, day, hour, minute, second));
 }
 
-/** When a static pod was last started anew for its certificates, by its manifest. */
+/** When a static pod was last restarted for its certificates, by its manifest. */
 export function markIn(manifest: string): string | undefined {
   return LINE.exec(manifest)?.[1];
 }
 
-/** A manifest with another mark, with which the kubelet starts its pod anew; its other lines stay as they are. */
+/** A manifest with another mark, with which the kubelet restarts its pod; its other lines stay as they are. */
 export function withMark(manifest: string, mark: string): string {
   const line = `    ${MARK_ANNOTATION}: ${mark}\n`;
   const bare = manifest.replace(LINE, '');

@@ -19,7 +19,7 @@ export const LEAF_MINUTES = 365 * DAY_MINUTES;
 
 const RENEWAL_MS = 30 * DAY_MS;
 
-/** A certificate with less than this left is made anew: thirty days, or the last third of one that is short. */
+/** A certificate with less than this left is created again: thirty days, or the last third of one that is short. */
 export function lastPart(lifetimeMs: number): number {
   return Math.min(RENEWAL_MS, lifetimeMs / 3);
 }

@@ -63,7 +63,7 @@ class LostSource extends Refusal {}
 
 /** For parts that are large, or that a registry stores slowly once it has them. */
 const UPLOAD_MS = 10 * 60_000;
-/** The delays before a lost connection is opened again; after any progress, they start anew. */
+/** The delays before a lost connection is opened again; after any progress, they start again. */
 const RETRY_DELAYS_MS = [500, 2000, 5000, 10_000, 20_000];
 
 /** One repository of a registry, for copying images to and from it. Its errors are Refusals. */

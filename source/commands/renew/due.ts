@@ -37,7 +37,7 @@ interface Choice {
 /** What the steps of a renewal have in common. */
 export interface Renewal extends ClusterRecord {
   readonly choice: Choice;
-  /** With which pods are started anew, once for each renewal. */
+  /** With which pods are restarted, once for each renewal. */
   readonly mark: string;
   /** Too many other masters have nothing but certificates that have ended: etcd can have no quorum before they are renewed there. */
   readonly blocked: boolean;
@@ -70,7 +70,7 @@ export function isDue(found: FoundCertificate, choice: Choice): boolean {
   return choice.all ? !isMadeSince(facts, choice) : isLate(facts, choice.lateAt);
 }
 
-/** A certificate that says the same, by the same CA, and lasts anew. */
+/** A certificate that says the same, by the same CA, and is valid from now on. */
 export function likeBefore(
   { place, facts }: FoundCertificate,
   minutes: number,
@@ -155,7 +155,7 @@ export async function keptFor(
     const text = (await read(path))?.toString('utf8') ?? '';
     return { path, source, kept: text, made: await readText(host, source) };
   });
-  // Another master may have renewed its own: that it shares some with this one is no reason to start it anew.
+  // Another master may have renewed its own: that it shares some with this one is no reason to restart it.
   const due = compared.filter(
     one => isDue(one.kept, choice) || (one.newer && (index === 0 || one.kept.place.ca === undefined)),
   );
@@ -176,7 +176,7 @@ function isNewer(one: FoundCertificate, other: FoundCertificate): boolean {
   );
 }
 
-/** With which its pods are to be started anew: as those here were, so that all masters' manifests say the same. */
+/** With which its pods are to be restarted: as those here were, so that all masters' manifests say the same. */
 export function markFor({ manifests }: KeptMaster, own: string, { mark }: Renewal): string {
   const before = markIn(manifests[0]?.kept ?? '') ?? '';
   const here = markIn(own) ?? '';

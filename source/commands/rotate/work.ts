@@ -180,7 +180,7 @@ function nodesAway(names: readonly string[]): FailureReport {
 
 /**
  * One of the three phases in which CAs are replaced, as Kubernetes' page on the manual rotation of CA certificates has them. Each is a renewal of
- * certificates with other CAs: this host first, then one master at a time. Whoever reads CAs only at its start is started anew where
+ * certificates with other CAs: this host first, then one master at a time. Whoever reads CAs only at its start is restarted where
  * others are trusted than before.
  */
 export function rotationStages(rotation: Rotation): readonly Stage[] {

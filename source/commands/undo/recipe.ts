@@ -119,7 +119,7 @@ async function notOurs(host: HostReader, { cluster, targets }: Undoing): Promise
     : [];
   if (others.length > 0) {
     return fatal(
-      `${runtime.name} runs containers that are none of a cluster's: ${listed(others)}; undo would stop and remove ${runtime.name}`,
+      `${runtime.name} runs containers that do not belong to a cluster: ${listed(others)}; undo would stop and remove ${runtime.name}`,
       'Remove them first, or move them to another host. To remove only the cluster: kube-el7-install reset.',
     );
   }

@@ -37,7 +37,7 @@ const OF_DATA = /^(?:(?:experimental-)?encryption-provider-config|etcd-prefix)$/
 const FIX =
   "Add them to the component's extraArgs, and the files that they need to its extraVolumes: kubectl --namespace kube-system edit configmap kubeadm-config. Then run this again.";
 
-/** kubeadm writes the manifests anew, from its configuration in the cluster: what somebody has added only to the manifests would be gone. */
+/** kubeadm writes the manifests again, from its configuration in the cluster: what somebody has added only to the manifests would be gone. */
 export const ownFlags = check('own-flags', 'Control plane flags', async host => {
   const { here } = await recordOf(host);
   const [configuration = '', ...manifests] = await Promise.all([
@@ -87,7 +87,7 @@ export function lostPlugins({ kubeVersion }: Settings): Check {
   });
 }
 
-/** kubeadm writes the kubelet's configuration anew, from the cluster's: what was changed on this node alone would be gone, such as maxPods, and with it pods above the default. */
+/** kubeadm writes the kubelet's configuration again, from the cluster's: what was changed on this node alone would be gone, such as maxPods, and with it pods above the default. */
 export const ownSettings = check('own-settings', "The kubelet's settings", async host => {
   const { stdout: version } = await ask(host, 'kubelet', ['--version']);
   const name = factsFor(/v([\d.]+)/.exec(version)?.[1] ?? '')?.kubeletConfig ?? '';

@@ -3,7 +3,7 @@ import type { HostReader } from '../../engine/host';
 import { listed } from '../../engine/words';
 import { containers, docker } from './containers';
 
-/** Containers that are none of a cluster's stop without notice when docker does, unless it has live-restore, and only those with a restart policy come back. */
+/** Containers that do not belong to a cluster stop without notice when docker does, unless it has live-restore, and only those with a restart policy come back. */
 export async function interruption(host: HostReader, why: string): Promise<Findings> {
   const others = await containers.others(host);
   if (others.length === 0) return [];

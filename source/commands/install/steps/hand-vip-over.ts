@@ -13,7 +13,7 @@ import { create } from './manifest-step';
 const TIMEOUT_MS = 5 * 60_000;
 
 /**
- * Lets another master take the VIP, if this one has it: while its apiserver starts anew, nobody would answer there until keepalived's
+ * Lets another master take the VIP, if this one has it: while its apiserver restarts, nobody would answer there until keepalived's
  * check has noticed, which takes seconds. Nothing to do where keepalived carries no VIP, or where there is no other master.
  */
 export function handVipOver(

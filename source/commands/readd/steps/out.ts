@@ -41,11 +41,11 @@ export function readdOut(readd: Readd, due: Due): Step {
       const { view, turn } = running;
       const there = view.members?.some(({ id }) => id === due.outgoing) ?? true;
       if (there) refuseWell(due, view);
-      const anew =
+      const readded =
         memberOf(view.members?.filter(({ id }) => id !== due.outgoing) ?? [], due.master) !== undefined;
       // An interrupted run has already added it again, so continue from there.
       if ((!there || due.outgoing === undefined) && attemptOf(turn) !== undefined) return [];
-      if (!there && anew && turn?.kind === 'cluster') return [];
+      if (!there && readded && turn?.kind === 'cluster') return [];
       const voters = view.members?.filter(({ learner }) => !learner).length ?? 0;
       const alive = view.answers.get(hostname)?.healthy === true;
       // It still counts after it has stopped: without the quorum, it could not be removed any more.

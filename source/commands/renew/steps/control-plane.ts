@@ -21,13 +21,13 @@ interface Pod {
   readonly path: string;
   readonly next: string;
   readonly marked: boolean;
-  /** What it comes to once it has been started anew. */
+  /** What it comes to once it has been restarted. */
   readonly conditions: readonly Question[];
   readonly met: boolean;
 }
 
 /**
- * Starts this host's control plane anew. etcd needs none of that: it reads its certificates at each handshake (3.3 to 3.5, pkg/transport/listener.go, baseConfig).
+ * Restarts this host's control plane. etcd needs none of that: it reads its certificates at each handshake (3.3 to 3.5, pkg/transport/listener.go, baseConfig).
  * The apiserver does so for some of its own, from 1.17 on and more with each version; the other two read their kubeconfig once.
  */
 export function renewControlPlane(renewal: Renewal): Step {
@@ -65,7 +65,7 @@ export function renewControlPlane(renewal: Renewal): Step {
   });
 }
 
-/** A manifest with which the kubelet starts its pod anew, and kube-controller-manager signs with the CA that signs by now. */
+/** A manifest with which the kubelet restarts its pod, and kube-controller-manager signs with the CA that signs by now. */
 export function restartedBy({ choice: { rotation } }: Renewal, mark: string, manifest: string): string {
   const marked = withMark(manifest, mark);
   if (rotation === undefined) return marked;

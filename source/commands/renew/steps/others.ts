@@ -81,7 +81,7 @@ async function textsOf(host: HostReader, renewal: Renewal, kept: KeptMaster): Pr
 
 /**
  * Gives a master its new certificates by what the cluster keeps for it: the program there writes them, and the kubelet starts
- * its control plane anew, since the manifests have another mark. Of this host's own only the kept copies are changed.
+ * its control plane again, since the manifests have another mark. Of this host's own only the kept copies are changed.
  */
 export function renewStored(renewal: Renewal, master: Master): Step {
   const { here } = renewal;

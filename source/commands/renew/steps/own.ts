@@ -22,7 +22,7 @@ interface Due {
   readonly around: string;
 }
 
-/** There while a renewal is under way: with it, pods are started anew that read their certificates only as they start. */
+/** There while a renewal is under way: with it, pods are restarted that read their certificates only as they start. */
 export const MARK = `${RENEWAL}/begun`;
 
 /** This host's own files, made here by the CAs that lie here: it needs no API, and no etcd. */
@@ -53,7 +53,7 @@ export function renewKubelet(renewal: Renewal): Step {
   });
 }
 
-/** Begins a renewal: from then on, pods are started anew. */
+/** Begins a renewal: from then on, pods are restarted. */
 export function begin({ mark }: Renewal): readonly Change[] {
   return [directory(RENEWAL, 0o700), write(MARK, `${mark}\n`, 0o600)];
 }
