@@ -90,9 +90,10 @@ const ELSEWHERE = /^refused: another address/;
 
 /** The member that an unfinished replacement has added, if its host was then replaced by one at yet another address. */
 function abandoned({ master, node, addresses = [] }: Seen, { members }: Common): EtcdMember | undefined {
-  if (!ELSEWHERE.test(node?.report?.etcd ?? '')) return undefined;
   const tried = addresses.filter(address => address !== master.address && address !== node?.address);
-  return tried.map(address => memberOf(members, { ...master, address })).find(one => one !== undefined);
+  // Another master may have such an address by now.
+  const own = members.filter(({ name }) => name === '' || name === master.hostname);
+  return tried.map(address => memberOf(own, { ...master, address })).find(one => one !== undefined);
 }
 
 /**
@@ -148,8 +149,8 @@ function conditionOf(
   }
   if (seen.diverged === true) return ['corrupt', "its data differs from the majority's"];
   if (said?.damaged === true && !answer.healthy) return ['corrupt', told(said)];
-  if (dataGone || abandoned(seen, common) !== undefined)
-    return ['wiped', "its node has joined, but etcd's data is gone"];
+  const isNewHost = abandoned(seen, common) !== undefined && ELSEWHERE.test(node?.report?.etcd ?? '');
+  if (dataGone || isNewHost) return ['wiped', "its node has joined, but etcd's data is gone"];
   if (member === undefined && common.members.length === 0)
     return answer.healthy
       ? ['unlisted', 'its etcd answers, but the list of members cannot be read']

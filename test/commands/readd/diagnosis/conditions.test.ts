@@ -152,6 +152,18 @@ describe('one master', () => {
       { condition: 'address-changed', newAddress: MOVED, id: 'b3', role: 'voter', healthy: true },
     ],
     [
+      'was added at another address, and replaced again by a host that has not reported yet',
+      { answer: SILENT, node: node('10.0.0.23'), addresses: [MASTER.address, MOVED] },
+      { members: [...others, listed('b3', MOVED)] },
+      { condition: 'unreachable', id: 'b3' },
+    ],
+    [
+      'was once tried at an address that another master has now',
+      { answer: SILENT, node: node(MASTER.address, ELSEWHERE), addresses: [MASTER.address, '10.0.0.2'] },
+      { members: others },
+      { condition: 'absent', role: 'none' },
+    ],
+    [
       'never started',
       { answer: SILENT },
       { members: [...others, { ...own, name: '' }] },
