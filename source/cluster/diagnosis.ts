@@ -73,7 +73,7 @@ export function sourceName({ id }: Pick<RestoreSource, 'id'>): string {
 export function noSourceText({ members }: Pick<Diagnosis, 'members'>): string {
   const elsewhere =
     members.length > 1 ? ' Or run readd-member on another master that still has its disk.' : '';
-  return `This host has no usable etcd data and no usable snapshot. Copy a snapshot (NAME.db) to ${SNAPSHOTS}, and check again.${elsewhere}`;
+  return `This host has no usable etcd data and no usable snapshot. Copy a snapshot (a .db file) to ${SNAPSHOTS}, and check again.${elsewhere}`;
 }
 
 /** The diagnosis of the cluster's etcd, and the possible repair. */

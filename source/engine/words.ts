@@ -4,6 +4,8 @@ export function listed(names: readonly string[]): string {
   return names.length < 2 ? last : `${names.slice(0, -1).join(', ')} and ${last}`;
 }
 
+export const DAY_MS = 24 * 60 * 60_000;
+
 /** "90 s" */
 export function seconds(ms: number): string {
   return `${Math.round(ms / 1000)} s`;

@@ -1,4 +1,5 @@
 import type { CertificateSpec } from '../engine/change';
+import { DAY_MS } from '../engine/words';
 import {
   certificateFacts,
   isSignedBy,
@@ -10,7 +11,6 @@ import {
 
 export const MINUTE_MS = 60 * 1000;
 export const DAY_MINUTES = 24 * 60;
-export const DAY_MS = DAY_MINUTES * MINUTE_MS;
 
 /** As kubeadm's: ten years for a CA (cmd/kubeadm/app/constants, CertificateValidity times ten). */
 export const CA_MINUTES = 3650 * DAY_MINUTES;

@@ -19,7 +19,7 @@ import { recipeOf as recipe } from './run/ports';
 const never = new AbortController().signal;
 const context: ProcessContext = {
   ...{ program: [], environment: {}, workingDirectory: '/', packageRoot: '/', product: 'test', root: false },
-  ...{ signal: never, now: never, hangUp: never },
+  ...{ signal: never, now: never, hangUp: never, exitNow: () => undefined },
   print: () => undefined,
   complain: () => undefined,
 };

@@ -28,18 +28,18 @@ describe('a restore that was begun and can be given up', () => {
   });
 
   it('is given up by y, and its plan is shown by c', () => {
-    for (const [key, onward] of [
+    for (const [key, nextAction] of [
       ['y', 'run'],
       ['c', 'plan'],
     ] as const) {
       const [next, ...effects] = update(recovery(back), { type: 'key', key });
-      expect([next.screen, effects]).toEqual([{ kind: 'loading', onward }, [{ kind: 'load' }]]);
+      expect([next.screen, effects]).toEqual([{ kind: 'loading', nextAction }, [{ kind: 'load' }]]);
     }
   });
 
   it('is given up by g where nobody is back, which shows the plan first; not where it has replaced the data', () => {
     const [next, effect] = update(recovery({ ...lost, mayGiveUp: true }), { type: 'key', key: 'g' });
-    expect(next.screen).toEqual({ kind: 'loading', onward: 'plan' });
+    expect(next.screen).toEqual({ kind: 'loading', nextAction: 'plan' });
     expect(effect).toEqual({ kind: 'open', changes: { command: 'readd-member', giveUpRestore: true } });
     const [same, ...none] = update(recovery(lost), { type: 'key', key: 'g' });
     expect([same.screen.kind, none]).toEqual(['restore', []]);

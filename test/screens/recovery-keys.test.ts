@@ -118,7 +118,7 @@ describe('what was agreed to', () => {
   });
 
   it('begins after the checks, and not where one is fatal', () => {
-    expect(agreed.screen).toEqual({ kind: 'preflight', top: 0, onward: 'run' });
+    expect(agreed.screen).toEqual({ kind: 'preflight', top: 0, nextAction: 'run' });
     expect(after(agreed, { type: 'checked' })[1]).toEqual([]);
     expect(after(checked(1), { type: 'checked' })[1]).toEqual([]);
     const [running, effects] = after(checked(0), { type: 'checked' });
@@ -208,7 +208,7 @@ describe('a key of the screen of a lost quorum', () => {
     }
     const [next, effects] = after(named, key('enter'));
     expect([next.screen, next.aim, effects]).toEqual([
-      { kind: 'loading', onward: 'run' },
+      { kind: 'loading', nextAction: 'run' },
       { restored: snapshot },
       ['open readd-member'],
     ]);

@@ -2,14 +2,12 @@ import { sourceName, type RestoreSource } from '../../cluster/diagnosis';
 import type { CertificateExpiry, Summary } from '../../engine/event';
 import type { RunState } from '../../engine/view/run-types';
 import { stageMs } from '../../engine/view/stage';
-import { count, listed } from '../../engine/words';
+import { count, DAY_MS, listed } from '../../engine/words';
 import { changedLines } from '../failure/rows';
 import { plain, type Row, clock, labelledRows } from '../frame/rows';
 import { quorumText, memberRows } from '../run/member-rows';
 import { commandOf, type ScreensState } from '../state';
 import { cut, fit, shorten, textWidth, wrap } from '../terminal/width';
-
-const DAY_MS = 86_400_000;
 
 /** The space next to a stage's title and its bar, and the rest for a long title or name. */
 const BAR_FIELDS = 16;

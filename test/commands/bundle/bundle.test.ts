@@ -115,7 +115,14 @@ async function run(...argv: readonly string[]) {
   const never = new AbortController().signal;
   const context = {
     ...{ program: [], environment: {}, workingDirectory: directory, packageRoot: directory },
-    ...{ product: 'kube-el7-install 1.2.3', root: true, signal: never, now: never, hangUp: never },
+    ...{
+      product: 'kube-el7-install 1.2.3',
+      root: true,
+      signal: never,
+      now: never,
+      hangUp: never,
+      exitNow: () => undefined,
+    },
     print: (text: string) => (printed += text),
     complain: (text: string) => (printed += text),
   };

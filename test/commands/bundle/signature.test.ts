@@ -50,7 +50,7 @@ async function verified(name: string, key: string): Promise<readonly unknown[]> 
   const never = new AbortController().signal;
   const context = {
     ...{ program: [], environment: {}, workingDirectory: directory, packageRoot: directory },
-    ...{ product: 'test', root: true, signal: never, now: never, hangUp: never },
+    ...{ product: 'test', root: true, signal: never, now: never, hangUp: never, exitNow: () => undefined },
     print: (text: string) => (printed += text),
     complain: (text: string) => (printed += text),
   };

@@ -40,7 +40,7 @@ async function run(...argv: readonly string[]) {
   let printed = '';
   const code = await runCommand(parsed.arguments, {
     ...{ program: [], environment: {}, workingDirectory: directory, packageRoot: directory },
-    ...{ product: 'test', root: false, signal: never, now: never, hangUp: never },
+    ...{ product: 'test', root: false, signal: never, now: never, hangUp: never, exitNow: () => undefined },
     print: text => (printed += text),
     complain: text => (printed += text),
   });

@@ -2,7 +2,7 @@ import { nearlyFullFix } from '../../../cluster/access';
 import type { Master } from '../../../inputs/master';
 import type { HostReader } from '../../../engine/host';
 import type { Nested } from '../../../engine/nested';
-import { count, listed } from '../../../engine/words';
+import { count, DAY_MS, listed } from '../../../engine/words';
 import { SNAPSHOTS } from '../../../hosts/paths';
 import {
   fullnessText,
@@ -11,7 +11,6 @@ import {
   sizeText,
   type EtcdMetrics,
 } from '../../../kubernetes/etcd-cluster';
-import { DAY_MS } from '../../../pki/holds';
 import { MEMBER } from '../../restore/attempt';
 import { droppedEntries, type Entries } from '../../restore/wal/log';
 import { listSnapshots, scheduleStatus, type ListedSnapshot, type ScheduleStatus } from '../../snapshot/list';
