@@ -15,7 +15,7 @@ import { allMasters } from '../kubernetes/api-endpoint';
 import { type EtcdAlarm, memberOf, type EtcdMember, quorumOf } from '../kubernetes/etcd-cluster';
 import { OUR_ETCD, type EtcdAccess } from './access';
 import { readConfiguration, recordedMasters } from './configuration';
-import { askMembers, type MemberAnswer } from './etcd-answers';
+import { askMember, askMembers, type MemberAnswer } from './etcd-answers';
 import { clusterIdOf } from './etcd-data';
 import { listMembers } from './etcd-view';
 import { readRole, type Role } from './role';
@@ -64,7 +64,10 @@ export async function readMembership(host: HostReader): Promise<Membership> {
   const strange = apart.length > 0;
   const members = asks ? await listMembers(host, strange ? apart : [own, ...named], known) : undefined;
   const access = ours ? known : { ...known, clientHosts: clientHostsOf(members, known) };
-  const self = members === undefined ? undefined : memberHere(members, own, role, local);
+  const self =
+    members === undefined
+      ? undefined
+      : (memberHere(members, own, local) ?? (await memberByName(host, members, own, role, access)));
   const others = members === undefined ? named : othersIn(members, self, ours);
   // By address: masters without a known name use it as their name.
   const asking = (asks ? [...(strange ? [] : [own]), ...others] : []).map(one => ({
@@ -143,18 +146,30 @@ async function namedHere(host: HostReader, { asks, etcd, maker }: Role): Promise
   return [...new Set(named)].filter(address => address !== '0.0.0.0');
 }
 
-/** By its address, or else by its name, because the address may have changed. */
 function memberHere(
   members: readonly EtcdMember[],
   own: Master,
-  { etcd }: Role,
   local: readonly string[],
 ): EtcdMember | undefined {
   return (
     memberOf(members, own) ??
-    members.find(({ peerUrls }) => peerUrls.some(url => local.includes(hostOf(url) ?? ''))) ??
-    members.find(({ name }) => name !== '' && (name === etcd?.name || name === own.hostname))
+    members.find(({ peerUrls }) => peerUrls.some(url => local.includes(hostOf(url) ?? '')))
   );
+}
+
+/** This host's address may have changed. A member of its name that answers elsewhere has replaced it, and is not its own. */
+async function memberByName(
+  host: HostReader,
+  members: readonly EtcdMember[],
+  own: Master,
+  { etcd, maker }: Role,
+  access: EtcdAccess,
+) {
+  const named = members.filter(({ name }) => name !== '' && (name === etcd?.name || name === own.hostname));
+  const [there] = othersIn(named, undefined, maker === 'ours');
+  // The manifest here still has the address with which this host became a member.
+  if (there === undefined || (maker === 'ours' && there.address !== etcd?.address)) return undefined;
+  return (await askMember(host, there, access)).roundTripMs === undefined ? named[0] : undefined;
 }
 
 /** Our masters serve everything at the address that they announce to clients, even if their peer address was changed. */

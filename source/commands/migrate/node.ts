@@ -4,7 +4,13 @@ import { readRole } from '../../cluster/role';
 import { Failure } from '../../engine/failure';
 import type { HostReader } from '../../engine/host';
 import { ask, hostnameOf, readText } from '../../hosts/ask';
-import { CLUSTER_CA, KUBELET_CLIENT, KUBELET_CONF, KUBELET_FLAGS, STATE } from '../../hosts/paths';
+import {
+  CLUSTER_CA,
+  KUBELET_CLIENT,
+  KUBELET_CONF,
+  KUBELET_FLAGS,
+  RUNTIME_MIGRATION,
+} from '../../hosts/paths';
 import { runtimeOfNode } from '../../inputs/container-runtime';
 import { registryHost } from '../../inputs/images';
 import { loadSettings, NO_INPUTS, type Loaded } from '../../inputs/load';
@@ -16,7 +22,7 @@ import { SYSCONFIG } from '../install/prepare/kubelet-arguments';
 import { registryOf } from '../install/prepare/runtime';
 
 /** Exists from before the first pod stops until the node works with the other runtime. */
-export const MARK = `${STATE}/runtime-migration`;
+export const MARK = RUNTIME_MIGRATION;
 
 /** The node on this host, on its way to the selected runtime. */
 export interface Migration {

@@ -24,9 +24,9 @@ interface ResetFlags {
 /** Checks whether this host may leave its cluster: not if the others need it, not without confirmation if it is the last master, and not if it is a type of cluster that this installer cannot remove. */
 export function departure(said: ResetFlags): Check {
   return check('departure', 'Role in the cluster', async host => {
-    const { left, data } = await findKeeping(host, RESET, { now: new Date(), keeps: true });
-    if (left) return ok('an interrupted reset has already removed it from etcd; this one continues');
     const membership = await readMembership(host);
+    const { left, data } = await findKeeping(host, RESET, { now: new Date(), keeps: true, membership });
+    if (left) return ok('an interrupted reset has already removed it from etcd; this one continues');
     const { role, beyond } = membership;
     if (beyond !== undefined) return cannot(membership, beyond);
     const strays = role.strays.filter(({ directory }) => directory !== data);

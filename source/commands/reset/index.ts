@@ -31,10 +31,12 @@ export const resetRecipe: Recipe = {
     departure({ unasked: yes, acceptsLoss: acceptDataLoss === true }),
   ],
   async work(settings, host, { keepNothing }) {
-    const [membership, keeping] = await Promise.all([
-      readMembership(host),
-      findKeeping(host, RESET, { now: new Date(), keeps: keepNothing !== true }),
-    ]);
+    const membership = await readMembership(host);
+    const keeping = await findKeeping(host, RESET, {
+      now: new Date(),
+      keeps: keepNothing !== true,
+      membership,
+    });
     // Otherwise, the run would fail when the cluster is already gone.
     const problem = hasRegistry(settings)
       ? (await runtime.configuration.read(host, settings)).problem
@@ -103,7 +105,9 @@ export function takeDown(
   keeping: Keeping,
   purpose: string,
 ): readonly Stage[] {
-  const { own, others, role, external } = membership;
+  const { own, others, role, external, members, mine } = membership;
+  // While both hosts run, their kubelets take turns in reporting the node's address.
+  const isReplaced = members?.some(one => one !== mine && one.name === own.hostname) === true;
   const data = keeping.data ?? dataOf(role);
   const etcdImage = role.etcd?.image ?? '';
   const leaves = !keeping.left && departureOf(membership).kind === 'leaves';
@@ -138,7 +142,7 @@ export function takeDown(
       steps: sequence(
         stopKubelet(),
         stopKeepalived(),
-        others.length === 0 && external.length === 0 ? [] : deleteNode(own),
+        others.length + external.length === 0 || isReplaced ? [] : deleteNode(own),
         nodeFiles(),
         data === undefined ? [] : etcdData(keeping, data),
         podNetwork(networksOf(settings, role)),

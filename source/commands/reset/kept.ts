@@ -1,9 +1,11 @@
+import type { Membership } from '../../cluster/membership';
 import { run, type Change, directory, write, remove } from '../../engine/change';
 import type { HostReader } from '../../engine/host';
 import { step, type Step } from '../../engine/step';
 import { stamp } from '../../engine/words';
-import { readText } from '../../hosts/ask';
+import { present, readText } from '../../hosts/ask';
 import { KEPT } from '../../hosts/paths';
+import { timeOf } from '../../kubernetes/renewal-mark';
 
 /** Where one reset stores the data that it keeps. */
 export interface Keeping {
@@ -16,6 +18,8 @@ export interface Keeping {
   readonly keeps: boolean;
   /** The data directory of the removed etcd, as recorded by an interrupted run: its manifest may be gone by now. */
   readonly data?: string;
+  /** The directories of earlier resets that were abandoned. They stay, but nothing continues them. */
+  readonly abandoned: readonly string[];
 }
 
 /** The recorded state of a started reset. */
@@ -25,38 +29,58 @@ const UNFINISHED = 'unfinished';
 const LEFT = 'left-etcd';
 const DATA = 'etcd-data';
 
+/** How long what a reset has kept counts as current, while the host's etcd is still there. */
+const FRESH_MS = 10 * 60_000;
+
 /** The directory of an unfinished reset, or the name of a new one; `purpose` distinguishes undo and reset. */
 export async function findKeeping(
   host: HostReader,
   purpose: string,
-  options: { readonly now: Date; readonly keeps: boolean },
+  {
+    now,
+    keeps,
+    membership,
+  }: { readonly now: Date; readonly keeps: boolean; readonly membership: Membership },
 ): Promise<Keeping> {
-  const names = (await host.list(KEPT)) ?? [];
-  for (const name of [...names].reverse()) {
-    const path = `${KEPT}/${name}`;
-    if ((await readText(host, `${path}/${UNFINISHED}`)).trim() !== purpose) continue;
-    const left = (await host.stat(`${path}/${LEFT}`)) !== undefined;
-    const data = (await readText(host, `${path}/${DATA}`)).trim();
-    return { path, begun: true, left, keeps: options.keeps, ...(data === '' ? {} : { data }) };
-  }
-  return { path: `${KEPT}/${stamp(options.now)}`, begun: false, left: false, keeps: options.keeps };
+  const open: string[] = [];
+  for (const name of (await host.list(KEPT)) ?? [])
+    if ((await readText(host, `${KEPT}/${name}/${UNFINISHED}`)).trim() === purpose)
+      open.push(`${KEPT}/${name}`);
+  const fresh = { path: `${KEPT}/${stamp(now)}`, begun: false, left: false, keeps };
+  const path = open.at(-1);
+  if (path === undefined) return { ...fresh, abandoned: [] };
+  const left = (await host.stat(`${path}/${LEFT}`)) !== undefined;
+  const ageMs = now.getTime() - (timeOf(path.slice(KEPT.length + 1))?.getTime() ?? 0);
+  if (path !== fresh.path && isOutdated(membership, left, ageMs)) return { ...fresh, abandoned: open };
+  const data = (await readText(host, `${path}/${DATA}`)).trim();
+  return { path, begun: true, left, keeps, abandoned: open.slice(0, -1), ...(data === '' ? {} : { data }) };
+}
+
+/** Whether the host has been in use since that reset, in the same cluster or in a new one: then it has data that was not kept. */
+function isOutdated({ role, members, mine }: Membership, left: boolean, ageMs: number): boolean {
+  if (role.etcd === undefined) return false;
+  if (left && members !== undefined) return mine !== undefined;
+  return Math.abs(ageMs) > FRESH_MS;
 }
 
 /** Records that the reset has started, so that the next run continues it. */
-export function beginKeeping({ path, keeps }: Keeping, purpose: string, data?: string): Step {
+export function beginKeeping({ path, keeps, abandoned }: Keeping, purpose: string, data?: string): Step {
+  const mark = `${path}/${UNFINISHED}`;
   return step({
     id: 'keep-begin',
     title: keeps ? `Create ${path} for the data to keep` : 'Record the start (nothing is kept)',
-    probe: async host => (await host.stat(`${path}/${UNFINISHED}`)) !== undefined,
-    plan: begun =>
-      begun
+    probe: host => present(host, [mark, ...abandoned.map(one => `${one}/${UNFINISHED}`)]),
+    plan: marks => [
+      marks.includes(mark)
         ? []
         : [
             directory(KEPT, 0o700),
             directory(path, 0o700),
             data === undefined ? [] : write(`${path}/${DATA}`, `${data}\n`, 0o600),
-            write(`${path}/${UNFINISHED}`, `${purpose}\n`, 0o600),
+            write(mark, `${purpose}\n`, 0o600),
           ],
+      marks.filter(one => one !== mark).map(remove),
+    ],
   });
 }
 

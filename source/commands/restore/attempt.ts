@@ -7,7 +7,7 @@ import { parsed } from '../../engine/json';
 import { fits, text, type Stated } from '../../engine/schema';
 import { stamp } from '../../engine/words';
 import { readOptionalText, readText } from '../../hosts/ask';
-import { ETCD_DATA, STATE } from '../../hosts/paths';
+import { ETCD_DATA, RESTORE } from '../../hosts/paths';
 import type { Master } from '../../inputs/master';
 import { apiRequest } from '../../kubernetes/api';
 
@@ -15,8 +15,6 @@ import { apiRequest } from '../../kubernetes/api';
 export const MEMBER = `${ETCD_DATA}/member`;
 /** Where readd-member stores copies of snapshots from another master. */
 export const COPIED_SNAPSHOTS = `${ETCD_DATA}/kube-el7-install-snapshots`;
-/** The record of the current restore; deleted when it is done. */
-export const RESTORE = `${STATE}/restore.json`;
 /** In the new etcd data: the attempt that created it. It moves together with the data, so it is always correct. */
 export const MARK = 'kube-el7-install-restored';
 

@@ -140,10 +140,10 @@ function isUnderNode(inverse: Inverse): boolean {
 
 /** A cluster with other hosts is not deleted. One that is in use may be, so this says what happens to its data: with --yes, nobody sees the plan. */
 async function breaks(host: HostReader, undoing: Undoing): Promise<Finding | undefined> {
+  const { membership, keeping } = await resetStateOf(host, undoing);
   // An interrupted undo has already passed this check.
-  const { begun } = await findKeeping(host, undoPurpose(undoing), { now: new Date(), keeps: true });
-  if (begun) return undefined;
-  const { own, role, members, others } = await readMembership(host);
+  if (keeping.begun) return undefined;
+  const { own, role, members, others } = membership;
   const masters = members === undefined ? [] : others.map(({ hostname }) => hostname);
   const answer = await askApi(host, apiAccess(own), '/api/v1/nodes');
   const nodes = (items(answer) as readonly Node[] | undefined)?.map(({ metadata }) => metadata.name);
@@ -166,6 +166,12 @@ async function breaks(host: HostReader, undoing: Undoing): Promise<Finding | und
     `the cluster on ${own.hostname} is deleted with everything in it; its keys and a snapshot of etcd, or etcd's data, are kept in ${KEPT}`,
     'Nothing, if that is intended.',
   );
+}
+
+async function resetStateOf(host: HostReader, undoing: Undoing) {
+  const membership = await readMembership(host);
+  const options = { now: new Date(), keeps: true, membership };
+  return { membership, keeping: await findKeeping(host, undoPurpose(undoing), options) };
 }
 
 function left({ targets }: Undoing, reached: readonly string[]): readonly Finding[] {
@@ -217,12 +223,7 @@ export const undoRecipe: Recipe = {
     const refused = rollBackData === true ? NO_UPGRADE : refusal(undoing);
     if (refused !== undefined)
       return { stages: [], notes: [`Nothing is reverted: ${refused.message}. ${refused.fix ?? ''}`] };
-    const begun = undoing.cluster
-      ? {
-          membership: await readMembership(host),
-          keeping: await findKeeping(host, undoPurpose(undoing), { now: new Date(), keeps: true }),
-        }
-      : undefined;
+    const begun = undoing.cluster ? await resetStateOf(host, undoing) : undefined;
     const reached = reachedBy(settings);
     return {
       stages: await undoStages(host, settings, undoing, reached, begun),

@@ -77,8 +77,9 @@ export async function graphs(): Promise<ReadonlyMap<string, readonly Stage[]>> {
 
 async function reset(masters: 1 | 3): Promise<readonly Stage[]> {
   const host = new ResetHost(masters);
-  const keeping = await findKeeping(host, RESET, { now: new Date(0), keeps: true });
-  return resetStages(await settingsOf({}), await readMembership(host), keeping);
+  const membership = await readMembership(host);
+  const keeping = await findKeeping(host, RESET, { now: new Date(0), keeps: true, membership });
+  return resetStages(await settingsOf({}), membership, keeping);
 }
 
 /**

@@ -72,7 +72,8 @@ describe("a host's departure", () => {
     const host = new ResetHost();
     host.put('/var/lib/kube-el7-install/kept/20261125T180000Z/unfinished', 'reset\n');
     host.put('/var/lib/kube-el7-install/kept/20261125T180000Z/left-etcd', 'yes\n');
-    for (const name of ['master2', 'master3']) host.broken.add(name);
-    expect((await found(departure(unasked), host))[0]?.level).toBe('ok');
+    host.members = host.members.slice(1);
+    host.broken.add('master3');
+    expect((await found(departure(unasked), host))[0]?.message).toContain('this one continues');
   });
 });

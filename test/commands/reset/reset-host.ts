@@ -53,6 +53,9 @@ const FILES = {
   [`${STATE}/join-worker`]: 'kubeadm join',
   [`${STATE}/kubeadm-init.yaml`]: 'kind: ClusterConfiguration\n',
   [`${STATE}/journal.jsonl`]: '',
+  [`${STATE}/restore.json`]: '{}',
+  [`${STATE}/before-upgrade/objects.json`]: '{}',
+  [`${STATE}/renewal/mark`]: '',
   [`${STATE}/bin/etcdctl`]: { content: 'a program', mode: 0o755 },
   [`${STATE}/bin/etcdctl.image`]: 'sha256:1\n',
 };
@@ -76,6 +79,8 @@ export class ResetHost extends EtcdHost {
     '10.96.0.0/12 dev eth0 scope link src 10.0.0.1',
   ];
   nodes = ['master1', 'master2', 'master3', 'worker1'];
+  /** What the node of this host's name reports. */
+  nodeAddress = '10.0.0.1';
   apiAnswers = true;
 
   constructor(masters: 1 | 2 | 3 = 3) {
@@ -202,7 +207,7 @@ export class ResetHost extends EtcdHost {
   #node(args: readonly string[]): Answer {
     const name = args[args.indexOf('node') + 1] ?? '';
     const found = this.apiAnswers && this.nodes.includes(name);
-    return found ? `node/${name}\n` : { code: 1, stderr: 'not found' };
+    return found ? this.nodeAddress : { code: 1, stderr: 'not found' };
   }
 
   #restore(input: string): Answer {
@@ -236,9 +241,10 @@ export class ResetHost extends EtcdHost {
 }
 
 /** The steps of a reset but those that prepare. */
-export async function resetSteps(host: ResetHost, keeps = true): Promise<readonly Step[]> {
-  const [place, keeping] = [await readMembership(host), await findKeeping(host, RESET, { now: NOW, keeps })];
-  const outlines = takeDown(await settingsWith(), place, keeping, RESET);
+export async function resetSteps(host: ResetHost, keeps = true, now = NOW): Promise<readonly Step[]> {
+  const membership = await readMembership(host);
+  const keeping = await findKeeping(host, RESET, { now, keeps, membership });
+  const outlines = takeDown(await settingsWith(), membership, keeping, RESET);
   const end = { id: 'end', title: '', steps: [endKeeping(keeping)] };
   return stageSequence(...outlines, end).flatMap(({ steps }) => steps);
 }

@@ -1,7 +1,7 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { examine } from '../../../source/commands/readd/diagnosis/examine';
 import { restoreStages } from '../../../source/commands/restore';
-import { attemptFor, attemptText, RESTORE, type Attempt } from '../../../source/commands/restore/attempt';
+import { attemptFor, attemptText, type Attempt } from '../../../source/commands/restore/attempt';
 import { rollBackCheck, rollBackWork } from '../../../source/commands/roll-back';
 import type { Step } from '../../../source/engine/step';
 import {
@@ -9,6 +9,7 @@ import {
   BEFORE_UPGRADE,
   CLUSTER_CA,
   KEPT_KUBEADM_CONFIG,
+  RESTORE,
 } from '../../../source/hosts/paths';
 import type { Arguments } from '../../../source/installer';
 import { keyOf } from '../../../source/kubernetes/master-files';

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { takingBack, undoRecipe } from '../../../source/commands/undo/recipe';
+import { stamp } from '../../../source/engine/words';
 import { UNDO } from '../../../source/hosts/paths';
 import { ResetHost } from '../reset/reset-host';
 import { settings as settingsOf } from '../../inputs/told';
@@ -98,10 +99,13 @@ describe('taking back', () => {
     expect(finding?.message.includes('postgres;')).toBe(level === 'fatal');
   });
 
-  it('goes on where an undo was interrupted', async () => {
+  it('goes on where an undo was interrupted, unless that was long ago', async () => {
     const host = withRun('install', cluster);
     host.respond(NODES, { error: 'connect ECONNREFUSED' });
-    host.put('/var/lib/kube-el7-install/kept/x/unfinished', 'undo run1\n');
+    host.put('/var/lib/kube-el7-install/kept/20260101T000000Z/unfinished', 'undo run1\n');
+    // Hosts may have joined since.
+    expect((await found(takingBack([]), host))[0]?.level).toBe('fatal');
+    host.put(`/var/lib/kube-el7-install/kept/${stamp(new Date())}/unfinished`, 'undo run1\n');
     expect((await found(takingBack([]), host))[0]?.level).toBe('ok');
   });
 

@@ -1,11 +1,11 @@
 import { beforeAll, expect, it } from 'vitest';
 import { nextToUndo, readUndoRuns } from '../../../source/changes/undo/read';
-import { attemptText, RESTORE } from '../../../source/commands/restore/attempt';
+import { attemptText } from '../../../source/commands/restore/attempt';
 import { undoUpgrade } from '../../../source/commands/undo/recipe';
 import { backWork, upgradeBack } from '../../../source/commands/upgrade/back';
 import { readKept } from '../../../source/commands/upgrade/steps/keep';
 import type { Step } from '../../../source/engine/step';
-import { BEFORE_UPGRADE, SNAPSHOTS, UNDO } from '../../../source/hosts/paths';
+import { BEFORE_UPGRADE, RESTORE, SNAPSHOTS, UNDO } from '../../../source/hosts/paths';
 import { COREDNS, KUBEADM_CONFIG_MAP, PROXY } from '../../../source/kubernetes/kubeadm-config';
 import { TAKEN_BACK_KEY } from '../../../source/kubernetes/master-secret';
 import { apply, momentsOf } from '../../support/apply';

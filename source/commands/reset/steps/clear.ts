@@ -4,9 +4,12 @@ import { step, type Step } from '../../../engine/step';
 import { ask, readText, present } from '../../../hosts/ask';
 import {
   ADMIN_KUBECONFIG,
+  BEFORE_UPGRADE,
   BOOTSTRAP_TOKEN,
+  DOCTOR_TIMER,
   ETCD_CLUSTER_ID,
   ETCDCTL,
+  FLANNEL_SUBNET,
   HELM_CLIENT,
   HELM_HOME,
   JOIN_TOKEN,
@@ -14,18 +17,19 @@ import {
   KEEPALIVED,
   KEEPALIVED_PASSWORD,
   KEPT_PROGRAM,
-  LAUNCHER,
   KUBEADM_CONFIG,
   KUBELET_ALONE,
+  LAUNCHER,
   MANIFESTS,
   MASTERS,
   PKI,
-  SNAPSHOTS,
-  STATE,
-  DOCTOR_TIMER,
+  RENEWAL,
+  RESTORE,
+  RUNTIME_MIGRATION,
   SNAPSHOT_PROGRAM,
   SNAPSHOT_TIMER,
-  FLANNEL_SUBNET,
+  SNAPSHOTS,
+  STATE,
 } from '../../../hosts/paths';
 import type { Settings } from '../../../inputs/settings';
 import { hasOthers } from '../../../kubernetes/kubeconfig';
@@ -47,12 +51,14 @@ const FILES = [
     STANDALONE,
     KUBELET_ALONE,
   ],
+  // Unfinished work of this cluster must not count as that of the next one.
+  ...[RESTORE, RUNTIME_MIGRATION],
   ...['kubeadm-check', 'kubeadm-join'].map(name => `${STATE}/${name}.yaml`),
 ];
 const HELM_FILES = [`${HELM_HOME}/ca.pem`, HELM_CLIENT.certPath, HELM_CLIENT.keyPath];
 const TREES = [
   ...(runsFromCopy ? [] : [KEPT_PROGRAM]),
-  ...[MASTERS, MANIFESTS, ETCDCTL.slice(0, ETCDCTL.lastIndexOf('/'))],
+  ...[MASTERS, MANIFESTS, BEFORE_UPGRADE, RENEWAL, ETCDCTL.slice(0, ETCDCTL.lastIndexOf('/'))],
   ...[KEEPALIVED, '/etc/kubernetes/kube-el7-install', '/run/kube-el7-install'],
 ];
 /** Operators have files of their own next to the snapshots. */

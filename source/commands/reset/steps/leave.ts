@@ -14,6 +14,7 @@ import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
 import { ADMIN_CONF } from '../../../hosts/paths';
 import type { Master } from '../../../inputs/master';
+import { assignedTo } from '../../../inputs/own-address';
 import { kubectl } from '../../../kubernetes/api';
 import type { EtcdMember } from '../../../kubernetes/etcd-cluster';
 import {
@@ -34,9 +35,9 @@ export function leaveEtcd(keeping: Keeping, membership: Membership): Step {
     title: title(membership),
     probe: async host => {
       const left = (await host.stat(`${path}/left-etcd`)) !== undefined;
-      return { left, place: left ? membership : await readMembership(host) };
+      return { left, now: left ? membership : await readMembership(host) };
     },
-    plan: observed => (observed.left ? [] : leave(keeping, observed.place)),
+    plan: observed => (observed.left ? [] : leave(keeping, observed.now)),
   });
 }
 
@@ -114,12 +115,24 @@ export function waitAgain({ hostname }: Master): Step {
   });
 }
 
-/** Deletes this host's Node object, after its kubelet has stopped and cannot create it again; not if the cluster does not answer. */
+const NODE_ADDRESSES = '{.status.addresses[?(@.type=="InternalIP")].address}';
+
+/** Deletes this host's Node object, after its kubelet has stopped and cannot create it again; not if the cluster does not answer, or if another host has taken it over. */
 export function deleteNode({ hostname }: Master): Step {
   return step({
     id: 'leave-node',
     title: `Delete the node ${hostname}, if the cluster answers`,
-    probe: async host => (await askCluster(host, ['get', 'node', hostname, '--output=name'])) !== undefined,
+    probe: async host => {
+      const [found, assigned] = await Promise.all([
+        askCluster(host, ['get', 'node', hostname, `--output=jsonpath=${NODE_ADDRESSES}`]),
+        assignedTo(host),
+      ]);
+      const addresses: readonly string[] | undefined = found?.match(/\b\d+(?:\.\d+){3}\b/g) ?? undefined;
+      return (
+        found !== undefined &&
+        (addresses === undefined || assigned.some(one => addresses.includes(one.address)))
+      );
+    },
     plan: there =>
       there
         ? run(

@@ -7,18 +7,10 @@ import { run, until, type Change, type PlannedChanges, write, service, remove } 
 import { Failure, type FailureReport } from '../../../engine/failure';
 import { type Stage, step, type Step } from '../../../engine/step';
 import { kubeletRuns, readOptionalText } from '../../../hosts/ask';
+import { RESTORE } from '../../../hosts/paths';
 import { quorumOf } from '../../../kubernetes/etcd-cluster';
 import { runningText } from '../../../kubernetes/etcd-manifests';
-import {
-  continuedBy,
-  progressOf,
-  type Attempt,
-  type Progress,
-  MEMBER,
-  restorePaths,
-  RESTORE,
-  WORK,
-} from '../attempt';
+import { continuedBy, progressOf, type Attempt, type Progress, MEMBER, restorePaths, WORK } from '../attempt';
 import { HIDDEN, kindOf, controlPlaneOn, unhide } from '../data';
 import { findLivePeers } from '../opened';
 

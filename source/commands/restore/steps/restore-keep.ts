@@ -8,10 +8,10 @@ import type { FailureReport } from '../../../engine/failure';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
 import { kubeletRuns, readOptionalText } from '../../../hosts/ask';
-import { SNAPSHOTS } from '../../../hosts/paths';
+import { RESTORE, SNAPSHOTS } from '../../../hosts/paths';
 import { apiRequest } from '../../../kubernetes/api';
 import { runtime } from '../../../runtime';
-import { attemptText, awaitAlone, isInPlace, type Attempt, restorePaths, RESTORE, WORK } from '../attempt';
+import { attemptText, awaitAlone, isInPlace, type Attempt, restorePaths, WORK } from '../attempt';
 import { ETCD_MANIFESTS, HIDDEN, kindOf, waitingText, type Kind, controlPlaneOn } from '../data';
 import { findLivePeers, refuseLivePeers, type LivePeers } from '../opened';
 

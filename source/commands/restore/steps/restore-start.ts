@@ -10,13 +10,19 @@ import { Failure } from '../../../engine/failure';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
 import { readOptionalText } from '../../../hosts/ask';
-import { ETCD_CLUSTER_MANIFEST, ETCD_CA, ETCD_HEALTH_CHECK, APISERVER_MANIFEST } from '../../../hosts/paths';
+import {
+  APISERVER_MANIFEST,
+  ETCD_CA,
+  ETCD_CLUSTER_MANIFEST,
+  ETCD_HEALTH_CHECK,
+  RESTORE,
+} from '../../../hosts/paths';
 import { namesOf, type Master } from '../../../inputs/master';
 import { kubectl, askApi, runKubectl, type Metadata } from '../../../kubernetes/api';
 import { parseMembers } from '../../../kubernetes/etcd-cluster';
 import { etcdManifests, runningText } from '../../../kubernetes/etcd-manifests';
 import { etcdFacts } from '../../../kubernetes/etcd-version';
-import { type Attempt, awaitAlone, restorePaths, RESTORE, WORK } from '../attempt';
+import { type Attempt, awaitAlone, restorePaths, WORK } from '../attempt';
 import {
   ETCD_MANIFESTS,
   HIDDEN,

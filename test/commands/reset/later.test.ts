@@ -1,0 +1,84 @@
+import { describe, expect, it } from 'vitest';
+import { readMembership } from '../../../source/cluster/membership';
+import { apply } from '../../support/apply';
+import { KEPT, reset, ResetHost, resetSteps } from './reset-host';
+
+const LATER = new Date('2027-03-01T09:00:00Z');
+const KEPT_LATER = KEPT.replace('20261125T180000Z', '20270301T090000Z');
+
+describe('a reset after one that was abandoned', () => {
+  /** That one has kept the data of its time. */
+  function abandoned(masters: 1 | 3): ResetHost {
+    const host = new ResetHost(masters);
+    if (masters === 1)
+      host.put('/etc/kubernetes/manifests/kube-apiserver.yaml', '- --etcd-servers=https://10.0.0.1:2379\n');
+    const files = {
+      unfinished: 'reset\n',
+      'etcd.db': 'old',
+      'etcd.json': '{}',
+      'kubernetes/pki/ca.key': 'old',
+    };
+    for (const [name, text] of Object.entries(files)) host.put(`${KEPT}/${name}`, text);
+    return host;
+  }
+
+  it.each([
+    ['runs', 'etcd.db', 'etcd'],
+    ['does not run', 'etcd/member/snap/db', 'data'],
+  ])('keeps the current data and keys next to the old ones, if etcd %s', async (state, file, text) => {
+    const host = abandoned(1);
+    if (state !== 'runs') host.broken.add('master1');
+    await apply(await resetSteps(host, true, LATER), host);
+    expect([file, 'kubernetes/pki/ca.key'].map(name => host.text(`${KEPT_LATER}/${name}`))).toEqual([
+      text,
+      'canary-key',
+    ]);
+    expect([host.text(`${KEPT}/etcd.db`), host.text(`${KEPT}/unfinished`)]).toEqual(['old', undefined]);
+  });
+
+  it('leaves etcd again if the host has become a member again, however soon', async () => {
+    const host = abandoned(3).put(`${KEPT}/left-etcd`, 'yes\n');
+    await apply(await resetSteps(host, true, new Date('2026-11-25T18:05:00Z')), host);
+    expect(host.who).toEqual(['master2', 'master3']);
+  });
+});
+
+describe('a reset of a host whose name a member at another address has', () => {
+  function replaced(): ResetHost {
+    const host = new ResetHost();
+    host.members = host.members.map(one => ({ ...one, url: one.url.replace('10.0.0.1:', '10.0.0.11:') }));
+    host.addresses.set('master1', '10.0.0.11');
+    return host.put(
+      '/etc/kubernetes/manifests/kube-apiserver.yaml',
+      '- --etcd-servers=https://10.0.0.2:2379\n',
+    );
+  }
+
+  it.each(['runs', 'is down'])(
+    'leaves the member and the node of its replacement alone, which %s',
+    async state => {
+      const host = replaced();
+      if (state !== 'runs') host.broken.add('master1');
+      host.leader = 'master2';
+      await reset(host);
+      expect([host.who.length, host.nodes.length, host.turns.get('master1')]).toEqual([3, 4, undefined]);
+      expect(host.text('/etc/kubernetes/pki/ca.key')).toBeUndefined();
+    },
+  );
+
+  it('leaves the node to a host that has joined, but is no member yet', async () => {
+    const host = new ResetHost();
+    host.nodeAddress = '10.0.0.11';
+    await reset(host);
+    expect([host.who.length, host.nodes.length]).toEqual([2, 4]);
+  });
+
+  it('takes that member for its own if its manifest has that address, and nothing answers there', async () => {
+    const host = replaced();
+    const manifest = '/etc/kubernetes/manifests/etcd-cluster.yaml';
+    host.put(manifest, host.text(manifest)?.replaceAll('10.0.0.1:', '10.0.0.11:') ?? '');
+    expect((await readMembership(host)).mine).toBeUndefined();
+    host.broken.add('master1');
+    expect((await readMembership(host)).mine?.name).toBe('master1');
+  });
+});
