@@ -33,6 +33,7 @@ import type { Readd } from '../readd/plan';
 import { additionStages, removalEnd, removalStages, verifyStage, vipStage } from '.';
 import { additionOf, BEFORE_REMOVING, recordWith, removalOf, type Planned, type Removal } from './plan';
 import { neededFiles } from './needed-files';
+import { enrolledOnly } from './steps/enroll';
 
 /** Adds masters to a running cluster, and a VIP to a single master without one. */
 export const addRecipe: Recipe = {
@@ -155,7 +156,8 @@ const NO_NAME: Problem = {
 };
 
 async function withoutThisHost(host: HostReader, given: Arguments): Promise<Loaded> {
-  const words = await notYetRemoved(host, given);
+  const enrolled = (await enrolledOnly(host, await recordOf(host), given.words)).map(one => one.hostname);
+  const words = (await notYetRemoved(host, given)).filter(word => !enrolled.includes(word.toLowerCase()));
   const [loaded, own] = await Promise.all([recordedSettings(host, { ...given, words }), hostnameOf(host)]);
   const named = given.words?.some(word => word.toLowerCase() === own) === true;
   if (!named || 'problems' in loaded) return loaded;
@@ -210,7 +212,8 @@ async function planAddition(host: HostReader, settings: Settings, { words = [] }
 }
 
 async function planRemoval(host: HostReader, { words = [] }: Arguments): Promise<Planned<Removal>> {
-  const record = await recordOf(host);
+  const found = await recordOf(host);
+  const record = recordWith(found, [...found.masters, ...(await enrolledOnly(host, found, words))]);
   return removalOf(
     record,
     words.map(word => word.toLowerCase()),

@@ -112,6 +112,33 @@ describe('masters of a running cluster', () => {
     await expect(remove(host, ['master'])).rejects.toThrow(/is not a master of this cluster/);
   });
 
+  describe('whose addition was abandoned before they joined', () => {
+    async function enrolled(): Promise<GrowHost> {
+      const host = three();
+      await remove(host, ['master3']);
+      await expect(planAndApply(await stepsOf(host, addRecipe, 'master3'), host)).rejects.toThrow(
+        'it did not happen',
+      );
+      return host;
+    }
+
+    it('are removed with their stored keys', async () => {
+      const host = await enrolled();
+      await remove(host, ['master3']);
+      expect([[...host.secrets.keys()], await recorded(host)]).toEqual([
+        ['master1', 'master2'],
+        ['master1', 'master2'],
+      ]);
+    });
+
+    it('get current files when they are added later, as after an upgrade', async () => {
+      const host = await enrolled();
+      const manifest = '/etc/kubernetes/manifests/kube-scheduler.yaml';
+      await add(host.put(manifest, 'image: newer\n', 0o600), ['master3']);
+      expect(host.kept('master3', manifest)).toBe('image: newer\n');
+    });
+  });
+
   it('are removed when their host is dead: nothing waits for it', async () => {
     const host = three();
     host.broken.add('master3');

@@ -1,8 +1,9 @@
+import { recordOf, type ClusterRecord } from '../../../cluster/record';
 import { directory } from '../../../engine/change';
 import { difference } from '../../../changes/desired';
 import { apiAccess } from '../../../cluster/access';
 import { keepalivedIn, type Lineup } from '../../../cluster/lineup';
-import { storedFor } from '../../../cluster/stored';
+import { readStored, storedFor } from '../../../cluster/stored';
 import type { HostReader } from '../../../engine/host';
 import { Secret } from '../../../engine/secret';
 import { step, type Step } from '../../../engine/step';
@@ -13,7 +14,7 @@ import { keepalivedFiles } from '../../../kubernetes/keepalived';
 import { KEPT_TILLER, ownCopy } from '../../../kubernetes/master-files';
 import { certificatesFor } from '../../install/steps/cluster-certificates';
 import { etcdFiles, textsOf } from '../../install/steps/master-files';
-import { masterEntries, storeEntries } from '../../install/steps/master-secret';
+import { compareSecret, masterEntries, storeEntries, wantedSecret } from '../../install/steps/master-secret';
 
 /** Where every master has the files that it needs only if it has to repair others. */
 const KEPT = `${KUBERNETES}/kube-el7-install/`;
@@ -28,22 +29,37 @@ export function enroll(lineup: Lineup, here: Master, master: Master): Step {
     id: `enroll-${hostname}`,
     title: `Create the files for ${hostname}, and store them in the cluster`,
     probe: async host => {
-      const [stored, desired, entries] = await Promise.all([
+      const [stored, desired, entries, record] = await Promise.all([
         storedFor(host, apiAccess(here), hostname),
         desiredFor(host, lineup, here, master),
         entriesFor(host, lineup, master),
+        recordOf(host),
       ]);
-      return {
-        changes: await difference(host, desired),
-        entries,
-        stored: stored?.address === master.address && stored.files.length > 0,
-      };
+      const changes = await difference(host, desired);
+      if (stored?.address !== master.address || stored.files.length === 0)
+        return { changes, entries, stored: false };
+      // Upgrades and renewals leave out a master that is not in the record, so its files of an abandoned run may be old.
+      if (record.masters.some(one => one.hostname === hostname)) return { changes, entries, stored: true };
+      const { state } = await compareSecret(host, here, master, await wantedSecret(host, entries));
+      return { changes, entries, stored: changes.length === 0 && state === 'same' };
     },
     plan: ({ stored, changes, entries }) => {
       if (stored) return [];
       return [changes, storeEntries(here, master, entries)];
     },
   });
+}
+
+/** Those of the names for which an abandoned `masters add` has stored files, before the record named them. */
+export async function enrolledOnly(
+  host: HostReader,
+  { here, masters }: ClusterRecord,
+  names: readonly string[] = [],
+): Promise<readonly Master[]> {
+  const unknown = new Set(names.map(name => name.toLowerCase()).filter(name => /^[a-z0-9.-]+$/.test(name)));
+  for (const { hostname } of masters) unknown.delete(hostname);
+  const stored = await Promise.all([...unknown].map(name => readStored(host, apiAccess(here), name)));
+  return stored.flatMap(one => (one === undefined ? [] : [{ hostname: one.hostname, address: one.address }]));
 }
 
 async function desiredFor(host: HostReader, { settings, after }: Lineup, here: Master, master: Master) {
