@@ -110,7 +110,10 @@ export function readdOf(record: ClusterRecord, diagnosis: Diagnosis): Readd {
         .filter(({ hostname }) => names.includes(hostname))
         .flatMap(({ hostname, address }) => {
           const recorded = record.masters.find(one => one.hostname === hostname)?.address ?? address;
-          return [recorded, ...(found(hostname)?.triedAddresses ?? [])]
+          const tried = (found(hostname)?.triedAddresses ?? []).filter(
+            before => !record.masters.some(one => one.address === before),
+          );
+          return [recorded, ...tried]
             .filter(before => !masters.some(one => one.address === before))
             .map(before => [before, address] as const);
         }),

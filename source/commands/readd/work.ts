@@ -9,7 +9,7 @@ import type { Summary } from '../../engine/event';
 import type { FailureReport } from '../../engine/failure';
 import type { HostReader } from '../../engine/host';
 import { sequence, stageSequence } from '../../engine/schedule';
-import { present } from '../../hosts/ask';
+import { present, readText } from '../../hosts/ask';
 import { ADMIN_KUBECONFIG, KEPT_PROGRAM, LAUNCHER, RENEWAL_TIMER } from '../../hosts/paths';
 import type { Loaded } from '../../inputs/load';
 import type { Master } from '../../inputs/master';
@@ -18,7 +18,7 @@ import type { Arguments, Work, Recipe } from '../../installer';
 import { kindsOf, quorumOf, quorumText } from '../../kubernetes/etcd-cluster';
 import { askNodes } from '../../kubernetes/master-node';
 import { otherRun } from '../install/checks/other-run';
-import { keepProgram, renewalTimer } from '../install/steps/automatic-renewal';
+import { isLauncher, keepProgram, renewalTimer } from '../install/steps/automatic-renewal';
 import { summarize } from '../install/summary';
 import { restoreStages } from '../restore';
 import { unfinishedAttempt, attemptFor } from '../restore/attempt';
@@ -100,7 +100,11 @@ interface NewHost {
 /** A new host with copies of a master's directories has the kept program, but not the command that starts it. After an interrupted restore, it may have only the timer. */
 async function copiedHost(host: HostReader): Promise<NewHost | undefined> {
   const found = await present(host, [KEPT_PROGRAM, RENEWAL_TIMER, LAUNCHER]);
-  return found.length > 0 && !found.includes(LAUNCHER) ? { renews: true } : undefined;
+  // npm may have put a command of that name there.
+  const isNew = found.includes(RENEWAL_TIMER)
+    ? !found.includes(LAUNCHER)
+    : found.includes(KEPT_PROGRAM) && !isLauncher(await readText(host, LAUNCHER));
+  return isNew ? { renews: true } : undefined;
 }
 
 const NO_SCHEDULES =
@@ -128,6 +132,9 @@ export async function restoreWork(
           `${lost} must not come back with their old disks. Replace each with a newly installed host: run \`kube-el7-install prepare\` there, then the command that \`kube-el7-install join-command\` prints here, then \`kube-el7-install readd-member\` here.`,
         ]),
     ...restoreNotes(attempt),
+    ...(newHost?.renews === true
+      ? [`${here.hostname} renews the cluster's certificates automatically.`]
+      : []),
     ...(newHost === undefined ? [] : [NO_SCHEDULES]),
   ];
   // First, because no run follows a finished restore. The command is written last: without it, this is done again.

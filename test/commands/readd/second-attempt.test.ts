@@ -37,6 +37,15 @@ function interruptedAt(step: string): ReaddHost {
   return host.copy();
 }
 
+/** After a restore: etcd has only this master. */
+function restored(): ReaddHost {
+  const host = new ReaddHost(made);
+  host.members = host.members.slice(0, 1);
+  const status = { conditions: [{ type: 'Ready', status: 'True' }] };
+  const body = JSON.stringify({ items: [{ metadata: { name: 'keepalived-master1' }, status }] });
+  return host.respond(/component%3Dkeepalived/, { status: 200, headers: {}, roundTripMs: 1, body });
+}
+
 async function expectReplaced(host: ReaddHost, address: string): Promise<void> {
   expect(await examine(host)).toMatchObject({ verdict: 'whole' });
   expect((await readRecord(host))?.masters.at(-1)).toEqual({ hostname: 'master3', address });
@@ -66,6 +75,13 @@ describe('a replacement that was not finished, and whose host is replaced again'
     60_000,
   );
 
+  it('is not removed from etcd while it is healthy, when the first host has come back and taken its node', async () => {
+    const host = interruptedAt('cluster-status');
+    host.nodes.set('master3', '10.0.0.3');
+    await expect(mend(host)).rejects.toMatchObject({ report: { code: 'member-well' } });
+    expect(host.members).toHaveLength(3);
+  });
+
   it('after it became a voter, at the same new address: that member is removed, too', async () => {
     const host = interruptedAt('cluster-status').empty('master3');
     const lost = host.members.find(({ url }) => url.includes(FIRST_TRY));
@@ -75,16 +91,19 @@ describe('a replacement that was not finished, and whose host is replaced again'
   }, 60_000);
 });
 
-describe('a new host with the recorded address of another lost master', () => {
-  /** After a restore: etcd has only this master. */
-  function restored(): ReaddHost {
-    const host = new ReaddHost(made);
-    host.members = host.members.slice(0, 1);
-    const status = { conditions: [{ type: 'Ready', status: 'True' }] };
-    const body = JSON.stringify({ items: [{ metadata: { name: 'keepalived-master1' }, status }] });
-    return host.respond(/component%3Dkeepalived/, { status: 200, headers: {}, roundTripMs: 1, body });
-  }
+describe('two masters that are replaced together', () => {
+  it('both get the last address of the one whose new host was replaced again', async () => {
+    const host = restored().replace('master2', '10.0.0.12').replace('master3', FIRST_TRY);
+    const failing = mend(host, (_, { id }) => {
+      if (id === 'etcd-add-master3') throw new Error('master3 is lost');
+    });
+    await expect(failing).rejects.toThrow('master3 is lost');
+    await mend(host.replace('master3', '10.0.0.23'));
+    await expectReplaced(host, '10.0.0.23');
+  }, 60_000);
+});
 
+describe('a new host with the recorded address of another lost master', () => {
   it('is refused with both names if the two have exchanged their addresses', async () => {
     const host = restored().replace('master2', '10.0.0.3').replace('master3', '10.0.0.2');
     const found = await examine(host);

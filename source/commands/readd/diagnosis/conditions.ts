@@ -68,7 +68,7 @@ export function examined(seen: Seen, common: Common): ExaminedMember {
   const [condition, detail] = conditionOf(seen, common, member, { newAddress, reported });
   // A member that an unfinished run has added at the new address stays, unless it was lost again.
   const [own] = old === undefined ? conditionOf(seen, common, member, {}) : [condition];
-  const tried = (seen.addresses ?? []).filter(one => one !== master.address && one !== newAddress);
+  const tried = (seen.addresses ?? []).filter(one => one !== master.address);
   return {
     name: master.hostname,
     address: master.address,
@@ -149,8 +149,11 @@ function conditionOf(
   }
   if (seen.diverged === true) return ['corrupt', "its data differs from the majority's"];
   if (said?.damaged === true && !answer.healthy) return ['corrupt', told(said)];
-  const isNewHost = abandoned(seen, common) !== undefined && ELSEWHERE.test(node?.report?.etcd ?? '');
-  if (dataGone || isNewHost) return ['wiped', "its node has joined, but etcd's data is gone"];
+  const isAbandoned = member !== undefined && member === abandoned(seen, common);
+  if (dataGone || (isAbandoned && ELSEWHERE.test(node?.report?.etcd ?? '')))
+    return ['wiped', "its node has joined, but etcd's data is gone"];
+  // The new host has not reported yet.
+  if (isAbandoned) return ['unreachable', silence(seen)];
   if (member === undefined && common.members.length === 0)
     return answer.healthy
       ? ['unlisted', 'its etcd answers, but the list of members cannot be read']

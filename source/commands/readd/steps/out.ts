@@ -6,6 +6,7 @@ import { until } from '../../../engine/change';
 import { Failure, type FailureReport } from '../../../engine/failure';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
+import type { Master } from '../../../inputs/master';
 import { apiRequest } from '../../../kubernetes/api';
 import { memberOf, quorumOf, quorumText, spare } from '../../../kubernetes/etcd-cluster';
 import { askNode, masterReport } from '../../../kubernetes/master-node';
@@ -111,7 +112,7 @@ async function viewWithOld(host: HostReader, { steady, away }: Readd, due: Due):
   const view = await etcdView(host, [...steady, ...away]);
   const isListed = view.members?.some(({ id }) => id === due.outgoing) ?? true;
   if (!isListed) return view;
-  const old = await askMember(host, due.recorded);
+  const old = await askMember(host, outgoingAt(due, view));
   // The quorum is counted from fresh answers.
   const fresh = await etcdView(host, [...steady, ...away]);
   return { ...fresh, answers: new Map([...fresh.answers, [due.recorded.hostname, old]]) };
@@ -122,13 +123,20 @@ function wellBeside({ steady, away }: Readd, { answers }: EtcdView): number {
   return [...steady, ...away].filter(({ hostname }) => answers.get(hostname)?.healthy === true).length;
 }
 
-/** If a host only reports another address, its member is still valid at the recorded one. */
-function refuseWell({ master, recorded }: Due, { answers }: EtcdView): void {
-  if (master.address === recorded.address || answers.get(recorded.hostname)?.healthy !== true) return;
+/** The master with the address of its old member: the recorded one, or that of an abandoned replacement. */
+function outgoingAt({ recorded, outgoing }: Due, { members = [] }: EtcdView): Master {
+  const [url = ''] = members.find(({ id }) => id === outgoing)?.peerUrls ?? [];
+  return { ...recorded, address: /^https:\/\/(.+):2380$/.exec(url)?.[1] ?? recorded.address };
+}
+
+/** If a host only reports another address, its member is still valid at its own. */
+function refuseWell(due: Due, view: EtcdView): void {
+  const { hostname, address } = outgoingAt(due, view);
+  if (due.master.address === address || view.answers.get(hostname)?.healthy !== true) return;
   throw new Failure({
     code: 'member-well',
-    message: `${recorded.hostname} is not removed from etcd: it is healthy at its recorded address ${recorded.address}, and only its node reports ${master.address}.`,
-    hint: `Make its kubelet report the recorded address (--node-ip=${recorded.address} in /etc/sysconfig/kubelet), then check again: kube-el7-install readd-member --plan.`,
+    message: `${hostname} is not removed from etcd: it is healthy at ${address}, and only its node reports ${due.master.address}.`,
+    hint: `If a second host has that name, switch it off. Otherwise, make the kubelet report the member's address (--node-ip=${address} in /etc/sysconfig/kubelet). Then check again: kube-el7-install readd-member --plan.`,
   });
 }
 

@@ -54,8 +54,7 @@ export function readdStore(readd: Readd, due: Due): Step {
       return { stored, change: change ?? NOTHING };
     },
     plan: ({ stored, change }) => {
-      const begun = attemptOf(stored?.turn) !== undefined && stored?.address === master.address;
-      if (stored === undefined || begun || isStored(stored, change)) return [];
+      if (stored === undefined || isStored(stored, change)) return [];
       return storeChange(readd.here, master, change);
     },
     diagnose: (host, failure) => withoutSecret(host, failure, readd, recorded.hostname),
@@ -93,7 +92,10 @@ async function changeOf(host: HostReader, readd: Readd, due: Due, stored: Stored
         withNewAddresses(cluster, readd.addressChanges),
         readd.settings.timings.etcd,
       ),
-      'etcd-init.yaml': initManifest(readd, due, view),
+      // Its etcd has started with the stored one.
+      ...(attemptOf(stored.turn) !== undefined && !first
+        ? {}
+        : { 'etcd-init.yaml': initManifest(readd, due, view) }),
     },
     list: first ? change.list.filter(({ path }) => path !== KEEPALIVED_MANIFEST) : change.list,
   };

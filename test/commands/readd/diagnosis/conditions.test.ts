@@ -154,7 +154,7 @@ describe('one master', () => {
     [
       'was added at another address, and replaced again by a host that has not reported yet',
       { answer: SILENT, node: node('10.0.0.23'), addresses: [MASTER.address, MOVED] },
-      { members: [...others, listed('b3', MOVED)] },
+      { members: [...others, listed('b3', MOVED, { learner: true })] },
       { condition: 'unreachable', id: 'b3' },
     ],
     [

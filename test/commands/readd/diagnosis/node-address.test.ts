@@ -85,7 +85,7 @@ describe('a node that reports another address', () => {
     };
     const step = readdOut(readd, { ...due, outgoing });
     const observed = await step.probe(host);
-    expect(() => step.plan(observed)).toThrow(/is healthy at its recorded address 10\.0\.0\.3/);
+    expect(() => step.plan(observed)).toThrow(/is healthy at 10\.0\.0\.3/);
   });
 });
 

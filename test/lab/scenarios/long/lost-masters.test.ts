@@ -2,7 +2,7 @@ import { copyFileSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import type { LabHost } from '../../lab';
+import { until, type LabHost } from '../../lab';
 import { expectReportedLoss } from '../lost-quorum';
 import { standing, type Standing } from '../replaced';
 import { complaint, install } from '../support';
@@ -69,6 +69,7 @@ describe('a single hardened master that was lost', () => {
     expect(complaint(await install(first, `${restore} --accept-data-loss`))).toBe('');
     await expectReportedLoss(cluster(), first, lostAt);
     await expectRenewal(first);
-    await cluster().expectKnownImages();
+    // The restore does not wait for CoreDNS, whose image the new host pulls when its pods start.
+    await until('all images to be pulled', 180_000, () => cluster().expectKnownImages());
   });
 });

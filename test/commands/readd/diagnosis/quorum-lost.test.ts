@@ -1,0 +1,92 @@
+import { beforeAll, describe, expect, it } from 'vitest';
+import type { Arguments } from '../../../../source/installer';
+import { sourceOf, verdictCheck } from '../../../../source/commands/readd/check';
+import { examine } from '../../../../source/commands/readd/diagnosis/examine';
+import { recoveryWork } from '../../../../source/commands/readd/work';
+import { templateText } from '../../../../source/kubernetes/yaml';
+import { installed, type Installed } from '../installed';
+import { ReaddHost } from '../readd-host';
+
+const RESTORE = '/var/lib/kube-el7-install/restore.json';
+const SNAPSHOT = '/root/20261125T175223Z.db';
+
+let made: Installed;
+
+beforeAll(async () => {
+  made = await installed();
+}, 60_000);
+
+const given = (more: Partial<Arguments> = {}): Arguments =>
+  ({ command: 'readd-member', ...more }) as Arguments;
+
+/** Two of three are gone for good; etcd is still asked here, and agrees on nothing. */
+function lost(): ReaddHost {
+  const host = new ReaddHost(made);
+  for (const name of ['master2', 'master3']) host.broken.add(name);
+  return host
+    .answer(/^sh -c set -e\nhead /, `${'c'.repeat(64)}\n${'c'.repeat(64)}`)
+    .answer(/^docker |etcdctl version$/, 'sha256:1\n')
+    .answer(/snapshot status /, '{"hash":7,"revision":500}')
+    .respond(/6443/, { error: 'connect ECONNREFUSED' })
+    .respond(/v3\/maintenance\/status$/, { error: 'connect ECONNREFUSED' })
+    .put(SNAPSHOT, 'a snapshot');
+}
+
+describe('where the quorum is lost', () => {
+  it('nothing is restored without its own word, whatever else is agreed to', async () => {
+    for (const more of [{}, { yes: true }, { snapshot: SNAPSHOT }]) {
+      const findings = await verdictCheck(given(more)).run(lost());
+      expect(findings.at(-1)?.level).toBe('fatal');
+      expect((await recoveryWork(lost(), given(more))).stages).toEqual([]);
+    }
+  });
+
+  it('what is restored from is what was named, and says what is lost', async () => {
+    const told = given({ acceptDataLoss: true, snapshot: SNAPSHOT });
+    const findings = await verdictCheck(told).run(lost());
+    expect(findings.at(-1)).toMatchObject({ level: 'warning' });
+    const { stages, notes } = await recoveryWork(lost(), told);
+    expect(stages.length).toBeGreaterThan(0);
+    expect(notes?.join(' ')).toContain('Lost: everything after revision 500');
+  });
+
+  it('a new host with copies of the files of a master gets the timer for certificates, too', async () => {
+    const firstStep = async (host: ReaddHost) =>
+      (await recoveryWork(host, given({ acceptDataLoss: true, snapshot: SNAPSHOT }))).stages[0]?.steps[0]?.id;
+    const copied = () => lost().put('/var/lib/kube-el7-install/program/made', 'x');
+    expect(await firstStep(copied())).toBe('renewal-timer');
+    expect(await firstStep(copied().put('/usr/bin/kube-el7-install', templateText('launcher.sh')))).toBe(
+      'etcdctl',
+    );
+  });
+
+  it('a snapshot that is not there, or nothing at all, is refused even then', async () => {
+    const none = given({ acceptDataLoss: true, snapshot: '/root/none.db' });
+    const findings = await verdictCheck(none).run(lost().put(SNAPSHOT, 'x'));
+    expect(findings.at(-1)?.level).toBe('fatal');
+    expect(findings.at(-1)?.fix).toMatch(/none\.db/);
+    expect((await recoveryWork(lost(), none)).stages).toEqual([]);
+  });
+
+  it('the data of this host is named in words if it cannot be used, and the operator is told what to bring', async () => {
+    const findings = await verdictCheck(given()).run(lost());
+    expect(findings.at(-1)?.fix).toMatch(/This host's own etcd data cannot be used: .* Copy a snapshot /);
+  });
+
+  it('a restore that was begun comes before everything else', async () => {
+    const attempt = {
+      id: '20261125T181553Z',
+      source: SNAPSHOT,
+      revision: 500,
+      known: 500,
+      own: '/var/lib/etcd/member',
+    };
+    const found = await examine(lost().put(RESTORE, JSON.stringify(attempt)), SNAPSHOT);
+    expect(found).toMatchObject({
+      verdict: 'quorum-lost',
+      summary: 'A restore of etcd was started here, and is not finished.',
+    });
+    expect(found && sourceOf(found, given({ snapshot: SNAPSHOT }))?.revision).toBe(500);
+    expect(found && sourceOf(found, given({ snapshot: '/root/none.db' }))).toBeUndefined();
+  });
+});
