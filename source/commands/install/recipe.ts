@@ -49,10 +49,15 @@ export const joinRecipe: Recipe = {
   registry: 'optional',
   checks: () => Promise.resolve([]),
   async work(settings, host) {
-    const [{ joinStages }, { masterHere }] = await Promise.all([
+    const [{ joinStages }, { masterHere }, { readRecord }] = await Promise.all([
       import('./index'),
       import('../../inputs/own-address'),
+      import('../../cluster/record'),
     ]);
-    return { stages: joinStages(settings, await masterHere(host, settings)) };
+    // kubeadm refuses a configuration for another version, such as the default one, or that from before an upgrade.
+    const record = await readRecord(host);
+    return {
+      stages: joinStages(record?.settings ?? settings, record?.here ?? (await masterHere(host, settings))),
+    };
   },
 };
