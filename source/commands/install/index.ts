@@ -28,7 +28,14 @@ import { otherMasters, prepareOtherStages } from './steps/other-masters';
 import { ownEtcd } from './steps/own-etcd';
 import { pullImages, pullNodeImages } from './steps/pull-images';
 import { storeMasters } from './steps/store-masters';
-import { helmHome, tiller, tillerCertificates, tillerSecretStep, verifyTiller } from './steps/tiller';
+import {
+  helmHome,
+  keptTillerCa,
+  tiller,
+  tillerCertificates,
+  tillerSecretStep,
+  verifyTiller,
+} from './steps/tiller';
 import { verifyCluster } from './steps/verify-cluster';
 import { verifyEtcd } from './steps/verify-etcd';
 import { loadBalancer, keepalived } from './steps/vip';
@@ -47,7 +54,7 @@ export function stages(settings: Settings, master: Master): readonly Stage[] {
   };
   const clients = clientSteps(settings, master, plane);
   const network = networkSteps(settings, master, { ...images, ...plane });
-  const tillers = tillerSteps(settings, master, prepared, { ...images, ...plane });
+  const tillers = tillerSteps(settings, master, { ...images, ...plane });
   const masters = otherMasters(settings, master, { ...tools, ...plane, ...clients, ...network });
   // Runs in parallel to the following steps: moving all replicas takes a minute, and the verification waits for it.
   const apart = after(
@@ -128,7 +135,9 @@ function imagesAndCertificates(settings: Settings, master: Master, prepared: rea
   const ready = (step: Step): Step => after(prepared, step);
   const etcdPki = ready(etcdCertificates(settings, master));
   const token = ready(bootstrapToken(settings));
-  const configuration = after([token], kubeadmConfigFile(settings, master));
+  // Before kubeadm's configuration, whose absence shows that the cluster was installed on another host.
+  const tillerCa = settings.tiller ? ready(keptTillerCa) : [];
+  const configuration = after([token, tillerCa], kubeadmConfigFile(settings, master));
   const pki = after([configuration, etcdPki], clusterCertificates(settings, master));
   return {
     etcdImages: ready(pullImages('etcd', "etcd's images", settings)),
@@ -136,6 +145,7 @@ function imagesAndCertificates(settings: Settings, master: Master, prepared: rea
     addonImages: ready(pullImages('addons', "the addons' images", settings)),
     etcdPki,
     token,
+    tillerCa,
     configuration,
     pki,
     administratorPki: after([pki], administratorCertificate(settings)),
@@ -212,11 +222,10 @@ function networkSteps(settings: Settings, master: Master, before: Images & Contr
 function tillerSteps(
   settings: Settings,
   master: Master,
-  prepared: readonly Step[],
-  { init, addonImages }: Images & ControlPlane,
+  { init, addonImages, tillerCa }: Images & ControlPlane,
 ) {
   if (!settings.tiller) return { certificates: [], home: [], secret: [], deployed: [] };
-  const certificates = after(prepared, tillerCertificates(settings));
+  const certificates = after([tillerCa], tillerCertificates(settings));
   const secret = after([certificates, init], tillerSecretStep(settings, master));
   return {
     certificates,

@@ -12,7 +12,7 @@ import {
 import { once } from 'node:events';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
-import { afterEach, beforeEach, expect, it } from 'vitest';
+import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { create } from '../../../source/commands/bundle/create';
 import { imageServer } from '../../../source/commands/bundle/serve';
 import { unpackRecipe } from '../../../source/commands/bundle/unpack';
@@ -114,15 +114,14 @@ async function run(...argv: readonly string[]) {
   let printed = '';
   const never = new AbortController().signal;
   const context = {
-    ...{ program: [], environment: {}, workingDirectory: directory, packageRoot: directory },
     ...{
-      product: 'kube-el7-install 1.2.3',
-      root: true,
-      signal: never,
-      now: never,
-      hangUp: never,
-      exitNow: () => undefined,
+      program: [],
+      environment: {},
+      workingDirectory: directory,
+      packageRoot: directory,
+      exitNow: vi.fn(),
     },
+    ...{ product: 'kube-el7-install 1.2.3', root: true, signal: never, now: never, hangUp: never },
     print: (text: string) => (printed += text),
     complain: (text: string) => (printed += text),
   };

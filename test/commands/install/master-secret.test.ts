@@ -111,6 +111,41 @@ describe("a master's Secret", () => {
     expect(await planned(host, store)).toEqual([]);
   });
 
+  it('keeps the files of the end in its list when the beginning stores it again', async () => {
+    await apply(host, [...begin, end]);
+    host.put('/etc/kubernetes/admin.conf', 'another one');
+    await apply(host, begin);
+    expect(host.secret(SECRET)['admin.conf']).toBe('another one');
+    expect(host.secret(SECRET)['files']).toContain(' /etc/kubernetes/kube-el7-install/kubeadm-init.yaml\n');
+    expect(await planned(host, storeMasters(settings, MASTER, 'begin'))).toEqual([]);
+  });
+
+  it('is stored for one running master at a time if that restarts a pod, and not for a comment', async () => {
+    await apply(host, [...begin, end]);
+    for (const name of ['master1', 'master2', 'master3']) {
+      const path = `/api/v1/namespaces/kube-system/secrets/kube-el7-install-master-${name}`;
+      const object = host.objects.get(path) as { readonly data: object };
+      host.objects.set(path, { ...object, data: { ...object.data, 'etcd-turn': btoa('cluster') } });
+      host.report(name, []);
+    }
+    const plan = async (manifest: string): Promise<readonly string[]> => {
+      host.put('/etc/kubernetes/manifests/kube-scheduler.yaml', `kind: Pod\n${manifest}\n`, 0o600);
+      await apply(host, [masterFiles(settings, MASTER)]);
+      const changes = await planned(host, storeMasters(settings, MASTER, 'begin'));
+      return changes.map(change => (change.kind === 'await' ? change.condition.title : change.kind));
+    };
+    expect(await plan('name: kube-scheduler # ours')).toEqual(['merge', 'merge', 'merge']);
+    expect(await plan('name: another')).toEqual([
+      'merge',
+      ...['master2', 'master3'].flatMap(name => [
+        'merge',
+        `${name} has applied its stored files`,
+        `kube-scheduler on ${name} runs with its new files`,
+        `the apiserver on ${name} is healthy`,
+      ]),
+    ]);
+  });
+
   it('is waited for at the end until each master has what is in it', async () => {
     await apply(host, [...begin, end]);
     for (const name of ['master1', 'master2', 'master3']) host.report(name, settings.facts.masterLabels);

@@ -1,4 +1,5 @@
 import { apiAccess } from '../../../cluster/access';
+import { listOf, type StoredFile } from '../../../cluster/stored';
 import type { Change, Filling } from '../../../engine/change';
 import { sha256 } from '../../../engine/digest';
 import type { HostReader } from '../../../engine/host';
@@ -50,15 +51,20 @@ export function masterEntries(
   ];
 }
 
-/** Stores a master's Secret, whose values are the contents of this host's files. The instruction for etcd is set separately. */
-export function storeEntries(here: Master, master: Master, entries: readonly Entry[]): Change {
+/** Stores a master's Secret, whose values are the contents of this host's files. The instruction for etcd is set separately. `kept` are files that stay in its list. */
+export function storeEntries(
+  here: Master,
+  master: Master,
+  entries: readonly Entry[],
+  kept: readonly StoredFile[] = [],
+): Change {
   const sums: Record<string, Filling> = {};
   const lines = entries.flatMap(({ source, file }, index) => {
     if (file === undefined) return [];
     sums[`sha256-${index}`] = { path: source, encoding: 'sha256', secret: false };
     return [lineOf(file, `{{sha256-${index}}}`)];
   });
-  const list = { template: textOf(lines), files: sums };
+  const list = { template: listOf(kept).text + textOf(lines), files: sums };
   const files: Record<string, Filling> = { list: { nested: list, encoding: 'base64' } };
   const data: Record<string, string> = {
     address: Buffer.from(master.address).toString('base64'),
@@ -97,6 +103,7 @@ function textOf(lines: readonly string[]): string {
 export async function wantedSecret(
   host: HostReader,
   entries: readonly Entry[],
+  kept: readonly StoredFile[] = [],
 ): Promise<WantedSecret | undefined> {
   const contents = await Promise.all(entries.map(entry => host.read(entry.source)));
   const values = new Map<string, string>();
@@ -107,7 +114,7 @@ export async function wantedSecret(
     values.set(key, bytes.toString('base64'));
     if (file !== undefined) lines.push(lineOf(file, sha256(bytes)));
   }
-  return { values, lines, digest: sha256(textOf(lines)) };
+  return { values, lines, digest: sha256(listOf(kept).text + textOf(lines)) };
 }
 
 export interface LiveSecret {

@@ -6,7 +6,7 @@ import {
   withSums,
   type MasterChanges,
 } from '../../../cluster/address-change';
-import { listOf, type StoredFile, type StoredMaster } from '../../../cluster/stored';
+import { listOf, readStored, type StoredFile, type StoredMaster } from '../../../cluster/stored';
 import { type Change, type Question, type Filling, until } from '../../../engine/change';
 import { sha256 } from '../../../engine/digest';
 import type { FailureReport } from '../../../engine/failure';
@@ -18,6 +18,7 @@ import { allMasters } from '../../../kubernetes/api-endpoint';
 import { type Part, ownCopy } from '../../../kubernetes/master-files';
 import { askNode, hasFiles, nodeShows } from '../../../kubernetes/master-node';
 import { MASTERS_NAMESPACE, masterSecret } from '../../../kubernetes/master-secret';
+import { handVipOver } from './hand-vip-over';
 import { storeSecret } from './manifest-step';
 import { evidenceOn } from './master-condition';
 import {
@@ -28,12 +29,17 @@ import {
   type Entry,
   type LiveSecret,
 } from './master-secret';
+import { awaitRestarts, restartsOn, type Restarts } from './restarts';
 
 const TAKEN_TIMEOUT_MS = 10 * 60_000;
 
 interface Observed {
   readonly master: Master;
   readonly entries: readonly Entry[];
+  /** Files of later steps and other commands. A master forgets a file that leaves its list, and never updates it again. */
+  readonly kept: readonly StoredFile[];
+  /** What storing the files restarts on a running master. */
+  readonly restarts: Restarts | undefined;
   /** The Secret in the cluster: whether it has the desired content, and whether its annotations contain a copy. */
   readonly live: LiveSecret['state'];
   /** SHA-256 of its list of files; undefined if one of them does not exist. */
@@ -56,29 +62,41 @@ export function storeMasters(settings: Settings, master: Master, part: Part): St
       Promise.all(
         all.map((one, index) => look(host, master, one, masterEntries(settings, all, index, part))),
       ),
-    plan: observed => planOf(observed, part, master),
+    plan: observed => planOf(observed, part, { settings, here: master, masters: all }),
     diagnose: (host, failure) => diagnose(host, failure, master, all),
   });
 }
 
 async function look(host: HostReader, first: Master, master: Master, entries: readonly Entry[]) {
-  const wanted = await wantedSecret(host, entries);
-  const [live, node] = await Promise.all([
-    compareSecret(host, first, master, wanted),
+  const [stored, node] = await Promise.all([
+    readStored(host, apiAccess(first), master.hostname),
     askNode(host, apiAccess(first), master.hostname),
   ]);
+  const kept = (stored?.files ?? []).filter(({ path }) => !entries.some(({ file }) => file?.path === path));
+  const wanted = await wantedSecret(host, entries, kept);
+  const live = await compareSecret(host, first, master, wanted);
   const digest = live.digest ?? wanted?.digest;
-  return { master, entries, live: live.state, digest, taken: hasFiles(node, digest) };
+  const restarts = stored && node && wanted && (await restartsOn(host, first, node, stored, wanted.values));
+  return { master, entries, kept, restarts, live: live.state, digest, taken: hasFiles(node, digest) };
 }
 
-function planOf(observed: readonly Observed[], part: Part, first: Master): readonly Change[] {
+/** Running masters get their files one at a time: a bad image or flag then stops the run while the others still serve. */
+function planOf(observed: readonly Observed[], part: Part, cluster: Cluster): readonly Change[] {
+  const { here } = cluster;
   const due = observed.filter(({ live }) => live !== 'same');
   const awaited = part === 'begin' ? [] : observed.filter(({ taken }) => !taken);
   return [
-    ...due.map(({ master, entries }) => storeEntries(first, master, entries)),
-    ...awaitAllTaken(awaited, first),
+    ...due.flatMap(({ master, entries, kept, restarts, digest }) => {
+      const store = storeEntries(here, master, entries, kept);
+      if (restarts === undefined || digest === undefined) return [store];
+      const before = restarts.apiserver ? handVipOver(cluster, master) : [];
+      return [...before, store, awaitTaken(master, digest, here), ...awaitRestarts(master, restarts)];
+    }),
+    ...awaitAllTaken(awaited, here),
   ];
 }
+
+type Cluster = Parameters<typeof handVipOver>[0];
 
 function awaitAllTaken(awaited: readonly Observed[], first: Master): readonly Change[] {
   const known = awaited.flatMap(({ master, digest }) => (digest === undefined ? [] : [{ master, digest }]));

@@ -1,3 +1,4 @@
+import { posix } from 'node:path';
 import { type Desired, desiredStep } from '../../../changes/desired';
 import { apiAccess } from '../../../cluster/access';
 import { withEvidence } from '../../../cluster/evidence';
@@ -13,12 +14,14 @@ import {
 import { Failure } from '../../../engine/failure';
 import type { HostReader, Command } from '../../../engine/host';
 import { list, object } from '../../../engine/json';
+import { Secret } from '../../../engine/secret';
 import { type Step, step } from '../../../engine/step';
-import { readText } from '../../../hosts/ask';
-import { TILLER_CA, TILLER_SERVER, HELM_CLIENT, HELM_HOME } from '../../../hosts/paths';
+import { present, readText } from '../../../hosts/ask';
+import { HELM_CLIENT, HELM_HOME, KUBEADM_CONFIG, TILLER_CA, TILLER_SERVER } from '../../../hosts/paths';
 import type { Master } from '../../../inputs/master';
 import type { Settings } from '../../../inputs/settings';
 import { askApi, runKubectl, dataIn } from '../../../kubernetes/api';
+import { KEPT_TILLER } from '../../../kubernetes/master-files';
 import { hasAppliedCopy, pathOf } from '../../../kubernetes/objects';
 import { podsRun } from '../../../kubernetes/pods-run';
 import { TILLER_SELECTOR, tillerObjects, tillerSecret, TILLER_PORT } from '../../../kubernetes/tiller';
@@ -96,6 +99,22 @@ async function compare(host: HostReader, master: Master, path: string): Promise<
   const same = KEYS.every((key, index) => data?.[key] === contents[index]?.toString('base64'));
   return same ? 'same' : 'other';
 }
+
+/** A host that has replaced the first master has tiller's CA only as a kept copy. A new CA would lock out every Helm client. */
+export const keptTillerCa: Step = desiredStep(
+  { id: 'tiller-kept-ca', title: "Use the cluster's CA for tiller" },
+  async host => {
+    // Where the cluster was installed, an operator removes the CA to get a new one.
+    if ((await present(host, [TILLER_CA.certPath, KUBEADM_CONFIG])).length > 0) return [];
+    const copy = async (path: string, mode: number): Promise<readonly Desired[]> => {
+      const text = await readText(host, `${KEPT_TILLER}/${posix.basename(path)}`);
+      return text === '' ? [] : [write(path, new Secret(text), mode)];
+    };
+    // The certificate is the last, because it marks this as done.
+    const files = [...(await copy(TILLER_CA.keyPath, 0o600)), ...(await copy(TILLER_CA.certPath, 0o644))];
+    return files.length === 0 ? [] : [directory(posix.dirname(TILLER_CA.certPath), 0o700), ...files];
+  },
+);
 
 /** tiller's own CA and its certificates: the client certificate gives full access to the cluster, so no other CA signs it. */
 export function tillerCertificates(settings: Settings): Step {

@@ -9,7 +9,13 @@ import type { HostReader } from '../../../engine/host';
 import { Secret } from '../../../engine/secret';
 import { step, type Step } from '../../../engine/step';
 import { isFinished, readText } from '../../../hosts/ask';
-import { KEEPALIVED, KEEPALIVED_CONFIGURATION, KEEPALIVED_PASSWORD } from '../../../hosts/paths';
+import {
+  KEEPALIVED,
+  KEEPALIVED_CONFIGURATION,
+  KEEPALIVED_MANIFEST,
+  KEEPALIVED_PASSWORD,
+  KEPT_KUBEADM_CONFIG,
+} from '../../../hosts/paths';
 import type { Master } from '../../../inputs/master';
 import type { Settings } from '../../../inputs/settings';
 import { allMasters } from '../../../kubernetes/api-endpoint';
@@ -32,8 +38,13 @@ export function keepalived(settings: Settings, master: Master): Step {
         directory(KEEPALIVED, 0o700),
         ...files,
       ];
+      // The last of several masters keeps the stored files: it would not get the next ones after a change here.
+      const isStored = settings.others.length === 0 && (await host.stat(KEPT_KUBEADM_CONFIG)) !== undefined;
       return {
-        changes: await difference(host, desired),
+        changes:
+          isStored && (await host.stat(KEEPALIVED_MANIFEST)) !== undefined
+            ? []
+            : await difference(host, desired),
         // The settings of keepalived in a finished cluster with several masters, if they differ: "virtual_router_id 51".
         other: await otherwise(host, settings),
       };

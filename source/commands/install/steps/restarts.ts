@@ -1,0 +1,76 @@
+import { isDeepStrictEqual } from 'node:util';
+import { apiAccess } from '../../../cluster/access';
+import { apiserverHealthy } from '../../../cluster/etcd-health';
+import type { StoredMaster } from '../../../cluster/stored';
+import { until, type Change, type Question } from '../../../engine/change';
+import type { HostReader } from '../../../engine/host';
+import { object, text } from '../../../engine/json';
+import { APISERVER_MANIFEST, CONTROL_PLANE_MANIFESTS, KEEPALIVED_MANIFEST } from '../../../hosts/paths';
+import type { Master } from '../../../inputs/master';
+import { askApi, type Node } from '../../../kubernetes/api';
+import { KEEPALIVED_HASH } from '../../../kubernetes/keepalived';
+import { keyOf } from '../../../kubernetes/master-files';
+import { isHeard, masterReport } from '../../../kubernetes/master-node';
+import { fromYaml } from '../../../kubernetes/yaml';
+import { podShows } from './master-condition';
+
+const RESTART_TIMEOUT_MS = 10 * 60_000;
+/** The kubelet's hash of a static pod's manifest, in an annotation of its mirror pod (pkg/kubelet/config/common.go). */
+const CONFIG_HASH = 'kubernetes.io/config.hash';
+
+/** The static pods that new files restart on one master. */
+export interface Restarts {
+  /** The conditions that they run with those files. */
+  readonly pods: readonly Question[];
+  readonly apiserver: boolean;
+}
+
+/** Undefined if nothing restarts, or if the master does not run yet, or is off. `wanted` has the new values of its Secret, in base64. */
+export async function restartsOn(
+  host: HostReader,
+  here: Master,
+  node: Node,
+  stored: StoredMaster,
+  wanted: ReadonlyMap<string, string>,
+): Promise<Restarts | undefined> {
+  const report = masterReport(node);
+  if (stored.turn.kind !== 'cluster' || !isHeard(node) || report === undefined) return undefined;
+  const { hostname } = stored;
+  const next = (path: string): string =>
+    Buffer.from(wanted.get(keyOf(path)) ?? '', 'base64').toString('utf8');
+  // The control plane here is the source of the others', so it has restarted already.
+  const paths = [KEEPALIVED_MANIFEST, ...(hostname === here.hostname ? [] : CONTROL_PLANE_MANIFESTS)].filter(
+    path => {
+      const now = stored.values.get(keyOf(path))?.toString('utf8') ?? '';
+      const isLeftAlone = hostname !== here.hostname && report.changed.includes(path);
+      return !isLeftAlone && next(path) !== '' && !isDeepStrictEqual(fromYaml(now), fromYaml(next(path)));
+    },
+  );
+  const pods = await Promise.all(
+    paths.map(async path => {
+      const component = path.replace(/^.*\/|\.yaml$/g, '');
+      const pod = `${component}-${hostname}`;
+      // keepalived here may have restarted already, too, so it is known by its own hash.
+      const shows =
+        hostname === here.hostname
+          ? (new RegExp(`${KEEPALIVED_HASH}: ["']?([0-9a-f]{64})`).exec(next(path))?.[1] ?? '')
+          : await anotherHash(host, here, pod);
+      return podShows(here, pod, `${component} on ${hostname} runs with its new files`, shows);
+    }),
+  );
+  return pods.length === 0 ? undefined : { pods, apiserver: paths.includes(APISERVER_MANIFEST) };
+}
+
+/** A pattern for a mirror pod of another manifest than the current one. */
+async function anotherHash(host: HostReader, here: Master, pod: string): Promise<string> {
+  const answer = await askApi(host, apiAccess(here), `/api/v1/namespaces/kube-system/pods/${pod}`);
+  const { annotations } = object(object(answer.kind === 'found' ? answer.body : undefined)['metadata']);
+  const hash = text(object(annotations)[CONFIG_HASH]);
+  return hash === '' ? '' : `"${CONFIG_HASH}":"(?!${hash}")`;
+}
+
+/** Waits until those pods are Ready, and the apiserver there answers. */
+export function awaitRestarts(master: Master, { pods }: Restarts): readonly Change[] {
+  const healthy = apiserverHealthy(`the apiserver on ${master.hostname} is healthy`, master);
+  return [...pods, healthy].map(condition => until(condition, RESTART_TIMEOUT_MS));
+}

@@ -1,0 +1,91 @@
+import { describe, expect, test } from 'vitest';
+import { until, type LabHost } from '../../lab';
+import { namesOf } from '../masters';
+import { standing } from '../replaced';
+import { complaint, home, install, kubectl } from '../support';
+import { InstallUnderWay } from '../under-way';
+
+const MANIFESTS = '/etc/kubernetes/manifests';
+
+/** The ID of the running container of a static pod. */
+function container(host: LabHost, name: string): Promise<string> {
+  return host.succeed(`docker ps --quiet --filter name=k8s_${name}_`);
+}
+
+describe('three masters whose commands are run again, abandoned, or run on the wrong host', () => {
+  const cluster = standing({});
+  const first = () => cluster().lab.host('master1');
+
+  test('restart one at a time for a newer keepalived and a changed apiserver, and keep their record', async () => {
+    const { lab, masters } = cluster();
+    const old = await container(first(), 'kube-apiserver');
+    await first().succeed(
+      `sed -i 's/^\\( *- \\)kube-apiserver$/&\\n\\1--v=1/' ${MANIFESTS}/kube-apiserver.yaml`,
+    );
+    await until('the apiserver to restart', 120_000, async () => {
+      expect(['', old]).not.toContain(await container(first(), 'kube-apiserver'));
+    });
+    await cluster().expectWhole('an apiserver changed by hand', Date.now(), { withoutRedundancy: true });
+    await first().succeed(`echo '# newer' >>${home}/templates/keepalived-check.sh`);
+    const running = () =>
+      Promise.all(
+        masters.flatMap(host => ['keepalived', 'kube-apiserver'].map(name => container(host, name))),
+      );
+    const before = await running();
+
+    const since = Date.now();
+    const run = await install(
+      first(),
+      `--yes --output json --vip ${lab.vip.name} --masters ${namesOf(masters)}`,
+    );
+    expect(complaint(run)).toBe('');
+    expect((await running()).map((id, at) => id !== before[at])).toEqual([
+      true,
+      false,
+      true,
+      true,
+      true,
+      true,
+    ]);
+    await cluster().expectWhole('run again', since);
+    for (const host of masters)
+      expect(await host.read('/etc/kubernetes/kube-el7-install/written')).toContain('/kubeadm-init.yaml');
+  });
+
+  test('print a join command on another master, whose variables name another version', async () => {
+    const second = cluster().lab.host('master2');
+    const printed = await second.succeed(
+      `cd ${home} && ./kube-el7-install join-command --kube-version 1.17.17`,
+    );
+    expect(printed).toMatch(/^kubeadm join /);
+  });
+
+  test('give up an addition that waits for its host', async () => {
+    const adding = InstallUnderWay.start(first(), 'masters add master4 --yes --output json');
+    await adding.reaches(
+      'the wait for master4',
+      event => event.type === 'step-started' && event.step === 'join-master4',
+    );
+    await adding.kill();
+    await adding.ended();
+    expect(await kubectl(first(), 'get secrets --namespace kube-system')).toContain('master-master4');
+    expect(complaint(await install(first(), 'masters remove master4 --yes --output json'))).toBe('');
+    expect(await kubectl(first(), 'get secrets,daemonsets --namespace kube-system -o name')).not.toContain(
+      'master4',
+    );
+  });
+
+  test('keep a new master when the host that it has replaced is reset', async () => {
+    const old = cluster().lab.host('master3');
+    await cluster().lose({ master3: 'replaced' });
+    await cluster().join('master3');
+    expect(complaint(await cluster().putBack('master3'))).toBe('');
+    const uid = () => kubectl(first(), `get node ${old.name} -o jsonpath={.metadata.uid}`);
+    const [before, since] = [await uid(), Date.now()];
+    await old.boot();
+    expect(complaint(await install(old, 'reset --yes --output json'))).toBe('');
+    await old.powerCut();
+    expect(await uid()).toBe(before);
+    await cluster().expectWhole('the old master3 was reset', since);
+  });
+});
