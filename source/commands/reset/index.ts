@@ -142,7 +142,7 @@ export function takeDown(
       steps: sequence(
         stopKubelet(),
         stopKeepalived(),
-        others.length + external.length === 0 || isReplaced ? [] : deleteNode(own),
+        others.length + external.length === 0 || isReplaced ? [] : deleteNode(membership),
         nodeFiles(),
         data === undefined ? [] : etcdData(keeping, data),
         podNetwork(networksOf(settings, role)),

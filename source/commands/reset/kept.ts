@@ -3,7 +3,7 @@ import { run, type Change, directory, write, remove } from '../../engine/change'
 import type { HostReader } from '../../engine/host';
 import { step, type Step } from '../../engine/step';
 import { stamp } from '../../engine/words';
-import { present, readText } from '../../hosts/ask';
+import { present, readText, readUnit } from '../../hosts/ask';
 import { KEPT } from '../../hosts/paths';
 import { timeOf } from '../../kubernetes/renewal-mark';
 
@@ -51,7 +51,11 @@ export async function findKeeping(
   if (path === undefined) return { ...fresh, abandoned: [] };
   const left = (await host.stat(`${path}/${LEFT}`)) !== undefined;
   const ageMs = now.getTime() - (timeOf(path.slice(KEPT.length + 1))?.getTime() ?? 0);
-  if (path !== fresh.path && isOutdated(membership, left, ageMs)) return { ...fresh, abandoned: open };
+  if (path !== fresh.path && isOutdated(membership, left, ageMs)) {
+    // With the kubelet still stopped, that run has passed its checks, and the host cannot answer them any more.
+    const begun = ['inactive', 'failed'].includes((await readUnit(host, 'kubelet.service')).active);
+    return { ...fresh, begun, left: begun && left && membership.members === undefined, abandoned: open };
+  }
   const data = (await readText(host, `${path}/${DATA}`)).trim();
   return { path, begun: true, left, keeps, abandoned: open.slice(0, -1), ...(data === '' ? {} : { data }) };
 }

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { readMembership } from '../../../source/cluster/membership';
+import { departure } from '../../../source/commands/reset/check';
 import { apply } from '../../support/apply';
 import { KEPT, reset, ResetHost, resetSteps } from './reset-host';
 
@@ -34,6 +35,17 @@ describe('a reset after one that was abandoned', () => {
       'canary-key',
     ]);
     expect([host.text(`${KEPT}/etcd.db`), host.text(`${KEPT}/unfinished`)]).toEqual(['old', undefined]);
+  });
+
+  it('needs no answer from etcd if that one had left it, and the kubelet is still stopped', async () => {
+    const host = abandoned(3).put(`${KEPT}/left-etcd`, 'yes\n');
+    for (const name of host.pods.keys()) host.broken.add(name);
+    const level = async () => (await departure({ unasked: true, acceptsLoss: false }).run(host))[0]?.level;
+    expect(await level()).toBe('fatal');
+    host.units.set('kubelet.service', { active: 'inactive', file: 'enabled' });
+    expect(await level()).toBe('ok');
+    await apply(await resetSteps(host, true, LATER), host);
+    expect(host.text(`${KEPT_LATER}/etcd/member/snap/db`)).toBe('data');
   });
 
   it('leaves etcd again if the host has become a member again, however soon', async () => {

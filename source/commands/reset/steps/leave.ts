@@ -118,7 +118,7 @@ export function waitAgain({ hostname }: Master): Step {
 const NODE_ADDRESSES = '{.status.addresses[?(@.type=="InternalIP")].address}';
 
 /** Deletes this host's Node object, after its kubelet has stopped and cannot create it again; not if the cluster does not answer, or if another host has taken it over. */
-export function deleteNode({ hostname }: Master): Step {
+export function deleteNode({ own: { hostname }, role }: Membership): Step {
   return step({
     id: 'leave-node',
     title: `Delete the node ${hostname}, if the cluster answers`,
@@ -127,11 +127,10 @@ export function deleteNode({ hostname }: Master): Step {
         askCluster(host, ['get', 'node', hostname, `--output=jsonpath=${NODE_ADDRESSES}`]),
         assignedTo(host),
       ]);
-      const addresses: readonly string[] | undefined = found?.match(/\b\d+(?:\.\d+){3}\b/g) ?? undefined;
-      return (
-        found !== undefined &&
-        (addresses === undefined || assigned.some(one => addresses.includes(one.address)))
-      );
+      // Its node may still have the address that it had as a member.
+      const own = [role.etcd?.address, ...assigned.map(({ address }) => address)];
+      const addresses: readonly string[] = found?.match(/\b\d+(?:\.\d+){3}\b/g) ?? [];
+      return found !== undefined && (addresses.length === 0 || addresses.some(one => own.includes(one)));
     },
     plan: there =>
       there
