@@ -114,14 +114,8 @@ async function run(...argv: readonly string[]) {
   let printed = '';
   const never = new AbortController().signal;
   const context = {
-    ...{
-      program: [],
-      environment: {},
-      workingDirectory: directory,
-      packageRoot: directory,
-      exitNow: vi.fn(),
-    },
-    ...{ product: 'kube-el7-install 1.2.3', root: true, signal: never, now: never, hangUp: never },
+    ...{ program: [], environment: {}, workingDirectory: directory, packageRoot: directory, root: true },
+    ...{ product: 'kube-el7-install 1.2.3', signal: never, now: never, hangUp: never, exitNow: vi.fn() },
     print: (text: string) => (printed += text),
     complain: (text: string) => (printed += text),
   };

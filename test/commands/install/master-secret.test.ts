@@ -136,6 +136,8 @@ describe("a master's Secret", () => {
     };
     expect(await plan('name: kube-scheduler # ours')).toEqual(['merge', 'merge', 'merge']);
     expect(await plan('name: another')).toEqual([
+      // The DaemonSet is missing.
+      ...['write', 'run'],
       'merge',
       ...['master2', 'master3'].flatMap(name => [
         'merge',
@@ -143,6 +145,12 @@ describe("a master's Secret", () => {
         `kube-scheduler on ${name} runs with its new files`,
         `the apiserver on ${name} is healthy`,
       ]),
+    ]);
+    // The run fails after master2 has got its files.
+    await expect(apply(host, [storeMasters(settings, MASTER, 'begin')], 5)).rejects.toThrow('cut');
+    expect((await plan('name: another')).slice(0, 3)).toEqual([
+      ...['master1', 'master2'].map(name => `the static pods of ${name} are Ready`),
+      'merge',
     ]);
   });
 

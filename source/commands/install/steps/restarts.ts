@@ -1,3 +1,4 @@
+import { posix } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { apiAccess } from '../../../cluster/access';
 import { apiserverHealthy } from '../../../cluster/etcd-health';
@@ -34,7 +35,7 @@ export async function restartsOn(
   wanted: ReadonlyMap<string, string>,
 ): Promise<Restarts | undefined> {
   const report = masterReport(node);
-  if (stored.turn.kind !== 'cluster' || !isHeard(node) || report === undefined) return undefined;
+  if (!isRunning(node, stored) || report === undefined) return undefined;
   const { hostname } = stored;
   const next = (path: string): string =>
     Buffer.from(wanted.get(keyOf(path)) ?? '', 'base64').toString('utf8');
@@ -48,7 +49,7 @@ export async function restartsOn(
   );
   const pods = await Promise.all(
     paths.map(async path => {
-      const component = path.replace(/^.*\/|\.yaml$/g, '');
+      const component = componentOf(path);
       const pod = `${component}-${hostname}`;
       // keepalived here may have restarted already, too, so it is known by its own hash.
       const shows =
@@ -59,6 +60,27 @@ export async function restartsOn(
     }),
   );
   return pods.length === 0 ? undefined : { pods, apiserver: paths.includes(APISERVER_MANIFEST) };
+}
+
+function isRunning(node: Node, { turn }: StoredMaster): boolean {
+  return turn.kind === 'cluster' && isHeard(node);
+}
+
+function componentOf(manifest: string): string {
+  return posix.basename(manifest, '.yaml');
+}
+
+/** Waits until keepalived and the control plane of a running master are Ready. */
+export function awaitRunning(here: Master, node: Node, stored: StoredMaster): readonly Change[] {
+  const { hostname, files } = stored;
+  const paths = [KEEPALIVED_MANIFEST, ...CONTROL_PLANE_MANIFESTS].filter(path =>
+    files.some(one => one.path === path),
+  );
+  const of = paths
+    .map(componentOf)
+    .map(name => podShows(here, `${name}-${hostname}`, `${name} runs on ${hostname}`, ''));
+  const title = `the static pods of ${hostname} are Ready`;
+  return isRunning(node, stored) ? [until({ kind: 'all', title, of }, RESTART_TIMEOUT_MS)] : [];
 }
 
 /** A pattern for a mirror pod of another manifest than the current one. */

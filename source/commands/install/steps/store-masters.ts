@@ -29,7 +29,8 @@ import {
   type Entry,
   type LiveSecret,
 } from './master-secret';
-import { awaitRestarts, restartsOn, type Restarts } from './restarts';
+import { mastersDaemon } from './masters-daemon';
+import { awaitRestarts, awaitRunning, restartsOn, type Restarts } from './restarts';
 
 const TAKEN_TIMEOUT_MS = 10 * 60_000;
 
@@ -56,13 +57,22 @@ const STEPS = {
 /** Stores each master's PKI, configuration and manifests in its own Secret, so that a master can be created and repaired without this host. */
 export function storeMasters(settings: Settings, master: Master, part: Part): Step {
   const all = allMasters(settings, master);
-  return step<readonly Observed[]>({
+  const daemon = mastersDaemon(settings, master);
+  return step({
     ...STEPS[part],
-    probe: host =>
-      Promise.all(
+    probe: async host => {
+      const masters = await Promise.all(
         all.map((one, index) => look(host, master, one, masterEntries(settings, all, index, part))),
-      ),
-    plan: observed => planOf(observed, part, { settings, here: master, masters: all }),
+      );
+      if (masters.every(({ restarts }) => restarts === undefined)) return { masters, first: [] };
+      // The DaemonSet has to write the files. A master that has them since a failed run has to work before the next one gets them.
+      const done = masters.filter(({ live }) => live === 'same').flatMap(({ running }) => running);
+      return { masters, first: [...daemon.plan(await daemon.probe(host)), ...done] };
+    },
+    plan: ({ masters, first }) => [
+      ...first,
+      ...planOf(masters, part, { settings, here: master, masters: all }),
+    ],
     diagnose: (host, failure) => diagnose(host, failure, master, all),
   });
 }
@@ -77,7 +87,17 @@ async function look(host: HostReader, first: Master, master: Master, entries: re
   const live = await compareSecret(host, first, master, wanted);
   const digest = live.digest ?? wanted?.digest;
   const restarts = stored && node && wanted && (await restartsOn(host, first, node, stored, wanted.values));
-  return { master, entries, kept, restarts, live: live.state, digest, taken: hasFiles(node, digest) };
+  const running = stored && node ? awaitRunning(first, node, stored) : [];
+  return {
+    master,
+    entries,
+    kept,
+    restarts,
+    running,
+    live: live.state,
+    digest,
+    taken: hasFiles(node, digest),
+  };
 }
 
 /** Running masters get their files one at a time: a bad image or flag then stops the run while the others still serve. */
