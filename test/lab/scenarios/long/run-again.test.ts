@@ -19,11 +19,14 @@ describe('three masters whose commands are run again, abandoned, or run on the w
   test('restart one at a time for a newer keepalived and a changed apiserver, and keep their record', async () => {
     const { lab, masters } = cluster();
     const old = await container(first(), 'kube-apiserver');
+    // The kubelet would read the temporary file of `sed -i` as a second manifest.
     await first().succeed(
-      `sed -i 's/^\\( *- \\)kube-apiserver$/&\\n\\1--v=1/' ${MANIFESTS}/kube-apiserver.yaml`,
+      `sed 's/^\\( *- \\)kube-apiserver$/&\\n\\1--v=1/' ${MANIFESTS}/kube-apiserver.yaml >${MANIFESTS}/.new && mv ${MANIFESTS}/.new ${MANIFESTS}/kube-apiserver.yaml`,
     );
     await until('the apiserver to restart', 120_000, async () => {
-      expect(['', old]).not.toContain(await container(first(), 'kube-apiserver'));
+      // The old container may still be ending beside the new one.
+      const now = await container(first(), 'kube-apiserver');
+      expect([now === '', now.includes(old)]).toEqual([false, false]);
     });
     await cluster().expectWhole('an apiserver changed by hand', Date.now(), { withoutRedundancy: true });
     await first().succeed(`echo '# newer' >>${home}/templates/keepalived-check.sh`);
