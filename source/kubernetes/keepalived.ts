@@ -73,6 +73,11 @@ export function configurationHash(configuration: string, scripts: readonly strin
   return sha256([reloads(scripts[0] ?? '') ? text.replace(OF_OTHERS, '') : text, ...scripts].join('\0'));
 }
 
+/** That hash in a manifest; undefined if it has none. */
+export function hashIn(manifest: string): string | undefined {
+  return new RegExp(`${KEEPALIVED_HASH}: ["']?([0-9a-f]{64})`).exec(manifest)?.[1];
+}
+
 /** The command that lets keepalived on a master reload its template, or succeeds if it has. */
 export function keepalivedCommand(hostname: string, action: 'reload' | 'loaded'): Command {
   const pod = staticPodOf('keepalived', hostname);

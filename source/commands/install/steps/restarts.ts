@@ -9,7 +9,7 @@ import { object, text } from '../../../engine/json';
 import { APISERVER_MANIFEST, CONTROL_PLANE_MANIFESTS, KEEPALIVED_MANIFEST } from '../../../hosts/paths';
 import type { Master } from '../../../inputs/master';
 import { askApi, type Node } from '../../../kubernetes/api';
-import { KEEPALIVED_HASH } from '../../../kubernetes/keepalived';
+import { hashIn } from '../../../kubernetes/keepalived';
 import { keyOf } from '../../../kubernetes/master-files';
 import { isHeard, masterReport } from '../../../kubernetes/master-node';
 import { fromYaml } from '../../../kubernetes/yaml';
@@ -53,9 +53,7 @@ export async function restartsOn(
       const pod = `${component}-${hostname}`;
       // keepalived here may have restarted already, too, so it is known by its own hash.
       const shows =
-        hostname === here.hostname
-          ? (new RegExp(`${KEEPALIVED_HASH}: ["']?([0-9a-f]{64})`).exec(next(path))?.[1] ?? '')
-          : await anotherHash(host, here, pod);
+        hostname === here.hostname ? (hashIn(next(path)) ?? '') : await anotherHash(host, here, pod);
       return podShows(here, pod, `${component} on ${hostname} runs with its new files`, shows);
     }),
   );

@@ -17,6 +17,7 @@ import { readOptionalText } from '../../../hosts/ask';
 import { KEEPALIVED_MANIFEST, KEPT_KUBEADM_CONFIG } from '../../../hosts/paths';
 import type { Master } from '../../../inputs/master';
 import {
+  hashIn,
   KEEPALIVED_HASH,
   KEEPALIVED_SCRIPTS,
   keepalivedCommand,
@@ -137,7 +138,7 @@ async function keepalivedOn(
   const copy = change?.files.find(file => file.key === key)?.source;
   const manifest =
     (copy === undefined ? stored?.values.get(key) : await host.read(copy))?.toString('utf8') ?? '';
-  const hash = new RegExp(`${KEEPALIVED_HASH}: ["']?([0-9a-f]{64})`).exec(manifest)?.[1];
+  const hash = hashIn(manifest);
   if (settings.vip?.carrier !== 'keepalived' || hash === undefined) return undefined;
   const stays = reloads(stored?.values.get(keyOf(KEEPALIVED_SCRIPTS[0]))?.toString('utf8') ?? '');
   const title = stays
