@@ -53,13 +53,13 @@ async function main(): Promise<number> {
       );
       return INVALID;
     case 'arguments': {
-      const given = parsed.arguments.askSudoPassword
+      const args = parsed.arguments.askSudoPassword
         ? await (
             await import('./commands/run/sudo-password')
           ).withSudoPassword(parsed.arguments, process.stdin, complain)
         : parsed.arguments;
-      if (given === undefined) return INTERRUPTED;
-      return runCommand(given, {
+      if (args === undefined) return INTERRUPTED;
+      return runCommand(args, {
         environment: process.env,
         workingDirectory,
         packageRoot,

@@ -141,14 +141,14 @@ export interface Recipe {
   /** It pulls no images, so it needs no registry. */
   readonly registry?: 'optional';
   /** How its settings are created, if not from the site's files and flags alone; `told` has their values. */
-  settings?(host: HostReader, given: Arguments, inputs: RawInputs): Loaded | Promise<Loaded>;
+  settings?(host: HostReader, args: Arguments, inputs: RawInputs): Loaded | Promise<Loaded>;
   /** `others` are the hosts that are reached over ssh, by name. */
   checks(
     settings: Settings,
     others: ReadonlyMap<string, HostReader>,
-    given: Arguments,
+    args: Arguments,
   ): readonly Check[] | Promise<readonly Check[]>;
-  work(settings: Settings, host: HostReader, given: Arguments): Promise<Work>;
+  work(settings: Settings, host: HostReader, args: Arguments): Promise<Work>;
 }
 
 /** An installer with the problems of the files that it has read, which no answer in the wizard can fix. */

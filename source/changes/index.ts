@@ -127,9 +127,9 @@ function contentLines(content: Content): readonly string[] {
 
 function commandLines(command: Command): readonly string[] {
   const { input } = command;
-  const given = input === undefined ? [] : input instanceof Secret ? [MASK] : lines(input);
+  const inputs = input === undefined ? [] : input instanceof Secret ? [MASK] : lines(input);
   // A script has several lines, and a row of the plan has one.
-  return [...lines(commandLine(command)), ...given.map(line => `< ${line}`)];
+  return [...lines(commandLine(command)), ...inputs.map(line => `< ${line}`)];
 }
 
 function lines(text: string): readonly string[] {

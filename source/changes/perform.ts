@@ -174,8 +174,8 @@ function commandFailed(
   { code, stderr }: CommandResult,
   last: readonly string[],
 ): Failure {
-  const said = (last.length > 0 ? last : stderr.split('\n')).flatMap(line => sentenceOf(line) ?? []);
-  const seen = said.slice(-LINES_SHOWN);
+  const messages = (last.length > 0 ? last : stderr.split('\n')).flatMap(line => sentenceOf(line) ?? []);
+  const seen = messages.slice(-LINES_SHOWN);
   const signal = Object.entries(constants.signals).find(([, number]) => number === code - 128)?.[0];
   if (signal !== undefined) {
     return new Failure({
@@ -185,7 +185,7 @@ function commandFailed(
       ...(seen.length > 0 && { seen }),
     });
   }
-  const why = reasonIn(said);
+  const why = reasonIn(messages);
   const what =
     code === 127
       ? `the program ${command.file} does not exist on this host`

@@ -67,8 +67,8 @@ export async function rotationPhase(
   nodes: readonly Node[] = [],
 ): Promise<Phase | undefined> {
   const phase = commonPhase(await authoritiesOn(host));
-  const told = nodes.some(({ metadata }) => metadata.annotations?.[TRUST_ANNOTATION] !== undefined);
-  return phase === 'end' && !told ? undefined : phase;
+  const annotated = nodes.some(({ metadata }) => metadata.annotations?.[TRUST_ANNOTATION] !== undefined);
+  return phase === 'end' && !annotated ? undefined : phase;
 }
 
 /** How far the replacement is, for people. */

@@ -63,11 +63,11 @@ export function versionRefusal(wanted: string, running: readonly Running[]): Fai
   const newest = newestOf(running);
   if (newest === undefined || newest.version === wanted) return undefined;
   const seen = running.map(({ where, version }) => `${where}: v${version}`);
-  const told = `The control plane runs v${newest.version} (${newest.where}), but KUBE_VERSION is ${wanted}`;
+  const summary = `The control plane runs v${newest.version} (${newest.where}), but KUBE_VERSION is ${wanted}`;
   if (compareVersions(newest.version, wanted) < 0) {
     return {
       code: 'no-upgrade',
-      message: `${told}: the installer does not upgrade it.`,
+      message: `${summary}: the installer does not upgrade it.`,
       hint: `To upgrade it, run \`kube-el7-install upgrade ${wanted}\`. Otherwise, set KUBE_VERSION=${newest.version}.`,
       seen,
     };
@@ -80,7 +80,7 @@ export function versionRefusal(wanted: string, running: readonly Running[]): Fai
       : `The upgrade is incomplete (${behind.join(', ')}): finish it with \`${upgrade}\`. `;
   return {
     code: 'older-than-running',
-    message: `${told}: a newer control plane is never replaced by an older one.`,
+    message: `${summary}: a newer control plane is never replaced by an older one.`,
     hint: `${unfinished}Set KUBE_VERSION=${newest.version}. If you have run \`kubeadm upgrade\` yourself, run \`${upgrade}\` before: it also updates the files that are stored for the repair of masters.`,
     seen,
   };

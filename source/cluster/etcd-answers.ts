@@ -74,10 +74,10 @@ function saysTrue(answer: HttpOutcome): boolean {
 
 /** A sentence from the reason of etcd 3.5, or from the metrics. */
 function reasonOf(status: number, body: string, { hasLeader }: Partial<EtcdMetrics>): string {
-  const said = /"reason":\s*"([^"]*)"/.exec(body)?.[1] ?? '';
-  if (said.startsWith('ALARM')) return said.replace(/^ALARM/, 'alarm');
-  if (hasLeader === false || said === 'RAFT NO LEADER') return 'it has no leader';
-  if (said !== '') return `it has no quorum: ${said.replace(/^(?:RANGE|QGET) ERROR:\s*/, '')}`;
+  const reason = /"reason":\s*"([^"]*)"/.exec(body)?.[1] ?? '';
+  if (reason.startsWith('ALARM')) return reason.replace(/^ALARM/, 'alarm');
+  if (hasLeader === false || reason === 'RAFT NO LEADER') return 'it has no leader';
+  if (reason !== '') return `it has no quorum: ${reason.replace(/^(?:RANGE|QGET) ERROR:\s*/, '')}`;
   return /"health":/.test(body)
     ? 'it has a leader, but reports that it is unhealthy'
     : `its /health answers with HTTP ${status}`;
@@ -94,12 +94,12 @@ async function alarmsBehind(
 ): Promise<readonly EtcdAlarm[]> {
   const doubtful = asked.filter(({ answer }) => answer.denies && answer.hasLeader === true);
   if (doubtful.length === 0) return [];
-  const told = await askAlarms(
+  const alarms = await askAlarms(
     host,
     doubtful.map(({ master }) => master),
     access,
   );
-  if (told !== undefined) return told;
+  if (alarms !== undefined) return alarms;
   if (asked.some(({ answer }) => answer.healthy && !answer.denies)) return [];
   return doubtful
     .filter(({ answer }) => answer.healthy)

@@ -43,9 +43,9 @@ export async function readEtcdData(
   const texts = await Promise.all(paths.map(path => readText(host, path)));
   const flags = [...texts, unit?.text ?? ''];
   const configuration = flags.map(text => CONFIG_FILE.exec(text)?.[1]).find(path => path !== undefined);
-  const told = configuration === undefined ? flags : [...flags, await readText(host, configuration)];
-  const configured = told.flatMap(directoryIn);
-  const needs = told.some(text => text.includes('/etc/kubernetes/'))
+  const sources = configuration === undefined ? flags : [...flags, await readText(host, configuration)];
+  const configured = sources.flatMap(directoryIn);
+  const needs = sources.some(text => text.includes('/etc/kubernetes/'))
     ? { needsKubernetes: true as const }
     : {};
   const inside = (names ?? []).filter(name => !isMemberData(name)).map(name => `${ETCD_DATA}/${name}`);

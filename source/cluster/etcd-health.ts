@@ -147,8 +147,8 @@ export async function silentEndpoint(
     host.request(endpoint.request),
   ]);
   if (!own || ('status' in through && through.status === 200)) return undefined;
-  const said = 'error' in through ? through.error : `it answers ${through.status}`;
-  const line = `${endpoint.request.url}: ${said}`;
+  const reason = 'error' in through ? through.error : `it answers ${through.status}`;
+  const line = `${endpoint.request.url}: ${reason}`;
   return vip.carrier === 'keepalived'
     ? silentKeepalived(host, vip, master, failure, line)
     : silentLoadBalancer(vip, allMasters(settings, master), failure, line);

@@ -76,12 +76,12 @@ function first(lines: readonly Line[], causes: readonly EtcdCause[]): EtcdLogCau
     const found = [...lines]
       .reverse()
       .find(({ text, deadly }) => (deadly || cause.damaged !== true) && cause.pattern.test(text));
-    if (found !== undefined) return said(cause, found.text);
+    if (found !== undefined) return causeOf(cause, found.text);
   }
   return undefined;
 }
 
-function said({ code, what, hint, damaged = false }: EtcdCause, line: string): EtcdLogCause {
+function causeOf({ code, what, hint, damaged = false }: EtcdCause, line: string): EtcdLogCause {
   return { code, what, hint, damaged, line: shortened(line, LONGEST) };
 }
 

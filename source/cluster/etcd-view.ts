@@ -10,7 +10,7 @@ import { askMembers, type MemberAnswer } from './etcd-answers';
 /** The state of etcd at one moment: its members, and the health of each master's etcd. */
 export interface EtcdView {
   /** Whether etcd was started on this host; before that, there is nothing to ask. */
-  readonly begun: boolean;
+  readonly started: boolean;
   /** The members as listed by the first master that answers; undefined if none does. */
   readonly members?: readonly EtcdMember[];
   /** By hostname. */
@@ -27,8 +27,8 @@ export async function etcdView(host: HostReader, all: readonly Master[]): Promis
     listMembers(host, all),
     askMembers(host, all),
   ]);
-  const begun = init !== undefined || cluster !== undefined;
-  return { begun, answers, alarms, ...(members === undefined ? {} : { members }) };
+  const started = init !== undefined || cluster !== undefined;
+  return { started, answers, alarms, ...(members === undefined ? {} : { members }) };
 }
 
 /** The list of members from the first master that answers. It may be outdated by a moment. */

@@ -1,6 +1,6 @@
 import type { FailureReport } from '../engine/failure';
 import type { HostReader } from '../engine/host';
-import { saidIn, withoutBreaks } from '../engine/log-line';
+import { logMessage, withoutBreaks } from '../engine/log-line';
 import { shortened } from '../engine/secret-shapes';
 import { kubectl } from '../kubernetes/api';
 import { runtime } from '../runtime';
@@ -46,9 +46,9 @@ const NOISE =
 
 /** The message and the hint for known lines; undefined if there is no match. */
 export function explain(lines: readonly string[]): Pick<FailureReport, 'message' | 'hint'> | undefined {
-  const said = lines.map(saidIn);
+  const messages = lines.map(logMessage);
   for (const { pattern, message, hint } of causes()) {
-    const found = said.map(line => pattern.exec(line)).find(match => match !== null);
+    const found = messages.map(line => pattern.exec(line)).find(match => match !== null);
     const path = found?.groups?.['path'] ?? '';
     if (found) return { message: message.replace('PATH', path), hint: hint.replace('PATH', path) };
   }
@@ -75,11 +75,13 @@ export async function withEvidence(
     kubeletErrors(host),
   ]);
   const seen = [...(failure.seen ?? []), ...kubelet, ...containers.flatMap(({ lines }) => lines)];
-  const said = containers.map(one => one.said).find(one => one !== undefined);
+  const logCause = containers.map(one => one.logCause).find(one => one !== undefined);
   if (EXPLAINED.includes(failure.code))
     return { ...failure, seen: seen.map(line => shortened(line, LONGEST)) };
   const { message = failure.message, hint = failure.hint } =
-    said === undefined ? (explain([...seen].reverse()) ?? {}) : { message: sentence(said), hint: said.hint };
+    logCause === undefined
+      ? (explain([...seen].reverse()) ?? {})
+      : { message: sentence(logCause), hint: logCause.hint };
   return {
     ...failure,
     message,
@@ -91,7 +93,7 @@ export async function withEvidence(
 interface ContainerLog {
   readonly lines: readonly string[];
   /** Why etcd exited, if the container is etcd's and has exited. */
-  readonly said?: EtcdLogCause;
+  readonly logCause?: EtcdLogCause;
 }
 
 /** The last log lines of the latest container of a pod. */
@@ -104,13 +106,14 @@ async function ofContainer(host: HostReader, pod: string): Promise<ContainerLog>
     runtime.containers.startError(host, id),
   ]);
   const ended = pod.startsWith('etcd-') && !status.startsWith('Up');
-  const said = ended ? etcdLogCause(log) : undefined;
+  const logCause = ended ? etcdLogCause(log) : undefined;
   const last = lastLines(withoutTrace(log.split('\n')).join('\n'));
   // The line with the cause may be far above the last ones.
-  const why = said === undefined || last.some(line => line.includes(said.line)) ? [] : [said.line];
+  const why =
+    logCause === undefined || last.some(line => line.includes(logCause.line)) ? [] : [logCause.line];
   return {
     lines: [`${pod}: ${status}`, ...why, ...last, ...(error === '' ? [] : [error])],
-    ...(said === undefined ? {} : { said }),
+    ...(logCause === undefined ? {} : { logCause }),
   };
 }
 
@@ -136,7 +139,7 @@ async function kubeletErrors(host: HostReader): Promise<readonly string[]> {
         !NOISE.test(line),
     )
     // The same error may occur many times.
-    .map(line => `kubelet: ${saidIn(line)}`);
+    .map(line => `kubelet: ${logMessage(line)}`);
   return lastLines([...new Set(errors.reverse())].reverse().join('\n'), 5);
 }
 

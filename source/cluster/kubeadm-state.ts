@@ -81,13 +81,13 @@ export async function otherDnsAnswers(
   master: Master,
 ): Promise<boolean> {
   const ask = (path: string): Promise<ApiAnswer> => askApi(host, apiAccess(master), path);
-  const told = (await kubeletDnsAddresses(host, settings)).map(address =>
+  const configured = (await kubeletDnsAddresses(host, settings)).map(address =>
     address.startsWith('169.254.') ? settings.clusterDns : address,
   );
-  if (!told.some(address => isIn(address, settings.serviceSubnet))) return true;
+  if (!configured.some(address => isIn(address, settings.serviceSubnet))) return true;
   const services = (items(await ask(SERVICES)) ?? []) as readonly Service[];
   const answering = services
-    .filter(({ spec }) => told.includes(spec?.clusterIP ?? ''))
+    .filter(({ spec }) => configured.includes(spec?.clusterIP ?? ''))
     .map(({ metadata }) => hasEndpoints(ask, metadata, true));
   return (await Promise.all(answering)).includes(true);
 }

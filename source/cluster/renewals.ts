@@ -17,7 +17,7 @@ export interface AutomaticRenewal {
   /** When that master last renewed certificates automatically. */
   readonly renewed?: string;
   /** What the program reported last; empty if there was nothing to do. */
-  readonly said: readonly string[];
+  readonly output: readonly string[];
 }
 
 /** The last checks of all masters; without the API, this host's own. Empty if certificates are not renewed automatically, or no check was due yet. */
@@ -45,7 +45,7 @@ export function lastRenewal(renewals: readonly AutomaticRenewal[]): string | und
 
 /** "CHECKED EXIT-CODE RENEWED PROGRAM MACHINE", then the program's last lines; anybody who can change a node can change it. */
 function renewalIn(hostname: string, text: string): readonly AutomaticRenewal[] {
-  const [first = '', ...said] = text.split('\n').filter(line => line !== '');
+  const [first = '', ...output] = text.split('\n').filter(line => line !== '');
   const [, checked, code, renewed] = /^(\S+Z) (\d+) (\S+Z|-) /.exec(first) ?? [];
   if (checked === undefined) return [];
   return [
@@ -53,7 +53,7 @@ function renewalIn(hostname: string, text: string): readonly AutomaticRenewal[] 
       hostname,
       checked,
       succeeded: code === '0',
-      said: said.map(line => line.slice(0, 300)),
+      output: output.map(line => line.slice(0, 300)),
       ...(renewed === undefined || renewed === '-' ? {} : { renewed }),
     },
   ];

@@ -104,7 +104,7 @@ function inPod(path: string, document: unknown): Read['containers'] {
     return typeof from === 'string' ? [{ name, from }] : [];
   });
   return objects<Container>(containers).map(one => {
-    const given = [one.command, one.args].flatMap(texts).flatMap(text => text.trim().split(/\s+/));
+    const words = [one.command, one.args].flatMap(texts).flatMap(text => text.trim().split(/\s+/));
     const image = typeof one.image === 'string' ? one.image : '';
     const mounts = objects<{ name: unknown; mountPath: unknown }>(one.volumeMounts).flatMap(
       ({ name, mountPath }) => {
@@ -115,10 +115,10 @@ function inPod(path: string, document: unknown): Read['containers'] {
     const container: StaticContainer = {
       path,
       image,
-      flags: new Map([...variables(one.env), ...flagsIn(given)]),
+      flags: new Map([...variables(one.env), ...flagsIn(words)]),
       onHost: inside => hostPath(inside, mounts),
     };
-    return { program: programOf(given, image), container };
+    return { program: programOf(words, image), container };
   });
 }
 

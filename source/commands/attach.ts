@@ -33,18 +33,18 @@ export async function engineAtWork(directory = RUN_DIRECTORY): Promise<EngineCon
 }
 
 /** Shows the run in progress from its start and follows it: on screens, which can also answer and stop it, or as lines. */
-export async function attach(given: Arguments, context: ProcessContext): Promise<number> {
+export async function attach(args: Arguments, context: ProcessContext): Promise<number> {
   requireRoot(context, JOURNAL);
   const connection = await engineAtWork();
   if (connection === undefined) {
     const status = await statusOf(RUN_DIRECTORY, STATE);
-    const say = given.output === 'json' ? context.complain : context.print;
+    const say = args.output === 'json' ? context.complain : context.print;
     say(`${statusHeadline(status).join('\n')}\n`);
     return exitCodeOf(status);
   }
-  return given.output === 'screens'
+  return args.output === 'screens'
     ? attachScreens(connection, context)
-    : attachLines(connection, given.output, context);
+    : attachLines(connection, args.output, context);
 }
 
 /** The exit code of the last run, for a script that attaches just after its end. */
@@ -83,11 +83,11 @@ async function attachLines(connection: EngineConnection, output: 'plain' | 'json
   return EXIT.interrupted;
 }
 
-export async function status(given: Arguments, context: ProcessContext): Promise<number> {
+export async function status(args: Arguments, context: ProcessContext): Promise<number> {
   requireRoot(context, JOURNAL);
   const [run, etcd] = await Promise.all([statusOf(RUN_DIRECTORY, STATE), etcdNow(new LocalHost())]);
   const found = { ...run, ...(etcd === undefined ? {} : { etcd }) };
-  printResult(given, context, found, statusLines(found));
+  printResult(args, context, found, statusLines(found));
   return EXIT.done;
 }
 

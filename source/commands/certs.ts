@@ -10,7 +10,7 @@ import { EXIT } from './run/headless';
 import { printResult, type ProcessContext, requireRoot } from './run/process-context';
 
 /** Prints all certificates that this host can list. Returns 1 if one has expired or expires soon. */
-export async function certs(given: Arguments, context: ProcessContext): Promise<number> {
+export async function certs(args: Arguments, context: ProcessContext): Promise<number> {
   requireRoot(context, 'Only root can read all certificates: some are in files that also contain a key.');
   const now = new Date();
   const found = await allCertificates(new LocalHost(), now);
@@ -21,7 +21,7 @@ export async function certs(given: Arguments, context: ProcessContext): Promise<
       hint: 'Run the same command on a master.',
     });
   }
-  printResult(given, context, found, certificateLines(found, now));
+  printResult(args, context, found, certificateLines(found, now));
   return found.certificates.every(({ status }) => status === 'valid') ? EXIT.done : EXIT.failed;
 }
 
@@ -74,9 +74,9 @@ function renewalLines({ automatic, renewals }: Certificates): readonly string[] 
     ...(automatic || renewals.length > 0
       ? ['The masters renew them automatically.', `Last automatic renewal: ${renewed ?? 'none yet'}`]
       : ['They are not renewed automatically (CERTIFICATE_RENEWAL).']),
-    ...failed.flatMap(({ hostname, checked, said }) => [
+    ...failed.flatMap(({ hostname, checked, output }) => [
       `The last attempt on ${hostname} failed (${checked}):`,
-      ...said.map(line => `  ${line}`),
+      ...output.map(line => `  ${line}`),
     ]),
   ];
 }

@@ -38,7 +38,7 @@ export interface Command {
   /** The parts of its run; loaded when it starts. */
   readonly recipe?: () => Promise<Recipe>;
   /** What it does instead of a run, or around it; returns the exit code. */
-  readonly run?: (given: Arguments, context: ProcessContext, commands: Commands) => Promise<number>;
+  readonly run?: (args: Arguments, context: ProcessContext, commands: Commands) => Promise<number>;
 }
 
 /** The command without arguments. */

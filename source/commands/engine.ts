@@ -5,10 +5,10 @@ import { portsOf, type ProcessContext } from './run/process-context';
 import { recipeOf, type Commands } from './command';
 
 /** The internal command with which the program starts itself: performs the run in a request file, which another process has confirmed. */
-export function engine(given: Arguments, context: ProcessContext, commands: Commands): Promise<number> {
+export function engine(args: Arguments, context: ProcessContext, commands: Commands): Promise<number> {
   const { product, signal, complain } = context;
   return runEngine({
-    file: given.words?.[0] ?? '',
+    file: args.words?.[0] ?? '',
     product,
     signal,
     complain,

@@ -66,9 +66,9 @@ export function taken({ flags, hosts }: Command): readonly FlagName[] {
 function named(words: readonly string[], commands: Commands): ReturnType<typeof visibleCommands> {
   const [first = '', second = ''] = words;
   const [found = []] = [`${first} ${second}`, first]
-    .map(said =>
+    .map(typed =>
       visibleCommands(commands).filter(
-        ([name, { spellings = [] }]) => `${name} `.startsWith(`${said} `) || spellings.includes(said),
+        ([name, { spellings = [] }]) => `${name} `.startsWith(`${typed} `) || spellings.includes(typed),
       ),
     )
     .filter(({ length }) => length > 0);

@@ -21,7 +21,7 @@ export const COMMANDS: Commands = {
     manner: 'prints',
     flags: ['yes', 'output', 'bundle', ...SITE],
     recipe: async () => (await import('./install/recipe')).installRecipe,
-    run: async (given, ...rest) => (await import('./start')).startRun({ ...given, planOnly: true }, ...rest),
+    run: async (args, ...rest) => (await import('./start')).startRun({ ...args, planOnly: true }, ...rest),
   },
   prepare: {
     summary: 'prepare this host without installing a cluster, for example as the machine image of all nodes',
@@ -45,13 +45,13 @@ export const COMMANDS: Commands = {
     menu: 'Show the run in progress',
     manner: 'shows',
     flags: ['output'],
-    run: async (given, context) => (await import('./attach')).attach(given, context),
+    run: async (args, context) => (await import('./attach')).attach(args, context),
   },
   status: {
     summary: 'print the progress of the current run, or the result of the most recent one',
     manner: 'prints',
     flags: ['output'],
-    run: async (given, context) => (await import('./attach')).status(given, context),
+    run: async (args, context) => (await import('./attach')).status(args, context),
   },
   doctor: {
     summary: 'check the cluster from this master: what needs attention, and how to fix it',
@@ -60,12 +60,12 @@ export const COMMANDS: Commands = {
     flags: ['output', 'cis', 'metrics', 'install-timer', 'off', 'yes', 'plan'],
     hosts: 'this one',
     recipe: async () => (await import('./doctor')).timerRecipe,
-    run: async (given, ...rest) => {
-      if (given.installTimer === true || given.off === true)
-        return (await import('./start')).startRun(given, ...rest);
-      return given.cis === true
-        ? (await import('./doctor/cis')).cis(given, rest[0])
-        : (await import('./doctor')).doctor(given, rest[0]);
+    run: async (args, ...rest) => {
+      if (args.installTimer === true || args.off === true)
+        return (await import('./start')).startRun(args, ...rest);
+      return args.cis === true
+        ? (await import('./doctor/cis')).cis(args, rest[0])
+        : (await import('./doctor')).doctor(args, rest[0]);
     },
   },
   certs: {
@@ -73,14 +73,14 @@ export const COMMANDS: Commands = {
     menu: 'List the certificates, nearest expiry first',
     manner: 'prints',
     flags: ['output'],
-    run: async (given, context) => (await import('./certs')).certs(given, context),
+    run: async (args, context) => (await import('./certs')).certs(args, context),
   },
   nodes: {
     summary: 'list all nodes, with what is wrong with each; exit code 1 if something is',
     menu: 'List the nodes, with what is wrong with each',
     manner: 'prints',
     flags: ['output'],
-    run: async (given, context) => (await import('./nodes')).nodes(given, context),
+    run: async (args, context) => (await import('./nodes')).nodes(args, context),
   },
   'readd-member': {
     summary: 'replace masters whose etcd is lost; run it on a healthy master; without names, all',
@@ -189,7 +189,7 @@ export const COMMANDS: Commands = {
     menu: 'List the snapshots of etcd on this host',
     manner: 'prints',
     flags: ['output'],
-    run: async (given, context) => (await import('./snapshot')).list(given, context),
+    run: async (args, context) => (await import('./snapshot')).list(args, context),
   },
   'snapshot verify': {
     summary: 'verify a snapshot in a separate etcd; without names, the newest one',
@@ -198,7 +198,7 @@ export const COMMANDS: Commands = {
     manner: 'prints',
     flags: ['output'],
     operands: { most: 100, what: 'names from the list, or files' },
-    run: async (given, context) => (await import('./snapshot')).verify(given, context),
+    run: async (args, context) => (await import('./snapshot')).verify(args, context),
   },
   'snapshot restore': {
     summary:
@@ -237,7 +237,7 @@ export const COMMANDS: Commands = {
     manner: 'shows',
     flags: ['output', 'speed', 'step'],
     operands: { least: 1, most: 1, what: "the journal's file" },
-    run: async (given, context) => (await import('./replay')).replay(given, context),
+    run: async (args, context) => (await import('./replay')).replay(args, context),
   },
   'support-bundle': {
     summary: 'write an archive for remote analysis, without secrets',
@@ -246,7 +246,7 @@ export const COMMANDS: Commands = {
     manner: 'prints',
     flags: SITE,
     operands: { most: 1, what: 'the file to write' },
-    run: async (given, context) => (await import('./support-bundle')).bundleHere(given, context),
+    run: async (args, context) => (await import('./support-bundle')).bundleHere(args, context),
   },
   engine: {
     summary: 'internal: the process that performs a run independently of the terminal',
@@ -260,7 +260,7 @@ export const COMMANDS: Commands = {
 
 /** Runs the command in the arguments, and returns the exit code. */
 export async function runCommand(
-  given: Arguments,
+  args: Arguments,
   context: ProcessContext,
   commands = COMMANDS,
 ): Promise<number> {
@@ -269,7 +269,7 @@ export async function runCommand(
     import('../runtime'),
   ]);
   await recognizeRuntime(new LocalHost());
-  const { bundle, output } = given;
+  const { bundle, output } = args;
   if (bundle !== undefined) {
     const unpack = {
       command: 'bundle unpack',
@@ -277,7 +277,7 @@ export async function runCommand(
       yes: true,
       external: false,
       answers: {},
-      ...(given.command === 'plan' ? { planOnly: true as const } : {}),
+      ...(args.command === 'plan' ? { planOnly: true as const } : {}),
     };
     const code = await runCommand(
       { ...unpack, output: output === 'json' ? 'json' : 'plain' },
@@ -286,6 +286,6 @@ export async function runCommand(
     );
     if (code !== 0) return code;
   }
-  const run = commands[given.command]?.run ?? (await import('./start')).startRun;
-  return run(given, context, commands);
+  const run = commands[args.command]?.run ?? (await import('./start')).startRun;
+  return run(args, context, commands);
 }

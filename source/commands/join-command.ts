@@ -64,12 +64,12 @@ export async function printJoinCommand(options: {
 
 /** The same on this host. */
 export async function joinCommand(
-  given: Arguments,
+  args: Arguments,
   context: ProcessContext,
   commands: Commands,
 ): Promise<number> {
   const { signal, hangUp, print, complain } = context;
-  const { installer } = await openInstaller(given, await recipeOf(commands, given.command), portsOf(context));
+  const { installer } = await openInstaller(args, await recipeOf(commands, args.command), portsOf(context));
   const stop = either(signal, hangUp);
   return printJoinCommand({ installer, host: new LocalHost(), signal: stop, print, complain });
 }

@@ -107,17 +107,17 @@ function commandOf(reader: Reader, commands: Commands): Named {
   if (found !== undefined) return found;
   const spoken = visibleCommands(commands).map(([name]) => name);
   const below = subcommandsOf(commands, first);
-  const said = below.length === 0 ? first : words.slice(0, 2).join(' ');
+  const typed = below.length === 0 ? first : words.slice(0, 2).join(' ');
   // "renew" means "certs renew", not "reset".
   const ending = spoken.filter(name => name.endsWith(` ${first}`));
   const names = [...spoken, ...spoken.map(name => name.replace(/ .*/, ''))];
-  const near = ending.length > 1 ? '' : (ending[0] ?? nearest(said, names) ?? '');
+  const near = ending.length > 1 ? '' : (ending[0] ?? nearest(typed, names) ?? '');
   const others = [...ending, ...subcommandsOf(commands, near || first)].join(', ');
-  const wrong = below.length > 0 && said === first ? 'is not a complete command' : NO_COMMAND;
+  const wrong = below.length > 0 && typed === first ? 'is not a complete command' : NO_COMMAND;
   const right = spoken.includes(near)
     ? `${near}, if you meant that`
     : `one of ${others || 'the commands in --help'}`;
-  reader.wrong('command', said, wrong, right);
+  reader.wrong('command', typed, wrong, right);
   // An unknown command may not ask anything, so that --yes is not missing.
   return { name: fallback.name, command: { ...fallback.command, manner: 'prints' }, length: words.length };
 }
@@ -149,21 +149,21 @@ function refuseOtherFlags(reader: Reader, command: string, { flags }: Command): 
 }
 
 function outputOf(reader: Reader, name: string, { manner, flags, oneLine }: Command, terminal: boolean) {
-  const given = reader.values.get('output');
+  const raw = reader.values.get('output');
   const yes = reader.values.has('yes');
-  if (given !== undefined && given !== 'plain' && given !== 'json') {
-    reader.wrong('--output', given, 'is not an output format', 'plain or json');
+  if (raw !== undefined && raw !== 'plain' && raw !== 'json') {
+    reader.wrong('--output', raw, 'is not an output format', 'plain or json');
     return 'plain';
   }
-  if (oneLine === true && given === 'json') {
-    reader.wrong('--output', given, `cannot be used with ${name}, which prints one line`, 'no --output');
+  if (oneLine === true && raw === 'json') {
+    reader.wrong('--output', raw, `cannot be used with ${name}, which prints one line`, 'no --output');
   }
-  if (manner === 'shows') return given ?? (terminal ? 'screens' : 'plain');
-  if (manner === 'prints' || yes || reader.values.has('plan')) return given ?? 'plain';
+  if (manner === 'shows') return raw ?? (terminal ? 'screens' : 'plain');
+  if (manner === 'prints' || yes || reader.values.has('plan')) return raw ?? 'plain';
   const plan = flags.includes('plan') ? '--plan' : 'the plan command';
   const right = `--yes as well (then there are no prompts), or ${plan}`;
-  if (given !== undefined) {
-    reader.wrong('--output', given, 'cannot prompt, and without --yes there are prompts', right);
+  if (raw !== undefined) {
+    reader.wrong('--output', raw, 'cannot prompt, and without --yes there are prompts', right);
   } else if (!terminal && reader.problems.length === 0) {
     reader.wrong(
       '--yes',
@@ -172,16 +172,16 @@ function outputOf(reader: Reader, name: string, { manner, flags, oneLine }: Comm
       `a terminal; --yes, which does not ask; or ${plan}, which only shows the changes`,
     );
   }
-  return given ?? 'screens';
+  return raw ?? 'screens';
 }
 
 /** The speed of a replay, as a factor. */
 function speedOf(reader: Reader): number | undefined {
-  const given = reader.values.get('speed');
-  if (given === undefined) return undefined;
-  const speed = /^\d{1,4}(\.\d{1,3})?$/.test(given) ? Number(given) : 0;
+  const raw = reader.values.get('speed');
+  if (raw === undefined) return undefined;
+  const speed = /^\d{1,4}(\.\d{1,3})?$/.test(raw) ? Number(raw) : 0;
   if (speed > 0) return speed;
-  reader.wrong('--speed', given.slice(0, 60), 'is not a number', 'a number such as 10, or 0.5');
+  reader.wrong('--speed', raw.slice(0, 60), 'is not a number', 'a number such as 10, or 0.5');
   return undefined;
 }
 
@@ -191,10 +191,10 @@ function refuseRelative(reader: Reader): void {
     ['snapshot', /^\/|^member$/, 'the absolute path of a snapshot, or member'],
     ['metrics', /^\/[\w./+-]+\.prom$/, 'an absolute path like /var/lib/node_exporter/kubernetes.prom'],
   ] as const) {
-    const given = reader.values.get(name);
-    if (given === undefined || form.test(given)) continue;
-    const wrong = given.startsWith('/') ? 'is not the path of a .prom file' : 'is not an absolute path';
-    reader.wrong(`--${name}`, given.slice(0, 200), wrong, right);
+    const raw = reader.values.get(name);
+    if (raw === undefined || form.test(raw)) continue;
+    const wrong = raw.startsWith('/') ? 'is not the path of a .prom file' : 'is not an absolute path';
+    reader.wrong(`--${name}`, raw.slice(0, 200), wrong, right);
   }
 }
 

@@ -11,20 +11,20 @@ import { startRun } from './start';
 
 /** Renews certificates. Without prompts, there is a run only if there is something to do: the masters' timers ask every day. */
 export async function renewCertificates(
-  given: Arguments,
+  args: Arguments,
   context: ProcessContext,
   commands: Commands,
 ): Promise<number> {
-  if (given.output === 'plain' && given.planOnly !== true && given.words === undefined && context.root) {
+  if (args.output === 'plain' && args.planOnly !== true && args.words === undefined && context.root) {
     const host = new LocalHost();
-    const { stages, refused, notes = [] } = await renewalWork(host, given);
-    const said = stages.length === 0 && refused === undefined ? notes : await otherRunOf(host);
-    if (said !== undefined) {
-      context.print(`${said.join('\n')}\n`);
+    const { stages, refused, notes = [] } = await renewalWork(host, args);
+    const messages = stages.length === 0 && refused === undefined ? notes : await otherRunOf(host);
+    if (messages !== undefined) {
+      context.print(`${messages.join('\n')}\n`);
       return EXIT.done;
     }
   }
-  return startRun(given, context, commands);
+  return startRun(args, context, commands);
 }
 
 /** The run on another master that changes the masters now. It may be renewing them; if not, the next day is soon enough. */

@@ -9,12 +9,12 @@ import { startRun } from './start';
  * On a host without a cluster, the named snapshot is that of a cluster without any master.
  */
 export async function restoreSnapshot(
-  given: Arguments,
+  args: Arguments,
   context: ProcessContext,
   commands: Commands,
 ): Promise<number> {
-  const { words, ...rest } = given;
-  if (given.rollBackData === true)
+  const { words, ...rest } = args;
+  if (args.rollBackData === true)
     return startRun({ ...rest, snapshot: await namedSnapshot(words, context) }, context, commands);
   const file = await lostCluster(words, context);
   if (file !== undefined) return startRun({ ...rest, snapshot: file }, context, commands);
@@ -25,11 +25,11 @@ export async function restoreSnapshot(
 
 /** Changes the schedule, or shows it where no flag says how. */
 export async function scheduleSnapshots(
-  given: Arguments,
+  args: Arguments,
   context: ProcessContext,
   commands: Commands,
 ): Promise<number> {
-  const { every, keep, keepDays, copyTo, off, ssh, planOnly, yes } = given;
+  const { every, keep, keepDays, copyTo, off, ssh, planOnly, yes } = args;
   const says = [every, keep, keepDays, copyTo, off, ssh, planOnly].some(one => one !== undefined);
-  return says || yes ? startRun(given, context, commands) : showSchedule(given, context);
+  return says || yes ? startRun(args, context, commands) : showSchedule(args, context);
 }

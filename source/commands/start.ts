@@ -25,20 +25,20 @@ export async function startRun(
   commands: Commands,
 ): Promise<number> {
   const { signal, now, hangUp, print, complain, root } = context;
-  const given = root ? await withSnapshot(named) : named;
+  const args = root ? await withSnapshot(named) : named;
   const open = async (other: Arguments): Promise<Opened> => {
     const opened = await openInstaller(other, await recipeOf(commands, other.command), portsOf(context));
     return root
       ? { ...opened, installer: daemonInstaller(opened.installer, other, daemonOptionsOf(context)) }
       : opened;
   };
-  const { installer, problems } = await open(given);
-  if (given.output !== 'screens') {
-    const listener = given.output === 'json' ? jsonListener(print) : plainListener(print);
+  const { installer, problems } = await open(args);
+  if (args.output !== 'screens') {
+    const listener = args.output === 'json' ? jsonListener(print) : plainListener(print);
     return runHeadless({
       installer,
       problems,
-      arguments: given,
+      arguments: args,
       listener,
       print,
       complain,
@@ -61,13 +61,13 @@ export async function startRun(
       commands,
     );
   return showScreens({
-    given,
+    args,
     context,
     installer,
     commands,
     open: async other => (await open(other)).installer,
     hostState: async () => readHostState(new LocalHost(), (await holderOf(LOCK)) !== undefined),
-    attach: () => attach({ ...given, command: 'attach' }, context),
+    attach: () => attach({ ...args, command: 'attach' }, context),
     print: command => inPlain(command, true, context),
     list: async command => {
       const texts: string[] = [];
@@ -77,15 +77,15 @@ export async function startRun(
       return texts.join('');
     },
     doctor: async () => (await import('./doctor')).health(),
-    supportBundle: async () => (await import('./support-bundle')).bundlePath(given, context),
+    supportBundle: async () => (await import('./support-bundle')).bundlePath(args, context),
   });
 }
 
 /** Names the snapshot itself if a link was given: see `targetOf`. */
-async function withSnapshot(given: Arguments): Promise<Arguments> {
-  if (given.snapshot === undefined) return given;
+async function withSnapshot(args: Arguments): Promise<Arguments> {
+  if (args.snapshot === undefined) return args;
   const { targetOf } = await import('./snapshot/verify');
-  return { ...given, snapshot: await targetOf(new LocalHost(), given.snapshot) };
+  return { ...args, snapshot: await targetOf(new LocalHost(), args.snapshot) };
 }
 
 /** Determines the state of this host from a few files; it must be fast, because the first screen waits for it. */
@@ -101,11 +101,11 @@ export async function readHostState(host: HostReader, underWay: boolean): Promis
 }
 
 interface Shown {
-  readonly given: Arguments;
+  readonly args: Arguments;
   readonly context: ProcessContext;
   readonly installer: Installer;
   readonly commands: Commands;
-  readonly open: (given: Arguments) => Promise<Installer>;
+  readonly open: (args: Arguments) => Promise<Installer>;
   readonly hostState: Offers['hostState'];
   readonly attach: () => Promise<number>;
   readonly print?: NonNullable<Offers['print']>;
@@ -115,8 +115,8 @@ interface Shown {
 }
 
 /** The first screen: questions on a new host, the menu on others. */
-async function openingOf({ given, commands, context, hostState }: Shown): Promise<Opening> {
-  const screens = commands[given.command]?.screens;
+async function openingOf({ args, commands, context, hostState }: Shown): Promise<Opening> {
+  const screens = commands[args.command]?.screens;
   switch (screens?.opens) {
     case 'members':
       return { kind: 'recovery' };
@@ -144,7 +144,7 @@ export function titlesOf(commands: Commands): Titles {
 }
 
 export async function showScreens(shown: Shown): Promise<number> {
-  const { given, context, installer, commands, open, hostState, attach, print, list, doctor, supportBundle } =
+  const { args, context, installer, commands, open, hostState, attach, print, list, doctor, supportBundle } =
     shown;
   const { product, signal, now, workingDirectory } = context;
   const [opening, { openScreens }] = await Promise.all([openingOf(shown), import('../screens')]);
@@ -166,7 +166,7 @@ export async function showScreens(shown: Shown): Promise<number> {
       titles: titlesOf(commands),
       commands: screensCommands(commands),
       // The flags of the command line apply to the other commands, too.
-      open: (changes: OpenChanges) => open({ ...flagsFor(changes.command, given), ...changes }),
+      open: (changes: OpenChanges) => open({ ...flagsFor(changes.command, args), ...changes }),
       ...(supportBundle === undefined ? {} : { supportBundle }),
       ...(print === undefined ? {} : { print }),
       ...(list === undefined ? {} : { list }),
@@ -175,7 +175,7 @@ export async function showScreens(shown: Shown): Promise<number> {
 }
 
 /** A rollback is meant only for the command that it was given with. */
-function flagsFor(command: string, given: Arguments): Arguments {
-  const { rollBackData, ...others } = given;
-  return rollBackData === true && command === given.command ? given : others;
+function flagsFor(command: string, args: Arguments): Arguments {
+  const { rollBackData, ...others } = args;
+  return rollBackData === true && command === args.command ? args : others;
 }

@@ -8,28 +8,28 @@ export const SUPPLIES: Readonly<Record<string, Command>> = {
     usage: '[flags]',
     manner: 'prints',
     flags: IMAGES,
-    run: async (given, context) => (await import('./versions')).versions(given, context),
+    run: async (args, context) => (await import('./versions')).versions(args, context),
   },
   'images list': {
     summary: 'list every image that an installation with these settings uses',
     usage: '[flags]',
     manner: 'prints',
     flags: IMAGES,
-    run: async (given, context) => (await import('./images')).list(given, context),
+    run: async (args, context) => (await import('./images')).list(args, context),
   },
   'images verify': {
     summary: 'check that this host, or with --ssh every master, can pull each of them; shows their digests',
     usage: '[flags]',
     manner: 'prints',
     flags: [...IMAGES, ...SSH],
-    run: async (given, context) => (await import('./images/verify')).verify(given, context),
+    run: async (args, context) => (await import('./images/verify')).verify(args, context),
   },
   'images mirror': {
     summary: 'copy them to your registry, from the public ones or from another one',
     usage: '[flags]',
     manner: 'prints',
     flags: [...IMAGES, 'from', 'to'],
-    run: async (given, context) => (await import('./images')).copy(given, context),
+    run: async (args, context) => (await import('./images')).copy(args, context),
   },
   'images save': {
     summary: 'copy them to one file, for a site without Internet access',
@@ -37,7 +37,7 @@ export const SUPPLIES: Readonly<Record<string, Command>> = {
     manner: 'prints',
     flags: [...IMAGES, 'from'],
     operands: { least: 1, most: 1, what: 'the file to write' },
-    run: async (given, context) => (await import('./images')).save(given, context),
+    run: async (args, context) => (await import('./images')).save(args, context),
   },
   'images load': {
     summary: 'copy them from that file to your registry',
@@ -45,7 +45,7 @@ export const SUPPLIES: Readonly<Record<string, Command>> = {
     manner: 'prints',
     flags: [...IMAGES, 'to'],
     operands: { least: 1, most: 1, what: 'the file that images save has written' },
-    run: async (given, context) => (await import('./images')).load(given, context),
+    run: async (args, context) => (await import('./images')).load(args, context),
   },
   'rpms build': {
     summary:
@@ -55,7 +55,7 @@ export const SUPPLIES: Readonly<Record<string, Command>> = {
     flags: ['output', 'kube-version'],
     operands: { least: 2, most: 2, what: 'the directory with the binaries, and the one to write to' },
     writes: true,
-    run: async (given, context) => (await import('./rpms')).build(given, context),
+    run: async (args, context) => (await import('./rpms')).build(args, context),
   },
   'bundle create': {
     summary:
@@ -65,7 +65,7 @@ export const SUPPLIES: Readonly<Record<string, Command>> = {
     flags: [...IMAGES.filter(name => name !== 'docker-registry'), 'from', 'binaries', 'sign'],
     operands: { least: 1, most: 1, what: 'the file to write' },
     writes: true,
-    run: async (given, context) => (await import('./bundle/create')).create(given, context),
+    run: async (args, context) => (await import('./bundle/create')).create(args, context),
   },
   'bundle inspect': {
     summary: 'list what a bundle contains',
@@ -73,7 +73,7 @@ export const SUPPLIES: Readonly<Record<string, Command>> = {
     manner: 'prints',
     flags: ['output'],
     operands: { least: 1, most: 1, what: 'the bundle' },
-    run: async (given, context) => (await import('./bundle')).inspect(given, context),
+    run: async (args, context) => (await import('./bundle')).inspect(args, context),
   },
   'bundle verify': {
     summary: 'compare every file in a bundle with its digest, and its signature with a key',
@@ -81,7 +81,7 @@ export const SUPPLIES: Readonly<Record<string, Command>> = {
     manner: 'prints',
     flags: ['output', 'key'],
     operands: { least: 1, most: 1, what: 'the bundle' },
-    run: async (given, context) => (await import('./bundle')).verify(given, context),
+    run: async (args, context) => (await import('./bundle')).verify(args, context),
   },
   'bundle unpack': {
     summary: 'unpack a bundle on this host, which then needs neither a registry nor a yum repository',
@@ -91,9 +91,9 @@ export const SUPPLIES: Readonly<Record<string, Command>> = {
     operands: { least: 1, most: 1, what: 'the bundle' },
     hosts: 'this one',
     recipe: async () => (await import('./bundle/unpack')).unpackRecipe,
-    run: async (given, context, commands) => {
-      const words = [(await import('./images')).fileIn(given, context)];
-      return (await import('./start')).startRun({ ...given, words }, context, commands);
+    run: async (args, context, commands) => {
+      const words = [(await import('./images')).fileIn(args, context)];
+      return (await import('./start')).startRun({ ...args, words }, context, commands);
     },
   },
   'bundle serve': {
@@ -101,6 +101,6 @@ export const SUPPLIES: Readonly<Record<string, Command>> = {
     hidden: true,
     manner: 'prints',
     flags: [],
-    run: async (given, context) => (await import('./bundle/serve')).serve(given, context),
+    run: async (args, context) => (await import('./bundle/serve')).serve(args, context),
   },
 };

@@ -33,7 +33,7 @@ export interface DaemonOptions {
 /** The same installer, except that `run` is performed by a separate process, which survives its terminal. Its command line contains no secrets: its input is in a file that only root can read. */
 export function daemonInstaller(
   installer: Installer,
-  given: Arguments,
+  args: Arguments,
   { ...ports }: DaemonOptions,
 ): Installer {
   const answered = new WeakMap<Settings, Answers>();
@@ -62,9 +62,9 @@ export function daemonInstaller(
         product: ports.product,
         run,
         seq,
-        given,
+        given: args,
         values: settings.values,
-        asks: given.output === 'screens',
+        asks: args.output === 'screens',
         answers: answered.get(settings) ?? {},
         workingDirectory: ports.workingDirectory,
         environment: ports.environment,

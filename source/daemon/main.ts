@@ -42,7 +42,7 @@ export async function runEngine(options: EngineOptions): Promise<number> {
       void server.end({ kind: 'ended', outcome: 'interrupted' }, AT_ONCE_MS).then(() => exit(INTERRUPTED));
     },
   });
-  const told = (error: unknown): Final => {
+  const finalOf = (error: unknown): Final => {
     if (error instanceof Failure) return { kind: 'refused', report: error.report };
     const stack = new Redactor().text(stackOf(error));
     complain(`${new Date().toISOString()} ${stack}\n`);
@@ -50,9 +50,9 @@ export async function runEngine(options: EngineOptions): Promise<number> {
   };
   // An uncaught error would end the process without notifying the clients.
   process.on('uncaughtException', error => {
-    void server.end(told(error)).then(() => exit(1));
+    void server.end(finalOf(error)).then(() => exit(1));
   });
-  const final = await perform(request, options, server, stop.signal).catch(told);
+  const final = await perform(request, options, server, stop.signal).catch(finalOf);
   await server.end(final);
   return final.kind === 'fault' ? 1 : 0;
 }

@@ -48,7 +48,7 @@ async function within(ms: number, coming: Promise<unknown>): Promise<void> {
 /** A client, and how many messages it has received. */
 interface Client {
   readonly socket: Socket;
-  told: number;
+  sent: number;
 }
 
 /** The engine's side of the socket: sends all events from the start to every client, and accepts the first answer. It never waits for slow, disconnected or misbehaving clients. */
@@ -118,7 +118,7 @@ export class EngineServer {
   }
 
   #meet(socket: Socket): void {
-    const client: Client = { socket, told: 0 };
+    const client: Client = { socket, sent: 0 };
     const lines = new Lines(LONGEST_LINE);
     const { run, asks } = this.#options;
     const hello: Hello = {
@@ -151,11 +151,11 @@ export class EngineServer {
   /** Sends the pending messages, as far as the client reads; the rest follows later. */
   #pump(client: Client): void {
     const { socket } = client;
-    while (client.told < this.#lines.length && socket.writable && socket.writableLength < AHEAD_BYTES) {
-      socket.write(this.#lines[client.told] ?? '');
-      client.told += 1;
+    while (client.sent < this.#lines.length && socket.writable && socket.writableLength < AHEAD_BYTES) {
+      socket.write(this.#lines[client.sent] ?? '');
+      client.sent += 1;
     }
-    if (this.#ended && client.told === this.#lines.length && socket.writable) socket.end();
+    if (this.#ended && client.sent === this.#lines.length && socket.writable) socket.end();
   }
 
   #hear(message: ToEngine | undefined): void {

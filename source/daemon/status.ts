@@ -99,9 +99,9 @@ function shownRun({ run, id, command, since, until }: RecordedRun): NonNullable<
     log: run.log,
     ...(run.end === undefined ? {} : { outcome: run.end.outcome }),
     stages: shownStages(run),
-    awaited: waits(run).map(({ since: begun, ...wait }) => ({
+    awaited: waits(run).map(({ since: started, ...wait }) => ({
       ...wait,
-      since: new Date(begun).toISOString(),
+      since: new Date(started).toISOString(),
     })),
     members: run.members,
     masters: run.masters,

@@ -1,4 +1,4 @@
-import { isLogged, saidIn } from './log-line';
+import { isLogged, logMessage } from './log-line';
 import { shortened } from './secret-shapes';
 
 const LONGEST = 400;
@@ -27,10 +27,10 @@ export function sentenceOf(text: string): string | undefined {
   const failed = [...trimmed.matchAll(/^\[-\](\S+) failed/gm)].map(([, check = '']) => check);
   if (failed.length > 0) return cut(`${last}: ${failed.join(', ')}`);
   // The logs of container runtimes on a terminal have another form.
-  const line = isLogged(last) ? saidIn(last) : last.replace(/^[A-Z]{4}\[\d+\] /, '');
+  const line = isLogged(last) ? logMessage(last) : last.replace(/^[A-Z]{4}\[\d+\] /, '');
   const [, before = '', json = ''] = /^([^{[]{0,200}?)([{[].*)$/.exec(line) ?? [];
-  const said = json === '' ? undefined : inJson(json);
-  return cut(said === undefined ? line : before + said);
+  const message = json === '' ? undefined : inJson(json);
+  return cut(message === undefined ? line : before + message);
 }
 
 /** Lines of kubeadm, yum, systemctl, kubectl drain and others that name no reason, or only repeat that there is one. */
@@ -53,8 +53,8 @@ export function reasonIn(lines: readonly string[]): string | undefined {
   const all = lines.flatMap(
     (line, at) => sentenceOf(/\w:\s*$/.test(line) ? `${line.trim()} ${nextIn(lines, at)}` : line) ?? [],
   );
-  const said = all.filter(line => !ADVICE.test(line));
-  return said.filter(line => TELLING.test(line)).at(-1) ?? said.at(-1) ?? all.at(-1);
+  const causes = all.filter(line => !ADVICE.test(line));
+  return causes.filter(line => TELLING.test(line)).at(-1) ?? causes.at(-1) ?? all.at(-1);
 }
 
 /** What follows a heading such as yum's "Transaction check error:". */
@@ -83,8 +83,8 @@ function ofValue(value: unknown): string {
   const fields = value as Readonly<Record<string, unknown>>;
   if (Array.isArray(fields['errors']) && fields['errors'].length > 0) return ofValue(fields['errors'][0]);
   const found = SENTENCES.flatMap(name => {
-    const said = fields[name];
-    return said === undefined || said === null || said === '' ? [] : [ofValue(said)];
+    const value = fields[name];
+    return value === undefined || value === null || value === '' ? [] : [ofValue(value)];
   });
   const [first, second] = [...new Set(found)];
   if (first !== undefined)

@@ -51,8 +51,8 @@ async function askCommand(
   const { code, stdout, stderr } = await host.query(command, { timeoutMs });
   if (code === 124) return { error: sentenceOf(stderr) ?? `${command.file} did not answer in time` };
   if (code !== 0) {
-    const said = sentenceOf(stderr) ?? sentenceOf(stdout);
-    return { error: said ?? `${command.file} exited with code ${code}` };
+    const message = sentenceOf(stderr) ?? sentenceOf(stdout);
+    return { error: message ?? `${command.file} exited with code ${code}` };
   }
   if (matches(pattern, stdout)) return undefined;
   return { error: unmet ?? sentenceOf(stdout) ?? 'an empty answer' };
@@ -66,22 +66,22 @@ async function askRequest(
   const { never, unmet, status, lacks, changed } = question;
   const outcome = await host.request({ timeoutMs, ...question.request });
   if ('error' in outcome) return { error: outcome.error };
-  const said = sentenceOf(outcome.body);
+  const message = sentenceOf(outcome.body);
   if (never !== undefined && matches(never, outcome.body))
     throw new Failure({
       code: 'timed-out',
       message: `Stopped waiting until ${question.title}: the answer shows that it cannot happen.`,
     });
   if (outcome.status !== status) {
-    return { error: unmet ?? `HTTP ${outcome.status}${said ? `: ${said}` : ''}` };
+    return { error: unmet ?? `HTTP ${outcome.status}${message ? `: ${message}` : ''}` };
   }
   const known = matches(question.matches, outcome.body);
   if (lacks === undefined && changed === undefined) {
-    return known ? undefined : { error: unmet ?? said ?? 'an empty answer' };
+    return known ? undefined : { error: unmet ?? message ?? 'an empty answer' };
   }
   const body = parsed(outcome.body);
   if (body === undefined) return { error: 'the answer is something other than JSON' };
-  const lacking = known ? lacks?.(body) : (unmet ?? said ?? 'an empty answer');
+  const lacking = known ? lacks?.(body) : (unmet ?? message ?? 'an empty answer');
   if (lacking === undefined) return undefined;
   const next = changed?.(body);
   return { error: unmet ?? lacking, ...(next === undefined ? {} : { next }) };

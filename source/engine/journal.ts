@@ -46,13 +46,13 @@ const UNREADABLE: JournalText = { ...NOTHING, skipped: 1 };
 /** Renames the journal of the previous run, and starts a new one. */
 export async function openJournal(directory: string): Promise<Journal> {
   try {
-    return await begun(directory);
+    return await createJournal(directory);
   } catch (error) {
     throw notWritten(join(directory, CURRENT), error);
   }
 }
 
-async function begun(directory: string): Promise<Journal> {
+async function createJournal(directory: string): Promise<Journal> {
   await mkdir(directory, { recursive: true, mode: 0o700 });
   await chmod(directory, 0o700);
   const cutOff = await cutOffRun(directory);

@@ -13,8 +13,8 @@ export function jsonFault(json: string): string {
   try {
     return isObject(JSON.parse(json)) ? '' : ' (it needs braces around it)';
   } catch (error) {
-    const told = String(error);
-    const at = /unexpected end/i.test(told) ? json.length : Number(/position (\d+)/.exec(told)?.[1]);
+    const text = String(error);
+    const at = /unexpected end/i.test(text) ? json.length : Number(/position (\d+)/.exec(text)?.[1]);
     if (at >= json.trimEnd().length) return ' (it ends too early)';
     return Number.isNaN(at) ? '' : ` (line ${json.slice(0, at).split('\n').length})`;
   }

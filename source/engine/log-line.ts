@@ -24,11 +24,11 @@ const PAIR = new RegExp(`([\\w.-]+)=(?:${QUOTED}|(\\S*))`, 'g');
  * The message of a log line, without its time and source: the same text from klog's plain format (Kubernetes up to 1.20), its
  * structured format (from 1.21, "message" err="…"), and logrus (docker's level=error msg="…"), which escape quotes.
  */
-export function saidIn(line: string): string {
+export function logMessage(line: string): string {
   const text = line.replace(JOURNAL, '').replace(KLOG, '').trim();
   // With --logging-format=json (component-base: logs/json).
-  const { msg: told, err: why } = text.startsWith('{"ts":') ? (parseObject(text) ?? {}) : {};
-  if (typeof told === 'string') return typeof why === 'string' ? `${told}: ${why}` : told;
+  const { msg: msgField, err: why } = text.startsWith('{"ts":') ? (parseObject(text) ?? {}) : {};
+  if (typeof msgField === 'string') return typeof why === 'string' ? `${msgField}: ${why}` : msgField;
   const [, message, pairs = ''] = STRUCTURED.exec(text) ?? [];
   if (message !== undefined) {
     const { err, pod } = valuesOf(pairs);

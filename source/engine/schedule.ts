@@ -112,9 +112,9 @@ export function stageSequence(...stages: readonly Stage[]): readonly Stage[] {
 function inSequence(lists: readonly (readonly Step[])[]): readonly (readonly Step[])[] {
   let last: readonly Step[] = [];
   return lists.map(steps => {
-    const begun = after(last, steps);
+    const ordered = after(last, steps);
     const awaited = new Set(steps.flatMap(step => step.after));
     if (steps.length > 0) last = steps.filter(({ id }) => !awaited.has(id));
-    return begun;
+    return ordered;
   });
 }

@@ -40,13 +40,13 @@ export async function waitUntil(
   const began = clock.elapsed();
   const errors = new Map<string, number>();
   let last = 'no answer yet';
-  let told = -Infinity;
+  let reportedAt = -Infinity;
   const tell = () => {
-    told = clock.elapsed();
-    options.onProgress(told - began, last);
+    reportedAt = clock.elapsed();
+    options.onProgress(reportedAt - began, last);
   };
   const tellOn = () => {
-    if (clock.elapsed() - told >= PROGRESS_MS) tell();
+    if (clock.elapsed() - reportedAt >= PROGRESS_MS) tell();
   };
   for (let asked = 1; ; asked += 1) {
     const left = options.timeoutMs - (clock.elapsed() - began);
@@ -60,7 +60,7 @@ export async function waitUntil(
     errors.set(error, seen);
     const isNew = error !== last;
     last = error;
-    if (isNew || clock.elapsed() - told >= PROGRESS_MS) tell();
+    if (isNew || clock.elapsed() - reportedAt >= PROGRESS_MS) tell();
     const { first, more, longest } = PAUSES[unmet.kind];
     const pause = Math.min(first + more * asked, longest);
     const remaining = options.timeoutMs - (clock.elapsed() - began);
@@ -137,7 +137,7 @@ export async function performWithRetry(
   const began = clock.elapsed();
   const refused = new RegExp(retry.while);
   const shown = new Set<string>();
-  let told = began;
+  let reportedAt = began;
   for (;;) {
     const lines: string[] = [];
     const output: ChangeContext['output'] = (stream, line) => {
@@ -154,8 +154,8 @@ export async function performWithRetry(
       const elapsed = clock.elapsed() - began;
       const late = elapsed + PAUSE_MS > retry.withinMs;
       if (late || !(error instanceof Failure) || !refused.test(lines.join('\n'))) throw error;
-      if (clock.elapsed() - told >= PROGRESS_MS) {
-        told = clock.elapsed();
+      if (clock.elapsed() - reportedAt >= PROGRESS_MS) {
+        reportedAt = clock.elapsed();
         context.output(
           'stderr',
           `still refused after ${seconds(elapsed)}, with retries for ${seconds(retry.withinMs)}`,

@@ -133,12 +133,12 @@ function answer(
         if (length > LONGEST_BODY) sent.destroy(new Error('the answer is longer than 16 MiB'));
         chunks.push(chunk);
         if (firstLine !== true || !chunk.includes('\n')) return;
-        told();
+        finish();
         sent.destroy();
       });
       response.on('error', fail);
-      response.on('end', told);
-      function told(): void {
+      response.on('end', finish);
+      function finish(): void {
         clearTimeout(timer);
         const body = Buffer.concat(chunks).toString('utf8');
         const outcome = {

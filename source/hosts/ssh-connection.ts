@@ -58,7 +58,7 @@ export class SshConnection {
       if (result.code === 255 && !frame.ended(result) && SSH_FAILED.test(result.stderr)) {
         throw loginFailure(this.target, result.stderr, 'during');
       }
-      return frame.begun(result) ? frame.result(result) : result;
+      return frame.hasStarted(result) ? frame.result(result) : result;
     } finally {
       release();
     }
@@ -130,8 +130,8 @@ export class SshConnection {
       { timeoutMs: LOGIN_MS },
     );
     const { code, stderr } = result;
-    const begun = frame.begun(result);
-    if (code === 0 && begun) return;
+    const started = frame.hasStarted(result);
+    if (code === 0 && started) return;
     // If the program is missing there, the shell reports it; here, there is no message.
     if (code === 127 && stderr === '') {
       throw new Failure({
@@ -140,7 +140,7 @@ export class SshConnection {
         hint: 'yum install openssh-clients',
       });
     }
-    if (begun) {
+    if (started) {
       const failure = sudoFailure(this.target, frame.result(result).stderr);
       if (password !== undefined) refusals.set(password, new Map(refusals.get(password)).set(name, failure));
       throw failure;

@@ -24,7 +24,7 @@ const LOGIN =
   /Permission denied|Too many authentication failures|no mutual signature|UNPROTECTED PRIVATE KEY|Load key|Authentication failed/i;
 
 /** Why a host that answers does not let ssh in, with what to do. */
-const refusalsOf = (name: string): readonly (readonly [said: RegExp, message: string, hint: string])[] => [
+const refusalsOf = (name: string): readonly (readonly [pattern: RegExp, message: string, hint: string])[] => [
   [
     /bad configuration option|Bad owner or permissions on|\/(?:config|ssh_config)"? line \d+: /i,
     'ssh does not start, because of its own configuration on this host.',
@@ -57,7 +57,7 @@ export function loginFailure(target: SshTarget, stderr: string, when: 'login' | 
       seen,
     });
   }
-  const refusal = when === 'login' ? refusalsOf(name).find(([said]) => said.test(stderr)) : undefined;
+  const refusal = when === 'login' ? refusalsOf(name).find(([pattern]) => pattern.test(stderr)) : undefined;
   if (refusal !== undefined) {
     const [, message, hint] = refusal;
     return new Failure({

@@ -104,7 +104,7 @@ export function fileError(
   { code, stderr }: CommandResult,
 ): Error {
   const reason = REASONS.find(([pattern]) => pattern.test(stderr))?.[1] ?? 'EIO';
-  const said = stderr.trim().split('\n').at(-1) ?? '';
-  const message = `${path} on ${host}: ${said === '' ? `exit code ${code}` : said}`;
+  const lastLine = stderr.trim().split('\n').at(-1) ?? '';
+  const message = `${path} on ${host}: ${lastLine === '' ? `exit code ${code}` : lastLine}`;
   return Object.assign(new Error(message), { code: reason, syscall, path });
 }

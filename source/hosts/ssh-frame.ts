@@ -35,7 +35,7 @@ export class Frame {
   }
 
   /** Whether the command was started, with any result. */
-  begun({ stdout, stderr }: CommandResult): boolean {
+  hasStarted({ stdout, stderr }: CommandResult): boolean {
     return [stdout, stderr].some(text => text.includes(`${this.#begin}\n`));
   }
 

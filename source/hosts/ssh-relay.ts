@@ -98,6 +98,8 @@ export async function relay(ssh: Login, wanted: Wanted, ended: () => void): Prom
 function errorIn(complaint: string, { server, port }: Wanted): Error {
   const [, code] = ERRORS.find(([pattern]) => pattern.test(complaint)) ?? [];
   if (code !== undefined) return new Error(`connect ${code} ${server}:${port}`);
-  const said = complaint.split('\n').filter(line => line !== '' && !/^(?:begin|end)-[0-9a-f]+$/.test(line));
-  return new Error(`no connection to ${server}:${port} over ssh: ${said.at(-1) ?? 'ssh has ended'}`);
+  const messages = complaint
+    .split('\n')
+    .filter(line => line !== '' && !/^(?:begin|end)-[0-9a-f]+$/.test(line));
+  return new Error(`no connection to ${server}:${port} over ssh: ${messages.at(-1) ?? 'ssh has ended'}`);
 }

@@ -45,7 +45,7 @@ export async function streamRequest(
     return answered;
   }
   const thrown: Error[] = [];
-  const told = async function* (): AsyncGenerator<Buffer> {
+  const chunks = async function* (): AsyncGenerator<Buffer> {
     try {
       yield* content;
     } catch (error) {
@@ -53,7 +53,7 @@ export async function streamRequest(
       throw error;
     }
   };
-  const sending = pipeline(Readable.from(told(), { objectMode: false }), sent).catch(() => undefined);
+  const sending = pipeline(Readable.from(chunks(), { objectMode: false }), sent).catch(() => undefined);
   const answer = await answered;
   if (thrown[0] !== undefined) throw thrown[0];
   if ('error' in answer) await sending;

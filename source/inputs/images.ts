@@ -212,11 +212,11 @@ export function withNewerImages(
 ): Resolved {
   const newer = UPGRADED.flatMap(name => {
     const variable = IMAGE_VARIABLES[name];
-    const given = values.get(variable);
+    const override = values.get(variable);
     const value = images[name];
-    const source = given === undefined ? RECORD : `${INSTEAD_OF}${given.source}`;
-    const before = tagOf(given?.value ?? defaultName(name, kubeVersion, facts));
-    const isChosen = name === 'flannel' && given !== undefined && !isNewerTag(facts.tags.flannel, before);
+    const source = override === undefined ? RECORD : `${INSTEAD_OF}${override.source}`;
+    const before = tagOf(override?.value ?? defaultName(name, kubeVersion, facts));
+    const isChosen = name === 'flannel' && override !== undefined && !isNewerTag(facts.tags.flannel, before);
     return !isChosen && isNewerTag(tagOf(value), before) ? [[variable, { value, source }] as const] : [];
   });
   return { ...rest, values: new Map([...values, ...newer]) };

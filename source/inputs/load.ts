@@ -78,10 +78,11 @@ const hardening =
 /** Validates all inputs, using the host for files and names: returns complete settings, or all problems. */
 export async function loadSettings(inputs: RawInputs, host: HostReader): Promise<Loaded> {
   const { cluster } = inputs;
-  const given = resolve(inputs);
+  const resolution = resolve(inputs);
   // With another version, the run is refused.
-  const isSame = cluster?.kubeVersion === (given.values.get('KUBE_VERSION')?.value ?? DEFAULT_KUBE_VERSION);
-  const collector = new Collector(cluster && isSame ? withNewerImages(given, cluster) : given);
+  const isSame =
+    cluster?.kubeVersion === (resolution.values.get('KUBE_VERSION')?.value ?? DEFAULT_KUBE_VERSION);
+  const collector = new Collector(cluster && isSame ? withNewerImages(resolution, cluster) : resolution);
   const version = kubeVersion(collector);
   const facts = factsFor(version);
   const runtime = await containerRuntime(collector, host, facts);
@@ -170,21 +171,21 @@ interface Topology {
 }
 
 /** This host as a master; read only with a VIP or masters, because `prepare` needs no address. */
-async function thisHost(collector: Collector, host: HostReader, told: Topology, subnet: string | undefined) {
-  if (told.vip === '' && told.masters === '') return undefined;
+async function thisHost(collector: Collector, host: HostReader, raw: Topology, subnet: string | undefined) {
+  if (raw.vip === '' && raw.masters === '') return undefined;
   try {
-    const [vip, masters] = await Promise.all([resolvedOf(host, told.vip), resolvedOf(host, told.masters)]);
+    const [vip, masters] = await Promise.all([resolvedOf(host, raw.vip), resolvedOf(host, raw.masters)]);
     const clues = { masters, vip, ...(subnet === undefined ? {} : { subnet }) };
     const master = await findMaster(host, clues);
     return { master, own: (await assignedTo(host, vip)).map(({ address }) => address) };
   } catch (error) {
     if (!(error instanceof Failure)) throw error;
-    const field = told.masters === '' ? 'vip' : 'masters';
+    const field = raw.masters === '' ? 'vip' : 'masters';
     const { message, hint = 'a host with an address' } = error.report;
     collector.problems.push({
       field: `--${field}`,
-      value: told[field],
-      where: told.where[field],
+      value: raw[field],
+      where: raw.where[field],
       wrong: `cannot be used: ${message}`,
       right: hint,
     });
@@ -208,25 +209,25 @@ async function resolvedOf(host: HostReader, text: string): Promise<readonly stri
 async function topologyOf(
   collector: Collector,
   host: HostReader,
-  { topology: told, onlyImages = false }: RawInputs,
+  { topology: raw, onlyImages = false }: RawInputs,
   network: ClusterNetwork,
 ): Promise<Pick<Settings, 'own' | 'others' | 'vip' | 'platform' | 'ssh'>> {
-  const { where } = told;
-  const platform = await platformOf(collector, host, told.platform);
-  const here = onlyImages ? undefined : await thisHost(collector, host, told, network.nodeSubnet);
+  const { where } = raw;
+  const platform = await platformOf(collector, host, raw.platform);
+  const here = onlyImages ? undefined : await thisHost(collector, host, raw, network.nodeSubnet);
   const masters =
-    here === undefined || told.masters === ''
+    here === undefined || raw.masters === ''
       ? []
-      : await mastersOf(collector, host, here, { text: told.masters, where: where.masters }, network);
+      : await mastersOf(collector, host, here, { text: raw.masters, where: where.masters }, network);
   const vip = await vipOf(collector, host, {
-    text: here === undefined && !onlyImages ? '' : told.vip,
+    text: here === undefined && !onlyImages ? '' : raw.vip,
     where: where.vip,
     onlyImages,
     platform,
     masters: masters.length > 0 || here === undefined ? masters : [here.master],
     network,
   });
-  if (told.vip === '' && (masters.length > 1 || /\w,\s*\w/.test(told.masters))) {
+  if (raw.vip === '' && (masters.length > 1 || /\w,\s*\w/.test(raw.masters))) {
     collector.problems.push({
       field: '--vip',
       value: '',
@@ -242,10 +243,10 @@ async function topologyOf(
       source: `${where.masters === 'flag' ? 'flag --masters' : where.masters}; this host is first`,
     });
   }
-  if (told.vip !== '' || told.platform !== undefined) {
+  if (raw.vip !== '' || raw.platform !== undefined) {
     collector.shown.push({ name: '--platform', value: platform.name, source: platform.from });
   }
-  const ssh = await sshAccess(collector, host, told.ssh);
+  const ssh = await sshAccess(collector, host, raw.ssh);
   return {
     ...(here === undefined ? {} : { own: here.master }),
     others: masters.slice(1),

@@ -152,10 +152,10 @@ export async function mastersOf(
   collector: Collector,
   host: HostReader,
   here: Here,
-  given: RawMasters,
+  raw: RawMasters,
   network: ClusterNetwork,
 ): Promise<readonly Master[]> {
-  const { text, where } = given;
+  const { text, where } = raw;
   const before = collector.problems.length;
   const wrong = (value: string, fault: Fault): void => {
     collector.problems.push({ field: '--masters', value, where, ...fault });

@@ -104,10 +104,10 @@ export async function ownAddress(
   }
   const first = <Item>(items: readonly Item[], find: (item: Item) => Own | undefined): Own | undefined =>
     items.map(find).find(one => one !== undefined);
-  const told =
+  const explicit =
     first(masters, address => known(address, '--masters')) ??
     first(await recorded(host), address => known(address, 'the cluster here'));
-  if (told !== undefined) return told;
+  if (explicit !== undefined) return explicit;
   const named = (await addressesOf(host, hostname)).filter(address => known(address, '') !== undefined);
   if (named.length === 1) return known(named[0], `the name ${hostname}`) ?? { candidates };
   for (const peer of [...vip, ...masters]) {

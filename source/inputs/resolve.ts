@@ -33,12 +33,12 @@ function flagOf(name: VariableName): string {
   return `--${name.toLowerCase().replace(/_/g, '-')}`;
 }
 
-function overriding(given: RawVariables): Map<VariableName, Value> {
+function overriding(raw: RawVariables): Map<VariableName, Value> {
   const values = new Map<VariableName, Value>();
   for (const name of VARIABLES) {
-    const answer = given.answers[name];
-    const flag = given.flags[name];
-    const environment = given.environment[name] ?? '';
+    const answer = raw.answers[name];
+    const flag = raw.flags[name];
+    const environment = raw.environment[name] ?? '';
     if (answer !== undefined) values.set(name, { value: answer, source: 'answer' });
     else if (flag !== undefined) values.set(name, { value: flag, source: `flag ${flagOf(name)}` });
     else if (environment !== '' && FROM_ENVIRONMENT.includes(name)) {
@@ -66,14 +66,14 @@ function meant(name: string): string {
 }
 
 /** Applies the priorities: answer, flag, environment, file; defaults are added during validation. An empty value in the environment or the file counts as not set. */
-export function resolve(given: RawVariables): Resolved {
-  const values = overriding(given);
+export function resolve(raw: RawVariables): Resolved {
+  const values = overriding(raw);
   const problems: Problem[] = [];
   const ignored = VARIABLES.filter(
-    name => (given.environment[name] ?? '') !== '' && !FROM_ENVIRONMENT.includes(name),
+    name => (raw.environment[name] ?? '') !== '' && !FROM_ENVIRONMENT.includes(name),
   );
-  if (given.file === undefined) return { values, ignored, problems };
-  const { label, text } = given.file;
+  if (raw.file === undefined) return { values, ignored, problems };
+  const { label, text } = raw.file;
   const seen = new Map([...values].map(([name, value]) => [name, value.value] as [string, string]));
   const parsed = parseVariables(text, label, seen);
   problems.push(...parsed.problems);
@@ -122,19 +122,19 @@ export class Collector {
 
   /** The given value, or the default. It is added to the plan, and validated unless it is empty and optional. */
   take(name: VariableName, fallback: string, check?: Check): string {
-    const given = this.given(name) ?? { value: fallback, source: 'default' };
+    const resolved = this.find(name) ?? { value: fallback, source: 'default' };
     const ignored = this.resolved.ignored.includes(name);
     // Optional variables without a value are not shown.
-    if (given.value !== '' || ignored || given.source !== 'default') {
+    if (resolved.value !== '' || ignored || resolved.source !== 'default') {
       this.shown.push({
         name,
-        value: shownValue(name, given.value),
-        source: ignored ? `${given.source}; the environment's value is not used` : given.source,
+        value: shownValue(name, resolved.value),
+        source: ignored ? `${resolved.source}; the environment's value is not used` : resolved.source,
       });
     }
-    const fault = check?.(given.value);
-    if (fault !== undefined) this.fault(name, given, fault);
-    return given.value;
+    const fault = check?.(resolved.value);
+    if (fault !== undefined) this.fault(name, resolved, fault);
+    return resolved.value;
   }
 
   /** Like take, for an optional variable: undefined if it is not set. */
@@ -143,7 +143,7 @@ export class Collector {
     return value === '' ? undefined : value;
   }
 
-  given(name: VariableName): Value | undefined {
+  find(name: VariableName): Value | undefined {
     return this.resolved.values.get(name);
   }
 
@@ -154,16 +154,16 @@ export class Collector {
 
   /** Adds a problem with the current value of a variable; only the first one counts. */
   wrong(name: VariableName, value: string, fault: Fault): void {
-    this.fault(name, { value, source: this.given(name)?.source ?? 'default' }, fault);
+    this.fault(name, { value, source: this.find(name)?.source ?? 'default' }, fault);
   }
 
-  private fault(name: VariableName, given: Value, fault: Fault): void {
+  private fault(name: VariableName, resolved: Value, fault: Fault): void {
     if (this.#faulty.has(name)) return;
     this.#faulty.add(name);
     this.problems.push({
       field: name,
-      value: shownValue(name, given.value),
-      where: given.source,
+      value: shownValue(name, resolved.value),
+      where: resolved.source,
       wrong: fault.wrong,
       right: fault.right,
     });

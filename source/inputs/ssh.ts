@@ -10,21 +10,21 @@ import { messageOf } from '../engine/failure';
 /** --ssh and its related flags, as given. */
 export interface RawSsh {
   readonly user?: string;
-  readonly keyFile?: { readonly given: string; readonly path: string };
+  readonly keyFile?: { readonly argument: string; readonly path: string };
   readonly password?: Secret;
 }
 
 /** What the flags say; a relative path of a key is below the working directory. */
 export function rawSsh(
-  { user, keyFile: given, password }: Partial<Record<'user' | 'keyFile' | 'password', string>>,
+  { user, keyFile: argument, password }: Partial<Record<'user' | 'keyFile' | 'password', string>>,
   workingDirectory: string,
 ): RawSsh {
   return {
     ...(user === undefined ? {} : { user }),
     ...(password === undefined ? {} : { password: new Secret(password) }),
-    ...(given === undefined
+    ...(argument === undefined
       ? {}
-      : { keyFile: { given, path: isAbsolute(given) ? given : join(workingDirectory, given) } }),
+      : { keyFile: { argument, path: isAbsolute(argument) ? argument : join(workingDirectory, argument) } }),
   };
 }
 
@@ -84,7 +84,7 @@ export async function sshAccess(
   }
   const fault = keyFile === undefined ? undefined : await keyFault(host, keyFile.path);
   if (keyFile !== undefined && fault !== undefined) {
-    collector.problems.push({ field: '--ssh-key', value: keyFile.given, where: 'flag', ...fault });
+    collector.problems.push({ field: '--ssh-key', value: keyFile.argument, where: 'flag', ...fault });
   }
   collector.shown.push({
     name: '--ssh',

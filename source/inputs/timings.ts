@@ -60,7 +60,7 @@ function related(collector: Collector, heartbeatMs: number, electionMs: number):
   if (electionMs >= least) return;
   const wrong = (name: VariableName, value: number, fault: Fault): void =>
     collector.wrong(name, String(value), fault);
-  if (collector.given('ETCD_ELECTION_TIMEOUT') === undefined) {
+  if (collector.find('ETCD_ELECTION_TIMEOUT') === undefined) {
     wrong('ETCD_HEARTBEAT_INTERVAL', heartbeatMs, {
       wrong: `is more than a fifth of ETCD_ELECTION_TIMEOUT, which is ${electionMs}; etcd does not start with that`,
       right: `ETCD_ELECTION_TIMEOUT=${Math.min(10 * heartbeatMs, LONGEST_ELECTION_MS)} as well, ten times as long`,

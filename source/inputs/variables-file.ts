@@ -141,7 +141,7 @@ function parseLine(line: string, scope: ReadonlyMap<string, string>): { name: st
 export function parseVariables(
   text: string,
   file: string,
-  given: ReadonlyMap<string, string> = new Map(),
+  environment: ReadonlyMap<string, string> = new Map(),
 ): Parsed {
   const document = DOCUMENTS.find(([sign]) => sign.test(text))?.[1];
   if (document !== undefined) {
@@ -149,7 +149,7 @@ export function parseVariables(
     const problem = { field: 'file', value: '', where: file, wrong: `is ${document}`, right };
     return { assignments: [], problems: [problem] };
   }
-  const scope = new Map(given);
+  const scope = new Map(environment);
   const assignments: Assignment[] = [];
   const problems: Problem[] = [];
   for (const [index, line] of cleanLines(withoutPem(text, file, problems), file, problems).entries()) {
@@ -157,12 +157,12 @@ export function parseVariables(
     try {
       const { name, value } = parseLine(line, scope);
       assignments.push({ name, value, line: index + 1 });
-      if (!given.has(name)) scope.set(name, value);
+      if (!environment.has(name)) scope.set(name, value);
     } catch (error) {
       if (!(error instanceof Unsupported)) throw error;
       // Another form of an assignment, such as in YAML: the variable is not reported as missing, too.
       const name = ASSIGNMENT.exec(line)?.[2] ?? line.match(/\b[A-Z][A-Z0-9_]+\b/g)?.find(isVariable);
-      if (name !== undefined && !given.has(name)) scope.set(name, '');
+      if (name !== undefined && !environment.has(name)) scope.set(name, '');
       problems.push({
         field: name ?? 'line',
         value: shown(line),

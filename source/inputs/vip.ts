@@ -82,9 +82,9 @@ interface RawVip {
 async function endpointOf(
   collector: Collector,
   host: HostReader,
-  given: RawVip,
+  raw: RawVip,
 ): Promise<Pick<Vip, 'endpoint' | 'addresses' | 'carrier'> | undefined> {
-  const { text: endpoint, where, onlyImages = false, platform, masters, network } = given;
+  const { text: endpoint, where, onlyImages = false, platform, masters, network } = raw;
   if (endpoint === '') return undefined;
   const carrier = platform.name === 'aws' ? 'load-balancer' : 'keepalived';
   const wrong = (fault: Fault): void => {
@@ -115,8 +115,8 @@ async function endpointOf(
 }
 
 /** The VIP and how it is provided; undefined if there is none or it is invalid. Its variables are validated in any case. */
-export async function vipOf(collector: Collector, host: HostReader, given: RawVip): Promise<Vip | undefined> {
-  const found = await endpointOf(collector, host, given);
+export async function vipOf(collector: Collector, host: HostReader, raw: RawVip): Promise<Vip | undefined> {
+  const found = await endpointOf(collector, host, raw);
   const rule = routerIdOf(found?.addresses[0] ?? '0.0.0.0');
   const vrrp = found?.carrier === 'keepalived';
   const id = collector.take('VIP_ROUTER_ID', vrrp ? String(rule) : '', routerId);
@@ -165,14 +165,14 @@ export async function platformHere(host: HostReader): Promise<Platform> {
 export async function platformOf(
   collector: Collector,
   host: HostReader,
-  given: string | undefined,
+  raw: string | undefined,
 ): Promise<Platform> {
-  if (given === undefined) return platformHere(host);
-  const name = NAMES.find(one => one === given);
+  if (raw === undefined) return platformHere(host);
+  const name = NAMES.find(one => one === raw);
   if (name !== undefined) return { name, from: 'flag --platform' };
   collector.problems.push({
     field: '--platform',
-    value: given,
+    value: raw,
     where: 'flag',
     wrong: 'is not a known platform',
     right: `one of ${NAMES.join(', ')}; without the flag it is recognized`,

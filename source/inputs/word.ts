@@ -199,12 +199,12 @@ export class WordReader {
       throw new Unsupported('has an unsupported form of ${…}', '${NAME} or ${NAME:-default}');
     }
     this.#at += 2;
-    const given = this.scope.get(name) ?? '';
-    if (given !== '') this.#unused += 1;
+    const current = this.scope.get(name) ?? '';
+    if (current !== '') this.#unused += 1;
     const otherwise = quoted ? this.quoted('}') : this.plain(true);
-    if (given !== '') this.#unused -= 1;
+    if (current !== '') this.#unused -= 1;
     this.#at += 1;
-    return given === '' ? otherwise : given;
+    return current === '' ? otherwise : current;
   }
 
   private valueOf(name: string): string {

@@ -26,12 +26,12 @@ function lackOf({ metadata: { name, deletionTimestamp }, status = {} }: Pod): st
   const unplaced = status.conditions?.find(one => one.type === 'PodScheduled' && one.status === 'False');
   const containers = [...(status.initContainerStatuses ?? []), ...(status.containerStatuses ?? [])];
   const waiting = containers.flatMap(({ state }) => state?.waiting ?? []);
-  const said = [
+  const reasons = [
     status.reason,
     unplaced?.message,
     ...waiting.map(({ reason, message }) => [reason, message].filter(isSaid).join(': ')),
   ];
-  return [`${name} ${status.phase ?? ''}`.trim(), ...said.filter(isSaid)].join(', ');
+  return [`${name} ${status.phase ?? ''}`.trim(), ...reasons.filter(isSaid)].join(', ');
 }
 
 function isSaid(text: string | undefined): text is string {

@@ -180,9 +180,9 @@ function der(node: Node | undefined): string {
 /** Whether a name in a certificate, which may begin with "*.", is that of a host (Go's x509 matchHostnames). */
 export function hostNameFits(pattern: string, host: string): boolean {
   const asked = host.toLowerCase().replace(/\.$/, '').split('.');
-  const given = pattern.toLowerCase().replace(/\.$/, '').split('.');
-  if (pattern === '' || host === '' || asked.length !== given.length) return false;
-  return given.every((label, at) => (at === 0 && label === '*') || label === asked[at]);
+  const patternLabels = pattern.toLowerCase().replace(/\.$/, '').split('.');
+  if (pattern === '' || host === '' || asked.length !== patternLabels.length) return false;
+  return patternLabels.every((label, at) => (at === 0 && label === '*') || label === asked[at]);
 }
 
 /** 4 or 16 bytes, as certificates have them. */

@@ -6,7 +6,7 @@ import type { StreamAnswer } from '../hosts/stream-request';
 import type { ImageReference } from '../inputs/images';
 import type { OfferedImage, Endpoint } from './endpoint';
 import { digestOf } from './manifest';
-import { Refusal, refusal, said } from './refusal';
+import { Refusal, refusal, errorText } from './refusal';
 
 /** A part of an image: its configuration, or a layer. */
 export interface Blob {
@@ -120,8 +120,8 @@ export class Repository {
 
   /** As docker does (docker/distribution blobWriter): announced, sent, then named by its digest. */
   async #upload({ digest, size }: Blob, content: AsyncIterable<Buffer>): Promise<void> {
-    const begun = await this.#ask('POST', 'blobs/uploads/', { headers: { 'content-length': '0' } });
-    const sent = await this.#ask('PATCH', await placeIn(begun, this.endpoint.base), {
+    const upload = await this.#ask('POST', 'blobs/uploads/', { headers: { 'content-length': '0' } });
+    const sent = await this.#ask('PATCH', await placeIn(upload, this.endpoint.base), {
       headers: { 'content-type': 'application/octet-stream', 'content-length': String(size) },
       content,
     });
@@ -195,16 +195,16 @@ async function refused(answer: StreamAnswer, to: string, { reads = false } = {})
   let body = '';
   for await (const chunk of answer.body as AsyncIterable<Buffer>)
     if (body.length < 65_536) body += String(chunk);
-  const told = `the registry answers ${status}${said({ body })} ${to}`;
-  if (status === 401 || status === 403) return refusal('access', told, reads ? undefined : MAY_PUSH);
+  const message = `the registry answers ${status}${errorText({ body })} ${to}`;
+  if (status === 401 || status === 403) return refusal('access', message, reads ? undefined : MAY_PUSH);
   if (status === 405)
-    return refusal('registry', `${told}: it is read-only`, 'Push to the registry behind it.');
+    return refusal('registry', `${message}: it is read-only`, 'Push to the registry behind it.');
   if (status === 413) {
     const fix = 'Raise the limit of the proxy in front of the registry (nginx: client_max_body_size 0).';
-    return refusal('image', `${told}: a layer is too large for it`, fix);
+    return refusal('image', `${message}: a layer is too large for it`, fix);
   }
   const fix = "Run the same command again; if that does not help, see the registry's log.";
   // Behind a load balancer, another instance may not know of the upload.
   const passes = status >= 500 || body.includes('BLOB_UPLOAD_UNKNOWN');
-  return new Refusal({ reason: told, fix, whole: false, passes });
+  return new Refusal({ reason: message, fix, whole: false, passes });
 }

@@ -17,7 +17,7 @@ import {
   readManifest,
   type Manifest,
 } from './manifest';
-import { said, refusal, type Answer } from './refusal';
+import { errorText, refusal, type Answer } from './refusal';
 import { refusedImage, type Ping } from './refused';
 import { parseChallenges, basic, tokenFor, type Challenge, type Login } from './token';
 import { follow, get, type Headers, type TransportOptions } from './transport';
@@ -105,7 +105,7 @@ export class Endpoint {
     const answer = await this.#get(image, path, []);
     const problem = isSuccess(answer)
       ? await this.#layers.lost(found.body, (layer, part) => this.#get(image, layer, [], part))
-      : `answers ${answer.status}${said(answer)} to ${path}`;
+      : `answers ${answer.status}${errorText(answer)} to ${path}`;
     const configuration = parseObject(answer.body);
     if (problem !== undefined || configuration === undefined) {
       throw refusal(
@@ -235,7 +235,7 @@ export class Endpoint {
       if (isOwn || isSuccess(answer) || [404, 429].includes(answer.status)) return answer;
       throw refusal(
         'registry',
-        `it redirects to ${at.host}, which answers ${answer.status}${said(answer)}`,
+        `it redirects to ${at.host}, which answers ${answer.status}${errorText(answer)}`,
         STORAGE,
       );
     };

@@ -100,10 +100,10 @@ export function answerReason(answer: Answer): string | undefined {
   if (answer.status === 429) {
     const after = Number(answer.headers['retry-after']);
     const when = after > 0 ? `in ${Math.ceil(after / 60)} min` : 'later';
-    return `it answers 429: too many requests${said(answer)}; try again ${when}, or with a login`;
+    return `it answers 429: too many requests${errorText(answer)}; try again ${when}, or with a login`;
   }
   if (answer.status >= 500) {
-    return `it answers ${answer.status}${said(answer)}, an internal error; check its log`;
+    return `it answers ${answer.status}${errorText(answer)}, an internal error; check its log`;
   }
   return undefined;
 }
@@ -116,7 +116,7 @@ export function isPage({ headers }: Pick<Answer, 'headers'>): boolean {
 const LONGEST = 200;
 
 /** The error message in parentheses, from a registry or, in XML, from its storage; '' if there is none. */
-export function said({ body }: Pick<Answer, 'body'>): string {
+export function errorText({ body }: Pick<Answer, 'body'>): string {
   const content = parseObject(body);
   const [first] = Array.isArray(content?.['errors']) ? (content['errors'] as readonly unknown[]) : [];
   const message =

@@ -1,6 +1,6 @@
 import { parseObject } from '../engine/json';
 import type { ImageReference } from '../inputs/images';
-import { answerReason, isPage, PROJECT, refusal, said, type Answer, type Refusal } from './refusal';
+import { answerReason, isPage, PROJECT, refusal, errorText, type Answer, type Refusal } from './refusal';
 import { refusesLogin, type Challenge, type Login } from './token';
 
 /** The answer to the first request to a registry. */
@@ -22,8 +22,8 @@ export function refusedImage(
   login: Login | undefined,
 ): Refusal {
   const { status } = answer;
-  if (/^ \((?:.*invalid repository name|project \S+ not found)/.test(said(answer)))
-    return refusal('image', `the registry answers ${status}${said(answer)}`, PROJECT);
+  if (/^ \((?:.*invalid repository name|project \S+ not found)/.test(errorText(answer)))
+    return refusal('image', `the registry answers ${status}${errorText(answer)}`, PROJECT);
   if (status === 404) {
     if (isRegistry(ping.answer) || parseObject(answer.body)?.['errors'] !== undefined) {
       // The path of its web pages, which image names do not have.
@@ -46,16 +46,16 @@ export function refusedImage(
   }
   if (status === 403) {
     const who = login === undefined ? 'it requires a login' : 'this login has no permission to pull it';
-    return refusal('access', `the registry answers 403${said(answer)}: ${who}`);
+    return refusal('access', `the registry answers 403${errorText(answer)}: ${who}`);
   }
   // Harbor's answer if its project's policy does not allow to pull an image.
   if (status === 412) {
     const fix = "Change the policy of the registry's project, or push an image that it allows.";
-    return refusal('image', `the registry answers 412${said(answer)}`, fix);
+    return refusal('image', `the registry answers 412${errorText(answer)}`, fix);
   }
   const reason = answerReason(answer);
   if (reason !== undefined) return refusal('registry', reason);
-  return refusal('image', `the registry answers ${status}${said(answer)}`);
+  return refusal('image', `the registry answers ${status}${errorText(answer)}`);
 }
 
 function unauthorized(
@@ -67,7 +67,7 @@ function unauthorized(
   if (schemes.includes('basic') && login !== undefined) return refusesLogin(login);
   if (schemes.includes('bearer')) {
     const who = login === undefined ? 'it requires a login' : 'this login has no permission to pull it';
-    return refusal('access', `it answers 401${said(answer)}: there is no such image, or ${who}`);
+    return refusal('access', `it answers 401${errorText(answer)}: there is no such image, or ${who}`);
   }
   if (schemes.length > 0 && !schemes.includes('basic')) {
     // As a proxy of Windows in front of it does.

@@ -2,7 +2,7 @@ import type { HostReader } from '../engine/host';
 import { parseObject, text } from '../engine/json';
 import { Secret } from '../engine/secret';
 import type { Registry } from '../inputs/settings';
-import { isPage, PROJECT, said, Refusal, refusal, type Answer } from './refusal';
+import { isPage, PROJECT, errorText, Refusal, refusal, type Answer } from './refusal';
 import { addCaOf, get, type TransportOptions } from './transport';
 
 /** The challenge in a 401 answer (RFC 7235; docker's registry token authentication). */
@@ -131,11 +131,11 @@ function refused(answer: Answer, login: Login | undefined, from: string): Refusa
     return refusal(
       'access',
       login === undefined
-        ? `${from} answers ${status}${said(answer)}: there is no such image, or it requires a login`
-        : `${from} answers ${status}${said(answer)}: ${login.username} has no permission to pull it`,
+        ? `${from} answers ${status}${errorText(answer)}: there is no such image, or it requires a login`
+        : `${from} answers ${status}${errorText(answer)}: ${login.username} has no permission to pull it`,
     );
   }
-  return refusal('registry', `${from} answers ${status}${said(answer)}`);
+  return refusal('registry', `${from} answers ${status}${errorText(answer)}`);
 }
 
 /** The form of a time in Go. */

@@ -100,11 +100,11 @@ export async function follow<
 
 /** How long to wait before a request is repeated (RFC 9110, Retry-After: seconds, or a date); undefined if that takes too long. */
 function waitOf({ headers }: Pick<Answer, 'headers'>, waits: number): number | undefined {
-  const given = WAITS_MS[waits];
+  const backoffMs = WAITS_MS[waits];
   const after = headers['retry-after'];
-  if (given === undefined || after === undefined) return given;
+  if (backoffMs === undefined || after === undefined) return backoffMs;
   const wait = /^\d+$/.test(after) ? Number(after) * 1000 : Date.parse(after) - Date.now();
-  return wait > LONGEST_WAIT_MS ? undefined : Math.max(wait, given) || given;
+  return wait > LONGEST_WAIT_MS ? undefined : Math.max(wait, backoffMs) || backoffMs;
 }
 
 function locationOf(answer: Pick<Answer, 'headers'>, from: URL): URL | undefined {

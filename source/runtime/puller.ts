@@ -80,8 +80,8 @@ export function proxiesIn(environment: ReadonlyMap<string, string>): Proxies & {
   const value = (name: string): string =>
     [name, name.toLowerCase()].map(one => environment.get(one) ?? '').find(one => one !== '') ?? '';
   const url = (name: string): string => {
-    const given = value(name);
-    return given === '' || /^[a-z0-9]+:\/\//i.test(given) ? given : `http://${given}`;
+    const configured = value(name);
+    return configured === '' || /^[a-z0-9]+:\/\//i.test(configured) ? configured : `http://${configured}`;
   };
   const usable = (name: string): Secret | undefined =>
     PROXY_URL.test(url(name)) ? new Secret(url(name)) : undefined;

@@ -4,7 +4,7 @@ import { healthRows } from './health/rows';
 import { joinRows } from './overlay/join-rows';
 import { valueRows } from './plan/rows';
 import { reportRows } from './preflight/rows';
-import { recoveryRows, saidRows } from './recovery/rows';
+import { recoveryRows, noticeRows } from './recovery/rows';
 import { chosenRows, lostRows } from './restore/rows';
 import { bodyRows, commandOf, failureAsked, type ScreensState } from './state';
 import { endRows, detailRows, foldedRows, wholeRows } from './summary/rows';
@@ -61,7 +61,7 @@ export function content(state: ScreensState): Content {
       return bounded((fitted ?? [' Reading …']).map(plain), height, screen.top);
     }
     case 'recovery':
-      return bounded(recoveryRows(state), height - saidRows(state, size.columns).length, screen.top);
+      return bounded(recoveryRows(state), height - noticeRows(state, size.columns).length, screen.top);
     case 'restore': {
       const below = chosenRows(state, screen).length;
       return bounded(lostRows(state, screen), height - below - (below === 0 ? 0 : 1), screen.top);

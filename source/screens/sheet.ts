@@ -14,7 +14,7 @@ import { planSheet } from './plan/view';
 import { preflightKeys } from './preflight/keys';
 import { verdict } from './preflight/rows';
 import { recoveryKeys } from './recovery/keys';
-import { ageText, saidRows } from './recovery/rows';
+import { ageText, noticeRows } from './recovery/rows';
 import { inReplay } from './replay/playback';
 import { restoreKeys } from './restore/keys';
 import { chosenRows } from './restore/rows';
@@ -161,7 +161,7 @@ function fixedOf(state: ScreensState, kind: Scrolled) {
         left: `${product}   recovery`,
         right: ageText(now, examination),
         keys: recoveryKeys(state),
-        below: saidRows(state, size.columns),
+        below: noticeRows(state, size.columns),
       };
   }
 }

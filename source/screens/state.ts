@@ -48,7 +48,7 @@ export interface Examination {
   readonly none?: true;
   readonly failed?: string;
   /** The result of the last key. */
-  readonly said?: string;
+  readonly notice?: string;
 }
 
 /** The selection and the input on the screen of a lost quorum. */
@@ -59,7 +59,7 @@ export interface RestoreChoice {
   readonly typing: boolean;
   readonly name: TextField;
   /** The result of the last key. */
-  readonly said?: string;
+  readonly notice?: string;
 }
 
 /** The operands that are typed in the menu, with the problems of the last attempt. */
@@ -83,7 +83,7 @@ export type Screen =
       readonly more?: boolean;
       readonly prompt?: Prompt;
       /** The result of the last key. */
-      readonly said?: string;
+      readonly notice?: string;
     }
   /** Without lines while the command runs. */
   | {

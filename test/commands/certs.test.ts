@@ -115,7 +115,7 @@ describe('the certificates of all masters', () => {
     const lines = certificateLines(await allCertificates(master, later(300)), later(300));
     expect(lines.at(-1)).toBe('They are not renewed automatically (CERTIFICATE_RENEWAL).');
     const renewals = [
-      { hostname: 'master2', checked: 'T', succeeded: true, renewed: '2026-12-19T01:40:00Z', said: [] },
+      { hostname: 'master2', checked: 'T', succeeded: true, renewed: '2026-12-19T01:40:00Z', output: [] },
     ];
     expect(
       certificateLines({ certificates: [], unknown: [], automatic: true, renewals }, later(0)).slice(-2),

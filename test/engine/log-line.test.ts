@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { saidIn } from '../../source/engine/log-line';
+import { logMessage } from '../../source/engine/log-line';
 
 it.each([
   ['E1123 06:41:51.937984    1031 pod_workers.go:191] Error syncing pod 1: x', 'Error syncing pod 1: x'],
@@ -26,5 +26,5 @@ it.each([
     'Failed to run kubelet: no "x"',
   ],
 ])('a log line without when and where: %s', (line, said) => {
-  expect(saidIn(line)).toBe(said);
+  expect(logMessage(line)).toBe(said);
 });

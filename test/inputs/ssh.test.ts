@@ -5,7 +5,7 @@ describe('ssh', () => {
   const key = '-----BEGIN OPENSSH PRIVATE KEY-----\nx\n-----END OPENSSH PRIVATE KEY-----\n';
   const withKey = (content: string, mode: number) =>
     lookedUpHost({ '/root/key': { content, mode }, '/root/key.pub': 'ssh-ed25519 AAAA root\n' });
-  const keyFile = { given: 'key', path: '/root/key' };
+  const keyFile = { argument: 'key', path: '/root/key' };
 
   it('goes as root with a key of its own choice, unless told otherwise', async () => {
     expect((await settings({ ssh: {} })).ssh).toEqual({ user: 'root' });
@@ -21,8 +21,8 @@ describe('ssh', () => {
   it.each([
     [{ user: '-oProxyCommand=x' }, '--ssh-user', /not a user name/],
     [{ user: 'a b' }, '--ssh-user', /not a user name/],
-    [{ keyFile: { given: 'none', path: '/root/none' } }, '--ssh-key', /does not exist on master1/],
-    [{ keyFile: { given: 'key.pub', path: '/root/key.pub' } }, '--ssh-key', /not a private key/],
+    [{ keyFile: { argument: 'none', path: '/root/none' } }, '--ssh-key', /does not exist on master1/],
+    [{ keyFile: { argument: 'key.pub', path: '/root/key.pub' } }, '--ssh-key', /not a private key/],
   ])('refuses %j', async (ssh, field, wrong) => {
     const found = await problems({ ssh, host: withKey(key, 0o600) });
     expect(found.map(problem => problem.field)).toEqual([field]);

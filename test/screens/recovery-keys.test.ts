@@ -91,8 +91,8 @@ describe('a key of the recovery screen', () => {
 
   it('says why it does nothing, until the next one', () => {
     const [said] = after(recovery(refused), key('y'));
-    expect(said.examination?.said).toContain('too few members would be left');
-    expect(after(said, key('r'))[0].examination?.said).toBeUndefined();
+    expect(said.examination?.notice).toContain('too few members would be left');
+    expect(after(said, key('r'))[0].examination?.notice).toBeUndefined();
   });
 
   it('asks once, however often it is pressed', () => {
@@ -204,7 +204,7 @@ describe('a key of the screen of a lost quorum', () => {
     for (const wrong of ['', lost.cluster.slice(1), `${lost.cluster}0`, 'yes']) {
       const [next, effects] = after(typing, ...keys(...Array.from(wrong), 'enter'));
       expect(effects).toEqual([]);
-      expect(choiceOf(next)?.said).toContain(lost.cluster);
+      expect(choiceOf(next)?.notice).toContain(lost.cluster);
     }
     const [next, effects] = after(named, key('enter'));
     expect([next.screen, next.aim, effects]).toEqual([

@@ -81,8 +81,8 @@ export async function inversesOf(host: HostReader, change: PerformableChange): P
     case 'run': {
       const { undo, keepOutput } = change;
       const found = await Promise.all((undo ?? []).map(one => ofCommand(host, change, one)));
-      const said = undo === undefined ? [impliedBy(change)] : found.flat();
-      return [...said, ...(keepOutput === undefined ? [] : await path(host, keepOutput.path))];
+      const effects = undo === undefined ? [impliedBy(change)] : found.flat();
+      return [...effects, ...(keepOutput === undefined ? [] : await path(host, keepOutput.path))];
     }
   }
 }

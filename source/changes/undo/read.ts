@@ -97,9 +97,9 @@ function targetsOf(oldestFirst: readonly UndoRun[]): readonly Target[] {
   const ended = new Map<string, number>();
   let at = 0;
   for (const [go, { run, entries }] of oldestFirst.entries()) {
-    const begun = oldestFirst.slice(0, go).some(beginsCluster);
+    const started = oldestFirst.slice(0, go).some(beginsCluster);
     for (const { host, step, title, inverse, beforeCluster } of entries) {
-      if (beforeCluster === true && begun) continue;
+      if (beforeCluster === true && started) continue;
       at += 1;
       ended.set(stepKey({ host, step }), at);
       const key = `${host ?? ''} ${subjectOf(inverse)}`;

@@ -63,10 +63,10 @@ export class UndoRecord {
     const lines: string[] = [];
     const subjects: string[] = [];
     if (!this.#begun) lines.push(JSON.stringify(this.header));
-    const begun = this.#known.has(`${place ?? ''} cluster`);
+    const started = this.#known.has(`${place ?? ''} cluster`);
     for (const one of found) {
       const { inverse, bytes, beforeCluster } = one;
-      if (beforeCluster === true && begun) continue;
+      if (beforeCluster === true && started) continue;
       const subject = `${place ?? ''} ${subjectOf(inverse)}`;
       const known = this.#known.has(subject) || subjects.includes(subject);
       // Later writes are recorded too, to recognize changes by others.

@@ -49,7 +49,7 @@ function alarmsOf({ alarms, members = [] }: EtcdView, master: Master): readonly 
 }
 
 function roleOf(
-  { begun, members }: EtcdView,
+  { started, members }: EtcdView,
   masters: readonly Master[],
   master: Master,
   answer: Partial<MemberAnswer>,
@@ -61,7 +61,7 @@ function roleOf(
     if (listed.name === '') return 'starting';
     return listed.learner ? 'learner' : 'voter';
   }
-  return begun && master === masters[0] ? 'starting' : 'absent';
+  return started && master === masters[0] ? 'starting' : 'absent';
 }
 
 /** How far a learner is behind the leader. */

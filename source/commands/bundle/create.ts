@@ -31,13 +31,13 @@ const EXECUTABLE = ['kube-el7-install', 'runtime/bin/node'];
 
 /** Writes one file with all that an installation needs: an archive of images, and beside them packages and this program. */
 export function create(
-  given: Arguments,
+  args: Arguments,
   context: ProcessContext,
   yumHost: HostReader = new LocalHost({ signal: either(context.signal, context.hangUp) }),
 ): Promise<number> {
-  const answers = { ...given.answers, DOCKER_REGISTRY: BUNDLE_REGISTRY };
-  return withSettings({ ...given, answers }, context, async (settings, host, inputs) => {
-    const path = fileIn(given, context);
+  const answers = { ...args.answers, DOCKER_REGISTRY: BUNDLE_REGISTRY };
+  return withSettings({ ...args, answers }, context, async (settings, host, inputs) => {
+    const path = fileIn(args, context);
     const parts = `${path}.parts`;
     const at = (name: string): string => resolve(context.workingDirectory, name);
     const [work, made] = [`${parts}/unpacked`, `${parts}/made`];
@@ -46,13 +46,13 @@ export function create(
     const besides: Besides = {
       lacks: async report => {
         const problems = [...outside(settings), ...(await lacking(yumHost, context))];
-        if (given.binaries !== undefined) {
-          const programs = await findPrograms(yumHost, at(given.binaries), work, settings.kubeVersion);
+        if (args.binaries !== undefined) {
+          const programs = await findPrograms(yumHost, at(args.binaries), work, settings.kubeVersion);
           if ('programs' in programs) found = programs;
           else problems.push(...programs);
         }
-        if (given.sign !== undefined) {
-          const key = await signerWith(host, at(given.sign));
+        if (args.sign !== undefined) {
+          const key = await signerWith(host, at(args.sign));
           if (typeof key === 'function') signer = key;
           else problems.push(key);
         }
@@ -89,7 +89,7 @@ export function create(
         };
       },
     };
-    return saveImages({ given, context, settings, host }, path, besides).finally(async () => {
+    return saveImages({ args, context, settings, host }, path, besides).finally(async () => {
       await rm(work, { recursive: true, force: true });
       // What yum has downloaded stays for the next run.
       await rmdir(parts).catch(() => undefined);

@@ -12,8 +12,8 @@ import { printResult, type ProcessContext } from '../run/process-context';
 import { BILL, kubernetesIn, SUMS, sumsOf, unlisted, signatureFault } from './contents';
 
 /** Shows what a bundle has. */
-export async function inspect(given: Arguments, context: ProcessContext): Promise<number> {
-  const { images, bill } = await inArchive(given, context, async archive => ({
+export async function inspect(args: Arguments, context: ProcessContext): Promise<number> {
+  const { images, bill } = await inArchive(args, context, async archive => ({
     images: archive.images.map(({ role, name }) => ({ role, image: name })),
     bill: parseObject(await archive.read(BILL)) ?? {},
   }));
@@ -23,7 +23,7 @@ export async function inspect(given: Arguments, context: ProcessContext): Promis
   const packages = list(bill['components'])
     .map(object)
     .flatMap(one => (one['type'] === 'library' ? [[text(one['name']), text(one['version'])] as const] : []));
-  printResult(given, context, { program, kubernetes, images, packages: Object.fromEntries(packages) }, [
+  printResult(args, context, { program, kubernetes, images, packages: Object.fromEntries(packages) }, [
     `${program}, with Kubernetes ${kubernetes}`,
     '',
     ...table([['RUNS', 'IMAGE'], ...images.map(({ role, image }) => [role, image])]),
@@ -34,11 +34,11 @@ export async function inspect(given: Arguments, context: ProcessContext): Promis
 }
 
 /** Compares every file of a bundle with its digest, and its signature with the given key, or that of this host. */
-export async function verify(given: Arguments, context: ProcessContext): Promise<number> {
+export async function verify(args: Arguments, context: ProcessContext): Promise<number> {
   const host = new LocalHost();
   const own = (await host.stat(BUNDLE_KEY)) && BUNDLE_KEY;
-  const key = given.key === undefined ? own : resolve(context.workingDirectory, given.key);
-  const { files, damaged, fault } = await inArchive(given, context, async archive => {
+  const key = args.key === undefined ? own : resolve(context.workingDirectory, args.key);
+  const { files, damaged, fault } = await inArchive(args, context, async archive => {
     const fault = key === undefined ? undefined : await signatureFault(archive, host, key);
     const sums = sumsOf(await archive.read(SUMS));
     const damaged = [...unlisted(archive, sums)];
@@ -49,7 +49,7 @@ export async function verify(given: Arguments, context: ProcessContext): Promise
   });
   const isWhole = damaged.length === 0;
   const signature = key === undefined ? {} : { key, signature: fault?.message ?? 'valid' };
-  printResult(given, context, { files, damaged, ...signature }, [
+  printResult(args, context, { files, damaged, ...signature }, [
     ...damaged.map(name => `DAMAGED  ${name}`),
     isWhole ? `ok       ${files} files` : '         Copy the bundle here again, or create it again.',
     ...(fault === undefined ? [] : [`FAILED   ${fault.message}`, `         ${fault.fix}`]),
@@ -61,10 +61,10 @@ export async function verify(given: Arguments, context: ProcessContext): Promise
 }
 
 async function inArchive<Found>(
-  given: Arguments,
+  args: Arguments,
   context: ProcessContext,
   read: (archive: Archive) => Promise<Found>,
 ): Promise<Found> {
-  const archive = await openArchive(fileIn(given, context)).catch(fromSystem);
+  const archive = await openArchive(fileIn(args, context)).catch(fromSystem);
   return read(archive).finally(() => archive.close());
 }

@@ -57,10 +57,10 @@ export async function downloadPackages(
     ...wanted.filter(name => !there.some(file => nameOf(file) === name)),
   ];
   if (wanted.length === 0 || missing.length > 0) {
-    const said = lines(`${stdout}\n${stderr}`).slice(-8);
+    const output = lines(`${stdout}\n${stderr}`).slice(-8);
     throw new Failure({
       code: 'packages-not-bundled',
-      message: `yum did not download ${missing.length > 0 && isDone ? missing.join(', ') : 'the packages'}: ${said.join('\n')}`,
+      message: `yum did not download ${missing.length > 0 && isDone ? missing.join(', ') : 'the packages'}: ${output.join('\n')}`,
       hint: 'Fix what yum reports, or name a repository that has the packages in YUM_REPOSITORY. Then run the same command again: it continues.',
     });
   }

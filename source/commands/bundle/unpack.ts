@@ -20,19 +20,19 @@ import { BILL, kubernetesIn, PROGRAM, readIn, SUMS, sumsOf, unlisted, signatureF
 export const unpackRecipe: Recipe = {
   command: 'bundle unpack',
   settings,
-  checks: (_, __, given) => [root, isBundle(fileOf(given))],
-  work: (_, __, given) =>
+  checks: (_, __, args) => [root, isBundle(fileOf(args))],
+  work: (_, __, args) =>
     Promise.resolve({
       stages: [
-        { id: 'bundle', title: 'Unpack the bundle', steps: sequence(unpack(fileOf(given)), serveImages()) },
+        { id: 'bundle', title: 'Unpack the bundle', steps: sequence(unpack(fileOf(args)), serveImages()) },
       ],
     }),
 };
 
 /** No settings of a cluster are needed. */
-async function settings(host: HostReader, given: Arguments): Promise<Loaded> {
+async function settings(host: HostReader, args: Arguments): Promise<Loaded> {
   const loaded = await loadSettings({ ...NO_INPUTS, registry: 'optional' }, host);
-  const values = [{ name: 'bundle', value: fileOf(given), source: 'command line' }];
+  const values = [{ name: 'bundle', value: fileOf(args), source: 'command line' }];
   return 'problems' in loaded ? loaded : { settings: { ...loaded.settings, values } };
 }
 

@@ -45,13 +45,13 @@ interface Readings {
 }
 
 /** Prints how this node compares with the benchmark. Returns 1 if an item does not hold. */
-export async function cis(given: Arguments, context: ProcessContext): Promise<number> {
+export async function cis(args: Arguments, context: ProcessContext): Promise<number> {
   requireRoot(
     context,
     "Only root can compare a node with the benchmark: it takes the cluster's certificates and keys.",
   );
   const report = await examineCis(new LocalHost());
-  printResult(given, context, report, cisLines(report));
+  printResult(args, context, report, cisLines(report));
   return report.items.some(({ status }) => status === 'fails') ? EXIT.failed : EXIT.done;
 }
 
@@ -129,11 +129,12 @@ function ofFiles({ path, mode }: FileRule, { files, minor }: Readings): Pick<Jud
 /** Undefined if the flags are as they should be. */
 function flagFix(rule: FlagRule, { flags, kubelet }: Readings): string | undefined {
   const { program, wanted, field, unset = '', left } = rule;
-  const given = flags.get(program);
-  if (given === undefined) return `${program} does not run here: \`kube-el7-install doctor\` may say why.`;
+  const programFlags = flags.get(program);
+  if (programFlags === undefined)
+    return `${program} does not run here: \`kube-el7-install doctor\` may say why.`;
   const configured = field === undefined ? undefined : fieldOf(kubelet, field);
-  const names = rule.flags in given ? [rule.flags] : rule.flags.split(' ');
-  const wrong = names.filter(name => !wanted.holds(given[name] ?? configured ?? unset));
+  const names = rule.flags in programFlags ? [rule.flags] : rule.flags.split(' ');
+  const wrong = names.filter(name => !wanted.holds(programFlags[name] ?? configured ?? unset));
   if (wrong.length === 0) return undefined;
   const [where, shown] =
     program === 'kubelet'

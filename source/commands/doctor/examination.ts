@@ -79,6 +79,6 @@ export function orWell(found: Nested<Found>, message: string): readonly Found[] 
 }
 
 function sentence(text: string): string {
-  const begun = text.startsWith('/') ? text : text.slice(0, 1).toUpperCase() + text.slice(1);
-  return /[.!?]$/.test(begun) ? begun : `${begun}.`;
+  const capitalized = text.startsWith('/') ? text : text.slice(0, 1).toUpperCase() + text.slice(1);
+  return /[.!?]$/.test(capitalized) ? capitalized : `${capitalized}.`;
 }

@@ -62,13 +62,13 @@ const GRACE_MS = 1000;
 const SECOND_LOOK_MS = 20_000;
 
 /** Checks the cluster from this master and prints a report. Returns 1 if something needs attention. */
-export async function doctor(given: Arguments, context: ProcessContext): Promise<number> {
+export async function doctor(args: Arguments, context: ProcessContext): Promise<number> {
   requireRoot(context, "Only root can check the cluster: it takes the cluster's certificates and keys.");
   const host = new LocalHost();
   const report = await examineCluster(host);
   // node_exporter is another user.
-  if (given.metrics !== undefined) await host.write(given.metrics, Buffer.from(metricsOf(report)), 0o644);
-  printResult(given, context, report, reportLines(report));
+  if (args.metrics !== undefined) await host.write(args.metrics, Buffer.from(metricsOf(report)), 0o644);
+  printResult(args, context, report, reportLines(report));
   return report.verdict === 'ok' ? EXIT.done : EXIT.failed;
 }
 
@@ -146,12 +146,12 @@ export const timerRecipe: Recipe = {
   command: 'doctor',
   settings: recordedSettings,
   checks: () => Promise.resolve([root]),
-  work: (_, __, given) => {
+  work: (_, __, args) => {
     const what = 'Check the cluster: kube-el7-install doctor shows the findings';
     const steps =
-      given.off === true
+      args.off === true
         ? [endChecks()]
-        : sequence(keepProgram(), startTimer(TIMER, timerUnits(TIMER, what, 'hourly', [started(given)])));
+        : sequence(keepProgram(), startTimer(TIMER, timerUnits(TIMER, what, 'hourly', [started(args)])));
     return Promise.resolve({ stages: [{ id: 'checks', title: 'Check the cluster regularly', steps }] });
   },
 };

@@ -18,7 +18,7 @@ import { originOf, referenceOf, Registries, sourceOf } from './registries';
 import { Report } from './report';
 
 interface Copying {
-  readonly given: Arguments;
+  readonly args: Arguments;
   readonly context: ProcessContext;
   readonly settings: Settings;
   readonly host: HostReader;
@@ -104,10 +104,10 @@ export function loadImages(copying: Copying, path: string): Promise<number> {
 
 /** Runs a copy until its end, or until it is interrupted: the process then exits, and another one continues. */
 export async function reported(
-  { given, context }: Pick<Copying, 'given' | 'context'>,
+  { args, context }: Pick<Copying, 'args' | 'context'>,
   copy: (report: Report) => Promise<void>,
 ): Promise<number> {
-  const report = new Report(given.output, context.print);
+  const report = new Report(args.output, context.print);
   const stopped = interrupted(context.signal, context.hangUp);
   const outcome = await Promise.race([copy(report).catch(fromSystem), stopped]);
   if (outcome === 'interrupted') {
@@ -132,16 +132,16 @@ export function fromSystem(error: unknown): never {
   });
 }
 
-function registriesOf({ given, context, settings, host }: Copying): Registries {
-  return new Registries(host, settings, originOf(given.from), context.environment);
+function registriesOf({ args, context, settings, host }: Copying): Registries {
+  return new Registries(host, settings, originOf(args.from), context.environment);
 }
 
 /** All images where they come from. None if one is missing there: then all problems are reported. */
-async function sourcesOf({ given, settings }: Copying, registries: Registries, report: Report) {
+async function sourcesOf({ args, settings }: Copying, registries: Registries, report: Report) {
   const missing: MissingImage[] = [];
   const found = await Promise.all(
     usedImages(settings).map(async (used): Promise<readonly Source[]> => {
-      const reference = sourceOf(used, settings, originOf(given.from));
+      const reference = sourceOf(used, settings, originOf(args.from));
       const { registry, path, tag } = reference;
       const content = await readable(reference, registries);
       if (!('whole' in content)) return [{ role: used.role, image: used.image, content }];

@@ -16,25 +16,25 @@ const OUTSIDE = ['images list', 'images save', 'bundle create'];
 
 /** Runs something with the settings, or reports what is wrong with them. Returns the exit code. */
 export async function withSettings(
-  given: Arguments,
+  args: Arguments,
   context: ProcessContext,
   run: (settings: Settings, host: LocalHost, inputs: RawInputs) => Promise<number>,
 ): Promise<number> {
   const host = new LocalHost();
-  const { address } = originOf(given.from);
+  const { address } = originOf(args.from);
   const fault = address === undefined ? undefined : registryAddress(address);
-  const wrong = fault && { field: '--from', value: given.from ?? '', where: 'flag', ...fault };
-  const needs = OUTSIDE.includes(given.command) ? ({ registry: 'name' } as const) : {};
-  const site = await siteSettings(given, context, host, wrong && [wrong], needs);
+  const wrong = fault && { field: '--from', value: args.from ?? '', where: 'flag', ...fault };
+  const needs = OUTSIDE.includes(args.command) ? ({ registry: 'name' } as const) : {};
+  const site = await siteSettings(args, context, host, wrong && [wrong], needs);
   return site === undefined ? EXIT.invalid : run(site.settings, host, site.inputs);
 }
 
-export function list(given: Arguments, context: ProcessContext): Promise<number> {
-  return withSettings(given, context, async (settings, host) => {
+export function list(args: Arguments, context: ProcessContext): Promise<number> {
+  return withSettings(args, context, async (settings, host) => {
     const images = usedImages(settings).map(({ role, image }) => ({ role, image }));
     const rows = table([['RUNS', 'IMAGE'], ...images.map(({ role, image }) => [role, image])]);
     const more = await onlyOfKubeadm(host, settings);
-    printResult(given, context, { kubernetes: settings.kubeVersion, images, onlyOfKubeadm: more }, [
+    printResult(args, context, { kubernetes: settings.kubeVersion, images, onlyOfKubeadm: more }, [
       ...rows,
       ...kubeadmLines(more),
       ...withoutVip(settings),
@@ -48,21 +48,21 @@ export function withoutVip({ vip }: Settings): readonly string[] {
   return vip === undefined ? ['', 'With --vip, keepalived is needed too: give the same flags here.'] : [];
 }
 
-export function copy(given: Arguments, context: ProcessContext): Promise<number> {
-  return withSettings(given, context, async (settings, host) =>
-    (await import('./copies')).copyImages({ given, context, settings, host }),
+export function copy(args: Arguments, context: ProcessContext): Promise<number> {
+  return withSettings(args, context, async (settings, host) =>
+    (await import('./copies')).copyImages({ args, context, settings, host }),
   );
 }
 
-export function save(given: Arguments, context: ProcessContext): Promise<number> {
-  return withSettings(given, context, async (settings, host) =>
-    (await import('./copies')).saveImages({ given, context, settings, host }, fileIn(given, context)),
+export function save(args: Arguments, context: ProcessContext): Promise<number> {
+  return withSettings(args, context, async (settings, host) =>
+    (await import('./copies')).saveImages({ args, context, settings, host }, fileIn(args, context)),
   );
 }
 
-export function load(given: Arguments, context: ProcessContext): Promise<number> {
-  return withSettings(given, context, async (settings, host) =>
-    (await import('./copies')).loadImages({ given, context, settings, host }, fileIn(given, context)),
+export function load(args: Arguments, context: ProcessContext): Promise<number> {
+  return withSettings(args, context, async (settings, host) =>
+    (await import('./copies')).loadImages({ args, context, settings, host }, fileIn(args, context)),
   );
 }
 

@@ -73,9 +73,9 @@ export class Registries {
 
   async #open(name: string, pushes: boolean): Promise<RegistryClient> {
     const { environment, host, settings, origin } = this;
-    const given = Object.entries(environment).flatMap(([key, value = '']) => [[key, value] as const]);
+    const variables = Object.entries(environment).flatMap(([key, value = '']) => [[key, value] as const]);
     // It pulls every format that a runtime of today does.
-    const puller: Puller = { mirrors: [], insecure: [], proxies: proxiesIn(new Map(given)) };
+    const puller: Puller = { mirrors: [], insecure: [], proxies: proxiesIn(new Map(variables)) };
     const own = registryName(settings.registry) === name ? settings.registry : undefined;
     const file = runtime.loginFile.replace('/root', homeOf(environment));
     const login =

@@ -19,8 +19,8 @@ interface Verified {
 }
 
 /** The preflight's check of images, by itself; with --ssh also from the other masters. */
-export function verify(given: Arguments, context: ProcessContext): Promise<number> {
-  return withSettings(given, context, async (settings, host) => {
+export function verify(args: Arguments, context: ProcessContext): Promise<number> {
+  return withSettings(args, context, async (settings, host) => {
     const here = await verifiedOn(host, settings);
     const others = await otherHosts(settings, host, undefined);
     const masters = await Promise.all(
@@ -29,7 +29,7 @@ export function verify(given: Arguments, context: ProcessContext): Promise<numbe
         return reached === undefined ? [] : verifiedThere(reached, master, settings, here);
       }),
     ).finally(() => others.close());
-    printResult(given, context, { ...here, ...(settings.ssh && { masters }) }, [
+    printResult(args, context, { ...here, ...(settings.ssh && { masters }) }, [
       ...here.images.flatMap(({ image, digest }) =>
         digest === undefined ? [] : [`ok       ${image}`, `         ${digest}`],
       ),

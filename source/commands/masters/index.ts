@@ -105,10 +105,10 @@ export function additionStages(readd: Readd, alone: boolean): readonly Stage[] {
  */
 function meetSteps(readd: Readd): readonly Step[] {
   const { settings, here } = readd;
-  const told = inTurn(readd).map(one => readdUpdate(readd, one, 'addresses'));
+  const updates = inTurn(readd).map(one => readdUpdate(readd, one, 'addresses'));
   const started =
     settings.vip?.carrier === 'keepalived' ? settings.others.map(one => readdKeepalived(readd, one)) : [];
-  return sequence(ownEtcd(settings, here), ...told, ...started, readdConfiguration(readd));
+  return sequence(ownEtcd(settings, here), ...updates, ...started, readdConfiguration(readd));
 }
 
 /** Gives a single master the VIP in the settings. Afterwards the host and the cluster are as after an installation with it. */

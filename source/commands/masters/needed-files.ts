@@ -12,10 +12,10 @@ const READ = /^ +- ["']?--(?:[\w-]+-)?(?:file|config|kubeconfig)=(\/[^\s"']+)/gm
 export function neededFiles(settings: Settings): Check {
   return check('needed-files', 'Control plane files', async host => {
     const here = { hostname: await hostnameOf(host), address: '' };
-    const given = masterFilesOf(settings, [here], 0, 'end').map(({ path }) => path);
+    const written = masterFilesOf(settings, [here], 0, 'end').map(({ path }) => path);
     const texts = await Promise.all(CONTROL_PLANE_MANIFESTS.map(path => readText(host, path)));
     const needed = texts.flatMap(text => [...text.matchAll(READ)].map(([, path = '']) => path));
-    const missing = [...new Set(needed)].filter(path => !given.includes(path));
+    const missing = [...new Set(needed)].filter(path => !written.includes(path));
     if (missing.length === 0) return ok('new masters get all of them');
     return warning(
       `the control plane here reads ${listed(missing)}, which new masters do not get`,

@@ -173,13 +173,13 @@ function tooFew(
 
 /** The same for the current state of etcd. */
 export function tooFewWithout(
-  { begun, members = [], answers }: EtcdView,
+  { started, members = [], answers }: EtcdView,
   all: readonly Master[],
   master: Master,
 ): FailureReport | undefined {
   const voters = members.filter(({ learner }) => !learner);
   const isHealthy = (one: Master): boolean => answers.get(one.hostname)?.healthy === true;
-  if (!begun || memberOf(voters, master) === undefined) return undefined;
+  if (!started || memberOf(voters, master) === undefined) return undefined;
   const healthy = all.filter(one => memberOf(voters, one) !== undefined && isHealthy(one)).length;
   return tooFew(master, { voters: voters.length, healthy, alive: isHealthy(master) });
 }

@@ -39,45 +39,45 @@ import { enrolledOnly } from './steps/enroll';
 export const addRecipe: Recipe = {
   command: 'masters add',
   settings: withNewMasters,
-  checks(settings, _, given) {
-    const isGiven = given.answers.vip !== undefined && settings.vip !== undefined;
+  checks(settings, _, args) {
+    const isGiven = args.answers.vip !== undefined && settings.vip !== undefined;
     return [
       root,
       otherRun,
       noRotation,
       ...(isGiven ? [vip(settings.vip)] : []),
-      ...(given.words === undefined ? [] : [neededFiles(settings)]),
+      ...(args.words === undefined ? [] : [neededFiles(settings)]),
       keepalivedRestarts(fatal),
-      quorumCheck(host => planAddition(host, settings, given)),
+      quorumCheck(host => planAddition(host, settings, args)),
     ];
   },
-  work: (settings, host, given) => additionWork(host, settings, given),
+  work: (settings, host, args) => additionWork(host, settings, args),
 };
 
 /** Removes masters from a running cluster, dead or alive. */
 export const removeRecipe: Recipe = {
   command: 'masters remove',
   settings: withoutThisHost,
-  checks: (_, __, given) => [
+  checks: (_, __, args) => [
     root,
     otherRun,
-    keepalivedRestarts(fatal, given.words),
-    quorumCheck(host => planRemoval(host, given)),
+    keepalivedRestarts(fatal, args.words),
+    quorumCheck(host => planRemoval(host, args)),
   ],
-  work: (_, host, given) => removalWork(host, given),
+  work: (_, host, args) => removalWork(host, args),
 };
 
 /** The cluster's recorded settings, with the named hosts among its masters, and with a VIP if it gets one. */
-async function withNewMasters(host: HostReader, given: Arguments, told: RawVariables): Promise<Loaded> {
-  const { words = [], ...rest } = given;
+async function withNewMasters(host: HostReader, args: Arguments, raw: RawVariables): Promise<Loaded> {
+  const { words = [], ...rest } = args;
   const [loaded, record] = await Promise.all([recordedSettings(host, rest), readRecord(host)]);
   if ('problems' in loaded || record === undefined) return loaded;
   const { settings } = loaded;
   const { here, masters } = record;
-  const wanted = given.answers.vip;
+  const wanted = args.answers.vip;
   const gets = wanted !== undefined && settings.vip === undefined;
   // Only a new VIP needs the site's variables.
-  const collector = new Collector(gets ? resolve(told) : { values: new Map(), ignored: [], problems: [] });
+  const collector = new Collector(gets ? resolve(raw) : { values: new Map(), ignored: [], problems: [] });
   const own = (await assignedTo(host, [])).map(({ address }) => address);
   const known = masters.map(({ hostname }) => hostname);
   const fresh = words.filter(word => !known.includes(word.toLowerCase()));
@@ -92,7 +92,7 @@ async function withNewMasters(host: HostReader, given: Arguments, told: RawVaria
   const added = found.slice(1);
   if (added.length > 0) severalPossible(collector, { text, where: 'command line' }, settings.facts);
   const taken = added.filter(({ address }) => masters.some(one => one.address === address));
-  const endpoint = gets ? await newVip(collector, host, { given, settings, masters: found }) : {};
+  const endpoint = gets ? await newVip(collector, host, { args, settings, masters: found }) : {};
   const problems: readonly Problem[] = [
     ...collector.problems.map(one => (one.field === '--masters' ? { ...one, field: 'master' } : one)),
     ...taken.map(({ hostname, address }) => ({
@@ -116,10 +116,10 @@ async function withNewMasters(host: HostReader, given: Arguments, told: RawVaria
 async function newVip(
   collector: Collector,
   host: HostReader,
-  { given, settings, masters }: { given: Arguments; settings: Settings; masters: readonly Master[] },
+  { args, settings, masters }: { args: Arguments; settings: Settings; masters: readonly Master[] },
 ): Promise<Partial<Settings>> {
-  const platform = await platformOf(collector, host, given.platform);
-  const { vip: text = '' } = given.answers;
+  const platform = await platformOf(collector, host, args.platform);
+  const { vip: text = '' } = args.answers;
   const vip = await vipOf(collector, host, { text, where: 'flag', platform, masters, network: settings });
   const keepalived = collector.take('KEEPALIVED_IMAGE', settings.images.keepalived, imageFault);
   return { platform, images: { ...settings.images, keepalived }, ...(vip === undefined ? {} : { vip }) };
@@ -155,11 +155,11 @@ const NO_NAME: Problem = {
   right: 'the names of the new masters; or --vip alone, for a single master that has none',
 };
 
-async function withoutThisHost(host: HostReader, given: Arguments): Promise<Loaded> {
-  const enrolled = (await enrolledOnly(host, await recordOf(host), given.words)).map(one => one.hostname);
-  const words = (await notYetRemoved(host, given)).filter(word => !enrolled.includes(word.toLowerCase()));
-  const [loaded, own] = await Promise.all([recordedSettings(host, { ...given, words }), hostnameOf(host)]);
-  const named = given.words?.some(word => word.toLowerCase() === own) === true;
+async function withoutThisHost(host: HostReader, args: Arguments): Promise<Loaded> {
+  const enrolled = (await enrolledOnly(host, await recordOf(host), args.words)).map(one => one.hostname);
+  const words = (await notYetRemoved(host, args)).filter(word => !enrolled.includes(word.toLowerCase()));
+  const [loaded, own] = await Promise.all([recordedSettings(host, { ...args, words }), hostnameOf(host)]);
+  const named = args.words?.some(word => word.toLowerCase() === own) === true;
   if (!named || 'problems' in loaded) return loaded;
   return {
     problems: [
@@ -221,8 +221,8 @@ async function planRemoval(host: HostReader, { words = [] }: Arguments): Promise
   );
 }
 
-async function additionWork(host: HostReader, settings: Settings, given: Arguments): Promise<Work> {
-  const planned = await planAddition(host, settings, given);
+async function additionWork(host: HostReader, settings: Settings, args: Arguments): Promise<Work> {
+  const planned = await planAddition(host, settings, args);
   if ('refusal' in planned) return { stages: [], refused: planned.refusal };
   const { notes } = planned;
   const readd = await withHolder(host, planned.readd);
@@ -231,8 +231,8 @@ async function additionWork(host: HostReader, settings: Settings, given: Argumen
     recordOf(host),
   ]);
   const alone = stored?.files.some(({ path }) => path === KEPT_KUBEADM_CONFIG) !== true;
-  const stages = given.words === undefined ? [verifyStage(readd)] : additionStages(readd, alone);
-  const left = given.answers.vip === undefined ? [] : await nodesLeft(host, readd);
+  const stages = args.words === undefined ? [verifyStage(readd)] : additionStages(readd, alone);
+  const left = args.answers.vip === undefined ? [] : await nodesLeft(host, readd);
   if (before.vip !== undefined) return workOf(host, readd, { stages, notes }, left);
   const pause = `The API does not answer for about a minute, because the apiserver on ${readd.here.hostname} restarts with the VIP in its certificate. Pods keep running.`;
   const all = stageSequence(vipStage(readd), ...stages);
@@ -250,13 +250,13 @@ async function nodesLeft(host: HostReader, { settings, here }: Readd): Promise<r
   ];
 }
 
-async function removalWork(host: HostReader, given: Arguments): Promise<Work> {
-  const planned = await planRemoval(host, given);
+async function removalWork(host: HostReader, args: Arguments): Promise<Work> {
+  const planned = await planRemoval(host, args);
   if ('refusal' in planned) return { stages: [], refused: planned.refusal };
   const { notes, alive, order } = planned;
   const readd = await withHolder(host, planned.readd);
   if (order.masters.length === 0) {
-    const done = [`${listed(given.words ?? [])}: already removed.`];
+    const done = [`${listed(args.words ?? [])}: already removed.`];
     return workOf(host, readd, { stages: removalEnd(planned), notes: done }, done);
   }
   const names = listed(order.masters.map(({ hostname }) => hostname));

@@ -26,16 +26,16 @@ import { systemImages, copyProxies } from './steps/prepare';
  * drained, all its pods are stopped, and the kubelet starts them again. An interrupted run continues with what is left.
  */
 export async function migrationStages(host: HostReader, migration: Migration): Promise<readonly Stage[]> {
-  const { hostname, record, begun, moved } = migration;
+  const { hostname, record, started, moved } = migration;
   const ends = record === undefined ? [] : endLease(record);
   // The node uses that runtime; an interrupted run in the other direction may have drained it.
-  if (moved && !begun) return [{ id: 'end', title: 'End', steps: sequence(uncordon(migration), ends) }];
+  if (moved && !started) return [{ id: 'end', title: 'End', steps: sequence(uncordon(migration), ends) }];
   const before: readonly Stage[] = [
     { id: 'prepare', title: `Prepare ${runtime.name}`, steps: prepareSteps(migration) },
     {
       id: 'drain',
       title: `Drain ${hostname}`,
-      steps: begun
+      steps: started
         ? []
         : sequence(record === undefined ? [] : takeLease(record, 'runtime migrate'), drain(migration)),
     },
@@ -75,19 +75,19 @@ function prepareSteps(migration: Migration): readonly Step[] {
 const RECENT_MS = 60 * 60_000;
 
 /** Also for an interrupted run, if etcd has not been stopped yet. */
-async function saveSteps(host: HostReader, { settings, record, begun, moved }: Migration) {
+async function saveSteps(host: HostReader, { settings, record, started, moved }: Migration) {
   if (record === undefined || moved) return [];
   const { here } = record;
-  if (begun && !(await isMet(host, etcdHealthy('', here.address)))) return [];
+  if (started && !(await isMet(host, etcdHealthy('', here.address)))) return [];
   return sequence(
     { ...etcdctl(settings, formerRuntime()), id: 'migrate-etcdctl' },
     saveBefore(here, 'migrate-save', `before-${runtime.name}`, RECENT_MS),
   );
 }
 
-function stopSteps({ record, begun }: Migration): readonly Step[] {
+function stopSteps({ record, started }: Migration): readonly Step[] {
   return sequence(
-    record === undefined ? [] : awaitQuorum(record, begun),
+    record === undefined ? [] : awaitQuorum(record, started),
     begin,
     stopKubelet(),
     stopKeepalived(formerRuntime()),

@@ -33,7 +33,7 @@ export interface Migration {
   /** Only a master has one. */
   readonly record?: ClusterRecord;
   /** An interrupted run has stopped pods here. */
-  readonly begun: boolean;
+  readonly started: boolean;
   /** The kubelet has the flags for the selected runtime. */
   readonly moved: boolean;
 }
@@ -53,7 +53,7 @@ export async function readMigration(host: HostReader, settings: Settings): Promi
     hostname,
     access: { address, caFile: CLUSTER_CA.certPath, certFile, keyFile },
     ...(record === undefined ? {} : { record: { ...record, settings } }),
-    begun: mark !== undefined,
+    started: mark !== undefined,
     moved: uses === runtime.name,
   };
 }

@@ -40,8 +40,8 @@ export const migrateRecipe: Recipe = {
   },
 };
 
-async function notes(host: HostReader, { record, hostname, begun, moved }: Migration) {
-  if (moved && !begun) return [`${hostname} uses ${runtime.name} already.`];
+async function notes(host: HostReader, { record, hostname, started, moved }: Migration) {
+  if (moved && !started) return [`${hostname} uses ${runtime.name} already.`];
   const former = formerRuntime();
   const others = await former.containers.others(host);
   return [
@@ -59,9 +59,9 @@ async function notes(host: HostReader, { record, hostname, begun, moved }: Migra
 /** Whether the other nodes are well, and none of them is being moved: one at a time. */
 export function neighbours(settings: Settings): Check {
   return check('neighbours', 'Nodes', async host => {
-    const { access, hostname, record, begun } = await readMigration(host, settings);
+    const { access, hostname, record, started } = await readMigration(host, settings);
     const nodes = await askNodes(host, access);
-    if (nodes === undefined) return silent(access.address, begun);
+    if (nodes === undefined) return silent(access.address, started);
     const others = nodes.filter(({ metadata }) => metadata.name !== hostname);
     const names = (all: typeof nodes): string => listed(all.map(({ metadata }) => metadata.name));
     const moving = others.filter(({ metadata }) => metadata.annotations?.[MIGRATES] !== undefined);
@@ -80,7 +80,7 @@ export function neighbours(settings: Settings): Check {
         warning(`${names(unready)}: not Ready`, 'Repair it first, if pods from here should move there.'),
       );
     }
-    const masters = (record?.masters ?? []).filter(one => !begun || one.hostname !== hostname);
+    const masters = (record?.masters ?? []).filter(one => !started || one.hostname !== hostname);
     const illnesses = await Promise.all(masters.map(master => illnessOf(host, access, master)));
     for (const [at, master] of masters.entries()) {
       const why = illnesses[at];
@@ -92,8 +92,8 @@ export function neighbours(settings: Settings): Check {
   });
 }
 
-function silent(address: string, begun: boolean): Finding {
-  return begun
+function silent(address: string, started: boolean): Finding {
+  return started
     ? warning(
         'the cluster does not answer, since an interrupted run has stopped pods here',
         'Nothing: this run continues it.',

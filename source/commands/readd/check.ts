@@ -31,13 +31,13 @@ interface ReaddFlags {
  * The diagnosis as a preflight check. If no repair is possible, it is fatal and says what would help. It waits for a
  * host that has just joined.
  */
-export function verdictCheck(given: ReaddFlags, pauseMs = PAUSE_MS): Check {
+export function verdictCheck(flags: ReaddFlags, pauseMs = PAUSE_MS): Check {
   return check('recovery', 'etcd (waits up to 3 min)', async host => {
-    const diagnosis = await settled(host, given, pauseMs);
+    const diagnosis = await settled(host, flags, pauseMs);
     if (diagnosis === undefined) return [];
     return [
       diagnosis.members.map(memberFinding),
-      verdictFinding(diagnosis, given),
+      verdictFinding(diagnosis, flags),
       diagnosis.readd.length > 0 ? await storedVersions(host) : [],
     ];
   });
@@ -62,26 +62,26 @@ function memberFinding({ name, address, role, condition, detail }: ExaminedMembe
   return { level: 'warning', message, fix: 'The diagnosis below says what to do.' };
 }
 
-function verdictFinding(diagnosis: Diagnosis, given: ReaddFlags): Finding {
+function verdictFinding(diagnosis: Diagnosis, flags: ReaddFlags): Finding {
   const { verdict, summary, hint = '', quorum, cluster } = diagnosis;
   const message = [summary, ...(quorum.length === 0 ? [] : [`Quorum: ${quorum.join('; ')}.`])].join(' ');
-  if (given.giveUpRestore === true) return givingUp(diagnosis);
+  if (flags.giveUpRestore === true) return givingUp(diagnosis);
   switch (verdict) {
     case 'give-up':
-      return given.acceptDataLoss === true
+      return flags.acceptDataLoss === true
         ? { level: 'fatal', message, fix: OTHERS_THERE }
         : givingUp(diagnosis);
     case 'whole':
     case 'readd':
       return { level: 'ok', message };
     case 'quorum-lost':
-      return given.acceptDataLoss === true && sourceOf(diagnosis, given) !== undefined
+      return flags.acceptDataLoss === true && sourceOf(diagnosis, flags) !== undefined
         ? {
             level: 'warning',
             message,
             fix: `${cluster} is restored from what is left, as confirmed with --accept-data-loss.`,
           }
-        : { level: 'fatal', message, fix: `${hint} ${restoreHint(diagnosis, given)}` };
+        : { level: 'fatal', message, fix: `${hint} ${restoreHint(diagnosis, flags)}` };
     default:
       return { level: 'fatal', message, fix: hint };
   }
@@ -112,12 +112,12 @@ export function sourceOf(
   return sources.find(({ id, foreign }) => (snapshot === undefined ? foreign !== true : id === snapshot));
 }
 
-function restoreHint(diagnosis: Diagnosis, given: ReaddFlags): string {
+function restoreHint(diagnosis: Diagnosis, flags: ReaddFlags): string {
   const { sources = [] } = diagnosis;
   if (sources.length === 0) return noSourceText(diagnosis);
-  const chosen = sourceOf(diagnosis, given);
-  if (chosen === undefined && given.snapshot !== undefined)
-    return `${given.snapshot} is not a usable snapshot.`;
+  const chosen = sourceOf(diagnosis, flags);
+  if (chosen === undefined && flags.snapshot !== undefined)
+    return `${flags.snapshot} is not a usable snapshot.`;
   const listed = sources.map(
     ({ id, revision, time, loss }) => `${id}: revision ${revision}, ${time}. ${loss}`,
   );

@@ -162,13 +162,13 @@ function swapSteps(readd: Readd, masters: readonly Master[]): readonly Step[] {
  */
 export function updateSteps(readd: Readd, meanwhile: readonly Step[] = []): readonly Step[] {
   const { away, settings, here } = readd;
-  const told = [...inTurn(readd), ...away].flatMap(master => [
+  const updates = [...inTurn(readd), ...away].flatMap(master => [
     readdFiles(readd, master),
     readdUpdate(readd, master, 'addresses'),
   ]);
   return sequence(
     ownEtcd(settings, here),
-    parallel(isChange(readd) ? sequence(...told, readdConfiguration(readd)) : [], meanwhile),
+    parallel(isChange(readd) ? sequence(...updates, readdConfiguration(readd)) : [], meanwhile),
   );
 }
 

@@ -34,17 +34,17 @@ import { type Readd, readdOf } from './plan';
  * Determines the work of readd-member on this cluster. If all members are healthy, only the end remains:
  * whatever an interrupted run has left to do, and the verification.
  */
-export async function recoveryWork(host: HostReader, given: Arguments): Promise<Work> {
+export async function recoveryWork(host: HostReader, args: Arguments): Promise<Work> {
   const [record, diagnosis] = await Promise.all([
     readRecord(host),
-    given.planOnly ? examine(host, given.snapshot, given.words) : settled(host, given),
+    args.planOnly ? examine(host, args.snapshot, args.words) : settled(host, args),
   ]);
   if (record === undefined || diagnosis === undefined) return refusal();
   const givesUp =
-    diagnosis.verdict === 'give-up' ? given.acceptDataLoss !== true : given.giveUpRestore === true;
+    diagnosis.verdict === 'give-up' ? args.acceptDataLoss !== true : args.giveUpRestore === true;
   if (givesUp) return giveUpWork(host, record, diagnosis);
   if (diagnosis.verdict === 'quorum-lost')
-    return restoreWork(host, record, diagnosis, given, await copiedHost(host));
+    return restoreWork(host, record, diagnosis, args, await copiedHost(host));
   if (!['readd', 'whole'].includes(diagnosis.verdict)) return refusal(diagnosis);
   // The selected masters need no repair; the others are not changed.
   if (diagnosis.verdict === 'whole' && !diagnosis.members.every(({ condition }) => condition === 'well'))
@@ -115,13 +115,13 @@ export async function restoreWork(
   host: HostReader,
   record: ClusterRecord,
   diagnosis: Pick<Diagnosis, 'summary' | 'hint' | 'sources'>,
-  given: Arguments,
+  args: Arguments,
   newHost?: NewHost,
 ): Promise<Work> {
-  const source = sourceOf(diagnosis, given);
-  if (source === undefined || given.acceptDataLoss !== true) return refusal(diagnosis);
+  const source = sourceOf(diagnosis, args);
+  if (source === undefined || args.acceptDataLoss !== true) return refusal(diagnosis);
   const { settings, here } = record;
-  const { known } = await findSources(host, record, given.snapshot === OWN ? undefined : given.snapshot);
+  const { known } = await findSources(host, record, args.snapshot === OWN ? undefined : args.snapshot);
   const attempt = await attemptFor(host, source, known);
   const lost = settings.others.map(({ hostname }) => hostname).join(', ');
   const after = [
@@ -195,13 +195,13 @@ export async function summaryOf(
 export const readdRecipe: Recipe = {
   command: 'readd-member',
   settings: withoutWorkers,
-  checks: (_, __, given) => [otherRun, keepalivedRestarts(warning), verdictCheck(given)],
-  work: (_, host, given) => recoveryWork(host, given),
+  checks: (_, __, args) => [otherRun, keepalivedRestarts(warning), verdictCheck(args)],
+  work: (_, host, args) => recoveryWork(host, args),
 };
 
 /** A worker has nothing that this command would repair; its problem says what replaces one. */
-async function withoutWorkers(host: HostReader, given: Arguments): Promise<Loaded> {
-  const loaded = await recordedSettings(host, given);
+async function withoutWorkers(host: HostReader, args: Arguments): Promise<Loaded> {
+  const loaded = await recordedSettings(host, args);
   if (!('problems' in loaded)) return loaded;
   const nodes = (await askNodes(host, apiAccess((await recordOf(host)).here))) ?? [];
   const problems = loaded.problems.map(one =>
@@ -216,10 +216,10 @@ const NEW_WORKER =
   'a master. To replace a worker, run `kube-el7-install prepare` on its new host, and then the command that `kube-el7-install join-command` prints here';
 
 /** Settings by what the cluster has recorded of itself; words are names of its masters. */
-export async function recordedSettings(host: HostReader, given: Arguments): Promise<Loaded> {
+export async function recordedSettings(host: HostReader, args: Arguments): Promise<Loaded> {
   const record = await recordOf(host);
   const known = record.masters.map(({ hostname }) => hostname);
-  const unknown = (given.words ?? []).filter(name => !known.includes(name.toLowerCase()));
+  const unknown = (args.words ?? []).filter(name => !known.includes(name.toLowerCase()));
   if (unknown.length === 0) return { settings: record.settings };
   return {
     problems: unknown.map(value => ({
@@ -227,7 +227,7 @@ export async function recordedSettings(host: HostReader, given: Arguments): Prom
       value: value.slice(0, 60),
       where: 'command line',
       wrong: 'is not a master of this cluster',
-      right: `one or more of ${known.join(', ')}${given.command === 'readd-member' ? ', or none to check all' : ''}`,
+      right: `one or more of ${known.join(', ')}${args.command === 'readd-member' ? ', or none to check all' : ''}`,
     })),
   };
 }

@@ -19,16 +19,16 @@ import { filesOf, withFiles, writeFiles, type LostFile, mastersIn } from './file
 /** Creates one of the masters of a cluster that has lost all of them, on a new host, from nothing but a snapshot. */
 export const rebuildRecipe: Recipe & Required<Pick<Recipe, 'settings'>> = {
   command: 'snapshot restore',
-  settings: async (host, given, inputs) => {
+  settings: async (host, args, inputs) => {
     const version = await preparedVersion(host);
     const answers = version === undefined ? inputs.answers : { ...inputs.answers, KUBE_VERSION: version };
     const site = await loadSettings({ ...inputs, answers }, host);
     if ('problems' in site) return site;
     useRuntime(site.settings.runtime);
-    return settingsOf(await lostMaster(host, site.settings, given), site.settings);
+    return settingsOf(await lostMaster(host, site.settings, args), site.settings);
   },
   checks: () => [root, system],
-  work: (settings, host, given) => rebuildWork(settings, host, given),
+  work: (settings, host, args) => rebuildWork(settings, host, args),
 };
 
 /** What the snapshot says of this host. */
@@ -47,15 +47,15 @@ function settingsOf(found: Found, { registry, renewsCertificates }: Settings): L
   return { settings: { ...settings, renewsCertificates, registry: { ...registry, address } } };
 }
 
-async function rebuildWork(settings: Settings, host: HostReader, given: Arguments): Promise<Work> {
-  const found = await lostMaster(host, settings, given);
+async function rebuildWork(settings: Settings, host: HostReader, args: Arguments): Promise<Work> {
+  const found = await lostMaster(host, settings, args);
   if ('problems' in found) throw changed(found.problems);
   const { record, files } = found;
   const { here } = record;
   const then = withFiles(host, files);
-  const { sources } = await findSources(then, record, given.snapshot);
+  const { sources } = await findSources(then, record, args.snapshot);
   const summary = `${here.hostname} is created again from the snapshot, with its certificates and settings.`;
-  const flags = { ...given, acceptDataLoss: true } as const;
+  const flags = { ...args, acceptDataLoss: true } as const;
   const work = await restoreWork(then, record, { summary, sources }, flags, {
     renews: settings.renewsCertificates,
   });
@@ -76,8 +76,8 @@ function changed([problem]: readonly Problem[]): Failure {
   });
 }
 
-async function lostMaster(host: HostReader, settings: Settings, given: Arguments): Promise<Found> {
-  const { snapshot = '', yes, planOnly, acceptDataLoss } = given;
+async function lostMaster(host: HostReader, settings: Settings, args: Arguments): Promise<Found> {
+  const { snapshot = '', yes, planOnly, acceptDataLoss } = args;
   if ((await host.stat(snapshot))?.kind !== 'file')
     return problem('SNAPSHOT', snapshot, 'is not a file on this host', 'the path of a copied snapshot');
   // etcd opens the snapshot in a container, which an unprepared host cannot run.

@@ -29,19 +29,19 @@ import { MARK, renewKubelet, renewOwn } from './steps/own';
 /** Renews certificates by what the cluster has recorded of itself: no variables file is asked. */
 export const renewRecipe: Recipe = {
   command: 'certs renew',
-  settings(host, { words = [], ...given }) {
+  settings(host, { words = [], ...args }) {
     const named = usesNamed(words);
-    return 'problems' in named ? named : recordedSettings(host, given);
+    return 'problems' in named ? named : recordedSettings(host, args);
   },
   checks: settings => [root, otherRun, authorities, clock(settings), secretKeys],
-  work: (_, host, given) => renewalWork(host, given),
+  work: (_, host, args) => renewalWork(host, args),
 };
 
 /** Plans the renewal. There are no stages if no certificate expires soon. */
-export async function renewalWork(host: HostReader, given: Arguments): Promise<Work> {
+export async function renewalWork(host: HostReader, args: Arguments): Promise<Work> {
   const record = await readRecord(host);
   if (record === undefined) return { stages: [], refused: NO_RECORD };
-  const { renewal, begun, due } = await renewalOn(host, record, given);
+  const { renewal, started, due } = await renewalOn(host, record, args);
   const others = renewal.blocked ? [] : record.settings.others;
   const why = await Promise.all(others.map(one => whyNotFromHere(host, renewal, one)));
   // One that stays away for months is no reason for a run every day.
@@ -51,7 +51,7 @@ export async function renewalWork(host: HostReader, given: Arguments): Promise<W
     Promise.all([record.here, ...reached].map(one => keptFor(host, renewal, one, false))),
   ]);
   const elsewhere = others.length > 0 && kept.some(one => (one?.due.length ?? 0) > 0);
-  if (!begun && due === 0 && !elsewhere) {
+  if (!started && due === 0 && !elsewhere) {
     return {
       stages: [],
       notes: [
@@ -78,7 +78,7 @@ export async function renewalOn(
   host: HostReader,
   record: ClusterRecord,
   { all, words }: Arguments,
-): Promise<{ readonly renewal: Renewal; readonly begun: boolean; readonly due: number }> {
+): Promise<{ readonly renewal: Renewal; readonly started: boolean; readonly due: number }> {
   const now = new Date();
   const [pending, manifest, found] = await Promise.all([
     readText(host, MARK),
@@ -100,7 +100,7 @@ export async function renewalOn(
   const due = found.filter(one => isDue(one, choice)).length;
   const carried = markIn(manifest) === pending.trim();
   const mark = since === undefined || (carried && due > 0) ? stamp(now) : pending.trim();
-  return { renewal: { ...record, choice, mark, blocked }, begun: since !== undefined, due };
+  return { renewal: { ...record, choice, mark, blocked }, started: since !== undefined, due };
 }
 
 /**

@@ -16,9 +16,9 @@ import type { ProcessContext } from '../run/process-context';
 type ReplayContext = Pick<ProcessContext, 'workingDirectory' | 'product' | 'signal' | 'print' | 'complain'>;
 
 /** Plays a journal on the screens of a run, or prints it as lines, and returns the exit code. */
-export async function replay(given: Arguments, context: ReplayContext): Promise<number> {
+export async function replay(args: Arguments, context: ReplayContext): Promise<number> {
   const { workingDirectory, print, complain } = context;
-  const [file = ''] = given.words ?? [];
+  const [file = ''] = args.words ?? [];
   const read = await readRecording(resolve(workingDirectory, file));
   if ('problem' in read) {
     complain(problemsText([read.problem]));
@@ -26,27 +26,27 @@ export async function replay(given: Arguments, context: ReplayContext): Promise<
   }
   const { recording } = read;
   const rest = leftOut(recording);
-  if (given.output === 'screens') {
-    print(`${await played(given, recording, context)}\n`);
+  if (args.output === 'screens') {
+    print(`${await played(args, recording, context)}\n`);
   } else {
-    recording.events.forEach(given.output === 'json' ? jsonListener(print) : plainListener(print));
+    recording.events.forEach(args.output === 'json' ? jsonListener(print) : plainListener(print));
   }
   if (rest !== '') complain(`${rest}\n`);
   return EXIT.done;
 }
 
-async function played(given: Arguments, recording: JournalText, context: ReplayContext): Promise<string> {
+async function played(args: Arguments, recording: JournalText, context: ReplayContext): Promise<string> {
   const { events, skipped } = recording;
   const { openReplay } = await import('../../screens/replay/open');
   const at = await openReplay({
     events,
     leftOut: skipped,
     product: context.product,
-    speed: given.speed ?? 1,
-    playing: given.step !== true,
+    speed: args.speed ?? 1,
+    playing: args.step !== true,
     signal: context.signal,
   });
-  return `${at} of ${events.length} events of ${given.words?.[0] ?? ''} were played.`;
+  return `${at} of ${events.length} events of ${args.words?.[0] ?? ''} were played.`;
 }
 
 const PIECE = 1024 * 1024;

@@ -22,7 +22,7 @@ interface ResetFlags {
 }
 
 /** Checks whether this host may leave its cluster: not if the others need it, not without confirmation if it is the last master, and not if it is a type of cluster that this installer cannot remove. */
-export function departure(said: ResetFlags): Check {
+export function departure(flags: ResetFlags): Check {
   return check('departure', 'Role in the cluster', async host => {
     const membership = await readMembership(host);
     const { left, data } = await findKeeping(host, RESET, { now: new Date(), keeps: true, membership });
@@ -39,7 +39,7 @@ export function departure(said: ResetFlags): Check {
       );
     return [
       role.maker === 'other' ? warning(`this host is ${otherText(role)}`, PLAN) : [],
-      findings(membership, said),
+      findings(membership, flags),
       membership.strange ? otherData(membership) : [],
       strays.length === 0
         ? []
@@ -69,7 +69,7 @@ function cannot({ own, role }: Membership, beyond: string): Finding {
       );
 }
 
-function findings(membership: Membership, said: ResetFlags): Findings {
+function findings(membership: Membership, flags: ResetFlags): Findings {
   const { own, role, others, external } = membership;
   const found = departureOf(membership);
   switch (found.kind) {
@@ -87,9 +87,9 @@ function findings(membership: Membership, said: ResetFlags): Findings {
           )
         : ok(freeText(membership));
     case 'last':
-      return lastMaster(membership, said);
+      return lastMaster(membership, flags);
     case 'unknown':
-      return unknownOthers(membership, said);
+      return unknownOthers(membership, flags);
     case 'alarm':
       return refusing(alarmReport(membership, [own, ...others]));
     case 'leaves': {

@@ -161,6 +161,6 @@ function dataOf({ kind, maker, etcd, data, strays }: Role): string | undefined {
 
 /** The pod network of another tool's cluster is known only if its configuration shows it. */
 function networksOf({ podSubnet, serviceSubnet }: Settings, role: Role): Networks {
-  const told = role.podSubnet === undefined ? {} : { podSubnet: role.podSubnet };
-  return role.maker === 'other' ? told : { podSubnet, serviceSubnet, ...told };
+  const network = role.podSubnet === undefined ? {} : { podSubnet: role.podSubnet };
+  return role.maker === 'other' ? network : { podSubnet, serviceSubnet, ...network };
 }

@@ -11,7 +11,7 @@ import { timeOf } from '../../kubernetes/renewal-mark';
 export interface Keeping {
   readonly path: string;
   /** An interrupted run started it, and this one continues. */
-  readonly begun: boolean;
+  readonly started: boolean;
   /** That run had already removed this host from etcd. */
   readonly left: boolean;
   /** Whether the data is kept. */
@@ -46,18 +46,18 @@ export async function findKeeping(
   for (const name of (await host.list(KEPT)) ?? [])
     if ((await readText(host, `${KEPT}/${name}/${UNFINISHED}`)).trim() === purpose)
       open.push(`${KEPT}/${name}`);
-  const fresh = { path: `${KEPT}/${stamp(now)}`, begun: false, left: false, keeps };
+  const fresh = { path: `${KEPT}/${stamp(now)}`, started: false, left: false, keeps };
   const path = open.at(-1);
   if (path === undefined) return { ...fresh, abandoned: [] };
   const left = (await host.stat(`${path}/${LEFT}`)) !== undefined;
   const ageMs = now.getTime() - (timeOf(path.slice(KEPT.length + 1))?.getTime() ?? 0);
   if (path !== fresh.path && isOutdated(membership, left, ageMs)) {
     // With the kubelet still stopped, that run has passed its checks, and the host cannot answer them any more.
-    const begun = ['inactive', 'failed'].includes((await readUnit(host, 'kubelet.service')).active);
-    return { ...fresh, begun, left: begun && left && membership.members === undefined, abandoned: open };
+    const started = ['inactive', 'failed'].includes((await readUnit(host, 'kubelet.service')).active);
+    return { ...fresh, started, left: started && left && membership.members === undefined, abandoned: open };
   }
   const data = (await readText(host, `${path}/${DATA}`)).trim();
-  return { path, begun: true, left, keeps, abandoned: open.slice(0, -1), ...(data === '' ? {} : { data }) };
+  return { path, started: true, left, keeps, abandoned: open.slice(0, -1), ...(data === '' ? {} : { data }) };
 }
 
 /** Whether the host has been in use since that reset, in the same cluster or in a new one: then it has data that was not kept. */

@@ -94,8 +94,8 @@ export function continuedBy({ source, rollsBack }: Attempt): string {
   return `kube-el7-install ${rollsBack === 'undo' ? 'undo' : `snapshot restore ${source}`} --roll-back-data`;
 }
 
-export function attemptText(begun: Attempt): string {
-  return `${JSON.stringify(begun)}\n`;
+export function attemptText(unfinished: Attempt): string {
+  return `${JSON.stringify(unfinished)}\n`;
 }
 
 /** Whether this attempt's data has replaced etcd's. */
@@ -117,9 +117,9 @@ export async function progressOf(host: HostReader, { id, own }: Attempt): Promis
 
 /** Where this host's own data is: next to it, if an unfinished restore has replaced it. */
 export async function memberDirectory(host: HostReader): Promise<string> {
-  const begun = await unfinishedAttempt(host);
-  if (begun === undefined || begun.own !== MEMBER) return begun?.own ?? MEMBER;
-  const { aside } = restorePaths(begun.id);
+  const unfinished = await unfinishedAttempt(host);
+  if (unfinished === undefined || unfinished.own !== MEMBER) return unfinished?.own ?? MEMBER;
+  const { aside } = restorePaths(unfinished.id);
   return (await host.stat(aside)) === undefined ? MEMBER : aside;
 }
 

@@ -111,15 +111,15 @@ async function stateOf(host: HostReader, directory: string, log: string, last: b
 }
 
 function refusal(code: number, stdout: string, stderr: string): string {
-  const said = etcdLogCause(stdout);
+  const logCause = etcdLogCause(stdout);
   if (code === NO_ROOM) {
     const [need = '?', free = '?'] = stdout.trim().split(' ');
     return `there is too little space to test whether it can be opened: that needs ${need} MiB on the file system of ${ETCD_DATA}, which has ${free} MiB free`;
   }
   if (code === ENDED)
-    return said === undefined
+    return logCause === undefined
       ? 'etcd does not start with a copy of it'
-      : `etcd does not start with a copy of it: ${said.what} (${said.line})`;
+      : `etcd does not start with a copy of it: ${logCause.what} (${logCause.line})`;
   if (code === NO_ANSWER || code === 124)
     return `etcd did not start with a copy of it within ${Math.round(WITHIN_S / 60)} min`;
   const lines = stderr.split('\n').filter(line => line.trim() !== '');
@@ -166,7 +166,7 @@ export async function findLivePeers(host: HostReader, { here, masters }: Cluster
 export function refuseLivePeers(
   { answering, healthy }: LivePeers,
   { here }: ClusterRecord,
-  begun: boolean,
+  started: boolean,
 ): void {
   if (healthy) {
     throw new Failure({
@@ -180,7 +180,7 @@ export function refuseLivePeers(
   throw new Failure({
     code: 'quorum-not-lost',
     message: `etcd's peer port answers on ${names}, so the quorum may come back by itself. A restore would create a second cluster.`,
-    hint: begun
+    hint: started
       ? 'Nothing has been replaced yet: abort the restore with `kube-el7-install readd-member` here. The hidden files are restored, and etcd here continues with the others.'
       : `Check etcd's log there, and start it if possible: then nothing is lost. Only if its data there cannot be saved, stop etcd on ${names} for good, and run this again.`,
   });

@@ -41,8 +41,8 @@ import { restoreNotes } from '../restore/steps/restore-start';
 export const rollBackRecipe: Recipe & Required<Pick<Recipe, 'settings'>> = {
   command: 'snapshot restore',
   settings: recordedSettings,
-  checks: (_, __, given) => [otherRun, rollBackCheck(given, () => ({ path: given.snapshot ?? '' }))],
-  work: (_, host, given) => rollBackWork(host, { path: given.snapshot ?? '' }),
+  checks: (_, __, args) => [otherRun, rollBackCheck(args, () => ({ path: args.snapshot ?? '' }))],
+  work: (_, host, args) => rollBackWork(host, { path: args.snapshot ?? '' }),
 };
 
 /** The snapshot to go back to. */
@@ -117,10 +117,10 @@ const PAUSE = 'The API does not answer for one or two minutes. Pods that the sna
 
 /** Whether an interrupted restore has already begun to stop etcd and the control plane here. */
 async function hasStopped(host: HostReader): Promise<boolean> {
-  const begun = await unfinishedAttempt(host);
-  if (begun === undefined) return false;
+  const unfinished = await unfinishedAttempt(host);
+  if (unfinished === undefined) return false;
   if ((await controlPlaneOn(host)).some(({ text }) => text?.includes(`kind: ${WAITING_KIND}`))) return true;
-  return (await host.stat(HIDDEN)) !== undefined || (await progressOf(host, begun)) !== 'untouched';
+  return (await host.stat(HIDDEN)) !== undefined || (await progressOf(host, unfinished)) !== 'untouched';
 }
 
 function commandOf({ reverted }: Target): NonNullable<Attempt['rollsBack']> {
@@ -129,20 +129,21 @@ function commandOf({ reverted }: Target): NonNullable<Attempt['rollsBack']> {
 
 async function planRollBack(host: HostReader, target: Target): Promise<Planned<RollBack>> {
   const { path, reverted } = target;
-  const [record, begun, stopped, upgrade] = await Promise.all([
+  const [record, unfinished, stopped, upgrade] = await Promise.all([
     recordOf(host),
     unfinishedAttempt(host),
     hasStopped(host),
     host.stat(BEFORE_UPGRADE),
   ]);
-  if (begun !== undefined && (begun.source !== path || begun.rollsBack !== commandOf(target)))
-    return { refusal: anotherRestore(begun) };
+  if (unfinished !== undefined && (unfinished.source !== path || unfinished.rollsBack !== commandOf(target)))
+    return { refusal: anotherRestore(unfinished) };
   if (upgrade !== undefined && reverted === undefined) return { refusal: UPGRADING };
-  const source = await sourceFor(host, record, path, stopped ? begun : undefined);
+  const source = await sourceFor(host, record, path, stopped ? unfinished : undefined);
   if ('code' in source) return { refusal: source };
-  if (stopped && begun !== undefined) return { record, source, attempt: begun, shrink: [], notes: [] };
+  if (stopped && unfinished !== undefined)
+    return { record, source, attempt: unfinished, shrink: [], notes: [] };
   const takenBack = reverted ?? (await storedTakenBack(host, record));
-  const attempt: Attempt = begun ?? {
+  const attempt: Attempt = unfinished ?? {
     ...(await attemptFor(host, source, source.known)),
     rollsBack: commandOf(target),
     ...(takenBack === undefined ? {} : { takenBack }),
@@ -203,11 +204,11 @@ function unusable(path: string, reason: string): FailureReport {
   };
 }
 
-function anotherRestore(begun: Attempt): FailureReport {
+function anotherRestore(unfinished: Attempt): FailureReport {
   return {
     code: 'recovery-refused',
-    message: `A restore from ${begun.source} was started here, and is not finished.`,
-    hint: `Continue it first: \`${continuedBy(begun)}\`.`,
+    message: `A restore from ${unfinished.source} was started here, and is not finished.`,
+    hint: `Continue it first: \`${continuedBy(unfinished)}\`.`,
   };
 }
 

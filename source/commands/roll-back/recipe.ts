@@ -7,7 +7,7 @@ const meant = ({ rollBackData }: Arguments) => (rollBackData === true ? rollBack
 /** The two restores that are not readd-member's: of a cluster that has its quorum, and of one that has lost all masters. */
 export const restoreRecipe: Recipe = {
   command: 'snapshot restore',
-  settings: (host, given, inputs) => meant(given).settings(host, given, inputs),
-  checks: (settings, others, given) => meant(given).checks(settings, others, given),
-  work: (settings, host, given) => meant(given).work(settings, host, given),
+  settings: (host, args, inputs) => meant(args).settings(host, args, inputs),
+  checks: (settings, others, args) => meant(args).checks(settings, others, args),
+  work: (settings, host, args) => meant(args).work(settings, host, args),
 };

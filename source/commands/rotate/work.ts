@@ -39,7 +39,7 @@ export const rotateRecipe: Recipe = {
   command: 'certs rotate-ca',
   settings: recordedSettings,
   checks: settings => [root, otherRun, authorities, clock(settings), clients, keepalivedRestarts(fatal)],
-  work: (_, host, given) => rotationWork(host, given),
+  work: (_, host, args) => rotationWork(host, args),
 };
 
 const TRIES = 60;
@@ -48,14 +48,14 @@ const PAUSE_MS = 2000;
 const NEXT = { trust: 'sign', sign: 'end', end: 'trust' } as const satisfies Record<Phase, Phase>;
 
 /** Plans the next of the three runs, or the rest of the last one. */
-export async function rotationWork(host: HostReader, given: Arguments): Promise<Work> {
+export async function rotationWork(host: HostReader, args: Arguments): Promise<Work> {
   const record = await readRecord(host);
   if (record === undefined) return refusal(NO_RECORD);
   if (commonPhase(await authoritiesOn(host)) === undefined) return refusal(FOREIGN);
-  const { renewal, begun } = await renewalOn(host, record, given);
+  const { renewal, started } = await renewalOn(host, record, args);
   let nodes = await reachedNodes(host, record);
   // An interrupted run may still be restarting etcd or a kubelet.
-  for (let tries = 1; begun && 'code' in nodes && tries < TRIES; tries += 1) {
+  for (let tries = 1; started && 'code' in nodes && tries < TRIES; tries += 1) {
     await delay(PAUSE_MS);
     nodes = await reachedNodes(host, record);
   }
@@ -72,7 +72,7 @@ export async function rotationWork(host: HostReader, given: Arguments): Promise<
   const last = await rotationPhase(host, nodes);
   if (last !== undefined && !(await hasNextStarted(host))) {
     const stages = rotationStages(to(last));
-    if (begun || (await isPending(host, stages))) return workOf(host, to(last), stages);
+    if (started || (await isPending(host, stages))) return workOf(host, to(last), stages);
   }
   const next = to(NEXT[last ?? 'end']);
   return workOf(host, next, rotationStages(next));

@@ -14,12 +14,12 @@ import { fileNameOf, rpmOf } from './format';
 import { indexer, INDEXING_MS } from './repository';
 
 /** Makes the packages of Kubernetes, and adds them to a yum repository, which may have others. */
-export function build(given: Arguments, context: ProcessContext): Promise<number> {
-  return reported({ given, context }, async report => {
+export function build(args: Arguments, context: ProcessContext): Promise<number> {
+  return reported({ args, context }, async report => {
     const host = new LocalHost({ signal: either(context.signal, context.hangUp) });
-    const [from = '', to = ''] = (given.words ?? []).map(path => resolve(context.workingDirectory, path));
+    const [from = '', to = ''] = (args.words ?? []).map(path => resolve(context.workingDirectory, path));
     const work = `${to}.unpacked`;
-    const found = await findPrograms(host, from, work, given.answers.KUBE_VERSION);
+    const found = await findPrograms(host, from, work, args.answers.KUBE_VERSION);
     if ('programs' in found) await writePackages(found, to, report);
     await rm(work, { recursive: true, force: true });
     for (const problem of 'programs' in found ? await index(host, to) : found) report.problem(problem);

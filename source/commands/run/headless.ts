@@ -45,8 +45,8 @@ export function soundSettings(
 }
 
 /** Shows the state of each member before the plan of readd-member, because line output has no screen for it. */
-async function showDiagnosis({ installer, arguments: given, print }: Headless): Promise<void> {
-  if (given.command !== 'readd-member' || given.output !== 'plain') return;
+async function showDiagnosis({ installer, arguments: args, print }: Headless): Promise<void> {
+  if (args.command !== 'readd-member' || args.output !== 'plain') return;
   const found = await installer.examine?.();
   if (found === undefined) return;
   const { diagnosisLines } = await import('../../renderers/diagnosis-text');

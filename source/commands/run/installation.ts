@@ -73,13 +73,13 @@ class Streams {
 
 /** The real installer: settings, then checks, then stages in the engine. `from` is a run that was started in another process. */
 export async function openInstaller(
-  given: Arguments,
+  args: Arguments,
   recipe: Recipe,
   ports: Ports,
   from?: RunPosition,
 ): Promise<Opened> {
   const host = ports.host();
-  const { inputs, problems } = await gather(host, given, ports);
+  const { inputs, problems } = await gather(host, args, ports);
   const { values, problems: fileProblems } = resolve(inputs);
   const streams = new Streams(from);
   const defaults: Required<Answers> = {
@@ -92,12 +92,12 @@ export async function openInstaller(
   const installer: Installer = {
     defaults,
     async settings(answers) {
-      const loaded = await (recipe.settings?.(host, given, inputs) ??
+      const loaded = await (recipe.settings?.(host, args, inputs) ??
         loadSettings({ ...withAnswers(inputs, answers), ...needs, ...(await clusterOn(host)) }, host));
       if ('settings' in loaded) useRuntime(loaded.settings.runtime);
       return loaded;
     },
-    examine: async () => (await import('../readd/diagnosis/examine')).examine(host, given.snapshot),
+    examine: async () => (await import('../readd/diagnosis/examine')).examine(host, args.snapshot),
     async versionsOnOffer() {
       const { versionsAtSite } = await import('../install/checks/offer');
       // The questions have not been answered yet.
@@ -113,7 +113,7 @@ export async function openInstaller(
       const remove = stream.add(listener);
       const others = await ports.others(settings, host);
       try {
-        return await preflight(await recipe.checks(settings, others.hosts, given), host, stream);
+        return await preflight(await recipe.checks(settings, others.hosts, args), host, stream);
       } finally {
         await others.close();
         remove();
@@ -121,7 +121,7 @@ export async function openInstaller(
     },
     async plan(settings) {
       const reader = tolerant(host);
-      const { stages, notes = [] } = await recipe.work(settings, reader.host, given);
+      const { stages, notes = [] } = await recipe.work(settings, reader.host, args);
       const others = await ports.others(settings, host);
       const steps = await plan(stages, {
         host: reader.host,
@@ -144,7 +144,7 @@ export async function openInstaller(
       const remove = open.stream.add(listener);
       try {
         const files = await openRun(open.stream, ports.directories);
-        return await perform({ given, recipe, ports, settings, ...open, files, ask, signal }).finally(() =>
+        return await perform({ args, recipe, ports, settings, ...open, files, ask, signal }).finally(() =>
           files.close(),
         );
       } finally {
@@ -155,7 +155,7 @@ export async function openInstaller(
   };
   // Commands with their own settings ignore invalid files, unless one is named that cannot be read.
   const own = recipe.settings !== undefined;
-  const named = given.variablesFile === undefined ? [] : problems;
+  const named = args.variablesFile === undefined ? [] : problems;
   return { installer, problems: own ? named : [...problems, ...fileProblems] };
 }
 
@@ -170,7 +170,7 @@ async function clusterOn(all: HostReader): Promise<Pick<RawInputs, 'cluster'>> {
 
 /** A run whose journal is open. */
 interface OpenRun extends Pick<RunOptions, 'stream' | 'redactor' | 'ask' | 'signal'> {
-  readonly given: Arguments;
+  readonly args: Arguments;
   readonly recipe: Recipe;
   readonly ports: Ports;
   readonly settings: Settings;
@@ -179,10 +179,10 @@ interface OpenRun extends Pick<RunOptions, 'stream' | 'redactor' | 'ask' | 'sign
 
 /** Waits for what an interrupted run has left, then performs the stages on all hosts. */
 async function perform(open: OpenRun): ReturnType<typeof run> {
-  const { given, recipe, ports, settings, stream, redactor, files, ask, signal } = open;
+  const { args, recipe, ports, settings, stream, redactor, files, ask, signal } = open;
   await settle(ports, stream, signal);
   const host = ports.host(stream.run);
-  const { stages, observers, summarize, refused } = await recipe.work(settings, host, given);
+  const { stages, observers, summarize, refused } = await recipe.work(settings, host, args);
   if (refused !== undefined) throw new Failure(refused);
   const others = await ports.others(settings, host, stream.run);
   await removeUnfinished(files.journal.unfinished, { here: host, others: others.hosts }, line => {
@@ -236,13 +236,13 @@ const INTERRUPTED = 'interrupted-run';
 /** Waits until the programs of a killed run have finished, before anything is checked, and reports that. */
 async function settle(ports: Ports, stream: EventStream, signal: AbortSignal): Promise<void> {
   const step = INTERRUPTED;
-  let told: { readonly title: string; readonly since: number } | undefined;
+  let announced: { readonly title: string; readonly since: number } | undefined;
   const onWait: SettleOptions['onWait'] = programs => {
     const names = programs.map(({ command }) => command.slice(0, 60)).join(', ');
-    told = { title: `the programs of an interrupted run have finished: ${names}`, since: Date.now() };
-    stream.emit({ type: 'wait-started', step, title: told.title, timeoutMs: PATIENCE_MS });
+    announced = { title: `the programs of an interrupted run have finished: ${names}`, since: Date.now() };
+    stream.emit({ type: 'wait-started', step, title: announced.title, timeoutMs: PATIENCE_MS });
   };
   await ports.settleLeftovers({ onWait, signal });
-  if (told === undefined) return;
-  stream.emit({ type: 'wait-finished', step, title: told.title, ms: Date.now() - told.since });
+  if (announced === undefined) return;
+  stream.emit({ type: 'wait-finished', step, title: announced.title, ms: Date.now() - announced.since });
 }

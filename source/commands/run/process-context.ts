@@ -63,14 +63,14 @@ export function daemonOptionsOf(context: ProcessContext): DaemonOptions {
 
 /** The settings for a command about images, and what they were made of; undefined after all problems with them are reported. */
 export async function siteSettings(
-  given: Arguments,
+  args: Arguments,
   context: ProcessContext,
   host: HostReader,
   more: readonly Problem[] = [],
   needs: Pick<RawInputs, 'registry'> = {},
 ): Promise<{ readonly settings: Settings; readonly inputs: RawInputs } | undefined> {
-  const { inputs: said, problems } = await gather(host, given, context);
-  const inputs: RawInputs = { ...said, ...needs, onlyImages: given.ssh === undefined };
+  const { inputs: raw, problems } = await gather(host, args, context);
+  const inputs: RawInputs = { ...raw, ...needs, onlyImages: args.ssh === undefined };
   const loaded = await loadSettings(inputs, host);
   const settings = soundSettings(loaded, [...problems, ...more], context.complain);
   if (settings === undefined) return undefined;

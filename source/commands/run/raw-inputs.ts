@@ -47,14 +47,14 @@ function absolute(path: string, around: Pick<InputContext, 'workingDirectory'>):
 
 async function variablesFile(
   host: HostReader,
-  given: Arguments,
+  args: Arguments,
   around: InputContext,
 ): Promise<{ readonly file?: { label: string; text: string }; readonly problem?: Problem }> {
-  const named = given.variablesFile;
+  const named = args.variablesFile;
   const candidates =
     named !== undefined
       ? [{ label: named, path: absolute(named, around) }]
-      : given.external
+      : args.external
         ? [{ label: 'variables.external', path: join(around.packageRoot, 'variables.external') }]
         : [
             { label: 'variables', path: join(around.workingDirectory, 'variables') },
@@ -66,7 +66,7 @@ async function variablesFile(
     if ('text' in read) return { file: { label, text: read.text } };
     return { problem: fileProblem(path, read.wrong) };
   }
-  if (named === undefined && !given.external) return {};
+  if (named === undefined && !args.external) return {};
   return { problem: fileProblem(candidates[0]?.path ?? '', 'does not exist') };
 }
 
@@ -76,11 +76,11 @@ function fileProblem(path: string, wrong: string): Problem {
 
 async function tokenOf(
   host: HostReader,
-  given: Arguments,
+  args: Arguments,
   around: InputContext,
 ): Promise<{ readonly token?: RawToken; readonly problem?: Problem }> {
-  if (given.token !== undefined) return { token: { value: given.token, flag: '--token' } };
-  const file = given.tokenFile;
+  if (args.token !== undefined) return { token: { value: args.token, flag: '--token' } };
+  const file = args.tokenFile;
   if (file === undefined) return {};
   const path = absolute(file, around);
   const problem = (wrong: string, right: string) => ({
@@ -97,16 +97,12 @@ async function tokenOf(
 }
 
 /** Collects the settings from the command line, the environment and the files. */
-export async function gather(
-  host: HostReader,
-  given: Arguments,
-  around: InputContext,
-): Promise<InputsResult> {
+export async function gather(host: HostReader, args: Arguments, around: InputContext): Promise<InputsResult> {
   const [{ file, problem: fileFault }, { token, problem: tokenFault }] = await Promise.all([
-    variablesFile(host, given, around),
-    tokenOf(host, given, around),
+    variablesFile(host, args, around),
+    tokenOf(host, args, around),
   ]);
-  const { vip = '', masters = '', ...flags } = given.answers;
+  const { vip = '', masters = '', ...flags } = args.answers;
   return {
     problems: [fileFault, tokenFault].filter((problem): problem is Problem => problem !== undefined),
     inputs: {
@@ -118,8 +114,8 @@ export async function gather(
         vip,
         masters,
         where: { vip: 'flag', masters: 'flag' },
-        ...(given.platform === undefined ? {} : { platform: given.platform }),
-        ...(given.ssh === undefined ? {} : { ssh: rawSsh(given.ssh, around.workingDirectory) }),
+        ...(args.platform === undefined ? {} : { platform: args.platform }),
+        ...(args.ssh === undefined ? {} : { ssh: rawSsh(args.ssh, around.workingDirectory) }),
       },
       ...(token === undefined ? {} : { token }),
     },

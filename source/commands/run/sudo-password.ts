@@ -4,14 +4,14 @@ import type { Arguments } from '../../installer';
 
 /** Asks for the password of --ask-sudo-password, without showing it. Without a terminal, it is the first line of the input. Undefined after Ctrl-C. */
 export async function withSudoPassword(
-  given: Arguments,
+  args: Arguments,
   input: NodeJS.ReadableStream & { readonly isTTY?: boolean },
   say: (text: string) => void,
 ): Promise<Arguments | undefined> {
   const terminal = input.isTTY === true;
   // Without an output, nothing is echoed.
   const lines = createInterface({ input, terminal, historySize: 0 });
-  if (terminal) say(`sudo password of ${given.ssh?.user ?? ''} on the other hosts: `);
+  if (terminal) say(`sudo password of ${args.ssh?.user ?? ''} on the other hosts: `);
   const password = await new Promise<string | undefined>(resolve => {
     lines.once('line', resolve).once('close', () => resolve(''));
     lines.once('SIGINT', () => resolve(undefined));
@@ -19,7 +19,7 @@ export async function withSudoPassword(
   lines.close();
   if (terminal) say('\n');
   if (password === undefined) return undefined;
-  if (password !== '') return { ...given, ssh: { ...given.ssh, password } };
+  if (password !== '') return { ...args, ssh: { ...args.ssh, password } };
   throw new Failure({
     code: 'ssh-sudo',
     message: 'No password for sudo was given. Nothing was changed.',

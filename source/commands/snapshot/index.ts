@@ -14,15 +14,15 @@ function absoluteIn({ workingDirectory }: ProcessContext): (path: string) => str
   return path => resolve(workingDirectory, path);
 }
 
-export async function list(given: Arguments, context: ProcessContext): Promise<number> {
+export async function list(args: Arguments, context: ProcessContext): Promise<number> {
   requireRoot(context, SECRET);
   const snapshots = await listSnapshots(new LocalHost());
-  printResult(given, context, { snapshots }, snapshotLines(snapshots));
+  printResult(args, context, { snapshots }, snapshotLines(snapshots));
   return EXIT.done;
 }
 
 /** 1 where one of them cannot be used. */
-export async function verify(given: Arguments, context: ProcessContext): Promise<number> {
+export async function verify(args: Arguments, context: ProcessContext): Promise<number> {
   requireRoot(context, SECRET);
   const [{ recordOf }, { meantSnapshots, verifiedLine, verifySnapshot }] = await Promise.all([
     import('../../cluster/record'),
@@ -31,16 +31,16 @@ export async function verify(given: Arguments, context: ProcessContext): Promise
   const host = new LocalHost();
   const record = await recordOf(host);
   const snapshots = [];
-  for (const path of await meantSnapshots(host, given.words ?? [], absoluteIn(context)))
+  for (const path of await meantSnapshots(host, args.words ?? [], absoluteIn(context)))
     snapshots.push(await verifySnapshot(host, record, path));
-  printResult(given, context, { snapshots }, snapshots.map(verifiedLine));
+  printResult(args, context, { snapshots }, snapshots.map(verifiedLine));
   return snapshots.some(one => 'rejected' in one) ? EXIT.failed : EXIT.done;
 }
 
-export async function showSchedule(given: Arguments, context: ProcessContext): Promise<number> {
+export async function showSchedule(args: Arguments, context: ProcessContext): Promise<number> {
   requireRoot(context, SECRET);
   const status = await scheduleStatus(new LocalHost());
-  printResult(given, context, { schedule: status ?? null }, statusLines(status));
+  printResult(args, context, { schedule: status ?? null }, statusLines(status));
   return EXIT.done;
 }
 

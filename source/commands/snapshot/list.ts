@@ -65,7 +65,7 @@ export interface ScheduleStatus extends Schedule {
     readonly time: string;
     /** cut-off: it began and did not end. */
     readonly outcome: 'succeeded' | 'failed' | 'running' | 'cut-off';
-    readonly said: readonly string[];
+    readonly output: readonly string[];
   };
 }
 
@@ -89,14 +89,14 @@ export async function scheduleStatus(host: HostReader): Promise<ScheduleStatus |
 }
 
 async function lastOf(host: HostReader): Promise<ScheduleStatus['last']> {
-  const [first = '', ...said] = (await readText(host, LAST_SCHEDULED))
+  const [first = '', ...output] = (await readText(host, LAST_SCHEDULED))
     .split('\n')
     .filter(line => line !== '');
   const [, time, how] = /^(\S+Z) (begun|\d+)$/.exec(first) ?? [];
   if (time === undefined) return undefined;
-  if (how !== 'begun') return { time, outcome: how === '0' ? 'succeeded' : 'failed', said };
+  if (how !== 'begun') return { time, outcome: how === '0' ? 'succeeded' : 'failed', output };
   const { stdout } = await ask(host, 'systemctl', ['is-active', SERVICE_UNIT]);
-  return { time, outcome: stdout.trim() === 'activating' ? 'running' : 'cut-off', said };
+  return { time, outcome: stdout.trim() === 'activating' ? 'running' : 'cut-off', output };
 }
 
 /** The same for people. */
@@ -114,7 +114,7 @@ export function statusLines(status: ScheduleStatus | undefined): readonly string
     `copies   ${copyTo ?? 'none'}`,
     `next     ${next ?? `unknown: the timer is not active (systemctl status ${TIMER_UNIT})`}`,
     `last     ${last === undefined ? 'none yet' : `${last.time}, ${last.outcome}`}`,
-    ...(last?.said ?? []).map(line => `         ${line}`),
+    ...(last?.output ?? []).map(line => `         ${line}`),
     ...(outdated === true ? ['', OUTDATED, `  ${UPDATE}`] : []),
   ];
 }

@@ -23,7 +23,7 @@ import type { Master } from '../../inputs/master';
 
 export const saveRecipe: Recipe = {
   command: 'snapshot save',
-  settings: async (host, given) => refused(placeProblems(given)) ?? recordedSettings(host, given),
+  settings: async (host, args) => refused(placeProblems(args)) ?? recordedSettings(host, args),
   checks: (_, __, { copyTo }) => [root, copies(() => Promise.resolve(copyTo), [])],
   async work(settings, host, { copyTo }) {
     const { here } = await recordOf(host);
@@ -48,11 +48,11 @@ export const scheduleRecipe: Recipe = {
       }),
     ];
   },
-  async work(settings, host, given) {
+  async work(settings, host, args) {
     const record = await recordOf(host);
-    const schedule = scheduleOf(given, await readSchedule(host));
+    const schedule = scheduleOf(args, await readSchedule(host));
     const stepsFor = (one: ClusterRecord): readonly Step[] =>
-      given.off === true || 'problems' in schedule
+      args.off === true || 'problems' in schedule
         ? [endSchedule()]
         : sequence(etcdctl(settings), startSchedule(one, schedule));
     const others = settings.ssh === undefined ? [] : settings.others;
@@ -63,21 +63,21 @@ export const scheduleRecipe: Recipe = {
   },
 };
 
-function scheduleSettings(host: HostReader, given: Arguments): Promise<Loaded> {
-  const schedule = scheduleOf(given);
+function scheduleSettings(host: HostReader, args: Arguments): Promise<Loaded> {
+  const schedule = scheduleOf(args);
   const problems = 'problems' in schedule ? schedule.problems : [];
-  return withSsh(host, given, problems, () => recordedSettings(host, given));
+  return withSsh(host, args, problems, () => recordedSettings(host, args));
 }
 
 /** The cluster's recorded settings with what --ssh says; `load` is called if neither has problems. */
 export async function withSsh(
   host: HostReader,
-  given: Arguments,
+  args: Arguments,
   problems: readonly Problem[],
   load: () => Promise<Loaded>,
 ): Promise<Loaded> {
   const found = { problems: [...problems], shown: [] as ShownValue[] };
-  const inputs = given.ssh && rawSsh(given.ssh, process.cwd());
+  const inputs = args.ssh && rawSsh(args.ssh, process.cwd());
   const ssh = await sshAccess(found, host, inputs);
   const loaded = refused(found.problems) ?? (await load());
   if ('problems' in loaded || ssh === undefined) return loaded;

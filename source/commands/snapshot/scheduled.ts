@@ -52,10 +52,10 @@ export function placeProblems({ copyTo }: Pick<Arguments, 'copyTo'>): readonly P
 
 /** What flags say, over the schedule that there is, else over the defaults; with every problem. */
 export function scheduleOf(
-  given: Arguments,
+  args: Arguments,
   before = DEFAULT,
 ): Schedule | { readonly problems: readonly Problem[] } {
-  const { every, keep, keepDays, copyTo } = given;
+  const { every, keep, keepDays, copyTo } = args;
   const hours = every === undefined ? before.hours : Number(/^(\d+)h$/.exec(every)?.[1]);
   const problems = [
     ...(HOURS.includes(hours)
@@ -70,7 +70,7 @@ export function scheduleOf(
         ]),
     ...countProblems('--keep', keep),
     ...countProblems('--keep-days', keepDays),
-    ...placeProblems(given),
+    ...placeProblems(args),
   ];
   if (problems.length > 0) return { problems };
   return {

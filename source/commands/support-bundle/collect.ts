@@ -93,10 +93,10 @@ async function got(part: Part, host: HostReader): Promise<Got> {
         const late = code === 124 ? `no answer within ${timeoutMs / 1000} s` : `exit code ${code}`;
         return { why: [late, stderr.trim().split('\n').at(-1)?.slice(0, 300)].join(': ') };
       }
-      const said = code === 0 ? '' : `exit code ${code}\n`;
+      const status = code === 0 ? '' : `exit code ${code}\n`;
       // docker logs and other programs write to both.
-      if (shown !== undefined) return { text: said + end(shown(stdout), LONGEST) };
-      return { text: said + shownText(end(stdout + (stderr === '' ? '' : `\n${stderr}`), LONGEST)) };
+      if (shown !== undefined) return { text: status + end(shown(stdout), LONGEST) };
+      return { text: status + shownText(end(stdout + (stderr === '' ? '' : `\n${stderr}`), LONGEST)) };
     }
   }
 }

@@ -31,11 +31,11 @@ export interface BundleContext {
 }
 
 /** Writes an archive with everything that helps a remote analysis, without secrets; returns the exit code. */
-export async function supportBundle(given: Arguments, context: BundleContext): Promise<number> {
+export async function supportBundle(args: Arguments, context: BundleContext): Promise<number> {
   const { host, product, root, signal } = context;
   const date = (context.date ?? (() => new Date()))();
   const name = `kube-el7-install-support-${host.name.replace(/[^A-Za-z0-9._-]/g, '-').slice(0, 100)}`;
-  const [word = `${name}-${stamp(date)}.tar.gz`] = given.words ?? [];
+  const [word = `${name}-${stamp(date)}.tar.gz`] = args.words ?? [];
   const path = resolve(context.workingDirectory, word);
   const file = await created(path);
   if ('problem' in file) {
@@ -49,7 +49,7 @@ export async function supportBundle(given: Arguments, context: BundleContext): P
   try {
     const redactor = new Redactor();
     const { settings, parts } = await settingsParts(context.openInstaller);
-    const { secrets, unread } = await hostSecrets(host, ownFiles(given, context));
+    const { secrets, unread } = await hostSecrets(host, ownFiles(args, context));
     redactor.addWithin([secrets, settings?.registry.login?.password, settings?.token]);
     const version = {
       name: 'versions/product',
@@ -83,21 +83,21 @@ export async function supportBundle(given: Arguments, context: BundleContext): P
 }
 
 /** The same for this host; the first printed line is the bundle's path. */
-export function bundleHere(given: Arguments, context: ProcessContext): Promise<number> {
-  return supportBundle(given, {
+export function bundleHere(args: Arguments, context: ProcessContext): Promise<number> {
+  return supportBundle(args, {
     ...context,
     host: new LocalHost(),
-    openInstaller: () => openInstaller(given, installRecipe, portsOf(context)),
+    openInstaller: () => openInstaller(args, installRecipe, portsOf(context)),
   });
 }
 
 /** Returns the path of a new support bundle, for the screens; rejects with the error message. */
-export async function bundlePath(given: Arguments, context: ProcessContext): Promise<string> {
-  const said: string[] = [];
-  const say = (text: string): number => said.push(text);
-  const asked = { ...given, command: 'support-bundle', words: [] };
+export async function bundlePath(args: Arguments, context: ProcessContext): Promise<string> {
+  const messages: string[] = [];
+  const say = (text: string): number => messages.push(text);
+  const asked = { ...args, command: 'support-bundle', words: [] };
   const code = await bundleHere(asked, { ...context, print: say, complain: say });
-  const [line = ''] = said.join('').split('\n');
+  const [line = ''] = messages.join('').split('\n');
   if (code !== EXIT.done) throw new Error(line);
   return line;
 }

@@ -30,7 +30,7 @@ export async function undoStages(
   settings: Settings,
   undoing: Undoing,
   reached: readonly string[],
-  begun: ResetState | undefined,
+  resetState: ResetState | undefined,
 ): Promise<readonly Stage[]> {
   const targets = undoing.targets.filter(
     ({ host: on, step }) =>
@@ -46,7 +46,9 @@ export async function undoStages(
   const aside = `${KEPT}/${runs[0] ?? ''}-changed-since`;
   const hosts = [...new Set(targets.map(target => target.host))];
   return stageSequence(
-    ...(begun === undefined ? [] : takeDown(settings, begun.membership, begun.keeping, undoPurpose(undoing))),
+    ...(resetState === undefined
+      ? []
+      : takeDown(settings, resetState.membership, resetState.keeping, undoPurpose(undoing))),
     {
       id: 'take-back',
       title: 'Revert',
@@ -57,7 +59,7 @@ export async function undoStages(
       title: 'End',
       steps: sequence(
         ...hosts.map(one => directories(targets, one)),
-        begun === undefined ? [] : endKeeping(begun.keeping),
+        resetState === undefined ? [] : endKeeping(resetState.keeping),
         markUndone(runs),
       ),
     },
@@ -86,22 +88,22 @@ function grouped(all: readonly Loaded[]): readonly (readonly Loaded[])[] {
 export function undoNotes(
   undoing: Undoing,
   reached: readonly string[],
-  begun: ResetState | undefined,
+  resetState: ResetState | undefined,
 ): readonly string[] {
   const { runs, targets } = undoing;
   const what = runs.map(({ run, command, time }) => `${run} (${command}, started ${time.slice(0, 16)}Z)`);
   const several = runs.length > 1 ? ', which created the cluster together' : '';
   const stays = targets.flatMap(({ host, inverse }) =>
-    inverse.kind === 'stays' && host === undefined && (begun === undefined || inverse.implied !== true)
+    inverse.kind === 'stays' && host === undefined && (resetState === undefined || inverse.implied !== true)
       ? [inverse.what]
       : [],
   );
   return [
     `Reverts ${what.join(', ')}${several}.`,
-    ...(begun === undefined
+    ...(resetState === undefined
       ? []
       : [
-          `The cluster that was created here is deleted. Its keys and etcd's data are kept in ${begun.keeping.path}. Another installation does not use them: it creates a new, empty cluster.`,
+          `The cluster that was created here is deleted. Its keys and etcd's data are kept in ${resetState.keeping.path}. Another installation does not use them: it creates a new, empty cluster.`,
         ]),
     ...leftNotes(targets, reached),
     ...(stays.length === 0 ? [] : [`Stays: ${[...new Set(stays)].join('; ')}.`]),

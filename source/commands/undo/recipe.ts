@@ -38,7 +38,7 @@ export function takingBack(reached: readonly string[], withData = false): Check 
       refusal(undoing) ??
       (await notOurs(host, undoing)) ??
       (undoing.cluster ? await breaks(host, undoing) : undefined);
-    return [found?.level === 'fatal' ? [] : ok(told(undoing)), found ?? [], left(undoing, reached)];
+    return [found?.level === 'fatal' ? [] : ok(undoSummary(undoing)), found ?? [], left(undoing, reached)];
   });
 }
 
@@ -47,7 +47,7 @@ const NO_UPGRADE = fatal(
   'To take etcd back to a snapshot: kube-el7-install snapshot restore SNAPSHOT --roll-back-data.',
 );
 
-function told({ runs, targets }: Undoing): string {
+function undoSummary({ runs, targets }: Undoing): string {
   const names = runs.map(({ run, command, time }) => `${command} of ${time.slice(0, 16)}Z, run ${run}`);
   return `${names.join('; ')}: ${targets.length} items are restored, or listed as remaining`;
 }
@@ -142,7 +142,7 @@ function isUnderNode(inverse: Inverse): boolean {
 async function breaks(host: HostReader, undoing: Undoing): Promise<Finding | undefined> {
   const { membership, keeping } = await resetStateOf(host, undoing);
   // An interrupted undo has already passed this check.
-  if (keeping.begun) return undefined;
+  if (keeping.started) return undefined;
   const { own, role, members, others } = membership;
   const masters = members === undefined ? [] : others.map(({ hostname }) => hostname);
   const answer = await askApi(host, apiAccess(own), '/api/v1/nodes');
@@ -211,10 +211,10 @@ export async function undoUpgrade(host: HostReader, withData = false): ReturnTyp
 export const undoRecipe: Recipe = {
   command: 'undo',
   settings,
-  checks: (settings, _, given) => [
+  checks: (settings, _, args) => [
     root,
-    takingBack(reachedBy(settings), given.rollBackData),
-    ...(given.rollBackData === true ? [rollBackCheck(given, snapshotBefore)] : []),
+    takingBack(reachedBy(settings), args.rollBackData),
+    ...(args.rollBackData === true ? [rollBackCheck(args, snapshotBefore)] : []),
   ],
   async work(settings, host, { rollBackData }) {
     const undoing = nextToUndo(await readUndoRuns(host));
@@ -223,19 +223,19 @@ export const undoRecipe: Recipe = {
     const refused = rollBackData === true ? NO_UPGRADE : refusal(undoing);
     if (refused !== undefined)
       return { stages: [], notes: [`Nothing is reverted: ${refused.message}. ${refused.fix ?? ''}`] };
-    const begun = undoing.cluster ? await resetStateOf(host, undoing) : undefined;
+    const resetState = undoing.cluster ? await resetStateOf(host, undoing) : undefined;
     const reached = reachedBy(settings);
     return {
-      stages: await undoStages(host, settings, undoing, reached, begun),
-      notes: undoNotes(undoing, reached, begun),
+      stages: await undoStages(host, settings, undoing, reached, resetState),
+      notes: undoNotes(undoing, reached, resetState),
     };
   },
 };
 
 /** The site's files are not needed: the record contains the hosts. */
-async function settings(host: HostReader, given: Arguments): Promise<Loaded> {
+async function settings(host: HostReader, args: Arguments): Promise<Loaded> {
   const undoing = nextToUndo(await readUndoRuns(host));
-  const ssh = given.ssh && rawSsh(given.ssh, process.cwd());
+  const ssh = args.ssh && rawSsh(args.ssh, process.cwd());
   const topology = { ...NO_INPUTS.topology, ...(ssh === undefined ? {} : { ssh }) };
   const loaded = await loadSettings({ ...NO_INPUTS, registry: 'optional', topology }, host);
   if ('problems' in loaded) return loaded;

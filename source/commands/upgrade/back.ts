@@ -180,9 +180,9 @@ async function withRollBack(host: HostReader, first: Work, end: readonly Step[])
 
 /** The snapshot from before the unfinished upgrade. A run that continued it may have saved a later one, with parts of the new version. */
 export async function snapshotBefore(host: HostReader): Promise<Target | undefined> {
-  const [kept, begun] = await Promise.all([readKept(host), unfinishedAttempt(host)]);
+  const [kept, attempt] = await Promise.all([readKept(host), unfinishedAttempt(host)]);
   if (kept === undefined) return undefined;
-  if (begun?.rollsBack === 'undo') return { path: begun.source, reverted: kept.to };
+  if (attempt?.rollsBack === 'undo') return { path: attempt.source, reverted: kept.to };
   const began = stamp(new Date(kept.since));
   const name = verifiedSnapshots((await host.list(SNAPSHOTS)) ?? [])
     .filter(one => one.endsWith(`-before-upgrade-${kept.to}`))

@@ -66,28 +66,28 @@ export function mastersWell({ kubeVersion }: Settings): Check {
     await settled(host, record, kubeVersion);
     const cutOff = (await lostManifests(host)).map(({ path }) => path);
     const running = await runningVersions(host, masters);
-    const begun = running.some(({ version }) => version === kubeVersion);
+    const started = running.some(({ version }) => version === kubeVersion);
     const faults = await Promise.all(
       masters.map(async master => {
         const ill = await illnessOf(host, apiAccess(here), master);
         const why =
           ill !== undefined || master === here ? undefined : await whyNotFromHere(host, record, master);
-        return { master, said: ill ?? why };
+        return { master, fault: ill ?? why };
       }),
     );
-    const ill = faults.filter(({ said }) => said !== undefined);
+    const ill = faults.filter(({ fault }) => fault !== undefined);
     if (ill.length === 0) return ok(`${namesOf(masters)}: etcd, the apiserver and the node are healthy`);
-    return ill.map(({ master, said = '' }) => {
+    return ill.map(({ master, fault = '' }) => {
       if (master === here && cutOff.length > 0) {
         return warning(
           `an interrupted upgrade has removed ${listed(cutOff)}`,
           'Nothing: it is restored first.',
         );
       }
-      return begun && master !== here
-        ? warning(`the upgrade does not wait for ${master.hostname}: ${said}`, leftFix(master, kubeVersion))
+      return started && master !== here
+        ? warning(`the upgrade does not wait for ${master.hostname}: ${fault}`, leftFix(master, kubeVersion))
         : fatal(
-            `${master.hostname} is not healthy: ${said}`,
+            `${master.hostname} is not healthy: ${fault}`,
             'See kube-el7-install doctor, and repair it before the upgrade.',
           );
     });

@@ -32,7 +32,7 @@ import { recordOf } from '../../cluster/record';
 /** Upgrades a cluster, by what it has recorded of itself: no variables file is read. */
 export const upgradeRecipe: Recipe = {
   command: 'upgrade',
-  settings: (host, given) => withSsh(host, given, [], () => upgradedSettings(host, given)),
+  settings: (host, args) => withSsh(host, args, [], () => upgradedSettings(host, args)),
   checks(settings, reached) {
     const there = [...settings.others, ...(settings.workers ?? [])].flatMap(node => {
       const host = reached.get(node.hostname);

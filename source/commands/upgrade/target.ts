@@ -19,8 +19,8 @@ import { recordedSettings } from '../readd/work';
 import { settingsAt } from './upgrade';
 
 /** The recorded settings at the version that was given, else that of the bundle, or the newest patch release in the yum repositories. */
-export async function upgradedSettings(host: HostReader, given: Arguments): Promise<Loaded> {
-  const { words = [], ...rest } = given;
+export async function upgradedSettings(host: HostReader, args: Arguments): Promise<Loaded> {
+  const { words = [], ...rest } = args;
   const record = await readRecord(host);
   // Says why there is none.
   if (record === undefined) return recordedSettings(host, rest);

@@ -22,12 +22,12 @@ interface OfferedVersion extends Outlook {
 }
 
 /** Lists the versions that this site can install. Returns 1 if there is none. */
-export async function versions(given: Arguments, context: ProcessContext): Promise<number> {
+export async function versions(args: Arguments, context: ProcessContext): Promise<number> {
   const host = new LocalHost();
-  const site = await siteSettings(given, context, host);
+  const site = await siteSettings(args, context, host);
   if (site === undefined) return EXIT.invalid;
   const all = await offeredVersions(host, site);
-  printResult(given, context, { versions: all }, versionLines(all));
+  printResult(args, context, { versions: all }, versionLines(all));
   return all.some(isComplete) ? EXIT.done : EXIT.failed;
 }
 

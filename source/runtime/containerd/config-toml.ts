@@ -11,12 +11,12 @@ type Table = Readonly<Record<string, unknown>>;
 const CRI = 'io.containerd.grpc.v1.cri';
 
 /** The operator's file with what a node needs; unchanged if it has that. Throws a Failure if containerd or its CRI plugin could not start with it. */
-export function configToml(given: string, { registry, images }: NodeSettings): string | Secret {
-  const config = parsed(given);
+export function configToml(original: string, { registry, images }: NodeSettings): string | Secret {
+  const config = parsed(original);
   const { login } = registry;
   const write = (auth?: Table): string => {
     const wanted = stringified(withNode(config, images.pause, auth));
-    return wanted === stringified(config) ? given : wanted;
+    return wanted === stringified(config) ? original : wanted;
   };
   if (login === undefined) return write();
   // Up to 1.7, this is where containerd finds a login for the pause image; the kubelet sends its own with all others (docs/cri/registry.md).
@@ -27,9 +27,9 @@ export function configToml(given: string, { registry, images }: NodeSettings): s
 }
 
 /** Integers as bigint: otherwise 1.0 would become 1, which containerd does not accept as a float. */
-function parsed(given: string): Table {
+function parsed(original: string): Table {
   try {
-    return parse(given, { integersAsBigInt: true });
+    return parse(original, { integersAsBigInt: true });
   } catch (error) {
     const [line = ''] = messageOf(error).split('\n');
     throw refusal(`is not valid TOML (${line})`, 'Fix it, or move it elsewhere.');
@@ -119,10 +119,10 @@ function isNoMirror([name, mirror]: readonly [string, unknown]): boolean {
 }
 
 /** The cgroup driver is systemd, like EL7's docker has it, unless the file says otherwise: the kubelet then uses that. */
-function runtimeOptions(given: Table): Table {
-  const options = object(given['options']);
+function runtimeOptions(original: Table): Table {
+  const options = object(original['options']);
   return {
-    runtime_type: given['runtime_type'] ?? 'io.containerd.runc.v2',
+    runtime_type: original['runtime_type'] ?? 'io.containerd.runc.v2',
     options: { SystemdCgroup: options['SystemdCgroup'] ?? true },
   };
 }

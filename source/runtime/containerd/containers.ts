@@ -125,16 +125,16 @@ export const containers: Runtime['containers'] = {
     /^[0-9a-f]{64}$/.test(id)
       ? crictl('logs', ...more, '--tail', String(lines), id)
       : { file: 'tail', args: ['-n', String(lines), logOf(id)] },
-  run: ({ name: given, image, program, network, environment, directory, readOnly }, ...args) => {
-    const name = given ?? unique();
+  run: ({ name: requested, image, program, network, environment, directory, readOnly }, ...args) => {
+    const name = requested ?? unique();
     const words = [
       ...[referenceOf(image), name],
-      ...(given === undefined ? ['--rm'] : ['--detach', '--log-uri', `file://${logOf(name)}`]),
+      ...(requested === undefined ? ['--rm'] : ['--detach', '--log-uri', `file://${logOf(name)}`]),
       ...[...(network === 'host' ? ['--net-host'] : []), '--env', environment],
       ...['--mount', `type=bind,src=${directory},dst=${directory},options=rbind:${readOnly ? 'ro' : 'rw'}`],
       ...['--rootfs', filesOf(name), name, program, ...args],
     ];
-    const script = FUNCTIONS + (given === undefined ? ONCE : 'as_root "$@"');
+    const script = FUNCTIONS + (requested === undefined ? ONCE : 'as_root "$@"');
     return { file: 'sh', args: ['-c', script, 'sh', ...words] };
   },
   exec: (name, ...args) => ctr('tasks', 'exec', '--exec-id', unique(), name, ...args),

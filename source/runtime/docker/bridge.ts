@@ -18,11 +18,11 @@ export async function bridge(
   devices: readonly string[],
 ): Promise<{ readonly networks: readonly string[]; readonly what: string } | undefined> {
   const flags = await readDockerFlags(host);
-  const told = parseObject(await readText(host, DAEMON_JSON)) ?? {};
-  const other = text(told['bridge']) !== '' || /(?:^|[\s"'])(?:-b|--bridge)[= ]/m.test(flags);
+  const configuration = parseObject(await readText(host, DAEMON_JSON)) ?? {};
+  const other = text(configuration['bridge']) !== '' || /(?:^|[\s"'])(?:-b|--bridge)[= ]/m.test(flags);
   if (devices.includes('docker0') || other) return undefined;
-  const bip = text(told['bip']) || valuesOf(flags, 'bip')[0];
-  const pools = list(told['default-address-pools'] ?? POOLS);
+  const bip = text(configuration['bip']) || valuesOf(flags, 'bip')[0];
+  const pools = list(configuration['default-address-pools'] ?? POOLS);
   return {
     networks: bip === undefined ? pools.flatMap(networksIn) : [bip],
     what: "the network of docker's bridge docker0",

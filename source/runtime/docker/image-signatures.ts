@@ -20,10 +20,10 @@ export async function signatureProblem(
   const [flag = ''] = valuesOf(flags, 'signature-verification');
   const off = /^(?:0|f|false)$/i.test(flag) || parseObject(json)?.['signature-verification'] === false;
   if (off || !flags.includes('dockerd-current')) return undefined;
-  const told = await readText(host, POLICY);
-  const policy = parseObject(told);
+  const content = await readText(host, POLICY);
+  const policy = parseObject(content);
   // Docker's package depends on the one with that file, so it exists.
-  if (told === '') return undefined;
+  if (content === '') return undefined;
   const rejects =
     policy && requirements(policy, registry).some(one => text(object(one)['type']) === 'reject');
   if (rejects === false) return undefined;

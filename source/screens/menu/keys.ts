@@ -65,7 +65,7 @@ function chosen(state: ScreensState, menu: Menu, index: number): Next {
   const screen = marked(menu, all, markedEntry(all, menu));
   return entry.reason === undefined
     ? entered({ ...state, screen }, entry)
-    : [{ ...state, screen: { ...screen, said: `${entry.title}: ${entry.reason}.` } }];
+    : [{ ...state, screen: { ...screen, notice: `${entry.title}: ${entry.reason}.` } }];
 }
 
 function onList(state: ScreensState, menu: Menu, key: Key): Next {

@@ -66,6 +66,6 @@ export function promptRows(prompt: Prompt, columns: number, lines: number): read
     return [...asked, plain(' The checks and the plan follow. Nothing is changed before you confirm it.')];
   const room = lines - asked.length;
   const each = Math.max(1, Math.floor(room / problems.length));
-  const told = problems.flatMap(problem => wrapError(problemText(problem), columns - 2, each));
-  return [...asked, ...told.slice(0, room).map((line): Row => [{ text: ` ${line}`, tone: 'bad' }])];
+  const errors = problems.flatMap(problem => wrapError(problemText(problem), columns - 2, each));
+  return [...asked, ...errors.slice(0, room).map((line): Row => [{ text: ` ${line}`, tone: 'bad' }])];
 }

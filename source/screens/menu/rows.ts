@@ -52,11 +52,14 @@ function hostRows({ hostState, examination }: ScreensState, columns: number): re
 function illText(found: Diagnosis, fits: (text: string) => boolean): string {
   const ill = illMembers(found);
   const lost = found.verdict === 'quorum-lost' ? 'etcd accepts no writes. ' : '';
-  const said = (words: (member: ExaminedMember) => string): string =>
+  const describe = (words: (member: ExaminedMember) => string): string =>
     lost + ill.map(member => `${member.name} ${words(member)}`).join('; ');
   if (ill.length === 0) return lost + found.summary;
   // With long host names, not even the few words fit.
-  return [said(memberText), said(({ condition }) => CONDITION_WORDS[condition])].find(fits) ?? found.summary;
+  return (
+    [describe(memberText), describe(({ condition }) => CONDITION_WORDS[condition])].find(fits) ??
+    found.summary
+  );
 }
 
 function etcdRows({ hostState, examination, now }: ScreensState, columns: number): readonly Row[] {
@@ -86,11 +89,11 @@ function clusterRows(state: ScreensState, all: readonly Entry[], lines: number):
   return [row, ...urgentRows(state, LABEL, lines - 1)];
 }
 
-function saidRows(said: string | undefined, bundle: string | undefined, columns: number): readonly Row[] {
+function noticeRows(notice: string | undefined, bundle: string | undefined, columns: number): readonly Row[] {
   const room = columns - LABEL - 1;
   return [
     ...(bundle === undefined ? [] : labelledRows('Bundle', wrapError(bundle, room, 2), LABEL)),
-    ...(said === undefined ? [] : labelledRows('▲', wrapError(said, room, 2), LABEL, 'warning')),
+    ...(notice === undefined ? [] : labelledRows('▲', wrapError(notice, room, 2), LABEL, 'warning')),
   ];
 }
 
@@ -117,7 +120,7 @@ export function menuSheet(state: ScreensState, menu: ScreenOf<'menu'>): ListShee
       keys,
     };
   }
-  const below = [...saidRows(menu.said, state.bundle, columns), []];
+  const below = [...noticeRows(menu.notice, state.bundle, columns), []];
   const free = bodyRows(state.size) - above.length - below.length - all.length;
   return {
     title: 'what to do',

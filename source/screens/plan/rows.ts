@@ -53,8 +53,8 @@ export function noteRows(notes: readonly string[], columns: number): readonly Ro
 
 /** Values that were set explicitly come first, because they are the most interesting ones. */
 export function teaserRows(values: readonly ShownValue[], columns: number): readonly Row[] {
-  const given = values.filter(({ source }) => source !== 'default');
-  const text = [...given, ...values.filter(({ source }) => source === 'default')]
+  const overridden = values.filter(({ source }) => source !== 'default');
+  const text = [...overridden, ...values.filter(({ source }) => source === 'default')]
     .map(({ name, value, source }) => `${name} ${value} (${source})`)
     .join(' · ');
   const [first = '', ...rest] = wrap(`Values: ${text}`, columns - 2);

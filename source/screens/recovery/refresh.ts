@@ -49,17 +49,17 @@ function screenFor({ screen }: ScreensState, found: Diagnosis | undefined): Scre
 export function examined(state: ScreensState, action: Extract<Action, { type: 'examined' }>): Next {
   const { found, reason, now } = action;
   const before = state.examination ?? {};
-  const said = before.said === undefined ? {} : { said: before.said };
+  const kept = before.notice === undefined ? {} : { notice: before.notice };
   if (reason !== undefined) {
     const last = before.found === undefined ? {} : { found: before.found };
-    return [{ ...state, now, examination: { ...last, ...said, at: now, failed: reason } }];
+    return [{ ...state, now, examination: { ...last, ...kept, at: now, failed: reason } }];
   }
-  const examination = found === undefined ? { at: now, none: true as const } : { found, at: now, ...said };
+  const examination = found === undefined ? { at: now, none: true as const } : { found, at: now, ...kept };
   return [{ ...state, now, screen: screenFor(state, found), examination }];
 }
 
 /** Shows the result of a key at the bottom. */
-export function saying(state: ScreensState, said: string | undefined): ScreensState {
-  const examination = without(state.examination ?? {}, 'said');
-  return { ...state, examination: said === undefined ? examination : { ...examination, said } };
+export function saying(state: ScreensState, notice: string | undefined): ScreensState {
+  const examination = without(state.examination ?? {}, 'notice');
+  return { ...state, examination: notice === undefined ? examination : { ...examination, notice } };
 }

@@ -172,11 +172,11 @@ export function diagnosisRows(
 }
 
 /** The results of the last check, of the last key, and of the support bundle. */
-export function saidRows({ examination, bundle }: ScreensState, columns: number): readonly Row[] {
-  const { failed, said } = examination ?? {};
+export function noticeRows({ examination, bundle }: ScreensState, columns: number): readonly Row[] {
+  const { failed, notice } = examination ?? {};
   const texts = [
     ...(failed === undefined ? [] : [`▲ The members could not be checked: ${failed}`]),
-    ...(said === undefined ? [] : [`▲ ${said}`]),
+    ...(notice === undefined ? [] : [`▲ ${notice}`]),
   ];
   return [
     ...texts.flatMap(text =>

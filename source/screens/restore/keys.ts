@@ -29,8 +29,8 @@ function confirmed(
   const { value } = choice.name;
   if (value === cluster) return openOther({ ...state, aim: { restored: source } }, asked(source), 'run');
   const is = value === '' ? 'nothing was typed' : `"${value}" is wrong`;
-  const said = `${is}. Type ${cluster} to start the restore.`;
-  return [{ ...state, screen: { ...screen, choice: { ...choice, said } } }];
+  const notice = `${is}. Type ${cluster} to start the restore.`;
+  return [{ ...state, screen: { ...screen, choice: { ...choice, notice } } }];
 }
 
 function typing(
@@ -41,15 +41,17 @@ function typing(
   key: Key,
 ): Next {
   const source = sources.find(({ id }) => id === choice.source);
-  const unsaid = without(choice, 'said');
+  const withoutNotice = without(choice, 'notice');
   if (key === 'escape' || source === undefined) {
-    return [{ ...state, screen: { ...screen, choice: { ...unsaid, typing: false, name: textField('') } } }];
+    return [
+      { ...state, screen: { ...screen, choice: { ...withoutNotice, typing: false, name: textField('') } } },
+    ];
   }
   if (key === 'enter') return confirmed(state, screen, choice, cluster, source);
   const name = typed(choice.name, key);
   return name === undefined
     ? [scrolled(state, key)]
-    : [{ ...state, screen: { ...screen, choice: { ...unsaid, name } } }];
+    : [{ ...state, screen: { ...screen, choice: { ...withoutNotice, name } } }];
 }
 
 /** The keys for a lost quorum: first select a source, then type the cluster's name; no single key starts the restore. */

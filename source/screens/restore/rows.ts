@@ -9,7 +9,7 @@ import { listed } from '../../engine/words';
 import { labelledRows, plain, type Row, bytes } from '../frame/rows';
 import { fieldRow } from '../frame/text-field';
 import { listRows, MARK, type ListItem } from '../list/list';
-import { examinedRows, diagnosisRows, saidRows, verdictRows } from '../recovery/rows';
+import { examinedRows, diagnosisRows, noticeRows, verdictRows } from '../recovery/rows';
 import type { RestoreChoice, ScreenOf, ScreensState } from '../state';
 import { shorten, textWidth, wrap } from '../terminal/width';
 
@@ -99,9 +99,13 @@ export function lostRows(state: ScreensState, { choice }: ScreenOf<'restore'>): 
   ];
 }
 
-function promptRows({ name, said }: RestoreChoice, { cluster }: Diagnosis, columns: number): readonly Row[] {
+function promptRows(
+  { name, notice }: RestoreChoice,
+  { cluster }: Diagnosis,
+  columns: number,
+): readonly Row[] {
   const armed = name.value === cluster;
-  const below = armed ? '▲ enter starts the restore, with the loss shown above' : (said ?? '');
+  const below = armed ? '▲ enter starts the restore, with the loss shown above' : (notice ?? '');
   return [
     [
       {
@@ -119,12 +123,12 @@ export function chosenRows(state: ScreensState, { choice }: ScreenOf<'restore'>)
   const { size, examination } = state;
   const found = examination?.found;
   const source = found && chosenSource(found, choice);
-  const said = saidRows(state, size.columns);
-  if (found === undefined || choice === undefined || source === undefined) return said;
+  const notice = noticeRows(state, size.columns);
+  if (found === undefined || choice === undefined || source === undefined) return notice;
   if (choice.typing) return promptRows(choice, found, size.columns);
   return [
     ...sourceRows(found.sources ?? [], choice.source, size.columns),
     ...wrap(source.loss, size.columns - 4).map(text => plain(`   ${text}`)),
-    ...said,
+    ...notice,
   ];
 }

@@ -104,8 +104,8 @@ export function stageRows(
 
 const FACTS = ['joined', 'files', 'apiserver', 'Ready'] as const;
 
-function sign(is: boolean, begun = false): string {
-  return STATUS_SIGNS[is ? 'changed' : begun ? 'running' : 'pending'].glyph;
+function sign(is: boolean, started = false): string {
+  return STATUS_SIGNS[is ? 'changed' : started ? 'running' : 'pending'].glyph;
 }
 
 /** All masters with their progress, and the reason for a delay. */

@@ -3,7 +3,7 @@ import type { Listener } from '../../engine/event';
 import type { Follow, Installer, RunOptions } from '../../installer';
 import type { Offers } from '../offers';
 import type { Action, Effect } from '../state';
-import { givenAnswers, registryQuestion, type FullAnswers } from '../wizard/answers';
+import { rawAnswers, registryQuestion, type FullAnswers } from '../wizard/answers';
 
 /** The subject of the screens: an installer, or a run that was started elsewhere. */
 export type Subject =
@@ -179,7 +179,7 @@ async function takePart(follow: Follow, session: Performer): Promise<void> {
 }
 
 async function validate(answers: FullAnswers, installer: Installer, session: Performer): Promise<void> {
-  const result = await installer.settings(givenAnswers(answers, installer.defaults));
+  const result = await installer.settings(rawAnswers(answers, installer.defaults));
   session.dispatch({
     type: 'validated',
     checked:
@@ -193,8 +193,8 @@ async function validate(answers: FullAnswers, installer: Installer, session: Per
 async function askRegistry(answers: FullAnswers, installer: Installer, session: Performer): Promise<void> {
   const { vip, masters } = installer.defaults;
   const about = registryQuestion(answers);
-  const given = givenAnswers({ ...answers, vip, masters }, installer.defaults);
-  const result = await installer.settings({ ...given, vip: '', masters: '' });
+  const raw = rawAnswers({ ...answers, vip, masters }, installer.defaults);
+  const result = await installer.settings({ ...raw, vip: '', masters: '' });
   if (!('settings' in result)) {
     session.dispatch({ type: 'registry', for: about });
     return;

@@ -124,13 +124,13 @@ const ENDS: Readonly<Record<number, string>> = {
 function restyle(styles: Map<string, number>, parameters: string): void {
   for (const code of parameters.split(';').map(Number)) {
     const ended = ENDS[code];
-    const begun = attribute(code);
+    const style = attribute(code);
     if (code === 0) {
       styles.clear();
     } else if (ended !== undefined) {
       styles.delete(ended);
-    } else if (begun !== '') {
-      styles.set(begun, code);
+    } else if (style !== '') {
+      styles.set(style, code);
     }
   }
 }

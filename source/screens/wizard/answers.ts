@@ -62,7 +62,7 @@ export function answersOf({ texts }: WizardState): FullAnswers {
 }
 
 /** Only changed answers: the others keep their own source (flag, environment, file). */
-export function givenAnswers(answers: FullAnswers, defaults: FullAnswers): Answers {
+export function rawAnswers(answers: FullAnswers, defaults: FullAnswers): Answers {
   return Object.fromEntries(
     FIELDS.flatMap(name => (answers[name] === defaults[name] ? [] : [[name, answers[name]]])),
   );

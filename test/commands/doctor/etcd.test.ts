@@ -184,7 +184,7 @@ describe('snapshots', () => {
       'the timer on this host is not active',
     );
     expect(judge({ schedule: { ...schedule, outdated: true } })?.message).toContain('another version');
-    const last = { time: '2026-12-19T00:00:00Z', outcome: 'failed', said: ['The disk is full.'] } as const;
+    const last = { time: '2026-12-19T00:00:00Z', outcome: 'failed', output: ['The disk is full.'] } as const;
     const failed = judge({ schedule: { ...schedule, last }, saved: saved(1) });
     expect(failed).toMatchObject({ code: 'snapshot-schedule' });
     expect(failed?.message).toContain('The disk is full.');
@@ -193,7 +193,7 @@ describe('snapshots', () => {
   it('are a problem while one runs for longer than an hour, as with a lost NFS server', () => {
     const since = (minutes: number) => {
       const time = new Date(NOW.getTime() - minutes * 60_000).toISOString();
-      return judge({ schedule: { ...schedule, last: { time, outcome: 'running', said: [] } } })?.code;
+      return judge({ schedule: { ...schedule, last: { time, outcome: 'running', output: [] } } })?.code;
     };
     expect([since(50), since(70)]).toEqual(['ok', 'snapshot-schedule']);
   });

@@ -219,7 +219,7 @@ describe('certificates', () => {
 
   it('are reported with their most recent automatic renewal', () => {
     const renewal = (hostname: string, renewed: string): AutomaticRenewal => ({
-      ...{ hostname, renewed, checked: '2026-12-19T01:40:00Z', succeeded: true, said: [] },
+      ...{ hostname, renewed, checked: '2026-12-19T01:40:00Z', succeeded: true, output: [] },
     });
     const renewals = [renewal('master2', '2026-12-18T01:40:09Z'), renewal('master1', '2026-04-18T02:00:00Z')];
     const found = certificates.judge({ certificates: [], unknown: [], automatic: true, now: NOW, renewals });
@@ -230,7 +230,7 @@ describe('certificates', () => {
 
   it('are reported if a master cannot renew them automatically, or does not check them any more', () => {
     const checked = (hostname: string, day: string, succeeded = true): AutomaticRenewal => ({
-      ...{ hostname, checked: `2026-12-${day}T01:40:00Z`, succeeded, said: succeeded ? [] : ['disk full'] },
+      ...{ hostname, checked: `2026-12-${day}T01:40:00Z`, succeeded, output: succeeded ? [] : ['disk full'] },
     });
     const found = certificates.judge({
       ...{ certificates: [], unknown: [], automatic: true, now: NOW },

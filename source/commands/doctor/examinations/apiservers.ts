@@ -167,7 +167,7 @@ export const versions = examination<ReadVersions>({
   id: 'versions',
   title: 'Versions',
   read: async (host, { record, nodes, pods, metrics }) => {
-    const [running, all = [], told, others = []] = await Promise.all([
+    const [running, all = [], etcdMetrics, others = []] = await Promise.all([
       runningVersions(host, record.masters),
       nodes,
       metrics,
@@ -177,7 +177,7 @@ export const versions = examination<ReadVersions>({
       running,
       controllers: others.flatMap(controllerOf),
       kubelets: all.flatMap(kubeletOf),
-      etcd: [...told].flatMap(([name, body]) => {
+      etcd: [...etcdMetrics].flatMap(([name, body]) => {
         const version = /^etcd_server_version\{server_version="([^"]+)"\}/m.exec(body)?.[1];
         return version === undefined ? [] : [{ where: `etcd on ${name}`, version }];
       }),

@@ -27,8 +27,8 @@ export const certificates = examination<Certificates & { readonly now: Date }>({
     const renewed = lastRenewal(renewals);
     const found = orWell(
       [
-        told('certificate-expired', 'have expired, and connections that need them fail', of('expired')),
-        told('certificate-expiring', 'expire soon; connections that need them fail then', of('expiring')),
+        report('certificate-expired', 'have expired, and connections that need them fail', of('expired')),
+        report('certificate-expiring', 'expire soon; connections that need them fail then', of('expiring')),
         renewals.map(one => renewalProblem(one, now)),
         rotation === undefined
           ? []
@@ -47,9 +47,12 @@ export const certificates = examination<Certificates & { readonly now: Date }>({
 /** A check is due every day, and after a host was off, at its next boot. */
 const SILENT_MS = 3 * 24 * 60 * 60_000;
 
-function renewalProblem({ hostname, checked, succeeded, said }: AutomaticRenewal, now: Date): Nested<Found> {
+function renewalProblem(
+  { hostname, checked, succeeded, output }: AutomaticRenewal,
+  now: Date,
+): Nested<Found> {
   if (!succeeded) {
-    const why = said.length === 0 ? '' : ` It reported: ${said.join(' ')}`;
+    const why = output.length === 0 ? '' : ` It reported: ${output.join(' ')}`;
     const message = `The automatic renewal of certificates failed on ${hostname} (${checked}).${why}`;
     return problem('certificate-renewal', message, 'Fix the cause. Then run `kube-el7-install certs renew`.');
   }
@@ -61,7 +64,7 @@ function renewalProblem({ hostname, checked, succeeded, said }: AutomaticRenewal
   );
 }
 
-function told(code: Code, what: string, all: readonly ListedCertificate[]): Nested<Found> {
+function report(code: Code, what: string, all: readonly ListedCertificate[]): Nested<Found> {
   if (all.length === 0) return [];
   const list = all
     .map(({ use, hosts, expires }) => `${use} on ${hosts.join(', ')} (${expires.slice(0, 10)})`)

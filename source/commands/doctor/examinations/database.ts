@@ -37,9 +37,9 @@ export const database = examination<Read>({
   id: 'database',
   title: 'etcd database',
   read: async (host, { now, record, metrics }) => {
-    const told = await metrics;
-    if (told.size === 0) return undefined;
-    const members = new Map([...told].map(([name, body]) => [name, parseMetrics(body)]));
+    const etcdMetrics = await metrics;
+    if (etcdMetrics.size === 0) return undefined;
+    const members = new Map([...etcdMetrics].map(([name, body]) => [name, parseMetrics(body)]));
     const [saved, dropped] = await Promise.all([
       verifiedSnapshots(host),
       record.masters.length > 1 ? undefined : droppedEntries(host, MEMBER),
@@ -162,8 +162,8 @@ function scheduled({ hours, next, last, outdated, copyTo }: ScheduleStatus, now:
     return problem('snapshot-schedule', message, 'Run `kube-el7-install snapshot schedule --yes`.');
   }
   if (last?.outcome === 'failed' || last?.outcome === 'cut-off') {
-    const said = last.said.length === 0 ? '' : ` It reported: ${last.said.join(' ')}`;
-    const message = `The last scheduled snapshot of etcd failed (${last.time}).${said}`;
+    const reported = last.output.length === 0 ? '' : ` It reported: ${last.output.join(' ')}`;
+    const message = `The last scheduled snapshot of etcd failed (${last.time}).${reported}`;
     return problem('snapshot-schedule', message, 'Fix the cause. Then run `kube-el7-install snapshot save`.');
   }
   if (outdated === true) {

@@ -20,8 +20,8 @@ export const members = examination({
   id: 'members',
   title: 'etcd members',
   read: async (host: HostReader, { record }) => {
-    const [examined, begun] = await Promise.all([survey(host, record), unfinishedAttempt(host)]);
-    return { examined, restoring: begun !== undefined };
+    const [examined, started] = await Promise.all([survey(host, record), unfinishedAttempt(host)]);
+    return { examined, restoring: started !== undefined };
   },
   judge: ({ examined, restoring }) => [restoreFindings(restoring), memberFindings(examined)],
 });
@@ -157,11 +157,11 @@ function rounded(ms: number): string {
 }
 
 function summary([disk]: readonly Slow[], [peer]: readonly Slow[]): Nested<Found> {
-  const said = [
+  const latencies = [
     ...(disk === undefined ? [] : [`disk sync ${rounded(disk.ms)} ms`]),
     ...(peer === undefined ? [] : [`round trip ${rounded(peer.ms)} ms`]),
   ];
-  return said.length === 0 ? [] : well(`${said.join(', ')} (99th percentile)`);
+  return latencies.length === 0 ? [] : well(`${latencies.join(', ')} (99th percentile)`);
 }
 
 /** The cumulative count for each upper bound in seconds; the last bound is Infinity. */

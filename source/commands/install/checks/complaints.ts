@@ -11,25 +11,25 @@ const UNAVAILABLE: readonly RegExp[] = [
 ];
 
 /** The packages that yum cannot find. */
-export function unavailable(said: string): readonly string[] {
-  return UNAVAILABLE.flatMap(pattern => [...said.matchAll(pattern)].map(([, name = '']) => name));
+export function unavailable(output: string): readonly string[] {
+  return UNAVAILABLE.flatMap(pattern => [...output.matchAll(pattern)].map(([, name = '']) => name));
 }
 
 /** Why there is no transaction, in sentences: the missing dependencies of each package, or else the lines with errors. */
-export function complaints(said: string): readonly string[] {
+export function complaints(output: string): readonly string[] {
   const unmet = [
-    ...[...said.matchAll(/Package: (\S+) \([^\n]*\)\n\s+Requires: ([^\n]+)((?:\n {8,}\S[^\n]*)*)/g)].map(
+    ...[...output.matchAll(/Package: (\S+) \([^\n]*\)\n\s+Requires: ([^\n]+)((?:\n {8,}\S[^\n]*)*)/g)].map(
       ([, who = '', what = '', rest = '']) => lacks(who, what, rest),
     ),
-    ...[...said.matchAll(/nothing provides (.+?) needed by (\S+)/g)].map(([, what = '', who = '']) =>
+    ...[...output.matchAll(/nothing provides (.+?) needed by (\S+)/g)].map(([, what = '', who = '']) =>
       lacks(who, what, ''),
     ),
-    ...[...said.matchAll(/(?:package|Error:) (\S+) conflicts with (?:\d+:)?(\S+)/g)].map(
+    ...[...output.matchAll(/(?:package|Error:) (\S+) conflicts with (?:\d+:)?(\S+)/g)].map(
       ([, one = '', other = '']) => `${one} conflicts with ${other}`,
     ),
   ];
   if (unmet.length > 0) return [...new Set(unmet)].slice(0, 6);
-  const told = said
+  const messages = output
     .split('\n')
     .map(line => line.trim())
     .filter(line => line !== '' && !NOISE.test(line))
@@ -39,7 +39,7 @@ export function complaints(said: string): readonly string[] {
       ),
     )
     .map(line => line.replace(/^(error: |- )/i, '').replace(/:$/, ''));
-  return [...new Set(told)].slice(0, 4);
+  return [...new Set(messages)].slice(0, 4);
 }
 
 /** yum names the present package, what would replace it, and all others that have an unsuitable version (output.py, format_missing_requires). */
@@ -243,14 +243,14 @@ const FIXES: readonly (readonly [RegExp, string])[] = [
 ];
 
 /** What to do about it. */
-export function fixFor(said: string): string {
+export function fixFor(output: string): string {
   return (
-    knownFix(said) ?? 'Fix or disable the repository that yum names, or set YUM_REPOSITORY to another one.'
+    knownFix(output) ?? 'Fix or disable the repository that yum names, or set YUM_REPOSITORY to another one.'
   );
 }
 
-function knownFix(said: string): string | undefined {
-  return FIXES.find(([pattern]) => pattern.test(said))?.[1];
+function knownFix(output: string): string | undefined {
+  return FIXES.find(([pattern]) => pattern.test(output))?.[1];
 }
 
 /** Adds the same to the failure of a step that installs packages: some errors come only then. */

@@ -21,15 +21,15 @@ export function etcd(settings: Settings): Check {
 }
 
 async function faults(host: HostReader, settings: Settings): Promise<Findings> {
-  const told = faultIn(settings.images.etcd);
+  const fault = faultIn(settings.images.etcd);
   const running = await runningImage(host);
   const runs = running === undefined ? undefined : faultIn(running);
   return [
-    told === undefined
+    fault === undefined
       ? []
       : warning(
-          faultText(settings.images.etcd, told),
-          `Remove ETCD_IMAGE, or set it to an image of etcd ${told.fixedIn} or later, which the registry must have.`,
+          faultText(settings.images.etcd, fault),
+          `Remove ETCD_IMAGE, or set it to an image of etcd ${fault.fixedIn} or later, which the registry must have.`,
         ),
     running === undefined || runs === undefined || running === settings.images.etcd
       ? []

@@ -107,14 +107,14 @@ async function pullerOf(host: HostReader, settings: Settings): Promise<Puller> {
 
 /** A problem of the registry itself is reported once, with all affected images. */
 export function findingsOf(missing: readonly MissingImage[]): readonly Finding[] {
-  const told = new Set<string>();
+  const reported = new Set<string>();
   return missing.flatMap(({ image, registry, reason, fix, whole }) => {
     if (!whole) return [fatal(`${image}: ${reason}`, fix)];
     const shared = missing.filter(one => one.whole && one.registry === registry && one.reason === reason);
     const names = shared.map(one => one.image.replace(`${registry}/`, ''));
     const text = `registry ${registry}: ${reason}; this host cannot pull ${names.join(', ')}`;
-    if (told.has(text)) return [];
-    told.add(text);
+    if (reported.has(text)) return [];
+    reported.add(text);
     return [fatal(text, fix)];
   });
 }

@@ -81,13 +81,13 @@ export async function networkOfBefore(host: HostReader, settings: Settings): Pro
 
 /** On a node, the bridge must have the network that flannel assigned. Otherwise, no pod starts (kubernetes#39557). */
 export async function bridgeFault(host: HostReader): Promise<Findings> {
-  const told = /^FLANNEL_SUBNET=([\d.]+\/\d+)$/m.exec(await readText(host, FLANNEL_SUBNET))?.[1];
-  if (told === undefined) return [];
+  const subnet = /^FLANNEL_SUBNET=([\d.]+\/\d+)$/m.exec(await readText(host, FLANNEL_SUBNET))?.[1];
+  if (subnet === undefined) return [];
   const { stdout } = await ask(host, 'ip', ['-4', '-o', 'addr', 'show']);
   const bridge = parseAddresses(stdout).find(({ device }) => device === 'cni0');
-  if (bridge === undefined || isIn(bridge.address, told)) return [];
+  if (bridge === undefined || isIn(bridge.address, subnet)) return [];
   return fatal(
-    `cni0 has ${text(bridge)}, but flannel assigns ${told} to this node: no pod starts here`,
+    `cni0 has ${text(bridge)}, but flannel assigns ${subnet} to this node: no pod starts here`,
     'Delete the bridge, it is created again: ip link delete cni0',
   );
 }

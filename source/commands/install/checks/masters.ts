@@ -17,17 +17,17 @@ import { clusterAt, pings } from './probe-tcp';
 export function masters(settings: Settings): Check {
   const { others } = settings;
   return check('masters', 'Masters', async host => {
-    const begun = await readBootstrapState(host, await readRole(host));
-    const elsewhere = await madeElsewhere(host, begun !== undefined);
+    const bootstrap = await readBootstrapState(host, await readRole(host));
+    const elsewhere = await madeElsewhere(host, bootstrap !== undefined);
     if (elsewhere !== undefined) return elsewhere;
     const note = quorumNote(others.length + 1);
-    const found = await Promise.all(others.map(other => look(host, other, begun !== undefined)));
+    const found = await Promise.all(others.map(other => look(host, other, bootstrap !== undefined)));
     const names = others.map(({ hostname }) => `, ${hostname}`).join('');
     return orOk(
       [
         note === undefined ? [] : warning(note, 'Use an odd number of masters, if possible.'),
-        begun?.finished === true ? otherwise(settings, begun) : [],
-        begun?.finished === true ? await outOfOrder(host, others) : [],
+        bootstrap?.finished === true ? otherwise(settings, bootstrap) : [],
+        bootstrap?.finished === true ? await outOfOrder(host, others) : [],
         await otherForm(host, others),
         found,
       ],
@@ -37,14 +37,14 @@ export function masters(settings: Settings): Check {
 }
 
 /** Refuses on a host that joined its cluster later: such a member has only one of etcd's manifests, which lists the first member first. */
-async function madeElsewhere(host: HostReader, begun: boolean): Promise<Finding | undefined> {
+async function madeElsewhere(host: HostReader, started: boolean): Promise<Finding | undefined> {
   // Only the installation writes this file; `join-command` leaves traces on every master.
   if ((await host.stat(KUBEADM_CONFIG)) !== undefined) return undefined;
   // If the first master was replaced, its members are in another order, but it still is the first one.
   const record = await readRecord(host);
   const [first] = record?.masters ?? [];
   if (record !== undefined && first !== undefined && first !== record.here) return madeBy(first.hostname);
-  if (begun) return undefined;
+  if (started) return undefined;
   if (record !== undefined) return LEFT;
   for (const path of [ETCD_CLUSTER_MANIFEST, ETCD_INIT_MANIFEST]) {
     const text = await readText(host, path);
@@ -57,12 +57,12 @@ async function madeElsewhere(host: HostReader, begun: boolean): Promise<Finding 
 /** A cluster keeps its VIP and its masters: they are in its certificates, in etcd and in the nodes' configuration. */
 function otherwise({ vip, others, own }: Settings, { endpoint, members }: BootstrapState): Findings {
   if (members.length === 0) return [];
-  const given = others.map(({ address }) => address);
+  const requested = others.map(({ address }) => address);
   const had = members.map(({ address }) => address);
-  const left = members.filter(({ address }) => !given.includes(address));
+  const left = members.filter(({ address }) => !requested.includes(address));
   const added = others.filter(({ address }) => !had.includes(address));
   const newVip = endpoint === undefined ? vip?.endpoint : undefined;
-  const canChange = newVip !== undefined || (endpoint === vip?.endpoint && given.length > 0);
+  const canChange = newVip !== undefined || (endpoint === vip?.endpoint && requested.length > 0);
   const fix = canChange
     ? changeFix(added, own, left, newVip)
     : 'Use the same --vip and --masters as when it was created.';
@@ -77,7 +77,7 @@ function otherwise({ vip, others, own }: Settings, { endpoint, members }: Bootst
     left.length === 1 && added.length === 0
       ? []
       : fatal(
-          `the cluster here was created with the masters ${had.join(', ')}, but now this host${given.map(address => `, ${address}`).join('')} ${given.length === 0 ? 'alone is' : 'are'} given`,
+          `the cluster here was created with the masters ${had.join(', ')}, but now this host${requested.map(address => `, ${address}`).join('')} ${requested.length === 0 ? 'alone is' : 'are'} given`,
           fix,
         ),
   ];
@@ -140,9 +140,9 @@ async function otherForm(host: HostReader, others: readonly Master[]): Promise<F
   );
 }
 
-async function look(host: HostReader, other: Master, begun: boolean): Promise<Findings> {
+async function look(host: HostReader, other: Master, started: boolean): Promise<Findings> {
   const { hostname, address } = other;
-  const cluster = begun ? undefined : await clusterAt(host, address);
+  const cluster = started ? undefined : await clusterAt(host, address);
   if (cluster !== undefined) {
     return fatal(
       `a cluster exists on ${hostname} (${address}): ${cluster}, and there is none here`,

@@ -108,8 +108,8 @@ async function transaction(host: HostReader, settings: Settings, asked: Asked): 
 }
 
 /** The packages that yum skipped, or has only in another version. */
-function lacking(names: readonly string[], { packages: found, said }: Transaction): readonly string[] {
-  const none = unavailable(said);
+function lacking(names: readonly string[], { packages: found, output }: Transaction): readonly string[] {
+  const none = unavailable(output);
   return names.filter(
     specification =>
       none.includes(specification) ||
@@ -171,7 +171,7 @@ async function refused(
     return fatal('there is no yum on this host', 'Install on an EL7 host, which has yum.');
   }
   if (found.code === 124) {
-    const held = /holding the yum lock|Waiting for process with pid/i.test(found.said);
+    const held = /holding the yum lock|Waiting for process with pid/i.test(found.output);
     return fatal(
       held
         ? `another yum is running on this host, and did not finish within ${TIMEOUT_MS / 1000} s`
@@ -188,15 +188,15 @@ async function refused(
     );
   }
   const missing = lacking(names, found);
-  const said = complaints(found.said);
+  const messages = complaints(found.output);
   const fromBundle = (await onlyBundleOn(host)).length > 0;
   const versions = missing.length === 0 ? new Map() : await packageVersions(host, missing, repositoryText);
   return [
     missing.map(one => absent(one, versions, fromBundle)),
-    said.length > 0 || missing.length === 0
+    messages.length > 0 || missing.length === 0
       ? fatal(
-          `yum cannot ${action} ${names.join(', ')}: ${said.join('; ') || 'it gave no reason'}`,
-          fixFor(found.said),
+          `yum cannot ${action} ${names.join(', ')}: ${messages.join('; ') || 'it gave no reason'}`,
+          fixFor(found.output),
         )
       : [],
   ];

@@ -90,11 +90,11 @@ async function unreserved(host: HostReader, needed: readonly number[]): Promise<
 /** Runs ss, and runs it again if it does not name a program that is just exiting, such as a restarting kubelet. */
 async function listening(host: HostReader, needed: Readonly<Record<number, string>>, pauseMs: number) {
   for (let looks = 1; ; looks += 1) {
-    const said = await ask(host, 'ss', ['-ltnp']);
-    const unnamed = listeners(said.stdout).some(
+    const sockets = await ask(host, 'ss', ['-ltnp']);
+    const unnamed = listeners(sockets.stdout).some(
       ({ port, program }) => needed[port] !== undefined && program === '',
     );
-    if (!unnamed || looks === LOOKS) return said;
+    if (!unnamed || looks === LOOKS) return sockets;
     await delay(pauseMs);
   }
 }

@@ -25,8 +25,8 @@ export function registryReached(registry: Registry): Check {
     const ports = port === undefined ? ['443', ...(registry.plainHttp ? ['80'] : [])] : [port];
     const { code, stderr } = await ask(host, 'bash', ['-c', CONNECT, 'bash', server, ...ports]);
     if (code === 0) return ok(`${name} answers`);
-    const said = lines(stderr).find(line => /connect: |not known|resolution/.test(line));
-    const reason = said?.replace(/^.*(?:connect: |: (?=[^:]*$))/, '') ?? 'no answer within 10 s';
+    const errorLine = lines(stderr).find(line => /connect: |not known|resolution/.test(line));
+    const reason = errorLine?.replace(/^.*(?:connect: |: (?=[^:]*$))/, '') ?? 'no answer within 10 s';
     return fatal(
       `this host does not reach the registry ${name}: ${reason}`,
       `Make its name resolve there (in DNS or /etc/hosts), and let the network allow the connection. This must work: curl -v https://${name}/v2/`,

@@ -10,9 +10,9 @@ export function ssh(reached: HostReader, other: Master, checks: readonly Check[]
     const wrong = await identity(reached, other);
     if (wrong !== undefined) return wrong;
     const found = (await Promise.all(checks.map(check => findings(check, reached)))).flat();
-    const told = found.filter(({ level }) => level !== 'ok');
+    const problems = found.filter(({ level }) => level !== 'ok');
     const well = ok(`${other.hostname} is reachable, and ${checks.length} checks were run there`);
-    return [well, told.map(one => ({ ...one, message: `${other.hostname}: ${one.message}` }))];
+    return [well, problems.map(one => ({ ...one, message: `${other.hostname}: ${one.message}` }))];
   });
 }
 

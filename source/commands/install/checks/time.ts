@@ -28,10 +28,10 @@ export function time(registry?: Registry): Check {
     if (/^Enabled/.test((await ask(host, 'vmware-toolbox-cmd', ['timesync', 'status'])).stdout))
       return ok('VMware keeps the clock like that of its host');
     if (chrony.code === 124) return warning(CLOCK_UNKNOWN, 'Check it with: chronyc tracking');
-    const said = chrony.code === 127 ? '' : ` (chronyc: ${firstLine(chrony.stdout + chrony.stderr)})`;
+    const detail = chrony.code === 127 ? '' : ` (chronyc: ${firstLine(chrony.stdout + chrony.stderr)})`;
     const differs = registry === undefined ? '' : await difference(host, registry);
     return warning(
-      `the clock is not synchronized${said}${differs}; hosts with different clocks reject each other's certificates`,
+      `the clock is not synchronized${detail}${differs}; hosts with different clocks reject each other's certificates`,
       differs === '' ? SYNCHRONIZE : `${SYNCHRONIZE} Correct it before you install.`,
     );
   });

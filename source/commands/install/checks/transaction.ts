@@ -24,7 +24,7 @@ export interface Transaction {
   /** Installed packages that are replaced by others (Obsoletes). */
   readonly replaced: readonly string[];
   /** The complete output of yum. */
-  readonly said: string;
+  readonly output: string;
   readonly code: number;
 }
 
@@ -88,7 +88,7 @@ export async function resolve(
     answer = await askYum(host, [WITHOUT_METADATA_KEY, ...args], manner.repositoryText);
   }
   const { code, stdout, stderr } = answer;
-  return { ...parseTransaction(stdout), said: `${stdout}\n${stderr}`, code };
+  return { ...parseTransaction(stdout), output: `${stdout}\n${stderr}`, code };
 }
 
 /** Runs yum with the repositories of the installation. */

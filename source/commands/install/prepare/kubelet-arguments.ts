@@ -1,4 +1,4 @@
-import { saidIn } from '../../../engine/log-line';
+import { logMessage } from '../../../engine/log-line';
 import { Failure } from '../../../engine/failure';
 import type { HostReader } from '../../../engine/host';
 import { ask, lines } from '../../../hosts/ask';
@@ -53,11 +53,11 @@ function flagsOf(present: Assignment | undefined): readonly Flag[] | undefined {
     const word = words[at];
     const next = words[at + 1];
     if (word === undefined) break;
-    const [, name = '', given] = /^--?([^=]*)(?:=([^]*))?$/.exec(word.text) ?? [];
-    const separate = name !== '' && given === undefined && next?.text.startsWith('-') === false;
+    const [, name = '', inline] = /^--?([^=]*)(?:=([^]*))?$/.exec(word.text) ?? [];
+    const separate = name !== '' && inline === undefined && next?.text.startsWith('-') === false;
     flags.push({
       name: name.replace(/_/g, '-'),
-      value: given ?? (separate ? next.text : ''),
+      value: inline ?? (separate ? next.text : ''),
       words: separate ? [word, next] : [word],
     });
     if (separate) at += 1;
@@ -70,11 +70,11 @@ function flagsOf(present: Assignment | undefined): readonly Flag[] | undefined {
  * Returns the text unchanged if it is already correct, and undefined if an unclosed quote makes it ambiguous.
  */
 export function withArguments(
-  given: string,
+  original: string,
   wanted: readonly string[],
   driverKnown: boolean,
 ): string | undefined {
-  const text = given
+  const text = original
     .split('\n')
     .filter(line => !COMMENTS.includes(line))
     .join('\n');
@@ -145,6 +145,6 @@ export async function kubeletRefusal(
   const words = flags.flatMap(flag => flag.words.map(({ text }) => text));
   const { code, stdout, stderr } = await ask(host, 'kubelet', ['--version', ...words]);
   if (code === 0) return undefined;
-  const said = [...lines(stderr), ...lines(stdout)].map(saidIn).join('\n');
-  return REASON.exec(said)?.[0] ?? `it exits with code ${code}`;
+  const output = [...lines(stderr), ...lines(stdout)].map(logMessage).join('\n');
+  return REASON.exec(output)?.[0] ?? `it exits with code ${code}`;
 }

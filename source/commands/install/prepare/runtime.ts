@@ -8,7 +8,7 @@ import {
   yamlView,
   type View,
 } from '../../../cluster/disclosure/files';
-import { saidIn } from '../../../engine/log-line';
+import { logMessage } from '../../../engine/log-line';
 import { explain } from '../../../cluster/evidence';
 import { reasonIn } from '../../../engine/answer';
 import { until, type Change, type Condition, remove, service, write } from '../../../engine/change';
@@ -130,7 +130,7 @@ async function diagnose(host: HostReader, failure: FailureReport): Promise<Failu
   const { stdout } = await ask(host, 'journalctl', ['-u', runtime.unit, ...how]);
   const seen = lines(stdout);
   if (seen.length === 0) return failure;
-  const why = reasonIn(seen.filter(line => !OF_SYSTEMD.test(line)).map(saidIn));
+  const why = reasonIn(seen.filter(line => !OF_SYSTEMD.test(line)).map(logMessage));
   const cause =
     failure.code === 'command-failed' && why !== undefined
       ? (explain([`${runtime.name}: ${why}`]) ?? {

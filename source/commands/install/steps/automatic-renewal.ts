@@ -126,8 +126,10 @@ function renewalSwitch(settings: Settings, master: Master): Step {
     probe: async host => {
       const nodes = (await askNodes(host, apiAccess(master))) ?? [];
       return nodes.flatMap(({ metadata: { name, annotations } }) => {
-        const said = annotations?.[RENEWAL_ANNOTATION];
-        const differs = on ? said === RENEWAL_OFF : said !== undefined && said !== RENEWAL_OFF;
+        const annotation = annotations?.[RENEWAL_ANNOTATION];
+        const differs = on
+          ? annotation === RENEWAL_OFF
+          : annotation !== undefined && annotation !== RENEWAL_OFF;
         return names.includes(name) && differs ? [name] : [];
       });
     },

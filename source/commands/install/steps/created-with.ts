@@ -43,7 +43,7 @@ const MAY_DIFFER: readonly string[] = ['COREDNS_IMAGE', 'PAUSE_IMAGE'];
 /** A fixed setting with another value than the cluster was created with. */
 export interface OtherSetting {
   readonly name: string;
-  readonly given: string;
+  readonly requested: string;
   readonly created: string;
 }
 
@@ -53,23 +53,24 @@ export interface OtherSetting {
  */
 export function otherSettings(
   { values }: Settings,
-  given: string,
+  requested: string,
   files: readonly string[],
 ): readonly OtherSetting[] {
-  const now = configurationIn(given) ?? {};
+  const now = configurationIn(requested) ?? {};
   const created = files.flatMap(text => configurationIn(text) ?? []);
   return Object.entries(FIXED).flatMap(([name, of]) => {
     const byDefault = values.every(value => value.name !== name || value.source === 'default');
     const same = created.length === 0 || created.some(one => includes(of(one), of(now)));
     if (same || (byDefault && MAY_DIFFER.includes(name))) return [];
-    return { name, given: shown(of(now)), created: shown(created.map(of)[0]) };
+    return { name, requested: shown(of(now)), created: shown(created.map(of)[0]) };
   });
 }
 
 /** A certificate may have more names than those given now. */
-function includes(created: unknown, given: unknown): boolean {
-  if (Array.isArray(created) && Array.isArray(given)) return given.every(one => created.includes(one));
-  return JSON.stringify(created) === JSON.stringify(given);
+function includes(created: unknown, requested: unknown): boolean {
+  if (Array.isArray(created) && Array.isArray(requested))
+    return requested.every(one => created.includes(one));
+  return JSON.stringify(created) === JSON.stringify(requested);
 }
 
 function shown(value: unknown): string {

@@ -45,7 +45,7 @@ const READY_TIMEOUT_MS = 20 * 60_000;
 interface Observed {
   readonly placement: Placement;
   /** Whether there may be a cluster that does not answer at the moment. */
-  readonly begun: boolean;
+  readonly started: boolean;
   readonly job: {
     readonly file: readonly Change[];
     readonly state: JobState;
@@ -70,18 +70,18 @@ export function spreadDns(settings: Settings, master: Master): Step {
       ]);
       return {
         placement,
-        begun: manifest !== undefined,
+        started: manifest !== undefined,
         job: await jobOf(host, settings, master, placement),
       };
     },
-    plan: ({ placement, begun, job }) => {
+    plan: ({ placement, started, job }) => {
       if (placement.kind === 'left' || placement.kind === 'apart') return [];
       // The Job runs only on masters, which it chooses in the same way.
       if (!settings.facts.severalMasters) return [];
       // The Job is created last, after everything that it needs, and does the rest itself.
       if (job.state === 'at work') return [];
       if (placement.kind === 'together' && hasRoom(placement.room)) return [spread(placement.patch)];
-      if (placement.kind === 'unknown' && begun) return putJob(job);
+      if (placement.kind === 'unknown' && started) return putJob(job);
       const { room, patch } =
         placement.kind === 'together' ? placement : { room: ROOM_TO_COME, patch: PATCH_TO_COME };
       // Other masters will join: this run waits for them anyway.

@@ -44,8 +44,8 @@ export function etcdAdd(addition: MemberAddition): Step {
     title: title(addition),
     probe: async host => ({ ...(await observeAddition(host, addition)), now: new Date() }),
     plan: observed => {
-      const { begun, members } = observed.view;
-      if (begun && members === undefined) return awaitMembers(addition);
+      const { started, members } = observed.view;
+      if (started && members === undefined) return awaitMembers(addition);
       if (newMember(observed, addition) !== undefined) return [];
       refuseStrangers(observed.view, all, addition.leaving);
       if (addition.clearing !== true) refuseAlarms(observed.view, all);

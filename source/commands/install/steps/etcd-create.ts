@@ -37,12 +37,12 @@ export function etcdCreate(settings: Settings, master: Master): Step {
         Promise.all(paths.map(path => host.stat(path))),
         hasFinished(host),
       ]);
-      const begun = finished || found.some(one => one !== undefined);
-      return { begun, lost: !begun && (await isLost(host, settings, master)) };
+      const started = finished || found.some(one => one !== undefined);
+      return { started, lost: !started && (await isLost(host, settings, master)) };
     },
-    plan: ({ begun, lost }) => {
+    plan: ({ started, lost }) => {
       if (lost) throw new Failure(dataLost(master));
-      if (begun) return [];
+      if (started) return [];
       const image = runtime.images.reference(settings.images.etcd);
       const script = runtime.containers.functions + templateText('create-etcd.sh');
       const manifest = etcdManifests(settings, [master], 0).cluster;

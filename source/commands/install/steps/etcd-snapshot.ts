@@ -116,9 +116,9 @@ function hasFresh(files: readonly string[], now: Date): boolean {
 /** Saves a snapshot of etcd on this host, verifies it, and deletes the old files that oldSnapshots found. */
 export function saveSnapshot(master: Master, name: string, old: readonly string[]): readonly Change[] {
   const path = `${SNAPSHOTS}/${name}.db`;
-  const begun = startMark(name);
+  const marker = startMark(name);
   // An interrupted one from the same second has the same name.
-  const others = old.filter(file => !file.startsWith(`${SNAPSHOTS}/${name}.`) && file !== begun.path);
+  const others = old.filter(file => !file.startsWith(`${SNAPSHOTS}/${name}.`) && file !== marker.path);
   const run = (title: string, ...args: readonly string[]): Extract<Change, { kind: 'run' }> => ({
     kind: 'run',
     title,
@@ -128,13 +128,13 @@ export function saveSnapshot(master: Master, name: string, old: readonly string[
   });
   return [
     directory(SNAPSHOTS, 0o700),
-    write(begun.path, begun.text, 0o600),
+    write(marker.path, marker.text, 0o600),
     run(`Save a snapshot of etcd to ${path}`, 'save', ETCDCTL_LONG.flag, path),
     {
       ...run('Verify the snapshot', 'status', path, '--write-out=json'),
       keepOutput: { path: `${SNAPSHOTS}/${name}.json`, mode: 0o600 },
     },
-    ...removals([begun.path, ...others]),
+    ...removals([marker.path, ...others]),
   ];
 }
 

@@ -38,8 +38,8 @@ export function etcdStart(addition: MemberAddition): Step {
       : `Wait for etcd on ${other.hostname} (quorum ${quorumText(voters + 1)})`,
     probe: host => observeAddition(host, addition),
     plan: observed => {
-      const { begun, members, answers } = observed.view;
-      if (begun && members === undefined) return awaitMembers(addition);
+      const { started, members, answers } = observed.view;
+      if (started && members === undefined) return awaitMembers(addition);
       const member = newMember(observed, addition);
       // A member that can vote and has run is complete; the step that verifies etcd checks its health.
       const grown = member !== undefined && !member.learner && member.name !== '';
@@ -63,11 +63,11 @@ export function etcdStart(addition: MemberAddition): Step {
 /** Only for a member that has not run yet, or cannot vote: a new attempt moves its data aside. */
 function start(observed: ObservedAddition, addition: MemberAddition): readonly Change[] {
   const member = newMember(observed, addition);
-  const told = attemptOf(observed.turn);
-  if (member?.learner === false && told !== undefined) return [];
+  const storedAttempt = attemptOf(observed.turn);
+  if (member?.learner === false && storedAttempt !== undefined) return [];
   // Each `member add` returns another id, so the data of an earlier attempt is never used for this one.
   const attempt = member?.id ?? ID_TO_COME;
-  if (told === attempt) return [];
+  if (storedAttempt === attempt) return [];
   return [giveTurn(addition.other.hostname, { kind: 'start', attempt })];
 }
 
@@ -130,8 +130,8 @@ export function etcdPromote(addition: MemberAddition): Step {
     title: title(addition),
     probe: host => observeAddition(host, addition),
     plan: observed => {
-      const { begun, members } = observed.view;
-      if (begun && members === undefined) return awaitMembers(addition);
+      const { started, members } = observed.view;
+      if (started && members === undefined) return awaitMembers(addition);
       const voter = isVoter(observed.view, other) && newMember(observed, addition) !== undefined;
       if (voter && observed.turn?.kind === 'wait') return forgotten(observed, addition);
       if (voter && observed.turn?.kind !== 'start') return [];

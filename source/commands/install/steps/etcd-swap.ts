@@ -85,7 +85,7 @@ export function etcdSwap(
     },
     plan: observed => {
       const { view, turn, swapped, files } = observed;
-      if (view.begun && view.members === undefined) return awaitMembers({ all });
+      if (view.started && view.members === undefined) return awaitMembers({ all });
       refuseStrangers(view, all, strangers);
       const done = awaitSwap(asked, one, areVoters(all));
       const keep = turn?.kind === 'cluster' ? [] : [giveTurn(one.hostname, { kind: 'cluster' })];
@@ -123,7 +123,7 @@ function title(voters: number, others: number, { hostname }: Master): string {
  * (etcdserver/server.go, Stop, 3.3 to 3.5). That cannot be requested from here, because its init pod listens only on its own host.
  */
 function prepared(view: EtcdView, all: readonly Master[], one: Master, answering: Master | undefined) {
-  const ended = view.begun && view.answers.get(one.hostname)?.healthy !== true;
+  const ended = view.started && view.answers.get(one.hostname)?.healthy !== true;
   const voters = awaitVoters(ended ? all.filter(other => other !== one) : all);
   if (answering === undefined) return [voters];
   const { hostname } = answering;

@@ -51,14 +51,14 @@ export function bootstrapToken(settings: Settings): Step {
     id: 'bootstrap-token',
     title: 'Create the bootstrap token',
     probe: async host => {
-      const [bytes, stat, begun] = await Promise.all([
+      const [bytes, stat, started] = await Promise.all([
         host.read(BOOTSTRAP_TOKEN),
         host.stat(BOOTSTRAP_TOKEN),
         host.stat(settings.facts.earlyKubeadm ? APISERVER_MANIFEST : KUBELET_CONFIG),
       ]);
       const usable = BOOTSTRAP_TOKEN_FORM.test(bytes?.toString('utf8') ?? '');
       // A new token has no effect on a cluster that was started with another one.
-      const free = settings.token !== undefined && begun === undefined;
+      const free = settings.token !== undefined && started === undefined;
       const same = free && (await difference(host, [write(BOOTSTRAP_TOKEN, token, MODE)])).length === 0;
       return { kept: usable && (!free || same), mode: stat?.mode };
     },

@@ -76,7 +76,7 @@ export function withToken(template: string, path = BOOTSTRAP_TOKEN): Template {
 }
 
 function refusal(other: readonly OtherSetting[]): FailureReport {
-  if (other.some(({ name, given }) => name === 'HARDENING' && given === 'yes')) {
+  if (other.some(({ name, requested }) => name === 'HARDENING' && requested === 'yes')) {
     return {
       code: 'other-settings',
       message: 'HARDENING=yes applies to new clusters only, and this one was created without it.',
@@ -88,7 +88,7 @@ function refusal(other: readonly OtherSetting[]): FailureReport {
     message:
       'This cluster was created with other settings than those given now, and the installer does not change a running cluster.',
     hint: 'Use the settings that it was created with, as the lines below name them.',
-    seen: other.map(({ name, given, created }) => `${name}: now ${given}, created with ${created}`),
+    seen: other.map(({ name, requested, created }) => `${name}: now ${requested}, created with ${created}`),
   };
 }
 

@@ -126,8 +126,8 @@ function plan(observed: Observed, master: Master, settings: Settings): readonly 
   const timeoutMs = timings.controlPlaneSeconds * 1000 + BESIDE_MS;
   if (broken.length === 0 && missing?.length === 0) return [];
   // Whether an earlier kubeadm got far enough for its own checks to fail on its files.
-  const begun = absent.length < filesOf(settings).length;
-  const ignored = [...PASSED, ...(begun ? traces : [])];
+  const started = absent.length < filesOf(settings).length;
+  const ignored = [...PASSED, ...(started ? traces : [])];
   const passing = [
     // kubeadm 1.8 cannot ignore single checks, and 1.9 at first not with a configuration file.
     facts.earlyKubeadm ? '--skip-preflight-checks' : `--ignore-preflight-errors=${ignored.join(',')}`,
@@ -135,7 +135,7 @@ function plan(observed: Observed, master: Master, settings: Settings): readonly 
     ...(missing?.includes(KUBE_DNS) === false && !facts.oldKubeadm ? ['--skip-phases=addon/coredns'] : []),
   ];
   const dns = facts.earlyKubeadm ? replaceKubeDns(settings) : [];
-  return [...broken.map(remove), init(begun, passing, timeoutMs), ...dns, awaitApi(master)];
+  return [...broken.map(remove), init(started, passing, timeoutMs), ...dns, awaitApi(master)];
 }
 
 /** Before the node has a network, so that kube-dns never starts, and its images are never pulled. */
@@ -170,9 +170,9 @@ function planFinished(
  */
 const PASSED = ['Port-10250', 'ImagePull'];
 
-function init(begun: boolean, checks: readonly string[], timeoutMs: number): Change {
+function init(started: boolean, checks: readonly string[], timeoutMs: number): Change {
   return run(
-    begun ? 'Continue kubeadm init' : 'kubeadm init',
+    started ? 'Continue kubeadm init' : 'kubeadm init',
     {
       file: 'kubeadm',
       // Otherwise it prints the token.

@@ -186,6 +186,6 @@ async function podLines(host: HostReader, node: string): Promise<readonly string
       timeoutMs: 20_000,
     },
   );
-  const said = log.stdout.split('\n').filter(line => line !== '');
-  return [...lines.filter(line => !line.startsWith('pod ')), ...said].map(line => line.slice(0, 240));
+  const logLines = log.stdout.split('\n').filter(line => line !== '');
+  return [...lines.filter(line => !line.startsWith('pod ')), ...logLines].map(line => line.slice(0, 240));
 }

@@ -66,14 +66,14 @@ export async function lookAtApiservers(
     ({ stored, runs, edited }) => !edited && mayStart(stored) && (asksOthers(storedManifest(stored)) || runs),
   );
   const due = others.length === 0 ? [] : await able(host, settings, here, others);
-  const told = due.map(({ master, stored, holds }): Due =>
+  const updates = due.map(({ master, stored, holds }): Due =>
     stored !== undefined && asksOthers(storedManifest(stored))
       ? { master, stored, holds }
       : { master, holds },
   );
   return {
-    due: told,
-    program: told.some(({ stored }) => stored) ? await mastersCurrent(host, settings, here) : [],
+    due: updates,
+    program: updates.some(({ stored }) => stored) ? await mastersCurrent(host, settings, here) : [],
     ...(unstored && manifest !== undefined && asksOthers(manifest) ? { manifest: askingOwn(manifest) } : {}),
     ...(configuration === undefined ? {} : { configuration }),
   };

@@ -150,8 +150,8 @@ function hasTaken(master: Master, digest: string, first: Master): Question {
 
 async function diagnose(host: HostReader, failure: FailureReport, first: Master, all: readonly Master[]) {
   // The last answer shows which master is missing.
-  const said = failure.seen?.at(-1) ?? '';
-  const waited = all.find(master => said.includes(`: ${takenTitle(master)} `));
+  const lastLine = failure.seen?.at(-1) ?? '';
+  const waited = all.find(master => lastLine.includes(`: ${takenTitle(master)} `));
   if (waited === undefined) return failure;
   return evidenceOn(host, failure, first, waited.hostname);
 }

@@ -24,7 +24,7 @@ const GRACE_S = 30;
 const STOP_MS = 10 * 60_000;
 
 /** Waits until all members of etcd are healthy, so that the quorum stays without this one. An interrupted run may have stopped it already. */
-export function awaitQuorum({ here, masters }: ClusterRecord, begun: boolean): Step {
+export function awaitQuorum({ here, masters }: ClusterRecord, started: boolean): Step {
   const pause = masters.length - 1 < quorumOf(masters.length) ? '; writes stop until it is back' : '';
   return step({
     id: 'migrate-quorum',
@@ -32,7 +32,7 @@ export function awaitQuorum({ here, masters }: ClusterRecord, begun: boolean): S
     probe: async host => {
       const met = async (all: typeof masters): Promise<boolean> =>
         (await unmet(host, areVoters(all))).length === 0;
-      return { runs: !begun || (await met([here])), all: await met(masters) };
+      return { runs: !started || (await met([here])), all: await met(masters) };
     },
     plan: ({ runs, all }) => (runs && !all ? awaitVoters(masters) : []),
     diagnose: (host, failure) => withQuorum(host, failure, masters),
@@ -100,8 +100,8 @@ const DRIVER = /(--cgroup-driver=)[^\s"']+/g;
 /** kubeadm's file with the flags of the kubelet, for the selected runtime. */
 export function flagsFor(text: string, { facts }: Settings): string {
   const wanted = runtime.nodeArguments(facts);
-  const given = text.match(SELECTING) ?? [];
-  if (given.length === wanted.length && wanted.every(flag => text.includes(flag))) return text;
+  const selectors = text.match(SELECTING) ?? [];
+  if (selectors.length === wanted.length && wanted.every(flag => text.includes(flag))) return text;
   return text.replace(SELECTING, '').replace(/="?/, found => `${found}${wanted.join(' ')} `);
 }
 

@@ -33,7 +33,7 @@ export interface Seen {
   /** The replacement of its etcd pod is not finished: it does not accept clients yet, or the Job still exists. */
   readonly swapping?: true;
   /** Why its etcd does not run, from its log. */
-  readonly said?: EtcdLogCause;
+  readonly logCause?: EtcdLogCause;
   /** Its data differs from that of a majority of the voters. */
   readonly diverged?: true;
 }
@@ -80,7 +80,7 @@ export function examined(seen: Seen, common: Common): ExaminedMember {
     healthy: answer.healthy,
     condition,
     detail,
-    ...(seen.said === undefined || answer.healthy ? {} : { advice: seen.said.hint }),
+    ...(seen.logCause === undefined || answer.healthy ? {} : { advice: seen.logCause.hint }),
     ...(answer.roundTripMs === undefined ? {} : { roundTripMs: Math.round(answer.roundTripMs * 10) / 10 }),
   };
 }
@@ -136,7 +136,7 @@ function conditionOf(
     reported,
   }: { readonly newAddress?: string | undefined; readonly reported?: string | undefined },
 ): Found {
-  const { answer, node, clusterId, said, turn } = seen;
+  const { answer, node, clusterId, logCause, turn } = seen;
   // The DaemonSet's pod does not see a disk that was mounted after its start, but etcd, which was waiting for that, runs by now.
   const dataGone = !answer.healthy && node?.report?.etcd.includes('data is gone') === true;
   if (newAddress !== undefined) {
@@ -148,7 +148,7 @@ function conditionOf(
     return ['other-cluster', `its etcd belongs to another cluster (${ids})`];
   }
   if (seen.diverged === true) return ['corrupt', "its data differs from the majority's"];
-  if (said?.damaged === true && !answer.healthy) return ['corrupt', told(said)];
+  if (logCause?.damaged === true && !answer.healthy) return ['corrupt', causeText(logCause)];
   const isAbandoned = member !== undefined && member === abandoned(seen, common);
   if (dataGone || (isAbandoned && ELSEWHERE.test(node?.report?.etcd ?? '')))
     return ['wiped', "its node has joined, but etcd's data is gone"];
@@ -175,12 +175,12 @@ function conditionOf(
 }
 
 /** "its etcd does not work: its log is damaged (walpb: crc mismatch)". */
-function told({ what, line }: EtcdLogCause): string {
+function causeText({ what, line }: EtcdLogCause): string {
   return `its etcd does not work: ${what} (${line})`;
 }
 
-function silence({ answer, said }: Seen): string {
-  return said === undefined ? (answer.reason ?? 'it does not answer') : told(said);
+function silence({ answer, logCause }: Seen): string {
+  return logCause === undefined ? (answer.reason ?? 'it does not answer') : causeText(logCause);
 }
 
 function absence(node: Seen['node']): string {
@@ -213,8 +213,8 @@ function runs(
 }
 
 /** Whether a member does not start because its data differs from another member's. Either of the two may be wrong. */
-function disagrees({ said, answer }: Seen): boolean {
-  return said?.code === 'etcd-differs' && !answer.healthy;
+function disagrees({ logCause, answer }: Seen): boolean {
+  return logCause?.code === 'etcd-differs' && !answer.healthy;
 }
 
 /** Compares the data of all voters if there is a reason to doubt that it is the same; undefined if there is none. */
@@ -254,7 +254,7 @@ export async function logCauseOf(
   if (hostname === here.hostname) return answer.roundTripMs === undefined ? ownLogCause(host) : undefined;
   if (node === undefined || !isReady(node)) return undefined;
   const logs = await Promise.all(PODS.map(pod => podLog(host, staticPodOf(pod, hostname), TAIL)));
-  return logs.map(etcdLogCause).find(said => said !== undefined);
+  return logs.map(etcdLogCause).find(logCause => logCause !== undefined);
 }
 
 /** A restarted etcd gets about five seconds to exit again. */
@@ -273,8 +273,8 @@ export async function ownLogCause(
     const latest = await Promise.all(PODS.map(pod => runtime.containers.newest(host, pod)));
     const found = latest.filter(one => one !== undefined);
     const exited = found.filter(({ status }) => status.startsWith('Exited'));
-    const said = await firstLogCause(host, exited);
-    if (said !== undefined || found.length === 0 || look === LOOKS) return said;
+    const logCause = await firstLogCause(host, exited);
+    if (logCause !== undefined || found.length === 0 || look === LOOKS) return logCause;
     const others = (await runtime.containers.ofPods(host)).filter(
       ({ id, pod }) => PODS.some(name => pod.startsWith(name)) && !found.some(one => one.id === id),
     );
@@ -285,5 +285,5 @@ export async function ownLogCause(
 
 async function firstLogCause(host: HostReader, containers: readonly { readonly id: string }[]) {
   const logs = await Promise.all(containers.map(({ id }) => containerLog(host, id, TAIL)));
-  return logs.map(etcdLogCause).find(said => said !== undefined);
+  return logs.map(etcdLogCause).find(logCause => logCause !== undefined);
 }

@@ -25,13 +25,13 @@ export async function examine(
     await survey(host, record),
     only?.map(name => name.toLowerCase()),
   );
-  const begun = await unfinishedAttempt(host);
-  const fault = begun === undefined ? await dataFault(host, record.here) : undefined;
+  const unfinished = await unfinishedAttempt(host);
+  const fault = unfinished === undefined ? await dataFault(host, record.here) : undefined;
   // Missing data can be restored. With wrong data, this host knows neither the members nor what they have.
   if (fault !== undefined && fault.code !== 'etcd-data-missing') return misled(diagnosis, fault);
-  if (diagnosis.verdict !== 'quorum-lost' && begun === undefined) return diagnosis;
-  const mayGiveUp = begun !== undefined && (await progressOf(host, begun)) !== 'replaced';
-  if (begun?.rollsBack !== undefined) return rollingBack(diagnosis, begun, mayGiveUp);
+  if (diagnosis.verdict !== 'quorum-lost' && unfinished === undefined) return diagnosis;
+  const mayGiveUp = unfinished !== undefined && (await progressOf(host, unfinished)) !== 'replaced';
+  if (unfinished?.rollsBack !== undefined) return rollingBack(diagnosis, unfinished, mayGiveUp);
   const there = mayGiveUp ? await findLivePeers(host, record) : undefined;
   if (there?.healthy === true || (there?.answering ?? []).length > 0) return givenUp(diagnosis, there);
   const { sources, rejected } = await findSources(host, record, also === OWN ? undefined : also);
@@ -39,9 +39,9 @@ export async function examine(
     .map(({ id, reason }) => `${id === OWN ? "This host's own etcd data" : id} cannot be used: ${reason}.`)
     .join(' ');
   const hint =
-    `${begun === undefined ? (diagnosis.hint ?? '') : GO_ON}${mayGiveUp ? ` ${OR_GIVE_UP}` : ''} ${unusable}`.trim();
+    `${unfinished === undefined ? (diagnosis.hint ?? '') : GO_ON}${mayGiveUp ? ` ${OR_GIVE_UP}` : ''} ${unusable}`.trim();
   const summary =
-    begun === undefined ? diagnosis.summary : 'A restore of etcd was started here, and is not finished.';
+    unfinished === undefined ? diagnosis.summary : 'A restore of etcd was started here, and is not finished.';
   return {
     ...diagnosis,
     verdict: 'quorum-lost',
@@ -59,13 +59,13 @@ function misled(diagnosis: Diagnosis, { message, hint = '' }: FailureReport): Di
 }
 
 /** No source is offered: the newest one would be the data that the operator wants to discard. */
-function rollingBack(diagnosis: Diagnosis, begun: Attempt, mayGiveUp: boolean): Diagnosis {
+function rollingBack(diagnosis: Diagnosis, unfinished: Attempt, mayGiveUp: boolean): Diagnosis {
   const abort = ' Or abort it, and keep all data: `kube-el7-install readd-member --give-up-restore`.';
   return {
     ...diagnosis,
     verdict: 'wait',
-    summary: `etcd is being taken back to ${begun.source}, and that is not finished.`,
-    hint: `If the run was interrupted, continue it: \`${continuedBy(begun)}\`.${mayGiveUp ? abort : ''}`,
+    summary: `etcd is being taken back to ${unfinished.source}, and that is not finished.`,
+    hint: `If the run was interrupted, continue it: \`${continuedBy(unfinished)}\`.${mayGiveUp ? abort : ''}`,
     readd: [],
     willDo: [],
     againForS: 0,

@@ -136,7 +136,7 @@ async function look(
   const answer = asked ?? { healthy: false };
   const known = answers.address === master.address ? before.get(master.hostname) : undefined;
   const isSilent = answer.roundTripMs === undefined && address === master.address;
-  const [identity, stored, said] = await Promise.all([
+  const [identity, stored, logCause] = await Promise.all([
     // Only the port for health may be closed.
     known ?? (isSilent ? {} : askIdentity(host, answers)),
     nodes.length === 0 ? undefined : readStored(host, apiAccess(here), master.hostname),
@@ -154,7 +154,7 @@ async function look(
       : { node: { address, ready: isReady(node as Node), ...(report === undefined ? {} : { report }) } }),
     ...(stored === undefined ? {} : { turn: stored.turn, addresses: addressesSince(master.address, stored) }),
     ...(swapping ? { swapping } : {}),
-    ...(said === undefined ? {} : { said }),
+    ...(logCause === undefined ? {} : { logCause }),
   };
 }
 

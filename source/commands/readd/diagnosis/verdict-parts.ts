@@ -52,12 +52,12 @@ function names(members: readonly ExaminedMember[]): string {
 export function lost(examined: Examined): Part {
   const { members, voters, alive, here } = examined;
   const own = members.find(({ name }) => name === here);
-  const said = own?.advice === undefined ? '' : ` On ${here}: ${own.detail}.`;
+  const ownDetail = own?.advice === undefined ? '' : ` On ${here}: ${own.detail}.`;
   const summary =
     voters === 0
       ? 'No etcd member answers: nothing can be read or written.'
       : `${alive} of etcd's ${voters} voters ${alive === 1 ? 'is' : 'are'} left, and the quorum is ${quorumOf(voters)}: etcd accepts no writes until more are back.`;
-  return { verdict: 'quorum-lost', summary: `${summary}${said}`, hint: lostHints(examined).join(' ') };
+  return { verdict: 'quorum-lost', summary: `${summary}${ownDetail}`, hint: lostHints(examined).join(' ') };
 }
 
 /** A member is healthy only with a quorum, so others run that this host does not reach, for example because of a firewall. */

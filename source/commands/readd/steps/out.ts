@@ -50,7 +50,7 @@ export function readdOut(readd: Readd, due: Due): Step {
       const voters = view.members?.filter(({ learner }) => !learner).length ?? 0;
       const alive = view.answers.get(hostname)?.healthy === true;
       // It still counts after it has stopped: without the quorum, it could not be removed any more.
-      if (view.begun && there && alive && wellBeside(readd, view) < quorumOf(voters))
+      if (view.started && there && alive && wellBeside(readd, view) < quorumOf(voters))
         throw new Failure(tooFew(due, wellBeside(readd, view), voters));
       return [
         turn?.kind === 'out' ? [] : giveTurn(hostname, { kind: 'out' }),
@@ -93,7 +93,7 @@ export function readdRemove(readd: Readd, due: Due): Step {
       const left = member.learner ? voters : voters - 1;
       const well = wellBeside(readd, view);
       // Before the run starts, the state at this point is unknown, so the plan shows the expected changes.
-      if (view.begun && well < quorumOf(left)) throw new Failure(tooFew(due, well, left));
+      if (view.started && well < quorumOf(left)) throw new Failure(tooFew(due, well, left));
       return [
         isCorrupt(readd) ? awaitVotersBehindAlarm(steady) : awaitVoters(steady),
         removeMember(

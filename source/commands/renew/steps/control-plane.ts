@@ -38,7 +38,7 @@ export function renewControlPlane(renewal: Renewal): Step {
     probe: async host => {
       const found = await certificatesOn(host, new Date());
       // What is yet to be renewed is for the plan, which tells of all that follows.
-      const begun = (await host.stat(MARK)) !== undefined || found.some(one => isDue(one, renewal.choice));
+      const started = (await host.stat(MARK)) !== undefined || found.some(one => isDue(one, renewal.choice));
       const shown = shownBy(found);
       const answers = renewal.blocked ? false : await isMet(host, apiserverHealthy('', here));
       const pods = await Promise.all(
@@ -46,10 +46,10 @@ export function renewControlPlane(renewal: Renewal): Step {
           const path = `${STATIC_PODS}/${name}.yaml`;
           const text = await readText(host, path);
           const conditions = conditionsOf(renewal, here, name, shown);
-          const met = !begun || (await unmet(host, conditions)).length === 0;
+          const met = !started || (await unmet(host, conditions)).length === 0;
           // One without metadata in lines of its own is not kubeadm's, and is left to whoever wrote it.
           const next = restartedBy(renewal, mark, text);
-          return { path, next, marked: !begun || next === text, conditions, met };
+          return { path, next, marked: !started || next === text, conditions, met };
         }),
       );
       return { pods, answers };
@@ -131,19 +131,19 @@ export function renewEnd(renewal: Renewal): Step {
     id: 'renew-end',
     title: 'Check the control plane on all masters',
     probe: async host => {
-      const begun = (await host.stat(MARK)) !== undefined;
+      const started = (await host.stat(MARK)) !== undefined;
       // An interrupted run may not have removed the pairs that it copied into other files.
       const left = ((await host.list(RENEWAL)) ?? []).filter(name => /\.(crt|key)$/.test(name));
-      if (!begun || blocked) return { begun, left, renewed: [] };
+      if (!started || blocked) return { started, left, renewed: [] };
       const others = await Promise.all(
         settings.others.map(async other =>
           (await whyNotFromHere(host, renewal, other)) === undefined ? [other] : [],
         ),
       );
-      return { begun, left, renewed: [here, ...others.flat()] };
+      return { started, left, renewed: [here, ...others.flat()] };
     },
-    plan: ({ begun, left, renewed }) =>
-      begun
+    plan: ({ started, left, renewed }) =>
+      started
         ? [
             awaitAll(renewed.flatMap(one => readyPods(here, one))),
             [...left.map(name => `${RENEWAL}/${name}`), MARK].map(

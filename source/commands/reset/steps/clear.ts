@@ -180,9 +180,9 @@ export function podNetwork({ podSubnet: configured, serviceSubnet }: Networks): 
     id: 'pod-network',
     title: 'Remove the pod network',
     probe: async host => {
-      const told = /^FLANNEL_NETWORK=(\S+)$/m.exec(await readText(host, FLANNEL_SUBNET))?.[1];
+      const flannelNetwork = /^FLANNEL_NETWORK=(\S+)$/m.exec(await readText(host, FLANNEL_SUBNET))?.[1];
       // Without it, the cluster's routes and rules cannot be distinguished from the site's own.
-      const podSubnet = told ?? configured;
+      const podSubnet = flannelNetwork ?? configured;
       const [files, links, routes, rules] = await Promise.all([
         present(host, [NETWORK, FLANNEL_SUBNET]),
         ask(host, 'ip', ['-o', 'link', 'show']),

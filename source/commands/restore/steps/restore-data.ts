@@ -221,13 +221,13 @@ export function restoreExtract(record: ClusterRecord, attempt: Attempt): Step {
 
 /** Why etcd cannot open the copy, from its log. */
 async function withReason(host: HostReader, failure: FailureReport): Promise<FailureReport> {
-  const said = etcdLogCause(await containerLog(host, CONTAINER, 100));
-  if (said === undefined) return failure;
+  const logCause = etcdLogCause(await containerLog(host, CONTAINER, 100));
+  if (logCause === undefined) return failure;
   return {
     ...failure,
-    message: `etcd cannot open the copy of this host's data: ${said.what}.`,
+    message: `etcd cannot open the copy of this host's data: ${logCause.what}.`,
     hint: 'Nothing was replaced. Fix that and run this again, or restore from a snapshot.',
-    seen: [...(failure.seen ?? []), said.line],
+    seen: [...(failure.seen ?? []), logCause.line],
   };
 }
 

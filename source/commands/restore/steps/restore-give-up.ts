@@ -18,7 +18,7 @@ const HEALTHY_MS = 10 * 60_000;
 
 interface Observed {
   /** The restore's record: it is deleted last, so that an interrupted run continues. */
-  readonly begun: boolean;
+  readonly started: boolean;
   readonly progress: Progress;
   readonly hidden: string | undefined;
   readonly controlPlane: Awaited<ReturnType<typeof controlPlaneOn>>;
@@ -50,7 +50,7 @@ function restoreGiveUp(record: ClusterRecord, attempt: Attempt): Step {
         ]);
       const quorum =
         masters.length > 1 && answering.length - elsewhere.length + 1 >= quorumOf(masters.length);
-      return { begun: note !== undefined, progress, hidden, controlPlane, kubelet, quorum };
+      return { started: note !== undefined, progress, hidden, controlPlane, kubelet, quorum };
     },
     plan: observed => plan(observed, record, attempt),
     diagnose: (host, failure) => withEvidence(host, failure, ['etcd-init', 'etcd-cluster', 'kube-apiserver']),
@@ -58,11 +58,11 @@ function restoreGiveUp(record: ClusterRecord, attempt: Attempt): Step {
 }
 
 function plan(
-  { begun, progress, hidden, controlPlane, kubelet, quorum }: Observed,
+  { started, progress, hidden, controlPlane, kubelet, quorum }: Observed,
   { here }: ClusterRecord,
   attempt: Attempt,
 ): PlannedChanges {
-  if (!begun) return [];
+  if (!started) return [];
   if (progress === 'replaced') throw new Failure(tooLate(attempt));
   return [
     progress === 'moved'

@@ -136,8 +136,8 @@ export function rotateEnd({ here }: Rotation): Step {
       const nodes = (await askNodes(host, apiAccess(here))) ?? [];
       return nodes.some(({ metadata }) => metadata.annotations?.[TRUST_ANNOTATION] !== undefined);
     },
-    plan: told =>
-      told
+    plan: annotated =>
+      annotated
         ? runKubectl(
             'Delete the records of which CAs the nodes trust',
             ['annotate', 'nodes', '--all', `${TRUST_ANNOTATION}-`],

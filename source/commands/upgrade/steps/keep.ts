@@ -82,7 +82,7 @@ export function keepBefore(upgrade: Upgrade): Step {
       );
       if (!isOld) return [];
       const objects = await objectsOf(host, upgrade);
-      const said = { from: before.kubeVersion, to: settings.kubeVersion, since: new Date().toISOString() };
+      const record = { from: before.kubeVersion, to: settings.kubeVersion, since: new Date().toISOString() };
       return [
         directory(BEFORE_UPGRADE, 0o700),
         ...files.map((content, at) =>
@@ -94,7 +94,7 @@ export function keepBefore(upgrade: Upgrade): Step {
           "kubeadm's objects in the cluster",
         ),
         // The last one: without it, the others do not count.
-        keep(NOTE, JSON.stringify({ ...said, images: before.images }), 'the versions'),
+        keep(NOTE, JSON.stringify({ ...record, images: before.images }), 'the versions'),
       ];
     },
     plan: changes => changes,

@@ -227,9 +227,9 @@ function tryFlags({ settings }: Upgrade, configuration: string): readonly Change
 }
 
 /** A map, or from kubeadm.k8s.io/v1beta4 on a list. */
-function flagsOf(given: unknown): readonly string[] {
-  const pairs = Array.isArray(given)
-    ? given.filter(isObject).map(one => [text(one['name']), one['value']] as const)
-    : Object.entries(object(given));
+function flagsOf(document: unknown): readonly string[] {
+  const pairs = Array.isArray(document)
+    ? document.filter(isObject).map(one => [text(one['name']), one['value']] as const)
+    : Object.entries(object(document));
   return pairs.map(([name, value]) => `--${name}=${String(value)}`);
 }

@@ -195,7 +195,7 @@ describe('one master', () => {
     ],
     [
       'has damaged data',
-      { answer: SILENT, said: etcdLogCause('panic: wal: crc mismatch') as EtcdLogCause },
+      { answer: SILENT, logCause: etcdLogCause('panic: wal: crc mismatch') as EtcdLogCause },
       {},
       {
         condition: 'corrupt',
@@ -205,7 +205,7 @@ describe('one master', () => {
     ],
     [
       'has said that its disk is full',
-      { answer: SILENT, said: etcdLogCause('panic: write /x: no space left on device') as EtcdLogCause },
+      { answer: SILENT, logCause: etcdLogCause('panic: write /x: no space left on device') as EtcdLogCause },
       {},
       {
         condition: 'unreachable',
@@ -215,7 +215,7 @@ describe('one master', () => {
     ],
     [
       'says why it does not run, though nobody can be asked who the members are',
-      { answer: SILENT, said: etcdLogCause('panic: write /x: no space left on device') as EtcdLogCause },
+      { answer: SILENT, logCause: etcdLogCause('panic: write /x: no space left on device') as EtcdLogCause },
       { members: [] },
       {
         condition: 'unreachable',
@@ -225,7 +225,7 @@ describe('one master', () => {
     ],
     [
       'once had damaged data, and is healthy',
-      { said: etcdLogCause('panic: wal: crc mismatch') as EtcdLogCause },
+      { logCause: etcdLogCause('panic: wal: crc mismatch') as EtcdLogCause },
       {},
       { condition: 'well' },
     ],

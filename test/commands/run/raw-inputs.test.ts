@@ -32,13 +32,13 @@ describe('VIP and masters', () => {
     expect(withAnswers(said.inputs, { vip: 'a' }).topology).toMatchObject({
       vip: 'a',
       platform: 'aws',
-      ssh: { user: 'admin', keyFile: { given: 'key', path: '/site/key' } },
+      ssh: { user: 'admin', keyFile: { argument: 'key', path: '/site/key' } },
     });
   });
 
   it('take a key’s path from the working directory, unless it is absolute', async () => {
     expect((await topology({ ssh: { keyFile: '/root/key' } })).ssh).toEqual({
-      keyFile: { given: '/root/key', path: '/root/key' },
+      keyFile: { argument: '/root/key', path: '/root/key' },
     });
     expect((await topology({ ssh: {} })).ssh).toEqual({});
   });
