@@ -10,7 +10,7 @@ import type { Settings } from '../../inputs/settings';
 import type { Arguments } from '../../installer';
 import { digestOf } from '../../registry/manifest';
 import { neededImages } from '../../registry/needed';
-import { fileIn, withSettings } from '../images';
+import { fileIn, withoutVip, withSettings } from '../images';
 import { saveImages, type Besides } from '../images/copies';
 import type { Source } from '../images/copy';
 import { writePackages } from '../rpms';
@@ -85,6 +85,7 @@ export function create(
           await writer.content(SUMS, sums);
           if (signer !== undefined) await writer.content(SIGNATURE, signer(sums));
           report.line(`saved     ${packages.length} packages, and ${context.product}`);
+          for (const line of withoutVip(settings)) report.line(line);
           await rm(parts, { recursive: true, force: true });
         };
       },

@@ -10,7 +10,8 @@ import type { Settings } from '../../inputs/settings';
 import { unavailable } from '../install/checks/complaints';
 import { askYum, parseTransaction } from '../install/checks/transaction';
 import { possiblePackages } from '../install/prepare/packages';
-import { unwrittenRepository } from '../install/prepare/yum-repository';
+import { readYumConfiguration, unwrittenRepository } from '../install/prepare/yum-repository';
+import { verifySignatures } from './package-signatures';
 
 /** Also for a slow mirror. */
 const DOWNLOAD_MS = 2 * 60 * 60_000;
@@ -34,13 +35,14 @@ export async function downloadPackages(
     await mkdir(`${root}/etc/${name}`, { recursive: true });
     await symlink(`/etc/${name}/vars`, `${root}/etc/${name}/vars`);
   }
+  const more = await repositories(host, settings, made);
   const { code, stdout, stderr } = await askYum(
     host,
     [
       ...['-y', '--downloadonly', `--downloaddir=${rpms}`, `--installroot=${root}`, '--releasever=/'],
       ...[PASS_EXCLUDES, 'install', ...possiblePackages(settings)],
     ],
-    await repositories(host, settings, made),
+    more,
     DOWNLOAD_MS,
   );
   const { packages = [] } = parseTransaction(stdout);
@@ -75,7 +77,13 @@ export async function downloadPackages(
   // What an earlier run has downloaded may be older.
   for (const file of there)
     if (!wanted.includes(nameOf(file))) await rm(`${rpms}/${file}`, { recursive: true });
-  return there.filter(file => wanted.includes(nameOf(file))).sort();
+  const files = there.filter(file => wanted.includes(nameOf(file))).sort();
+  const downloaded = packages.map(({ full, repository }) => ({
+    repository,
+    path: `${rpms}/${files.find(file => nameOf(file) === `${full}.rpm`) ?? ''}`,
+  }));
+  await verifySignatures(host, await readYumConfiguration(host, more), downloaded, root);
+  return files;
 }
 
 /** The text of the .repo file that yum uses instead of the one on this host; undefined for that one. */

@@ -1,3 +1,4 @@
+import type { EventEmitter } from 'node:events';
 import { createReadStream } from 'node:fs';
 import { readFile, stat } from 'node:fs/promises';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
@@ -17,22 +18,29 @@ const IDLE_MS = 5 * 60_000;
 /** Serves the images of this host's bundle. systemd starts it at the first request; it exits when there are no more. */
 export async function serve(_: Arguments, { signal }: ProcessContext): Promise<number> {
   const server = imageServer(BUNDLE);
-  await new Promise<void>(resolve => {
-    const idle = setTimeout(resolve, IDLE_MS);
+  await untilIdle(server.listen({ fd: SOCKET }), signal);
+  server.close();
+  return EXIT.done;
+}
+
+/** Resolves once a server has had no open request for five minutes, or at the signal. */
+export function untilIdle(server: EventEmitter, signal: AbortSignal): Promise<void> {
+  return new Promise(resolve => {
+    let idle = setTimeout(resolve, IDLE_MS);
     let open = 0;
-    server.on('request', (_request, response) => {
+    server.on('request', (_request, response: EventEmitter) => {
       open += 1;
       clearTimeout(idle);
       response.on('close', () => {
         open -= 1;
-        if (open === 0) idle.refresh();
+        if (open === 0) idle = setTimeout(resolve, IDLE_MS);
       });
     });
-    signal.addEventListener('abort', () => resolve());
-    server.listen({ fd: SOCKET });
+    signal.addEventListener('abort', () => {
+      clearTimeout(idle);
+      resolve();
+    });
   });
-  server.close();
-  return EXIT.done;
 }
 
 /** A registry that only reads (docker's registry API, version 2), over an unpacked archive of images. */

@@ -3,13 +3,21 @@ import { readRecord } from '../../cluster/record';
 import { run, type Undo, service } from '../../engine/change';
 import { check, fatal, ok, type Check, type Finding } from '../../engine/check';
 import type { HostReader } from '../../engine/host';
-import { parseObject } from '../../engine/json';
+import { list, object, parseObject } from '../../engine/json';
 import { sequence } from '../../engine/schedule';
 import { step, type Step } from '../../engine/step';
 import { ask, readText } from '../../hosts/ask';
-import { BUNDLE, BUNDLE_KEY, BUNDLE_REGISTRY, BUNDLE_SOCKET, KUBELET_CONF } from '../../hosts/paths';
+import {
+  BUNDLE,
+  BUNDLE_KEY,
+  BUNDLE_REGISTRY,
+  BUNDLE_SOCKET,
+  KEEPALIVED_MANIFEST,
+  KUBELET_CONF,
+} from '../../hosts/paths';
 import { loadSettings, NO_INPUTS, type Loaded } from '../../inputs/load';
 import type { Arguments, Recipe } from '../../installer';
+import { imageIn } from '../../kubernetes/etcd-version';
 import { targetFault } from '../../versions/skew';
 import { openArchive } from '../images/archive-reader';
 import { root } from '../install/checks/root';
@@ -130,7 +138,17 @@ export async function fits(host: HostReader, file: string): Promise<Finding> {
       `Copy them there: kube-el7-install images load ${file} --to ${registry}. Add the packages (rpms in the bundle) to your yum repository. Then upgrade without --bundle.`,
     );
   }
-  const bundled = kubernetesIn(parseObject(await readIn(file, BILL)) ?? {});
+  const bill = parseObject(await readIn(file, BILL)) ?? {};
+  const keepalived = /([^/:@]+)[:@][^/]*$/.exec(
+    imageIn(await readText(host, KEEPALIVED_MANIFEST)) ?? '',
+  )?.[1];
+  if (keepalived !== undefined && !list(bill['components']).some(one => object(one)['name'] === keepalived)) {
+    return fatal(
+      `this master runs keepalived, and the bundle does not have its image, ${keepalived}`,
+      'Create the bundle again with --vip.',
+    );
+  }
+  const bundled = kubernetesIn(bill);
   const { stdout } = await ask(host, 'rpm', ['-q', '--qf', '%{VERSION}', 'kubelet']);
   const kubelet = /^\d+\.\d+\.\d+$/.exec(stdout.trim())?.[0] ?? bundled;
   const fault = targetFault(bundled, [kubelet], [kubelet], []);

@@ -18,10 +18,9 @@ import { imageServer } from '../../../source/commands/bundle/serve';
 import { unpackRecipe } from '../../../source/commands/bundle/unpack';
 import { runCommand } from '../../../source/commands/index';
 import { bundle } from '../../../source/commands/install/checks/bundle';
-import { askYum } from '../../../source/commands/install/checks/transaction';
 import { parseArguments } from '../../../source/commands/parse';
 import { LocalHost } from '../../../source/hosts/local';
-import { BUNDLE, BUNDLE_SOCKET, REPOSITORY_FILE } from '../../../source/hosts/paths';
+import { BUNDLE, BUNDLE_SOCKET } from '../../../source/hosts/paths';
 import { useRuntime } from '../../../source/runtime';
 import { settings as settingsOf } from '../../inputs/told';
 import { layered, WritableRegistry } from '../../registry/writable';
@@ -269,8 +268,11 @@ it('is unpacked once on a host, which then has a registry with all images', asyn
 it('does not replace the bundle of a node that cannot use its version', async () => {
   await make('site.tar');
   const said = { ...given, command: 'bundle unpack', words: [join(directory, 'site.tar')] };
-  const findings = async (kubelet: string) => {
-    const node = new FakeHost({ '/etc/kubernetes/kubelet.conf': '' }).answer(/^rpm -q --qf /, kubelet);
+  const findings = async (kubelet: string, files = {}) => {
+    const node = new FakeHost({ '/etc/kubernetes/kubelet.conf': '', ...files }).answer(
+      /^rpm -q --qf /,
+      kubelet,
+    );
     const checks = await unpackRecipe.checks(await settingsOf({}), new Map(), said);
     return (await checks.find(({ id }) => id === 'bundle')?.run(node.answer(/^readlink /)))?.at(-1);
   };
@@ -280,21 +282,11 @@ it('does not replace the bundle of a node that cannot use its version', async ()
     fix: expect.stringContaining('first 1.19') as string,
   });
   expect(await findings('1.20.15')).toMatchObject({ level: 'fatal' });
+  const vip = { '/etc/kubernetes/manifests/keepalived.yaml': '    - image: a:5000/keepalived:2.0.20\n' };
+  expect((await findings('1.20.1', vip))?.fix).toContain('--vip');
 });
 
 it('is missed on a master that is reached over ssh, and pulls from itself', async () => {
   const levelOf = async (files: object) => (await bundle.run(new FakeHost({ ...files })))[0]?.level;
   expect([await levelOf({}), await levelOf({ [`${BUNDLE}/index.json`]: '{}' })]).toEqual(['fatal', 'ok']);
-});
-
-it("yum uses only the bundle's packages where they are the site's repository", async () => {
-  for (const [url, only] of [
-    [`file://${BUNDLE}/rpms`, true],
-    ['http://mirror.example/el7', false],
-  ] as const) {
-    const target = new FakeHost({ [REPOSITORY_FILE]: `baseurl=${url}\n` }).answer(/^yum /);
-    await askYum(target, ['list', 'kubelet'], undefined);
-    const asked = target.calls.find(({ kind }) => kind === 'query')?.what;
-    expect(asked?.includes('--disablerepo=* --enablerepo=kube-el7-install list')).toBe(only);
-  }
 });

@@ -1,0 +1,58 @@
+import { posix } from 'node:path';
+import { Failure } from '../../engine/failure';
+import type { HostReader } from '../../engine/host';
+import { ask, lines } from '../../hosts/ask';
+import { isYes, type readYumConfiguration } from '../install/prepare/yum-repository';
+
+/** For reading some hundred packages. */
+const CHECK_MS = 10 * 60_000;
+
+interface Downloaded {
+  readonly path: string;
+  readonly repository: string;
+}
+
+/**
+ * Checks the signatures of packages from repositories with gpgcheck=1: yum does that only when it installs, and hosts trust a bundle's
+ * packages. The keys that rpm has on this host count, and the repository's, which are imported below `root`. Throws a Failure for others.
+ */
+export async function verifySignatures(
+  host: HostReader,
+  configuration: Awaited<ReturnType<typeof readYumConfiguration>>,
+  packages: readonly Downloaded[],
+  root: string,
+): Promise<void> {
+  for (const id of new Set(packages.map(({ repository }) => repository))) {
+    const options = configuration.get(id);
+    if (options === undefined) continue;
+    if (!isYes(options.get('gpgcheck') ?? configuration.get('main')?.get('gpgcheck'))) continue;
+    const paths = packages.filter(({ repository }) => repository === id).map(({ path }) => path);
+    const unknown = await unverified(host, paths, []);
+    if (unknown.length === 0) continue;
+    const own = ['--root', `${root}/keys-${id}`];
+    const keys = (options.get('gpgkey') ?? '').replace(/\$releasever/g, '7').replace(/\$basearch/g, 'x86_64');
+    for (const key of keys.split(/[\s,]+/).filter(one => one !== ''))
+      await ask(host, 'rpm', [...own, '--import', key], 120_000);
+    const refused = await unverified(host, unknown, own);
+    if (refused.length > 0) throw unsigned(id, refused);
+  }
+}
+
+/** rpm 4.11 prints "rsa sha1 (md5) pgp md5 OK", and 4.14 "digests signatures OK". Both also print OK for a package without a signature. */
+async function unverified(host: HostReader, paths: readonly string[], flags: readonly string[]) {
+  const { stdout } = await ask(host, 'rpm', [...flags, '--checksig', ...paths], CHECK_MS);
+  const verified = lines(stdout).flatMap(
+    line => /^(.*): (?:[a-z0-9()]+ )*(?:pgp|gpg|signatures) (?:[a-z0-9()]+ )*OK$/.exec(line)?.[1] ?? [],
+  );
+  return paths.filter(path => !verified.includes(path));
+}
+
+function unsigned(repository: string, paths: readonly string[]): Failure {
+  const names = paths.map(path => posix.basename(path));
+  const more = names.length > 3 ? ` and ${names.length - 3} more` : '';
+  return new Failure({
+    code: 'packages-not-bundled',
+    message: `The repository ${repository} has gpgcheck=1, but no key of it or of this host has signed ${names.slice(0, 3).join(', ')}${more}.`,
+    hint: `If the key could not be read, import it: rpm --import FILE. Otherwise, do not trust these packages: delete them in ${posix.dirname(paths[0] ?? '')}, and check the repository. Then run the same command again.`,
+  });
+}
