@@ -1,7 +1,7 @@
 #!/bin/sh
 # Saves snapshots of etcd, and copies them. Written by kube-el7-install; run it as root.
 #   snapshot.sh save SNAPSHOT ETCDCTL...                save a snapshot; ETCDCTL is etcdctl with the flags for this host's etcd
-#   snapshot.sh scheduled DIRECTORY CLUSTER ETCDCTL...  the same if this host's etcd is the leader; writes the result to DIRECTORY/last-scheduled
+#   snapshot.sh scheduled DIRECTORY CLUSTER ETCDCTL...  the same if this host's etcd is the leader, or the leader saves none; writes the result to DIRECTORY/last-scheduled
 #   snapshot.sh copy|check PLACE SNAPSHOT               PLACE is a master, /a/directory, or [user@]host:/a/directory
 #   snapshot.sh reach PLACE                             check that copies can be written there
 # SNAPSHOT is a path without its extension: .db is etcd's data, .json its hash and revision, .sha256 the checksum by which this script recognizes its own files.
@@ -181,16 +181,36 @@ save() {
   echo "copied to $place"
 }
 
+# The key in etcd with the name of the leader's latest scheduled snapshot.
+saved_key=kube-el7-install/scheduled
+
+# is_overdue ETCDCTL...: succeeds if that key is the same as at the last run here. The leader may be a new host without a schedule, or have a full disk.
+is_overdue() {
+  latest="latest $("$@" get --print-value-only "$saved_key" 2>/dev/null)"
+  [ "$latest" != "$(cat "$directory/.leader-saved" 2>/dev/null)" ] || return 0
+  echo "$latest" >"$directory/.leader-saved"
+  return 1
+}
+
 scheduled() {
   directory=$1 cluster=$2
   shift 2
   ask_etcd "$@"
   # Other clusters may have the same name, and copy to the same place.
   cluster=$cluster-$(printf %x "$(field cluster_id)")
+  snapshot=$directory/$(date -u +%Y%m%dT%H%M%SZ)-scheduled-$cluster
   case $(field leader) in
   '' | 0) fail 'not saved: etcd has no leader, so it has no quorum' ;;
-  "$(field member_id)") save "$directory/$(date -u +%Y%m%dT%H%M%SZ)-scheduled-$cluster" "$@" ;;
+  "$(field member_id)")
+    save "$snapshot" "$@"
+    "$@" put "$saved_key" "${snapshot##*/}" >/dev/null 2>&1 || :
+    ;;
   *)
+    if is_overdue "$@"; then
+      echo 'the master that leads etcd has saved no snapshot since the last run here'
+      save "$snapshot" "$@"
+      return
+    fi
     echo 'not saved: another master leads etcd, and saves the snapshot'
     # Snapshots that this host saved earlier as the leader expire too, except the latest.
     place=$directory to=$directory

@@ -18,6 +18,8 @@ for last; do :; done
 case "$*" in
 *'endpoint status'*) printf '[{"Endpoint":"e","Status":{"header":{"cluster_id":7,"member_id":31,"revision":42},"dbSize":%s%s}}]\\n' "$(cat "$TRIAL/size")" "$(cat "$TRIAL/leader")" ;;
 *'snapshot save'*) cat "$TRIAL/data" >"$last" ;;
+*' put '*) echo "$last" >"$TRIAL/key" ;;
+*' get '*) cat "$TRIAL/key" ;;
 *'snapshot status'*) echo '{"hash":7,"revision":42,"totalKey":9,"totalSize":3}' ;;
 esac
 `;
@@ -170,6 +172,16 @@ describe.each(shells)('the program that saves etcd, in %s', (...shell) => {
     expect(scheduled({ DAYS: '30' })).toMatchObject({ status: 0, stdout: 'not saved: another master leads etcd, and saves the snapshot\n' });
     expect(snapshotsIn(own)).toEqual(['20200112T000000Z-scheduled-vip.example-7.db']);
     expect(last()[1]).toBe('not saved: another master leads etcd, and saves the snapshot');
+  });
+
+  it('saves one itself if the leader has saved none since its last run', () => {
+    scheduled();
+    expect(readFileSync(join(root, 'key'), 'utf8')).toMatch(/Z-scheduled-/);
+    writeFileSync(join(root, 'leader'), ',"leader":32');
+    expect(scheduled().stdout).toMatch(/^not saved/);
+    writeFileSync(join(root, 'key'), 'a later one');
+    expect(scheduled().stdout).toMatch(/^not saved/);
+    expect(scheduled().stdout).toMatch(/^saved /m);
   });
 
   it('notes that there is no quorum, and lets nothing go then', () => {

@@ -63,7 +63,7 @@ const TREES = [
 ];
 /** Operators have files of their own next to the snapshots. */
 const OUR_SNAPSHOTS =
-  /^(?:\d{8}T\d{6}Z-.+\.(?:db|db\.part|json|sha256|begun)|last-scheduled|\.lock|\.saving)$/;
+  /^(?:\d{8}T\d{6}Z-.+\.(?:db|db\.part|json|sha256|begun)|\.leader-saved|last-scheduled|\.lock|\.saving)$/;
 const ADMIN_DIRECTORY = ADMIN_KUBECONFIG.slice(0, ADMIN_KUBECONFIG.lastIndexOf('/'));
 const directories = (): readonly string[] => [
   ...[PKI, ...runtime.podDirectories, '/var/lib/cni', '/var/lib/kubelet'],
