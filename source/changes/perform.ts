@@ -194,10 +194,12 @@ function commandFailed(
         : code === 124
           ? `${command.file} did not finish within ${Math.round(timeoutMs / 1000)} s and was stopped`
           : `${command.file} exited with code ${code}${why === undefined ? '' : `: ${why.replace(/[.\s]+$/, '')}`}`;
+  // A script may have hundreds of lines.
+  const args = command.args.map(word => (word.split('\n').length > 3 ? 'SCRIPT' : word));
   return new Failure({
     code: 'command-failed',
     message: `${title}: ${what}.`,
-    hint: `Fix the cause that its last lines show; the log has the full output. The command was: ${commandLine(command)}`,
+    hint: `Fix the cause that its last lines show; the log has the full output. The command was: ${commandLine({ ...command, args })}`,
     ...(seen.length > 0 && { seen }),
   });
 }

@@ -26,6 +26,13 @@ import type { Readd } from '../plan';
 const FRESH_MS = 30 * 60_000;
 const COPY_TIMEOUT_MS = 10 * 60_000;
 
+/** The copy goes through the DaemonSet's pod, which an interrupted run may just have replaced. */
+const WHILE_RESTARTING = {
+  ...WHILE_UNANSWERED,
+  while: `${WHILE_UNANSWERED.while}|container not found|pod does not exist|pods "\\S+" not found|completed pod|kube-el7-install-masters does not run on`,
+  meaning: "the cluster, or the DaemonSet's pod on that master, does not answer",
+};
+
 /** The suffix of the snapshot's name: the replaced members, or the alarm, so that it cannot be mistaken for another one. */
 function suffix({ due, alarms, snapshot }: Readd): string {
   if (snapshot !== undefined) return snapshot;
@@ -62,7 +69,7 @@ export function readdCopy(readd: Readd, second: Master): Step {
             `Copy ${SNAPSHOTS}/${snapshot}.db to ${second.hostname}, and compare`,
             snapshotProgram('copy', second.hostname, `${SNAPSHOTS}/${snapshot}`),
             COPY_TIMEOUT_MS,
-            { retry: WHILE_UNANSWERED },
+            { retry: WHILE_RESTARTING },
           ),
   });
 }
