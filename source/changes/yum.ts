@@ -30,8 +30,10 @@ export function yumCommand(
  * them does not answer. `repository` is the address of the site's repository, or its .repo file.
  */
 export function onlyBundle(repository = ''): readonly string[] {
-  return repository.includes(`file://${BUNDLE}/`) ? ['--disablerepo=*', '--enablerepo=kube-el7-install'] : [];
+  return repository.includes(`file://${BUNDLE}/`) ? ONLY_BUNDLE : [];
 }
+
+export const ONLY_BUNDLE = ['--disablerepo=*', '--enablerepo=kube-el7-install'] as const;
 
 /** The same for a host whose .repo file is written. */
 export async function onlyBundleOn(host: HostReader): Promise<readonly string[]> {

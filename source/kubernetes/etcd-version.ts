@@ -85,3 +85,8 @@ function isAtLeast(version: Version, least: Version): boolean {
 export function imageIn(manifest: string): string | undefined {
   return /^\s+(?:- )?image: *["']?([^\s"']+)/m.exec(manifest)?.[1];
 }
+
+/** A manifest of one container with another image; its other lines stay as they are. */
+export function withImage(manifest: string, image: string): string {
+  return manifest.replace(/^(\s+(?:- )?image: *).*$/m, `$1${image}`);
+}

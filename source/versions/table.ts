@@ -56,3 +56,11 @@ export function packageVersion(name: string, kubeVersion: string): string {
   const { kubeadmPackage, kubectlPackage } = factsFor(kubeVersion) ?? {};
   return { kubeadm: kubeadmPackage, kubectl: kubectlPackage }[name] ?? kubeVersion;
 }
+
+/** The latest of some versions; undefined if there is none. */
+export function latestVersion(...versions: readonly (string | undefined)[]): string | undefined {
+  return versions
+    .flatMap(one => (one === undefined || one === '' ? [] : [one]))
+    .sort(compareVersions)
+    .at(-1);
+}

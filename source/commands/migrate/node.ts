@@ -74,6 +74,14 @@ export async function nodeSettings(host: HostReader, { words = [] }: Arguments):
     const wrong = `is not supported by the kubelet ${settings.facts.minor}`;
     return { problems: [{ ...problem, wrong, right: name === 'docker' ? 'containerd' : 'docker' }] };
   }
+  const kubelet = (await kubeletVersion(host)) ?? settings.kubeVersion;
+  // The run installs the packages of these settings. Only `upgrade` may change a kubelet's version.
+  if (kubelet !== settings.kubeVersion) {
+    const wrong = `is not the version that the cluster has recorded, ${settings.kubeVersion}`;
+    const right =
+      'that version: first complete the upgrade on this node. `kube-el7-install upgrade` says how';
+    return { problems: [{ field: 'kubelet', value: kubelet, where: 'here', wrong, right }] };
+  }
   return {
     settings: {
       ...settings,
@@ -101,8 +109,7 @@ async function workerSettings(host: HostReader): Promise<Loaded> {
   if (role.kind !== 'worker' || role.maker === 'other') return recordOf(host);
   const texts = await Promise.all([SYSCONFIG, KUBELET_FLAGS].map(path => readText(host, path)));
   const pause = /--pod-infra-container-image=([^\s"']+)/.exec(texts.join('\n'))?.[1];
-  const { stdout } = await ask(host, 'kubelet', ['--version']);
-  const version = /v(\d+\.\d+\.\d+)/.exec(stdout)?.[1];
+  const version = await kubeletVersion(host);
   if (pause === undefined || version === undefined) return { problems: [unknown(host, pause)] };
   const flags = { KUBE_VERSION: version, DOCKER_REGISTRY: pause.slice(0, pause.lastIndexOf('/')) };
   const loaded = await loadSettings({ ...NO_INPUTS, flags }, host);
@@ -111,6 +118,10 @@ async function workerSettings(host: HostReader): Promise<Loaded> {
   const names = Object.keys(loaded.settings.images) as ImageName[];
   const images = Object.fromEntries(names.map(name => [name, pause])) as Settings['images'];
   return { settings: { ...loaded.settings, images } };
+}
+
+async function kubeletVersion(host: HostReader): Promise<string | undefined> {
+  return /v(\d+\.\d+\.\d+)/.exec((await ask(host, 'kubelet', ['--version'])).stdout)?.[1];
 }
 
 function unknown(host: HostReader, pause: string | undefined): Problem {

@@ -43,7 +43,7 @@ async function wayBack(host: HostReader): Promise<Back | Finding> {
       'If the upgrade is not complete, run it again: it continues. To revert it, run undo where it was started.',
     );
   }
-  const { from, to, since } = kept;
+  const { from, to, since, attempted = to } = kept;
   const complete = `Complete it: kube-el7-install upgrade ${to}`;
   const settings: Settings = { ...record.settings, images: { ...record.settings.images, ...kept.images } };
   const before = settingsAt(settings, to);
@@ -76,7 +76,7 @@ async function wayBack(host: HostReader): Promise<Back | Finding> {
   const yum = registry.address === BUNDLE_REGISTRY ? { yumRepository: `file://${BUNDLE}/rpms` } : {};
   return {
     since,
-    back: { here, masters, before, settings: { ...settings, registry, ...yum }, isBack: true },
+    back: { here, masters, before, settings: { ...settings, registry, ...yum }, isBack: true, attempted },
   };
 }
 
@@ -182,13 +182,14 @@ async function withRollBack(host: HostReader, first: Work, end: readonly Step[])
 export async function snapshotBefore(host: HostReader): Promise<Target | undefined> {
   const [kept, attempt] = await Promise.all([readKept(host), unfinishedAttempt(host)]);
   if (kept === undefined) return undefined;
-  if (attempt?.rollsBack === 'undo') return { path: attempt.source, reverted: kept.to };
+  const reverted = kept.attempted ?? kept.to;
+  if (attempt?.rollsBack === 'undo') return { path: attempt.source, reverted };
   const began = stamp(new Date(kept.since));
   const name = verifiedSnapshots((await host.list(SNAPSHOTS)) ?? [])
     .filter(one => one.endsWith(`-before-upgrade-${kept.to}`))
     .filter(one => one.slice(0, began.length) <= began)
     .at(-1);
-  return name === undefined ? undefined : { path: `${SNAPSHOTS}/${name}.db`, reverted: kept.to };
+  return name === undefined ? undefined : { path: `${SNAPSHOTS}/${name}.db`, reverted };
 }
 
 /** An interrupted run that had reverted the masters, and had begun with etcd's data. */

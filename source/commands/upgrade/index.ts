@@ -158,13 +158,14 @@ export function backStages(back: Upgrade, lost: readonly Master[], end: readonly
 }
 
 /** flannel, if the new version has another one. One in another namespace replaces the one before, whose routes stay meanwhile. */
-function networkSteps({ before, settings, here }: Upgrade): readonly Step[] {
+function networkSteps({ before, settings, here, flannelLeft }: Upgrade): readonly Step[] {
+  const from = flannelLeft ?? before.facts.flannel.namespace;
+  const moves = from !== settings.facts.flannel.namespace;
   const same = JSON.stringify(before.facts.flannel) === JSON.stringify(settings.facts.flannel);
-  if (same && before.images.flannel === settings.images.flannel) return [];
-  const moves = before.facts.flannel.namespace !== settings.facts.flannel.namespace;
+  if (same && !moves && before.images.flannel === settings.images.flannel) return [];
   return sequence(
     pullImages('addons', "the addons' images", settings),
-    moves ? removeFlannel(before, here) : [],
+    moves ? removeFlannel(from, here) : [],
     flannel(settings, here),
   );
 }

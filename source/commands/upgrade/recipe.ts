@@ -1,4 +1,4 @@
-import { EXPIRE_METADATA, yumCommand } from '../../changes/yum';
+import { EXPIRE_METADATA, ONLY_BUNDLE, yumCommand } from '../../changes/yum';
 import { withAddonImages } from '../../cluster/addon-images';
 import type { Summary } from '../../engine/event';
 import type { HostReader } from '../../engine/host';
@@ -15,14 +15,14 @@ import { images } from '../install/checks/images';
 import { otherRun } from '../install/checks/other-run';
 import { packages } from '../install/checks/packages';
 import { root } from '../install/checks/root';
+import { noRotation } from '../install/checks/rotation';
 import { ssh } from '../install/checks/ssh';
 import { summarize } from '../install/summary';
-import { noRotation } from '../renew/check';
 import { withSsh } from '../snapshot/recipe';
 import { keptFlags, mastersWell, removedApis, lostMasters, leftFix } from './check';
 import { upgradeStages } from '.';
 import { lostPlugins, ownFlags, ownSettings, masterNames } from './site-changes';
-import { haveNewAddons } from './steps/kubeadm-upgrade';
+import { haveNewAddons, withFlannelLeft } from './steps/kubeadm-upgrade';
 import { drainArguments } from './steps/drain';
 import { FLAG_FILES, KEEP_PROGRAM, RESTORE_PROGRAM } from './steps/node';
 import { upgradedSettings, kubeletOf, nodesOf } from './target';
@@ -48,7 +48,7 @@ export const upgradeRecipe: Recipe = {
   },
   async work(settings, host) {
     const record = await withAddonImages(host, await recordOf(host));
-    const upgrade = { ...record, before: record.settings, settings };
+    const upgrade = await withFlannelLeft(host, { ...record, before: record.settings, settings });
     return {
       stages: upgradeStages(upgrade, await lostMasters(host, upgrade)),
       notes: notesBefore(upgrade),
@@ -127,18 +127,20 @@ async function nodesLeft(host: HostReader, upgrade: Upgrade): Promise<readonly s
 }
 
 /** What upgrades the packages and the kubelet of any node, and its pause image, unless the node has one of its own. */
-export function nodeCommand({ kubeVersion: version, facts, images }: Settings): string {
+export function nodeCommand({ kubeVersion: version, facts, images, registry }: Settings): string {
+  const only = registry.address === BUNDLE_REGISTRY ? ONLY_BUNDLE : [];
   const yum = (...names: readonly string[]): string =>
     commandLine(
       yumCommand(
         'install',
         names.map(name => `${name}-${version}`),
+        only,
       ),
     );
   const name = images.pause.slice(0, images.pause.lastIndexOf(':'));
   const files = [...FLAG_FILES, ...(facts.dockershim ? [] : [runtime.configurationFile])];
   return [
-    commandLine({ file: 'yum', args: EXPIRE_METADATA }),
+    commandLine({ file: 'yum', args: [...only, ...EXPIRE_METADATA] }),
     yum('kubeadm'),
     'kubeadm upgrade node phase kubelet-config',
     ...(facts.flannel.cniPluginImage ? [KEEP_PROGRAM] : []),

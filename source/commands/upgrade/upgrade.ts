@@ -9,6 +9,10 @@ export interface Upgrade extends ClusterRecord {
   readonly before: Settings;
   /** It leads back to the older version. */
   readonly isBack?: true;
+  /** On the way back: the latest version that any run of the upgrade has tried. */
+  readonly attempted?: string;
+  /** The namespace that flannel is still in, although this host has recorded a version that has another one. */
+  readonly flannelLeft?: string;
 }
 
 /** The cluster's settings with another version and its images. Throws if the version is not in the table. */

@@ -170,6 +170,12 @@ describe('a master', () => {
     }
   });
 
+  it("is refused if its kubelet does not have the cluster's version", async () => {
+    const host = master(3);
+    host.packages.set('kubelet', '1.19.16');
+    expect(await nodeSettings(host, {} as Arguments)).toMatchObject({ problems: [{ field: 'kubelet' }] });
+  });
+
   it('does not stop while etcd elsewhere is ill, or another node is being moved', async () => {
     const host = master(3);
     const check = async (): Promise<string> => {
@@ -235,7 +241,7 @@ it('refuses docker for a kubelet that cannot use it, and unknown runtimes', asyn
 it('is what an upgrade to 1.24 asks for, on each node that still uses docker', async () => {
   const text = 'DOCKER_REGISTRY=10.0.0.5:5000\nKUBE_VERSION=1.23.17\n';
   const host = master(1).answer(/^yum .* list kubelet$/, '');
-  host.put(RECORD, await configurationOf({ vip: '10.0.0.100', text }));
+  host.put(RECORD, await configurationOf({ vip: '10.0.0.100', text })).packages.set('kubelet', '1.23.17');
   const upgrade = () => upgradedSettings(host, { words: ['1.24.17'] } as unknown as Arguments);
   expect(await upgrade()).toMatchObject({
     problems: [

@@ -51,8 +51,9 @@ it("an upgrade keeps the site's images of flannel and tiller, and does not apply
 });
 
 it('a move to containerd pulls them, but not one that is named by its digest', async () => {
-  expect(settingsIn(await nodeSettings(master2(), given())).images).toMatchObject(OWN);
-  const pinned = settingsIn(await nodeSettings(master2('r.example/flannel@sha256:ab'), given()));
+  const node = (image?: string) => master2(image).answer('kubelet --version', 'Kubernetes v1.20.2\n');
+  expect(settingsIn(await nodeSettings(node(), given())).images).toMatchObject(OWN);
+  const pinned = settingsIn(await nodeSettings(node('r.example/flannel@sha256:ab'), given()));
   expect(pinned.images.flannel).toMatch(/\/flannel:v0\.14\.0$/);
 });
 

@@ -5,7 +5,7 @@ import { undoUpgrade } from '../../../source/commands/undo/recipe';
 import { backWork, upgradeBack } from '../../../source/commands/upgrade/back';
 import { readKept } from '../../../source/commands/upgrade/steps/keep';
 import type { Step } from '../../../source/engine/step';
-import { BEFORE_UPGRADE, RESTORE, SNAPSHOTS, UNDO } from '../../../source/hosts/paths';
+import { BEFORE_UPGRADE, KEPT_KUBEADM_CONFIG, RESTORE, SNAPSHOTS, UNDO } from '../../../source/hosts/paths';
 import { COREDNS, KUBEADM_CONFIG_MAP, PROXY } from '../../../source/kubernetes/kubeadm-config';
 import { TAKEN_BACK_KEY } from '../../../source/kubernetes/master-secret';
 import { apply, momentsOf } from '../../support/apply';
@@ -161,6 +161,7 @@ it('undo marks the run that began the upgrade as reverted, and those that contin
     ['run3', 60],
     // By itself, the night after.
     ['run4', 3600, 'certs renew'],
+    ['run5', 7200, 'bundle unpack'],
   ] as const) {
     const time = new Date(began + seconds * 1000).toISOString();
     const header = { v: 1, run, command, time, others: [] };
@@ -170,4 +171,23 @@ it('undo marks the run that began the upgrade as reverted, and those that contin
   const { stages } = await undoUpgrade(half);
   const end = stages.flatMap(stage => stage.steps).find(({ id }) => id === 'undo-end');
   expect(await end?.probe(half)).toEqual({ open: ['run2', 'run3'] });
+});
+
+it('masters are told the latest version that was tried, if an upgrade was continued to another patch release', async () => {
+  const host = new UpgradeHost(installed);
+  for (const version of ['1.21.13', '1.21.14']) {
+    const all = await steps(host, version);
+    await apply(
+      all.slice(
+        0,
+        all.findIndex(({ id }) => id === 'upgrade-master-master3'),
+      ),
+      host,
+    );
+  }
+  await apply(await backSteps(host), host);
+  for (const { hostname } of MASTERS) {
+    expect(host.secrets.get(hostname)?.get(TAKEN_BACK_KEY)).toBe('1.21.14');
+    expect(host.kept(hostname, KEPT_KUBEADM_CONFIG)).toContain('kubernetesVersion: v1.20.2\n');
+  }
 });

@@ -4,8 +4,10 @@ import { expect, it } from 'vitest';
 import { upgradeStages } from '../../../source/commands/upgrade';
 import { otherSettings } from '../../../source/commands/install/steps/created-with';
 import { nodeCommand } from '../../../source/commands/upgrade/recipe';
+import { withFlannelLeft } from '../../../source/commands/upgrade/steps/kubeadm-upgrade';
 import { upgradePause } from '../../../source/commands/upgrade/steps/node';
 import { settingsAt, upgradedRecord } from '../../../source/commands/upgrade/upgrade';
+import { BUNDLE_REGISTRY } from '../../../source/hosts/paths';
 import { IMAGE_NAMES, IMAGE_VARIABLES } from '../../../source/inputs/variables';
 import { kubeadmConfig } from '../../../source/kubernetes/kubeadm-config';
 import { factsFor, MINORS } from '../../../source/versions/table';
@@ -14,6 +16,7 @@ import { settings } from '../../inputs/told';
 import { FakeHost } from '../../support/fake-host';
 import { apply } from '../../support/apply';
 import { temporaryDirectory } from '../../support/temporary-directory';
+import { MASTERS } from '../install/etcd-host';
 import { El7, planOf } from '../install/prepare/el7';
 
 const HOST = { hostname: 'master1', address: '10.0.0.1', cgroupDriver: 'systemd' };
@@ -117,4 +120,26 @@ it.each([
   const all = version === '1.22.17' ? paths : [...paths, '/etc/containerd/config.toml'];
   expect(texts).toEqual(all.map(path => [path, `"10.0.0.5:5000/pause:${to}" "other:5000/pause:3.2"\n`]));
   expect(command.includes('systemctl restart containerd')).toBe(version !== '1.22.17');
+});
+
+it("the command for other nodes asks only the bundle's repository, if the cluster has a bundle", async () => {
+  const command = nodeCommand(await settings({ text: `DOCKER_REGISTRY=${BUNDLE_REGISTRY}\n` }));
+  const yum = command.split(' && ').filter(part => part.startsWith('yum '));
+  expect(yum.map(part => part.includes("'--disablerepo=*'"))).toEqual([true, true, true]);
+});
+
+it('an upgrade moves flannel if an earlier run on another master has not', async () => {
+  const [here, at] = [
+    MASTERS[0],
+    await settings({ text: 'KUBE_VERSION=1.23.17\nDOCKER_REGISTRY=10.0.0.5:5000\n' }),
+  ];
+  const stepsWith = async (namespace: string) => {
+    const host = new FakeHost().respond(/daemonsets/, ({ url }) => ({
+      ...{ status: url.includes(`/${namespace}/`) ? 200 : 404, headers: {}, body: '{}', roundTripMs: 1 },
+    }));
+    const upgrade = await withFlannelLeft(host, { here, masters: [here], before: at, settings: at });
+    return upgradeStages(upgrade, []).flatMap(({ steps }) => steps.map(({ id }) => id));
+  };
+  expect(await stepsWith('kube-system')).toContain('upgrade-remove-flannel');
+  expect(await stepsWith('kube-flannel')).not.toContain('upgrade-remove-flannel');
 });

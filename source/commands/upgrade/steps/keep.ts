@@ -23,6 +23,7 @@ import {
   PROXY_MAP,
 } from '../../../kubernetes/kubeadm-config';
 import { type KubeObject, observeObjects } from '../../../kubernetes/objects';
+import { latestVersion } from '../../../versions/table';
 import { handVipOver } from '../../install/steps/hand-vip-over';
 import { awaitAll } from '../../renew/steps/control-plane';
 import { removeTree } from '../../reset/kept';
@@ -35,7 +36,14 @@ const REPLACED = [...CONTROL_PLANE_MANIFESTS, KUBELET_CONFIG];
 export const KEPT_OBJECTS = `${BEFORE_UPGRADE}/objects.json`;
 const NOTE = `${BEFORE_UPGRADE}/upgrade.json`;
 
-const note = v.object({ from: text, to: text, since: time, images: v.record(text, text) });
+const note = v.object({
+  from: text,
+  to: text,
+  /** The latest version that a run has tried, if that is not `to`. */
+  attempted: v.exactOptional(text),
+  since: time,
+  images: v.record(text, text),
+});
 
 /** The copy of a replaced file. */
 function copyOf(path: string): string {
@@ -80,9 +88,15 @@ export function keepBefore(upgrade: Upgrade): Step {
       const isOld = CONTROL_PLANE.every(
         (_, at) => manifestVersion(files[at] ?? '') === `v${before.kubeVersion}`,
       );
-      if (!isOld) return [];
+      const earlier = kept?.from === before.kubeVersion ? kept : undefined;
+      const attempted = latestVersion(earlier?.attempted, earlier?.to, settings.kubeVersion);
+      if (!isOld) {
+        if (earlier === undefined || attempted === (earlier.attempted ?? earlier.to)) return [];
+        return [keep(NOTE, JSON.stringify({ ...earlier, attempted }), 'the versions')];
+      }
       const objects = await objectsOf(host, upgrade);
       const record = { from: before.kubeVersion, to: settings.kubeVersion, since: new Date().toISOString() };
+      const later = attempted === settings.kubeVersion ? {} : { attempted };
       return [
         directory(BEFORE_UPGRADE, 0o700),
         ...files.map((content, at) =>
@@ -94,7 +108,7 @@ export function keepBefore(upgrade: Upgrade): Step {
           "kubeadm's objects in the cluster",
         ),
         // The last one: without it, the others do not count.
-        keep(NOTE, JSON.stringify({ ...record, images: before.images }), 'the versions'),
+        keep(NOTE, JSON.stringify({ ...record, ...later, images: before.images }), 'the versions'),
       ];
     },
     plan: changes => changes,

@@ -17,7 +17,6 @@ import {
 } from '../../../hosts/paths';
 import { tagOf } from '../../../inputs/images';
 import type { Master } from '../../../inputs/master';
-import type { Settings } from '../../../inputs/settings';
 import { askApi, runKubectl } from '../../../kubernetes/api';
 import { imageIn } from '../../../kubernetes/etcd-version';
 import { FLANNEL_DAEMON } from '../../../kubernetes/flannel';
@@ -171,16 +170,12 @@ export function upgradeRecord(upgrade: Upgrade): Step {
 }
 
 /** Deletes flannel's DaemonSet in the namespace of the version before: two on one node would both manage its interface. */
-export function removeFlannel({ facts }: Settings, here: Master): Step {
-  const { namespace } = facts.flannel;
+export function removeFlannel(namespace: string, here: Master): Step {
   const { name } = FLANNEL_DAEMON;
   return step({
     id: 'upgrade-remove-flannel',
     title: `Delete flannel in ${namespace}`,
-    probe: async host => {
-      const path = `/apis/apps/v1/namespaces/${namespace}/daemonsets/${name}`;
-      return (await askApi(host, apiAccess(here), path)).kind !== 'absent';
-    },
+    probe: async host => (await askFlannel(host, here, namespace)).kind !== 'absent',
     plan: exists =>
       exists
         ? runKubectl(`Delete the DaemonSet ${name} in ${namespace}`, [
@@ -193,6 +188,26 @@ export function removeFlannel({ facts }: Settings, here: Master): Step {
           ])
         : [],
   });
+}
+
+function askFlannel(host: HostReader, here: Master, namespace: string) {
+  return askApi(
+    host,
+    apiAccess(here),
+    `/apis/apps/v1/namespaces/${namespace}/daemonsets/${FLANNEL_DAEMON.name}`,
+  );
+}
+
+/** A run on another master records the version here before it moves flannel, and may never have done that. */
+export async function withFlannelLeft(host: HostReader, upgrade: Upgrade): Promise<Upgrade> {
+  const { namespace } = upgrade.before.facts.flannel;
+  if (namespace === 'kube-system') return upgrade;
+  const [there, left] = await Promise.all(
+    [namespace, 'kube-system'].map(one => askFlannel(host, upgrade.here, one)),
+  );
+  return there?.kind === 'absent' && left?.kind === 'found'
+    ? { ...upgrade, flannelLeft: 'kube-system' }
+    : upgrade;
 }
 
 const PROGRAMS = {

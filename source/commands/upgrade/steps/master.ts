@@ -9,7 +9,7 @@ import type { Question } from '../../../engine/change';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
 import { escapeRegExp } from '../../../engine/words';
-import { readText } from '../../../hosts/ask';
+import { readOptionalText, readText } from '../../../hosts/ask';
 import {
   ADMIN_CONF,
   KEPT_KUBEADM_CONFIG,
@@ -19,10 +19,12 @@ import {
 import type { Master } from '../../../inputs/master';
 import { askApi, type Pod } from '../../../kubernetes/api';
 import { askingOwn } from '../../../kubernetes/etcd-manifests';
+import { withImage } from '../../../kubernetes/etcd-version';
 import { clientGroup } from '../../../kubernetes/kubeconfig';
 import { APISERVER_KEY, keyOf } from '../../../kubernetes/master-files';
 import { askNode, hasFiles } from '../../../kubernetes/master-node';
 import { TAKEN_BACK_KEY } from '../../../kubernetes/master-secret';
+import { latestVersion } from '../../../versions/table';
 import { saveBefore } from '../../install/steps/etcd-snapshot';
 import { handVipOver } from '../../install/steps/hand-vip-over';
 import { evidenceOn, podRestarted } from '../../install/steps/master-condition';
@@ -99,8 +101,11 @@ async function changeOf(host: HostReader, upgrade: Upgrade, master: Master, stor
     texts[keyOf(path)] = isHere ? own : withOwnAddress(askingOwn(own), here.address, master.address);
   }
   const record = keyOf(KEPT_KUBEADM_CONFIG);
-  if (stored.values.has(record)) texts[record] = upgradedRecord(text(record), upgrade);
-  if (upgrade.isBack === true) texts[TAKEN_BACK_KEY] = upgrade.before.kubeVersion;
+  if (stored.values.has(record)) texts[record] = await recordFor(host, upgrade, text(record));
+  // The DaemonSet remembers the latest version that it has ever seen.
+  if (upgrade.isBack === true)
+    texts[TAKEN_BACK_KEY] =
+      latestVersion(upgrade.before.kubeVersion, upgrade.attempted, text(TAKEN_BACK_KEY)) ?? '';
   const changed = Object.entries(texts).filter(([key, value]) => value !== text(key));
   const sums = new Map(
     stored.files.flatMap(({ key, path }) => {
@@ -117,6 +122,15 @@ async function changeOf(host: HostReader, upgrade: Upgrade, master: Master, stor
     texts: Object.fromEntries(changed),
     list: withSums(stored.files, sums),
   };
+}
+
+/** A record of a third version is left by a run on another master, or to another patch release. All masters have the same, so it becomes this host's. */
+async function recordFor(host: HostReader, upgrade: Upgrade, stored: string): Promise<string> {
+  const isKnown = [upgrade.before, upgrade.settings].some(({ kubeVersion }) =>
+    stored.includes(`kubernetesVersion: v${kubeVersion}\n`),
+  );
+  const own = isKnown ? undefined : await readOptionalText(host, KEPT_KUBEADM_CONFIG);
+  return upgradedRecord(own ?? stored, upgrade);
 }
 
 async function runsOld(host: HostReader, master: Master, version: string): Promise<boolean> {
@@ -141,12 +155,10 @@ export function runsNew({ here, settings }: Upgrade, master: Master): readonly Q
   ];
 }
 
-const IMAGE = /^(\s+(?:- )?image: *).*$/m;
-
 export function upgradeEtcd(upgrade: Upgrade, master: Master): Step {
   const image = upgrade.settings.images.etcd;
   const change = {
-    changed: (manifest: string) => manifest.replace(IMAGE, `$1${image}`),
+    changed: (manifest: string) => withImage(manifest, image),
     sed: `s|^\\( *-* *image: \\).*|\\1${image}|`,
     has: ({ spec }: Pod) => spec?.containers.some(one => one.image === image) === true,
   };
