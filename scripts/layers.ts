@@ -141,7 +141,7 @@ export const LAYERS: readonly Layer[] = [
   {
     name: 'commands/roll-back',
     imports:
-      'engine hosts inputs kubernetes cluster installer.ts commands/install commands/restore commands/readd commands/rebuild commands/masters',
+      'engine hosts versions inputs kubernetes cluster installer.ts commands/install commands/restore commands/readd commands/rebuild commands/masters',
     holds: 'taking a cluster that has its quorum back to a snapshot',
   },
   {
@@ -195,7 +195,7 @@ export const LAYERS: readonly Layer[] = [
   {
     name: 'commands/bundle',
     imports:
-      'engine hosts versions inputs registry changes cluster installer.ts renderers commands/install commands/run commands/images commands/rpms',
+      'engine hosts versions inputs registry changes kubernetes cluster installer.ts renderers commands/install commands/run commands/images commands/rpms',
     holds:
       'one file with everything for a site without Internet access: written, read, and unpacked on a host',
   },

@@ -204,6 +204,15 @@ lent() {
 # Succeeds while the control plane must wait: it uses only the local etcd, so it starts once that can vote.
 gated() { case $starts/$turn in no/* | yes/cluster | yes/'vote '[A-Za-z0-9]*) return 1 ;; esac }
 
+# stays PATH: succeeds while a file must not be replaced. A restored snapshot may have older keys and certificates: the restore stores this host's before it ends.
+stays() {
+  case ${1#/etc/kubernetes/} in
+  manifests/kube-*) gated ;;
+  pki/* | admin.conf | controller-manager.conf | scheduler.conf) [ -d "$data/kube-el7-install-restore" ] ;;
+  *) return 1 ;;
+  esac
+}
+
 # Succeeds while kube-controller-manager and kube-scheduler wait for the local apiserver: they would only take CPU time from it while it starts, and fail.
 # They do not wait if they are restored.
 held() {
@@ -254,15 +263,11 @@ make_files() {
       now "$file"
       case $newline$record in
       *"$newline$now  $file$newline"*)
-        case $path in
-        */manifests/kube-*)
-          if gated; then
-            # Unchanged since this script wrote it.
-            next="$next$now  $file$newline"
-            continue
-          fi
-          ;;
-        esac
+        # Unchanged since this script wrote it.
+        if stays "$path"; then
+          next="$next$now  $file$newline"
+          continue
+        fi
         ;;
       *)
         changed="$changed,\"$path\""

@@ -65,16 +65,17 @@ export function readdressedFiles(
   const certificates: CertificateSpec[] = [];
   for (const { path, key } of stored.files) {
     const content = stored.values.get(key);
-    if (content === undefined || path.endsWith('.key')) continue;
-    if (path.endsWith('.crt')) {
-      const spec = certificateOf(stored.hostname, path, content, changes);
+    const isLent = stored.lent?.includes(path) === true;
+    if (content === undefined || (path.endsWith('.key') && !isLent)) continue;
+    if (path.endsWith('.crt') && !isLent) {
+      const spec = certificateOf(stored, path, content, changes);
       if (spec !== undefined) certificates.push({ ...spec, minutes });
       continue;
     }
     const before = content.toString('utf8');
     const changed = changedText(stored.hostname, path, before, changes);
     const after = path === APISERVER_MANIFEST ? askingOwn(changed) : changed;
-    if (after !== before || stored.lent?.includes(path) === true) texts.set(path, after);
+    if (after !== before || isLent) texts.set(path, after);
   }
   return { texts: withHash(stored, texts), certificates };
 }
@@ -105,7 +106,7 @@ const APISERVER_CERTIFICATE = `${PKI}/apiserver.crt`;
 const NAMING_ALL: readonly string[] = [APISERVER_CERTIFICATE, `${ETCD_PKI}/server.crt`];
 
 function certificateOf(
-  hostname: string,
+  { hostname, reissued = [] }: StoredMaster,
   path: string,
   content: Buffer,
   { addressChanges, lineup }: MasterChanges,
@@ -115,8 +116,8 @@ function certificateOf(
   const { commonName, organization, dnsNames, addresses, isCa } = certificateFacts(certificate);
   const added = lineup === undefined || !NAMING_ALL.includes(path) ? [] : addedIn(lineup);
   const lacking = added.filter(({ address }) => !addresses.includes(address));
-  if (isCa || (lacking.length === 0 && !addresses.some(address => addressChanges.has(address))))
-    return undefined;
+  const isMoved = addresses.some(address => addressChanges.has(address));
+  if (isCa || !(isMoved || lacking.length > 0 || reissued.includes(path))) return undefined;
   const names = path === APISERVER_CERTIFICATE ? added.map(one => one.hostname) : [];
   // Only the master's address is used here.
   const copy = ownCopy({ hostname, address: '' }, path);

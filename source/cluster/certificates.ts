@@ -21,7 +21,7 @@ import {
 } from '../hosts/paths';
 import { clientCertificate, trustedCas } from '../kubernetes/kubeconfig';
 import { KEPT_TILLER } from '../kubernetes/master-files';
-import { lastPart } from '../pki/holds';
+import { lastPart, MINUTE_MS } from '../pki/holds';
 import {
   certificateFacts,
   certificatesIn as certificatesOf,
@@ -87,8 +87,8 @@ export function pairOf(certPath: string): Pair {
   return { certPath, keyPath };
 }
 
-/** expiring: it has less than a month left, or less than a third of a shorter life. */
-export type CertificateStatus = 'valid' | 'expiring' | 'expired';
+/** expiring: it has less than a month left, or less than a third of a shorter life. not-valid-yet: this clock, or the one that it was made by, is wrong. */
+export type CertificateStatus = 'valid' | 'expiring' | 'expired' | 'not-valid-yet';
 
 export interface FoundCertificate {
   readonly place: CertificateLocation;
@@ -168,7 +168,16 @@ export function certificateStatus(
   const left = expires.getTime() - now.getTime();
   const lifetime = expires.getTime() - notBefore.getTime();
   if (left <= 0) return 'expired';
+  if (left > lifetime + 60 * MINUTE_MS) return 'not-valid-yet';
   return left < (byKubelet ? Math.min(lifetime / 10, lastPart(lifetime)) : lastPart(lifetime))
     ? 'expiring'
     : 'valid';
 }
+
+/** Whether connections that need a certificate fail now. */
+export function isInvalid({ status }: { readonly status: CertificateStatus }): boolean {
+  return status === 'expired' || status === 'not-valid-yet';
+}
+
+export const NOT_VALID_YET =
+  'Some certificates are not valid yet. Check the clock. If it is right now, run: kube-el7-install certs renew --all';

@@ -110,7 +110,11 @@ export async function clusterIdOf(host: HostReader, { address }: Master): Promis
  * What is wrong with etcd's data on a master with a finished installation: it is missing, or it is not the expected data, for
  * example because a disk is not mounted. Undefined if nothing is wrong, and before there is a control plane.
  */
-export async function dataFault(host: HostReader, master: Master): Promise<FailureReport | undefined> {
+export async function dataFault(
+  host: HostReader,
+  master: Master,
+  others: readonly Master[],
+): Promise<FailureReport | undefined> {
   const finished = await hasFinished(host);
   // If /var is not mounted, the records are missing, too.
   if (!finished && (await host.stat(APISERVER_MANIFEST)) === undefined) return undefined;
@@ -123,11 +127,19 @@ export async function dataFault(host: HostReader, master: Master): Promise<Failu
   if (!there && answered === undefined) return missing(hostname);
   if (!finished || answered === undefined) return undefined;
   const known = recorded.trim();
-  if (known !== '' && known !== answered) return foreign(hostname, known, answered);
+  if (known !== '' && known !== answered)
+    return (await isShared(host, others, answered)) ? undefined : foreign(hostname, known, answered);
   return known === '' && (await isEmpty(host, master)) ? emptied(hostname) : undefined;
 }
 
+/** Whether another master's etcd has this cluster ID, too. A restore there has changed the ID, and this member was added again. */
+async function isShared(host: HostReader, others: readonly Master[], id: string): Promise<boolean> {
+  return (await Promise.all(others.map(other => clusterIdOf(host, other)))).includes(id);
+}
+
 const MOUNT = `Check \`findmnt --target ${ETCD_DATA}\`, /etc/fstab and \`dmesg\`: is the disk of ${ETCD_DATA} mounted, and is it the right one?`;
+/** To be tried before a restore, if the data is missing. */
+export const MOUNT_AGAIN = `${MOUNT} Mount it: etcd then starts by itself.`;
 const RESTORE =
   'If its data is lost for good: with several masters, run `kube-el7-install readd-member` on a healthy one; with a single master, restore a snapshot with `kube-el7-install readd-member --snapshot FILE`.';
 
@@ -135,7 +147,7 @@ function missing(hostname: string): FailureReport {
   return {
     code: 'etcd-data-missing',
     message: `The data of etcd on ${hostname} (${ETCD_DATA}/member) is gone, but a cluster was installed here. Without its data, etcd would start as a new, empty cluster, and the kubelets would stop all pods.`,
-    hint: `${MOUNT} Mount it: etcd then starts by itself. ${RESTORE} To create a new cluster here, run \`kube-el7-install reset\` first.`,
+    hint: `${MOUNT_AGAIN} ${RESTORE} To create a new cluster here, run \`kube-el7-install reset\` first.`,
   };
 }
 
@@ -151,7 +163,7 @@ function foreign(hostname: string, known: string, answered: string): FailureRepo
   return {
     code: 'etcd-other-data',
     message: `etcd on ${hostname} has the data of another cluster: its cluster ID is ${answered}, but the cluster that was installed here has ${known}.`,
-    hint: `Stop the kubelet first (\`systemctl stop kubelet\`, and etcd's container). ${MOUNT} ${RESTORE} If you have restored etcd from a snapshot yourself, this is expected: remove ${ETCD_CLUSTER_ID}, and run again.`,
+    hint: `Stop the kubelet first (\`systemctl stop kubelet\`, and etcd's container). ${MOUNT} ${RESTORE} If you have restored etcd from a snapshot by hand, or on another master, this is expected: remove ${ETCD_CLUSTER_ID}, and run again.`,
   };
 }
 

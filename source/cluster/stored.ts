@@ -23,8 +23,10 @@ export interface StoredMaster {
   readonly files: readonly StoredFile[];
   /** By key. Secret, so never shown. */
   readonly values: ReadonlyMap<string, Buffer>;
-  /** Paths of files that will be stored: they are in `files` without a checksum, and in `values`. */
+  /** Paths of files that will be stored: `values` has their new content, and `files` no checksum of it. */
   readonly lent?: readonly string[];
+  /** Paths of the master's own certificates that must be created again. */
+  readonly reissued?: readonly string[];
 }
 
 const TRIES = 10;

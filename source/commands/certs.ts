@@ -1,5 +1,6 @@
 import { PHASE_TEXTS } from '../cluster/authorities';
 import { allCertificates, type Certificates, type ListedCertificate } from '../cluster/certificate-list';
+import { NOT_VALID_YET } from '../cluster/certificates';
 import { lastRenewal } from '../cluster/renewals';
 import { Failure } from '../engine/failure';
 import { LocalHost } from '../hosts/local';
@@ -25,6 +26,7 @@ export async function certs(args: Arguments, context: ProcessContext): Promise<n
   return found.certificates.every(({ status }) => status === 'valid') ? EXIT.done : EXIT.failed;
 }
 
+const INVALID: Readonly<Partial<Record<string, string>>> = { expired: 'EXPIRED', 'not-valid-yet': 'NOT YET' };
 const COLUMNS = 80;
 const LONGEST = { use: 24, issuer: 16 } as const;
 
@@ -35,7 +37,7 @@ export function certificateLines(all: Certificates, now: Date): readonly string[
   const short = withoutDomain(certificates.flatMap(({ hosts }) => hosts));
   const cells = certificates.map(row => [
     row.expires.slice(0, 10),
-    row.status === 'expired' ? 'EXPIRED' : leftText(Date.parse(row.expires) - now.getTime()),
+    INVALID[row.status] ?? leftText(Date.parse(row.expires) - now.getTime()),
     begin(row.use, LONGEST.use),
     begin(row.issuer, LONGEST.issuer),
     row.use !== 'kubelet' && row.hosts.length === masters.length && masters.length > 1
@@ -88,6 +90,7 @@ function wrappedUnknown(unknown: readonly string[]): readonly string[] {
 const WHY_UNKNOWN = 'The API on this host, or the kubelet on those, does not answer.';
 
 function dueLines(due: readonly ListedCertificate[], all: number): readonly string[] {
+  if (due.some(({ status }) => status === 'not-valid-yet')) return NOT_VALID_YET.split(/(?<=clock\.) /);
   const ended = due.filter(({ status }) => status === 'expired').length;
   return [
     `${due.length} of ${all} expire soon${ended === 0 ? '' : ` or have expired (${ended})`}. To renew them, run:`,

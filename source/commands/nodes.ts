@@ -119,7 +119,8 @@ async function missingMaster(host: HostReader, master: Master): Promise<ListedNo
 }
 
 function certificateProblems(name: string, { expires, status }: NonNullable<ListedNode['certificate']>) {
-  if (status === 'valid') return [];
+  // The apiserver has accepted one that is not valid yet by this clock.
+  if (status === 'valid' || status === 'not-valid-yet') return [];
   const fix = `See \`journalctl -u kubelet\` on ${name}: a kubelet renews its certificate itself, long before it expires.`;
   return [
     status === 'expired'

@@ -28,6 +28,8 @@ import type { Desired } from '../changes/desired';
 
 /** The directory of files that a master needs only if the first master is lost. */
 const KEPT = `${KUBERNETES}/kube-el7-install`;
+/** The checksums and paths of the files that the DaemonSet has written on a master, and may replace (make-master.sh). */
+export const WRITTEN_FILES = `${KEPT}/written`;
 /** Where it keeps what makes tiller's certificates. */
 export const KEPT_TILLER = `${KEPT}/tiller`;
 /** kubeadm's configuration without the token. */
@@ -142,7 +144,7 @@ const SHARED_PAIRS: readonly Pair[] = [
 ];
 
 /** The certificates with the master's own name. */
-const OWN_PAIRS: readonly Pair[] = [
+export const OWN_PAIRS: readonly Pair[] = [
   pairAt(`${PKI}/apiserver`),
   pairAt(`${ETCD_PKI}/server`),
   pairAt(`${ETCD_PKI}/peer`),

@@ -15,6 +15,12 @@ export function markIn(manifest: string): string | undefined {
   return LINE.exec(manifest)?.[1];
 }
 
+/** The same, to find the later of two. Empty without one, and for one that a wrong clock has dated more than an hour ahead. */
+export function pastMarkIn(manifest: string): string {
+  const mark = markIn(manifest) ?? '';
+  return (timeOf(mark)?.getTime() ?? 0) > Date.now() + 60 * 60_000 ? '' : mark;
+}
+
 /** A manifest with another mark, with which the kubelet restarts its pod; its other lines stay as they are. */
 export function withMark(manifest: string, mark: string): string {
   const line = `    ${MARK_ANNOTATION}: ${mark}\n`;

@@ -56,8 +56,8 @@ export function certificateFacts(certificate: X509Certificate): CertificateFacts
   // Node types it as always there; it is undefined where the certificate has no such extension.
   const usage = (certificate.keyUsage as readonly string[] | undefined) ?? [];
   return {
-    commonName: subject.get('CN') ?? '',
-    organization: subject.get('O') ?? '',
+    commonName: unescaped(subject.get('CN')),
+    organization: unescaped(subject.get('O')),
     dnsNames: names.filter(([kind]) => kind === 'DNS').map(([, name]) => name),
     addresses: names.filter(([kind]) => kind === 'IP Address').map(([, name]) => normalAddress(name)),
     isCa: certificate.ca,
@@ -104,4 +104,9 @@ export function certificatesIn(pem: string): readonly X509Certificate[] {
       return [];
     }
   });
+}
+
+/** Node writes a backslash before a comma and similar characters in a name (RFC 2253). */
+function unescaped(value = ''): string {
+  return value.replace(/\\([,+"\\<>;#= ])/g, '$1');
 }

@@ -118,3 +118,17 @@ describe.each(shells)('the control plane of a master that etcd grows to, in %s',
     await trial.until(() => trial.report.etcd === 'start a2');
   });
 });
+
+describe.each(shells)('a master, in %s', shell => {
+  it('keeps keys and certificates while a snapshot is restored', async () => {
+    trial = new MasterTrial(shell, true);
+    trial.start();
+    await trial.until(() => trial.report.complete === true);
+    trial.write('/var/lib/etcd/kube-el7-install-restore/attempt', '');
+    const digest = trial.store('two');
+    await trial.until(() => trial.report.digest === digest);
+    for (const path of [ADMIN, '/etc/kubernetes/pki/ca.key']) expect(trial.text(path)).toBe(trial.content(path, 'one'));
+    expect(trial.text(APISERVER)).toBe(trial.content(APISERVER, 'two'));
+    expect(trial.report.changed).toEqual([]);
+  });
+});

@@ -1,5 +1,5 @@
-import { PHASE_TEXTS, rotationPhase } from '../../cluster/authorities';
 import { certificatesOn, pairOf, type FoundCertificate } from '../../cluster/certificates';
+import { canDecrypt } from '../../cluster/current-keys';
 import { check, fatal, ok, warning, type Check, type Finding, type Findings } from '../../engine/check';
 import type { HostReader } from '../../engine/host';
 import { flattened } from '../../engine/nested';
@@ -13,14 +13,6 @@ import { readStored } from '../../cluster/stored';
 import { readText } from '../../hosts/ask';
 import { ENCRYPTION_CONFIG } from '../../hosts/paths';
 import { keyOf } from '../../kubernetes/master-files';
-
-/** Two runs that follow one another need all masters as they are. */
-export const noRotation = check('ca-rotation', 'Replacement of the CAs', async host => {
-  const phase = await rotationPhase(host);
-  return phase === undefined
-    ? ok('none is under way')
-    : fatal(PHASE_TEXTS[phase], 'Complete it first: kube-el7-install certs rotate-ca.');
-});
 
 /** Checks that the CAs can sign, and lists certificates of other CAs. */
 export const authorities = check('authorities', 'CAs', async host => {
@@ -45,6 +37,11 @@ async function faultOf(host: HostReader, { place, facts, status }: FoundCertific
     return fatal(
       `${place.use} has no key here (${keyPath})`,
       'Run this on a master that has the key, or copy it here for the renewal.',
+    );
+  if (status === 'not-valid-yet')
+    return fatal(
+      `${place.use} is not valid yet, by the clock of this host`,
+      'Correct the clock: chronyc makestep, or date --set.',
     );
   return status === 'valid'
     ? []
@@ -87,21 +84,13 @@ export function clock({ others, certificateMinutes }: Settings): Check {
   });
 }
 
-/**
- * Whether an apiserver with this host's keys can read the Secrets that another one encrypts: with the first key there. A master that was away while the
- * key was replaced has only the old one, and would take the new one away from all.
- */
-export function canDecrypt(own: string, other: string): boolean {
-  const [, key = ''] = /\bidentity: *\{|\bsecret: *["']?([^\s"',}]+)/.exec(other) ?? [];
-  return own.includes(key);
-}
-
 /** Names masters that keep their own keys in this renewal. */
 export const secretKeys = check('secret-keys', 'Keys of the Secrets', async host => {
   const record = await readRecord(host);
   const own = await readText(host, ENCRYPTION_CONFIG);
   const others = own === '' ? [] : (record?.settings.others ?? []);
   const texts = await Promise.all(others.map(one => keysOf(host, record?.here ?? one, one)));
+  // A master that was away while the key was replaced has only the old one, and would take the new one away from all.
   const differing = others.filter((_, at) => !canDecrypt(own, texts[at] ?? ''));
   if (differing.length === 0) return ok('this host has those of all masters');
   return warning(

@@ -17,7 +17,7 @@ import { askApi, type Node } from '../../kubernetes/api';
 import { allMasters } from '../../kubernetes/api-endpoint';
 import { masterFilesOf, type MasterFile } from '../../kubernetes/master-files';
 import { isHeard, masterReport } from '../../kubernetes/master-node';
-import { markIn } from '../../kubernetes/renewal-mark';
+import { pastMarkIn } from '../../kubernetes/renewal-mark';
 import { isMadeSince } from '../../pki/holds';
 
 /** Which certificates are renewed, and for how long. */
@@ -63,6 +63,8 @@ export function isDue(found: FoundCertificate, choice: Choice): boolean {
   const { place, facts, ours, endsWithCa, status } = found;
   if (place.ca === undefined || !ours || place.form === 'copy') return false;
   if (choice.rotation !== undefined && found.outdated && place.use !== 'kubelet') return true;
+  // Only on request: the clock that is wrong may be this host's.
+  if (status === 'not-valid-yet') return choice.uses?.includes(place.use) ?? choice.all;
   if (endsWithCa) return false;
   if (choice.uses !== undefined) return choice.uses.includes(place.use) && !isMadeSince(facts, choice);
   if (place.form === 'kubelet') return status !== 'valid';
@@ -169,6 +171,8 @@ export async function keptFor(
 
 /** Of two that say the same: one that lasts for another time than before may end earlier, or have begun earlier. */
 function isNewer(one: FoundCertificate, other: FoundCertificate): boolean {
+  if (one.status === 'not-valid-yet') return false;
+  if (other.status === 'not-valid-yet') return one.ours;
   return (
     one.ours &&
     one.fingerprint !== other.fingerprint &&
@@ -178,8 +182,8 @@ function isNewer(one: FoundCertificate, other: FoundCertificate): boolean {
 
 /** With which its pods are to be restarted: as those here were, so that all masters' manifests say the same. */
 export function markFor({ manifests }: KeptMaster, own: string, { mark }: Renewal): string {
-  const before = markIn(manifests[0]?.kept ?? '') ?? '';
-  const here = markIn(own) ?? '';
+  const before = pastMarkIn(manifests[0]?.kept ?? '');
+  const here = pastMarkIn(own);
   return here > before ? here : mark;
 }
 

@@ -1,5 +1,11 @@
 import { apiAccess, etcdRequest } from '../../cluster/access';
-import { CERTIFICATE_PLACES, certificatesOn, type FoundCertificate } from '../../cluster/certificates';
+import {
+  CERTIFICATE_PLACES,
+  certificatesOn,
+  isInvalid,
+  NOT_VALID_YET,
+  type FoundCertificate,
+} from '../../cluster/certificates';
 import { readRecord, type ClusterRecord } from '../../cluster/record';
 import type { Summary } from '../../engine/event';
 import type { HostReader } from '../../engine/host';
@@ -13,7 +19,7 @@ import type { Problem } from '../../inputs/settings';
 import type { Arguments, Recipe, Work } from '../../installer';
 import { quorumOf } from '../../kubernetes/etcd-cluster';
 import { askNodes, isReady } from '../../kubernetes/master-node';
-import { markIn, timeOf } from '../../kubernetes/renewal-mark';
+import { pastMarkIn, timeOf } from '../../kubernetes/renewal-mark';
 import { otherRun } from '../install/checks/other-run';
 import { root } from '../install/checks/root';
 import { endLease, takeLease } from '../install/steps/lease';
@@ -52,10 +58,11 @@ export async function renewalWork(host: HostReader, args: Arguments): Promise<Wo
   ]);
   const elsewhere = others.length > 0 && kept.some(one => (one?.due.length ?? 0) > 0);
   if (!started && due === 0 && !elsewhere) {
+    const early = (await certificatesOn(host, new Date())).some(({ status }) => status === 'not-valid-yet');
     return {
       stages: [],
       notes: [
-        'No certificate expires soon. To renew them anyway, use --all.',
+        early ? NOT_VALID_YET : 'No certificate expires soon. To renew them anyway, use --all.',
         ...left,
         ...(await workerNotes(host, renewal)),
       ],
@@ -98,8 +105,11 @@ export async function renewalOn(
     ...named,
   };
   const due = found.filter(one => isDue(one, choice)).length;
-  const carried = markIn(manifest) === pending.trim();
-  const mark = since === undefined || (carried && due > 0) ? stamp(now) : pending.trim();
+  // Another master may have restarted the pods here since, with a later mark.
+  const present = pastMarkIn(manifest);
+  const carried = present >= pending.trim();
+  const isNew = since === undefined || since > now || (carried && due > 0);
+  const mark = isNew ? stamp(now) : carried ? present : pending.trim();
   return { renewal: { ...record, choice, mark, blocked }, started: since !== undefined, due };
 }
 
@@ -112,12 +122,13 @@ async function isBlocked(
   { settings, masters }: ClusterRecord,
   own: readonly FoundCertificate[],
 ): Promise<boolean> {
-  const expired = own.some(({ place, status }) => place.ca === ETCD_CA && status === 'expired');
+  const expired = own.some(one => one.place.ca === ETCD_CA && isInvalid(one));
   const asked = settings.others.map(({ address }) => host.request(etcdRequest(address, '/metrics')));
   const away = (await Promise.all(asked)).filter(
     answer =>
       'error' in answer &&
-      (answer.error === 'certificate has expired' || (expired && !answer.error.includes('alert'))),
+      (/^certificate (has expired|is not yet valid)$/.test(answer.error) ||
+        (expired && !answer.error.includes('alert'))),
   );
   return masters.length - away.length < quorumOf(masters.length);
 }

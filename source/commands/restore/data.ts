@@ -3,7 +3,7 @@ import { memberStatus } from '../../cluster/etcd-answers';
 import { etcdctlFor, parseVerdict } from '../../cluster/etcdctl';
 import type { ClusterRecord } from '../../cluster/record';
 import type { HostReader } from '../../engine/host';
-import { readOptionalText, readText } from '../../hosts/ask';
+import { ask, readOptionalText, readText } from '../../hosts/ask';
 import {
   CLUSTER_CA,
   ETCD_CLUSTER_MANIFEST,
@@ -241,4 +241,16 @@ async function modified(host: HostReader, path: string): Promise<string> {
 /** Formats seconds since 1970. */
 function isoTime(seconds: number): string {
   return `${new Date(seconds * 1000).toISOString().slice(0, 19)}Z`;
+}
+
+/** The annotation on the namespace kube-system with the restore from which the cluster's data comes: "ID from SOURCE, …". */
+export const RESTORED_ANNOTATION = 'kube-el7-install/restored';
+
+/** Its beginning in etcd's data, for grep. In protobuf, two or three bytes are between a key and its value. */
+export const RESTORE_ID = `${RESTORED_ANNOTATION}.\\{2,3\\}[0-9]\\{8\\}T[0-9]\\{6\\}Z`;
+
+/** The id of the latest restore that a database or snapshot knows of; empty if there was none. */
+export async function lastRestoreIn(host: HostReader, path: string): Promise<string> {
+  const { stdout } = await ask(host, 'grep', ['-a', '-o', '-e', RESTORE_ID, '--', path], VERIFY_MS);
+  return (stdout.match(/\d{8}T\d{6}Z$/gm) ?? []).sort().at(-1) ?? '';
 }

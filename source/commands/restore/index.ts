@@ -6,6 +6,7 @@ import { etcdctl } from '../install/steps/etcdctl';
 import type { Attempt } from './attempt';
 import { restoreCopy, restoreLog, restoreData, restoreSwap, restoreExtract } from './steps/restore-data';
 import { restoreBegin, restoreSafety, restoreStop } from './steps/restore-keep';
+import { restoreKeys } from './steps/restore-keys';
 import { restoreKubelet } from './steps/restore-kubelet';
 import { restoreSecrets } from './steps/restore-secrets';
 import { restoreFinish, restoreControlPlane, restoreRevision, restoreStart } from './steps/restore-start';
@@ -46,6 +47,7 @@ export function restoreStages(
       title: 'Start the cluster',
       steps: sequence(
         restoreControlPlane(record, attempt),
+        restoreKeys(record),
         restoreSecrets(record, attempt),
         restoreFinish(record, attempt),
       ),

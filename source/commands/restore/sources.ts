@@ -2,11 +2,12 @@ import { OWN, type RestoreSource } from '../../cluster/diagnosis';
 import type { ClusterRecord } from '../../cluster/record';
 import type { HostReader } from '../../engine/host';
 import { listed } from '../../engine/words';
-import { ownData, type OwnData, snapshot, snapshots, type Snapshot } from './data';
+import { memberDirectory } from './attempt';
+import { lastRestoreIn, ownData, snapshot, snapshots, type OwnData, type Snapshot } from './data';
 
 /** The usable sources of a restore, and the unusable ones with the reason. */
 export interface FoundSources {
-  /** Latest first; snapshots that are probably of another cluster at the end. */
+  /** Latest first; then those from before an earlier restore, and snapshots that are probably of another cluster. */
   readonly sources: readonly RestoreSource[];
   readonly rejected: readonly { readonly id: string; readonly reason: string }[];
   /** The highest revision that a client may have seen, as far as this host knows. */
@@ -32,20 +33,43 @@ export async function findSources(
   if (also !== undefined && !found.some(({ path }) => path === also))
     found.push(await snapshot(host, record, also));
   const usable = found.flatMap(one => ('rejected' in one ? [] : [one]));
-  const revisions = [own.revision ?? 0, ...usable.map(one => (one.foreign ? 0 : one.revision))];
+  const all = [...memberSource(own, record), ...usable.map(one => snapshotSource(one, own))];
+  const earlier = await beforeLastRestore(host, all);
+  const rank = ({ id, foreign }: RestoreSource): number => (foreign ? 2 : Number(earlier.includes(id)));
+  const revisions = [own.revision ?? 0, ...all.map(one => (rank(one) === 0 ? one.revision : 0))];
   return {
-    sources: [...memberSource(own, record), ...usable.map(one => snapshotSource(one, own))].sort(
-      (a, b) =>
-        Number(a.foreign ?? false) - Number(b.foreign ?? false) ||
-        b.revision - a.revision ||
-        (a.id === OWN ? -1 : b.id === OWN ? 1 : 0),
-    ),
+    sources: all
+      .map(one => (rank(one) === 1 ? { ...one, loss: earlierLoss(one) } : one))
+      .sort(
+        (a, b) => rank(a) - rank(b) || b.revision - a.revision || (a.id === OWN ? -1 : b.id === OWN ? 1 : 0),
+      ),
     rejected: [
       ...('unusable' in own ? [{ id: OWN, reason: own.unusable }] : []),
       ...found.flatMap(one => ('rejected' in one ? [{ id: one.path, reason: one.rejected }] : [])),
     ],
     known: Math.max(0, ...revisions) + ('unusable' in own ? UNKNOWN : 0),
   };
+}
+
+/**
+ * The ids of sources from before the latest restore of this cluster. Their revision may be higher than the present one: it
+ * counts changes that the restore has discarded.
+ */
+async function beforeLastRestore(
+  host: HostReader,
+  all: readonly RestoreSource[],
+): Promise<readonly string[]> {
+  if (all.every(({ id }) => id === OWN)) return [];
+  const own = await lastRestoreIn(host, `${await memberDirectory(host)}/snap/db`);
+  const restores = new Map<string, string>();
+  for (const { id } of all.filter(({ foreign }) => foreign !== true))
+    restores.set(id, id === OWN ? own : await lastRestoreIn(host, id));
+  const latest = [own, ...restores.values()].sort().at(-1);
+  return [...restores].flatMap(([id, restore]) => (restore === latest ? [] : [id]));
+}
+
+function earlierLoss({ time }: RestoreSource): string {
+  return `It is from before the cluster was last restored. Lost: that restore, and everything after ${time}.`;
 }
 
 function memberSource(own: OwnData, { here, masters }: ClusterRecord): readonly RestoreSource[] {

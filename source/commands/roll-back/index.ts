@@ -1,4 +1,5 @@
 import { apiAccess } from '../../cluster/access';
+import { runningVersions, type Running } from '../../cluster/control-plane-version';
 import type { RestoreSource } from '../../cluster/diagnosis';
 import { memberStatus } from '../../cluster/etcd-answers';
 import { etcdMembers } from '../../cluster/observers/etcd-members';
@@ -14,7 +15,9 @@ import { namesOf } from '../../inputs/master';
 import type { Arguments, Recipe, Work } from '../../installer';
 import { WAITING_KIND } from '../../kubernetes/etcd-manifests';
 import { TAKEN_BACK_KEY } from '../../kubernetes/master-secret';
+import { latestVersion } from '../../versions/table';
 import { otherRun } from '../install/checks/other-run';
+import { noRotation } from '../install/checks/rotation';
 import { endLease, takeLease } from '../install/steps/lease';
 import { ownEtcd } from '../install/steps/own-etcd';
 import { removalOf, type Planned } from '../masters/plan';
@@ -41,7 +44,7 @@ import { restoreNotes } from '../restore/steps/restore-start';
 export const rollBackRecipe: Recipe & Required<Pick<Recipe, 'settings'>> = {
   command: 'snapshot restore',
   settings: recordedSettings,
-  checks: (_, __, args) => [otherRun, rollBackCheck(args, () => ({ path: args.snapshot ?? '' }))],
+  checks: (_, __, args) => [otherRun, noRotation, rollBackCheck(args, () => ({ path: args.snapshot ?? '' }))],
   work: (_, host, args) => rollBackWork(host, { path: args.snapshot ?? '' }),
 };
 
@@ -138,11 +141,14 @@ async function planRollBack(host: HostReader, target: Target): Promise<Planned<R
   if (unfinished !== undefined && (unfinished.source !== path || unfinished.rollsBack !== commandOf(target)))
     return { refusal: anotherRestore(unfinished) };
   if (upgrade !== undefined && reverted === undefined) return { refusal: UPGRADING };
+  const running = stopped || reverted !== undefined ? [] : await runningVersions(host, record.masters);
+  const other = running.find(({ version }) => version !== record.settings.kubeVersion);
+  if (other !== undefined) return { refusal: upgradingElsewhere(other, record) };
   const source = await sourceFor(host, record, path, stopped ? unfinished : undefined);
   if ('code' in source) return { refusal: source };
   if (stopped && unfinished !== undefined)
     return { record, source, attempt: unfinished, shrink: [], notes: [] };
-  const takenBack = reverted ?? (await storedTakenBack(host, record));
+  const takenBack = latestVersion(reverted, await storedTakenBack(host, record));
   const attempt: Attempt = unfinished ?? {
     ...(await attemptFor(host, source, source.known)),
     rollsBack: commandOf(target),
@@ -217,6 +223,14 @@ const UPGRADING: FailureReport = {
   message: 'An upgrade was started here, and is not finished: the masters may run different versions.',
   hint: "Complete it with `kube-el7-install upgrade`, or revert it together with etcd's data: `kube-el7-install undo --roll-back-data`.",
 };
+
+function upgradingElsewhere({ version, where }: Running, { settings }: ClusterRecord): FailureReport {
+  return {
+    code: 'recovery-refused',
+    message: `An upgrade is not finished: this host has recorded Kubernetes ${settings.kubeVersion}, but ${version} is running (${where}).`,
+    hint: 'Complete it with `kube-el7-install upgrade`. Or run `kube-el7-install undo --roll-back-data` on the master where it was started.',
+  };
+}
 
 const SILENT: FailureReport = {
   code: 'recovery-refused',

@@ -7,8 +7,8 @@ import type { FailureReport } from '../../engine/failure';
 import type { HostReader } from '../../engine/host';
 import { sequence, stageSequence } from '../../engine/schedule';
 import type { Stage, Step } from '../../engine/step';
-import { listed } from '../../engine/words';
-import { CLUSTER_CA, CLUSTER_SIGNER, ETCD_CA } from '../../hosts/paths';
+import { listed, stamp } from '../../engine/words';
+import { ADMIN_CONF, ADMIN_KUBECONFIG, CLUSTER_CA, CLUSTER_SIGNER, ETCD_CA } from '../../hosts/paths';
 import type { Master } from '../../inputs/master';
 import type { Arguments, Recipe, Work } from '../../installer';
 import { askNodes, isReady } from '../../kubernetes/master-node';
@@ -74,7 +74,8 @@ export async function rotationWork(host: HostReader, args: Arguments): Promise<W
     const stages = rotationStages(to(last));
     if (started || (await isPending(host, stages))) return workOf(host, to(last), stages);
   }
-  const next = to(NEXT[last ?? 'end']);
+  // With the mark of an unfinished renewal, masters that have it already would not restart.
+  const next = { ...to(NEXT[last ?? 'end']), mark: stamp(new Date()) };
   return workOf(host, next, rotationStages(next));
 }
 
@@ -110,9 +111,16 @@ function workOf(host: HostReader, rotation: Rotation, stages: readonly Stage[]):
         phase === 'trust' ? namespacesBehind(host, here) : [],
       ]);
       const restart = behind.length === 0 ? [] : [`Some pods know only the old CA. ${restartText(behind)}`];
-      return { ...summary, notes: [...AFTER[phase], ...restart] };
+      const [first = here] = rotation.masters;
+      const root = first.hostname === here.hostname ? [] : [rootKubeconfig(first)];
+      return { ...summary, notes: [...AFTER[phase], ...root, ...restart] };
     },
   };
+}
+
+/** The installation has written it, and the cluster does not store it. */
+function rootKubeconfig({ hostname }: Master): string {
+  return `Root's kubeconfig on ${hostname} was not changed. Run there: cp ${ADMIN_CONF} ${ADMIN_KUBECONFIG}`;
 }
 
 const RERUN_HINT = 'kube-el7-install certs rotate-ca';
@@ -140,6 +148,7 @@ const AFTER: Readonly<Record<Phase, readonly string[]>> = {
   ],
   end: [
     'The old CAs are removed. For new workers, print the join command again: kube-el7-install join-command.',
+    'Earlier snapshots cannot be rolled back to. Save a new one: kube-el7-install snapshot save.',
   ],
 };
 

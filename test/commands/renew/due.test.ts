@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { FoundCertificate } from '../../../source/cluster/certificates';
+import { certificateStatus, type FoundCertificate } from '../../../source/cluster/certificates';
 import { isDue } from '../../../source/commands/renew/due';
 
 const MINUTE = 60_000;
@@ -16,4 +16,19 @@ it('a certificate that becomes late during a run is left for the next one', () =
   });
   expect(isDue(found, at(made + 13 * MINUTE))).toBe(false);
   expect(isDue(found, at(made + 14 * MINUTE))).toBe(true);
+});
+
+it('a certificate that a wrong clock has dated ahead is renewed on request only', () => {
+  const now = new Date();
+  const [notBefore, expires] = [365, 730].map(days => new Date(now.getTime() + days * 1440 * MINUTE)) as [
+    Date,
+    Date,
+  ];
+  const found = {
+    place: { use: 'apiserver', form: 'pair', ca: { certPath: '/ca.crt', keyPath: '/ca.key' } },
+    facts: { notBefore: new Date(notBefore.getTime() - 60 * MINUTE), expires },
+    ...{ ours: true, status: certificateStatus({ notBefore, expires }, false, now) },
+  } as unknown as FoundCertificate;
+  const due = (all: boolean) => isDue(found, { all, minutes: 365 * 1440, since: now, lateAt: now });
+  expect([found.status, due(false), due(true)]).toEqual(['not-valid-yet', false, true]);
 });

@@ -34,6 +34,15 @@ describe('what a lost cluster can be made again from', () => {
     expect(host.changes).toEqual([]);
   });
 
+  it('is not what an earlier restore has discarded, although that has a higher revision', async () => {
+    const host = withSnapshot(new RestoreHost(recordOf(3)), 'revision 500000');
+    host.put(SNAPSHOT.replace('.db', '.json'), '{"hash":7,"revision":500000}');
+    host.answer(/^grep -a -o .*snap\/db$/, 'kube-el7-install/restored\x12P20261125T175500Z\n');
+    const { sources, known } = await findSources(host, host.record);
+    expect([sources.map(({ id }) => id), known]).toEqual([['member', SNAPSHOT], 900]);
+    expect(sources[1]?.loss).toContain('before the cluster was last restored');
+  });
+
   it('is looked at by its files where etcd does not run', async () => {
     const host = new RestoreHost(recordOf(3)).drop(CLUSTER);
     const { sources } = await findSources(host, host.record);

@@ -1,13 +1,16 @@
 import { beforeAll, describe, expect, it } from 'vitest';
+import { recordOf as currentRecord } from '../../../source/cluster/record';
 import { examine } from '../../../source/commands/readd/diagnosis/examine';
 import { restoreStages } from '../../../source/commands/restore';
 import { attemptFor, attemptText, type Attempt } from '../../../source/commands/restore/attempt';
 import { rollBackCheck, rollBackWork } from '../../../source/commands/roll-back';
+import { fitOf } from '../../../source/commands/roll-back/fit';
 import type { Step } from '../../../source/engine/step';
 import {
   APISERVER_MANIFEST,
   BEFORE_UPGRADE,
   CLUSTER_CA,
+  ENCRYPTION_CONFIG,
   KEPT_KUBEADM_CONFIG,
   RESTORE,
 } from '../../../source/hosts/paths';
@@ -95,6 +98,27 @@ describe('the check before a rollback', () => {
     const host = three().put(`${BEFORE_UPGRADE}/kept.json`, '{}');
     expect(await findings(host)).toEqual([expect.stringMatching(/^fatal: An upgrade was started/)]);
     expect((await rollBackWork(host, { path: SNAPSHOT })).notes?.[0]).toContain('undo --roll-back-data');
+  });
+
+  it('refuses during an upgrade that was started on another master', async () => {
+    const host = three().respond(/10\.0\.0\.2:6443\/version$/, {
+      ...ANSWER,
+      body: '{"gitVersion":"v1.21.2"}',
+    });
+    expect(await findings(host)).toEqual([expect.stringMatching(/^fatal: An upgrade is not finished/)]);
+  });
+
+  it('refuses a snapshot whose Secrets need a key that was removed', async () => {
+    const host = three().answer(
+      /^sh -c [^]*# Starts etcd with a copy/,
+      openedWith({ a: Buffer.from('k8s:enc:aescbc:v1:key1:x') }),
+    );
+    const record = await currentRecord(host);
+    const fit = () => fitOf(host, { ...record, settings: { ...record.settings, hardened: true } }, SNAPSHOT);
+    host.put(ENCRYPTION_CONFIG, '- name: key2\n');
+    expect(await fit()).toMatchObject({ level: 'fatal', message: expect.stringContaining('key1') as string });
+    host.put(ENCRYPTION_CONFIG, '- name: key2\n- name: key1\n');
+    expect(await fit()).toMatchObject({ level: 'warning' });
   });
 
   it('refuses while another restore is not finished', async () => {

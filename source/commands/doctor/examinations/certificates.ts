@@ -29,6 +29,13 @@ export const certificates = examination<Certificates & { readonly now: Date }>({
       [
         report('certificate-expired', 'have expired, and connections that need them fail', of('expired')),
         report('certificate-expiring', 'expire soon; connections that need them fail then', of('expiring')),
+        of('not-valid-yet').length === 0
+          ? []
+          : problem(
+              'certificate-expired',
+              'Some certificates are not valid yet, and connections that need them fail.',
+              'Check the clock. If it is right now, run `kube-el7-install certs renew --all`.',
+            ),
         renewals.map(one => renewalProblem(one, now)),
         rotation === undefined
           ? []

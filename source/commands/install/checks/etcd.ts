@@ -56,7 +56,7 @@ async function runningImage(host: HostReader): Promise<string | undefined> {
 async function state(host: HostReader, settings: Settings): Promise<Findings> {
   if ((await runningImage(host)) === undefined && !(await hasFinished(host))) return [];
   const own = await masterHere(host, settings);
-  const fault = await dataFault(host, own);
+  const fault = await dataFault(host, own, settings.others);
   if (fault !== undefined) return refusing(fault);
   const all = allMasters(settings, own);
   const view = await etcdView(host, all);

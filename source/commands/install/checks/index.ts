@@ -27,6 +27,7 @@ import { MASTER, ports } from './ports';
 import { registryReached } from './registry-reached';
 import { resolver } from './resolver';
 import { root } from './root';
+import { noRotation } from './rotation';
 import { sameRuntime } from './same-runtime';
 import { selinux } from './selinux';
 import { ssh } from './ssh';
@@ -61,7 +62,7 @@ export function checks(settings: Settings, purpose: Purpose = 'install'): readon
     diskSpace(purpose),
     ...(purpose === 'install' ? [diskLatency] : []),
     leftovers(settings, purpose),
-    ...(purpose === 'install' ? [controlPlaneVersion(settings), lostObjects(settings)] : []),
+    ...(purpose === 'install' ? [controlPlaneVersion(settings), noRotation, lostObjects(settings)] : []),
     packages(settings),
     images(settings),
     ...(purpose === 'install' ? [etcd(settings)] : []),

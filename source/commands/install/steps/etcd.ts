@@ -234,7 +234,7 @@ export function etcdFinal(settings: Settings, master: Master): Step {
 
 /** Why this host's member does not match the settings: its data is missing or from another cluster, or it runs with other timings. */
 async function memberFault(host: HostReader, settings: Settings, master: Master) {
-  return (await dataFault(host, master)) ?? timingsFault(host, settings, master);
+  return (await dataFault(host, master, settings.others)) ?? timingsFault(host, settings, master);
 }
 
 /**

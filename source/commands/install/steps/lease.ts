@@ -1,5 +1,5 @@
 import { apiAccess } from '../../../cluster/access';
-import { certificatesOn } from '../../../cluster/certificates';
+import { certificatesOn, isInvalid } from '../../../cluster/certificates';
 import { run, until, type Question } from '../../../engine/change';
 import type { RunName } from '../../../engine/event';
 import { Failure } from '../../../engine/failure';
@@ -76,7 +76,7 @@ export function takeLease(leased: Leased, command: RunName, clock: Clock = syste
         return {
           lease: answer.kind === 'found' ? (answer.body as Lease) : undefined,
           // The API cannot answer before certificates are renewed, so nobody can hold anything.
-          expired: found.some(({ status }) => status === 'expired'),
+          expired: found.some(isInvalid),
           now,
         };
       },

@@ -190,7 +190,7 @@ export async function addressChangeOf(
     if (content !== undefined) sums.set(path, sha256(content));
     files.push({ key, source, secret: isSecretFile(path) });
   }
-  const known = stored.files.filter(({ path }) => sums.has(path) || stored.lent?.includes(path) !== true);
+  const known = stored.files.filter(({ path, sum }) => sums.has(path) || sum !== '');
   const list = withSums(known, sums);
   return { files, texts: {}, list };
 }

@@ -1,5 +1,5 @@
 import { OWN, type Diagnosis } from '../../../cluster/diagnosis';
-import { dataFault } from '../../../cluster/etcd-data';
+import { dataFault, MOUNT_AGAIN } from '../../../cluster/etcd-data';
 import { readRecord } from '../../../cluster/record';
 import type { FailureReport } from '../../../engine/failure';
 import type { HostReader } from '../../../engine/host';
@@ -26,7 +26,8 @@ export async function examine(
     only?.map(name => name.toLowerCase()),
   );
   const unfinished = await unfinishedAttempt(host);
-  const fault = unfinished === undefined ? await dataFault(host, record.here) : undefined;
+  const fault =
+    unfinished === undefined ? await dataFault(host, record.here, record.settings.others) : undefined;
   // Missing data can be restored. With wrong data, this host knows neither the members nor what they have.
   if (fault !== undefined && fault.code !== 'etcd-data-missing') return misled(diagnosis, fault);
   if (diagnosis.verdict !== 'quorum-lost' && unfinished === undefined) return diagnosis;
@@ -38,8 +39,13 @@ export async function examine(
   const unusable = rejected
     .map(({ id, reason }) => `${id === OWN ? "This host's own etcd data" : id} cannot be used: ${reason}.`)
     .join(' ');
+  // Without its data, the log of a single master's etcd tells nothing.
+  const first =
+    fault === undefined
+      ? [diagnosis.hint]
+      : [MOUNT_AGAIN, record.masters.length > 1 ? diagnosis.hint : IF_LOST];
   const hint =
-    `${unfinished === undefined ? (diagnosis.hint ?? '') : GO_ON}${mayGiveUp ? ` ${OR_GIVE_UP}` : ''} ${unusable}`.trim();
+    `${unfinished === undefined ? first.join(' ') : GO_ON}${mayGiveUp ? ` ${OR_GIVE_UP}` : ''} ${unusable}`.trim();
   const summary =
     unfinished === undefined ? diagnosis.summary : 'A restore of etcd was started here, and is not finished.';
   return {
@@ -53,6 +59,8 @@ export async function examine(
     ...(mayGiveUp ? { mayGiveUp: true } : {}),
   };
 }
+
+const IF_LOST = 'Only if the data is lost for good, restore the cluster from a snapshot.';
 
 function misled(diagnosis: Diagnosis, { message, hint = '' }: FailureReport): Diagnosis {
   return { ...diagnosis, verdict: 'wait', summary: message, hint, readd: [], willDo: [] };

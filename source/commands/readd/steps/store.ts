@@ -1,3 +1,4 @@
+import { withCurrentKeys } from '../../../cluster/current-keys';
 import { directory, write } from '../../../engine/change';
 import { desiredStep, type Desired, rewriteStep } from '../../../changes/desired';
 import { apiAccess } from '../../../cluster/access';
@@ -26,6 +27,7 @@ import { step, type Step } from '../../../engine/step';
 import { KEEPALIVED_MANIFEST, KEPT_KUBEADM_CONFIG, MASTERS, KUBEADM_CONFIG } from '../../../hosts/paths';
 import type { Master } from '../../../inputs/master';
 import { etcdPod, hasLearners, podFacts, WAITING_KIND } from '../../../kubernetes/etcd-manifests';
+import { withImage } from '../../../kubernetes/etcd-version';
 import { ownCopy, CONFIG_WITHOUT_TOKEN, ownDirectories } from '../../../kubernetes/master-files';
 import { attemptOf, masterSecret } from '../../../kubernetes/master-secret';
 import { withEtcdTimings } from '../../../kubernetes/timings';
@@ -74,7 +76,7 @@ function withKeepalived(stored: StoredMaster, { address }: Master): StoredMaster
 async function changeOf(host: HostReader, readd: Readd, due: Due, stored: StoredMaster, view: EtcdView) {
   const change = await addressChangeOf(
     host,
-    withKeepalived(stored, due.master),
+    await withCurrentKeys(host, withKeepalived(stored, due.master)),
     due.master,
     readd,
     path => path !== KEPT_KUBEADM_CONFIG,
@@ -87,9 +89,9 @@ async function changeOf(host: HostReader, readd: Readd, due: Due, stored: Stored
     texts: {
       address: due.master.address,
       ...(first ? { [ADDRESSES_KEY]: addresses.join(' ') } : {}),
-      // etcd's timings may have changed since the manifest was stored.
+      // etcd's image and timings may have changed since the manifest was stored. An older etcd cannot read the data.
       'etcd-cluster.yaml': withEtcdTimings(
-        withNewAddresses(cluster, readd.addressChanges),
+        withImage(withNewAddresses(cluster, readd.addressChanges), readd.settings.images.etcd),
         readd.settings.timings.etcd,
       ),
       // Its etcd has started with the stored one.
@@ -150,7 +152,9 @@ export function readdFiles(readd: Readd, master: Master): Step {
     const stored = await storedFor(host, apiAccess(readd.here), hostname);
     const whole = stored && (await withRecord(host, withKeepalived(stored, master)));
     if (whole === undefined) return [];
-    return desiredFiles(master, readdressedFiles(whole, readd, readd.settings.certificateMinutes));
+    const isAdded = readd.due.some(one => one.master.hostname === hostname);
+    const current = isAdded ? await withCurrentKeys(host, whole) : whole;
+    return desiredFiles(master, readdressedFiles(current, readd, readd.settings.certificateMinutes));
   });
 }
 

@@ -1,12 +1,22 @@
 import { etcdRequest } from '../../../cluster/access';
+import { authoritiesOn } from '../../../cluster/authorities';
 import { certificatesOn, type FoundCertificate } from '../../../cluster/certificates';
 import { apiserverHealthy } from '../../../cluster/etcd-health';
 import { withEvidence } from '../../../cluster/evidence';
 import { isMet, unmet } from '../../../engine/condition';
 import { until, type Question, type PlannedChanges, write } from '../../../engine/change';
+import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
 import { readText } from '../../../hosts/ask';
-import { ETCD_PKI, PKI, RENEWAL, STATIC_PODS, CONTROL_PLANE } from '../../../hosts/paths';
+import {
+  CLUSTER_CA,
+  CLUSTER_SIGNER,
+  CONTROL_PLANE,
+  ETCD_PKI,
+  PKI,
+  RENEWAL,
+  STATIC_PODS,
+} from '../../../hosts/paths';
 import type { Master } from '../../../inputs/master';
 import { withMark } from '../../../kubernetes/renewal-mark';
 import { handVipOver } from '../../install/steps/hand-vip-over';
@@ -40,6 +50,7 @@ export function renewControlPlane(renewal: Renewal): Step {
       // What is yet to be renewed is for the plan, which tells of all that follows.
       const started = (await host.stat(MARK)) !== undefined || found.some(one => isDue(one, renewal.choice));
       const shown = shownBy(found);
+      const signer = await signerOn(host);
       const answers = renewal.blocked ? false : await isMet(host, apiserverHealthy('', here));
       const pods = await Promise.all(
         CONTROL_PLANE.map(async (name): Promise<Pod> => {
@@ -48,7 +59,7 @@ export function renewControlPlane(renewal: Renewal): Step {
           const conditions = conditionsOf(renewal, here, name, shown);
           const met = !started || (await unmet(host, conditions)).length === 0;
           // One without metadata in lines of its own is not kubeadm's, and is left to whoever wrote it.
-          const next = restartedBy(renewal, mark, text);
+          const next = restartedBy(renewal, mark, withSigner(text, signer));
           return { path, next, marked: !started || next === text, conditions, met };
         }),
       );
@@ -69,9 +80,21 @@ export function renewControlPlane(renewal: Renewal): Step {
 export function restartedBy({ choice: { rotation } }: Renewal, mark: string, manifest: string): string {
   const marked = withMark(manifest, mark);
   if (rotation === undefined) return marked;
-  return marked.replace(
-    /^(\s*- --cluster-signing-cert-file=).*$/m,
-    (_, flag: string) => flag + rotation.signer,
+  return marked.replace(SIGNER_FLAG, (_, flag: string) => flag + rotation.signer);
+}
+
+const SIGNER_FLAG = /^(\s*- --cluster-signing-cert-file=)(.*)$/m;
+
+/** kube-controller-manager does not start with two certificates in that file. A renewal may restart it after an interrupted run of rotate-ca. */
+async function signerOn(host: HostReader): Promise<string> {
+  const cluster = (await authoritiesOn(host)).find(({ pair }) => pair === CLUSTER_CA);
+  return cluster?.phase === 'trust' || cluster?.phase === 'sign' ? CLUSTER_SIGNER : CLUSTER_CA.certPath;
+}
+
+/** An operator's own signer stays. */
+function withSigner(manifest: string, signer: string): string {
+  return manifest.replace(SIGNER_FLAG, (line, flag: string, path: string) =>
+    [CLUSTER_SIGNER, CLUSTER_CA.certPath].includes(path) ? flag + signer : line,
   );
 }
 

@@ -1,7 +1,8 @@
 import { difference, type Desired } from '../../../changes/desired';
 import { apiAccess } from '../../../cluster/access';
 import { isSecretFile, withSums } from '../../../cluster/address-change';
-import { certificatesOn, pairOf } from '../../../cluster/certificates';
+import { certificatesOn, isInvalid, pairOf } from '../../../cluster/certificates';
+import { canDecrypt } from '../../../cluster/current-keys';
 import { listOf, type StoredFile } from '../../../cluster/stored';
 import { unmet } from '../../../engine/condition';
 import { sha256 } from '../../../engine/digest';
@@ -22,12 +23,11 @@ import type { Master } from '../../../inputs/master';
 import { embeddedPair, withClientPair, withTrust } from '../../../kubernetes/kubeconfig';
 import { keyOf, ownDirectories } from '../../../kubernetes/master-files';
 import { askNode, hasFiles } from '../../../kubernetes/master-node';
-import { markIn } from '../../../kubernetes/renewal-mark';
+import { pastMarkIn } from '../../../kubernetes/renewal-mark';
 import { handVipOver } from '../../install/steps/hand-vip-over';
 import { evidenceOn } from '../../install/steps/master-condition';
 import { awaitTaken, storeChange } from '../../install/steps/store-masters';
 import { isDue, likeBefore, type Renewal, keptFor, markFor, whyNotFromHere, type KeptMaster } from '../due';
-import { canDecrypt } from '../check';
 import { awaitAll, conditionsOf, restartedBy, shownBy } from './control-plane';
 
 /** What names another master in its certificate is made here, where the CAs are too; what all have alike is here already. */
@@ -94,7 +94,7 @@ export function renewStored(renewal: Renewal, master: Master): Step {
       const left = isHere ? undefined : await whyNotFromHere(host, renewal, master);
       // While the plan is shown, this host may still have expired certificates, and its API cannot answer.
       const own = isHere ? await certificatesOn(host, new Date()) : [];
-      const expired = own.some(one => one.status === 'expired' && isDue(one, renewal.choice));
+      const expired = own.some(one => isInvalid(one) && isDue(one, renewal.choice));
       const kept = left === undefined ? await keptFor(host, renewal, master, !expired) : undefined;
       if (kept === undefined) return { change: undefined, digest: '', taken: true, awaited: [] };
       const change = await changeOf(host, renewal, kept);
@@ -120,9 +120,7 @@ export function renewStored(renewal: Renewal, master: Master): Step {
 
 /** Undefined where the cluster has all of it already. */
 async function changeOf(host: HostReader, { choice: { rotation }, here }: Renewal, kept: KeptMaster) {
-  const manifests = kept.manifests.filter(
-    ({ kept: before, made }) => (markIn(made) ?? '') > (markIn(before) ?? ''),
-  );
+  const manifests = kept.manifests.filter(({ kept: before, made }) => pastMarkIn(made) > pastMarkIn(before));
   const certificates = kept.due.flatMap(({ kept: { place }, file }) =>
     place.form === 'kubeconfig'
       ? [{ path: place.path, source: file.source }]
@@ -168,11 +166,7 @@ function withSigner(files: readonly StoredFile[], needed: boolean): readonly Sto
 
 function conditionsFor(renewal: Renewal, master: Master, kept: KeptMaster): readonly Question[] {
   const [apiserver] = kept.manifests;
-  const marks = [markIn(apiserver?.made ?? ''), markIn(apiserver?.kept ?? '')];
-  const mark = marks
-    .filter(one => one !== undefined)
-    .sort()
-    .at(-1);
-  if (mark === undefined) return [];
+  const [, mark = ''] = [apiserver?.made ?? '', apiserver?.kept ?? ''].map(pastMarkIn).sort();
+  if (mark === '') return [];
   return CONTROL_PLANE.flatMap(pod => conditionsOf({ ...renewal, mark }, master, pod, shownBy(kept.after)));
 }

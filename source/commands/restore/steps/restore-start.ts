@@ -24,11 +24,12 @@ import { etcdManifests, runningText } from '../../../kubernetes/etcd-manifests';
 import { etcdFacts } from '../../../kubernetes/etcd-version';
 import { type Attempt, awaitAlone, restorePaths, WORK } from '../attempt';
 import {
+  controlPlaneOn,
   ETCD_MANIFESTS,
   HIDDEN,
   kindOf,
+  RESTORED_ANNOTATION,
   restoredManifest,
-  controlPlaneOn,
   revisionOf,
   unhide,
 } from '../data';
@@ -221,9 +222,6 @@ function missing(path: string): Failure {
   });
 }
 
-/** An annotation on the namespace kube-system: the restore from which the cluster's data comes. */
-const ANNOTATION = 'kube-el7-install/restored';
-
 /** Writes through the API, which verifies that everything works, and records the restore in the cluster; then deletes the copies. */
 export function restoreFinish(record: ClusterRecord, attempt: Attempt): Step {
   const { here } = record;
@@ -236,7 +234,7 @@ export function restoreFinish(record: ClusterRecord, attempt: Attempt): Step {
       const { metadata } = (answer.kind === 'found' ? answer.body : {}) as { readonly metadata?: Metadata };
       const left = await Promise.all([RESTORE, WORK].map(path => host.stat(path)));
       return {
-        noted: metadata?.annotations?.[ANNOTATION] === note,
+        noted: metadata?.annotations?.[RESTORED_ANNOTATION] === note,
         leftovers: left.some(one => one !== undefined),
       };
     },
@@ -246,7 +244,7 @@ export function restoreFinish(record: ClusterRecord, attempt: Attempt): Step {
         : ([
             awaitVoters([here]),
             runKubectl('Record in the cluster what it was restored from', [
-              ...['annotate', 'namespace', 'kube-system', '--overwrite', `${ANNOTATION}=${note}`],
+              ...['annotate', 'namespace', 'kube-system', '--overwrite', `${RESTORED_ANNOTATION}=${note}`],
             ]),
           ] as const),
       leftovers

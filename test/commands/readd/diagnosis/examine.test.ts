@@ -115,13 +115,20 @@ describe('what is found of three masters', () => {
     ],
     ['empty', {}, /^etcd on master1 is empty/],
   ])('trusts no etcd here that is %s', async (_, files, summary) => {
-    const host = heads(ID, ID, ID)
+    const host = heads(ID, {}, {})
       .empty('master3')
       .respond(/\/kv\/range$/, { ...BODY, body: '{"header":{}}' });
     for (const [path, text] of Object.entries(files)) host.put(path, text);
     const found = await examine(host);
     expect([found?.verdict, found?.readd]).toEqual(['wait', []]);
     expect(found?.summary).toMatch(summary);
+  });
+
+  it('accepts another cluster ID than the recorded one if another master has it, as after a restore there', async () => {
+    const host = heads(ID, ID, ID)
+      .empty('master3')
+      .put('/var/lib/kube-el7-install/etcd-cluster-id', 'earlier\n');
+    expect((await examine(host))?.verdict).toBe('readd');
   });
 
   it('knows its own clock for the wrong one where the others agree', async () => {

@@ -24,6 +24,7 @@ function lost(): ReaddHost {
   const host = new ReaddHost(made);
   for (const name of ['master2', 'master3']) host.broken.add(name);
   return host
+    .answer(/^grep -a -o /, { code: 1 })
     .answer(/^sh -c set -e\nhead /, `${'c'.repeat(64)}\n${'c'.repeat(64)}`)
     .answer(/^docker |etcdctl version$/, 'sha256:1\n')
     .answer(/snapshot status /, '{"hash":7,"revision":500}')
@@ -66,6 +67,12 @@ describe('where the quorum is lost', () => {
     expect(findings.at(-1)?.level).toBe('fatal');
     expect(findings.at(-1)?.fix).toMatch(/none\.db/);
     expect((await recoveryWork(lost(), none)).stages).toEqual([]);
+  });
+
+  it('says first to mount the disk if the data is missing', async () => {
+    const host = lost().respond(/10\.0\.0\.1:23/, { error: 'connect ECONNREFUSED' });
+    const findings = await verdictCheck(given()).run(host);
+    expect(findings.at(-1)?.fix).toMatch(/^Check `findmnt .* Mount it: /);
   });
 
   it('the data of this host is named in words if it cannot be used, and the operator is told what to bring', async () => {

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { RESTORE_ID } from '../../../../source/commands/restore/data';
 import { until } from '../../lab';
 import { patiently } from '../../patience';
 import { alarms } from '../alarms';
@@ -24,6 +25,11 @@ test(
     await kubectl(first(nodes), 'delete deployment deleted');
     await kubectl(first(nodes), `create deployment later ${image}`);
     await kubectl(first(nodes), 'rollout status deployment later --timeout=120s');
+    expect(complaint(await install(master, 'certs renew --all --yes --output json'))).toBe('');
+    // With their times: a file that went back and was written again would have a later one.
+    const keys = () =>
+      master.succeed("stat --format='%n %Y' /etc/kubernetes/pki/*.* /etc/kubernetes/admin.conf");
+    const renewed = await keys();
 
     const restore = `snapshot restore ${saved.at(-1) ?? ''}`;
     expect((await install(master, `${restore} --yes --accept-data-loss`)).stderr).toContain(
@@ -39,6 +45,10 @@ test(
 
     expect(complaint(await install(master, 'readd-member --yes --output json'))).toBe('');
     await becomesWhole(first(nodes), nodes.masters, nodes.workers);
+    expect(await keys()).toBe(renewed);
+    // The first master has recorded the cluster ID from before.
+    expect((await install(first(nodes), 'readd-member --plan')).stdout).not.toContain('another cluster');
+    await first(nodes).succeed(`LC_ALL=C grep -a -q -e '${RESTORE_ID}' /var/lib/etcd/member/snap/db`);
     // With resourceVersion=0, an apiserver answers from its cache.
     const cached = '/apis/apps/v1/namespaces/default/deployments?resourceVersion=0';
     for (const { name, address } of nodes.masters) {

@@ -1,0 +1,65 @@
+import { apiAccess } from '../../../cluster/access';
+import { isSecretFile, withSums } from '../../../cluster/address-change';
+import { isKeyFile, keySource, trustsSigner } from '../../../cluster/current-keys';
+import type { ClusterRecord } from '../../../cluster/record';
+import { storedFor } from '../../../cluster/stored';
+import type { Change } from '../../../engine/change';
+import { sha256 } from '../../../engine/digest';
+import type { HostReader } from '../../../engine/host';
+import { step, type Step } from '../../../engine/step';
+import { readText } from '../../../hosts/ask';
+import { CLUSTER_CA } from '../../../hosts/paths';
+import type { Master } from '../../../inputs/master';
+import { askApi, dataIn, patchObject } from '../../../kubernetes/api';
+import { CLUSTER_INFO_MAP } from '../../../kubernetes/kubeadm-config';
+import { trustedCas, withTrust } from '../../../kubernetes/kubeconfig';
+import { WRITTEN_FILES } from '../../../kubernetes/master-files';
+import { masterSecretPath } from '../../../kubernetes/master-secret';
+import { giveFiles } from '../../install/steps/store-masters';
+import { awaitApi } from '../attempt';
+
+/**
+ * Stores this host's keys and certificates in the restored cluster, whose copies may have expired or been replaced since. The
+ * DaemonSet would write those back. The other masters get theirs when they are added.
+ */
+export function restoreKeys({ here }: ClusterRecord): Step {
+  return step<readonly Change[]>({
+    id: 'restore-keys',
+    title: "Keep this host's current certificates and keys",
+    probe: async host => {
+      const answer = await askApi(host, apiAccess(here), masterSecretPath(here.hostname));
+      if (answer.kind === 'silent') return [awaitApi(here)];
+      return [...(await storeOwn(host, here)), ...(await publishCa(host, here))];
+    },
+    plan: changes => changes,
+  });
+}
+
+async function storeOwn(host: HostReader, here: Master): Promise<readonly Change[]> {
+  const stored = await storedFor(host, apiAccess(here), here.hostname);
+  if (stored === undefined) return [];
+  // Only what the DaemonSet would replace: an operator's own file is not stored.
+  const written = await readText(host, WRITTEN_FILES);
+  const sums = new Map<string, string>();
+  const files = [];
+  for (const { path, key, sum } of stored.files.filter(file => isKeyFile(file.path))) {
+    const source = await keySource(host, path);
+    const present = sha256((await host.read(source)) ?? '');
+    if (present === sum || !written.includes(`${present}  ${source}\n`)) continue;
+    sums.set(path, present);
+    files.push({ key, source, secret: isSecretFile(path) });
+  }
+  const list = withSums(stored.files, sums);
+  // Until it has read them, the DaemonSet would write the earlier ones as soon as the restore ends.
+  return files.length === 0 ? [] : giveFiles(here, here, { files, texts: {}, list });
+}
+
+/** A host joins only if cluster-info has the CA of the apiserver. */
+async function publishCa(host: HostReader, here: Master): Promise<readonly Change[]> {
+  const ca = await readText(host, CLUSTER_CA.certPath);
+  const text = dataIn(await askApi(host, apiAccess(here), CLUSTER_INFO_MAP))?.['kubeconfig'] ?? '';
+  const trusted = trustedCas(text);
+  if (trusted === undefined || trustsSigner(trusted, ca)) return [];
+  const data = { kubeconfig: withTrust(text, Buffer.from(ca).toString('base64')) };
+  return [patchObject('Write the current CA to the ConfigMap cluster-info', CLUSTER_INFO_MAP, { data })];
+}

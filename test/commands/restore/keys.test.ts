@@ -1,0 +1,132 @@
+import { X509Certificate } from 'node:crypto';
+import { beforeAll, describe, expect, it } from 'vitest';
+import { certificatesIn } from '../../../source/cluster/certificates';
+import { recordOf } from '../../../source/cluster/record';
+import type { Readd } from '../../../source/commands/readd/plan';
+import { readdFiles, readdStore } from '../../../source/commands/readd/steps/store';
+import { renewalWork } from '../../../source/commands/renew/work';
+import { restoreKeys } from '../../../source/commands/restore/steps/restore-keys';
+import { sha256 } from '../../../source/engine/digest';
+import { CLUSTER_CA, ENCRYPTION_CONFIG, PKI } from '../../../source/hosts/paths';
+import type { Arguments } from '../../../source/installer';
+import { CLUSTER_INFO_MAP } from '../../../source/kubernetes/kubeadm-config';
+import { trustedCas } from '../../../source/kubernetes/kubeconfig';
+import { keyOf, WRITTEN_FILES } from '../../../source/kubernetes/master-files';
+import { apply, planAndApply } from '../../support/apply';
+import { MASTERS } from '../install/etcd-host';
+import type { Installed } from '../readd/installed';
+import { certified } from '../renew/certified';
+import { RenewHost } from '../renew/renew-host';
+
+const [HERE, OTHER, LOST] = MASTERS;
+const APISERVER = `${PKI}/apiserver.crt`;
+
+let young: Installed;
+let other: Installed;
+let expiring: Installed;
+
+beforeAll(async () => {
+  young = await certified({ age: 10, text: 'DOCKER_REGISTRY=10.0.0.5:5000\nHARDENING=yes\n' });
+  other = await certified({ age: 20, text: 'DOCKER_REGISTRY=10.0.0.5:5000\nHARDENING=yes\n' });
+  expiring = await certified({ age: 360 });
+}, 600_000);
+
+/** Gives the cluster what a snapshot has stored for a master. */
+function restored(host: RenewHost, snapshot: Installed, { hostname }: { hostname: string }): RenewHost {
+  host.secrets.set(hostname, new Map(snapshot.secrets.get(hostname)));
+  return host;
+}
+
+describe('after a restore', () => {
+  async function planned(host: RenewHost, own: readonly string[] = []) {
+    const written = (young.secrets.get('master1')?.get('files') ?? '').replace(/ \d+ \S+ /g, '  ');
+    host.put(WRITTEN_FILES, written);
+    for (const path of own) host.put(path, "an operator's");
+    const step = restoreKeys(await recordOf(host));
+    return step.plan(await step.probe(host));
+  }
+
+  it("this host's keys are stored in place of the snapshot's, but no file of an operator", async () => {
+    const [change, ...more] = await planned(restored(new RenewHost(young), other, HERE), [APISERVER]);
+    if (change?.kind !== 'merge' || typeof change.content !== 'object' || !('files' in change.content))
+      throw new Error('nothing is stored');
+    const files = Object.values(change.content.files).flatMap(one => ('path' in one ? [one] : []));
+    expect(files).toContainEqual({ path: CLUSTER_CA.keyPath, encoding: 'base64', secret: true });
+    expect(files.map(({ path }) => path)).toContain('/etc/kubernetes/admin.conf');
+    expect(files.filter(({ path }) => path === APISERVER || path.includes('manifests'))).toEqual([]);
+    expect(more.map(({ kind }) => kind)).toEqual(['await']);
+  });
+
+  it('nothing changes if the snapshot has the same', async () => {
+    expect(await planned(new RenewHost(young))).toEqual([]);
+  });
+
+  it.each([
+    ['an earlier', () => other, 1],
+    ['the present', () => young, 0],
+  ])('cluster-info with %s CA', async (_, snapshot, changes) => {
+    const host = new RenewHost(young);
+    host.objects.set(CLUSTER_INFO_MAP, {
+      data: { kubeconfig: snapshot().secrets.get('master1')?.get('admin.conf') },
+    });
+    expect(await planned(host)).toHaveLength(changes);
+  });
+});
+
+describe('a master that is added', () => {
+  async function store(host: RenewHost): Promise<void> {
+    const { settings } = await recordOf(host);
+    const due = { master: LOST, recorded: LOST };
+    const rest = { away: [], untouched: [], alarms: [], addressChanges: new Map() };
+    const readd: Readd = { settings, here: HERE, steady: [HERE, OTHER], due: [due], ...rest };
+    await apply([readdFiles(readd, LOST), readdStore(readd, due)], host);
+  }
+
+  async function expectCurrent(host: RenewHost): Promise<void> {
+    const stored = (path: string) => Promise.resolve(Buffer.from(host.kept('master3', path)));
+    const found = await certificatesIn(stored, new Date(), path => host.read(path));
+    expect(found.length).toBeGreaterThan(12);
+    const wrong = found.filter(
+      ({ ours, status, place }) => place.form !== 'copy' && (!ours || status !== 'valid'),
+    );
+    expect(wrong.map(({ place }) => place.path)).toEqual([]);
+    expect(new X509Certificate(host.kept('master3', APISERVER)).subjectAltName).toContain('DNS:master3');
+    expect(host.kept('master3', CLUSTER_CA.keyPath)).toBe(host.text(CLUSTER_CA.keyPath));
+    const scheduler = host.kept('master3', '/etc/kubernetes/scheduler.conf');
+    expect(trustedCas(scheduler)).toBe(host.text(CLUSTER_CA.certPath));
+    expect(scheduler).toContain(LOST.address);
+    for (const line of (host.secrets.get('master3')?.get('files') ?? '').trim().split('\n')) {
+      const [sum, , , path = ''] = line.split(' ');
+      expect(sum, path).toBe(sha256(host.kept('master3', path)));
+    }
+  }
+
+  it('gets new certificates if it has missed their renewal', async () => {
+    const host = new RenewHost(expiring);
+    const { stages } = await renewalWork(host, { command: 'certs renew' } as Arguments);
+    await planAndApply(
+      stages.flatMap(({ steps }) => steps),
+      host,
+    );
+    await store(restored(host, expiring, LOST));
+    await expectCurrent(host);
+  });
+
+  it('gets the CAs that have replaced the stored ones', async () => {
+    const host = restored(new RenewHost(young), other, LOST);
+    await store(host);
+    await expectCurrent(host);
+  });
+
+  it("keeps stored certificates that work, and gets the key that Secrets are encrypted with, and etcd's image", async () => {
+    const host = new RenewHost(young).put(ENCRYPTION_CONFIG, 'secret: new\nsecret: old\n');
+    const stored = host.secrets.get('master3');
+    const [before, manifest = ''] = [host.kept('master3', APISERVER), stored?.get('etcd-cluster.yaml')];
+    stored?.set(keyOf(ENCRYPTION_CONFIG), 'secret: old\n');
+    stored?.set('etcd-cluster.yaml', manifest.replace(/(image: .*:).*/, '$13.3.10'));
+    await store(host);
+    expect(host.kept('master3', APISERVER)).toBe(before);
+    expect(host.kept('master3', ENCRYPTION_CONFIG)).toBe('secret: new\nsecret: old\n');
+    expect(host.secrets.get('master3')?.get('etcd-cluster.yaml')).toBe(manifest);
+  });
+});

@@ -1,0 +1,36 @@
+import { beforeAll, expect, it } from 'vitest';
+import { noRotation } from '../../../source/commands/install/checks/rotation';
+import { renewalWork } from '../../../source/commands/renew/work';
+import { rotationWork } from '../../../source/commands/rotate/work';
+import { CLUSTER_SIGNER, STATIC_PODS } from '../../../source/hosts/paths';
+import type { Arguments } from '../../../source/installer';
+import { apply } from '../../support/apply';
+import type { Installed } from '../readd/installed';
+import { certified } from '../renew/certified';
+import { RotateHost } from './rotate-host';
+
+let installed: Installed;
+
+beforeAll(async () => {
+  installed = await certified({ age: 10 });
+}, 600_000);
+
+it('a renewal after an interrupted run gives kube-controller-manager its signer; the installation refuses', async () => {
+  const kept = (key: string): string => installed.secrets.get('master1')?.get(key) ?? '';
+  const host = new RotateHost(installed, {
+    trust: kept('pki.ca.crt'),
+    certificate: kept('pki.apiserver.crt'),
+  });
+  const run = async (work: typeof renewalWork, ids: readonly string[]) => {
+    const { stages } = await work(host, {} as Arguments);
+    await apply(
+      stages.flatMap(({ steps }) => steps).filter(({ id }) => ids.includes(id)),
+      host,
+    );
+  };
+  expect(await noRotation.run(host)).toMatchObject([{ level: 'ok' }]);
+  await run(rotationWork, ['rotate-authorities', 'renew-own']);
+  expect(await noRotation.run(host)).toMatchObject([{ level: 'fatal' }]);
+  await run(renewalWork, ['renew-control-plane']);
+  expect(host.text(`${STATIC_PODS}/kube-controller-manager.yaml`)).toContain(`-file=${CLUSTER_SIGNER}\n`);
+});
