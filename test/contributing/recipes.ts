@@ -117,7 +117,7 @@ it.each([
       {
         file: 'source/commands/index.ts',
         behind:
-          "    run: async (given, context) => (await import('./attach')).status(given, context),\n  },\n",
+          "    run: async (args, context) => (await import('./attach')).status(args, context),\n  },\n",
         text: `  address: {
     summary: 'print the addresses of this host',
     manner: 'prints',
