@@ -1,5 +1,6 @@
 import type { HostReader } from '../engine/host';
 import { hostnameOf, readText } from '../hosts/ask';
+import { readAddresses, readNeighbours } from '../hosts/ip';
 import {
   APISERVER_MANIFEST,
   ETCD_CLUSTER_ID,
@@ -280,13 +281,10 @@ export async function vipHolder(
   const { vip } = settings;
   const [address] = vip?.addresses ?? [];
   if (vip?.carrier !== 'keepalived' || address === undefined) return undefined;
-  const [own, neighbours] = await Promise.all([
-    host.query({ file: 'ip', args: ['-4', '-o', 'addr', 'show'] }),
-    host.query({ file: 'ip', args: ['-4', 'neigh', 'show'] }),
-  ]);
-  if (own.stdout.includes(` inet ${address}/`)) return master;
+  const [own, neighbours] = await Promise.all([readAddresses(host), readNeighbours(host)]);
+  if (own.some(one => one.address === address)) return master;
   const hardware = new Map(
-    [...neighbours.stdout.matchAll(/^(\S+) .*\blladdr (\S+)/gm)].map(([, ip = '', mac = '']) => [ip, mac]),
+    neighbours.flatMap(one => (one.hardware === '' ? [] : [[one.address, one.hardware]])),
   );
   const reached = hardware.get(address);
   if (reached === undefined) return undefined;

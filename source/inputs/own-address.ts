@@ -2,6 +2,7 @@ import { Failure } from '../engine/failure';
 import type { HostReader } from '../engine/host';
 import { listed } from '../engine/words';
 import { hostnameOf, readText } from '../hosts/ask';
+import { readAddresses, readRoute, type Assigned } from '../hosts/ip';
 import {
   APISERVER_MANIFEST,
   ETCD_CLUSTER_MANIFEST,
@@ -11,15 +12,6 @@ import {
 import type { Master } from './master';
 import { addressesOf, addressNumber, aligned, contains, parseNetwork } from './ipv4';
 import type { Settings } from './settings';
-
-/** An IPv4 address of a host that others can reach. */
-export interface Assigned {
-  readonly device: string;
-  readonly address: string;
-  readonly prefix: number;
-  /** A secondary address in the same network. */
-  readonly secondary: boolean;
-}
 
 /** Settings that show which of its addresses a host has in the cluster. */
 export interface Clues {
@@ -39,8 +31,6 @@ export interface Own {
   readonly from: string;
 }
 
-const GLOBAL = { file: 'ip', args: ['-4', '-o', 'addr', 'show', 'scope', 'global'] };
-
 /** Interfaces of containers, pods, Services and virtual machines, which other hosts cannot reach. */
 const INSIDE =
   /^(lo$|cni\d*|flannel[.\d-]|docker(\d*|_gwbridge)$|br-[0-9a-f]{12}$|kube-(?:ipvs|bridge$|dummy-if$)|cbr\d|ovn0$|nodelocaldns|cali|tunl\d|vxlan\.calico|weave|vethwe|cilium|lx[cd]|veth|virbr|vnet|podman|nerdctl)/;
@@ -50,25 +40,12 @@ export function isInside(device: string): boolean {
   return INSIDE.test(device);
 }
 
-/** Parses the output of `ip -4 -o addr show`. */
-export function parseAddresses(stdout: string): readonly Assigned[] {
-  return [...stdout.matchAll(/^\d+: ([^\s@:]+)\S* +inet ([\d.]+)(?:\/(\d+))?(.*)$/gm)].map(
-    ([, device = '', address = '', prefix = '32', rest = '']) => ({
-      device,
-      address,
-      prefix: Number(prefix),
-      secondary: / secondary\b/.test(rest),
-    }),
-  );
-}
-
 /** The addresses at which other hosts may reach a host. */
 export async function assignedTo(
   host: HostReader,
   vip: readonly string[] = [],
 ): Promise<readonly Assigned[]> {
-  const answer = await host.query(GLOBAL);
-  const outside = parseAddresses(answer.stdout).filter(
+  const outside = (await readAddresses(host, 'global')).filter(
     // Servers have an interface with a link-local address to their own management controller.
     ({ device, address }) => !isInside(device) && !address.startsWith('169.254.'),
   );
@@ -111,13 +88,13 @@ export async function ownAddress(
   const named = (await addressesOf(host, hostname)).filter(address => known(address, '') !== undefined);
   if (named.length === 1) return known(named[0], `the name ${hostname}`) ?? { candidates };
   for (const peer of [...vip, ...masters]) {
-    const source = await sourceTowards(host, peer);
+    const { source } = await readRoute(host, peer);
     const found =
       named.length > 0 && !named.includes(source ?? '') ? undefined : known(source, `the route to ${peer}`);
     if (found !== undefined) return found;
   }
   // Several addresses tell nothing: on EL7, a name that nobody else knows resolves to all of them (nss-myhostname).
-  const routed = known(await sourceTowards(host, ANYWHERE), 'the default route');
+  const routed = known((await readRoute(host, ANYWHERE)).source, 'the default route');
   const others = candidates.filter(({ address }) => address !== routed?.address);
   const isShared = routed?.address === SHARED && others.length > 0 && (await isVirtualBox(host));
   if (routed !== undefined && !isShared) return routed;
@@ -137,12 +114,6 @@ async function isVirtualBox(host: HostReader): Promise<boolean> {
 
 /** Reserved for documentation (RFC 5737): looking up its route sends no packets. */
 const ANYWHERE = '192.0.2.1';
-
-/** The source address of packets to another address; undefined without a route. */
-export async function sourceTowards(host: HostReader, address: string): Promise<string | undefined> {
-  const { code, stdout } = await host.query({ file: 'ip', args: ['-4', '-o', 'route', 'get', address] });
-  return code === 0 ? /\bsrc (\S+)/.exec(stdout)?.[1] : undefined;
-}
 
 /** An additional address: a secondary one in its network, or a VIP with its own network. */
 function isBeside(one: Assigned, all: readonly Assigned[]): boolean {
@@ -219,8 +190,8 @@ export async function unclear(
   const named = await addressesOf(host, hostname);
   const isMeant = (address: string): boolean =>
     subnet === undefined ? has === '' || named.includes(address) : isIn(address, subnet);
-  const { stdout } = await host.query(GLOBAL);
-  const there = parseAddresses(stdout).find(({ device, address }) => device === 'lo' && isMeant(address));
+  const all = await readAddresses(host, 'global');
+  const there = all.find(({ device, address }) => device === 'lo' && isMeant(address));
   if (there !== undefined) {
     const { why, fix } = onLo(there);
     return { what: `This host has its address ${there.address} ${why}.`, fix };

@@ -17,6 +17,11 @@ export function peerUrl(master: Master): string {
   return `https://${master.address}:2380`;
 }
 
+/** The address or name in such a URL; undefined for another scheme or port. */
+export function peerAddress(url: string): string | undefined {
+  return /^https:\/\/(.+):2380$/.exec(url)?.[1];
+}
+
 /** The member of a master. Its peer address may have been changed to a name or another network (`member update`); then its address for clients shows where it runs. */
 export function memberOf(members: readonly EtcdMember[], master: Master): EtcdMember | undefined {
   const clients = `https://${master.address}:2379`;

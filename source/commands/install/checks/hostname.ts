@@ -2,15 +2,8 @@ import { check, fatal, ok, warning, type Check, type Findings } from '../../../e
 import type { HostReader } from '../../../engine/host';
 import { ask, lines, readText } from '../../../hosts/ask';
 import { lastAssignment } from '../../../hosts/environment-file';
-import {
-  assignedTo,
-  cardOf,
-  onLo,
-  parseAddresses,
-  sourceTowards,
-  unclear,
-  type Own,
-} from '../../../inputs/own-address';
+import { readAddresses, readRoute } from '../../../hosts/ip';
+import { assignedTo, cardOf, onLo, unclear, type Own } from '../../../inputs/own-address';
 import type { Settings } from '../../../inputs/settings';
 
 /** A DNS-1123 subdomain, as required for the name of a node; its label kubernetes.io/hostname allows 63 characters. */
@@ -105,8 +98,8 @@ async function address(host: HostReader, settings: Settings, name: string): Prom
       entry,
     );
   }
-  const all = await ask(host, 'ip', ['-4', '-o', 'addr', 'show', 'scope', 'global']);
-  const there = parseAddresses(all.stdout).find(one => one.device === 'lo' && found.includes(one.address));
+  const all = await readAddresses(host, 'global');
+  const there = all.find(one => one.device === 'lo' && found.includes(one.address));
   const { why, fix } =
     there === undefined ? { why: 'which is not an address of this host', fix: entry } : onLo(there);
   return fatal(`${name} resolves to ${found.join(', ')}, ${why}`, fix);
@@ -117,7 +110,7 @@ async function elsewhere(host: HostReader, settings: Settings, card: Own): Promi
   const { vip, others } = settings;
   const peers = [...(vip?.carrier === 'keepalived' ? vip.addresses : []), ...others.map(one => one.address)];
   for (const peer of peers) {
-    const source = await sourceTowards(host, peer);
+    const { source } = await readRoute(host, peer);
     if (source === undefined || source === card.address || source === peer) continue;
     return warning(
       `packets to ${peer} leave from ${source}, but the cluster will use ${card.address} on ${card.device} (${card.from})`,

@@ -1,8 +1,9 @@
 import { fatal, warning, type Finding, type Findings } from '../../../engine/check';
 import type { HostReader } from '../../../engine/host';
 import { ask, present, readText } from '../../../hosts/ask';
+import { readAddresses, type Assigned } from '../../../hosts/ip';
 import { CNI_NETWORKS, FLANNEL_SUBNET } from '../../../hosts/paths';
-import { isIn, parseAddresses, type Assigned } from '../../../inputs/own-address';
+import { isIn } from '../../../inputs/own-address';
 import type { Settings } from '../../../inputs/settings';
 import { withoutCluster, isOfCluster, POD_NETWORKS } from '../../../kubernetes/pod-networks';
 import { runtime } from '../../../runtime';
@@ -19,15 +20,14 @@ const flanneld = (): readonly string[] =>
 
 /** Remains of an earlier cluster's pod network that would break the new one. */
 export async function networkOfBefore(host: HostReader, settings: Settings): Promise<Findings> {
-  const [links, addresses, files, rules, enabled, quiet] = await Promise.all([
+  const [links, assigned, files, rules, enabled, quiet] = await Promise.all([
     ask(host, 'ip', ['-o', 'link', 'show']),
-    ask(host, 'ip', ['-4', '-o', 'addr', 'show']),
+    readAddresses(host),
     host.list(CNI_NETWORKS),
     ask(host, 'iptables-save', []),
     present(host, flanneld()),
     present(host, [FLANNEL_SUBNET, ...LEASES, ...POD_NETWORKS.flatMap(({ data }) => data)]),
   ]);
-  const assigned = parseAddresses(addresses.stdout);
   const found = namesOf(links.stdout).filter(isOfCluster);
   // The kernel creates it when its module is loaded, by any program.
   const left = found.filter(name => name !== 'tunl0' || assigned.some(({ device }) => device === name));
@@ -83,8 +83,7 @@ export async function networkOfBefore(host: HostReader, settings: Settings): Pro
 export async function bridgeFault(host: HostReader): Promise<Findings> {
   const subnet = /^FLANNEL_SUBNET=([\d.]+\/\d+)$/m.exec(await readText(host, FLANNEL_SUBNET))?.[1];
   if (subnet === undefined) return [];
-  const { stdout } = await ask(host, 'ip', ['-4', '-o', 'addr', 'show']);
-  const bridge = parseAddresses(stdout).find(({ device }) => device === 'cni0');
+  const bridge = (await readAddresses(host)).find(({ device }) => device === 'cni0');
   if (bridge === undefined || isIn(bridge.address, subnet)) return [];
   return fatal(
     `cni0 has ${text(bridge)}, but flannel assigns ${subnet} to this node: no pod starts here`,

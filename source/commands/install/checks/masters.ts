@@ -2,11 +2,12 @@ import { readBootstrapState, type BootstrapState } from '../../../cluster/config
 import { readRole } from '../../../cluster/role';
 import { check, fatal, warning, type Check, type Finding, type Findings, orOk } from '../../../engine/check';
 import type { HostReader } from '../../../engine/host';
+import { readRoute } from '../../../hosts/ip';
 import { memberOf } from '../../../kubernetes/etcd-cluster';
 import { listMembers } from '../../../cluster/etcd-view';
 import { ETCD_CLUSTER_MANIFEST, ETCD_INIT_MANIFEST, KUBEADM_CONFIG } from '../../../hosts/paths';
 import { readRecord } from '../../../cluster/record';
-import { ask, readText } from '../../../hosts/ask';
+import { readText } from '../../../hosts/ask';
 import type { Master } from '../../../inputs/master';
 import { quorumNote } from '../../../inputs/masters';
 import { isInside } from '../../../inputs/own-address';
@@ -166,8 +167,7 @@ async function swallowed(host: HostReader, { hostname, address }: Master): Promi
     Number(await readText(host, `/sys/class/net/${device}/mtu`));
   const devices = ((await host.list('/sys/class/net')) ?? []).filter(name => !isInside(name));
   if ((await Promise.all(devices.map(mtuOf))).every(mtu => mtu <= USUAL_MTU)) return [];
-  const { stdout } = await ask(host, 'ip', ['-4', '-o', 'route', 'get', address]);
-  const device = /\bdev (\S+)/.exec(stdout)?.[1] ?? '';
+  const { device = '' } = await readRoute(host, address);
   const mtu = await mtuOf(device);
   if (mtu <= USUAL_MTU || (await pings(host, address, mtu)) !== false) return [];
   return warning(

@@ -1,5 +1,6 @@
 import type { HostReader } from '../../../engine/host';
 import { ask, readText } from '../../../hosts/ask';
+import { readAddresses } from '../../../hosts/ip';
 import { FLANNEL_SUBNET } from '../../../hosts/paths';
 import { registryHost } from '../../../inputs/images';
 import {
@@ -11,7 +12,7 @@ import {
   parseNetwork,
   type Network,
 } from '../../../inputs/ipv4';
-import { isInside, parseAddresses } from '../../../inputs/own-address';
+import { isInside } from '../../../inputs/own-address';
 import type { Settings } from '../../../inputs/settings';
 import { isOfCluster } from '../../../kubernetes/pod-networks';
 import { runtime } from '../../../runtime';
@@ -42,14 +43,12 @@ const NO_NETWORK = /^(local|broadcast|multicast|anycast|unreachable|blackhole|pr
 /** All networks that this host knows: its interfaces and routes, the runtime's network, and the hosts in the settings. */
 export async function takenAddresses(host: HostReader, settings: Settings): Promise<readonly Taken[]> {
   const [listed, routed, subnet, ...files] = await Promise.all([
-    ask(host, 'ip', ['-4', '-o', 'addr', 'show']),
+    readAddresses(host),
     ask(host, 'ip', ['-4', 'route', 'show', 'table', 'all']),
     readText(host, FLANNEL_SUBNET),
     ...SERVERS.map(([path]) => readText(host, path)),
   ]);
-  const interfaces = parseAddresses(listed.stdout).filter(
-    ({ device }) => device !== 'lo' && !isOfCluster(device),
-  );
+  const interfaces = listed.filter(({ device }) => device !== 'lo' && !isOfCluster(device));
   const devices = interfaces.map(({ device }) => device);
   const own = await runtime.ownNetwork(host, devices);
   const known = [

@@ -4,9 +4,9 @@ import { readBootstrapState } from '../../../cluster/configuration';
 import { readRole } from '../../../cluster/role';
 import { check, fatal, ok, warning, type Check, type Finding, type Findings } from '../../../engine/check';
 import type { HostReader } from '../../../engine/host';
-import { ask, readText, readUnit } from '../../../hosts/ask';
+import { readText, readUnit } from '../../../hosts/ask';
+import { readAddresses, readNeighbours, readRoute } from '../../../hosts/ip';
 import { KEEPALIVED } from '../../../hosts/paths';
-import { parseAddresses } from '../../../inputs/own-address';
 import type { Vip } from '../../../inputs/settings';
 import { probeTcp, pings } from './probe-tcp';
 
@@ -19,12 +19,6 @@ export type Owner =
 /** The kernel trusts an old ARP entry for 5 s after its use (delay_first_probe_time), and probes it for 3 s. Then it sends new requests for 3 s. */
 const LOOKS = 16;
 const ASKED_MS = 2000;
-
-interface Entry {
-  readonly address: string;
-  readonly hardware: string;
-  readonly state: string;
-}
 
 /**
  * Uses ARP, which even a host answers that drops all other packets. The kernel sends the request when it has a packet for the
@@ -40,7 +34,7 @@ export async function ownerOf(
 ): Promise<Owner> {
   let before: string | undefined;
   for (let look = 1; ; look += 1) {
-    const entries = await neighbours(host);
+    const entries = await readNeighbours(host);
     const entry = entries.find(one => one.address === address);
     // An address that is never in the table is reached through a router.
     if (entry === undefined) return { kind: 'nobody' };
@@ -61,13 +55,6 @@ export async function ownerOf(
     // Not ping, because not every host has it.
     await probeTcp(host, address, 6443);
   }
-}
-
-async function neighbours(host: HostReader): Promise<readonly Entry[]> {
-  const { stdout } = await ask(host, 'ip', ['-4', 'neigh', 'show']);
-  return [...stdout.matchAll(/^(\S+) dev \S+(?: lladdr (\S+))?.* (\S+) *$/gm)].map(
-    ([, address = '', hardware = '', state = '']) => ({ address, hardware, state }),
-  );
 }
 
 /** The interval between two checks of the table. */
@@ -139,8 +126,7 @@ async function sameRouter(host: HostReader, { routerId }: Vip): Promise<Finding 
 const ANOTHER = 'Choose an unused address with --vip.';
 
 async function owned(host: HostReader, address: string): Promise<Finding | undefined> {
-  const { stdout } = await ask(host, 'ip', ['-4', '-o', 'addr', 'show']);
-  const here = parseAddresses(stdout).find(one => one.address === address);
+  const here = (await readAddresses(host)).find(one => one.address === address);
   if (here === undefined) return undefined;
   const { device, prefix } = here;
   return fatal(
@@ -189,18 +175,16 @@ async function silentOwner(host: HostReader, address: string, pauseMs: number, s
 
 /** keepalived adds the VIP to the interface with the same network, and VRRP does not cross routers. */
 async function reachable(host: HostReader, address: string): Promise<Finding> {
-  const { code, stdout, stderr } = await ask(host, 'ip', ['-4', '-o', 'route', 'get', address]);
-  if (code !== 0 || /^(unreachable|blackhole|prohibit)/.test(stdout)) {
+  const { error, isBroadcast, gateway, device = 'an interface' } = await readRoute(host, address);
+  if (error !== undefined) {
     return fatal(
-      `no interface of this host has a route to ${address}: ${stderr.trim() || stdout.trim()}`,
+      `no interface of this host has a route to ${address}: ${error}`,
       "Choose an address in the masters' network with --vip.",
     );
   }
-  if (stdout.startsWith('broadcast')) {
+  if (isBroadcast) {
     return fatal(`${address} is the broadcast address of a network of this host`, ANOTHER);
   }
-  const [, device = 'an interface'] = /\bdev (\S+)/.exec(stdout) ?? [];
-  const [, gateway] = /\bvia (\S+)/.exec(stdout) ?? [];
   if (gateway === undefined) return ok(`${address} is free, and in the network of ${device}`);
   return warning(
     `${address} is not in a network of this host (packets to it go to the router ${gateway}): other hosts can reach it only if that router has a route to it`,

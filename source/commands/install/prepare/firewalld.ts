@@ -2,7 +2,8 @@ import { run, type Change, revert } from '../../../engine/change';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
 import { ask, lines, readUnit } from '../../../hosts/ask';
-import { assignedTo, cardOf, isIn, isInside, parseAddresses, type Own } from '../../../inputs/own-address';
+import { readAddresses, readRoute } from '../../../hosts/ip';
+import { assignedTo, cardOf, isIn, isInside, type Own } from '../../../inputs/own-address';
 import type { Settings } from '../../../inputs/settings';
 
 type Where = 'now' | 'at boot';
@@ -108,11 +109,11 @@ async function defaultZone(host: HostReader): Promise<string> {
 async function deviceOfVip(host: HostReader, { vip }: Settings): Promise<string | undefined> {
   const [address] = vip?.addresses ?? [];
   if (vip?.carrier !== 'keepalived' || address === undefined) return undefined;
-  const owned = parseAddresses((await ask(host, 'ip', ['-4', '-o', 'addr', 'show'])).stdout);
+  const owned = await readAddresses(host);
   const here = owned.find(one => one.address === address)?.device;
   if (here !== undefined) return here;
-  const { code, stdout } = await ask(host, 'ip', ['-4', '-o', 'route', 'get', address]);
-  return code === 0 && !/ via /.test(stdout) ? /\bdev (\S+)/.exec(stdout)?.[1] : undefined;
+  const { device, gateway } = await readRoute(host, address);
+  return gateway === undefined ? device : undefined;
 }
 
 /** Rich rules are on separate lines below their heading. */

@@ -8,7 +8,7 @@ import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
 import type { Master } from '../../../inputs/master';
 import { apiRequest } from '../../../kubernetes/api';
-import { memberOf, quorumOf, quorumText, spare } from '../../../kubernetes/etcd-cluster';
+import { memberOf, peerAddress, quorumOf, quorumText, spare } from '../../../kubernetes/etcd-cluster';
 import { askNode, masterReport } from '../../../kubernetes/master-node';
 import { attemptOf, giveTurn } from '../../../kubernetes/master-secret';
 import { evidenceOn } from '../../install/steps/master-condition';
@@ -126,7 +126,7 @@ function wellBeside({ steady, away }: Readd, { answers }: EtcdView): number {
 /** The master with the address of its old member: the recorded one, or that of an abandoned replacement. */
 function outgoingAt({ recorded, outgoing }: Due, { members = [] }: EtcdView): Master {
   const [url = ''] = members.find(({ id }) => id === outgoing)?.peerUrls ?? [];
-  return { ...recorded, address: /^https:\/\/(.+):2380$/.exec(url)?.[1] ?? recorded.address };
+  return { ...recorded, address: peerAddress(url) ?? recorded.address };
 }
 
 /** If a host only reports another address, its member is still valid at its own. */

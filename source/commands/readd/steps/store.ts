@@ -26,6 +26,7 @@ import { Secret } from '../../../engine/secret';
 import { step, type Step } from '../../../engine/step';
 import { KEEPALIVED_MANIFEST, KEPT_KUBEADM_CONFIG, MASTERS, KUBEADM_CONFIG } from '../../../hosts/paths';
 import type { Master } from '../../../inputs/master';
+import { peerAddress, peerUrl } from '../../../kubernetes/etcd-cluster';
 import { etcdPod, hasLearners, podFacts, WAITING_KIND } from '../../../kubernetes/etcd-manifests';
 import { withImage } from '../../../kubernetes/etcd-version';
 import { ownCopy, CONFIG_WITHOUT_TOKEN, ownDirectories } from '../../../kubernetes/master-files';
@@ -107,14 +108,14 @@ async function changeOf(host: HostReader, readd: Readd, due: Due, stored: Stored
 function initManifest({ settings, here, due: all }: Readd, due: Due, { members = [] }: EtcdView): string {
   const gone = new Set(all.map(({ outgoing }) => outgoing));
   const { hostname: name, address } = due.master;
-  const url = `https://${address}:2380`;
+  const url = peerUrl(due.master);
   const stay = members.filter(member => !gone.has(member.id) && !member.peerUrls.includes(url));
   const names = [name, ...stay.map(member => member.name)];
   const others = stay.flatMap(member => {
     // etcd compares only the addresses, and takes members with the same name for one.
     const isUnique = member.name !== '' && names.indexOf(member.name) === names.lastIndexOf(member.name);
     return member.peerUrls.flatMap(one => {
-      const at = /^https:\/\/(.+):2380$/.exec(one)?.[1];
+      const at = peerAddress(one);
       return at === undefined ? [] : [{ name: isUnique ? member.name : member.id, address: at }];
     });
   });

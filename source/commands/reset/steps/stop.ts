@@ -3,6 +3,7 @@ import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
 import { escapeRegExp } from '../../../engine/words';
 import { readText, readUnit } from '../../../hosts/ask';
+import { readAddresses } from '../../../hosts/ip';
 import { KEEPALIVED_CONFIGURATION, KEEPALIVED_HIDDEN, KEEPALIVED_MANIFEST } from '../../../hosts/paths';
 import { runtime } from '../../../runtime';
 
@@ -73,11 +74,9 @@ async function lookAtVip(host: HostReader, by = runtime): Promise<Vip> {
   const text = await readText(host, KEEPALIVED_CONFIGURATION);
   const [, address] = /virtual_ipaddress\s*\{\s*(\d+(?:\.\d+){3})/.exec(text) ?? [];
   if (address === undefined) return { containers };
-  const { stdout } = await host.query({ file: 'ip', args: ['-4', '-o', 'addr', 'show'] });
-  const device = stdout
-    .split('\n')
-    .find(line => line.includes(` inet ${address}/32 `))
-    ?.split(/\s+/)[1];
+  const device = (await readAddresses(host)).find(
+    one => one.address === address && one.prefix === 32,
+  )?.device;
   return { containers, ...(device === undefined ? {} : { held: { address, device } }) };
 }
 
