@@ -23,17 +23,17 @@ export async function serve(_: Arguments, { signal }: ProcessContext): Promise<n
   return EXIT.done;
 }
 
-/** Resolves once a server has had no open request for five minutes, or at the signal. */
-export function untilIdle(server: EventEmitter, signal: AbortSignal): Promise<void> {
+/** Resolves once a server has had no open request for that long, or at the signal. */
+export function untilIdle(server: EventEmitter, signal: AbortSignal, idleMs = IDLE_MS): Promise<void> {
   return new Promise(resolve => {
-    let idle = setTimeout(resolve, IDLE_MS);
+    let idle = setTimeout(resolve, idleMs);
     let open = 0;
     server.on('request', (_request, response: EventEmitter) => {
       open += 1;
       clearTimeout(idle);
       response.on('close', () => {
         open -= 1;
-        if (open === 0) idle = setTimeout(resolve, IDLE_MS);
+        if (open === 0) idle = setTimeout(resolve, idleMs);
       });
     });
     signal.addEventListener('abort', () => {

@@ -1,22 +1,21 @@
 import { EventEmitter } from 'node:events';
-import { afterEach, expect, it, vi } from 'vitest';
+import { setTimeout as delay } from 'node:timers/promises';
+import { expect, it, vi } from 'vitest';
 import { verifySignatures } from '../../../source/commands/bundle/package-signatures';
 import { untilIdle } from '../../../source/commands/bundle/serve';
 import { askYum } from '../../../source/commands/install/checks/transaction';
 import { BUNDLE, REPOSITORY_FILE } from '../../../source/hosts/paths';
 import { FakeHost } from '../../support/fake-host';
 
-afterEach(() => vi.useRealTimers());
-
-it("the bundle's registry ends five minutes after its last request", async () => {
-  vi.useFakeTimers();
+// With real timers: fake ones let a cleared timer be refreshed, which Node does not.
+it("the bundle's registry ends after its last request, and not during one", async () => {
   const [server, response, ended] = [new EventEmitter(), new EventEmitter(), vi.fn()];
-  void untilIdle(server, new AbortController().signal).then(ended);
+  void untilIdle(server, new AbortController().signal, 1).then(ended);
   server.emit('request', {}, response);
-  await vi.advanceTimersByTimeAsync(10 * 60_000);
+  await delay(20);
   expect(ended).not.toHaveBeenCalled();
   response.emit('close');
-  await vi.advanceTimersByTimeAsync(5 * 60_000);
+  await delay(20);
   expect(ended).toHaveBeenCalled();
 });
 
