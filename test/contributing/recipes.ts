@@ -116,8 +116,7 @@ it.each([
     edits: [
       {
         file: 'source/commands/index.ts',
-        behind:
-          "    run: async (args, context) => (await import('./attach')).status(args, context),\n  },\n",
+        behind: "    run: async (args, context) => (await import('./attach')).status(args, context),\n  },\n",
         text: `  address: {
     summary: 'print the addresses of this host',
     manner: 'prints',
