@@ -117,7 +117,8 @@ async function inTime(
 
 /** How many tests there are in some files. */
 async function countOf(files: readonly string[]): Promise<number> {
-  const listed = await execa('vitest', ['list', '--project', 'lab', '--json', ...files], {
+  // --json comes last: Vitest takes a word after it for the file to write to.
+  const listed = await execa('vitest', ['list', '--project', 'lab', ...files, '--json'], {
     cwd: root,
     preferLocal: true,
     reject: false,
