@@ -105,3 +105,8 @@ export async function stopsWith(host: HostReader, service: string, unit: string)
   const { stdout } = await ask(host, 'systemctl', ['show', '--property=Requires,BindsTo', service]);
   return stdout.includes(unit);
 }
+
+/** The version of the installed kubelet, "1.20.2"; undefined if there is none. */
+export async function kubeletVersion(host: HostReader): Promise<string | undefined> {
+  return /v(\d+\.\d+\.\d+)/.exec((await ask(host, 'kubelet', ['--version'])).stdout)?.[1];
+}

@@ -3,7 +3,7 @@ import { readRecord, recordOf, type ClusterRecord } from '../../cluster/record';
 import { readRole } from '../../cluster/role';
 import { Failure } from '../../engine/failure';
 import type { HostReader } from '../../engine/host';
-import { ask, hostnameOf, readText } from '../../hosts/ask';
+import { hostnameOf, kubeletVersion, readText } from '../../hosts/ask';
 import {
   CLUSTER_CA,
   KUBELET_CLIENT,
@@ -118,10 +118,6 @@ async function workerSettings(host: HostReader): Promise<Loaded> {
   const names = Object.keys(loaded.settings.images) as ImageName[];
   const images = Object.fromEntries(names.map(name => [name, pause])) as Settings['images'];
   return { settings: { ...loaded.settings, images } };
-}
-
-async function kubeletVersion(host: HostReader): Promise<string | undefined> {
-  return /v(\d+\.\d+\.\d+)/.exec((await ask(host, 'kubelet', ['--version'])).stdout)?.[1];
 }
 
 function unknown(host: HostReader, pause: string | undefined): Problem {

@@ -3,7 +3,7 @@ import type { StoredMaster } from '../../cluster/stored';
 import { Failure } from '../../engine/failure';
 import type { HostReader } from '../../engine/host';
 import { stageSequence } from '../../engine/schedule';
-import { hostnameOf } from '../../hosts/ask';
+import { hostnameOf, kubeletVersion } from '../../hosts/ask';
 import { loadSettings, type Loaded } from '../../inputs/load';
 import { assignedTo } from '../../inputs/own-address';
 import type { Problem, Settings } from '../../inputs/settings';
@@ -20,7 +20,7 @@ import { filesOf, withFiles, writeFiles, type LostFile, mastersIn } from './file
 export const rebuildRecipe: Recipe & Required<Pick<Recipe, 'settings'>> = {
   command: 'snapshot restore',
   settings: async (host, args, inputs) => {
-    const version = await preparedVersion(host);
+    const version = await kubeletVersion(host);
     const answers = version === undefined ? inputs.answers : { ...inputs.answers, KUBE_VERSION: version };
     const site = await loadSettings({ ...inputs, answers }, host);
     if ('problems' in site) return site;
@@ -81,7 +81,7 @@ async function lostMaster(host: HostReader, settings: Settings, args: Arguments)
   if ((await host.stat(snapshot))?.kind !== 'file')
     return problem('SNAPSHOT', snapshot, 'is not a file on this host', 'the path of a copied snapshot');
   // etcd opens the snapshot in a container, which an unprepared host cannot run.
-  const version = await preparedVersion(host);
+  const version = await kubeletVersion(host);
   if (version === undefined) return problem('this host', host.name, 'is not prepared', PREPARED);
   const masters = await mastersIn(host, settings, snapshot);
   if ('unusable' in masters)
@@ -103,12 +103,6 @@ async function lostMaster(host: HostReader, settings: Settings, args: Arguments)
       : []),
   ];
   return problems.length > 0 ? { problems } : { record, files };
-}
-
-/** The Kubernetes version that this host was prepared for, whatever the variables file says: the registry has its etcd. */
-async function preparedVersion(host: HostReader): Promise<string | undefined> {
-  const { stdout } = await host.query({ file: 'kubelet', args: ['--version'] });
-  return /^Kubernetes v(\S+)/.exec(stdout)?.[1];
 }
 
 const PREPARED =

@@ -12,7 +12,7 @@ import { tagOf } from '../../inputs/images';
 import type { Master } from '../../inputs/master';
 import type { Settings } from '../../inputs/settings';
 import type { Recipe, Work } from '../../installer';
-import { compareVersions } from '../../versions/table';
+import { compareVersions, latestVersion } from '../../versions/table';
 import { images } from '../install/checks/images';
 import { otherRun } from '../install/checks/other-run';
 import { packages } from '../install/checks/packages';
@@ -93,11 +93,7 @@ async function etcdFormat(host: HostReader, masters: readonly Master[]): Promise
   const found = answers.flatMap(answer =>
     'body' in answer ? text(parseObject(answer.body)?.['etcdcluster']) : [],
   );
-  return found
-    .filter(version => version !== '')
-    .map(releaseOf)
-    .sort(compareVersions)
-    .at(-1);
+  return latestVersion(...found.filter(version => version !== '').map(releaseOf));
 }
 
 const ROLLING_BACK = fatal(
