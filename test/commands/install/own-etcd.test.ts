@@ -28,7 +28,7 @@ function cluster(made: Installed, holder = 'master1'): ReaddHost {
   const host = new ReaddHost(made);
   host.objects.set(CONFIGMAP, { data: { ClusterConfiguration: made === now ? '' : ENDPOINTS } });
   const at = (address: string, name: string): string =>
-    `${address} dev eth0 lladdr 02:00:00:00:00:0${name.slice(-1)}\n`;
+    `${address} dev eth0 lladdr 02:00:00:00:00:0${name.slice(-1)} REACHABLE\n`;
   host.answer(/^ip -4 -o addr /, holder === 'master1' ? '2: eth0 inet 10.0.0.100/32\n' : '');
   host.answer(
     /^ip -4 neigh /,
