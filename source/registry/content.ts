@@ -6,7 +6,7 @@ import type { StreamAnswer } from '../hosts/stream-request';
 import type { ImageReference } from '../inputs/images';
 import type { OfferedImage, Endpoint } from './endpoint';
 import { digestOf } from './manifest';
-import { Refusal, refusal, errorText } from './refusal';
+import { errorText, isSuccess, Refusal, refusal } from './refusal';
 
 /** A part of an image: its configuration, or a layer. */
 export interface Blob {
@@ -128,7 +128,7 @@ export class Repository {
     const place = new URL(await placeIn(sent, this.endpoint.base));
     place.searchParams.set('digest', digest);
     const done = await this.#ask('PUT', place.href, { headers: { 'content-length': '0' } });
-    if (done.status !== 201) throw await refused(done, 'to a pushed layer');
+    if (!isSuccess(done)) throw await refused(done, 'to a pushed layer');
     done.body.resume();
   }
 
@@ -143,7 +143,7 @@ export class Repository {
       headers: { 'content-type': type, 'content-length': length },
       content: manifest,
     });
-    if (answer.status !== 201) throw await refused(answer, 'to its manifest');
+    if (!isSuccess(answer)) throw await refused(answer, 'to its manifest');
     answer.body.resume();
     const stored = answer.headers['docker-content-digest'];
     if (stored !== undefined && stored !== digestOf(manifest)) {
@@ -179,7 +179,8 @@ async function repeated(act: () => Promise<void>): Promise<void> {
 /** Where an upload continues. Behind a proxy that ends TLS, registries name their address with another scheme. */
 async function placeIn(answer: StreamAnswer, base: string): Promise<string> {
   const [location] = answer.headers['location']?.split('\n') ?? [];
-  if (answer.status !== 202 || location === undefined) throw await refused(answer, 'to a push');
+  // The specification says 202, but ECR answers a layer with 201 (regclient#81), and Pulp with 204 (pulp_container#2199).
+  if (!isSuccess(answer) || location === undefined) throw await refused(answer, 'to a push');
   answer.body.resume();
   const own = new URL(base);
   const place = new URL(location, own);

@@ -1,7 +1,6 @@
 import type { Readable } from 'node:stream';
 import type { HostReader } from '../engine/host';
 import { parseObject } from '../engine/json';
-import type { Secret } from '../engine/secret';
 import type { Reached } from '../hosts/local-request';
 import { streamRequest, type StreamAnswer, type StreamRequest } from '../hosts/stream-request';
 import type { ImageReference } from '../inputs/images';
@@ -17,9 +16,9 @@ import {
   readManifest,
   type Manifest,
 } from './manifest';
-import { errorText, refusal, type Answer } from './refusal';
+import { errorText, isSuccess, refusal, withManifest, type Answer } from './refusal';
 import { refusedImage, type Ping } from './refused';
-import { parseChallenges, basic, tokenFor, type Challenge, type Login } from './token';
+import { basic, parseChallenges, Tokens, type Challenge, type Login } from './token';
 import { follow, get, type Headers, type TransportOptions } from './transport';
 
 export interface EndpointOptions {
@@ -45,9 +44,6 @@ export interface OfferedImage {
   readonly text: string;
 }
 
-/** A token is valid for 60 s at least (docker/distribution auth/session.go, minimumTokenLifetimeSeconds). */
-const TOKEN_MS = 50_000;
-
 /** Lists that contain each other would never end. */
 const MOST_LISTS = 4;
 
@@ -59,6 +55,8 @@ const STORAGE =
 
 const HEAD = 'Let the registry, or the proxy in front of it, answer HEAD like GET.';
 
+type Tagged = Readonly<{ manifest: Manifest; answer: Answer }>;
+
 const UNKNOWN = ['DENIED', 'MANIFEST_UNKNOWN', 'NAME_UNKNOWN'];
 
 /** One address of a registry, with the same requests as docker (moby distribution.NewV2Repository, pullV2Tag). Throws Refusals. */
@@ -67,7 +65,7 @@ export class Endpoint {
   /** By repository, how containerd has to log in there. */
   readonly #refusals = new Map<string, readonly Challenge[]>();
   readonly #layers = new Layers();
-  readonly #tokens = new Map<string, { readonly token: Promise<Secret>; readonly until: number }>();
+  readonly #tokens = new Tokens();
 
   constructor(
     private readonly host: HostReader,
@@ -90,8 +88,12 @@ export class Endpoint {
 
   /** Returns if docker could pull the image: its manifest exists in a supported format, and so does its configuration. */
   async offers(image: ImageReference): Promise<OfferedImage> {
+    const tagged = await this.#manifest(image, image.tag);
+    return this.#pullable(image, tagged).catch(withManifest(tagged.answer.body));
+  }
+
+  async #pullable(image: ImageReference, { manifest, answer: found }: Tagged): Promise<OfferedImage> {
     const { docker } = this.options;
-    let { manifest, answer: found } = await this.#manifest(image, image.tag);
     const digest = digestOf(found.body);
     for (let lists = 1; manifest.kind === 'list'; lists += 1) {
       if (lists > (docker.anyList ? MOST_LISTS : 1))
@@ -160,10 +162,7 @@ export class Endpoint {
     return ask();
   }
 
-  async #manifest(
-    image: ImageReference,
-    tag: string,
-  ): Promise<{ readonly manifest: Manifest; readonly answer: Answer }> {
+  async #manifest(image: ImageReference, tag: string): Promise<Tagged> {
     const { docker } = this.options;
     const answer = await this.#answerFor(image, tag);
     if (isSuccess(answer)) return { manifest: readManifest(answer, docker), answer };
@@ -252,13 +251,15 @@ export class Endpoint {
     const asked = this.#asked(repository, challenges);
     const challenge = asked.find(({ scheme }) => scheme === 'bearer');
     if (challenge !== undefined) {
-      const known = this.#tokens.get(repository);
-      const now = performance.now();
-      const { token } =
-        known !== undefined && now < known.until
-          ? known
-          : { token: tokenFor({ host: this.host, manner, challenge, repository, login, plainHttp, pushes }) };
-      if (token !== known?.token) this.#tokens.set(repository, { token, until: now + TOKEN_MS });
+      const token = this.#tokens.for({
+        host: this.host,
+        manner,
+        challenge,
+        repository,
+        login,
+        plainHttp,
+        pushes,
+      });
       authorization = { authorization: await token };
     }
     if (asked.some(({ scheme }) => scheme === 'basic')) {
@@ -291,8 +292,4 @@ function isUnknown({ body }: Answer): boolean {
 
 function digestIn({ headers }: Answer): string | undefined {
   return headers['docker-content-digest']?.split('\n')[0];
-}
-
-function isSuccess({ status }: Answer): boolean {
-  return status >= 200 && status <= 299;
 }

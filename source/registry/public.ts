@@ -9,6 +9,8 @@ export function publicImage(role: ImageName, tag: string): string {
       return `registry.k8s.io/${tag.startsWith('v') ? 'coredns/' : ''}coredns:${tag}`;
     case 'flannel':
       return `${flannelHome(tag.replace(/^v/, '').replace(/-.*$/, ''))}:${tag}`;
+    case 'flannel-cni-plugin':
+      return `docker.io/flannel/flannel-cni-plugin:${tag}`;
     case 'tiller':
       return `ghcr.io/helm/tiller:${tag}`;
     case 'keepalived':

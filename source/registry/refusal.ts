@@ -12,6 +12,8 @@ export interface Problem {
   readonly whole: boolean;
   /** The same request may succeed a moment later. */
   readonly passes?: boolean;
+  /** Present if the tag exists: its manifest, or '' if the registry withholds it. */
+  readonly manifest?: string;
 }
 
 /** Thrown to end the check of one image. */
@@ -38,7 +40,18 @@ export function refusal(concerns: keyof typeof FIXES, reason: string, fix?: stri
   return new Refusal({ reason, fix: fix ?? FIXES[concerns], whole: concerns === 'registry' });
 }
 
+/** Throws an error again; a Refusal then says that the tag exists. */
+export function withManifest(manifest: string): (error: unknown) => never {
+  return error => {
+    throw error instanceof Refusal ? new Refusal({ ...error.problem, manifest }) : error;
+  };
+}
+
 export type Answer = Exclude<HttpOutcome, { error: string }>;
+
+export function isSuccess({ status }: Pick<Answer, 'status'>): boolean {
+  return status >= 200 && status <= 299;
+}
 
 const KNOWN: readonly (readonly [RegExp, string])[] = [
   [

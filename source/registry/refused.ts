@@ -1,6 +1,6 @@
 import { parseObject } from '../engine/json';
 import type { ImageReference } from '../inputs/images';
-import { answerReason, isPage, PROJECT, refusal, errorText, type Answer, type Refusal } from './refusal';
+import { answerReason, isPage, PROJECT, refusal, errorText, Refusal, type Answer } from './refusal';
 import { refusesLogin, type Challenge, type Login } from './token';
 
 /** The answer to the first request to a registry. */
@@ -51,7 +51,8 @@ export function refusedImage(
   // Harbor's answer if its project's policy does not allow to pull an image.
   if (status === 412) {
     const fix = "Change the policy of the registry's project, or push an image that it allows.";
-    return refusal('image', `the registry answers 412${errorText(answer)}`, fix);
+    const reason = `the registry answers 412${errorText(answer)}`;
+    return new Refusal({ reason, fix, whole: false, manifest: '' });
   }
   const reason = answerReason(answer);
   if (reason !== undefined) return refusal('registry', reason);

@@ -1,3 +1,4 @@
+import { messageOf } from '../engine/failure';
 import type { HostReader } from '../engine/host';
 import { parseObject, text } from '../engine/json';
 import { Secret } from '../engine/secret';
@@ -61,8 +62,28 @@ interface Asked {
   readonly pushes: boolean;
 }
 
+/** A token is valid for 60 s at least (docker/distribution auth/session.go, minimumTokenLifetimeSeconds). */
+const TOKEN_MS = 50_000;
+
+/** The current token of each repository. */
+export class Tokens extends Map<string, { readonly token: Promise<Secret>; readonly until: number }> {
+  /** A refused login is remembered, so that a wrong password is not sent again. After other failures, the next request asks again. */
+  for(asked: Asked): Promise<Secret> {
+    const { repository, login } = asked;
+    const known = this.get(repository);
+    if (known !== undefined && performance.now() < known.until) return known.token;
+    const token = tokenFor(asked);
+    this.set(repository, { token, until: performance.now() + TOKEN_MS });
+    token.catch((error: unknown) => {
+      const isLogin = login !== undefined && messageOf(error) === refusesLogin(login).message;
+      if (!isLogin && this.get(repository)?.token === token) this.delete(repository);
+    });
+    return token;
+  }
+}
+
 /** Requests a token like docker (docker/distribution auth/session.go, fetchTokenWithBasicAuth): with its own scope, whatever the challenge contains. */
-export async function tokenFor(asked: Asked): Promise<Secret> {
+async function tokenFor(asked: Asked): Promise<Secret> {
   const { login, repository } = asked;
   const url = realmOf(asked.challenge);
   const service = asked.challenge.parameters.get('service');

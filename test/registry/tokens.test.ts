@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { HttpOutcome } from '../../source/engine/host';
 import { imagesMissing } from '../../source/registry/presence';
+import { Tokens } from '../../source/registry/token';
 import { proxiesIn } from '../../source/runtime/puller';
 import {
   ADDRESS,
@@ -45,6 +46,22 @@ describe('tokens', () => {
       account: 'puller',
     });
     expect(asked && authorization(asked)).toBe(BASIC);
+  });
+
+  it.each([
+    [400, 2],
+    [401, 1],
+  ])('that were refused with %d are asked for %d times by two requests', async (status, times) => {
+    const host = withTokens(undefined, answer(status));
+    const parameters = new Map([['realm', 'https://auth.example/token']]);
+    const asked = {
+      ...{ host, repository: 'k8s/etcd', login: LOGIN, plainHttp: false, pushes: false },
+      challenge: { scheme: 'bearer', parameters },
+      manner: { trust: 'anyone', proxyTo: () => undefined, agent: 'test' },
+    } as const;
+    const tokens = new Tokens();
+    for (let round = 0; round < 2; round += 1) await expect(tokens.for(asked)).rejects.toThrow();
+    expect(host.requests).toHaveLength(times);
   });
 
   it('are asked for once for each repository', async () => {

@@ -39,6 +39,8 @@ export class WritableRegistry {
   cut = { after: 0, times: 0 };
   /** What happens to the next uploads, at their begin, in their middle, or at their end. */
   readonly mishaps: { readonly at: string; readonly answers: number | 'nothing' }[] = [];
+  /** The status for a layer's content: ECR has 201, Pulp 204. */
+  patched = 202;
   readonly #uploads = new Map<string, Buffer>();
   readonly #server = createServer((request, response) => {
     void this.#answer(request, response);
@@ -125,7 +127,7 @@ export class WritableRegistry {
     const location = `${url.pathname.replace(/[^/]*$/, '')}${id}?state=a%2Fb`;
     if (method !== 'PUT') {
       this.#uploads.set(id, body);
-      answer(202, { location });
+      answer(method === 'PATCH' ? this.patched : 202, { location });
       return;
     }
     const content = this.#uploads.get(id) ?? body;

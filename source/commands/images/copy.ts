@@ -3,7 +3,7 @@ import { blobsOf, Repository, verified, type Blob } from '../../registry/content
 import type { ImageReference } from '../../inputs/images';
 import { parseObject, object, text } from '../../engine/json';
 import type { UsedImage } from '../../registry/needed';
-import { Refusal, type Problem } from '../../registry/refusal';
+import { Refusal, refusal, type Problem } from '../../registry/refusal';
 import type { Registries } from './registries';
 
 /** An image that can be read: from a registry, or from an archive. */
@@ -31,6 +31,9 @@ export async function readable(
   return { type: found.type, text: found.text, read: (blob, from) => repository.read(blob, from) };
 }
 
+const TAG_TAKEN =
+  'If that image is not needed, delete the tag in the registry, and run the same command again.';
+
 /** Puts an image into a registry: the parts that it lacks, then the tag. A tag that names another image stays. */
 export async function push(
   image: Readable,
@@ -42,6 +45,15 @@ export async function push(
   const there = await client.find(to);
   const isThere = !('whole' in there);
   if (!isThere && there.whole) throw new Refusal(there);
+  // Only the same image is repaired. Another one may be the site's own.
+  if (
+    !isThere &&
+    there.manifest !== undefined &&
+    configurationOf(there.manifest) !== configurationOf(image.text)
+  ) {
+    const reason = `its tag exists already and is not replaced, but that image cannot be used: ${there.reason}`;
+    throw refusal('image', reason, TAG_TAKEN);
+  }
   if (isThere && configurationOf(there.text) !== configurationOf(image.text)) return 'kept';
   // The same image, with layers that were compressed in another way.
   if (isThere && there.text !== image.text) return 'present';

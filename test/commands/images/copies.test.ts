@@ -112,6 +112,22 @@ it("a site's own image stays under its name", async () => {
   expect(to.manifests.get('site/etcd:3.4.13-0')).toBe(before);
 });
 
+it.each([201, 204])('a registry may answer a layer with %d', async status => {
+  to.patched = status;
+  expect(await run('images', 'mirror', ...old())).toMatchObject({ code: 0 });
+});
+
+it.each([
+  ['is replaced by no other one', "the site's own", 1],
+  ['is repaired if it is the same', 'old/etcd:3.4.13-0', 0],
+])('an image that cannot be pulled %s', async (_, content, code) => {
+  to.put('site/etcd:3.4.13-0', layered(content));
+  to.manifests.set('site/etcd:3.4.13-0', layered(content).manifest);
+  to.blobs.clear();
+  expect(await run('images', 'mirror', ...old())).toMatchObject({ code });
+  expect(to.manifests.get('site/etcd:3.4.13-0')).toEqual(layered(content).manifest);
+});
+
 it('a file that was written in parts is the same as one that was written at once, and loads', async () => {
   const [whole, parts] = [join(directory, 'whole.tar'), join(directory, 'parts.tar')];
   expect(await run('images', 'save', whole, ...old())).toMatchObject({ code: 0 });

@@ -97,6 +97,7 @@ it.each([
   ['coredns', 'v1.8.4', 'registry.k8s.io/coredns/coredns:v1.8.4'],
   ['flannel', 'v0.11.0-amd64', 'quay.io/coreos/flannel:v0.11.0-amd64'],
   ['flannel', 'v0.19.2', 'docker.io/rancher/mirrored-flannelcni-flannel:v0.19.2'],
+  ['flannel-cni-plugin', 'v1.2.0', 'docker.io/flannel/flannel-cni-plugin:v1.2.0'],
   ['flannel', 'v0.22.0', 'docker.io/flannel/flannel:v0.22.0'],
 ] as const)('%s %s comes from %s', (role, tag, image) => {
   expect(publicImage(role, tag)).toBe(image);
