@@ -11,8 +11,13 @@ export const PASS_OWN_EXCLUDES = '--disableexcludes=kube-el7-install';
 /** For the configuration of a repository: `yum update` would make the kubelet newer than the apiserver, and kubernetes-cni 1.0 has no program for flannel (flannel#1471). */
 export const EXCLUDES = 'exclude=kubelet kubeadm kubectl kubernetes-cni';
 
-/** Arguments of yum, so that it finds packages that were added since it last looked: it does so every six hours (yum.conf(5), metadata_expire). */
-export const EXPIRE_METADATA = ['clean', 'expire-cache'] as const;
+/**
+ * Arguments of yum, so that it finds packages that were added since it last looked: it does so every six hours (yum.conf(5), metadata_expire).
+ * A bundle's metadata is deleted: the next bundle's may be older, which yum would ignore (yumRepo.py, _groupCheckDataMDNewer).
+ */
+export function expireMetadata(only: readonly string[]): readonly string[] {
+  return [...only, 'clean', only.length === 0 ? 'expire-cache' : 'metadata'];
+}
 
 export type YumAction = 'install' | 'downgrade';
 

@@ -20,7 +20,7 @@ const PROGRAMS: Readonly<Record<ProgramName, readonly [asked: readonly string[],
   kubelet: [['--version'], NODE],
   kubeadm: [['version'], NODE],
   kubectl: [['version', '--client'], NODE],
-  loopback: [[], /^cni-plugins-.*\.tgz$/],
+  loopback: [[], /^cni-(plugins-.*|amd64-v0\.5\.\d+)\.tgz$/],
   crictl: [['--version'], /^crictl-.*\.tar\.gz$/],
 };
 const NAMES = Object.keys(PROGRAMS) as readonly ProgramName[];

@@ -11,7 +11,7 @@ import type { ProcessContext } from '../run/process-context';
 import { findPrograms, type Problem } from './binaries';
 import { packagesOf, type Found } from './contents';
 import { fileNameOf, rpmOf } from './format';
-import { indexer, INDEXING_MS } from './repository';
+import { indexer, indexerFlags, INDEXING_MS } from './repository';
 
 /** Makes the packages of Kubernetes, and adds them to a yum repository, which may have others. */
 export function build(args: Arguments, context: ProcessContext): Promise<number> {
@@ -53,7 +53,12 @@ async function index(host: HostReader, folder: string): Promise<readonly Problem
     const fix = `Where createrepo is installed, run: createrepo --update ${folder}`;
     return [{ message: 'createrepo is not installed here, so yum does not see the packages yet.', fix }];
   }
-  const { code, stderr } = await ask(host, program, ['--quiet', '--update', folder], INDEXING_MS);
+  const { code, stderr } = await ask(
+    host,
+    program,
+    [...indexerFlags(program), '--update', folder],
+    INDEXING_MS,
+  );
   return code === 0
     ? []
     : [{ message: `${program} failed: ${stderr.trim()}`, fix: 'Fix that, and run it again.' }];

@@ -26,6 +26,11 @@ export async function indexer(host: HostReader): Promise<string | undefined> {
   return undefined;
 }
 
+/** From 1.0 on, createrepo_c compresses with zstd, which EL7's yum cannot read (createrepo_c#383). */
+export function indexerFlags(program: string): readonly string[] {
+  return ['--quiet', ...(program === 'createrepo_c' ? ['--general-compress-type=gz'] : [])];
+}
+
 const DATA = ['primary', 'filelists', 'other'] as const;
 /** Also for thousands of packages. */
 export const INDEXING_MS = 10 * 60_000;
@@ -40,7 +45,7 @@ export async function indexPackages(
   const { code, stderr } = await ask(
     host,
     program,
-    ['--quiet', '--simple-md-filenames', folder],
+    [...indexerFlags(program), '--simple-md-filenames', folder],
     INDEXING_MS,
   );
   const made = code === 0 ? await readdir(`${folder}/repodata`) : [];

@@ -1,4 +1,4 @@
-import { EXPIRE_METADATA, ONLY_BUNDLE, yumCommand } from '../../changes/yum';
+import { expireMetadata, ONLY_BUNDLE, yumCommand } from '../../changes/yum';
 import { withAddonImages } from '../../cluster/addon-images';
 import type { Summary } from '../../engine/event';
 import type { HostReader } from '../../engine/host';
@@ -140,7 +140,7 @@ export function nodeCommand({ kubeVersion: version, facts, images, registry }: S
   const name = images.pause.slice(0, images.pause.lastIndexOf(':'));
   const files = [...FLAG_FILES, ...(facts.dockershim ? [] : [runtime.configurationFile])];
   return [
-    commandLine({ file: 'yum', args: [...only, ...EXPIRE_METADATA] }),
+    commandLine({ file: 'yum', args: expireMetadata(only) }),
     yum('kubeadm'),
     'kubeadm upgrade node phase kubelet-config',
     ...(facts.flannel.cniPluginImage ? [KEEP_PROGRAM] : []),

@@ -1,5 +1,5 @@
 import { withAddonImages } from '../../cluster/addon-images';
-import { EXPIRE_METADATA, onlyBundleOn, PASS_EXCLUDES } from '../../changes/yum';
+import { expireMetadata, onlyBundleOn, PASS_EXCLUDES } from '../../changes/yum';
 import { apiAccess } from '../../cluster/access';
 import { runningVersions } from '../../cluster/control-plane-version';
 import { readRecord, type ClusterRecord } from '../../cluster/record';
@@ -25,7 +25,7 @@ export async function upgradedSettings(host: HostReader, args: Arguments): Promi
   // Says why there is none.
   if (record === undefined) return recordedSettings(host, rest);
   const onlyBundle = await onlyBundleOn(host);
-  await ask(host, 'yum', [...onlyBundle, ...EXPIRE_METADATA]);
+  await ask(host, 'yum', expireMetadata(onlyBundle));
   const [found, nodes, offered] = await Promise.all([
     runningVersions(host, record.masters),
     nodesOf(host, record),

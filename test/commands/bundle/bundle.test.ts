@@ -86,6 +86,8 @@ cat ${directory}/table`,
   program(
     'createrepo_c',
     `[ "$1" != --version ] || exit 0
+# From 1.0 on, it would use zstd.
+[[ $* = *--general-compress-type=gz* ]] || exit 1
 cd "\${!#}"
 mkdir repodata
 for data in primary filelists other; do

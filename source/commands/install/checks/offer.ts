@@ -1,4 +1,4 @@
-import { EXPIRE_METADATA, PASS_EXCLUDES } from '../../../changes/yum';
+import { expireMetadata, PASS_EXCLUDES } from '../../../changes/yum';
 import type { HostReader } from '../../../engine/host';
 import type { Settings } from '../../../inputs/settings';
 import { LIST_KUBELETS, parseOffer } from '../../../versions/on-offer';
@@ -31,7 +31,7 @@ export async function versionsAtSite(
   { fresh = false } = {},
 ): Promise<readonly string[]> {
   const repositoryText = settings && (await unwrittenRepository(host, settings));
-  if (fresh) await askYum(host, EXPIRE_METADATA, repositoryText);
+  if (fresh) await askYum(host, expireMetadata, repositoryText);
   const args = [PASS_EXCLUDES, ...LIST_KUBELETS];
   return parseOffer((await askYum(host, args, repositoryText)).stdout);
 }

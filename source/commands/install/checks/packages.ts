@@ -1,4 +1,4 @@
-import { EXCLUDES, EXPIRE_METADATA, onlyBundleOn, type YumAction } from '../../../changes/yum';
+import { EXCLUDES, expireMetadata, onlyBundleOn, type YumAction } from '../../../changes/yum';
 import { check, fatal, ok, warning, type Check, type Finding, type Findings } from '../../../engine/check';
 import type { HostReader } from '../../../engine/host';
 import type { Settings } from '../../../inputs/settings';
@@ -92,7 +92,7 @@ async function transaction(host: HostReader, settings: Settings, asked: Asked): 
     resolve(host, asked.action, asked.names, { repositoryText: asked.repositoryText, ...manner });
   let found = await again({});
   if (lacking(asked.names, found).length > 0) {
-    await askYum(host, EXPIRE_METADATA, asked.repositoryText);
+    await askYum(host, expireMetadata, asked.repositoryText);
     found = await again({});
   }
   if (!isWhole(found, asked.names)) return refused(host, asked, found, again);

@@ -1,5 +1,5 @@
 import { onlyBundle, onlyBundleOn, PASS_EXCLUDES, PASS_OWN_EXCLUDES } from '../../../changes/yum';
-import type { YumAction } from '../../../changes/yum';
+import type { expireMetadata, YumAction } from '../../../changes/yum';
 import type { HostReader } from '../../../engine/host';
 import { ask } from '../../../hosts/ask';
 import { REPOSITORY_FILE } from '../../../hosts/paths';
@@ -94,14 +94,13 @@ export async function resolve(
 /** Runs yum with the repositories of the installation. */
 export async function askYum(
   host: HostReader,
-  args: readonly string[],
+  args: readonly string[] | typeof expireMetadata,
   repositoryText: string | undefined,
   timeoutMs = TIMEOUT_MS,
 ): ReturnType<typeof ask> {
-  if (repositoryText === undefined) {
-    return ask(host, 'yum', [...(await onlyBundleOn(host)), ...args], timeoutMs);
-  }
-  const all = [...onlyBundle(repositoryText), ...args];
+  const only = repositoryText === undefined ? await onlyBundleOn(host) : onlyBundle(repositoryText);
+  const all = typeof args === 'function' ? args(only) : [...only, ...args];
+  if (repositoryText === undefined) return ask(host, 'yum', all, timeoutMs);
   return ask(host, 'bash', ['-c', WITH_REPOSITORY, 'bash', repositoryText, ...all], timeoutMs);
 }
 

@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { complaints, fixFor } from '../../../../source/commands/install/checks/complaints';
 import { packages } from '../../../../source/commands/install/checks/packages';
 import { parseTransaction } from '../../../../source/commands/install/checks/transaction';
+import { BUNDLE, REPOSITORY_FILE } from '../../../../source/hosts/paths';
 import { DNF, yumResolves, yumTable } from '../../../support/yum';
 import { El7, settingsWith } from '../prepare/el7';
 import { asking, found, levels } from './found';
@@ -78,6 +79,16 @@ describe('packages', () => {
   it('finds a package that was added since yum last looked', async () => {
     const host = asking({ first: { code: 1, stdout: 'No package kubelet-1.20.2 available.\n' } });
     host.answer(/clean expire-cache$/, () => (host.answer(/ --assumeno /, { code: 1, stdout: whole }), {}));
+    expect(await levels(check, host)).toEqual(['ok']);
+  });
+
+  it("deletes a bundle's cached metadata, because yum would keep it if it is newer", async () => {
+    const host = asking({ first: { code: 1, stdout: 'No package kubelet-1.20.2 available.\n' } });
+    host.put(REPOSITORY_FILE, `baseurl=file://${BUNDLE}/rpms\n`);
+    host.answer(
+      /--enablerepo=kube-el7-install clean metadata$/,
+      () => (host.answer(/ --assumeno /, { code: 1, stdout: whole }), {}),
+    );
     expect(await levels(check, host)).toEqual(['ok']);
   });
 
