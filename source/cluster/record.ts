@@ -2,7 +2,7 @@ import { readConfiguration, recordedMasters, word, type Configuration } from './
 import { apiAccess } from './access';
 import { readRole, otherText } from './role';
 import type { HostReader } from '../engine/host';
-import { etcdTimingsIn, leaseIn, secondsIn, signingMinutesIn } from '../kubernetes/timings';
+import { etcdQuotaIn, etcdTimingsIn, leaseIn, secondsIn, signingMinutesIn } from '../kubernetes/timings';
 import type { VersionFacts } from '../versions/facts';
 import { factsFor } from '../versions/table';
 import {
@@ -79,6 +79,7 @@ export async function readRecord(host: HostReader): Promise<ClusterRecord | unde
         .join(','),
       helmRepository: '',
       tiller: tiller !== undefined,
+      etcdQuotaBytes: etcdQuotaIn(etcd),
       timings: {
         etcd: etcdTimingsIn(etcd),
         leaseSeconds: leaseIn(controllerManager?.extraArgs),

@@ -121,6 +121,7 @@ export async function loadSettings(inputs: RawInputs, host: HostReader): Promise
       helmRepository,
       tiller,
       timings,
+      etcdQuotaBytes: inputs.cluster?.etcdQuotaBytes,
       certificateMinutes: validity,
       renewsCertificates: renews,
       hardened,

@@ -102,6 +102,8 @@ export interface Settings {
   readonly helmRepository: string;
   readonly tiller: boolean;
   readonly timings: Timings;
+  /** etcd's quota, if an operator has set one in the manifest. A member with a smaller one would raise NOSPACE for all. */
+  readonly etcdQuotaBytes?: number | undefined;
   /** The validity of server and client certificates; CAs have their own. */
   readonly certificateMinutes: number;
   /** Whether the masters renew their certificates without an operator. */

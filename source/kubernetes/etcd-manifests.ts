@@ -3,7 +3,7 @@ import type { Master } from '../inputs/master';
 import type { EtcdTimings, Settings } from '../inputs/settings';
 import { etcdFacts, imageIn } from './etcd-version';
 import { nodeCritical } from './served';
-import { etcdTimingFlags, etcdTimingsIn } from './timings';
+import { etcdTimingFlags, etcdTimingsIn, etcdTuningFlags } from './timings';
 import { DIRECT, ROOT } from './objects';
 import { toYaml } from './yaml';
 
@@ -24,6 +24,7 @@ export interface EtcdPodSpec {
   /** At its start, it compares its data with the other members', and does not start if they differ. */
   readonly corruptCheck: boolean;
   readonly timings: EtcdTimings;
+  readonly quotaBytes?: number | undefined;
   /** Whether the kubelet supports startup probes. */
   readonly startupProbe: boolean;
   readonly priorities: boolean;
@@ -144,7 +145,7 @@ function flags(spec: EtcdPodSpec): readonly string[] {
     '--peer-client-cert-auth=true',
     `--peer-trusted-ca-file=${ETCD_PKI}/ca.crt`,
     '--snapshot-count=10000',
-    ...etcdTimingFlags(spec.timings),
+    ...etcdTuningFlags(spec.timings, spec.quotaBytes),
     ...(spec.preVote ? ['--pre-vote=true'] : []),
     ...(spec.corruptCheck ? ['--experimental-initial-corrupt-check=true'] : []),
   ];
@@ -214,13 +215,20 @@ function member(settings: Settings, all: readonly Master[], index: number): Omit
   };
 }
 
-/** The properties that all members share: those that depend on the versions of etcd and Kubernetes, and the site's timings. */
+/** The properties that all members share: those that depend on the versions of etcd and Kubernetes, and the site's timings and quota. */
 export function podFacts(
   settings: Settings,
-): Pick<EtcdPodSpec, 'preVote' | 'corruptCheck' | 'startupProbe' | 'priorities' | 'timings'> {
+): Pick<EtcdPodSpec, 'preVote' | 'corruptCheck' | 'startupProbe' | 'priorities' | 'timings' | 'quotaBytes'> {
   const { preVote, corruptCheck } = etcdFacts(settings);
   const { startupProbe, priorities } = settings.facts;
-  return { preVote, corruptCheck, startupProbe, priorities, timings: settings.timings.etcd };
+  return {
+    preVote,
+    corruptCheck,
+    startupProbe,
+    priorities,
+    timings: settings.timings.etcd,
+    quotaBytes: settings.etcdQuotaBytes,
+  };
 }
 
 function waiting(spec: EtcdPodSpec): string {

@@ -4,6 +4,7 @@ import { LEAF_MINUTES } from '../pki/holds';
 
 const HEARTBEAT = '--heartbeat-interval';
 const ELECTION = '--election-timeout';
+const QUOTA = '--quota-backend-bytes';
 
 /** etcd's flags; none for the defaults. */
 export function etcdTimingFlags({ heartbeatMs, electionMs }: EtcdTimings): readonly string[] {
@@ -22,12 +23,25 @@ export function etcdTimingsIn(manifest: string): EtcdTimings {
   };
 }
 
-/** A manifest with other timings; its other lines stay unchanged. */
-export function withEtcdTimings(manifest: string, timings: EtcdTimings): string {
-  const flags = etcdTimingFlags(timings);
+/** The quota in a member's manifest; undefined for etcd's default. */
+export function etcdQuotaIn(manifest: string): number | undefined {
+  return numberAfter(manifest, QUOTA);
+}
+
+/** The flags that all members must have in common. */
+export function etcdTuningFlags(timings: EtcdTimings, quotaBytes: number | undefined): readonly string[] {
+  return [...etcdTimingFlags(timings), ...(quotaBytes === undefined ? [] : [`${QUOTA}=${quotaBytes}`])];
+}
+
+/** A manifest with the timings and the quota of these settings; its other lines stay unchanged. */
+export function withEtcdTuning(
+  manifest: string,
+  settings: Pick<Settings, 'timings' | 'etcdQuotaBytes'>,
+): string {
+  const flags = etcdTuningFlags(settings.timings.etcd, settings.etcdQuotaBytes);
   return manifest
     .split('\n')
-    .filter(line => numberAfter(line, HEARTBEAT) === undefined && numberAfter(line, ELECTION) === undefined)
+    .filter(line => [HEARTBEAT, ELECTION, QUOTA].every(flag => numberAfter(line, flag) === undefined))
     .flatMap(line => {
       const indent = /^(\s*- )--snapshot-count=/.exec(line)?.[1];
       return indent === undefined ? [line] : [line, ...flags.map(flag => indent + flag)];

@@ -39,6 +39,14 @@ async function carried(vrrp: 2 | 3): Promise<Readonly<Record<string, string>>> {
 }
 
 describe('what a cluster has recorded', () => {
+  it("has the quota that an operator has put into etcd's manifest", async () => {
+    const manifest = {
+      [`${MANIFESTS}/etcd-cluster.yaml`]:
+        'kind: Pod\n    image: etcd:3.4.13-0\n    - --quota-backend-bytes=8589934592\n',
+    };
+    expect((await readRecord(master('master1', manifest)))?.settings.etcdQuotaBytes).toBe(2 ** 33);
+  });
+
   it.each([
     ['master1', '1.20.2', TEXT],
     ['master2', '1.20.2', TEXT],

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import { etcdManifests, firstEtcdManifest } from '../../source/kubernetes/etcd-manifests';
 import { kubeadmConfig } from '../../source/kubernetes/kubeadm-config';
-import { etcdTimingsIn, withEtcdTimings } from '../../source/kubernetes/timings';
+import { etcdQuotaIn, etcdTimingsIn, withEtcdTuning } from '../../source/kubernetes/timings';
 import { OWN_TIMINGS } from '../../source/inputs/timings';
 import { fromYaml } from '../../source/kubernetes/yaml';
-import type { Settings } from '../../source/inputs/settings';
+import type { EtcdTimings, Settings } from '../../source/inputs/settings';
 import { settings as settingsOf } from '../inputs/told';
 
 const MASTERS = [1, 2, 3].map(number => ({ hostname: `master${number}`, address: `10.0.0.${number}` }));
@@ -82,6 +82,19 @@ describe.each(['1.16.15', '1.18.20', '1.20.2', '1.23.17'])(
 );
 
 describe('a manifest that is given other times', () => {
+  const withEtcdTimings = (text: string, etcd: EtcdTimings, etcdQuotaBytes?: number) =>
+    withEtcdTuning(text, { timings: { ...OWN_TIMINGS, etcd }, etcdQuotaBytes });
+
+  it('gets the quota of the other members, once', async () => {
+    const settings = await settingsOf({});
+    const larger = allManifests({ ...settings, etcdQuotaBytes: 2 ** 33 });
+    allManifests(settings).forEach((text, at) => {
+      const smaller = withEtcdTimings(text, OWN_TIMINGS.etcd, 2 ** 32);
+      expect([etcdQuotaIn(text), etcdQuotaIn(smaller)]).toEqual([undefined, 2 ** 32]);
+      expect(withEtcdTimings(smaller, OWN_TIMINGS.etcd, 2 ** 33)).toBe(larger[at]);
+    });
+  });
+
   it('differs in those alone', async () => {
     const slow = allManifests(await told(SLOW, '1.20.2'));
     const own = allManifests(await settingsOf({}));

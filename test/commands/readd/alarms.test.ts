@@ -138,6 +138,15 @@ describe('a full etcd', () => {
     expect(told?.hint).toMatch(/--quota-backend-bytes=8589934592/);
   });
 
+  it('is not called full where the defragmentation has failed', async () => {
+    const host = full();
+    const { stages } = await recoveryWork(host, GIVEN);
+    const step = stages.flatMap(stage => stage.steps).find(({ id }) => id === 'etcd-make-room');
+    host.databases.set('master1', { size: QUOTA + 4096, used: 20_480, live: 20_480 });
+    const failure = { code: 'command-failed', message: 'no space left on device' };
+    expect((await step?.diagnose?.(host, failure))?.message).toContain(failure.message);
+  });
+
   it('has room again before a master is put back', async () => {
     const host = full();
     host.empty('master3');

@@ -99,10 +99,14 @@ describe('what a master that is put back begins with', () => {
     });
     const etcd = { heartbeatMs: 500, electionMs: 2500 };
     const timings = { ...readd.settings.timings, etcd };
-    const slow = { ...readd, settings: { ...readd.settings, timings } };
+    const slow = { ...readd, settings: { ...readd.settings, timings, etcdQuotaBytes: 2 ** 33 } };
     for (const key of ['etcd-init.yaml', 'etcd-cluster.yaml'])
       expect((await manifest(host, slow, key)).words).toEqual(
-        expect.arrayContaining(['--heartbeat-interval=500', '--election-timeout=2500']),
+        expect.arrayContaining([
+          '--heartbeat-interval=500',
+          '--election-timeout=2500',
+          '--quota-backend-bytes=8589934592',
+        ]),
       );
   });
 

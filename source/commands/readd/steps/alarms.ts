@@ -159,20 +159,29 @@ function clear({ here, settings }: Readd, { member, kind }: EtcdAlarm): Change {
   );
 }
 
+/** The share of a defragmented database that is in use, at least. */
+const IN_USE_AT = 0.95;
+
+const NOT_FREED =
+  'The alarm NOSPACE stays, so etcd accepts no writes. Check that all members run, and that each has disk space for a copy of its data (df -h /var/lib/etcd). Then run again. A snapshot was saved first.';
+
 /** If no more space can be freed: how full it is, and what helps. */
 async function withFullness(host: HostReader, failure: FailureReport, steady: readonly Master[]) {
   const { answers, alarms } = await etcdView(host, steady);
   const full = steady.flatMap(({ hostname }) => {
     const { databaseBytes = 0, quotaBytes = 0, ...rest } = answers.get(hostname) ?? {};
-    return quotaBytes > 0 && databaseBytes >= ROOM_AT * quotaBytes
+    // A large file with little in use was not defragmented: then that failure is the cause.
+    const { usedBytes = databaseBytes } = answers.get(hostname) ?? {};
+    return quotaBytes > 0 && databaseBytes >= ROOM_AT * quotaBytes && usedBytes >= IN_USE_AT * databaseBytes
       ? [`${hostname}: ${fullnessText({ ...rest, databaseBytes, quotaBytes })}`]
       : [];
   });
-  if (full.length === 0 || !kindsOf(alarms).includes('NOSPACE')) return withQuorum(host, failure, steady);
+  if (!kindsOf(alarms).includes('NOSPACE')) return withQuorum(host, failure, steady);
+  if (full.length === 0) return { ...failure, hint: NOT_FREED };
   return {
     ...failure,
     code: 'etcd-full',
     message: `etcd was compacted and defragmented, but is still full: ${full.join('; ')}. The alarm NOSPACE stays, so etcd accepts no writes.`,
-    hint: `Delete what is not needed, which etcd still accepts (\`kubectl delete events --all-namespaces --all\`), or give etcd a larger quota on each of ${steady.map(({ hostname }) => hostname).join(', ')}, one after the other: --quota-backend-bytes=8589934592 (8 GiB, the most that etcd recommends) in its manifest in /etc/kubernetes/manifests. Then run again. A snapshot was saved first.`,
+    hint: `Give etcd a larger quota on each of ${steady.map(({ hostname }) => hostname).join(', ')}, one after the other: --quota-backend-bytes=8589934592 (8 GiB, the most that etcd recommends) in its manifest in /etc/kubernetes/manifests. Then run again, and delete what is not needed: before 3.4.20 and 3.5.7, a full etcd refuses kubectl delete, too. A snapshot was saved first.`,
   };
 }

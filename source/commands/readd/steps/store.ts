@@ -31,7 +31,7 @@ import { etcdPod, hasLearners, podFacts, WAITING_KIND } from '../../../kubernete
 import { withImage } from '../../../kubernetes/etcd-version';
 import { ownCopy, CONFIG_WITHOUT_TOKEN, ownDirectories } from '../../../kubernetes/master-files';
 import { attemptOf, masterSecret } from '../../../kubernetes/master-secret';
-import { withEtcdTimings } from '../../../kubernetes/timings';
+import { withEtcdTuning } from '../../../kubernetes/timings';
 import { toYaml } from '../../../kubernetes/yaml';
 import { mastersCurrent } from '../../install/steps/masters-daemon';
 import { isStored, addressChangeOf, storeChange, type StoredChange } from '../../install/steps/store-masters';
@@ -90,10 +90,10 @@ async function changeOf(host: HostReader, readd: Readd, due: Due, stored: Stored
     texts: {
       address: due.master.address,
       ...(first ? { [ADDRESSES_KEY]: addresses.join(' ') } : {}),
-      // etcd's image and timings may have changed since the manifest was stored. An older etcd cannot read the data.
-      'etcd-cluster.yaml': withEtcdTimings(
+      // etcd's image, timings and quota may have changed since the manifest was stored. An older etcd cannot read the data.
+      'etcd-cluster.yaml': withEtcdTuning(
         withImage(withNewAddresses(cluster, readd.addressChanges), readd.settings.images.etcd),
-        readd.settings.timings.etcd,
+        readd.settings,
       ),
       // Its etcd has started with the stored one.
       ...(attemptOf(stored.turn) !== undefined && !first
