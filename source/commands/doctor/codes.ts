@@ -20,6 +20,8 @@ export const CODES = {
   'dns-down': 'fatal',
   'node-not-ready': 'fatal',
   'pod-crashing': 'fatal',
+  'pod-waiting': 'fatal',
+  'vip-fault': 'fatal',
   'etcd-quota': 'warning',
   'etcd-behind': 'warning',
   'certificate-expiring': 'warning',

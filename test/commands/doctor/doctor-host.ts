@@ -91,6 +91,8 @@ export class DoctorHost extends ReaddHost {
       .answer('grubby --info=DEFAULT', { code: 127 })
       .answer('uname -r', '3.10.0-1160.el7.x86_64\n')
       .answer('timedatectl', 'NTP synchronized: yes\n')
+      .answer(/^chronyc /, { code: 127 })
+      .answer('rpm -q systemd', 'systemd-219-78.el7.x86_64\n')
       .answer('ip -4 neigh show', '')
       .answer(/^lvs /, { code: 127 })
       .answer(/^df /, `1B-blocks Avail Inodes IFree Mounted on\n${2 ** 36} ${2 ** 35} 4000000 3000000 /\n`);

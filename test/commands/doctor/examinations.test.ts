@@ -5,7 +5,7 @@ import type { Found } from '../../../source/commands/doctor/examination';
 import { apiservers, vip } from '../../../source/commands/doctor/examinations/apiservers';
 import { certificates } from '../../../source/commands/doctor/examinations/certificates';
 import { files, services } from '../../../source/commands/doctor/examinations/host';
-import { images, dns, nodes, pods } from '../../../source/commands/doctor/examinations/nodes';
+import { images, dns, nodes } from '../../../source/commands/doctor/examinations/nodes';
 import type { MasterStatus } from '../../../source/engine/event';
 import type { Node } from '../../../source/kubernetes/api';
 import { node } from '../install/masters-host';
@@ -110,6 +110,13 @@ describe('VIP', () => {
     expect(found[0]?.fix).toContain('virtual router ID 100');
   });
 
+  it('cannot move to a healthy master whose keepalived is in FAULT', () => {
+    expect(codes(of({ master1: 'MASTER', master2: 'FAULT' }, { faulty: ['master2'] }))).toEqual([
+      'vip-fault',
+      'ok',
+    ]);
+  });
+
   it('is told of where the API does not answer there', () => {
     expect(codes(of({ master1: 'MASTER' }, { silence: 'connect EHOSTUNREACH' }))).toEqual(['vip-silent']);
     expect(vip.judge('none')).toEqual([]);
@@ -131,50 +138,6 @@ describe('DNS', () => {
     ['on none', { placement: together, hosts: [] }, 'dns-down'],
   ])('%s: %#', (_, read, code) => {
     expect(codes(dns.judge({ ...read, other: false }))).toEqual([code]);
-  });
-});
-
-describe('system pods', () => {
-  const crashed = (minutes: number, lasted: number) => {
-    const finished = NOW.getTime() - minutes * 60_000;
-    const at = (ms: number): string => new Date(ms).toISOString();
-    const terminated = {
-      exitCode: 255,
-      reason: 'Error',
-      startedAt: at(finished - lasted * 60_000),
-      finishedAt: at(finished),
-    };
-    return { name: 'kube-scheduler', ready: false, restartCount: 7, state: {}, lastState: { terminated } };
-  };
-  const judge = (container: object, name = 'kube-scheduler-master2') =>
-    pods.judge({
-      now: NOW,
-      pods: [
-        {
-          metadata: { name },
-          spec: { nodeName: 'master2', containers: [] },
-          status: { containerStatuses: [container as ReturnType<typeof crashed>] },
-        },
-      ],
-    });
-
-  it('are told of where one ends again and again', () => {
-    const [found] = judge(crashed(12, 3));
-    expect(found?.code).toBe('pod-restarts');
-    expect(found?.message).toBe(
-      'The container kube-scheduler of kube-scheduler-master2 on master2 has restarted 7 times, the last time 12 minutes ago (Error, exit code 255).',
-    );
-    expect(codes(judge({ ...crashed(12, 3), state: { waiting: { reason: 'CrashLoopBackOff' } } }))).toEqual([
-      'pod-crashing',
-    ]);
-  });
-
-  it.each([
-    ['it ran for days before, as before a restart of its host', crashed(12, 5000), undefined],
-    ['that was days ago', crashed(3000, 3), undefined],
-    ["it is somebody else's", crashed(12, 3), 'metrics-server-1'],
-  ])('are well where %s', (_, container, name) => {
-    expect(codes(judge(container, name))).toEqual(['ok']);
   });
 });
 

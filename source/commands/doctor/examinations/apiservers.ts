@@ -1,6 +1,6 @@
 import { yumCommand } from '../../../changes/yum';
 import { newestOf, runningVersions, type Running } from '../../../cluster/control-plane-version';
-import { endpointHealthy } from '../../../cluster/etcd-health';
+import { apiserverHealthy, endpointHealthy } from '../../../cluster/etcd-health';
 import { withEvidence, podLog } from '../../../cluster/evidence';
 import { masters } from '../../../cluster/observers/masters';
 import { vipHolder } from '../../../cluster/membership';
@@ -43,7 +43,8 @@ export const apiservers = examination<Read>({
       return { here, masters: [], silent: await withEvidence(host, report, ['kube-apiserver']) };
     }
     const events = await masters(record.settings, record.here).observe(host);
-    return { here, masters: events.flatMap(event => (event.type === 'master' ? [event.master] : [])) };
+    const all = events.flatMap(event => (event.type === 'master' ? [event.master] : []));
+    return all.length === 0 ? undefined : { here, masters: all };
   },
   judge: ({ here, masters: all, silent }) => {
     if (silent !== undefined) {
@@ -91,6 +92,8 @@ interface ReadVip {
   readonly holder?: string;
   /** The state of keepalived on each master, by hostname: "MASTER", "BACKUP" or "FAULT". */
   readonly states: ReadonlyMap<string, string>;
+  /** The masters whose keepalived is in FAULT although their apiserver is healthy. */
+  readonly faulty?: readonly string[];
 }
 
 /** Whether the API answers at the VIP, and whether the masters agree on which of them has it. */
@@ -108,7 +111,14 @@ export const vip = examination<ReadVip | 'none'>({
       vipHolder(host, settings, here),
       Promise.all(asked.map(async ({ hostname }) => [hostname, await stateOn(host, hostname)] as const)),
     ]);
+    const inFault = masters.filter(one =>
+      states.some(([name, state]) => name === one.hostname && state === 'FAULT'),
+    );
+    const unwell = await Promise.all(
+      inFault.map(one => unmetOf(host, apiserverHealthy('', one), PATIENT_MS)),
+    );
     return {
+      faulty: inFault.filter((_, at) => unwell[at] === undefined).map(({ hostname }) => hostname),
       here: here.hostname,
       vip: settings.vip,
       ...(unmet === undefined ? {} : { silence: unmet.error }),
@@ -118,7 +128,7 @@ export const vip = examination<ReadVip | 'none'>({
       ),
     };
   },
-  judge: read => (read === 'none' ? [] : [ownership(read), answering(read)]),
+  judge: read => (read === 'none' ? [] : [ownership(read), faults(read), answering(read)]),
 });
 
 async function stateOn(host: HostReader, hostname: string): Promise<string | undefined> {
@@ -137,6 +147,16 @@ function answering({ here, vip: { endpoint, carrier }, silence, holder, states }
   }
   const owner = holder ?? [...states].find(([, state]) => state === 'MASTER')?.[0];
   return well(`the API answers at ${endpoint}${owner === undefined ? '' : `, which ${owner} has`}`);
+}
+
+function faults({ vip: { endpoint }, faulty = [] }: ReadVip): Nested<Found> {
+  return faulty.map(name =>
+    problem(
+      'vip-fault',
+      `keepalived on ${name} is in the state FAULT, although its API server is healthy. ${name} cannot take ${endpoint} over.`,
+      `See why: \`kubectl --namespace kube-system logs ${staticPodOf('keepalived', name)}\`. Its interface may be down or renamed.`,
+    ),
+  );
 }
 
 function ownership({ here, vip: { endpoint, routerId }, holder, states }: ReadVip): Nested<Found> {

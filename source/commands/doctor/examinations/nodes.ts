@@ -71,22 +71,50 @@ const OURS =
 /** A container that ran longer than this probably did not crash; its host may have been restarted. */
 const SHORT_MS = 60 * 60_000;
 
-/** Repeated restarts of the cluster's own pods. */
+/** The cluster's own pods that restart repeatedly, or do not start. */
 export const pods = examination({
   id: 'pods',
   title: 'System pods',
-  read: async (_, { now, pods: asked }) => {
-    const all = await asked;
-    return all && { now, pods: all };
+  read: async (_, { now, pods: asked, nodes: askedNodes }) => {
+    const [all, nodes = []] = await Promise.all([asked, askedNodes]);
+    return all && { now, pods: all, ready: nodes.filter(isReady).map(({ metadata }) => metadata.name) };
   },
-  judge: ({ now, pods: all }) => {
+  judge: ({ now, pods: all, ready }) => {
     const own = all.filter(({ metadata }) => OURS.test(metadata.name));
     return orWell(
-      own.map(pod => restarts(pod, now)),
+      own.map(pod => [restarts(pod, now), ready.includes(pod.spec?.nodeName ?? '') ? stuck(pod, now) : []]),
       `none of ${own.length} restarts repeatedly`,
     );
   },
 });
+
+/** Enough to pull an image from a slow registry. */
+const START_MS = 5 * 60_000;
+
+/** A container that cannot be created: its image, a volume or the pod network is missing. */
+function stuck(
+  { metadata: { name, namespace = 'kube-system' }, spec, status }: Pod,
+  now: Date,
+): Nested<Found> {
+  const {
+    initContainerStatuses = [],
+    containerStatuses = [],
+    conditions = [],
+    startTime = '',
+  } = status ?? {};
+  const reason = [...initContainerStatuses, ...containerStatuses]
+    .map(({ state }) => state?.waiting?.reason)
+    .find(one => one !== undefined);
+  const since = conditions.find(({ type }) => type === 'Ready')?.lastTransitionTime ?? startTime;
+  const age = now.getTime() - Date.parse(since);
+  const isReported = containerStatuses.some(({ state }) => state?.waiting?.reason === 'CrashLoopBackOff');
+  if (reason === undefined || isReported || !(age > START_MS)) return [];
+  return problem(
+    'pod-waiting',
+    `${name} on ${spec?.nodeName ?? ''} has not started for ${ageText(age)} (${reason}).`,
+    `See why: \`kubectl --namespace ${namespace} describe pod ${name}\`.`,
+  );
+}
 
 function restarts(
   { metadata: { name, namespace = 'kube-system' }, spec, status }: Pod,

@@ -1,0 +1,69 @@
+import { describe, expect, it } from 'vitest';
+import type { Found } from '../../../source/commands/doctor/examination';
+import { pods } from '../../../source/commands/doctor/examinations/nodes';
+
+const codes = (found: readonly Found[]): readonly string[] => found.map(({ code }) => code);
+const NOW = new Date('2026-12-19T12:00:00Z');
+
+describe('system pods', () => {
+  const crashed = (minutes: number, lasted: number) => {
+    const finished = NOW.getTime() - minutes * 60_000;
+    const at = (ms: number): string => new Date(ms).toISOString();
+    const terminated = {
+      exitCode: 255,
+      reason: 'Error',
+      startedAt: at(finished - lasted * 60_000),
+      finishedAt: at(finished),
+    };
+    return { name: 'kube-scheduler', ready: false, restartCount: 7, state: {}, lastState: { terminated } };
+  };
+  const judge = (container: object, name = 'kube-scheduler-master2') =>
+    pods.judge({
+      now: NOW,
+      ready: [],
+      pods: [
+        {
+          metadata: { name },
+          spec: { nodeName: 'master2', containers: [] },
+          status: { containerStatuses: [container as ReturnType<typeof crashed>] },
+        },
+      ],
+    });
+
+  it('are told of where one ends again and again', () => {
+    const [found] = judge(crashed(12, 3));
+    expect(found?.code).toBe('pod-restarts');
+    expect(found?.message).toBe(
+      'The container kube-scheduler of kube-scheduler-master2 on master2 has restarted 7 times, the last time 12 minutes ago (Error, exit code 255).',
+    );
+    expect(codes(judge({ ...crashed(12, 3), state: { waiting: { reason: 'CrashLoopBackOff' } } }))).toEqual([
+      'pod-crashing',
+    ]);
+  });
+
+  it.each([
+    ['it ran for days before, as before a restart of its host', crashed(12, 5000), undefined],
+    ['that was days ago', crashed(3000, 3), undefined],
+    ["it is somebody else's", crashed(12, 3), 'metrics-server-1'],
+  ])('are well where %s', (_, container, name) => {
+    expect(codes(judge(container, name))).toEqual(['ok']);
+  });
+
+  it.each([
+    ['for ten minutes', 10, ['master2'], 'pod-waiting'],
+    ['for a minute', 1, ['master2'], 'ok'],
+    ['on a node that is not Ready', 10, [], 'ok'],
+  ])('that cannot be created %s: %s', (_, minutes, ready, code) => {
+    const state = { waiting: { reason: 'CreateContainerConfigError' } };
+    const status = {
+      startTime: new Date(NOW.getTime() - minutes * 60_000).toISOString(),
+      containerStatuses: [{ name: 'kube-scheduler', ready: false, restartCount: 0, state }],
+    };
+    const pod = {
+      metadata: { name: 'kube-scheduler-master2' },
+      spec: { nodeName: 'master2', containers: [] },
+      status,
+    };
+    expect(codes(pods.judge({ now: NOW, ready, pods: [pod] }))).toEqual([code]);
+  });
+});
