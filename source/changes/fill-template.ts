@@ -2,6 +2,7 @@ import type { Template, Content, Filling, Merged } from '../engine/change';
 import { sha256 } from '../engine/digest';
 import type { HostReader } from '../engine/host';
 import { Secret, SecretBytes } from '../engine/secret';
+import { bytesOf } from '../engine/text-bytes';
 
 /** Either the filled text, or the path of the first missing file. */
 export interface FilledTemplate {
@@ -32,10 +33,10 @@ export async function contentBytes(
   content: Content,
 ): Promise<Omit<FilledTemplate, 'text'> & { readonly bytes?: Buffer }> {
   const whole = (bytes: Buffer) => ({ bytes, secrets: [] });
-  if (typeof content === 'string') return whole(Buffer.from(content));
+  if (typeof content === 'string') return whole(bytesOf(content));
   if (content instanceof SecretBytes) return whole(content.reveal());
-  if (content instanceof Secret) return whole(Buffer.from(content.reveal()));
-  if (isMerged(content)) return whole(Buffer.from(content.merged));
+  if (content instanceof Secret) return whole(bytesOf(content.reveal()));
+  if (isMerged(content)) return whole(bytesOf(content.merged));
   const { text, ...more } = await filledTemplate(host, content);
   return text === undefined ? more : { ...more, bytes: Buffer.from(text) };
 }

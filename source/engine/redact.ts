@@ -1,6 +1,6 @@
 import { Fragments } from './fragments';
 import { MASK, Secret } from './secret';
-import { replaceSecrets } from './secret-shapes';
+import { isSecretName, replaceSecrets } from './secret-shapes';
 
 /** Shorter secrets are masked only as separate words. */
 const WORD_ONLY_BELOW = 8;
@@ -25,6 +25,10 @@ const PATTERNS: readonly (readonly [RegExp, string])[] = [
   [/(?<![A-Za-z0-9._-])[a-z0-9]{6}\.[a-z0-9]{16}(?![A-Za-z0-9_-]|\.[A-Za-z0-9])/g, MASK],
   [/(certificate[- ]?key["']?[\s:="']+)[0-9a-f]{64}(?![0-9a-f])/gi, `$1${MASK}`],
 ];
+
+/** A container's variable on two lines, in a manifest or in the output of crictl; a log puts a sign before each line. */
+const NAME_LINE = /^[\s|!+-]*"?(?:name|key)"?: *["']?([\w.-]+)["']?,?\s*$/;
+const VALUE_LINE = /^([\s|!+-]*"?value"?: *)\S.*/;
 
 const PEM_KEY = /-----BEGIN ([A-Z0-9 ]*PRIVATE KEY(?: BLOCK)?)-----([\s\S]*?)(?:-----END \1-----\n?|$)/g;
 const KEY_BEGIN = /-----BEGIN [A-Z0-9 ]*PRIVATE KEY(?: BLOCK)?-----/g;
@@ -86,11 +90,13 @@ export class Redactor {
     return replaceSecrets(masked, () => MASK);
   }
 
-  /** Masks a text line by line, including keys that span lines. Use one for each stream. */
+  /** Masks a text line by line, including keys and variables that span lines. Use one for each stream. */
   lines(): (line: string) => string {
     let left = 0;
+    let isNamed = false;
     return line => {
-      let rest = line;
+      let rest = isNamed ? line.replace(VALUE_LINE, `$1${MASK}`) : line;
+      isNamed = isSecretName(NAME_LINE.exec(line)?.[1] ?? '');
       let before = '';
       if (left > 0) {
         const end = KEY_END.exec(rest);

@@ -11,7 +11,7 @@ const SECRET_NAME = new RegExp(
 );
 /** Names that only refer to a secret: its path, name, duration or type. */
 const ABOUT_SECRET =
-  /(?:file|path|dir|directory|stdin|name|names|ttl|expiration|duration|mode|modes|type|kind|url|urls|issuer|audiences?|size|count|enabled?|controllers?|hash|hashes|usages?|refs?)$|^-*(?:enable|disable|use)[-_]|^(?:automount|enable)[A-Z]|authorization[-_.]?(?:mode|webhook)|authentication|(?:reject|rotate|delete|token)[-_]/i;
+  /(?:file|path|dir|directory|stdin|name|names|ttl|expiration|duration|mode|modes|type|kind|url|urls|issuer|audiences?|size|count|enabled?|controllers?|hash|hashes|usages?|refs?)$|^-*(?:enable|disable|use)[-_]|^(?:automount|enable)[A-Z]|authorization[-_.]?(?:mode|webhook)|authentication|(?:reject|rotate|delete)[-_]|token[-_](?!secret|pass|value|key|r[ow]$|\d+$)/i;
 
 /** The same in the middle of a name, as in userPin. */
 const SECRET_PART = /[a-z](?:Pin|PIN|Otp|OTP)(?:Code|Value)?$/;
@@ -120,7 +120,9 @@ const ENGLISH =
 /** The path of a webhook, which is all that its caller needs: of Slack, Teams, Discord, Mattermost and others. Those of Kubernetes have only words there. */
 const WEBHOOK =
   /(\bhooks\.slack\.com\/\w+\/|\/(?:api\/webhooks|webhookb2|hooks?)\/|\b(?:hc-ping\.com|\/integration)\/|\/webhooks?\/(?=[\w/@-]*\d)(?=[\w@-]{10}))([\w/@-]+)/g;
-const AUTHORITY = /(\b[a-z][a-z0-9+.-]{0,20}:\\?\/\\?\/)([^\s"'<>]*)@(?!sha256:)/gi;
+/** A password may have an apostrophe (RFC 3986), which elsewhere ends a URL. */
+const AUTHORITY =
+  /(\b[a-z][a-z0-9+.-]{0,20}:\\?\/\\?\/)([^\s"'<>/:]+:(?!\d+['/])[^\s"<>/]*'[^\s"<>/]*|[^\s"'<>]*)@(?!sha256:)/gi;
 /** Go's error for a URL whose password has a # or a slash: 'parse "http://a:b": invalid port ":b" after host'. */
 const INVALID_PORT =
   /((?:parse \\*"?[a-z]+:\/\/[^\s:"@/]+:(?=[^\s"@]*\\*"?: invalid port)|invalid port \\*":))([^\s"\\]+?)(?=\\*"|: invalid port)/g;

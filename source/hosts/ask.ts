@@ -1,4 +1,5 @@
 import type { CommandResult, HostReader } from '../engine/host';
+import { textOf } from '../engine/text-bytes';
 import { JOIN_WORKER, KEPT_KUBEADM_CONFIG } from './paths';
 
 /** Runs a program in the C locale, so that its output can be parsed in any language setting. */
@@ -18,7 +19,8 @@ export async function readText(host: HostReader, path: string): Promise<string> 
 
 /** The same; undefined if it does not exist. */
 export async function readOptionalText(host: HostReader, path: string): Promise<string | undefined> {
-  return (await host.read(path))?.toString('utf8');
+  const bytes = await host.read(path);
+  return bytes && textOf(bytes);
 }
 
 /** The mode for a file that is written again: its own; 0644 for a new one, and for one that replaces a link, whose mode is 0777. */

@@ -135,3 +135,15 @@ describe('keys that come line by line', () => {
     expect(copy).not.toHaveProperty('none');
   });
 });
+
+it.each([
+  [['- name: AWS_SECRET_ACCESS_KEY', '  value: Canary'], true],
+  [['|   "key": "OS_PASSWORD",', '|   "value": "Canary"'], true],
+  [['- name: AWS_REGION', '  value: Canary'], false],
+  [[`Environment="HTTP_PROXY=http://bob:Canary'20@proxy:3128"`], true],
+  [["url='http://Canary:5000',mail='bob@example.com'"], false],
+  [['REGISTRY_TOKEN_VALUE=Canary'], true],
+  [['token-secret: Canary'], true],
+])('the lines %j are masked: %s', (lines, isMasked) => {
+  expect(!new Redactor().copy(lines).join().includes('Canary')).toBe(isMasked);
+});

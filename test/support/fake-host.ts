@@ -183,7 +183,8 @@ export class FakeHost implements Host {
   write(path: string, content: Buffer, mode: number): Promise<void> {
     this.calls.push({ kind: 'write', what: path });
     this.put(path, content, mode);
-    const unknown = path.includes('/systemd/system/') ? unknownSettings(content.toString()) : [];
+    const isUnit = path.includes('/systemd/system/') && !path.endsWith('.env');
+    const unknown = isUnit ? unknownSettings(content.toString()) : [];
     return unknown.length === 0
       ? Promise.resolve()
       : Promise.reject(new Error(`EL7's systemd may not know: ${unknown.join('; ')}`));

@@ -139,9 +139,10 @@ describe('a worker', () => {
     host.answer(/^docker info/, { code: 1 });
     const copying = (await steps(host)).filter(({ id }) => id === 'migrate-proxy');
     await apply(copying, host);
-    expect(host.text('/etc/systemd/system/containerd.service.d/20-kube-el7-install-https-proxy.conf')).toBe(
-      '[Service]\nEnvironment="HTTPS_PROXY=http://u:p%%25@proxy:3128"\nEnvironment="NO_PROXY=10.0.0.5"\n',
-    );
+    const base = '/etc/systemd/system/containerd.service.d/20-kube-el7-install-https-proxy';
+    expect(host.text(`${base}.conf`)).toBe(`[Service]\nEnvironmentFile=${base}.env\n`);
+    expect(host.text(`${base}.env`)).toBe('HTTPS_PROXY="http://u:p%25@proxy:3128"\nNO_PROXY="10.0.0.5"\n');
+    expect((await host.stat(`${base}.env`))?.mode).toBe(0o600);
   });
 });
 

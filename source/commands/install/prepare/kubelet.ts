@@ -3,7 +3,7 @@ import { variablesView, withView } from '../../../cluster/disclosure/files';
 import { directory, remove, service, write } from '../../../engine/change';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
-import { readText, readUnit } from '../../../hosts/ask';
+import { fileMode, readText, readUnit } from '../../../hosts/ask';
 import { CNI_NETWORKS, KUBELET_CONFIG, STATE, KUBELET_CONF, KUBELET_BY_FLAGS } from '../../../hosts/paths';
 import type { Settings } from '../../../inputs/settings';
 import { platformHere } from '../../../inputs/vip';
@@ -136,7 +136,7 @@ export function kubelet(settings: Settings): Step {
         write(
           SYSCONFIG,
           withView(content, text => variablesView(text, COMMENTS)),
-          0o644,
+          await fileMode(host, SYSCONFIG),
         ),
         write(DROP_IN, DROP_IN_TEXT, 0o644),
         ...kubeletAddress(settings),

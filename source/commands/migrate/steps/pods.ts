@@ -4,7 +4,7 @@ import type { ClusterRecord } from '../../../cluster/record';
 import { unmet } from '../../../engine/condition';
 import { run, type Change, until, type Question, service, write } from '../../../engine/change';
 import { step, type Step } from '../../../engine/step';
-import { readUnit, readText } from '../../../hosts/ask';
+import { fileMode, readText, readUnit } from '../../../hosts/ask';
 import { KUBELET_FLAGS } from '../../../hosts/paths';
 import type { Settings } from '../../../inputs/settings';
 import { isTrue, listCondition, type Node, type Pod } from '../../../kubernetes/api';
@@ -124,8 +124,18 @@ export function startKubelet(migration: Migration): Step {
       return {
         // Last, kubeadm's: it shows which runtime the node has.
         files: [
-          { path: SYSCONFIG, text: sysconfig, wanted: agreed(sysconfig) },
-          { path: KUBELET_FLAGS, text: flags, wanted: agreed(flagsFor(flags, settings)) },
+          {
+            path: SYSCONFIG,
+            text: sysconfig,
+            wanted: agreed(sysconfig),
+            mode: await fileMode(host, SYSCONFIG),
+          },
+          {
+            path: KUBELET_FLAGS,
+            text: flags,
+            wanted: agreed(flagsFor(flags, settings)),
+            mode: await fileMode(host, KUBELET_FLAGS),
+          },
         ].filter(({ text, wanted }) => text !== wanted),
         runs: unit.active === 'active',
         registered: node?.metadata.annotations?.[CRI_ANNOTATION] === runtime.criSocket,
@@ -133,9 +143,9 @@ export function startKubelet(migration: Migration): Step {
       };
     },
     plan: ({ files, runs, registered, ready }) => [
-      files.map(({ path, wanted }): Change => {
+      files.map(({ path, wanted, mode }): Change => {
         const shown = [...runtime.nodeArguments(settings.facts), ...(wanted.match(DRIVER) ?? [])].join(' ');
-        return write(path, { merged: wanted, shown }, 0o644);
+        return write(path, { merged: wanted, shown }, mode);
       }),
       files.length > 0 || !runs ? service(runs ? 'restart' : 'start', 'kubelet.service') : [],
       ready && files.length === 0 && runs

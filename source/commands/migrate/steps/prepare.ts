@@ -46,10 +46,14 @@ async function inManifests(host: HostReader): Promise<readonly string[]> {
   );
 }
 
+interface Proxy {
+  readonly name: string;
+  readonly url: Secret;
+  readonly none: string;
+}
+
 /** The proxies of the former runtime by their variables, unless the selected one has its own. */
-export async function missingProxies(
-  host: HostReader,
-): Promise<readonly { readonly name: string; readonly url: Secret; readonly none: string }[]> {
+export async function missingProxies(host: HostReader): Promise<readonly Proxy[]> {
   const [own, former] = await Promise.all(
     [runtime, formerRuntime()].map(async one => (await one.images.puller(host)).proxies),
   );
@@ -58,6 +62,19 @@ export async function missingProxies(
   return [
     ...(http === undefined ? [] : [{ name: 'HTTP_PROXY', url: http, none }]),
     ...(https === undefined ? [] : [{ name: 'HTTPS_PROXY', url: https, none }]),
+  ];
+}
+
+/** The values are in a file of their own, because every user can read a unit's `Environment` with systemctl show. */
+function proxyFiles({ name, url, none }: Proxy): readonly Change[] {
+  const base = `${dropInsOf(runtime.unit)}/20-kube-el7-install-${name.toLowerCase().replace('_', '-')}`;
+  return [
+    write(
+      `${base}.env`,
+      url.derive(value => `${name}="${value}"\nNO_PROXY="${none}"\n`),
+      0o600,
+    ),
+    write(`${base}.conf`, `[Service]\nEnvironmentFile=${base}.env\n`, 0o644),
   ];
 }
 
@@ -74,16 +91,7 @@ export function copyProxies(): Step {
       missing.length === 0
         ? []
         : [
-            missing.map(({ name, url, none }): Change => {
-              // systemd replaces specifiers in it (systemd.unit(5)).
-              const line = (variable: string, value: string): string =>
-                `Environment="${variable}=${value.replace(/%/g, '%%')}"\n`;
-              return write(
-                `${dropInsOf(runtime.unit)}/20-kube-el7-install-${name.toLowerCase().replace('_', '-')}.conf`,
-                url.derive(value => `[Service]\n${line(name, value)}${line('NO_PROXY', none)}`),
-                0o600,
-              );
-            }),
+            missing.flatMap(proxyFiles),
             service('reload-units', runtime.unit),
             runs ? service('restart', runtime.unit) : [],
           ],

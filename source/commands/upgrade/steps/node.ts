@@ -4,7 +4,7 @@ import { isMet } from '../../../engine/condition';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
 import { escapeRegExp } from '../../../engine/words';
-import { ask, lines, readText } from '../../../hosts/ask';
+import { ask, fileMode, lines, readText } from '../../../hosts/ask';
 import type { Master } from '../../../inputs/master';
 import type { Settings } from '../../../inputs/settings';
 import { runtime } from '../../../runtime';
@@ -56,12 +56,16 @@ export function upgradeKubelet(settings: Settings, node: Master, masters: readon
     title: `Upgrade the kubelet to ${kubeVersion}`,
     probe: async host => {
       const texts = await Promise.all(
-        FLAG_FILES.map(async path => ({ path, before: await readText(host, path) })),
+        FLAG_FILES.map(async path => ({
+          path,
+          before: await readText(host, path),
+          mode: await fileMode(host, path),
+        })),
       );
-      const files = texts.flatMap(({ path, before }) => {
+      const files = texts.flatMap(({ path, before, mode }) => {
         const paused = before.replace(PAUSE_FLAG, `$1${images.pause}`);
         const text = facts.dockershim ? paused : paused.replace(REMOTE, '');
-        return text === before ? [] : [{ path, text }];
+        return text === before ? [] : [{ path, text, mode }];
       });
       const packages = await readPackages(host, kubeVersion, ['kubelet', 'kubectl']);
       const kept = (await host.stat(`${PROGRAM}.kept`)) !== undefined;
@@ -83,9 +87,9 @@ export function upgradeKubelet(settings: Settings, node: Master, masters: readon
               ? []
               : [CONFIGURE, kept ? [] : shell("Keep flannel's program", KEEP_PROGRAM), changes],
             changes.length === 0 && !kept ? [] : shell("Restore flannel's program", RESTORE_PROGRAM),
-            files.map(({ path, text }): Change => {
+            files.map(({ path, text, mode }): Change => {
               const content = { merged: text, shown: `--pod-infra-container-image=${images.pause}` };
-              return write(path, content, 0o644);
+              return write(path, content, mode);
             }),
             sameMinor ? [] : release,
             service('reload-units', 'kubelet.service'),

@@ -42,3 +42,24 @@ describe("a file of the site's that gets our lines", () => {
     },
   );
 });
+
+it("the kubelet's variables stay readable only by root", async () => {
+  const host = site();
+  await host.write('/etc/sysconfig/kubelet', Buffer.from('HTTPS_PROXY=http://bob:pw@proxy\n'), 0o600);
+  await apply(kubelet(settings), host);
+  expect((await host.stat('/etc/sysconfig/kubelet'))?.mode).toBe(0o600);
+});
+
+it('the bytes of an fstab that is not UTF-8 stay', async () => {
+  const host = site();
+  const gbk = Buffer.concat([
+    Buffer.from('/dev/sdc /'),
+    Buffer.of(0xca, 0xfd, 0xbe, 0xdd),
+    Buffer.from(' xfs defaults 0 0\n'),
+  ]);
+  await host.write('/etc/fstab', Buffer.concat([gbk, Buffer.from('/dev/sdb2 swap swap sw 0 0\n')]), 0o644);
+  await apply(swap(), host);
+  expect((await host.read('/etc/fstab'))?.subarray(0, gbk.length + 1)).toEqual(
+    Buffer.concat([gbk, Buffer.from('#')]),
+  );
+});
