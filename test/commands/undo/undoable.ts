@@ -43,7 +43,7 @@ export class Undoable extends El7 {
       .answer(/^rmdir -- /, ({ args }) => (this.drop(args[1] ?? ''), {}))
       .answer(/^rm --recursive --force /, ({ args }) => (this.#removeTree(args.at(-1) ?? ''), {}))
       .answer('sync')
-      .answer('systemctl reload-or-restart NetworkManager.service')
+      .answer(/NetworkManager\.Reload /)
       .answer(/^systemctl show --property=NeedDaemonReload /, 'NeedDaemonReload=no\n')
       .answer(/^systemctl (stop|disable) /, ({ args: [action, unit = ''] }) => {
         const found = this.units.get(unit);

@@ -48,7 +48,10 @@ function version(release: string, cmdline: string): Findings {
 
 /** EL7.3's systemd cannot count the processes of a unit, which the kubelet asks of it (kubernetes#76820; systemd has it since 219-37). */
 async function accounting(host: HostReader, release: string): Promise<Findings> {
-  if (buildOf(release)[0] >= EL7_4) return [];
+  // A newer kernel can be installed alone.
+  const { stdout: systemd } = await ask(host, 'rpm', ['-q', 'systemd']);
+  const isOld = Number(/^systemd-219-(\d+)/.exec(systemd)?.[1]) < 37;
+  if (buildOf(release)[0] >= EL7_4 && !isOld) return [];
   const { code, stdout } = await ask(host, 'systemctl', [
     'show',
     '--property=TasksAccounting',
@@ -73,6 +76,8 @@ function controllers(cgroups: string, release: string): Findings {
     what,
     switchedOff.length > 0
       ? `Remove cgroup_disable=${switchedOff.join(',')} from the kernel's command line (/etc/default/grub) and reboot.`
-      : `Update the kernel ${release} and reboot; EL7 kernels have pids from 3.10.0-514 on.`,
+      : release.includes('uek')
+        ? 'Boot UEK R5 or later, or the Red Hat compatible kernel.'
+        : `Update the kernel ${release} and reboot; EL7 kernels have pids from 3.10.0-514 on.`,
   );
 }

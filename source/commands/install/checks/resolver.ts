@@ -106,7 +106,7 @@ function servers(found: Resolver, purpose: Purpose): Findings {
           : unreachable.length > 0
             ? `${path} names ${unreachable.join(', ')}, which pods cannot reach`
             : `${path} names no DNS server, so CoreDNS would exit, or use 8.8.8.8, which docker uses instead`;
-  const fix = `Name the site's DNS servers in ${path}, as "nameserver ADDRESS", so that pods can resolve names outside of the cluster.`;
+  const fix = `Name the site's DNS servers in ${path}, as "nameserver ADDRESS", so that pods can resolve names outside of the cluster. If NetworkManager writes that file, also set ipv4.dns with nmcli.`;
   if (purpose === 'prepare') {
     return warning(
       `${what}: a CoreDNS pod exits on this host, unless the first master has configured its DNS servers`,

@@ -19,10 +19,14 @@ const SYNCHRONIZE =
 export function time(registry?: Registry): Check {
   return check('time', 'Time', async host => {
     const { stdout } = await ask(host, 'timedatectl', []);
-    if (/(?:NTP|System clock) synchronized: yes/.test(stdout)) return ok('the clock is synchronized');
     const chrony = await ask(host, 'chronyc', ['-n', 'tracking']);
-    if (chrony.code === 0 && /^Leap status\s*:\s*(?:Normal|Insert second|Delete second)/m.test(chrony.stdout))
-      return byChrony(chrony.stdout);
+    const tracks =
+      chrony.code === 0 && /^Leap status\s*:\s*(?:Normal|Insert second|Delete second)/m.test(chrony.stdout);
+    const tracked = tracks ? byChrony(chrony.stdout) : undefined;
+    // With rtcsync, as in EL7's chrony.conf, chronyd sets the kernel's flag while it still corrects hours (reference.c).
+    if (tracked?.level === 'warning') return tracked;
+    if (/(?:NTP|System clock) synchronized: yes/.test(stdout)) return ok('the clock is synchronized');
+    if (tracked !== undefined) return tracked;
     // With its option -x, as databases want it, ntpd does not tell the kernel.
     if ((await ask(host, 'ntpstat', [])).code === 0) return ok('ntpd keeps the clock synchronized');
     if (/^Enabled/.test((await ask(host, 'vmware-toolbox-cmd', ['timesync', 'status'])).stdout))

@@ -126,7 +126,7 @@ function parseZone(stdout: string): Zone {
     ports: words('ports'),
     sources: words('sources'),
     // The firewalld of EL7.2 does not print the target.
-    open: /^trusted\b|^  target: ACCEPT$/m.test(stdout),
+    open: /^trusted(?= |$)|^  target: ACCEPT$/m.test(stdout),
     richRules: lines(stdout)
       .map(line => line.trim())
       .filter(line => line.startsWith('rule ')),

@@ -19,6 +19,13 @@ const FILE: readonly Desired[] = [
   ),
 ];
 
+/**
+ * Flag 1 reloads only the configuration. The unit's reload also writes resolv.conf again, without what was added by hand
+ * (org.freedesktop.NetworkManager, Reload). NetworkManager 1.0 of EL7.2 has only that.
+ */
+const RELOAD =
+  'dbus-send --system --print-reply --dest=org.freedesktop.NetworkManager /org/freedesktop/NetworkManager org.freedesktop.NetworkManager.Reload uint32:1 || systemctl reload-or-restart NetworkManager.service';
+
 /** Prevents NetworkManager, if the host has it, from configuring the interfaces of flannel and the CNI plugins. */
 export function networkManager(): Step {
   return step({
@@ -37,12 +44,9 @@ export function networkManager(): Step {
       if (changes.length === 0 || !running) return changes;
       return [
         ...changes,
-        run(
-          'Reload the configuration of NetworkManager',
-          ['systemctl', 'reload-or-restart', 'NetworkManager.service'],
-          60_000,
-          { undo: [{ kind: 'again' }] },
-        ),
+        run('Reload the configuration of NetworkManager', ['sh', '-c', RELOAD], 60_000, {
+          undo: [{ kind: 'again' }],
+        }),
       ];
     },
   });

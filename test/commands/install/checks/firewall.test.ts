@@ -32,6 +32,13 @@ describe('firewall', () => {
     expect(finding?.message).toMatch(/to allow packets of pods \(10\.244\.0\.0\/16\)$/);
   });
 
+  it('opens them in a zone whose name only begins with "trusted"', async () => {
+    const host = new El7()
+      .unit('firewalld.service', 'active', 'enabled')
+      .answer(/--zone=public --list-all$/, 'trusted-lan (active)\n  target: default\n  interfaces: eth0\n');
+    expect((await firewall(settings).run(host))[0]?.message).toContain('6443/tcp');
+  });
+
   it.each([
     ['Traceback:\n  File "/usr/bin/firewall-cmd"\nImportError: No module named firewall.client\n', 'python2'],
     ['FirewallD is not running\n', 'systemctl restart firewalld'],

@@ -69,6 +69,7 @@ describe('kernel', () => {
       '/sys/module/vxlan/refcnt': '0\n',
     })
       .answer('uname -r', `${release}\n`)
+      .answer('rpm -q systemd', `systemd-219-${release.includes('elrepo') ? 30 : 78}.el7.x86_64\n`)
       .answer('systemctl show --property=TasksAccounting system.slice', 'TasksAccounting=no\n');
 
   it.each([
@@ -90,6 +91,7 @@ describe('kernel', () => {
     ['3.10.0-514.el7.x86_64', '', 'cgroupfs', undefined],
     ['3.10.0-514.el7.x86_64', 'TasksAccounting=no\n', 'systemd', undefined],
     ['3.10.0-693.el7.x86_64', '', 'systemd', undefined],
+    ['4.4.0-1.el7.elrepo.x86_64', '', 'systemd', 'fatal'],
   ])('kernel %s, where systemd says %j and docker uses %s: %s', async (release, says, driver, level) => {
     const one = host(release)
       .answer('systemctl show --property=TasksAccounting system.slice', says)
@@ -270,9 +272,9 @@ describe('time', () => {
     expect(await levels(time(), one)).toEqual([level]);
   });
 
-  it('tells what chronyd corrects too slowly', async () => {
+  it.each(['yes', 'no'])('tells what chronyd corrects too slowly, where the kernel says %s', async flag => {
     const said = `${tracking('0A0000FE', 'Normal')}System time     : 7200.123456 seconds slow of NTP time\n`;
-    const [finding] = await found(time(), host('NTP synchronized: no\n', said));
+    const [finding] = await found(time(), host(`NTP synchronized: ${flag}\n`, said));
     expect(finding?.message).toContain('2 h behind');
     expect(finding?.fix).toBe('chronyc makestep');
   });

@@ -245,11 +245,9 @@ describe('network-manager', () => {
   it('writes for one that is stopped, and reloads one that runs', async () => {
     const host = new El7().unit('NetworkManager.service', 'inactive', 'enabled');
     expect((await planOf(networkManager(), host)).map(change => change.kind)).toEqual(['write']);
-    host
-      .unit('NetworkManager.service', 'active', 'enabled')
-      .answer('systemctl reload-or-restart NetworkManager.service');
+    host.unit('NetworkManager.service', 'active', 'enabled').answer(/NetworkManager\.Reload /);
     await apply(networkManager(), host);
-    expect(host.executed).toEqual(['systemctl reload-or-restart NetworkManager.service']);
+    expect(host.executed).toEqual([expect.stringContaining('NetworkManager.Reload uint32:1 ||')]);
   });
 
   it('has nothing to do without it', async () => {

@@ -11,7 +11,7 @@ describe('the stage prepare', () => {
     })
       .unit('firewalld.service', 'active', 'enabled')
       .unit('NetworkManager.service', 'active', 'enabled')
-      .answer('systemctl reload-or-restart NetworkManager.service');
+      .answer(/NetworkManager\.Reload /);
     const base = await settingsWith({ yumRepository: 'http://10.0.0.5/el7', systemReserved: 'cpu=100m' });
     const steps = prepareSteps({ ...base, registry: { ...base.registry, login: LOGIN } });
     for (const step of steps) {
