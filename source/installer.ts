@@ -98,6 +98,8 @@ export interface RunOptions {
   readonly now?: AbortSignal;
   /** Detaches from a run in another process. */
   readonly leave?: AbortSignal;
+  /** The ids of the steps in the plan that was confirmed. The run refuses if it would have other steps. */
+  readonly confirmed?: readonly string[];
 }
 
 /** The outcome of a run; `left` if it continues without this client. */
@@ -140,7 +142,7 @@ export interface Recipe {
   readonly command: RunName;
   /** It pulls no images, so it needs no registry. */
   readonly registry?: 'optional';
-  /** How its settings are created, if not from the site's files and flags alone; `told` has their values. */
+  /** How its settings are created, if not from the site's files and flags alone; `inputs` has their values. */
   settings?(host: HostReader, args: Arguments, inputs: RawInputs): Loaded | Promise<Loaded>;
   /** `others` are the hosts that are reached over ssh, by name. */
   checks(

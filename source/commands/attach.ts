@@ -1,3 +1,4 @@
+import { setTimeout as delay } from 'node:timers/promises';
 import { alarmReport, etcdView } from '../cluster/etcd-view';
 import { statusOf as memberStatus } from '../cluster/observers/etcd-members';
 import { readRecord } from '../cluster/record';
@@ -35,17 +36,41 @@ export async function engineAtWork(directory = RUN_DIRECTORY): Promise<EngineCon
 /** Shows the run in progress from its start and follows it: on screens, which can also answer and stop it, or as lines. */
 export async function attach(args: Arguments, context: ProcessContext): Promise<number> {
   requireRoot(context, JOURNAL);
-  const connection = await engineAtWork();
-  if (connection === undefined) {
-    const status = await statusOf(RUN_DIRECTORY, STATE);
-    const say = args.output === 'json' ? context.complain : context.print;
-    say(`${statusHeadline(status).join('\n')}\n`);
-    return exitCodeOf(status);
-  }
+  const say = args.output === 'json' ? context.complain : context.print;
+  const connection = await awaitEngine({ run: RUN_DIRECTORY, state: STATE }, say, context.hangUp);
+  if (typeof connection === 'number') return connection;
   return args.output === 'screens'
     ? attachScreens(connection, context)
     : attachLines(connection, args.output, context);
 }
+
+const PAUSE_MS = 250;
+
+/** The engine, or else the exit code of the last run. An engine accepts clients only when it has planned, which can take minutes. */
+export async function awaitEngine(
+  directories: { readonly run: string; readonly state: string },
+  say: (text: string) => void,
+  hangUp: AbortSignal,
+): Promise<EngineConnection | number> {
+  let since: string | undefined;
+  while (!hangUp.aborted) {
+    const connection = await engineAtWork(directories.run);
+    if (connection !== undefined) return connection;
+    const status = await statusOf(directories.run, directories.state);
+    if (status.process === undefined) {
+      const isUnrecorded = since !== undefined && (status.run?.until ?? '') < since;
+      say(`${isUnrecorded ? UNRECORDED : statusHeadline(status).join('\n')}\n`);
+      return isUnrecorded ? EXIT.failed : exitCodeOf(status);
+    }
+    if (since === undefined && !status.process.attachable)
+      say(`${statusHeadline(status).join('\n')} Waiting until it can be followed.\n`);
+    since ??= status.process.since;
+    await delay(PAUSE_MS);
+  }
+  return EXIT.hungUp;
+}
+
+const UNRECORDED = 'It has ended before it changed anything. Run the same command again to see why.';
 
 /** The exit code of the last run, for a script that attaches just after its end. */
 export function exitCodeOf({ state, run }: Status): number {

@@ -12,7 +12,7 @@ export function engine(args: Arguments, context: ProcessContext, commands: Comma
     product,
     signal,
     complain,
-    open: async ({ given: asked, environment, workingDirectory, run, seq }) => {
+    open: async ({ args: asked, environment, workingDirectory, run, seq }) => {
       const ports = portsOf({ ...context, environment, workingDirectory });
       return openInstaller(asked, await recipeOf(commands, asked.command), ports, { run, seq });
     },

@@ -269,23 +269,21 @@ export async function runCommand(
     import('../runtime'),
   ]);
   await recognizeRuntime(new LocalHost());
+  const run = (asked: Arguments, within: ProcessContext) => runOne(asked, within, commands);
   const { bundle, output } = args;
-  if (bundle !== undefined) {
-    const unpack = {
-      command: 'bundle unpack',
-      words: [bundle],
-      yes: true,
-      external: false,
-      answers: {},
-      ...(args.command === 'plan' ? { planOnly: true as const } : {}),
-    };
-    const code = await runCommand(
-      { ...unpack, output: output === 'json' ? 'json' : 'plain' },
-      context,
-      commands,
-    );
-    if (code !== 0) return code;
-  }
+  if (bundle === undefined) return run(args, context);
+  // Only this process can start the second run, so it must outlive its terminal.
+  const lasting = args.yes ? { ...context, hangUp: new AbortController().signal } : context;
+  const unpack: Arguments = {
+    ...{ command: 'bundle unpack', words: [bundle], yes: true, external: false, answers: {} },
+    ...(args.command === 'plan' ? { planOnly: true } : {}),
+    output: output === 'json' ? 'json' : 'plain',
+  };
+  const code = await run(unpack, lasting);
+  return code === 0 ? run(args, lasting) : code;
+}
+
+async function runOne(args: Arguments, context: ProcessContext, commands: Commands): Promise<number> {
   const run = commands[args.command]?.run ?? (await import('./start')).startRun;
   return run(args, context, commands);
 }

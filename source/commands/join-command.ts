@@ -33,6 +33,13 @@ export async function printJoinCommand(options: {
       hint: 'Run this on the master, after the installation has succeeded.',
     });
   }
+  // A run would replace the last one in `status`, and its journal would push out an older one.
+  const { steps } = await installer.plan(loaded.settings);
+  const current = (await readOptionalText(host, JOIN_WORKER))?.trim() ?? '';
+  if (current !== '' && steps.every(({ changes }) => changes.length === 0)) {
+    options.print(`${current}\n`);
+    return EXIT.done;
+  }
   let last: Event | undefined;
   const outcome = await installer
     .run(loaded.settings, {

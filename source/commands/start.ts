@@ -1,5 +1,5 @@
 import { writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { otherText, readRole } from '../cluster/role';
 import { daemonInstaller } from '../daemon/daemon-installer';
 import type { HostReader } from '../engine/host';
@@ -25,7 +25,7 @@ export async function startRun(
   commands: Commands,
 ): Promise<number> {
   const { signal, now, hangUp, print, complain, root } = context;
-  const args = root ? await withSnapshot(named) : named;
+  const args = withKeyPath(root ? await withSnapshot(named) : named, context.workingDirectory);
   const open = async (other: Arguments): Promise<Opened> => {
     const opened = await openInstaller(other, await recipeOf(commands, other.command), portsOf(context));
     return root
@@ -86,6 +86,13 @@ async function withSnapshot(args: Arguments): Promise<Arguments> {
   if (args.snapshot === undefined) return args;
   const { targetOf } = await import('./snapshot/verify');
   return { ...args, snapshot: await targetOf(new LocalHost(), args.snapshot) };
+}
+
+/** The engine's process has another working directory. */
+export function withKeyPath(args: Arguments, workingDirectory: string): Arguments {
+  const keyFile = args.ssh?.keyFile;
+  if (keyFile === undefined) return args;
+  return { ...args, ssh: { ...args.ssh, keyFile: resolve(workingDirectory, keyFile) } };
 }
 
 /** Determines the state of this host from a few files; it must be fast, because the first screen waits for it. */

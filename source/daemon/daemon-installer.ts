@@ -1,8 +1,9 @@
-import { mkdir, readFile, rm, rmdir, stat } from 'node:fs/promises';
+import { appendFile, mkdir, readFile, rm, rmdir, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { type RunPosition, newRunId } from '../engine/events';
 import { Failure } from '../engine/failure';
+import { stepIds } from '../engine/schedule';
 import type { OwnProcess, OwnProgram } from '../hosts/unit';
 import type { Settings } from '../inputs/settings';
 import type { Answers, Arguments, Installer } from '../installer';
@@ -38,6 +39,7 @@ export function daemonInstaller(
 ): Installer {
   const answered = new WeakMap<Settings, Answers>();
   const positions = new WeakMap<Settings, RunPosition>();
+  const planned = new WeakMap<Settings, readonly string[]>();
   return {
     ...installer,
     async settings(answers) {
@@ -52,18 +54,27 @@ export function daemonInstaller(
         listener(event);
       });
     },
+    async plan(settings) {
+      const plan = await installer.plan(settings);
+      planned.set(settings, stepIds(plan.stages));
+      return plan;
+    },
     async run(settings, options) {
       const { run, seq } = positions.get(settings) ?? { run: newRunId(new Date()), seq: 0 };
       positions.delete(settings);
+      // A second run continues the first one, so its steps may differ.
+      const steps = planned.get(settings);
+      planned.delete(settings);
       const request = requestFile(ports.directory, run);
-      const log = engineLog(ports.logDirectory, run);
+      const log = await writableLog(ports, run);
       await writeRequest(request, {
         v: 1,
         product: ports.product,
         run,
         seq,
-        given: args,
+        args,
         values: settings.values,
+        ...(steps === undefined ? {} : { steps }),
         asks: args.output === 'screens',
         answers: answered.get(settings) ?? {},
         workingDirectory: ports.workingDirectory,
@@ -71,7 +82,6 @@ export function daemonInstaller(
       });
       let left = false;
       try {
-        await mkdir(dirname(log), { recursive: true, mode: 0o700 });
         const process = await ports.start({
           name: run,
           title: `kube-el7-install, run ${run}`,
@@ -91,6 +101,17 @@ export function daemonInstaller(
       }
     },
   };
+}
+
+/** Creates the engine's log: beside its socket if /var/log is full or read-only, because a repair must not depend on it. */
+async function writableLog({ logDirectory, directory }: DaemonOptions, run: string): Promise<string> {
+  const create = async (base: string): Promise<string> => {
+    const log = engineLog(base, run);
+    await mkdir(dirname(log), { recursive: true, mode: 0o700 });
+    await appendFile(log, '', { mode: 0o600 });
+    return log;
+  };
+  return create(logDirectory).catch(() => create(directory));
 }
 
 async function met(socket: string, process: OwnProcess, log: string): Promise<EngineConnection> {

@@ -1,5 +1,5 @@
 import { dirname } from 'node:path';
-import { Failure, stackOf } from '../engine/failure';
+import { Failure, failureIn, stackOf } from '../engine/failure';
 import { Redactor } from '../engine/redact';
 import type { Opened } from '../installer';
 import { problemsText } from '../renderers/texts';
@@ -43,7 +43,8 @@ export async function runEngine(options: EngineOptions): Promise<number> {
     },
   });
   const finalOf = (error: unknown): Final => {
-    if (error instanceof Failure) return { kind: 'refused', report: error.report };
+    const failure = failureIn(error);
+    if (failure !== undefined) return { kind: 'refused', report: failure.report };
     const stack = new Redactor().text(stackOf(error));
     complain(`${new Date().toISOString()} ${stack}\n`);
     return { kind: 'fault', stack };
@@ -74,6 +75,7 @@ async function perform(
     listener: server.listener,
     ask: request.asks ? server.ask : question => Promise.resolve(question.otherwise),
     signal,
+    ...(request.steps === undefined ? {} : { confirmed: request.steps }),
   });
   return { kind: 'ended', outcome: outcome === 'left' ? 'interrupted' : outcome };
 }

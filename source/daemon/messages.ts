@@ -47,10 +47,12 @@ export const engineRequest = v.object({
   /** The number of the run's last event. */
   seq: amount,
   /** Written by the same program; `product` verifies that. */
-  given: v.custom<Arguments>(isObject),
+  args: v.custom<Arguments>(isObject),
   answers: v.custom<Answers>(isObject),
   /** The confirmed values. */
   values: v.array(shownValue),
+  /** The ids of the confirmed steps; absent if no plan was shown. */
+  steps: v.exactOptional(v.array(text)),
   workingDirectory: text,
   environment: v.record(text, text),
   /** Whether someone can answer questions. */

@@ -24,7 +24,8 @@ export type RunCommand =
   | 'reset';
 
 /** The same, with the runs that the screens cannot start. */
-export type RunName = RunCommand | 'bundle unpack' | 'doctor' | 'snapshot save' | 'snapshot schedule';
+export type RunName =
+  RunCommand | 'bundle unpack' | 'doctor' | 'join-command' | 'snapshot save' | 'snapshot schedule';
 
 /** A change as shown to people and in events: plain JSON, secrets masked. */
 const changeSummary = v.object({

@@ -41,11 +41,20 @@ export function fileReason(code: string): string {
   return FILE_ERRORS[code] ?? code;
 }
 
-/** The Failure in a thrown value: also a file that cannot be read, which is a problem of the host. Undefined for a bug. */
+/** The Failure in a thrown value: also a file that cannot be read or written, which is a problem of the host. Undefined for a bug. */
 export function failureIn(error: unknown): Failure | undefined {
   if (error instanceof Failure) return error;
-  const { code, path, syscall = '' } = Object(error) as Partial<Record<string, string>>;
-  if (code === undefined || path === undefined || !/^(read|open|scandir|l?stat|readlink)$/.test(syscall))
+  const { code = '', path, syscall = '' } = Object(error) as Partial<Record<string, string>>;
+  if (/^(ENOSPC|EDQUOT|EROFS)$/.test(code)) {
+    // An error of write(2) has no path.
+    return new Failure({
+      code: 'disk-full',
+      message: `${path ?? 'A file of the run'} cannot be written: ${fileReason(code)}.`,
+      hint: 'A run needs space in /run and /var/lib/kube-el7-install. Check them with df -h, df -i and findmnt, and run again.',
+      seen: [messageOf(error)],
+    });
+  }
+  if (code === '' || path === undefined || !/^(read|open|scandir|l?stat|readlink)$/.test(syscall))
     return undefined;
   return new Failure({
     code: 'file-not-read',

@@ -1,4 +1,4 @@
-import { closeSync, mkdirSync, openSync, writeSync } from 'node:fs';
+import { closeSync, openSync, writeSync } from 'node:fs';
 import { chmod, mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Event } from './event';
@@ -57,12 +57,12 @@ interface RunLogs {
   close(): void;
 }
 
-/** Creates the run's directory, which only root can read. Later write errors are ignored: a run depends only on its journal. */
+/** Creates the run's directory, which only root can read. Errors are ignored: a run depends only on its journal. */
 async function openLogs(directory: string, run: string): Promise<RunLogs> {
   const path = join(directory, run);
-  await mkdir(directory, { recursive: true, mode: 0o700 });
-  await chmod(directory, 0o700);
-  mkdirSync(path, { recursive: true, mode: 0o700 });
+  await mkdir(path, { recursive: true, mode: 0o700 })
+    .then(() => chmod(directory, 0o700))
+    .catch(() => undefined);
   return new LogFiles(path);
 }
 

@@ -118,3 +118,8 @@ function inSequence(lists: readonly (readonly Step[])[]): readonly (readonly Ste
     return ordered;
   });
 }
+
+/** The ids of all steps, in the order of their stages. */
+export function stepIds(stages: readonly (Stage | StageOutline)[]): readonly string[] {
+  return stages.flatMap(({ steps }) => steps.map(({ id }) => id));
+}

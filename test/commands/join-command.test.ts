@@ -34,6 +34,12 @@ it('prints the command whole, and nothing else', async () => {
   expect(await join(host)).toEqual({ code: 0, printed: `${JOIN}\n`, complaint: '' });
 });
 
+it('makes no run while the command is valid, so that the last run stays the last one', async () => {
+  const host = new FakeHost({ '/etc/kubernetes/admin.conf': 'x', [JOIN_WORKER]: `${JOIN}\n` });
+  const run = () => Promise.reject(new Error('a run'));
+  expect(await join(host, 'registry.invalid', run)).toEqual({ code: 0, printed: `${JOIN}\n`, complaint: '' });
+});
+
 it('says so where there is no cluster, and changes nothing', async () => {
   const host = new FakeHost();
   await expect(join(host)).rejects.toMatchObject({ report: { code: 'no-cluster' } });
@@ -50,7 +56,7 @@ describe('while an installation is at work', () => {
   const locked = () => Promise.reject(new Failure({ code: 'locked', message: 'Another run is at work.' }));
 
   it('prints the command that is there already, for it is then that nodes are to join', async () => {
-    const host = new FakeHost({ '/etc/kubernetes/admin.conf': 'x', [JOIN_WORKER]: `${JOIN}\n` });
+    const host = new FakeHost({ '/etc/kubernetes/admin.conf': 'x', [JOIN_WORKER]: `${JOIN}\n\n` });
     const { code, printed, complaint } = await join(host, 'registry.invalid', locked);
     expect({ code, printed }).toEqual({ code: 0, printed: `${JOIN}\n` });
     expect(complaint).toContain(JOIN_WORKER);
@@ -64,7 +70,7 @@ describe('while an installation is at work', () => {
   });
 
   it('does not take another failure for that', async () => {
-    const host = new FakeHost({ '/etc/kubernetes/admin.conf': 'x', [JOIN_WORKER]: `${JOIN}\n` });
+    const host = new FakeHost({ '/etc/kubernetes/admin.conf': 'x', [JOIN_WORKER]: `${JOIN}\n\n` });
     const notRoot = () => Promise.reject(new Failure({ code: 'not-root', message: 'Only root.' }));
     await expect(join(host, 'registry.invalid', notRoot)).rejects.toMatchObject({
       report: { code: 'not-root' },

@@ -41,12 +41,7 @@ async function installing(options: Options = {}) {
       product: options.product ?? PRODUCT,
       signal: new AbortController().signal,
       open: request =>
-        openInstaller(
-          request.given,
-          recipe,
-          { ...ports, ...request },
-          { run: request.run, seq: request.seq },
-        ),
+        openInstaller(request.args, recipe, { ...ports, ...request }, { run: request.run, seq: request.seq }),
       complain: () => undefined,
       exit: () => undefined,
     });
@@ -70,7 +65,17 @@ async function installing(options: Options = {}) {
       signal: new AbortController().signal,
     });
   const preflight = () => wrapped.preflight(settings, event => seen.push(event));
-  return { host, ports, directory, started, seen, run, preflight, code: () => code };
+  return {
+    host,
+    ports,
+    directory,
+    started,
+    seen,
+    run,
+    preflight,
+    plan: () => wrapped.plan(settings),
+    code: () => code,
+  };
 }
 
 describe('a run of its own process', () => {
@@ -156,6 +161,30 @@ describe('a run of its own process', () => {
     expect(other.host.changes).toEqual([]);
   });
 
+  it('changes nothing where it would have other steps than the plan that was shown', async () => {
+    const steps = [fileStep('/etc/made', 'x\n')];
+    const { host, plan, run } = await installing({ recipe: recipeOf([], steps) });
+    await plan();
+    steps.push({ ...fileStep('/etc/more', 'x\n'), id: 'more' });
+    await expect(run()).rejects.toMatchObject({ report: { code: 'values-changed' } });
+    expect(host.changes).toEqual([]);
+    await plan();
+    expect(await run()).toBe('succeeded');
+  });
+
+  it('does not depend on the directory of its logs', async () => {
+    const { run, ports, directory } = await installing();
+    writeFileSync(ports.directories.logDirectory, 'a file in its place');
+    expect(await run()).toBe('succeeded');
+    expect(readdirSync(directory)).toEqual([]);
+  });
+
+  it('reports a full disk as that, not as a bug', async () => {
+    const full = Object.assign(new Error('ENOSPC'), { code: 'ENOSPC', syscall: 'write' });
+    const { run } = await installing({ recipe: { ...recipeOf(), work: () => Promise.reject(full) } });
+    await expect(run()).rejects.toMatchObject({ report: { code: 'disk-full' } });
+  });
+
   it('that breaks by a bug is that bug here, with its stack from there', async () => {
     const recipe = { ...recipeOf(), work: () => Promise.reject(new TypeError('a bug')) };
     const { run, code } = await installing({ recipe });
@@ -182,7 +211,7 @@ describe('a run of its own process', () => {
 
 describe('what an engine is to do', () => {
   const request = {
-    ...{ v: 1, product: PRODUCT, run: 'a-run', seq: 3, given, answers: {}, values: [] },
+    ...{ v: 1, product: PRODUCT, run: 'a-run', seq: 3, args: given, answers: {}, values: [] },
     ...{ workingDirectory: '/', environment: { TOKEN }, asks: false },
   };
 
@@ -190,7 +219,7 @@ describe('what an engine is to do', () => {
     ['"run" is missing', { ...request, run: undefined }],
     ['"run" is not', { ...request, run: '../a-run' }],
     ['"v" is not 1', { ...request, v: 2 }],
-    ['"given" is not valid', { ...request, given: null }],
+    ['"args" is not valid', { ...request, args: null }],
     ['"values.0.source" is missing', { ...request, values: [{ name: 'vip', value: 'x' }] }],
     ['"environment.TOKEN" is not string', { ...request, environment: { TOKEN: [TOKEN] } }],
     ['"v" is missing', [TOKEN]],

@@ -1,7 +1,7 @@
 import { appendFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { exitCodeOf } from '../../source/commands/attach';
+import { awaitEngine, exitCodeOf } from '../../source/commands/attach';
 import { EngineServer } from '../../source/daemon/server';
 import { statusOf, statusLines } from '../../source/daemon/status';
 import type { Event } from '../../source/engine/event';
@@ -135,5 +135,34 @@ describe('the status of a run under way', () => {
     expect(told).toContain('The run waits for an answer. Run kube-el7-install attach');
     expect(told).toContain(QUESTION.text);
     expect(told).toContain('Failed\n  the apiserver');
+  });
+});
+
+describe('attach, while an engine holds the lock and still plans', () => {
+  async function attaching() {
+    const { directory, state } = stateWith(recorded('succeeded'));
+    const lock = await takeLock(join(state, 'lock'));
+    const lines: string[] = [];
+    const found = awaitEngine(
+      { run: directory, state },
+      line => lines.push(line),
+      new AbortController().signal,
+    );
+    await vi.waitUntil(() => lines.length > 0);
+    return { directory, lock, found };
+  }
+
+  it('waits until it can be followed', async () => {
+    const { directory, found } = await attaching();
+    await engineAfter(recorded('succeeded').slice(0, 60), directory);
+    const connection = await found;
+    expect(connection).toMatchObject({ isOurs: true });
+    if (typeof connection !== 'number') connection.close();
+  });
+
+  it('does not take the success of the run before for that of one that is refused', async () => {
+    const { lock, found } = await attaching();
+    await lock.release();
+    expect(await found).toBe(1);
   });
 });

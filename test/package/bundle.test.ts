@@ -66,7 +66,7 @@ describe('the bundle', () => {
       // Nothing can come of it on any host: the values are not those that were agreed to.
       await writeRequest(request, {
         ...{ v: 1, product: `kube-el7-install ${version}`, run: 'a-run', seq: 0, values: [], asks: false },
-        given: { command: 'install', yes: true, output: 'json', external: false, answers: {} },
+        args: { command: 'install', yes: true, output: 'json', external: false, answers: {} },
         ...{ answers: {}, workingDirectory: folder, environment: {} },
       });
       const words = [join(top, 'runtime', 'bin', 'node'), ...flags, join(top, 'dist', 'start.cjs')];

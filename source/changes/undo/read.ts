@@ -74,7 +74,9 @@ export function nextToUndo(runs: readonly UndoRun[]): Undoing | undefined {
   if (newest === undefined) return undefined;
   // Masters renew certificates by themselves, also after an upgrade that has stopped. That has nothing to revert.
   // The earlier bundle is unpacked again before an upgrade is reverted.
-  const before = left.find(({ command }) => !['certs renew', 'bundle unpack'].includes(command));
+  const before = left.find(
+    ({ command }) => !['certs renew', 'bundle unpack', 'join-command'].includes(command),
+  );
   if (before?.command === 'upgrade') return undoing([before]);
   if (!beginsCluster(newest)) return undoing([newest]);
   // Stop at any other run that used the cluster.

@@ -45,7 +45,7 @@ export const prepareRecipe: Recipe = {
 
 /** Updates the join command if its token has expired. There are no checks, because it changes nothing else. */
 export const joinRecipe: Recipe = {
-  command: 'install',
+  command: 'join-command',
   registry: 'optional',
   checks: () => Promise.resolve([]),
   async work(settings, host) {

@@ -1,5 +1,11 @@
 import { alarmReport } from '../../cluster/etcd-view';
-import { departureOf, figuresText, readMembership, type Membership } from '../../cluster/membership';
+import {
+  departureOf,
+  figuresText,
+  readMembership,
+  type Figures,
+  type Membership,
+} from '../../cluster/membership';
 import { otherFix, otherText, strayText } from '../../cluster/role';
 import {
   check,
@@ -11,6 +17,7 @@ import {
   type Findings,
   refusing,
 } from '../../engine/check';
+import { type FailureReport } from '../../engine/failure';
 import { quorumNote } from '../../inputs/masters';
 import { findKeeping, RESET } from './kept';
 
@@ -99,16 +106,28 @@ function findings(membership: Membership, flags: ResetFlags): Findings {
         note === undefined ? [] : warning(note, putBack(membership)),
       ];
     }
-    case 'costs-quorum': {
-      const { ill } = found.figures;
-      const names = ill.length === 0 ? others.map(({ hostname }) => hostname).join(', ') : ill.join(', ');
-      const again = role.maker === 'ours' ? ', or replace that master with readd-member' : '';
-      return fatal(
-        `the cluster needs ${own.hostname}: ${figuresText(found.figures)}, so etcd would lose its quorum`,
-        `Repair etcd on ${names}${again}; then reset this one.`,
-      );
-    }
+    case 'costs-quorum':
+      return fatal(...quorumLoss(membership, found.figures));
   }
+}
+
+function quorumLoss({ own, role, others }: Membership, figures: Figures): readonly [string, string] {
+  const { ill } = figures;
+  const names = ill.length === 0 ? others.map(({ hostname }) => hostname).join(', ') : ill.join(', ');
+  const again = role.maker === 'ours' ? ', or replace that master with readd-member' : '';
+  return [
+    `the cluster needs ${own.hostname}: ${figuresText(figures)}, so etcd would lose its quorum`,
+    `Repair etcd on ${names}${again}; then reset this one.`,
+  ];
+}
+
+/** Why this member must stay. The run asks again, because another member can fail after the preflight checks. */
+export function stillNeeded(membership: Membership): FailureReport | undefined {
+  const found = departureOf(membership);
+  if (found.kind === 'alarm') return alarmReport(membership, [membership.own, ...membership.others]);
+  if (found.kind !== 'costs-quorum') return undefined;
+  const [what, hint] = quorumLoss(membership, found.figures);
+  return { code: 'quorum-at-risk', message: `Nothing was changed, because ${what}.`, hint };
 }
 
 function freeText({ role }: Membership): string {

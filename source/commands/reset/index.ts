@@ -13,7 +13,7 @@ import { system } from '../install/checks/system';
 import { prepareSteps } from '../install/prepare';
 import { endRenewal } from '../install/steps/automatic-renewal';
 import { etcdctl } from '../install/steps/etcdctl';
-import { departure } from './check';
+import { departure, stillNeeded } from './check';
 import { endKeeping, findKeeping, RESET, type Keeping, beginKeeping } from './kept';
 import { clearState, endChecks, endSchedule, podNetwork, type Networks } from './steps/clear';
 import { etcdData, keepEtcd, keepFiles } from './steps/keep';
@@ -45,7 +45,9 @@ export const resetRecipe: Recipe = {
     const unprepared =
       problem &&
       `The host is not prepared again: ${problem.message} ${problem.hint ?? ''} Then run \`kube-el7-install prepare\`.`;
-    return { stages, notes: resetNotes(settings, membership, keeping).concat(unprepared ?? []) };
+    const refused = keeping.left ? undefined : stillNeeded(membership);
+    const notes = resetNotes(settings, membership, keeping).concat(unprepared ?? []);
+    return { stages, notes, ...(refused && { refused }) };
   },
 };
 

@@ -3,11 +3,11 @@ import { changesOn } from '../../changes';
 import { UndoFiles, UndoRecord } from '../../changes/undo/undo-record';
 import { plan, run, type Hosts, type RunOptions } from '../../engine/engine';
 import { EventStream, type RunPosition } from '../../engine/events';
-import { Failure } from '../../engine/failure';
+import { Failure, type FailureReport } from '../../engine/failure';
 import type { Host, HostReader } from '../../engine/host';
 import { Redactor } from '../../engine/redact';
 import { openRun, type RunFiles } from '../../engine/run-files';
-import { outlines } from '../../engine/schedule';
+import { outlines, stepIds } from '../../engine/schedule';
 import { isFinished } from '../../hosts/ask';
 import { PATIENCE_MS, type SettleOptions } from '../../hosts/orphans';
 import { loadSettings, type RawInputs } from '../../inputs/load';
@@ -132,7 +132,7 @@ export async function openInstaller(
       const all = [...notes, ...(ports.root ? [] : [notRoot([...reader.unreadable])])];
       return { values: settings.values, stages: outlines(stages), steps, notes: all };
     },
-    async run(settings, { listener, ask, signal }) {
+    async run(settings, { listener, ask, signal, confirmed }) {
       if (!ports.root) {
         throw new Failure({
           code: 'not-root',
@@ -144,9 +144,17 @@ export async function openInstaller(
       const remove = open.stream.add(listener);
       try {
         const files = await openRun(open.stream, ports.directories);
-        return await perform({ args, recipe, ports, settings, ...open, files, ask, signal }).finally(() =>
-          files.close(),
-        );
+        return await perform({
+          args,
+          recipe,
+          ports,
+          settings,
+          ...open,
+          files,
+          ask,
+          signal,
+          confirmed,
+        }).finally(() => files.close());
       } finally {
         remove();
         streams.close();
@@ -175,15 +183,25 @@ interface OpenRun extends Pick<RunOptions, 'stream' | 'redactor' | 'ask' | 'sign
   readonly ports: Ports;
   readonly settings: Settings;
   readonly files: RunFiles;
+  readonly confirmed: readonly string[] | undefined;
 }
+
+/** A plan can stay on the screen for hours. Meanwhile a master can fail, or another operator can finish the same run. */
+const OTHER_PLAN: FailureReport = {
+  code: 'values-changed',
+  message:
+    'The cluster has changed since the plan was shown, and the run would now do something else. Nothing was changed.',
+  hint: 'Run the same command again, and check the new plan.',
+};
 
 /** Waits for what an interrupted run has left, then performs the stages on all hosts. */
 async function perform(open: OpenRun): ReturnType<typeof run> {
-  const { args, recipe, ports, settings, stream, redactor, files, ask, signal } = open;
+  const { args, recipe, ports, settings, stream, redactor, files, ask, signal, confirmed } = open;
   await settle(ports, stream, signal);
   const host = ports.host(stream.run);
   const { stages, observers, summarize, refused } = await recipe.work(settings, host, args);
   if (refused !== undefined) throw new Failure(refused);
+  if (confirmed !== undefined && confirmed.join() !== stepIds(stages).join()) throw new Failure(OTHER_PLAN);
   const others = await ports.others(settings, host, stream.run);
   await removeUnfinished(files.journal.unfinished, { here: host, others: others.hosts }, line => {
     files.note(INTERRUPTED, line);

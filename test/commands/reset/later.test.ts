@@ -1,7 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import { readMembership } from '../../../source/cluster/membership';
+import { resetRecipe } from '../../../source/commands/reset';
 import { departure } from '../../../source/commands/reset/check';
+import { settings as settingsOf } from '../../inputs/told';
 import { apply } from '../../support/apply';
+import { given } from '../run/ports';
 import { KEPT, reset, ResetHost, resetSteps } from './reset-host';
 
 const LATER = new Date('2027-03-01T09:00:00Z');
@@ -93,4 +96,12 @@ describe('a reset of a host whose name a member at another address has', () => {
     host.broken.add('master1');
     expect((await readMembership(host)).mine?.name).toBe('master1');
   });
+});
+
+it('a run refuses if another master has failed since the preflight checks', async () => {
+  const host = new ResetHost().answer(/^(systemctl cat|docker info|rpm -q) /, { code: 1 });
+  const refused = async () => (await resetRecipe.work(await settingsOf({}), host, given)).refused?.code;
+  expect(await refused()).toBeUndefined();
+  host.broken.add('master3');
+  expect(await refused()).toBe('quorum-at-risk');
 });

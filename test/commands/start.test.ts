@@ -1,0 +1,25 @@
+import { expect, it } from 'vitest';
+import { COMMANDS, runCommand } from '../../source/commands/index';
+import type { ProcessContext } from '../../source/commands/run/process-context';
+import { withKeyPath } from '../../source/commands/start';
+import { given } from './run/ports';
+
+it.each([
+  ['.ssh/deploy', '/root/.ssh/deploy'],
+  ['/etc/key', '/etc/key'],
+])('the engine gets the key %s as %s', (keyFile, path) => {
+  expect(withKeyPath({ ...given, ssh: { user: 'admin', keyFile } }, '/root').ssh).toEqual({
+    user: 'admin',
+    keyFile: path,
+  });
+});
+
+it('with --yes, a closed terminal does not end the command between the bundle and the run', async () => {
+  const hungUp: boolean[] = [];
+  const run = (_: unknown, { hangUp }: ProcessContext) => Promise.resolve(hungUp.push(hangUp.aborted) && 0);
+  const commands = { install: { ...COMMANDS.install, run }, 'bundle unpack': { ...COMMANDS.install, run } };
+  const context = { hangUp: AbortSignal.abort() } as ProcessContext;
+  await runCommand({ ...given, bundle: 'a.tar' }, context, commands);
+  await runCommand(given, context, commands);
+  expect(hungUp).toEqual([false, false, true]);
+});
