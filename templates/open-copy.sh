@@ -52,7 +52,8 @@ while [ "$(date +%s)" -lt "$until" ]; do
     log_of "$container"
     exit 7
   fi
-  if run_in "$container" etcdctl --endpoints="$clients" --dial-timeout=1s endpoint health >/dev/null 2>&1; then
+  # From 3.5 on, `endpoint health` fails if the data has an alarm.
+  if run_in "$container" etcdctl --endpoints="$clients" --dial-timeout=1s get health >/dev/null 2>&1; then
     run_in "$container" etcdctl --endpoints="$clients" endpoint status --write-out=json
     [ -z "$keys" ] || run_in "$container" etcdctl --endpoints="$clients" get --prefix "$keys" --write-out=json
     exit 0

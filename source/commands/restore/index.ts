@@ -4,6 +4,8 @@ import { sequence, stageSequence } from '../../engine/schedule';
 import type { Stage, Step } from '../../engine/step';
 import { etcdctl } from '../install/steps/etcdctl';
 import type { Attempt } from './attempt';
+import { restoreAdmins } from './steps/restore-admins';
+import { restoreAlarms } from './steps/restore-alarms';
 import { restoreCopy, restoreLog, restoreData, restoreSwap, restoreExtract } from './steps/restore-data';
 import { restoreBegin, restoreSafety, restoreStop } from './steps/restore-keep';
 import { restoreKeys } from './steps/restore-keys';
@@ -39,6 +41,7 @@ export function restoreStages(
         restoreData(record, attempt),
         restoreSwap(record, attempt),
         restoreStart(record),
+        restoreAlarms(record),
         restoreRevision(record, attempt),
       ),
     },
@@ -47,6 +50,7 @@ export function restoreStages(
       title: 'Start the cluster',
       steps: sequence(
         restoreControlPlane(record, attempt),
+        restoreAdmins(record),
         restoreKeys(record),
         restoreSecrets(record, attempt),
         restoreFinish(record, attempt),

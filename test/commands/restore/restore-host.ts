@@ -152,7 +152,7 @@ export class RestoreHost extends FakeHost {
         this.container = true;
         return {};
       })
-      .answer(/run_in .* endpoint health$/, () => (this.container ? {} : { code: 1 }))
+      .answer(/run_in .* get health$/, () => (this.container ? {} : { code: 1 }))
       .answer(/^docker image inspect/, 'sha256:1\n')
       .answer(/^sh -c [^]*# Starts etcd with a copy/, ({ args }) => this.opens(args[3] ?? ''))
       .answer(/etcdctl version$/, 'etcdctl version: 3.4.13\n')

@@ -1,4 +1,4 @@
-import { run, until, type Change } from '../../../engine/change';
+import { run, type Change } from '../../../engine/change';
 import { Failure, type FailureReport } from '../../../engine/failure';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
@@ -7,16 +7,13 @@ import { etcdFacts } from '../../../kubernetes/etcd-version';
 import { compareHashes, type Comparison } from '../../../cluster/hashes';
 import { memberStatus } from '../../../cluster/etcd-answers';
 import type { Master } from '../../../inputs/master';
-import { ETCDCTL_LONG, etcdctlCommand, etcdRequest, etcdVotes } from '../../../cluster/access';
+import { etcdRequest } from '../../../cluster/access';
 import type { Settings } from '../../../inputs/settings';
 import { WHILE_SILENT } from '../../install/steps/member-addition';
 import { withQuorum } from '../../../cluster/etcd-health';
 import { etcdView, type EtcdView } from '../../../cluster/etcd-view';
+import { compact, defragment } from '../../restore/steps/restore-alarms';
 import type { Readd } from '../plan';
-
-/** For a large database on a slow disk; the default timeout of etcdctl is shorter. */
-const LED_TIMEOUT_MS = 5 * 60_000;
-const COMPACTED = 'required revision has been compacted';
 
 /** Clears CORRUPT when all remaining members have the same data; then etcd accepts writes again. */
 export function clearCorrupt(readd: Readd): Step {
@@ -88,35 +85,10 @@ function raised({ alarms }: EtcdView, kind: string): readonly EtcdAlarm[] {
   return alarms.filter(alarm => alarm.kind === kind);
 }
 
-function compact(here: Master, revision: number | undefined): Change {
-  return run(
-    `Compact etcd to its latest revision${revision === undefined ? '' : `, ${revision}`}`,
-    etcdctlCommand(here, 'compact', '--physical', ETCDCTL_LONG.flag, String(revision ?? 'REVISION')),
-    ETCDCTL_LONG.timeoutMs,
-    {
-      retry: WHILE_SILENT,
-      already: COMPACTED,
-      undo: [{ kind: 'stays', what: "etcd's history is compacted" }],
-    },
-  );
-}
-
 /** A member does not answer during its defragmentation, and a leader that does not answer is replaced, so the leader is the last one. */
 function leaderLast(masters: readonly Master[], { answers }: EtcdView): readonly Master[] {
   const leads = ({ hostname }: Master): boolean => answers.get(hostname)?.leader === true;
   return [...masters.filter(one => !leads(one)), ...masters.filter(leads)];
-}
-
-function defragment(master: Master): readonly Change[] {
-  return [
-    run(
-      `Defragment etcd on ${master.hostname}`,
-      etcdctlCommand(master, 'defrag', ETCDCTL_LONG.flag),
-      ETCDCTL_LONG.timeoutMs,
-      { retry: WHILE_SILENT, undo: [{ kind: 'stays', what: "etcd's database is defragmented" }] },
-    ),
-    until(etcdVotes(master), LED_TIMEOUT_MS),
-  ];
 }
 
 /** The share of the quota that the database may use afterwards: the alarm is raised by the first write that does not fit, before the quota is reached (etcdserver/quota.go, Available). */

@@ -254,7 +254,8 @@ function extract({ settings, here }: ClusterRecord, attempt: Attempt): readonly 
       {
         kind: 'command',
         title: 'etcd has read the log to its end',
-        command: runtime.containers.exec(CONTAINER, ...client, 'endpoint', 'health'),
+        // From 3.5 on, `endpoint health` fails if the data has an alarm.
+        command: runtime.containers.exec(CONTAINER, ...client, 'get', 'health'),
       },
       READ_MS,
     ),

@@ -1,7 +1,8 @@
-import { write, remove } from '../../../engine/change';
+import { remove, service, write, type Change } from '../../../engine/change';
 import { step, type Step } from '../../../engine/step';
 import type { ClusterRecord } from '../../../cluster/record';
 import { KUBELET_CONF, KUBELET_CONFIG } from '../../../hosts/paths';
+import type { Settings } from '../../../inputs/settings';
 import { kubeadmConfig } from '../../../kubernetes/kubeadm-config';
 import { cgroupDriver } from '../../install/steps/kubeadm-config';
 import { kubeadmPhase, PHASE_CONFIG } from '../../install/steps/kubeadm-init';
@@ -30,7 +31,17 @@ export function restoreKubelet({ settings, here }: ClusterRecord): Step {
             remove(KUBELET_CONF),
             kubeadmPhase(settings, `Create ${KUBELET_CONF}`, ['kubeconfig', 'kubelet']),
             kubeadmPhase(settings, 'Configure and start the kubelet', ['kubelet-start']),
+            ...restOfStart(settings),
             remove(PHASE_CONFIG),
           ],
   });
+}
+
+/** In kubeadm 1.11, that phase writes only the configuration: the flags have a phase of their own, and none starts the kubelet (cmd/kubeadm/app/cmd/phases/kubelet.go). */
+function restOfStart(settings: Settings): readonly Change[] {
+  if (!settings.facts.oldKubeadm || settings.facts.earlyKubeadm) return [];
+  return [
+    kubeadmPhase(settings, "Write the kubelet's flags", ['kubelet', 'write-env-file']),
+    service('restart', 'kubelet.service'),
+  ];
 }

@@ -1,4 +1,4 @@
-import { etcdHealthy, etcdRequest, apiAccess } from '../../../cluster/access';
+import { apiAccess, etcdRequest, etcdVotes } from '../../../cluster/access';
 import { withView, yamlView } from '../../../cluster/disclosure/files';
 import { memberStatus } from '../../../cluster/etcd-answers';
 import { apiserverHealthy, awaitVoters } from '../../../cluster/etcd-health';
@@ -46,10 +46,11 @@ interface Observed {
   readonly members?: number;
 }
 
-/** Starts etcd with the new data, and waits until it is healthy as the only member. */
+/** Starts etcd with the new data, and waits until it leads as the only member. */
 export function restoreStart(record: ClusterRecord): Step {
   const { here } = record;
-  const healthy = etcdHealthy('etcd is healthy', here.address);
+  // With an alarm in its data, it is not healthy yet.
+  const healthy = etcdVotes(here);
   return step({
     id: 'restore-start',
     title: 'Start etcd with the restored data',

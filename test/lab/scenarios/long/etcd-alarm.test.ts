@@ -1,9 +1,10 @@
 import { describe, expect, test } from 'vitest';
-import { until } from '../../lab';
+import { Lab, until } from '../../lab';
 import type { LabHost } from '../../lab';
 import { doctorCodes } from '../doctor-faults';
+import { first, freshNodes } from '../masters';
 import { standing } from '../replaced';
-import { complaint, eventsOfType, install } from '../support';
+import { complaint, eventsOfType, install, kubectl } from '../support';
 import type { InstallRun } from '../support';
 
 const manifest = '/etc/kubernetes/manifests/etcd-cluster.yaml';
@@ -133,4 +134,30 @@ describe('three masters whose etcd has raised an alarm', () => {
     expect(await askEtcd(master, 'maintenance/alarm', { action: 'GET' })).not.toContain('CORRUPT');
     await cluster().expectKnownImages();
   });
+});
+
+/** As after an upgrade to 1.29: admin.conf has a group to which older data gives no rights. */
+const NEWER_ADMIN = `set -e
+kubeadm alpha kubeconfig user --config /var/lib/kube-el7-install/kubeadm-init.yaml --client-name kubernetes-admin --org kubeadm:cluster-admins >/root/admin.conf
+cp /root/admin.conf /etc/kubernetes/admin.conf`;
+
+test('a single master is restored from a snapshot with NOSPACE, in which admin.conf has no rights', async () => {
+  const lab = await Lab.open(undefined, console.log);
+  const master = first(await freshNodes(lab, { masters: ['master1'], workers: [] }, { prepared: true }));
+  expect(complaint(await install(master, '--yes --output json'))).toBe('');
+  const quota = Number((await statusOf(master)).dbSize) + 12 * 1024 * 1024;
+  await runWith(master, `s/^\\( *\\)- etcd$/&\\n\\1- --quota-backend-bytes=${String(quota)}/`);
+  await master.succeed(`sh -s ${master.address}`, { input: FILL, timeoutMs: 300_000 });
+  expect(complaint(await install(master, 'snapshot save --yes --output json'))).toBe('');
+  await master.succeed(NEWER_ADMIN);
+  await master.succeed(`rm -rf /var/lib/etcd/member && docker kill ${await containerOf(master)}`);
+
+  const run = await install(master, 'readd-member --yes --accept-data-loss --output json');
+  expect(complaint(run)).toBe('');
+  const changed = eventsOfType(run.events, 'step-finished').filter(({ outcome }) => outcome === 'changed');
+  expect(changed.map(({ step }) => step)).toEqual(
+    expect.arrayContaining(['restore-alarms', 'restore-admins']),
+  );
+  await kubectl(master, '--kubeconfig /etc/kubernetes/admin.conf create configmap afterwards');
+  expect(Number((await statusOf(master)).dbSize)).toBeLessThan(quota);
 });

@@ -1,0 +1,39 @@
+import { apiAccess } from '../../../cluster/access';
+import type { ClusterRecord } from '../../../cluster/record';
+import { run } from '../../../engine/change';
+import { step, type Step } from '../../../engine/step';
+import { readText } from '../../../hosts/ask';
+import { ADMIN_CONF } from '../../../hosts/paths';
+import { askApi, CHANGED_SINCE, KUBECTL_TIMEOUT_MS, WHILE_UNANSWERED } from '../../../kubernetes/api';
+import { clientGroup } from '../../../kubernetes/kubeconfig';
+
+/** From 1.29 on, the group of admin.conf, and the binding that gives it its rights (cmd/kubeadm/app/phases/kubeconfig, EnsureAdminClusterRoleBinding). */
+const ADMINS = 'kubeadm:cluster-admins';
+const BINDING = `/apis/rbac.authorization.k8s.io/v1/clusterrolebindings/${ADMINS}`;
+
+/** A snapshot from before the upgrade to 1.29 lacks that binding, so admin.conf has no rights. The installer's own certificate needs none. */
+export function restoreAdmins({ here }: ClusterRecord): Step {
+  const access = apiAccess(here);
+  const create = [
+    ...['kubectl', '--kubeconfig=/dev/null', `--server=https://${access.address}:6443`],
+    ...[`--certificate-authority=${access.caFile}`, `--client-certificate=${access.certFile}`],
+    ...[`--client-key=${access.keyFile}`, '--cache-dir=/run/kube-el7-install/kubectl'],
+    ...['create', 'clusterrolebinding', ADMINS, '--clusterrole=cluster-admin', `--group=${ADMINS}`],
+  ] as const;
+  return step({
+    id: 'restore-admins',
+    title: 'Give admin.conf its rights, if the restored data lacks them',
+    probe: async host =>
+      clientGroup(await readText(host, ADMIN_CONF)) === ADMINS &&
+      (await askApi(host, access, BINDING)).kind !== 'found',
+    plan: isMissing =>
+      isMissing
+        ? [
+            run(`Bind ${ADMINS} to the role cluster-admin`, create, KUBECTL_TIMEOUT_MS, {
+              retry: WHILE_UNANSWERED,
+              already: CHANGED_SINCE,
+            }),
+          ]
+        : [],
+  });
+}

@@ -1,0 +1,76 @@
+import { beforeAll, expect, it } from 'vitest';
+import { recordOf } from '../../../source/cluster/record';
+import { restoreAdmins } from '../../../source/commands/restore/steps/restore-admins';
+import { restoreAlarms } from '../../../source/commands/restore/steps/restore-alarms';
+import { restoreKubelet } from '../../../source/commands/restore/steps/restore-kubelet';
+import type { Step } from '../../../source/engine/step';
+import { ADMIN_CONF, ADMINISTRATOR, CLUSTER_CA, pairAt } from '../../../source/hosts/paths';
+import { desiredStep } from '../../../source/changes/desired';
+import { describe as wording } from '../../../source/changes';
+import { factsFor } from '../../../source/versions/table';
+import { apply } from '../../support/apply';
+import { AlarmedHost } from '../readd/alarmed-host';
+import { installed, type Installed } from '../readd/installed';
+
+let made: Installed;
+
+beforeAll(async () => {
+  made = await installed();
+});
+
+async function commands(one: Step, host: AlarmedHost): Promise<readonly string[]> {
+  const changes = one.plan(await one.probe(host));
+  return changes.flatMap(change => (change.kind === 'run' ? change.command.args.join(' ') : []));
+}
+
+it.each([
+  [undefined, []],
+  ['CORRUPT', ['disarm']],
+  ['NOSPACE', ['compact', 'defrag', 'disarm']],
+])('restored data with the alarm %s gets %j', async (alarm, done) => {
+  const host = new AlarmedHost(made);
+  if (alarm !== undefined) host.raise(alarm, 'master1');
+  const all = await commands(restoreAlarms(await recordOf(host)), host);
+  expect(all.map(line => /compact|defrag|disarm/.exec(line)?.[0])).toEqual(done);
+});
+
+it.each([
+  ['kubeadm:cluster-admins', false, 1],
+  ['kubeadm:cluster-admins', true, 0],
+  ['system:masters', false, 0],
+])(
+  'an admin.conf of %s, whose binding exists: %s, needs %d commands',
+  async (organization, isBound, count) => {
+    const host = new AlarmedHost(made);
+    const certificate = {
+      ...{ ...pairAt('/admin'), commonName: 'admin', organization, dnsNames: [], addresses: [] },
+      usage: 'client',
+      issuer: CLUSTER_CA,
+      minutes: 60,
+    } as const;
+    await apply([desiredStep({ id: 'admin', title: '' }, [{ kind: 'certificate', certificate }])], host);
+    const data = Buffer.from(host.text(certificate.certPath) ?? '').toString('base64');
+    host.put(ADMIN_CONF, `users:\n- name: admin\n  user:\n    client-certificate-data: ${data}\n`);
+    host.respond(/clusterrolebindings/, {
+      status: isBound ? 200 : 404,
+      headers: {},
+      roundTripMs: 1,
+      body: '{}',
+    });
+    const all = await commands(restoreAdmins(await recordOf(host)), host);
+    expect(all.filter(line => line.includes(ADMINISTRATOR.certPath))).toHaveLength(count);
+  },
+);
+
+it('with kubeadm 1.11, the kubelet of a new host gets its flags and is started', async () => {
+  const record = await recordOf(new AlarmedHost(made));
+  const settings = {
+    ...record.settings,
+    kubeVersion: '1.11.10',
+    facts: factsFor('1.11.10') ?? record.settings.facts,
+  };
+  const titles = restoreKubelet({ ...record, settings })
+    .plan({ driver: 'systemd' })
+    .map(change => wording(change).title);
+  expect(titles.join('\n')).toMatch(/kubelet's flags\n.*restart kubelet/i);
+});
