@@ -249,6 +249,13 @@ keep_record() {
   kept=$record
 }
 
+# certified_by_hand PATH: whether it is the key of a certificate that someone else has changed, which is listed before it.
+# With another key, the apiserver would not start again.
+certified_by_hand() {
+  case $changed in *"\"${1%.key}.crt\""*) return 0 ;; esac
+  return 1
+}
+
 make_files() {
   due= missing= changed= next= intended= outdated= aside= held=
   while read -r sum mode key path; do
@@ -264,7 +271,7 @@ make_files() {
       case $newline$record in
       *"$newline$now  $file$newline"*)
         # Unchanged since this script wrote it.
-        if stays "$path"; then
+        if stays "$path" || certified_by_hand "$path"; then
           next="$next$now  $file$newline"
           continue
         fi

@@ -120,6 +120,17 @@ describe.each(shells)('the control plane of a master that etcd grows to, in %s',
 });
 
 describe.each(shells)('a master, in %s', shell => {
+  it('keeps the key of a certificate that was signed again by hand', async () => {
+    const key = '/etc/kubernetes/pki/ca.key';
+    trial = new MasterTrial(shell, true);
+    trial.start();
+    await trial.until(() => trial.report.complete === true);
+    trial.write('/etc/kubernetes/pki/ca.crt', 'by hand');
+    const digest = trial.store('two');
+    await trial.until(() => trial.report.digest === digest);
+    expect([trial.text(key), trial.text(ADMIN)]).toEqual([trial.content(key, 'one'), trial.content(ADMIN, 'two')]);
+  });
+
   it('keeps keys and certificates while a snapshot is restored', async () => {
     trial = new MasterTrial(shell, true);
     trial.start();

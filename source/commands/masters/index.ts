@@ -149,7 +149,7 @@ function firstOfSeveral({ settings, here }: Readd): readonly Step[] {
 }
 
 /** Removes masters one at a time, and then from everything that names them; the cluster's record is updated last. */
-export function removalStages(removal: Removal): readonly Stage[] {
+export function removalStages(removal: Removal, renewal: readonly Step[]): readonly Stage[] {
   const { readd, record, order, alive } = removal;
   const { settings, here } = readd;
   const names = order.masters.map(({ hostname }) => hostname).join(', ');
@@ -160,6 +160,7 @@ export function removalStages(removal: Removal): readonly Stage[] {
       title: `Remove ${names}`,
       steps: sequence(
         takeLease(record, 'masters remove'),
+        ...renewal,
         ...order.masters.flatMap(master => [
           leaveEtcd(removal, master),
           ...(alive.includes(master) ? [readdOut(readd, { master, recorded: master })] : []),

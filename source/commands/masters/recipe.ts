@@ -14,6 +14,7 @@ import { otherRun } from '../install/checks/other-run';
 import { root } from '../install/checks/root';
 import { noRotation } from '../install/checks/rotation';
 import { vip } from '../install/checks/vip';
+import { takeOverRenewal } from '../install/steps/automatic-renewal';
 import { verifiedSnapshots } from '../install/steps/etcd-snapshot';
 import { recordedSettings, summaryOf, withHolder } from '../readd/work';
 import { apiAccess } from '../../cluster/access';
@@ -61,7 +62,7 @@ export const removeRecipe: Recipe = {
   checks: (_, __, args) => [
     root,
     otherRun,
-    keepalivedRestarts(fatal, args.words),
+    keepalivedRestarts(fatal, { leaving: args.words }),
     quorumCheck(host => planRemoval(host, args)),
   ],
   work: (_, host, args) => removalWork(host, args),
@@ -263,11 +264,18 @@ async function removalWork(host: HostReader, args: Arguments): Promise<Work> {
   const left = listed(alive.map(({ hostname }) => hostname));
   const rest =
     alive.length === 0
-      ? `${names} must not come back with the old disk: its kubelet would register again.`
+      ? `${names} must not come back with the old disk: its kubelet would register again. If it still runs, run \`kube-el7-install reset\` there.`
       : `Afterwards, run \`kube-el7-install reset\` on ${left}: the rest of its control plane still runs there.`;
-  return workOf(host, readd, { stages: removalStages({ ...planned, readd }), notes: [...notes, rest] }, [
-    rest,
-  ]);
+  const renewal = await takeOverRenewal(host, readd.settings, readd.here);
+  return workOf(
+    host,
+    readd,
+    {
+      stages: removalStages({ ...planned, readd }, renewal.steps),
+      notes: [...notes, ...renewal.notes, rest],
+    },
+    [rest],
+  );
 }
 
 function workOf(

@@ -4,7 +4,7 @@ import { readRecord } from '../../cluster/record';
 import { check, ok, type Check, type fatal, type Finding } from '../../engine/check';
 import type { HostReader } from '../../engine/host';
 import { listed } from '../../engine/words';
-import { KEEPALIVED_MANIFEST } from '../../hosts/paths';
+import { KEEPALIVED_CONFIGURATION, KEEPALIVED_MANIFEST } from '../../hosts/paths';
 import {
   noSourceText,
   type Diagnosis,
@@ -125,19 +125,28 @@ function restoreHint(diagnosis: Diagnosis, flags: ReaddFlags): string {
   return `With --accept-data-loss, it is restored from ${first}the one that --snapshot names: ${listed.join(' ')}`;
 }
 
-/** A manifest that someone else has changed is left as it is, so its pod would never restart with other addresses or CAs. */
-export function keepalivedRestarts(problem: typeof fatal, leaving: readonly string[] = []): Check {
+/** A file that someone else has changed is left as it is, so keepalived would never get other addresses or CAs, and two masters could take the VIP. */
+export function keepalivedRestarts(
+  problem: typeof fatal,
+  {
+    leaving = [],
+    files = [KEEPALIVED_MANIFEST, KEEPALIVED_CONFIGURATION],
+  }: Partial<Record<'leaving' | 'files', readonly string[] | undefined>> = {},
+): Check {
   return check('keepalived', 'keepalived', async host => {
     const record = await readRecord(host);
     const nodes = (record && (await askNodes(host, apiAccess(record.here)))) ?? [];
-    const edited = nodes
-      .filter(node => isHeard(node) && masterReport(node)?.changed.includes(KEEPALIVED_MANIFEST))
-      .map(({ metadata }) => metadata.name)
-      .filter(name => !leaving.some(one => one.toLowerCase() === name));
-    if (edited.length === 0) return ok('nobody else has changed its manifest');
-    return problem(
-      `${KEEPALIVED_MANIFEST} on ${listed(edited)} was changed by someone else, so keepalived there cannot be restarted with its new configuration`,
-      `Move the file away there, on one master after the other: it is put back within a minute as the cluster stores it. Repeat your change afterwards.`,
-    );
+    const findings = files.flatMap(path => {
+      const edited = nodes
+        .filter(node => isHeard(node) && masterReport(node)?.changed.includes(path))
+        .map(({ metadata }) => metadata.name)
+        .filter(name => !leaving.some(one => one.toLowerCase() === name));
+      if (edited.length === 0) return [];
+      return problem(
+        `${path} on ${listed(edited)} was changed by someone else, so keepalived there cannot be restarted with its new configuration`,
+        `Move the file away there, on one master after the other: it is put back within a minute as the cluster stores it. Repeat your change afterwards.`,
+      );
+    });
+    return findings.length === 0 ? ok('nobody else has changed its files') : findings;
   });
 }

@@ -8,7 +8,14 @@ import type { HostReader } from '../../engine/host';
 import { sequence, stageSequence } from '../../engine/schedule';
 import type { Stage, Step } from '../../engine/step';
 import { listed, stamp } from '../../engine/words';
-import { ADMIN_CONF, ADMIN_KUBECONFIG, CLUSTER_CA, CLUSTER_SIGNER, ETCD_CA } from '../../hosts/paths';
+import {
+  ADMIN_CONF,
+  ADMIN_KUBECONFIG,
+  CLUSTER_CA,
+  CLUSTER_SIGNER,
+  ETCD_CA,
+  KEEPALIVED_MANIFEST,
+} from '../../hosts/paths';
 import type { Master } from '../../inputs/master';
 import type { Arguments, Recipe, Work } from '../../installer';
 import { askNodes, isReady } from '../../kubernetes/master-node';
@@ -38,7 +45,14 @@ import { rotateObjects } from './steps/objects';
 export const rotateRecipe: Recipe = {
   command: 'certs rotate-ca',
   settings: recordedSettings,
-  checks: settings => [root, otherRun, authorities, clock(settings), clients, keepalivedRestarts(fatal)],
+  checks: settings => [
+    root,
+    otherRun,
+    authorities,
+    clock(settings),
+    clients,
+    keepalivedRestarts(fatal, { files: [KEEPALIVED_MANIFEST] }),
+  ],
   work: (_, host, args) => rotationWork(host, args),
 };
 

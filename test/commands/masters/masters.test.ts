@@ -14,7 +14,14 @@ import { installed, type Installed } from '../readd/installed';
 import { LEASE } from '../readd/readd-host';
 import { GrowHost } from './grow-host';
 
-const ELSEWHERE = ['etcdctl', 'verify-cluster', 'join-token', 'join-command'];
+const ELSEWHERE = [
+  'etcdctl',
+  'verify-cluster',
+  'join-token',
+  'join-command',
+  'keep-program',
+  'renewal-timer',
+];
 const RECORD = '/etc/kubernetes/kube-el7-install/kubeadm-init.yaml';
 const KEEPALIVED = '/etc/kubernetes/keepalived/keepalived.conf.template';
 

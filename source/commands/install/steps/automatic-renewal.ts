@@ -4,6 +4,7 @@ import type { Desired } from '../../../changes/desired';
 import { apiAccess } from '../../../cluster/access';
 import { RENEWAL_ANNOTATION, RENEWAL_OFF } from '../../../cluster/renewals';
 import { run, revert, type Change, write } from '../../../engine/change';
+import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
 import { stamp } from '../../../engine/words';
 import { readText } from '../../../hosts/ask';
@@ -32,6 +33,23 @@ export function renewalTimer(settings: Settings): Step {
 /** Keeps the program that renews certificates, and copies itself to the other masters; or switches the renewal off on all. */
 export function renewalProgram(settings: Settings, master: Master): readonly Step[] {
   return [...(settings.renewsCertificates ? [keepProgram()] : []), renewalSwitch(settings, master)];
+}
+
+/** For a master without the timer that stays while others leave. It would get the timer only from their next check, in the night. */
+export async function takeOverRenewal(
+  host: HostReader,
+  settings: Settings,
+  here: Master,
+): Promise<{ readonly steps: readonly Step[]; readonly notes: readonly string[] }> {
+  const nodes = settings.renewsCertificates ? undefined : await askNodes(host, apiAccess(here));
+  const marks = nodes?.flatMap(({ metadata }) => metadata.annotations?.[RENEWAL_ANNOTATION] ?? []);
+  if (marks === undefined || marks.includes(RENEWAL_OFF)) return { steps: [], notes: [] };
+  if (marks.length === 0) {
+    const note = `${here.hostname} does not renew certificates automatically. If the cluster was installed today with that, remove its first master tomorrow: the others get the renewal from it in the night.`;
+    return { steps: [], notes: [note] };
+  }
+  // The timer is last: with it, a run that is continued leaves these steps out.
+  return { steps: [keepProgram(), renewalTimer({ ...settings, renewsCertificates: true })], notes: [] };
 }
 
 /** Removes what renews certificates on this host. */

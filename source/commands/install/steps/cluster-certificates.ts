@@ -178,6 +178,22 @@ export function apiserverCertificate(settings: Settings, master: Master, base: s
   };
 }
 
+/** Adds the names of this host's apiserver to the certificates of apiservers: an operator may have added some, and clients use them. */
+export async function withSiteNames(
+  host: HostReader,
+  desired: readonly Desired[],
+): Promise<readonly Desired[]> {
+  const current = parseCertificate((await host.read(`${PKI}/apiserver.crt`)) ?? '');
+  if (current === undefined) return desired;
+  const facts = certificateFacts(current);
+  return desired.map(one => {
+    if (one.kind !== 'certificate' || one.certificate.commonName !== 'kube-apiserver') return one;
+    const dnsNames = [...new Set([...one.certificate.dnsNames, ...facts.dnsNames])];
+    const addresses = [...new Set([...one.certificate.addresses, ...facts.addresses])];
+    return { ...one, certificate: { ...one.certificate, dnsNames, addresses } };
+  });
+}
+
 /** Writes root's kubeconfig, so that kubectl works on the master without flags. */
 export function administrator(settings: Settings, master: Master): Step {
   const endpoint = apiEndpoint(settings, master);

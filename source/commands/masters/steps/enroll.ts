@@ -12,7 +12,7 @@ import { KEEPALIVED_CONFIGURATION, KEEPALIVED_MANIFEST, KUBERNETES, MASTERS } fr
 import type { Master } from '../../../inputs/master';
 import { keepalivedFiles } from '../../../kubernetes/keepalived';
 import { KEPT_TILLER, ownCopy } from '../../../kubernetes/master-files';
-import { certificatesFor } from '../../install/steps/cluster-certificates';
+import { certificatesFor, withSiteNames } from '../../install/steps/cluster-certificates';
 import { etcdFiles, textsOf } from '../../install/steps/master-files';
 import { compareSecret, masterEntries, storeEntries, wantedSecret } from '../../install/steps/master-secret';
 
@@ -68,7 +68,7 @@ async function desiredFor(host: HostReader, { settings, after }: Lineup, here: M
   const lineup = { settings, before: after, after };
   return [
     directory(MASTERS, 0o700),
-    ...certificatesFor(settings, here, master),
+    ...(await withSiteNames(host, certificatesFor(settings, here, master))),
     ...(await textsOf(host, here, master)),
     ...etcdFiles(settings, after, index),
     ...keepalivedFiles(settings, after, index).map(file => ({

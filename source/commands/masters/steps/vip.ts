@@ -12,7 +12,7 @@ import type { Settings } from '../../../inputs/settings';
 import { apiEndpoint } from '../../../kubernetes/api-endpoint';
 import { withServer } from '../../../kubernetes/kubeconfig';
 import { withMark } from '../../../kubernetes/renewal-mark';
-import { apiserverCertificate } from '../../install/steps/cluster-certificates';
+import { apiserverCertificate, withSiteNames } from '../../install/steps/cluster-certificates';
 import { podRestarted } from '../../install/steps/master-condition';
 import { POD_TIMEOUT_MS } from '../../renew/steps/control-plane';
 
@@ -20,7 +20,9 @@ import { POD_TIMEOUT_MS } from '../../renew/steps/control-plane';
 export function vipCertificate(settings: Settings, here: Master): Step {
   const certificate = apiserverCertificate(settings, here, `${PKI}/apiserver`);
   const desired: readonly Desired[] = [{ kind: 'certificate', certificate }];
-  return desiredStep({ id: 'vip-certificate', title: "Add the VIP to the apiserver's certificate" }, desired);
+  return desiredStep({ id: 'vip-certificate', title: "Add the VIP to the apiserver's certificate" }, host =>
+    withSiteNames(host, desired),
+  );
 }
 
 /** Restarts the apiserver, which before 1.17 reads its certificate only at the start, and waits until it answers at the VIP. */

@@ -1,0 +1,56 @@
+import { X509Certificate } from 'node:crypto';
+import { beforeAll, expect, it } from 'vitest';
+import { recordOf } from '../../../source/cluster/record';
+import { RENEWAL_ANNOTATION } from '../../../source/cluster/renewals';
+import { takeOverRenewal } from '../../../source/commands/install/steps/automatic-renewal';
+import { apiserverCertificate } from '../../../source/commands/install/steps/cluster-certificates';
+import { vipCertificate } from '../../../source/commands/masters/steps/vip';
+import { keepalivedRestarts } from '../../../source/commands/readd/check';
+import { desiredStep } from '../../../source/changes/desired';
+import { fatal } from '../../../source/engine/check';
+import { KEEPALIVED_CONFIGURATION, PKI } from '../../../source/hosts/paths';
+import { apply } from '../../support/apply';
+import { levels } from '../install/checks/found';
+import { installed, type Installed } from '../readd/installed';
+import { GrowHost } from './grow-host';
+
+let made: Installed;
+
+beforeAll(async () => {
+  made = await installed();
+});
+
+it.each([
+  ['has no timer yet', false, 'T 0 -', ['keep-program', 'renewal-timer']],
+  ['has the timer', true, 'T 0 -', []],
+  ['must not renew any more', false, 'off', []],
+  ['is in a cluster that has never renewed', false, undefined, []],
+])('a master that stays and %s', async (_, renewsCertificates, annotation, ids) => {
+  const host = new GrowHost(made);
+  const { settings, here } = await recordOf(host);
+  const items = [{ metadata: { name: 'master2', annotations: { [RENEWAL_ANNOTATION]: annotation } } }];
+  host.respond(/\/nodes(\?|$)/, {
+    status: 200,
+    headers: {},
+    roundTripMs: 1,
+    body: JSON.stringify({ items }),
+  });
+  const { steps } = await takeOverRenewal(host, { ...settings, renewsCertificates }, here);
+  expect(steps.map(({ id }) => id)).toEqual(ids);
+});
+
+it("masters do not change while keepalived's configuration is edited on one: it would keep its old peers", async () => {
+  const host = new GrowHost(made);
+  host.edited.set('master2', [KEEPALIVED_CONFIGURATION]);
+  expect(await levels(keepalivedRestarts(fatal), host)).toEqual(['fatal']);
+});
+
+it("a new certificate of an apiserver keeps the site's own names", async () => {
+  const host = new GrowHost(made);
+  const { settings, here } = await recordOf(host);
+  const own = { ...apiserverCertificate(settings, here, `${PKI}/apiserver`), dnsNames: ['api.example.com'] };
+  await apply([desiredStep({ id: 'own', title: '' }, [{ kind: 'certificate', certificate: own }])], host);
+  await apply([vipCertificate({ ...settings, clusterDomain: 'other.local' }, here)], host);
+  const { subjectAltName } = new X509Certificate(host.text(own.certPath) ?? '');
+  expect(subjectAltName).toMatch(/other\.local.*api\.example\.com/);
+});
