@@ -1,6 +1,7 @@
 import { appendFile, mkdir, readFile, rm, rmdir, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
+import type { Listener } from '../engine/event';
 import { type RunPosition, newRunId } from '../engine/events';
 import { Failure } from '../engine/failure';
 import { stepIds } from '../engine/schedule';
@@ -62,9 +63,12 @@ export function daemonInstaller(
     async run(settings, options) {
       const { run, seq } = positions.get(settings) ?? { run: newRunId(new Date()), seq: 0 };
       positions.delete(settings);
-      // A second run continues the first one, so its steps may differ.
       const steps = planned.get(settings);
-      planned.delete(settings);
+      const listener: Listener = event => {
+        // The next run continues this one, so its steps may differ.
+        if (event.type === 'run-started') planned.delete(settings);
+        options.listener(event);
+      };
       const request = requestFile(ports.directory, run);
       const log = await writableLog(ports, run);
       await writeRequest(request, {
@@ -90,7 +94,7 @@ export function daemonInstaller(
           environment: { HOME: ports.home },
         });
         const connection = await met(runSocket(ports.directory, run), process, log);
-        const outcome = await follow(connection, options, () => lastWords(log)).catch(
+        const outcome = await follow(connection, { ...options, listener }, () => lastWords(log)).catch(
           waiting(ports.directory),
         );
         left = outcome === 'left';

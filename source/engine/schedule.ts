@@ -119,7 +119,7 @@ function inSequence(lists: readonly (readonly Step[])[]): readonly (readonly Ste
   });
 }
 
-/** The ids of all steps, in the order of their stages. */
+/** The ids of all steps, sorted: the order of some depends on who has the VIP at that moment. */
 export function stepIds(stages: readonly (Stage | StageOutline)[]): readonly string[] {
-  return stages.flatMap(({ steps }) => steps.map(({ id }) => id));
+  return stages.flatMap(({ steps }) => steps.map(({ id }) => id)).sort();
 }

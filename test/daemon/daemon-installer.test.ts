@@ -166,9 +166,11 @@ describe('a run of its own process', () => {
     const { host, plan, run } = await installing({ recipe: recipeOf([], steps) });
     await plan();
     steps.push({ ...fileStep('/etc/more', 'x\n'), id: 'more' });
-    await expect(run()).rejects.toMatchObject({ report: { code: 'values-changed' } });
+    for (const attempt of ['first', 'repeated'])
+      await expect(run(), attempt).rejects.toMatchObject({ report: { code: 'values-changed' } });
     expect(host.changes).toEqual([]);
     await plan();
+    steps.reverse();
     expect(await run()).toBe('succeeded');
   });
 
