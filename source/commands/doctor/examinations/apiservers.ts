@@ -100,7 +100,7 @@ interface ReadVip {
 export const vip = examination<ReadVip | 'none'>({
   id: 'vip',
   title: 'VIP',
-  read: async (host, { record, silence }) => {
+  read: async (host, { record, silence, pods, now }) => {
     const { settings, here, masters } = record;
     const endpoint = endpointHealthy(settings, here);
     if (settings.vip === undefined || endpoint === undefined) return 'none';
@@ -111,8 +111,9 @@ export const vip = examination<ReadVip | 'none'>({
       vipHolder(host, settings, here),
       Promise.all(asked.map(async ({ hostname }) => [hostname, await stateOn(host, hostname)] as const)),
     ]);
-    const inFault = masters.filter(one =>
-      states.some(([name, state]) => name === one.hostname && state === 'FAULT'),
+    const all = (await pods) ?? [];
+    const inFault = masters.filter(
+      one => new Map(states).get(one.hostname) === 'FAULT' && isSettled(all, one.hostname, now),
     );
     const unwell = await Promise.all(
       inFault.map(one => unmetOf(host, apiserverHealthy('', one), PATIENT_MS)),
@@ -130,6 +131,15 @@ export const vip = examination<ReadVip | 'none'>({
   },
   judge: read => (read === 'none' ? [] : [ownership(read), faults(read), answering(read)]),
 });
+
+/** After a start of either pod, keepalived stays in FAULT until its check has succeeded several times. */
+function isSettled(pods: readonly Pod[], hostname: string, now: Date): boolean {
+  return ['keepalived', 'kube-apiserver'].every(name => {
+    const { status } = pods.find(({ metadata }) => metadata.name === staticPodOf(name, hostname)) ?? {};
+    const ready = status?.conditions?.find(({ type }) => type === 'Ready');
+    return now.getTime() - Date.parse(ready?.lastTransitionTime ?? '') > 60_000;
+  });
+}
 
 async function stateOn(host: HostReader, hostname: string): Promise<string | undefined> {
   const log = await podLog(host, staticPodOf('keepalived', hostname), TAIL);

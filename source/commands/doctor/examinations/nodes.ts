@@ -77,7 +77,13 @@ export const pods = examination({
   title: 'System pods',
   read: async (_, { now, pods: asked, nodes: askedNodes }) => {
     const [all, nodes = []] = await Promise.all([asked, askedNodes]);
-    return all && { now, pods: all, ready: nodes.filter(isReady).map(({ metadata }) => metadata.name) };
+    // The pods of a node that has just returned are still starting.
+    const settled = nodes.filter(
+      node =>
+        isReady(node) &&
+        !(now.getTime() - Date.parse(readyCondition(node)?.lastTransitionTime ?? '') < START_MS),
+    );
+    return all && { now, pods: all, ready: settled.map(({ metadata }) => metadata.name) };
   },
   judge: ({ now, pods: all, ready }) => {
     const own = all.filter(({ metadata }) => OURS.test(metadata.name));
@@ -108,7 +114,7 @@ function stuck(
   const since = conditions.find(({ type }) => type === 'Ready')?.lastTransitionTime ?? startTime;
   const age = now.getTime() - Date.parse(since);
   const isReported = containerStatuses.some(({ state }) => state?.waiting?.reason === 'CrashLoopBackOff');
-  if (reason === undefined || isReported || !(age > START_MS)) return [];
+  if (reason === undefined || isReported || status?.phase === 'Failed' || !(age > START_MS)) return [];
   return problem(
     'pod-waiting',
     `${name} on ${spec?.nodeName ?? ''} has not started for ${ageText(age)} (${reason}).`,
@@ -193,7 +199,7 @@ export const dns = examination({
     return problem(
       'dns-together',
       `All ready replicas of CoreDNS are on ${first}, although other nodes could run one. If that host fails, pods cannot resolve names for minutes.`,
-      'Run `kube-el7-install` again on the first master: it moves one of them. Or `kubectl --namespace kube-system rollout restart deployment coredns`.',
+      'Run `kube-el7-install` again on the first master: it moves one of them. Or, from 1.15 on, `kubectl --namespace kube-system rollout restart deployment coredns`.',
     );
   },
 });
