@@ -67,8 +67,8 @@ export function isOfCluster(device: string): boolean {
   return COMMON.test(device) || POD_NETWORKS.some(({ interfaces }) => interfaces.test(device));
 }
 
-/** The chains of kube-proxy, the kubelet and the CNI plugins, and the one that an earlier version of this installer created for etcd members that did not answer. */
-const CLUSTER_CHAIN = /^(KUBE-|CNI-)/;
+/** The chains of kube-proxy, the kubelet, the CNI plugins and flannel (since flannel#1650), and the one that an earlier version of this installer created for etcd members that did not answer. */
+const CLUSTER_CHAIN = /^(KUBE-|CNI-|FLANNEL-)/;
 /** Podman uses the same CNI plugins, and one that flannel does not use: its rules are those of running containers. */
 const OF_PODMAN = /^:CNI-(?:ADMIN|FORWARD) |name: \\"podman\\"/m;
 const CHAINS = /^:(\S+)/;
@@ -80,7 +80,7 @@ const RULE = /^-A (\S+) /;
  * Undefined if the output of `iptables-save` contains none. All other rules stay unchanged.
  */
 export function withoutCluster(saved: string, podSubnet: string | undefined): string | undefined {
-  const chain = OF_PODMAN.test(saved) ? /^KUBE-/ : CLUSTER_CHAIN;
+  const chain = OF_PODMAN.test(saved) ? /^(KUBE-|FLANNEL-)/ : CLUSTER_CHAIN;
   const tables = saved
     .split(/^(?=\*)/m)
     .map(table => tableWithout(table.split('\n'), chain, podSubnet))

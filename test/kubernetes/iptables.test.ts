@@ -36,6 +36,13 @@ COMMIT
 `);
   });
 
+  it('include the chains of a newer flannel', () => {
+    const jump = 'FORWARD -m comment --comment "flanneld forward" -j FLANNEL-FWD';
+    expect(withoutCluster(`*filter\n:FLANNEL-FWD - [0:0]\n-A ${jump}\nCOMMIT\n`, undefined)).toContain(
+      `-D ${jump}\n-X FLANNEL-FWD\n`,
+    );
+  });
+
   it('are none where there is nothing of them', () => {
     expect(withoutCluster('*nat\n:POSTROUTING ACCEPT [0:0]\nCOMMIT\n', '10.244.0.0/16')).toBeUndefined();
     expect(withoutCluster('', '10.244.0.0/16')).toBeUndefined();

@@ -20,6 +20,7 @@ import type { Arguments, Recipe, Work } from '../../installer';
 import { quorumOf } from '../../kubernetes/etcd-cluster';
 import { askNodes, isReady } from '../../kubernetes/master-node';
 import { pastMarkIn, timeOf } from '../../kubernetes/renewal-mark';
+import { compareVersions } from '../../versions/table';
 import { otherRun } from '../install/checks/other-run';
 import { root } from '../install/checks/root';
 import { endLease, takeLease } from '../install/steps/lease';
@@ -166,16 +167,20 @@ async function summaryOf(host: HostReader, renewal: Renewal): Promise<Summary> {
 }
 
 /** A kubelet with an expired certificate registers again with a token; its pods keep running (cmd/kubeadm/app/cmd/phases/join/kubelet.go). */
-async function workerNotes(host: HostReader, { here, masters }: ClusterRecord): Promise<readonly string[]> {
+async function workerNotes(
+  host: HostReader,
+  { here, masters, settings }: ClusterRecord,
+): Promise<readonly string[]> {
   const nodes = (await askNodes(host, apiAccess(here))) ?? [];
   const names = nodes
     .filter(node => !isReady(node) && !masters.some(({ hostname }) => hostname === node.metadata.name))
     .map(({ metadata }) => metadata.name);
   if (names.length === 0) return [];
-  return [
-    `${listed(names)}: not Ready. If this does not change, the kubelet's certificate has expired there, too. This command prints the one to run on each of these workers:`,
-    WORKER_COMMAND,
-  ];
+  const what = `${listed(names)}: not Ready. If this does not change, the kubelet's certificate has expired there, too.`;
+  // kubeadm join has phases from 1.14 on.
+  if (compareVersions(settings.kubeVersion, '1.14.0') < 0)
+    return [`${what} Reset each of these workers, and join it again.`];
+  return [`${what} This command prints the one to run on each of these workers:`, WORKER_COMMAND];
 }
 
 /** Only the kubelet's part of the join command. An existing kubeconfig would be used as it is, so it is removed first. */

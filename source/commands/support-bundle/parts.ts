@@ -167,6 +167,8 @@ function cluster(): readonly Part[] {
     objects('pods.yaml', 'pods', ...system),
     ask('events', 'get', 'events', ...system, '--sort-by=.lastTimestamp'),
     ask('workloads', 'get', 'daemonsets,deployments,services,endpoints,jobs', ...system, '-o', 'wide'),
+    // flannel's namespace from 1.22 on.
+    ask('flannel', 'get', 'daemonsets,events', '-n', 'kube-flannel'),
     ask('names', 'get', 'configmaps,secrets,serviceaccounts', ...system),
     objects('kubeadm-config.yaml', 'configmap', 'kubeadm-config', ...system),
     ask('health', 'get', '--raw', '/healthz?verbose'),
@@ -271,8 +273,9 @@ async function etcd(host: HostReader): Promise<readonly Part[]> {
       ask('version', '/version', 'peers'),
       ask('health', '/health', 'metrics'),
       ask('metrics', '/metrics', 'metrics'),
-      post('status', '/v3/maintenance/status', '{}'),
-      post('alarms', '/v3/maintenance/alarm', '{"action":"GET"}'),
+      // The only prefix that etcd 3.3 to 3.5 all have (embed/serve.go).
+      post('status', '/v3beta/maintenance/status', '{}'),
+      post('alarms', '/v3beta/maintenance/alarm', '{"action":"GET"}'),
     ];
   });
 }

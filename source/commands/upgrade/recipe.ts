@@ -141,11 +141,11 @@ export function nodeCommand({ kubeVersion: version, facts, images, registry }: S
   const files = [...FLAG_FILES, ...(facts.dockershim ? [] : [runtime.configurationFile])];
   return [
     commandLine({ file: 'yum', args: expireMetadata(only) }),
+    KEEP_PROGRAM,
     yum('kubeadm'),
     'kubeadm upgrade node phase kubelet-config',
-    ...(facts.flannel.cniPluginImage ? [KEEP_PROGRAM] : []),
     yum('kubelet', 'kubectl'),
-    ...(facts.flannel.cniPluginImage ? [RESTORE_PROGRAM] : []),
+    RESTORE_PROGRAM,
     `sed -i 's|${name}:[[:alnum:]_.-]*|${images.pause}|' ${files.join(' ')}`,
     'systemctl daemon-reload',
     ...(facts.dockershim ? [] : [`systemctl restart ${runtime.name}`]),

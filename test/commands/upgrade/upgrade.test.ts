@@ -250,6 +250,8 @@ describe('three masters', () => {
       if (waits.includes('VIP')) done.push(waits);
     });
     expect(done).toEqual([
+      "upgrade-kubeadm: Keep flannel's program",
+      "upgrade-kubeadm: Restore flannel's program",
       'upgrade-remove-flannel: Delete the DaemonSet kube-flannel-ds in kube-system',
       "upgrade-kubelet: Keep flannel's program",
       'upgrade-kubelet: kubelet-1.22.17 kubectl-1.22.17',

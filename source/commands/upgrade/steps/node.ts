@@ -4,7 +4,7 @@ import { isMet } from '../../../engine/condition';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
 import { escapeRegExp } from '../../../engine/words';
-import { ask, fileMode, lines, readText } from '../../../hosts/ask';
+import { ask, fileMode, lines, readToEdit } from '../../../hosts/ask';
 import type { Master } from '../../../inputs/master';
 import type { Settings } from '../../../inputs/settings';
 import { runtime } from '../../../runtime';
@@ -24,19 +24,33 @@ export const FLAG_FILES = ['/var/lib/kubelet/kubeadm-flags.env', SYSCONFIG];
 
 const PROGRAM = '/opt/cni/bin/flannel';
 /**
- * Shell commands before and after the kubelet's package. Up to 0.8.7, kubernetes-cni has flannel's program, and its upgrade deletes
- * that file, although flannel's pod has replaced it since; no pod would get a network then.
+ * Shell commands before and after packages that may require a newer kubernetes-cni, of which yum takes the latest. Up to 0.8.7, it has
+ * flannel's program, and its upgrade deletes that file; no pod would get a network then.
  */
-export const KEEP_PROGRAM = `ln -f ${PROGRAM} ${PROGRAM}.kept`;
+export const KEEP_PROGRAM = `{ [ ! -e ${PROGRAM} ] || ln -f ${PROGRAM} ${PROGRAM}.kept; }`;
 export const RESTORE_PROGRAM = `{ [ -e ${PROGRAM} ] || ln ${PROGRAM}.kept ${PROGRAM}; rm -f ${PROGRAM}.kept; }`;
+
+/** Whether an interrupted upgrade has kept flannel's program. */
+async function isKept(host: HostReader): Promise<boolean> {
+  return (await host.stat(`${PROGRAM}.kept`)) !== undefined;
+}
+
+function keepingFlannel(changes: readonly Change[], kept: boolean): readonly Change[] {
+  const restore = run("Restore flannel's program", ['sh', '-c', RESTORE_PROGRAM], 60_000);
+  if (changes.length === 0) return kept ? [restore] : [];
+  return [run("Keep flannel's program", ['sh', '-c', KEEP_PROGRAM], 60_000), ...changes, restore];
+}
 
 /** Installs the new kubeadm, which upgrades the rest. */
 export function upgradeKubeadm({ kubeVersion }: Settings): Step {
   return step({
     id: 'upgrade-kubeadm',
     title: `Install kubeadm ${kubeVersion}`,
-    probe: host => readPackages(host, kubeVersion, ['kubeadm']),
-    plan: installed,
+    probe: async host => ({
+      packages: await readPackages(host, kubeVersion, ['kubeadm']),
+      kept: await isKept(host),
+    }),
+    plan: ({ packages, kept }) => keepingFlannel(installed(packages), kept),
     diagnose: (_, failure) => Promise.resolve(withFix(failure)),
   });
 }
@@ -49,8 +63,6 @@ export function upgradeKubelet(settings: Settings, node: Master, masters: readon
   const { kubeVersion, images, facts } = settings;
   const runs = kubeletRuns(node, `${kubeVersion} True`);
   const release = handVipOver({ settings, here: node, masters }, node);
-  const shell = (title: string, script: string): readonly Change[] =>
-    facts.flannel.cniPluginImage ? [run(title, ['sh', '-c', script], 60_000)] : [];
   return step({
     id: 'upgrade-kubelet',
     title: `Upgrade the kubelet to ${kubeVersion}`,
@@ -58,7 +70,7 @@ export function upgradeKubelet(settings: Settings, node: Master, masters: readon
       const texts = await Promise.all(
         FLAG_FILES.map(async path => ({
           path,
-          before: await readText(host, path),
+          before: await readToEdit(host, path),
           mode: await fileMode(host, path),
         })),
       );
@@ -68,12 +80,10 @@ export function upgradeKubelet(settings: Settings, node: Master, masters: readon
         return text === before ? [] : [{ path, text, mode }];
       });
       const packages = await readPackages(host, kubeVersion, ['kubelet', 'kubectl']);
-      const kept = (await host.stat(`${PROGRAM}.kept`)) !== undefined;
       return {
         packages,
         files,
-        // An interrupted upgrade has kept flannel's program.
-        kept,
+        kept: await isKept(host),
         runs: await isMet(host, runs),
         sameMinor: release.length === 0 || (await isMet(host, kubeletRuns(node, `${facts.minor}.`))),
       };
@@ -83,10 +93,8 @@ export function upgradeKubelet(settings: Settings, node: Master, masters: readon
       return changes.length === 0 && !kept && files.length === 0 && running
         ? []
         : [
-            changes.length === 0
-              ? []
-              : [CONFIGURE, kept ? [] : shell("Keep flannel's program", KEEP_PROGRAM), changes],
-            changes.length === 0 && !kept ? [] : shell("Restore flannel's program", RESTORE_PROGRAM),
+            changes.length === 0 ? [] : CONFIGURE,
+            keepingFlannel(changes, kept),
             files.map(({ path, text, mode }): Change => {
               const content = { merged: text, shown: `--pod-infra-container-image=${images.pause}` };
               return write(path, content, mode);
