@@ -35,7 +35,7 @@ export async function contentBytes(
   const whole = (bytes: Buffer) => ({ bytes, secrets: [] });
   if (typeof content === 'string') return whole(bytesOf(content));
   if (content instanceof SecretBytes) return whole(content.reveal());
-  if (content instanceof Secret) return whole(bytesOf(content.reveal()));
+  if (content instanceof Secret) return whole(Buffer.from(content.reveal()));
   if (isMerged(content)) return whole(bytesOf(content.merged));
   const { text, ...more } = await filledTemplate(host, content);
   return text === undefined ? more : { ...more, bytes: Buffer.from(text) };

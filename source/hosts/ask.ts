@@ -19,8 +19,12 @@ export async function readText(host: HostReader, path: string): Promise<string> 
 
 /** The same; undefined if it does not exist. */
 export async function readOptionalText(host: HostReader, path: string): Promise<string | undefined> {
-  const bytes = await host.read(path);
-  return bytes && textOf(bytes);
+  return (await host.read(path))?.toString('utf8');
+}
+
+/** Like `readText`, for a site's file that is written again: bytes that are not UTF-8 stay as they are. */
+export async function readToEdit(host: HostReader, path: string): Promise<string> {
+  return textOf((await host.read(path)) ?? Buffer.alloc(0));
 }
 
 /** The mode for a file that is written again: its own; 0644 for a new one, and for one that replaces a link, whose mode is 0777. */

@@ -48,6 +48,8 @@ export interface Runtime extends RuntimePaths {
   readonly complaint: RegExp;
   /** Undefined if it does not answer: it may be missing, stopped or broken. */
   readonly info: (host: HostReader) => Promise<RuntimeInfo | undefined>;
+  /** The directory for images in its files, for when it does not answer; undefined for the default. */
+  readonly configuredRoot: (host: HostReader) => Promise<string | undefined>;
   /** Checks an existing runtime: whether it can run a cluster with its configuration. */
   readonly check: (settings: Pick<Settings, 'registry' | 'facts' | 'images'>) => Check;
   /** The networks that it can use before it runs; it takes the first one without routes, or the only one. The host has these network devices. */

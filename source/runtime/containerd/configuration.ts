@@ -47,6 +47,12 @@ export async function info(host: HostReader): Promise<RuntimeInfo | undefined> {
   };
 }
 
+/** `root` before the first table: plugins have settings of that name, too. */
+export async function configuredRoot(host: HostReader): Promise<string | undefined> {
+  const [top = ''] = (await readText(host, CONFIG_TOML)).split(/^\s*\[/m);
+  return /^\s*root\s*=\s*["'](\/[^"']*)["']/m.exec(top)?.[1];
+}
+
 export const readConfiguration: Runtime['configuration']['read'] = async (host, settings) => {
   const [config, crictlYaml, ownMode, registry] = await Promise.all([
     readText(host, CONFIG_TOML),

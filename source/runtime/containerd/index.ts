@@ -1,7 +1,7 @@
 import { causesOf } from '../causes';
 import { OWN_CA } from '../puller';
 import type { Runtime } from '../runtime';
-import { checkContainerd, info, readConfiguration } from './configuration';
+import { checkContainerd, configuredRoot, info, readConfiguration } from './configuration';
 import { containers, crictl, ctr, ENDPOINT } from './containers';
 import { advice, images, CERTIFICATES, CONFIG_TOML } from './images';
 
@@ -34,6 +34,7 @@ export const containerdRuntime: Runtime = {
     'image-service-endpoint': { values: [ENDPOINT, ENDPOINT.replace('unix://', '')], why: WHY },
   },
   rootDirectory: '/var/lib/containerd',
+  configuredRoot,
   podDirectories: [],
   // It watches them from its start on: created again, they are not noticed, and no pod starts (containerd#6490).
   networkDirectories: [],

@@ -1,7 +1,7 @@
 import type { HostReader } from '../../engine/host';
 import { jsonFault, object, parseObject, text } from '../../engine/json';
 import { listed } from '../../engine/words';
-import { fileMode, readText } from '../../hosts/ask';
+import { fileMode, readText, readToEdit } from '../../hosts/ask';
 import { DOCKER_IO, registryHost, registryName } from '../../inputs/images';
 import type { Registry, Settings } from '../../inputs/settings';
 import { isInsecure, OWN_CA, registryFiles } from '../puller';
@@ -47,11 +47,14 @@ export async function readConfiguration(
     insecure: info?.insecureRegistries ?? valuesOf(flags, 'insecure-registry'),
     selinux: (await host.stat('/sys/fs/selinux/enforce')) !== undefined,
   };
-  const problem = configurationProblem(registry, inputs) ?? (await signatureProblem(host, registry, inputs));
+  const options = await readToEdit(host, OPTIONS_FILE);
+  const problem =
+    configurationProblem(registry, inputs) ??
+    labelsProblem(inputs, options) ??
+    (await signatureProblem(host, registry, inputs));
   const content = daemonJson(registry, inputs);
   // Unchanged.
   const mode = await fileMode(host, DAEMON_JSON);
-  const options = await readText(host, OPTIONS_FILE);
   return {
     problem: problem && { code: 'docker-configuration', ...problem },
     files: [
@@ -60,13 +63,31 @@ export async function readConfiguration(
         ? [
             {
               path: OPTIONS_FILE,
-              content: options.replace(LABELS, '$1'),
+              content: options.replace(new RegExp(LABELS, 'gm'), '$1'),
               mode: await fileMode(host, OPTIONS_FILE),
             },
           ]
         : []),
     ],
   };
+}
+
+/** The installer removes the flag only from /etc/sysconfig/docker: a unit is the site's own. */
+function labelsProblem({ selinux, flags }: DaemonConfig, options: string) {
+  const [command = ''] = flags.split('\n');
+  if (!selinux || !(LABELS.test(command) || (LABELS.test(flags) && !LABELS.test(options)))) return undefined;
+  return {
+    message: "docker is started with --selinux-enabled, with which EL7's kernel does not start CoreDNS.",
+    hint: 'Remove that flag where it is set (systemctl cat docker), run systemctl daemon-reload, restart docker, and run again.',
+  };
+}
+
+/** `graph` and -g are the names before 17.05. */
+export async function configuredRoot(host: HostReader): Promise<string | undefined> {
+  const json = parseObject(await readText(host, DAEMON_JSON));
+  const [, flag = ''] =
+    /(?:^|[\s"'])(?:--data-root|--graph|-g)[= ]+["']?(\/[^\s"']*)/.exec(await readDockerFlags(host)) ?? [];
+  return [text(json?.['data-root']), text(json?.['graph']), flag].find(path => path !== '');
 }
 
 /** Whether EL7's docker may not pull from a registry; "all" stands for those that are not added, and "public" for docker.io (its registry/config.go, IsIndexBlocked). */

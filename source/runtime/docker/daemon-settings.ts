@@ -73,6 +73,11 @@ const FORMS: readonly (readonly [names: RegExp, form: string, is: (value: unknow
 function isUnread(name: string, value: unknown, version: string | undefined): boolean {
   const isRegistries = /^(?:insecure-registries|registry-mirrors)$/.test(name);
   const isOld = version !== undefined && compareVersions(version, '17.04') < 0;
+  // Late 24.0 releases accept a mirror with a path again (moby#46944).
+  const hasPaths =
+    name === 'registry-mirrors' && version !== undefined && compareVersions(version, '24.0.8') >= 0;
+  if (hasPaths)
+    return Array.isArray(value) && value.every(one => isText(one) && /^https?:\/\/[^\s?#]+$/i.test(one));
   return isRegistries && isOld && Array.isArray(value) && value.every(isText);
 }
 

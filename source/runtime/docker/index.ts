@@ -29,7 +29,7 @@ import {
   type DockerInfo,
 } from './containers';
 import { bridge } from './bridge';
-import { registryCaPath, ORDER, readConfiguration, EL7_FLAGS, setTwice } from './daemon-json';
+import { configuredRoot, EL7_FLAGS, ORDER, readConfiguration, registryCaPath, setTwice } from './daemon-json';
 import { unknownSetting } from './daemon-settings';
 import { images } from './images';
 import { interruption } from './interruption';
@@ -60,6 +60,7 @@ export const dockerRuntime: Runtime = {
     },
   },
   rootDirectory: '/var/lib/docker',
+  configuredRoot,
   podDirectories: ['/var/lib/dockershim'],
   networkDirectories: [CNI_NETWORKS, posix.dirname(CNI_NETWORKS)],
   configurationDirectory: '/etc/docker',
@@ -93,6 +94,13 @@ export const dockerRuntime: Runtime = {
 /** Checks an existing docker: whether it can run a cluster with its configuration. */
 function checkDocker({ registry, facts, images: { coredns } }: Parameters<Runtime['check']>[0]): Check {
   return check('docker', 'Docker', async host => {
+    // It answers `docker info`, too.
+    if ((await readUnit(host, 'docker-latest.service')).active === 'active') {
+      return fatal(
+        'docker-latest is running; it cannot run next to docker',
+        'Run systemctl disable --now docker-latest; the installer then installs docker.',
+      );
+    }
     const unit = await readUnit(host, 'docker.service');
     const { problem } = await readConfiguration(host, { registry });
     const info = await readDockerInfo(host);
@@ -192,13 +200,6 @@ async function notAnswering(host: HostReader, loaded: string, active: string): P
     return warning(
       'docker has failed to start before; it will be started',
       'If that fails again: journalctl -u docker',
-    );
-  }
-  const latest = await readUnit(host, 'docker-latest.service');
-  if (latest.active === 'active') {
-    return fatal(
-      'docker-latest is running; it cannot run next to docker',
-      'Run systemctl disable --now docker-latest; the installer then installs docker.',
     );
   }
   if (loaded === 'loaded') return ok('docker is installed; it will be started');

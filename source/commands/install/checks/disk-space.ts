@@ -36,7 +36,8 @@ interface Need {
 /** The space for etcd (a quota of 2 GiB, plus snapshots and its log), for images and containers, and for the kubelet. */
 export function diskSpace(purpose: Purpose): Check {
   return check('disk-space', 'Disk space', async host => {
-    const { rootDirectory: images = runtime.rootDirectory, pool } = (await runtime.info(host)) ?? {};
+    const { rootDirectory, pool } = (await runtime.info(host)) ?? {};
+    const images = rootDirectory ?? (await runtime.configuredRoot(host)) ?? runtime.rootDirectory;
     const needs: readonly Need[] = [
       ...(purpose === 'install' ? [{ path: ETCD_DATA, least: GIB, comfortable: 4 * GIB }] : []),
       { path: images, pool, least: 3 * GIB, comfortable: 10 * GIB, evictionPercent: 15 },

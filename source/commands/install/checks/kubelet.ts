@@ -8,6 +8,7 @@ import { cardOf, assignedTo } from '../../../inputs/own-address';
 import type { Settings } from '../../../inputs/settings';
 import { runtime } from '../../../runtime';
 import { proxiesIn, proxyFor, unitEnvironment } from '../../../runtime/puller';
+import { compareVersions } from '../../../versions/table';
 import { wantedArguments } from '../prepare/kubelet';
 import {
   NAME,
@@ -38,7 +39,7 @@ export function kubelet(settings: Settings): Check {
         (await readUnit(host, 'kubelet.service')).loaded === 'masked'
           ? fatal('kubelet.service is masked', 'systemctl unmask kubelet.service')
           : [],
-        await byProxy(host, settings.vip?.endpoint ?? address),
+        await byProxy(host, settings.vip?.endpoint ?? address, settings),
         replaced(flags, wanted),
         judge(flags, {
           settings,
@@ -64,9 +65,14 @@ async function knownBy(host: HostReader, settings: Settings): Promise<string | u
 }
 
 /** The kubelet uses a proxy in its environment for the API, too (kubernetes#48792, kubeadm#2370); up to 1.20, whose Go is 1.15, also that of HTTP_PROXY. */
-async function byProxy(host: HostReader, endpoint: string | undefined): Promise<Findings> {
+async function byProxy(
+  host: HostReader,
+  endpoint: string | undefined,
+  { kubeVersion }: Settings,
+): Promise<Findings> {
   const proxies = proxiesIn(await unitEnvironment(host, 'kubelet.service'));
-  if (endpoint === undefined || proxyFor(new URL(`https://${endpoint}:6443`), proxies, 15) === undefined)
+  const go = compareVersions(kubeVersion, '1.21.0') < 0 ? 15 : 16;
+  if (endpoint === undefined || proxyFor(new URL(`https://${endpoint}:6443`), proxies, go) === undefined)
     return [];
   return fatal(
     `the kubelet would connect to the API at ${endpoint} through a proxy, which is in its environment, and NO_PROXY does not name ${endpoint}`,

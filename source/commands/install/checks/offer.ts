@@ -10,9 +10,18 @@ export async function packageVersions(
   host: HostReader,
   specifications: readonly string[],
   repositoryText: string | undefined,
+  { withExcludes = false } = {},
 ): Promise<ReadonlyMap<string, readonly string[]>> {
   const names = specifications.map(nameOf);
-  const args = ['-q', '-C', PASS_EXCLUDES, '--showduplicates', 'list', 'available', ...names];
+  const args = [
+    '-q',
+    '-C',
+    ...(withExcludes ? [] : [PASS_EXCLUDES]),
+    '--showduplicates',
+    'list',
+    'available',
+    ...names,
+  ];
   const { stdout } = await askYum(host, args, repositoryText);
   const found = new Map<string, string[]>();
   // name.arch, [epoch:]version-release, repository; yum breaks long lines, so blanks may be line ends.

@@ -3,7 +3,7 @@ import { check, fatal, ok, warning, type Check, type Finding, type Findings } fr
 import type { HostReader } from '../../../engine/host';
 import type { Settings } from '../../../inputs/settings';
 import { listed } from '../../../engine/words';
-import { ask, lines, readText, readUnit } from '../../../hosts/ask';
+import { ask, lines, readText, readUnit, stopsWith } from '../../../hosts/ask';
 import { runtime } from '../../../runtime';
 import { compareVersions } from '../../../versions/table';
 import { KUBE_PACKAGES, readInstalled, wantedPackages } from '../prepare/packages';
@@ -48,23 +48,30 @@ async function withoutIpv6(host: HostReader, version = '1'): Promise<Findings> {
   );
 }
 
-/** An update of the runtime restarts it, with all containers of the host. */
+const YUM_CRON = ['/etc/yum/yum-cron.conf', '/etc/yum/yum-cron-hourly.conf'];
+
+/** An update of the runtime restarts it, with all containers of the host. docker-ce up to 20.10 also stops with containerd (docker/for-linux#1155). */
 async function automaticUpdates(host: HostReader): Promise<Findings> {
-  const path = '/etc/yum/yum-cron.conf';
-  const text = await readText(host, path);
-  const [, applied] = /^\s*apply_updates\s*=\s*(\S+)/m.exec(text) ?? [];
-  if (runtime.restartsAlone || !isYes(applied)) return [];
-  // yum-cron also has settings of yum, and uses its plugins.
-  const excluded = [
-    (await readYumConfiguration(host)).get('main')?.get('exclude') ?? '',
-    ...[text, await readText(host, '/etc/yum/pluginconf.d/versionlock.list')],
-  ].join('\n');
-  if (new RegExp(`^[^#\n]*${runtime.name}`, 'm').test(excluded)) return [];
-  if ((await readUnit(host, 'yum-cron.service')).file !== 'enabled') return [];
-  return warning(
-    `yum-cron installs updates by itself: one of ${runtime.name} stops all containers of this host, perhaps on several masters at the same time`,
-    `Exclude it in the section [main] of /etc/yum.conf (exclude=${runtime.name}*), or set apply_updates = no in ${path}.`,
-  );
+  if (runtime.restartsAlone) return [];
+  for (const path of YUM_CRON) {
+    const text = await readText(host, path);
+    if (!isYes(/^\s*apply_updates\s*=\s*(\S+)/m.exec(text)?.[1])) continue;
+    if ((await readUnit(host, 'yum-cron.service')).file !== 'enabled') return [];
+    // yum-cron also has settings of yum, and uses its plugins.
+    const excluded = [
+      (await readYumConfiguration(host)).get('main')?.get('exclude') ?? '',
+      ...[text, await readText(host, '/etc/yum/pluginconf.d/versionlock.list')],
+    ].join('\n');
+    const isBound = await stopsWith(host, runtime.name, 'containerd.service');
+    const names = [runtime.name, ...(isBound ? ['containerd'] : [])];
+    const open = names.filter(name => !new RegExp(`^[^#\n]*${name}`, 'm').test(excluded));
+    if (open.length === 0) continue;
+    return warning(
+      `yum-cron installs updates by itself: one of ${open.join(' or ')} stops all containers of this host, perhaps on several masters at the same time`,
+      `Exclude it in the section [main] of /etc/yum.conf (exclude=${names.map(name => `${name}*`).join(' ')}), or set apply_updates = no in ${path}.`,
+    );
+  }
+  return [];
 }
 
 /** EL7's own packages of Kubernetes and OpenShift's have programs of the same names. yum notices that only after the download, and then installs nothing (kubernetes#66826). */
@@ -149,10 +156,10 @@ function passesOver(names: readonly string[], excluded: Transaction): Findings {
   );
 }
 
-/** What `yum update` would do to the node, if the site's own repository has later versions and no excludes. Ours has them. */
-async function nextUpdate(host: HostReader, { yumRepository, kubeVersion }: Settings): Promise<Findings> {
-  if (yumRepository !== undefined) return [];
-  const versions = (await packageVersions(host, ['kubelet'], undefined)).get('kubelet') ?? [];
+/** What `yum update` would do to the node, if a repository has later versions and no excludes. Ours has them, but the host may have others. */
+async function nextUpdate(host: HostReader, { kubeVersion }: Settings): Promise<Findings> {
+  const versions =
+    (await packageVersions(host, ['kubelet'], undefined, { withExcludes: true })).get('kubelet') ?? [];
   const latest = [kubeVersion, ...versions].sort(compareVersions).pop();
   if (latest === undefined || latest === kubeVersion) return [];
   return warning(

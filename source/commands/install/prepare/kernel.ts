@@ -4,7 +4,7 @@ import { HIDDEN } from '../../../cluster/disclosure/allowlist';
 import { run, type Change, type Undo, revert, write } from '../../../engine/change';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
-import { ask, lines, readText, fileMode } from '../../../hosts/ask';
+import { ask, fileMode, lines, readText, readToEdit } from '../../../hosts/ask';
 
 const MODULES_FILE = '/etc/modules-load.d/kube-el7-install.conf';
 
@@ -150,7 +150,7 @@ async function overriding(host: HostReader, ours: string, wanted: ReadonlyMap<st
   }
   const found: Overriding[] = [];
   for (const path of [...paths.values(), '/etc/sysctl.conf']) {
-    const text = await readText(host, path);
+    const text = await readToEdit(host, path);
     const content = text
       .split('\n')
       .map(line => (contradicts(line, wanted) ? `${MARK}${line}` : line))

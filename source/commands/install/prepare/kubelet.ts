@@ -3,7 +3,7 @@ import { variablesView, withView } from '../../../cluster/disclosure/files';
 import { directory, remove, service, write } from '../../../engine/change';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
-import { fileMode, readText, readUnit } from '../../../hosts/ask';
+import { fileMode, readText, readToEdit, readUnit } from '../../../hosts/ask';
 import { CNI_NETWORKS, KUBELET_CONFIG, STATE, KUBELET_CONF, KUBELET_BY_FLAGS } from '../../../hosts/paths';
 import type { Settings } from '../../../inputs/settings';
 import { platformHere } from '../../../inputs/vip';
@@ -124,7 +124,7 @@ export function kubelet(settings: Settings): Step {
     id: 'kubelet',
     title: 'Configure the kubelet',
     probe: async host => {
-      const text = await readText(host, SYSCONFIG);
+      const text = await readToEdit(host, SYSCONFIG);
       // A stopped runtime keeps the driver that it had when the file was written.
       const driver = (await runtime.info(host))?.cgroupDriver ?? cgroupDriverOf(text);
       const wanted = wantedArguments(settings, driver);

@@ -2,7 +2,7 @@ import { difference, type Desired, desiredStep } from '../../../changes/desired'
 import { namesView, withView } from '../../../cluster/disclosure/files';
 import { run, revert, write } from '../../../engine/change';
 import { step, type Step } from '../../../engine/step';
-import { readUnit, ask, fileMode, readText } from '../../../hosts/ask';
+import { ask, fileMode, readToEdit, readUnit } from '../../../hosts/ask';
 import type { Settings } from '../../../inputs/settings';
 import { localhostFault, readResolver, RESOLV_CONF } from '../../../kubernetes/resolver';
 
@@ -106,7 +106,7 @@ const NO_SERVERS =
 /** Creates what the kubelet needs to run: a line for localhost, and a resolv.conf, even without a DNS server. */
 export function nameResolution({ clusterDns }: Settings): Step {
   return desiredStep({ id: 'name-resolution', title: 'Make localhost resolve' }, async host => {
-    const hosts = await readText(host, HOSTS);
+    const hosts = await readToEdit(host, HOSTS);
     const { state, path } = await readResolver(host, clusterDns);
     const mode = await fileMode(host, HOSTS);
     return [

@@ -3,7 +3,7 @@ import { run, type Undo, revert, service, write } from '../../../engine/change';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
 import { escapeRegExp } from '../../../engine/words';
-import { ask, lines, fileMode, readText, blocks } from '../../../hosts/ask';
+import { ask, blocks, fileMode, lines, readText, readToEdit } from '../../../hosts/ask';
 
 const FSTAB = '/etc/fstab';
 
@@ -27,7 +27,7 @@ export function swap(): Step {
     title: 'Turn swap off',
     probe: async host => ({
       areas: await readSwapAreas(host),
-      fstab: await readText(host, FSTAB),
+      fstab: await readToEdit(host, FSTAB),
       fstabMode: await fileMode(host, FSTAB),
       units: await readSwapUnits(host),
     }),

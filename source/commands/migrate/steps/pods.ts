@@ -4,7 +4,7 @@ import type { ClusterRecord } from '../../../cluster/record';
 import { unmet } from '../../../engine/condition';
 import { run, type Change, until, type Question, service, write } from '../../../engine/change';
 import { step, type Step } from '../../../engine/step';
-import { fileMode, readText, readUnit } from '../../../hosts/ask';
+import { fileMode, readText, readToEdit, readUnit } from '../../../hosts/ask';
 import { KUBELET_FLAGS } from '../../../hosts/paths';
 import type { Settings } from '../../../inputs/settings';
 import { isTrue, listCondition, type Node, type Pod } from '../../../kubernetes/api';
@@ -115,7 +115,7 @@ export function startKubelet(migration: Migration): Step {
     probe: async host => {
       const [driver, sysconfig, flags, unit, node] = await Promise.all([
         cgroupDriver(host),
-        readText(host, SYSCONFIG),
+        readToEdit(host, SYSCONFIG),
         readText(host, KUBELET_FLAGS),
         readUnit(host, 'kubelet.service'),
         askNode(host, access, hostname),

@@ -15,9 +15,19 @@ function dockerOn(driver: string): string {
 }
 
 describe('xfs', () => {
+  it.each([
+    [{ '/etc/docker/daemon.json': '{"data-root": "/data/docker"}' }],
+    [{ '/etc/sysconfig/docker': "OPTIONS='--log-driver=journald -g /data/docker'\n" }],
+  ])('judges the directory that a stopped docker would use: %j', async files => {
+    const one = host('ext4 /data\n', '');
+    for (const [path, text] of Object.entries(files)) one.put(path, text);
+    one.answer(/^docker info/, { code: 1 }).answer(/^findmnt /, 'ext4 /data\n');
+    expect((await xfs.run(one))[0]?.message).toContain('/data/docker');
+  });
+
   const host = (findmnt: string, geometry: string) =>
     new FakeHost({ '/var/lib/rpm/x': '' })
-      .answer(/^docker info/, { code: 127 })
+      .answer(/^(docker info|systemctl cat)/, { code: 127 })
       .answer('findmnt -n -o FSTYPE,TARGET,OPTIONS -T /var/lib', findmnt)
       .answer(/^xfs_info \/(var)?$/, geometry);
   const geometry = (ftype: string) =>
@@ -87,7 +97,7 @@ describe('mounts', () => {
 describe('disk-space', () => {
   const host = (free: number, size = 100 * GIB, inodes = '65536000 65000000') =>
     new FakeHost({ '/var/lib/rpm/x': '', '/usr/bin/kubelet': '' })
-      .answer(/^docker info/, { code: 127 })
+      .answer(/^(docker info|systemctl cat)/, { code: 127 })
       .answer(/^lvs /, { code: 127 })
       .answer(
         'df -B1 --output=size,avail,itotal,iavail,target /var/lib',

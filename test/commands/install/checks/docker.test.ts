@@ -124,7 +124,8 @@ describe('docker', () => {
   it.each([
     ['docker', '1.13.1', '{"insecure-registries": ["http://a:1/"], "registry-mirrors": ["https://m/x"]}'],
     ['docker-ce', '18.09.9', '{"disable-legacy-registry": true}'],
-  ])('lets %s %s have settings with which only later versions do not start', async (name, version, text) => {
+    ['docker-ce', '24.0.9', '{"registry-mirrors": ["https://nexus/repository/docker/"]}'],
+  ])('lets %s %s have settings with which only other versions do not start', async (name, version, text) => {
     const host = new El7({ '/etc/docker/daemon.json': text }).unit('docker.service', 'inactive', 'enabled');
     host.packages.set(name, version);
     expect(await levels(runtime.check(settings), host)).not.toContain('fatal');

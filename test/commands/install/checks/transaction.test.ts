@@ -49,6 +49,7 @@ it('refuses old CNI plugins if the kernel runs without IPv6', async () => {
 
 it('warns of updates at night that restart docker', async () => {
   const host = asking({ first: { code: 1, stdout: yumResolves(WANTED) } });
+  host.answer(/--property=Requires,BindsTo/);
   host.put('/etc/yum/yum-cron.conf', 'update_cmd = default\napply_updates = yes\n');
   const levels = async () => (await found(packages(await settingsWith()), host)).map(({ level }) => level);
   expect(await levels()).toEqual(['ok']);
@@ -68,6 +69,16 @@ it('warns of updates at night that restart docker', async () => {
   }
 });
 
+it('warns of hourly updates of the containerd that docker stops with', async () => {
+  const host = asking({ first: { code: 1, stdout: yumResolves(WANTED) } })
+    .put('/etc/yum/yum-cron-hourly.conf', 'apply_updates = yes\n')
+    .put('/etc/yum.conf', '[main]\nexclude=docker*\n')
+    .unit('yum-cron.service', 'active', 'enabled')
+    .answer(/--property=Requires,BindsTo docker$/, 'BindsTo=containerd.service\n');
+  const [, finding] = await found(packages(await settingsWith()), host);
+  expect(finding?.fix).toContain('(exclude=docker* containerd*)');
+});
+
 const WANTED = [
   'bind-utils',
   'docker',
@@ -81,7 +92,7 @@ it.each([
   ['1.23.17', undefined, ['ok', 'warning']],
   ['1.20.2', undefined, ['ok']],
   ['1.19.16', undefined, ['ok']],
-  ['1.23.17', 'http://10.0.0.5/el7', ['ok']],
+  ['1.23.17', 'http://10.0.0.5/el7', ['ok', 'warning']],
 ])('knows what yum update would do with kubelet %s in a repository, ours being %s', async (...row) => {
   const [version, yumRepository, expected] = row;
   const list = `Available Packages\nkubelet.x86_64    1.20.2-0    site\nkubelet.x86_64    ${version}-0    site\n`;

@@ -69,6 +69,15 @@ describe('docker-configuration', () => {
     expect(json(host)).toHaveProperty('log-opts');
   });
 
+  it("removes SELinux labels from every line of /etc/sysconfig/docker, and refuses them in a site's unit", async () => {
+    const line = "OPTIONS='--selinux-enabled --log-driver=journald'\n";
+    const host = withDocker({ '/etc/sysconfig/docker': line + line, '/sys/fs/selinux/enforce': '0' });
+    await apply(runtimeConfiguration(tls), host);
+    expect(host.text('/etc/sysconfig/docker')).not.toContain('selinux');
+    host.answer(/^systemctl cat docker/, '[Service]\nExecStart=/usr/bin/dockerd --selinux-enabled\n');
+    await expect(apply(runtimeConfiguration(tls), host)).rejects.toThrow(/started with --selinux-enabled/);
+  });
+
   it('does not take what EL7 left in /etc/sysconfig/docker for flags of another package', async () => {
     const host = withDocker({ '/etc/sysconfig/docker': "OPTIONS='--log-driver=journald'\n" });
     host.answer('systemctl cat docker.service', '[Service]\nExecStart=/usr/bin/dockerd -H fd://\n');
