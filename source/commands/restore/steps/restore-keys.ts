@@ -1,5 +1,6 @@
 import { apiAccess } from '../../../cluster/access';
 import { isSecretFile, withSums } from '../../../cluster/address-change';
+import { publishCas } from '../../../cluster/cluster-info';
 import { isKeyFile, keySource, trustsSigner } from '../../../cluster/current-keys';
 import type { ClusterRecord } from '../../../cluster/record';
 import { storedFor } from '../../../cluster/stored';
@@ -8,11 +9,8 @@ import { sha256 } from '../../../engine/digest';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
 import { readText } from '../../../hosts/ask';
-import { CLUSTER_CA } from '../../../hosts/paths';
 import type { Master } from '../../../inputs/master';
-import { askApi, dataIn, patchObject } from '../../../kubernetes/api';
-import { CLUSTER_INFO_MAP } from '../../../kubernetes/kubeadm-config';
-import { trustedCas, withTrust } from '../../../kubernetes/kubeconfig';
+import { askApi } from '../../../kubernetes/api';
 import { WRITTEN_FILES } from '../../../kubernetes/master-files';
 import { masterSecretPath } from '../../../kubernetes/master-secret';
 import { giveFiles } from '../../install/steps/store-masters';
@@ -29,7 +27,7 @@ export function restoreKeys({ here }: ClusterRecord): Step {
     probe: async host => {
       const answer = await askApi(host, apiAccess(here), masterSecretPath(here.hostname));
       if (answer.kind === 'silent') return [awaitApi(here)];
-      return [...(await storeOwn(host, here)), ...(await publishCa(host, here))];
+      return [...(await storeOwn(host, here)), ...(await publishCas(host, here, trustsSigner))];
     },
     plan: changes => changes,
   });
@@ -52,14 +50,4 @@ async function storeOwn(host: HostReader, here: Master): Promise<readonly Change
   const list = withSums(stored.files, sums);
   // Until it has read them, the DaemonSet would write the earlier ones as soon as the restore ends.
   return files.length === 0 ? [] : giveFiles(here, here, { files, texts: {}, list });
-}
-
-/** A host joins only if cluster-info has the CA of the apiserver. */
-async function publishCa(host: HostReader, here: Master): Promise<readonly Change[]> {
-  const ca = await readText(host, CLUSTER_CA.certPath);
-  const text = dataIn(await askApi(host, apiAccess(here), CLUSTER_INFO_MAP))?.['kubeconfig'] ?? '';
-  const trusted = trustedCas(text);
-  if (trusted === undefined || trustsSigner(trusted, ca)) return [];
-  const data = { kubeconfig: withTrust(text, Buffer.from(ca).toString('base64')) };
-  return [patchObject('Write the current CA to the ConfigMap cluster-info', CLUSTER_INFO_MAP, { data })];
 }

@@ -1,14 +1,14 @@
 import { apiAccess } from '../../../cluster/access';
 import { trustMark, TRUST_ANNOTATION } from '../../../cluster/authorities';
+import { publishCas } from '../../../cluster/cluster-info';
 import { unmet } from '../../../engine/condition';
 import type { Question } from '../../../engine/change';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
 import { CLUSTER_CA } from '../../../hosts/paths';
-import { patchObject, askApi, listCondition, type Metadata, dataIn, type Pod } from '../../../kubernetes/api';
+import { patchObject, askApi, listCondition, type Metadata, type Pod } from '../../../kubernetes/api';
 import { FLANNEL_DAEMON } from '../../../kubernetes/flannel';
-import { CLUSTER_INFO_MAP, COREDNS, PROXY } from '../../../kubernetes/kubeadm-config';
-import { trustedCas, withTrust } from '../../../kubernetes/kubeconfig';
+import { COREDNS, PROXY } from '../../../kubernetes/kubeadm-config';
 import { MASTERS_DAEMON_PATH } from '../../../kubernetes/master-objects';
 import { served } from '../../../kubernetes/served';
 import { objectTitle } from '../../install/steps/manifest-step';
@@ -29,7 +29,10 @@ export function rotateObjects(rotation: Rotation): Step {
       const workloads = restarts ? await workloadPatches(host, rotation, trustMark(ca)) : [];
       const restarted = restarts ? ownPods(rotation, trustMark(ca)) : [];
       return {
-        patches: [...(await clusterInfoPatch(host, rotation, ca)), ...workloads],
+        patches: [
+          ...(await publishCas(host, rotation.here, (published, own) => published === own)),
+          ...workloads,
+        ],
         // What is not yet so: that kube-controller-manager has published the CAs, and that pods have restarted with them.
         unpublished: await unmet(host, published(rotation, ca)),
         unrestarted: workloads.length > 0 ? restarted : await unmet(host, restarted),
@@ -61,13 +64,6 @@ function published({ here }: Rotation, ca: Buffer): readonly Question[] {
         : 'kube-controller-manager has not written all of them yet',
     );
   });
-}
-
-async function clusterInfoPatch(host: HostReader, { here }: Rotation, ca: Buffer) {
-  const text = dataIn(await askApi(host, apiAccess(here), CLUSTER_INFO_MAP))?.['kubeconfig'] ?? '';
-  if (text === '' || trustedCas(text) === ca.toString('utf8')) return [];
-  const data = { kubeconfig: withTrust(text, ca.toString('base64')) };
-  return [patchObject(`Write the CAs to ${objectTitle(CLUSTER_INFO_MAP)}`, CLUSTER_INFO_MAP, { data })];
 }
 
 /** The installer's own workloads that use the API. */
