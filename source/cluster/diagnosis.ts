@@ -146,5 +146,5 @@ export const VERDICT_WORDS: Readonly<Record<Diagnosis['verdict'], string>> = {
   wait: 'Something else has to be done first',
   refused: 'Not now: it would leave too few members',
   'give-up': 'A restore was started, but other members are back: it can be aborted',
-  'quorum-lost': 'Too few members are left: etcd accepts no writes',
+  'quorum-lost': 'etcd has no quorum, so it accepts no writes',
 };

@@ -90,7 +90,7 @@ describe.each([
   });
 
   it('of a lost quorum is a screen of its own, and begins only after the name of the cluster', async () => {
-    const screens = await examining({ columns, rows }, lost).sees('Too few members are left');
+    const screens = await examining({ columns, rows }, lost).sees('etcd has no quorum');
     await expect(screens.frame).toMatchFileSnapshot(file('lost'));
     screens.press('down');
     await screens.sees('revision 4711 (');
@@ -169,7 +169,7 @@ describe('recovery', () => {
   });
 
   it('leaves the screen of a lost quorum as soon as members are back', async () => {
-    const screens = await examining({}, lost, whole).sees('Too few members are left');
+    const screens = await examining({}, lost, whole).sees('etcd has no quorum');
     screens.press('enter', '10.160.24.10');
     await screens.sees('10.160.24.10▏');
     screens.pass(6000);
@@ -179,7 +179,7 @@ describe('recovery', () => {
   });
 
   it('shows the plan of a restore without a key in it that begins', async () => {
-    const screens = await examining({}, lost).sees('Too few members are left');
+    const screens = await examining({}, lost).sees('etcd has no quorum');
     screens.press('c');
     await screens.sees(/\d+ stages, \d+ changes/);
     screens.press('y');
@@ -190,7 +190,7 @@ describe('recovery', () => {
   });
 
   it('does not use an installer that may lose data for putting a member back', async () => {
-    const screens = await examining({}, lost, replaced).sees('Too few members are left');
+    const screens = await examining({}, lost, replaced).sees('etcd has no quorum');
     screens.press('c');
     await screens.sees(/\d+ stages, \d+ changes/);
     screens.press('b', 'r');
@@ -205,7 +205,7 @@ describe('recovery', () => {
     const screens = await examining({ env: { LANG: 'C' } }, replaced).sees('master2 can be replaced now');
     expect(screens.frame).toMatch(/^[\x20-\x7e\n]*$/);
     await expect(screens.frame).toMatchFileSnapshot('frames/recovery-replaced-ascii.txt');
-    const other = await examining({ env: { LANG: 'C' } }, lost).sees('Too few members are left');
+    const other = await examining({ env: { LANG: 'C' } }, lost).sees('etcd has no quorum');
     expect(other.frame).toMatch(/^[\x20-\x7e\n]*$/);
     await expect(other.frame).toMatchFileSnapshot('frames/recovery-lost-ascii.txt');
   });
