@@ -76,12 +76,17 @@ export function loaded(state: ScreensState, { settings }: Extract<Action, { type
   if (state.screen.kind !== 'loading') return [state];
   const { nextAction } = state.screen;
   const ready: ScreensState = { ...state, settings };
-  return nextAction === 'plan'
-    ? toPlan(ready, nextAction)
-    : [
-        { ...ready, screen: { kind: 'preflight', top: 0, nextAction }, run: EMPTY_RUN },
-        { kind: 'preflight', settings },
-      ];
+  return nextAction === 'plan' ? toPlan(ready, nextAction) : toChecks(ready, nextAction);
+}
+
+/** Starts the checks with the current settings. */
+export function toChecks(state: ScreensState, nextAction: NextAction): Next {
+  const { settings } = state;
+  if (settings === undefined) return [state];
+  return [
+    { ...uncovered(state), screen: { kind: 'preflight', top: 0, nextAction }, run: EMPTY_RUN },
+    { kind: 'preflight', settings },
+  ];
 }
 
 /** The checks are done. If the run is already confirmed, it starts, unless there is a fatal finding. */

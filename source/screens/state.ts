@@ -130,6 +130,8 @@ export type ScreenOf<Kind extends Screen['kind']> = Extract<Screen, { readonly k
 
 /** The current screen, and the state that all screens share. */
 export interface ScreensState {
+  /** An installer that aborts a restore has been opened. */
+  readonly givesUp?: true;
   readonly product: string;
   readonly size: Size;
   /** The displayed time, ms since 1970; updated once a second. */

@@ -125,6 +125,18 @@ describe('what was agreed to', () => {
     expect([running.screen, running.phase, effects]).toEqual([RUN_SCREEN, 'running', ['run']]);
   });
 
+  it('in a plan is checked with the settings of that plan, to which the run is bound', () => {
+    const planned: Action = { type: 'planned', plan: { values: [], stages: [], steps: [] } };
+    const [shown] = after(recovery(replaced), key('c'), { type: 'loaded', settings: SETTINGS }, planned);
+    const [checking, effects] = after(shown, key('y'));
+    expect([checking.screen, effects]).toEqual([agreed.screen, ['preflight']]);
+  });
+
+  it('is not done by the installer that has aborted a restore', () => {
+    expect(after(recovery(replaced), key('y'))[1]).toEqual(['load']);
+    expect(after({ ...recovery(replaced), givesUp: true }, key('y'))[1]).toEqual(['open readd-member']);
+  });
+
   it('does not begin once somebody has gone back, whatever still comes', () => {
     const [back] = after(checked(0), key('b'));
     expect(back.screen).toEqual(SHOWN);

@@ -97,7 +97,12 @@ export async function openInstaller(
       if ('settings' in loaded) useRuntime(loaded.settings.runtime);
       return loaded;
     },
-    examine: async () => (await import('../readd/diagnosis/examine')).examine(host, args.snapshot),
+    examine: async () =>
+      (await import('../readd/diagnosis/examine')).examine(
+        host,
+        args.snapshot,
+        args.command === 'readd-member' ? args.words : undefined,
+      ),
     async versionsOnOffer() {
       const { versionsAtSite } = await import('../install/checks/offer');
       // The questions have not been answered yet.

@@ -1,5 +1,5 @@
 import { anywhere } from '../scroll';
-import { bundled, openOther, starting, toPlan } from '../flow';
+import { bundled, goOn, openOther, starting, toPlan } from '../flow';
 import type { KeyHint } from '../frame/rows';
 import { detached } from '../run/keys';
 import {
@@ -19,7 +19,9 @@ export function pressedFailure(state: ScreensState, screen: ScreenOf<'failure'>,
   const over = state.attached === true && !asked;
   switch (over && (key === 'r' || key === 'b') ? '' : key) {
     case 'r':
-      return asked ? answered(state) : starting(state);
+      if (asked) return answered(state);
+      // What another command does next depends on the cluster, which may have changed since: check and plan again.
+      return commandOf(state) === 'install' ? starting(state) : goOn(state, 'check');
     case 'b':
       return [{ ...state, overlay: { kind: 'steps', index: 0 } }];
     case 'd':
@@ -65,9 +67,19 @@ function ended(
   ];
 }
 
+/** A run without changes leaves no record, so undo would revert the one before. Only an installation is reverted with its earlier attempts. */
+function mayUndo(state: ScreensState): boolean {
+  const command = commandOf(state);
+  return (
+    state.offers.includes('undo') &&
+    command !== 'undo' &&
+    (command === 'install' || state.run.changed.length > 0)
+  );
+}
+
 /** Starts undo for the failed run; if the engine still waits for an answer, ends it first. */
 function undone(state: ScreensState, screen: ScreenOf<'failure'>): Next {
-  if (!state.offers.includes('undo') || commandOf(state) === 'undo') return [state];
+  if (!mayUndo(state)) return [state];
   return failureAsked(state) ? ended(state, screen, 'undo') : openOther(state, { command: 'undo' }, 'check');
 }
 
@@ -75,7 +87,7 @@ function undone(state: ScreensState, screen: ScreenOf<'failure'>): Next {
 function besides(state: ScreensState): readonly KeyHint[] {
   const { offers } = state;
   return [
-    ...(offers.includes('undo') && commandOf(state) !== 'undo' ? [['u', 'undo this run'] as const] : []),
+    ...(mayUndo(state) ? [['u', 'undo this run'] as const] : []),
     ...(offers.includes('support-bundle') ? [['s', 'support bundle'] as const] : []),
   ];
 }

@@ -1,7 +1,7 @@
 import { without } from '../../engine/view/run-types';
 import { planText } from '../../renderers/texts';
 import { answered } from '../failure/keys';
-import { back, goOn, starting, toPlan } from '../flow';
+import { back, starting, toChecks, toPlan } from '../flow';
 import type { KeyHint } from '../frame/rows';
 import { restoreScreen } from '../recovery/refresh';
 import { bodyRows, failureAsked, type Next, type ScreenOf, type ScreensState, type Shown } from '../state';
@@ -54,13 +54,13 @@ function left(state: ScreensState, { nextAction, at }: ScreenOf<'plan'>): Next {
     : earlier;
 }
 
-/** The user has confirmed the plan. A plan from before the checks is created again after them; if data may be lost, a single key is not enough. */
+/** The user has confirmed the plan. A plan from before the checks is followed by them, with the same settings, to which the run is bound; if data may be lost, a single key is not enough. */
 function agreed(state: ScreensState, { nextAction }: ScreenOf<'plan'>, { plan: { notes } }: PlanState): Next {
   if (nextAction !== 'plan')
     return starting({ ...without(state, 'notes'), ...(notes === undefined ? {} : { notes }) });
   const { aim, examination } = state;
   const found = examination?.found;
-  if (aim === undefined || !('restored' in aim) || found === undefined) return goOn(state, 'run');
+  if (aim === undefined || !('restored' in aim) || found === undefined) return toChecks(state, 'run');
   const { choice, ...restore } = restoreScreen(found, aim.restored.id);
   return [
     {

@@ -20,10 +20,10 @@ const WHY_NOT: Readonly<Record<Exclude<Diagnosis['verdict'], 'readd' | 'give-up'
   'quorum-lost': 'y has no effect: choose the source of the restore.',
 };
 
-/** An installer for a restore, which may lose data, is not used for anything else. */
+/** An installer for a restore, which may lose data, or for aborting one, is not used for anything else. */
 function putBack(state: ScreensState, { readd }: Diagnosis, nextAction: 'run' | 'plan'): Next {
   const agreed: ScreensState = { ...saying(state, undefined), aim: { putBack: readd } };
-  return state.aim !== undefined && 'restored' in state.aim
+  return state.givesUp === true || (state.aim !== undefined && 'restored' in state.aim)
     ? openOther(agreed, { command: 'readd-member' }, nextAction)
     : goOn(agreed, nextAction);
 }

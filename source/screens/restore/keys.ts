@@ -69,7 +69,9 @@ export function pressedRestore(state: ScreensState, screen: Restore, key: Key): 
     case 'enter':
       return [{ ...state, screen: { ...screen, choice: { ...choice, typing: true, name: textField('') } } }];
     case 'g':
-      return found.mayGiveUp === true ? openOther(without(state, 'aim'), GIVE_UP, 'plan') : [state];
+      return found.mayGiveUp === true
+        ? openOther({ ...without(state, 'aim'), givesUp: true }, GIVE_UP, 'plan')
+        : [state];
     case 'c': {
       const source = sources[index];
       return source === undefined

@@ -15,7 +15,7 @@ export type Subject =
   | { readonly follow: Follow };
 
 /** What an effect needs from its session. */
-interface Performer {
+export interface Performer {
   readonly dispatch: (action: Action) => void;
   /** Receives an event of the checks or the run; the second function shows the pending ones. */
   readonly listen: Listener;

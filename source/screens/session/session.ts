@@ -6,7 +6,7 @@ import { looks } from '../recovery/refresh';
 import { attachedState, openingState, type Action, type Effect, type ScreensState } from '../state';
 import type { Size } from '../terminal/painter';
 import { update } from '../update';
-import { perform, type Asking, type Subject } from './effects';
+import { perform, type Asking, type Performer, type Subject } from './effects';
 
 /** The maximum frame rate for events, however fast a step prints. */
 const BURST_MS = 100;
@@ -17,6 +17,9 @@ const STILL_TICKS = 30;
 const EVERY = 5;
 /** Events that only update a wait, a member or a master wait for the next tick. */
 const QUIET: ReadonlySet<Event['type']> = new Set(['wait-progress', 'member', 'master']);
+
+/** The effects between the choice of a command and its run. */
+const LEADS_TO_RUN: ReadonlySet<Effect['kind']> = new Set(['open', 'load', 'preflight', 'plan']);
 
 type SessionOptions = Subject & {
   readonly product: string;
@@ -96,6 +99,7 @@ export class Session extends StateHolder<number> {
   #burst: NodeJS.Timeout | undefined;
   #tick: NodeJS.Timeout | undefined;
   #stillTicks = 0;
+  #turn = 0;
   #answer: ((choice: string) => void) | undefined;
   #stop = new AbortController();
   #now = new AbortController();
@@ -218,7 +222,27 @@ export class Session extends StateHolder<number> {
   }
 
   #perform(effect: Asking): void {
-    perform(effect, this.#subject, this, this.#offers).catch(this.fail);
+    const performer = LEADS_TO_RUN.has(effect.kind) ? this.#latestOnly() : this;
+    if (effect.kind === 'preflight') this.#events = [];
+    perform(effect, this.#subject, performer, this.#offers).catch(this.fail);
+  }
+
+  /** Passes results on until the next such effect starts: the late checks or plan of one command must not approve another. */
+  #latestOnly(): Performer {
+    const turn = (this.#turn += 1);
+    const guarded =
+      <Value>(act: (value: Value) => void) =>
+      (value: Value): void => {
+        if (turn === this.#turn) act(value);
+      };
+    return {
+      dispatch: guarded(this.dispatch),
+      listen: guarded(this.listen),
+      use: guarded((installer: Installer) => this.use(installer)),
+      flush: this.flush,
+      now: () => this.now(),
+      runOptions: () => this.runOptions(),
+    };
   }
 
   /** Runs it after a pause in typing. */
