@@ -157,10 +157,10 @@ export async function keptFor(
     const text = (await read(path))?.toString('utf8') ?? '';
     return { path, source, kept: text, made: await readText(host, source) };
   });
-  // Another master may have renewed its own: that it shares some with this one is no reason to restart it.
-  const due = compared.filter(
-    one => isDue(one.kept, choice) || (one.newer && (index === 0 || one.kept.place.ca === undefined)),
-  );
+  // Another master may have renewed its own: that it shares some with this one is no reason to restart it. It cannot renew a CA or a copy.
+  const follows = ({ ca, form }: FoundCertificate['place']): boolean =>
+    index === 0 || ca === undefined || form === 'copy';
+  const due = compared.filter(one => isDue(one.kept, choice) || (one.newer && follows(one.kept.place)));
   return {
     stored,
     due,

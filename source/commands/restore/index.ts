@@ -3,6 +3,7 @@ import type { ClusterRecord } from '../../cluster/record';
 import { sequence, stageSequence } from '../../engine/schedule';
 import type { Stage, Step } from '../../engine/step';
 import { etcdctl } from '../install/steps/etcdctl';
+import { tillerSecretStep } from '../install/steps/tiller';
 import type { Attempt } from './attempt';
 import { restoreAdmins } from './steps/restore-admins';
 import { restoreAlarms } from './steps/restore-alarms';
@@ -52,6 +53,8 @@ export function restoreStages(
         restoreControlPlane(record, attempt),
         restoreAdmins(record),
         restoreKeys(record),
+        // The restored one may be from before a renewal, which looks only at the files.
+        record.settings.tiller ? tillerSecretStep(record.settings, record.here) : [],
         restoreSecrets(record, attempt),
         restoreFinish(record, attempt),
       ),

@@ -72,7 +72,8 @@ function stored(
 ): ReadonlyMap<string, string> {
   const values = new Map(before);
   const list = masterFilesOf(settings, MASTERS, index, 'end').map(({ path, mode }) => {
-    const text = texts.get(path) ?? before.get(keyOf(path)) ?? '';
+    const text =
+      texts.get(path.replace('kube-el7-install/tiller/', 'pki/tiller/')) ?? before.get(keyOf(path)) ?? '';
     values.set(keyOf(path), text);
     return `${sha256(text)} ${mode.toString(8)} ${keyOf(path)} ${path}\n`;
   });
