@@ -4,7 +4,14 @@ import { directory, remove, service, write } from '../../../engine/change';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
 import { fileMode, readText, readToEdit, readUnit } from '../../../hosts/ask';
-import { CNI_NETWORKS, KUBELET_CONFIG, STATE, KUBELET_CONF, KUBELET_BY_FLAGS } from '../../../hosts/paths';
+import {
+  AUDIT_LOGS,
+  CNI_NETWORKS,
+  KUBELET_BY_FLAGS,
+  KUBELET_CONF,
+  KUBELET_CONFIG,
+  STATE,
+} from '../../../hosts/paths';
 import type { Settings } from '../../../inputs/settings';
 import { platformHere } from '../../../inputs/vip';
 import { templateText, fillTemplate } from '../../../kubernetes/yaml';
@@ -142,7 +149,8 @@ export function kubelet(settings: Settings): Step {
         ...kubeletAddress(settings),
         ...(settings.facts.earlyKubeadm ? [byFlags(settings)] : []),
         ...joinedKubelet,
-        ...(settings.hardened ? [HARDENED] : []),
+        // Before 1.22, the apiserver lets every user read its audit log (kubernetes#95387).
+        ...(settings.hardened ? [HARDENED, directory(AUDIT_LOGS, 0o700)] : []),
         (await platformHere(host)).name === 'aws'
           ? remove(NO_METADATA)
           : write(NO_METADATA, NO_METADATA_TEXT, 0o644),
