@@ -39,7 +39,7 @@ export function renewFiles(renewal: Renewal, master: Master): Step {
     probe: async host => {
       if ((await whyNotFromHere(host, renewal, master)) !== undefined) return [];
       const kept = await keptFor(host, renewal, master);
-      if (kept === undefined || kept.due.length === 0) return [];
+      if (kept === undefined || !needsRestart(kept)) return [];
       const own = kept.due.filter(({ file }) => file.source !== file.path);
       const desired: readonly Desired[] = [
         directory(MASTERS, 0o700),
@@ -55,6 +55,11 @@ export function renewFiles(renewal: Renewal, master: Master): Step {
     },
     plan: changes => changes,
   });
+}
+
+/** Nothing that runs on a master reads its copy of tiller's certificate. */
+function needsRestart({ due }: KeptMaster): boolean {
+  return due.some(({ kept }) => kept.place.form !== 'copy');
 }
 
 /** Its kubeconfigs with the pairs of this host's, and its manifests with another mark. */
@@ -96,7 +101,7 @@ export function renewStored(renewal: Renewal, master: Master): Step {
       const own = isHere ? await certificatesOn(host, new Date()) : [];
       const expired = own.some(one => isInvalid(one) && isDue(one, renewal.choice));
       const kept = left === undefined ? await keptFor(host, renewal, master, !expired) : undefined;
-      if (kept === undefined) return { change: undefined, digest: '', taken: true, awaited: [] };
+      if (kept === undefined) return { change: undefined, digest: '', taken: true, quiet: true, awaited: [] };
       const change = await changeOf(host, renewal, kept);
       const node = await askNode(host, apiAccess(here), hostname);
       const { digest } = listOf(change?.list ?? kept.stored.files);
@@ -105,11 +110,12 @@ export function renewStored(renewal: Renewal, master: Master): Step {
         change,
         digest,
         taken: hasFiles(node, digest),
+        quiet: isHere || (kept.due.length > 0 && !needsRestart(kept)),
         awaited: change === undefined ? await unmet(host, conditions) : conditions,
       };
     },
-    plan: ({ change, digest, taken, awaited }) => [
-      change === undefined || isHere ? [] : handVipOver(renewal, master),
+    plan: ({ change, digest, taken, quiet, awaited }) => [
+      change === undefined || quiet ? [] : handVipOver(renewal, master),
       change === undefined ? [] : storeChange(here, master, change),
       taken ? [] : awaitTaken(master, digest, here),
       awaitAll(awaited),
