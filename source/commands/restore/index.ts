@@ -53,10 +53,10 @@ export function restoreStages(
         restoreControlPlane(record, attempt),
         restoreAdmins(record),
         restoreKeys(record),
-        // The restored one may be from before a renewal, which looks only at the files.
-        record.settings.tiller ? tillerSecretStep(record.settings, record.here) : [],
         restoreSecrets(record, attempt),
         restoreFinish(record, attempt),
+        // Last, because the restore does not depend on it: tiller's certificate may be from before a renewal.
+        record.settings.tiller ? tillerSecretStep(record.settings, record.here) : [],
       ),
     },
   );
