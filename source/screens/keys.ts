@@ -1,5 +1,5 @@
 import { pressedFailure } from './failure/keys';
-import { before, goOn } from './flow';
+import { before, codeWhenLeft, goOn } from './flow';
 import type { KeyHint } from './frame/rows';
 import { pressedHealth } from './health/keys';
 import { pressedMenu } from './menu/keys';
@@ -59,7 +59,7 @@ function pressedLoading(state: ScreensState, screen: ScreenOf<'loading'>, key: K
     case 'r':
       return mayRetry(screen) ? goOn(state, screen.nextAction) : [state];
     case 'q':
-      return [state, { kind: 'exit', code: screen.unready === undefined ? 130 : 3 }];
+      return [state, { kind: 'exit', code: codeWhenLeft(state) }];
     default:
       return [state];
   }

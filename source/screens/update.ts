@@ -1,6 +1,6 @@
 import type { Event } from '../engine/event';
 import { applyEvent } from '../engine/view/run';
-import { checked, goOn, installed, loaded, openOther } from './flow';
+import { checked, codeWhenLeft, goOn, installed, loaded, openOther } from './flow';
 import { healthFound, healthTicked } from './health/keys';
 import { pressedScreen } from './keys';
 import { listed } from './menu/listing';
@@ -174,13 +174,6 @@ function onEvents(state: ScreensState, events: readonly Event[], now: number): N
   if (!goesOn || state.screen.kind === 'run') return [next];
   const shown: ScreensState = { ...next, screen: RUN_SCREEN };
   return [state.overlay?.kind === 'steps' ? uncovered(shown) : shown];
-}
-
-/** The exit code when leaving the current screen. */
-function codeWhenLeft({ screen, run, phase }: ScreensState): number {
-  if (screen.kind === 'summary') return 0;
-  if (phase !== 'not-begun') return 1;
-  return screen.kind === 'preflight' && (run.preflight?.fatal ?? 0) > 0 ? 2 : 130;
 }
 
 function onEnd(state: ScreensState, outcome: 'succeeded' | 'failed' | 'interrupted'): Next {

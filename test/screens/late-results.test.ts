@@ -63,4 +63,6 @@ it('a run that was refused has nothing to undo, and is checked and planned again
   expect(screens.frame).not.toContain('undo this run');
   screens.press('r');
   await screens.sees('Enter shows the plan');
+  screens.press('q');
+  expect(await screens.exit).toBe(1);
 });

@@ -1,6 +1,6 @@
 import { EMPTY_RUN } from '../../engine/view/run-types';
 import { anywhere } from '../scroll';
-import { back, before, toPlan } from '../flow';
+import { back, before, codeWhenLeft, toPlan } from '../flow';
 import type { KeyHint } from '../frame/rows';
 import type { Next, ScreenOf, ScreensState } from '../state';
 import type { Key } from '../terminal/keys';
@@ -15,7 +15,7 @@ export function pressedPreflight(state: ScreensState, screen: ScreenOf<'prefligh
     case 'escape':
       return back(state);
     case 'q':
-      return [state, { kind: 'exit', code: (result?.fatal ?? 0) > 0 ? 2 : 130 }];
+      return [state, { kind: 'exit', code: codeWhenLeft(state) }];
     case 'r':
       return result === undefined || settings === undefined
         ? [state]
