@@ -10,7 +10,7 @@ import { RenewHost } from './renew-host';
 
 const DAY = 24 * 60 * 60 * 1000;
 
-it.each([
+it.each<[Partial<Arguments>, number]>([
   [{}, 3],
   [{ words: ['tiller'] }, 1],
 ])(
