@@ -36,14 +36,14 @@ import type { Upgrade } from './upgrade';
 export function upgradeStages(upgrade: Upgrade, lost: readonly Master[]): readonly Stage[] {
   const { before, here, settings } = upgrade;
   const [masters, etcd, network, verify] = sharedStages(upgrade, lost);
+  const isNew = before.kubeVersion !== settings.kubeVersion;
+  // Also if only etcd is left of an earlier run.
+  const changes = isNew || before.images.etcd !== settings.images.etcd;
   return stageSequence(
     {
       id: 'save',
       title: 'Save etcd',
-      steps:
-        before.kubeVersion === settings.kubeVersion
-          ? []
-          : sequence(etcdctl(before), upgradeSave(upgrade), keepBefore(upgrade)),
+      steps: changes ? sequence(etcdctl(before), upgradeSave(upgrade), isNew ? keepBefore(upgrade) : []) : [],
     },
     {
       id: 'here',
@@ -53,7 +53,7 @@ export function upgradeStages(upgrade: Upgrade, lost: readonly Master[]): readon
         pullImages('control-plane', `the images of ${settings.kubeVersion}`, settings),
         restoreLost(upgrade),
         // A renewal elsewhere would store manifests of the version before.
-        before.kubeVersion === settings.kubeVersion ? [] : takeLease(upgrade, 'upgrade'),
+        changes ? takeLease(upgrade, 'upgrade') : [],
         upgradeKubeadm(settings),
         upgradeApply(upgrade),
       ),
@@ -105,6 +105,8 @@ function sharedStages(upgrade: Upgrade, lost: readonly Master[]): readonly [Stag
   const verb = isBack ? 'Restore' : 'Upgrade';
   // Each master has to know that the newer version was taken back: otherwise, its DaemonSet restores no lost manifest.
   const stored = isBack ? [...others, here] : others;
+  // A run on another master may have upgraded this host's etcd, but not all.
+  const isLeft = upgrade.begunWith !== undefined && upgrade.begunWith.tags.etcd !== settings.facts.tags.etcd;
   return [
     {
       id: 'masters',
@@ -119,7 +121,7 @@ function sharedStages(upgrade: Upgrade, lost: readonly Master[]): readonly [Stag
       title: `${verb} etcd`,
       // This host comes last: the next run reads the image before from its manifest. Without a lost member, none may stop.
       steps:
-        images.etcd === before.images.etcd || lost.length > 0
+        (images.etcd === before.images.etcd && !isLeft) || lost.length > 0
           ? []
           : sequence(...[...others, here].map(one => upgradeEtcd(upgrade, one))),
     },
@@ -158,10 +160,10 @@ export function backStages(back: Upgrade, lost: readonly Master[], end: readonly
 }
 
 /** flannel, if the new version has another one. One in another namespace replaces the one before, whose routes stay meanwhile. */
-function networkSteps({ before, settings, here, flannelLeft }: Upgrade): readonly Step[] {
+function networkSteps({ before, settings, here, flannelLeft, begunWith }: Upgrade): readonly Step[] {
   const from = flannelLeft ?? before.facts.flannel.namespace;
   const moves = from !== settings.facts.flannel.namespace;
-  const same = JSON.stringify(before.facts.flannel) === JSON.stringify(settings.facts.flannel);
+  const same = JSON.stringify((begunWith ?? before.facts).flannel) === JSON.stringify(settings.facts.flannel);
   if (same && !moves && before.images.flannel === settings.images.flannel) return [];
   return sequence(
     pullImages('addons', "the addons' images", settings),

@@ -13,7 +13,8 @@ import type { Node } from '../../kubernetes/api';
 import { askNodes, internalAddress } from '../../kubernetes/master-node';
 import { versionsOnOffer } from '../../versions/on-offer';
 import { targetFault, targetFor } from '../../versions/skew';
-import { compareVersions } from '../../versions/table';
+import type { VersionFacts } from '../../versions/facts';
+import { compareVersions, factsFor } from '../../versions/table';
 import { registryOf } from '../install/prepare/runtime';
 import { recordedSettings } from '../readd/work';
 import { settingsAt } from './upgrade';
@@ -40,7 +41,11 @@ export async function upgradedSettings(host: HostReader, args: Arguments): Promi
   if (fault !== undefined) {
     return { problems: [{ field: 'version', value: target.slice(0, 60), where: 'command line', ...fault }] };
   }
-  const settings = settingsAt((await withAddonImages(host, record)).settings, target);
+  const settings = settingsAt(
+    (await withAddonImages(host, record)).settings,
+    target,
+    begunWith(record, nodes),
+  );
   const left = nodes.filter(({ status }) => status.nodeInfo?.containerRuntimeVersion?.startsWith('docker:'));
   if (!settings.facts.dockershim && (left.length > 0 || settings.runtime === 'docker')) {
     const names = left.length > 0 ? listed(left.map(({ metadata }) => metadata.name)) : record.here.hostname;
@@ -73,6 +78,22 @@ export async function upgradedSettings(host: HostReader, args: Arguments): Promi
       ],
     },
   };
+}
+
+/**
+ * The facts of the oldest kubelet on a master, if that is older than the record. An upgrade records its version on the other masters
+ * before it upgrades etcd and flannel, and leaves etcd out while a master is lost. The kubelets come after all of that.
+ */
+export function begunWith(
+  { masters, settings }: ClusterRecord,
+  nodes: readonly Node[],
+): VersionFacts | undefined {
+  const [oldest] = nodes
+    .filter(({ metadata }) => masters.some(({ hostname }) => hostname === metadata.name))
+    .map(kubeletOf)
+    .filter(version => version !== '' && compareVersions(version, settings.kubeVersion) < 0)
+    .sort(compareVersions);
+  return oldest === undefined ? undefined : factsFor(oldest);
 }
 
 /** The nodes of the cluster; [] if the API does not answer. */

@@ -1,6 +1,7 @@
 import type { ClusterRecord } from '../../cluster/record';
 import type { Settings } from '../../inputs/settings';
 import { isNewerTag, tagOf } from '../../inputs/images';
+import type { VersionFacts } from '../../versions/facts';
 import { factsFor } from '../../versions/table';
 
 /** What the steps of an upgrade have in common; `settings` are those of the new version. */
@@ -13,10 +14,12 @@ export interface Upgrade extends ClusterRecord {
   readonly attempted?: string;
   /** The namespace that flannel is still in, although this host has recorded a version that has another one. */
   readonly flannelLeft?: string;
+  /** The facts of the version that an unfinished upgrade began with, if the record already has a later one. */
+  readonly begunWith?: VersionFacts | undefined;
 }
 
-/** The cluster's settings with another version and its images. Throws if the version is not in the table. */
-export function settingsAt(before: Settings, kubeVersion: string): Settings {
+/** The cluster's settings with another version and its images; `from` has the default tags to leave. Throws if the version is not in the table. */
+export function settingsAt(before: Settings, kubeVersion: string, from = before.facts): Settings {
   const facts = factsFor(kubeVersion);
   if (facts === undefined) throw new Error(`${kubeVersion} is not in the table`);
   const { images } = before;
@@ -24,7 +27,7 @@ export function settingsAt(before: Settings, kubeVersion: string): Settings {
     [name]: retagged(images[name], `v${kubeVersion}`),
   });
   const moved = (name: 'pause' | 'coredns' | 'etcd' | 'flannel') => ({
-    [name]: movedImage(images[name], before.facts.tags[name], facts.tags[name]),
+    [name]: movedImage(images[name], from.tags[name], facts.tags[name]),
   });
   return {
     ...before,

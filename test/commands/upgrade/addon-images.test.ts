@@ -5,7 +5,8 @@ import { images } from '../../../source/commands/doctor/examinations/nodes';
 import { nodeSettings } from '../../../source/commands/migrate/node';
 import { upgradeRecipe } from '../../../source/commands/upgrade/recipe';
 import { upgradedSettings } from '../../../source/commands/upgrade/target';
-import { TILLER_SERVER } from '../../../source/hosts/paths';
+import { CONTROL_PLANE_MANIFESTS, KEPT_KUBEADM_CONFIG, TILLER_SERVER } from '../../../source/hosts/paths';
+import { KUBEADM_CONFIG_MAP } from '../../../source/kubernetes/kubeadm-config';
 import type { Loaded } from '../../../source/inputs/load';
 import type { Settings } from '../../../source/inputs/settings';
 import type { Arguments } from '../../../source/installer';
@@ -62,4 +63,25 @@ it('doctor does not miss their defaults in the registry', async () => {
   host.respond(/\/v2\//, ({ url }) => (/\/v2\/(flannel|tiller)\//.test(url) ? answer(404) : there));
   const found = await images.run(host, askCluster(host, await recordOf(host), new Date()));
   expect(found?.map(({ code }) => code)).toEqual(['ok']);
+});
+
+it.each([
+  ['1.21.14', ['upgrade-save', 'upgrade-etcd-master1', 'upgrade-etcd-master3', 'upgrade-etcd-master2']],
+  ['1.22.17', []],
+])('an upgrade that the record has already, with kubelets of %s, has the steps %j', async (kubelet, left) => {
+  const host = master2();
+  for (const path of [KEPT_KUBEADM_CONFIG, ...CONTROL_PLANE_MANIFESTS])
+    host.put(path, (host.text(path) ?? '').replace('v1.20.2', 'v1.22.17'));
+  host.objects.delete(KUBEADM_CONFIG_MAP);
+  const status = { nodeInfo: { kubeletVersion: `v${kubelet}` } };
+  const items = MASTERS.map(({ hostname }) => ({ metadata: { name: hostname }, status }));
+  const json = (body: object) => ({ status: 200, headers: {}, body: JSON.stringify(body), roundTripMs: 1 });
+  host
+    .respond(/\/api\/v1\/nodes$/, json({ items }))
+    .respond(/:6443\/version$/, json({ gitVersion: 'v1.22.17' }));
+  const settings = settingsIn(await upgradedSettings(host, given('1.22.17')));
+  const { stages } = await upgradeRecipe.work(settings, host, given('1.22.17'));
+  const ids = stages.flatMap(({ steps }) => steps.map(({ id }) => id));
+  expect(ids.filter(id => /^upgrade-(save|etcd-.*)$/.test(id))).toEqual(left);
+  expect(settings.images.etcd.endsWith(':3.5.6-0')).toBe(left.length > 0);
 });
