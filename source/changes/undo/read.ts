@@ -19,6 +19,8 @@ export interface Undoing {
   readonly runs: readonly UndoRun[];
   /** Whether a cluster was started on this host. */
   readonly cluster: boolean;
+  /** An upgrade of that cluster was reverted since: a repeated `undo` must not delete it. */
+  readonly upgraded?: boolean;
   /** In the order in which they are applied. */
   readonly targets: readonly Target[];
 }
@@ -83,7 +85,8 @@ export function nextToUndo(runs: readonly UndoRun[]): Undoing | undefined {
   const barrier = left.findIndex(run => run.entries.length === 0);
   const within = barrier < 0 ? left : left.slice(0, barrier);
   const oldest = within.map(beginsCluster).lastIndexOf(true);
-  return undoing(within.slice(0, oldest + 1));
+  const upgraded = runs.slice(0, runs.indexOf(newest)).some(({ command }) => command === 'upgrade');
+  return { ...undoing(within.slice(0, oldest + 1)), upgraded };
 }
 
 function beginsCluster({ entries }: UndoRun): boolean {

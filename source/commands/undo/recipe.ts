@@ -87,12 +87,18 @@ const MASTERS_CHANGED = [
 ] as const;
 
 /** Why runs are reverted in another way, or not at all. */
-function refusal({ runs, targets }: Undoing): Finding | undefined {
+function refusal({ runs, targets, upgraded }: Undoing): Finding | undefined {
   const [newest] = runs;
   const otherwise = OTHERWISE[newest?.command ?? '']?.();
   if (otherwise !== undefined) {
     const [did, fix] = otherwise;
     return fatal(`the last run here (${newest?.run ?? ''}) ${did}`, fix);
+  }
+  if (upgraded === true) {
+    return fatal(
+      'the upgrade has been reverted; the next run to revert would be the installation of a cluster that is in use',
+      'There is nothing to do. To delete the cluster: kube-el7-install reset.',
+    );
   }
   const mended = targets.some(
     ({ host, inverse }) => host === undefined && inverse.kind === 'cluster' && inverse.finished,

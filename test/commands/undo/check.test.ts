@@ -58,6 +58,14 @@ describe('taking back', () => {
     expect(finding).toMatchObject({ level: 'fatal' });
   });
 
+  it('does not go on to the installation when it is repeated after an upgrade was reverted', async () => {
+    const host = withRun('install', cluster);
+    const header = { v: 1, run: 'run2', command: 'upgrade', time: '2026-12-25T18:00:00Z', others: [] };
+    host.put(`${UNDO}/run2.jsonl`, `${JSON.stringify(header)}\n`).put(`${UNDO}/run2.undone`, '');
+    expect(await found(takingBack([]), host)).toMatchObject([{ level: 'fatal' }]);
+    expect((await undoRecipe.work(await settingsOf({}), host, given)).stages).toEqual([]);
+  });
+
   it('is not refused for a master that was joined over ssh, which its own reset takes out', async () => {
     const host = withRun('install', cluster, { ...cluster, finished: true });
     const path = `${UNDO}/run1.jsonl`;
