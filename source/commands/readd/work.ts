@@ -22,6 +22,7 @@ import { isLauncher, keepProgram, renewalTimer } from '../install/steps/automati
 import { summarize } from '../install/summary';
 import { restoreStages } from '../restore';
 import { unfinishedAttempt, attemptFor } from '../restore/attempt';
+import { decryptionOf } from '../restore/encryption';
 import { findSources } from '../restore/sources';
 import { giveUpStages } from '../restore/steps/restore-give-up';
 import { restoreNotes } from '../restore/steps/restore-start';
@@ -121,6 +122,15 @@ export async function restoreWork(
   const source = sourceOf(diagnosis, args);
   if (source === undefined || args.acceptDataLoss !== true) return refusal(diagnosis);
   const { settings, here } = record;
+  const { missing } =
+    settings.hardened && source.id !== OWN ? await decryptionOf(host, record, source.id) : {};
+  if (missing !== undefined) {
+    const hint = 'Add that key to the end of `keys` in that file again, or choose a later snapshot.';
+    return {
+      stages: [],
+      refused: { code: 'restore-key-missing', message: `${source.id} ${missing}.`, hint },
+    };
+  }
   const { known } = await findSources(host, record, args.snapshot === OWN ? undefined : args.snapshot);
   const attempt = await attemptFor(host, source, known);
   const lost = settings.others.map(({ hostname }) => hostname).join(', ');

@@ -3,13 +3,12 @@ import { readRecord, type ClusterRecord } from '../../cluster/record';
 import type { StoredMaster } from '../../cluster/stored';
 import { fatal, ok, warning, type Findings } from '../../engine/check';
 import type { HostReader } from '../../engine/host';
-import { listed } from '../../engine/words';
 import { readText } from '../../hosts/ask';
-import { CLUSTER_CA, ENCRYPTION_CONFIG, ETCD_CA } from '../../hosts/paths';
+import { CLUSTER_CA, ETCD_CA } from '../../hosts/paths';
 import { APISERVER_KEY } from '../../kubernetes/master-files';
 import { masterSecret } from '../../kubernetes/master-secret';
 import { filesOf, mastersIn, withFiles, type LostFile } from '../rebuild/files';
-import { valuesIn } from '../restore/opened';
+import { decryptionOf } from '../restore/encryption';
 
 const LATER = 'Choose a later snapshot: `kube-el7-install snapshot list` shows those on this host.';
 
@@ -21,15 +20,10 @@ export async function fitOf(host: HostReader, record: ClusterRecord, path: strin
   const { settings, here } = record;
   // A single master stores no files, and a hardened cluster encrypts them.
   if (settings.others.length === 0 || settings.hardened) {
-    const secrets = await valuesIn(host, record, path, '/registry/secrets/kube-system/');
-    if ('unusable' in secrets) return fatal(`${path} cannot be used: ${secrets.unusable}`, LATER);
-    const missing = missingKeys([...secrets.values()], await readText(host, ENCRYPTION_CONFIG));
-    if (missing.length > 0) {
-      return fatal(
-        `the snapshot has Secrets that are encrypted with the key ${listed(missing)}, which ${ENCRYPTION_CONFIG} does not have any more`,
-        `${LATER} Or add that key to the end of \`keys\` again.`,
-      );
-    }
+    const { missing, unusable } = await decryptionOf(host, record, path);
+    if (unusable !== undefined) return fatal(`${path} cannot be used: ${unusable}`, LATER);
+    if (missing !== undefined)
+      return fatal(`the snapshot ${missing}`, `${LATER} Or add that key to the end of \`keys\` again.`);
     return warning(
       'etcd opens the snapshot, but its version of Kubernetes, masters and CAs cannot be compared with the present ones',
       'Do not go back to before a completed upgrade, `masters add`, `masters remove` or `certs rotate-ca`.',
@@ -60,15 +54,6 @@ export async function fitOf(host: HostReader, record: ClusterRecord, path: strin
     'certificates were renewed after the snapshot: the other masters get the earlier ones back, unless those expire soon',
     'If they must not be used any more, run `kube-el7-install certs renew --all` afterwards.',
   );
-}
-
-/** The names of keys that values are encrypted with, and that a configuration lacks. A value begins with "k8s:enc:PROVIDER:v1:NAME:". */
-function missingKeys(values: readonly Buffer[], configuration: string): readonly string[] {
-  const used = values.flatMap(
-    value => /^k8s:enc:(?:aescbc|aesgcm|secretbox):v1:([^:]+):/.exec(value.toString('latin1'))?.[1] ?? [],
-  );
-  const known = [...configuration.matchAll(/\bname: *["']?([^\s"',}]+)/g)].map(([, name]) => name);
-  return [...new Set(used)].filter(name => !known.includes(name));
 }
 
 function mastersOf({ masters }: ClusterRecord): string {

@@ -4,6 +4,7 @@ import { certificatesIn } from '../../../source/cluster/certificates';
 import { recordOf } from '../../../source/cluster/record';
 import type { Readd } from '../../../source/commands/readd/plan';
 import { readdFiles, readdStore } from '../../../source/commands/readd/steps/store';
+import { restoreWork } from '../../../source/commands/readd/work';
 import { renewalWork } from '../../../source/commands/renew/work';
 import { restoreKeys } from '../../../source/commands/restore/steps/restore-keys';
 import { sha256 } from '../../../source/engine/digest';
@@ -15,6 +16,7 @@ import { keyOf, WRITTEN_FILES } from '../../../source/kubernetes/master-files';
 import { apply, planAndApply } from '../../support/apply';
 import { MASTERS } from '../install/etcd-host';
 import type { Installed } from '../readd/installed';
+import { openedWith } from '../rebuild/stored-secret';
 import { certified } from '../renew/certified';
 import { RenewHost } from '../renew/renew-host';
 
@@ -129,4 +131,15 @@ describe('a master that is added', () => {
     expect(host.kept('master3', ENCRYPTION_CONFIG)).toBe('secret: new\nsecret: old\n');
     expect(host.secrets.get('master3')?.get('etcd-cluster.yaml')).toBe(manifest);
   });
+});
+
+it('a snapshot is not restored if its Secrets need a key that was removed', async () => {
+  const encrypted = openedWith({ a: Buffer.from('k8s:enc:aescbc:v1:removed:x') });
+  const host = new RenewHost(young).answer(/^sh -c [^]*# Starts etcd with a copy/, encrypted);
+  const record = await recordOf(host);
+  const sources = [{ id: '/a.db', revision: 1, time: '', bytes: 1, loss: '' }];
+  const args = { snapshot: '/a.db', acceptDataLoss: true } as Arguments;
+  const hardened = { ...record, settings: { ...record.settings, hardened: true } };
+  const { refused } = await restoreWork(host, hardened, { summary: '', sources }, args);
+  expect(refused?.code).toBe('restore-key-missing');
 });

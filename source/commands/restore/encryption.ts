@@ -1,0 +1,33 @@
+import type { ClusterRecord } from '../../cluster/record';
+import type { HostReader } from '../../engine/host';
+import { listed } from '../../engine/words';
+import { readText } from '../../hosts/ask';
+import { ENCRYPTION_CONFIG } from '../../hosts/paths';
+import { valuesIn } from './opened';
+
+/**
+ * Opens a snapshot, and says if the apiserver here could not decrypt its Secrets in kube-system: `missing` is then the
+ * sentence for that. `unusable` is why etcd cannot open it.
+ */
+export async function decryptionOf(
+  host: HostReader,
+  record: ClusterRecord,
+  path: string,
+): Promise<{ readonly missing?: string; readonly unusable?: string }> {
+  const secrets = await valuesIn(host, record, path, '/registry/secrets/kube-system/');
+  if ('unusable' in secrets) return secrets;
+  const keys = missingKeys([...secrets.values()], await readText(host, ENCRYPTION_CONFIG));
+  if (keys.length === 0) return {};
+  return {
+    missing: `has Secrets that are encrypted with the key ${listed(keys)}, which ${ENCRYPTION_CONFIG} does not have any more`,
+  };
+}
+
+/** The names of keys that values are encrypted with, and that a configuration lacks. A value begins with "k8s:enc:PROVIDER:v1:NAME:". */
+function missingKeys(values: readonly Buffer[], configuration: string): readonly string[] {
+  const used = values.flatMap(
+    value => /^k8s:enc:(?:aescbc|aesgcm|secretbox):v1:([^:]+):/.exec(value.toString('latin1'))?.[1] ?? [],
+  );
+  const known = [...configuration.matchAll(/\bname: *["']?([^\s"',}]+)/g)].map(([, name]) => name);
+  return [...new Set(used)].filter(name => !known.includes(name));
+}
