@@ -32,6 +32,7 @@ import { isDue, withNext, type Renewal, keptFor, whyNotFromHere } from './due';
 import { renewControlPlane, renewEnd } from './steps/control-plane';
 import { renewFiles, renewStored } from './steps/others';
 import { MARK, renewKubelet, renewOwn } from './steps/own';
+import { isTillerOverdue, takeTillerOver } from './steps/tiller';
 
 /** Renews certificates by what the cluster has recorded of itself: no variables file is asked. */
 export const renewRecipe: Recipe = {
@@ -48,7 +49,9 @@ export const renewRecipe: Recipe = {
 export async function renewalWork(host: HostReader, args: Arguments): Promise<Work> {
   const record = await readRecord(host);
   if (record === undefined) return { stages: [], refused: NO_RECORD };
-  const { renewal, started, due } = await renewalOn(host, record, args);
+  const takesTiller = await isTillerOverdue(host, new Date());
+  const settings = { ...record.settings, tiller: record.settings.tiller || takesTiller };
+  const { renewal, started, due } = await renewalOn(host, { ...record, settings }, args);
   const others = renewal.blocked ? [] : record.settings.others;
   const why = await Promise.all(others.map(one => whyNotFromHere(host, renewal, one)));
   // One that stays away for months is no reason for a run every day.
@@ -58,7 +61,7 @@ export async function renewalWork(host: HostReader, args: Arguments): Promise<Wo
     Promise.all([record.here, ...reached].map(one => keptFor(host, renewal, one, false))),
   ]);
   const elsewhere = others.length > 0 && kept.some(one => (one?.due.length ?? 0) > 0);
-  if (!started && due === 0 && !elsewhere) {
+  if (!started && due === 0 && !elsewhere && !takesTiller) {
     const early = (await certificatesOn(host, new Date())).some(({ status }) => status === 'not-valid-yet');
     return {
       stages: [],
@@ -70,7 +73,7 @@ export async function renewalWork(host: HostReader, args: Arguments): Promise<Wo
     };
   }
   return {
-    stages: renewStages({ ...renewal, choice: withNext(renewal.choice) }),
+    stages: renewStages({ ...renewal, choice: withNext(renewal.choice) }, takesTiller),
     summarize: async () => summaryOf(host, renewal),
     notes: left,
   };
@@ -230,7 +233,7 @@ export function usesNamed(
  * nothing answers any more. Then one master at a time, each once the one before is well again: so etcd keeps its quorum,
  * and an apiserver answers all the while.
  */
-export function renewStages(renewal: Renewal): readonly Stage[] {
+export function renewStages(renewal: Renewal, takesTiller = false): readonly Stage[] {
   const { here, settings, blocked } = renewal;
   const { others, tiller } = settings;
   const reached = blocked ? [] : others;
@@ -240,6 +243,7 @@ export function renewStages(renewal: Renewal): readonly Stage[] {
       title: `Renew ${here.hostname}`,
       steps: sequence(
         blocked ? [] : takeLease(renewal, 'certs renew'),
+        takesTiller ? takeTillerOver : [],
         renewOwn(renewal),
         renewKubelet(renewal),
         renewControlPlane(renewal),

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { renewalWork } from '../../../source/commands/renew/work';
-import { TILLER_CA, TILLER_SERVER } from '../../../source/hosts/paths';
+import { TILLER_SERVER } from '../../../source/hosts/paths';
 import type { Arguments } from '../../../source/installer';
 import { KEPT_TILLER } from '../../../source/kubernetes/master-files';
 import { planAndApply } from '../../support/apply';
@@ -14,15 +14,13 @@ it.each<[Partial<Arguments>, number]>([
   [{}, 3],
   [{ words: ['tiller'] }, 1],
 ])(
-  "with %j, every master gets tiller's new certificate, and %d restart at most",
+  "with %j, a master takes over tiller's overdue certificate, all get the new one, and %d restart at most",
   async (given, restarts) => {
     const host = new RenewHost(
       await certified({ age: 340, text: 'DOCKER_REGISTRY=10.0.0.5:5000\nTILLER=yes\n' }),
     );
-    // As the documentation has it for a master that takes the renewal over.
-    for (const path of [TILLER_CA, TILLER_SERVER].flatMap(({ certPath, keyPath }) => [certPath, keyPath]))
-      host.put(path, host.text(path.replace(/.*\/tiller(?=\/)/, KEPT_TILLER)) ?? '', 0o600);
     const { stages } = await renewalWork(host, { command: 'certs renew', ...given } as Arguments);
+    expect(stages.at(-1)?.steps.map(({ id }) => id)).toContain('tiller-secret');
     await planAndApply(
       stages.flatMap(({ steps }) => steps).filter(({ id }) => id !== 'tiller-secret'),
       host,
@@ -35,3 +33,17 @@ it.each<[Partial<Arguments>, number]>([
   },
   600_000,
 );
+
+it('a master leaves it to the one that has it, while that one has time', async () => {
+  const host = new RenewHost(
+    await certified({ age: 280, text: 'DOCKER_REGISTRY=10.0.0.5:5000\nTILLER=yes\n' }),
+  );
+  const { stages } = await renewalWork(host, { command: 'certs renew' } as Arguments);
+  expect(
+    await planAndApply(
+      stages.flatMap(({ steps }) => steps),
+      host,
+    ),
+  ).toContain('renew-own');
+  expect(host.text(TILLER_SERVER.certPath)).toBeUndefined();
+}, 600_000);

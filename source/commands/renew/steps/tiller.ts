@@ -1,0 +1,40 @@
+import { posix } from 'node:path';
+import { desiredStep, type Desired } from '../../../changes/desired';
+import { certificatesOn } from '../../../cluster/certificates';
+import { directory, write } from '../../../engine/change';
+import type { HostReader } from '../../../engine/host';
+import { Secret } from '../../../engine/secret';
+import type { Step } from '../../../engine/step';
+import { readText } from '../../../hosts/ask';
+import { TILLER_CA, TILLER_SERVER } from '../../../hosts/paths';
+import { KEPT_TILLER } from '../../../kubernetes/master-files';
+
+/**
+ * Whether this master has to take over tiller's certificate. The master that has it renews it in the last third of its life,
+ * and with it the copies on all others. A copy in its last sixth shows that this master is gone.
+ */
+export async function isTillerOverdue(host: HostReader, now: Date): Promise<boolean> {
+  if ((await host.stat(TILLER_SERVER.certPath)) !== undefined) return false;
+  return (await certificatesOn(host, now)).some(
+    ({ place, ours, endsWithCa, facts: { notBefore, expires } }) =>
+      place.form === 'copy' &&
+      ours &&
+      !endsWithCa &&
+      6 * (expires.getTime() - now.getTime()) < expires.getTime() - notBefore.getTime(),
+  );
+}
+
+/** Puts the copies of tiller's CA and certificate where they are renewed. The certificate is the last: it marks this as done. */
+export const takeTillerOver: Step = desiredStep(
+  { id: 'renew-take-tiller', title: "Take over the renewal of tiller's certificate" },
+  async host => {
+    if ((await host.stat(TILLER_SERVER.certPath)) !== undefined) return [];
+    const copy = async (path: string, mode: number): Promise<Desired> =>
+      write(path, new Secret(await readText(host, `${KEPT_TILLER}/${posix.basename(path)}`)), mode);
+    const files = [TILLER_CA, TILLER_SERVER].flatMap(({ keyPath, certPath }) => [
+      copy(keyPath, 0o600),
+      copy(certPath, 0o644),
+    ]);
+    return [directory(posix.dirname(TILLER_CA.certPath), 0o700), ...(await Promise.all(files))];
+  },
+);
