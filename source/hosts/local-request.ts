@@ -15,7 +15,8 @@ const TIMEOUT_MS = 10_000;
 const STRICT: ServerTrust = { files: [], commonName: false, sha1: false, tls: { minVersion: 'TLSv1.2' } };
 /** The errors of a connection that the other side has closed, when reading or writing. */
 const CLOSED: ReadonlySet<string | undefined> = new Set(['ECONNRESET', 'EPIPE']);
-const LONGEST_BODY = 16 * 1024 * 1024;
+/** In MiB. The list of a cluster's pods or nodes has about 10 KiB for each. */
+const LONGEST_BODY = 256;
 
 /** Only LocalHost sends methods that change something. */
 type Asked = Omit<HttpRequest, 'method'> & Pick<Reached, 'method' | 'origin'>;
@@ -130,7 +131,8 @@ function answer(
       let length = 0;
       response.on('data', (chunk: Buffer) => {
         length += chunk.length;
-        if (length > LONGEST_BODY) sent.destroy(new Error('the answer is longer than 16 MiB'));
+        if (length > LONGEST_BODY * 2 ** 20)
+          sent.destroy(new Error(`the answer is longer than ${LONGEST_BODY} MiB`));
         chunks.push(chunk);
         if (firstLine !== true || !chunk.includes('\n')) return;
         finish();
