@@ -1,6 +1,6 @@
 import type { Arguments } from '../installer';
 import { MASK } from '../engine/secret';
-import { nearest, withForeign } from '../inputs/variables-file';
+import { nearest, shownProblem } from '../inputs/variables-file';
 import type { Problem } from '../inputs/settings';
 import { DEFAULT_COMMAND, visibleCommands, subcommandsOf, type Command, type Commands } from './command';
 import { EXCLUSIVE, FLAG_NAMES, flagOf, SAME, type FlagName } from './flags';
@@ -25,7 +25,10 @@ class Reader {
   /** What follows an unknown flag may be its value, such as a password. */
   readonly #hidden = new Set<string>();
 
-  constructor(argv: readonly string[]) {
+  constructor(
+    argv: readonly string[],
+    private readonly isCommand: (word: string) => boolean,
+  ) {
     const rest = [...argv];
     for (let word = rest.shift(); word !== undefined; word = rest.shift()) {
       if (word === '--') {
@@ -43,7 +46,12 @@ class Reader {
       .split(' ')
       .map(word => (this.#hidden.has(word) ? MASK : word.replace(/^(\w+=).+/, `$1${MASK}`)));
     const shown = field.startsWith('-') ? value : words.join(' ');
-    this.problems.push({ field, value: shown.slice(0, 60), where: 'command line', wrong, right });
+    const problem = shownProblem({ field, value: shown, where: 'command line', wrong, right });
+    this.problems.push({ ...problem, value: problem.value.slice(0, 60) });
+  }
+
+  private hide(words: string): void {
+    for (const word of words.split(' ')) this.#hidden.add(word);
   }
 
   private option(word: string, rest: string[]): void {
@@ -57,17 +65,22 @@ class Reader {
       this.wrong(flag.slice(0, 60), value === undefined ? '' : MASK, 'is not a flag of this program', right);
       if (value !== undefined || rest[0]?.startsWith('-') !== false) return;
       if (near !== undefined && flagOf(near).value !== undefined) rest.shift();
-      else this.#hidden.add(rest[0]);
+      else this.hide(rest[0]);
       return;
     }
     if (flagOf(name).value === undefined) {
+      const isSecret = name === 'ask-sudo-password';
+      if (isSecret) this.hide(rest[0] ?? '');
       if (value === undefined) this.set(name, 'yes');
-      else this.wrong(flag, value, 'takes no value', flag);
+      else this.wrong(flag, isSecret ? MASK : value, 'takes no value', flag);
       return;
     }
     // A following word that looks like a flag is not this flag's value.
     if (value === undefined && rest[0]?.startsWith('-') === false) value = rest.shift();
-    while (value?.endsWith(',') === true && rest[0]?.startsWith('-') === false) value += rest.shift() ?? '';
+    // "a, b, c" is one list, but a command after a last comma is no host.
+    const continues = (next = '-'): boolean =>
+      name === 'masters' && !next.startsWith('-') && !this.isCommand(next);
+    while (value?.endsWith(',') === true && continues(rest[0])) value += rest.shift() ?? '';
     if (value === undefined || value === '')
       this.wrong(flag, '', 'needs a value', `${flag} ${flagOf(name).value}`);
     else this.set(name, value);
@@ -235,11 +248,16 @@ export function parseArguments(
   { terminal }: { readonly terminal: boolean },
   commands: Commands = COMMANDS,
 ): Parsed {
-  const reader = new Reader(argv);
+  const reader = new Reader(argv, word => Object.keys(commands).some(one => one.split(' ')[0] === word));
   const { values, problems } = reader;
   const [first, ...rest] = reader.words;
   if (problems.length === 0 && (values.has('help') || first === 'help'))
     return { kind: 'help', words: first === 'help' ? rest : reader.words };
+  if (values.has('version') && reader.words.some(word => /^v?\d+\./.test(word))) {
+    const right = first === 'upgrade' ? 'upgrade VERSION' : '--kube-version VERSION';
+    reader.wrong('--version', '', "takes no value: it prints this program's version", right);
+    return { kind: 'problems', problems };
+  }
   if (problems.length === 0 && (values.has('version') || first === 'version')) return { kind: 'version' };
   const named = commandOf(reader, commands);
   const { name, command } = named;
@@ -255,7 +273,7 @@ export function parseArguments(
   refuseRelative(reader);
   const ssh = sshOf(reader, name, command, output);
   const speed = speedOf(reader);
-  if (problems.length > 0) return { kind: 'problems', problems: problems.map(withForeign) };
+  if (problems.length > 0) return { kind: 'problems', problems };
   return {
     kind: 'arguments',
     arguments: {

@@ -15,6 +15,7 @@ import { recipeOf, type Commands } from './command';
 import { EXIT, runHeadless } from './run/headless';
 import { openInstaller } from './run/installation';
 import { daemonOptionsOf, portsOf, type ProcessContext } from './run/process-context';
+import type { Problem } from '../inputs/settings';
 
 const LOCK = join(STATE, 'lock');
 
@@ -51,7 +52,10 @@ export async function startRun(
   const atWork = root ? await engineAtWork() : undefined;
   if (atWork !== undefined) return attachScreens(atWork, context);
   if (problems.length > 0) {
-    complain(problemsText(problems));
+    // With those of the values, except for what the questions would have asked.
+    const loaded = await installer.settings({});
+    const more = 'problems' in loaded ? loaded.problems.filter(one => isMore(one, problems)) : [];
+    complain(problemsText([...problems, ...more]));
     return EXIT.invalid;
   }
   const inPlain = async (command: string, yes: boolean, to: ProcessContext): Promise<number> =>
@@ -185,4 +189,8 @@ export async function showScreens(shown: Shown): Promise<number> {
 function flagsFor(command: string, args: Arguments): Arguments {
   const { rollBackData, ...others } = args;
   return rollBackData === true && command === args.command ? args : others;
+}
+
+function isMore({ field, where, value }: Problem, known: readonly Problem[]): boolean {
+  return value !== '' && !known.some(one => one.field === field && one.where === where);
 }

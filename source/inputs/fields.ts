@@ -53,6 +53,14 @@ export function amountOf(quantity: string): number {
     : Number(number) * 1000 ** ('num kMGTPE'.indexOf(unit || ' ') - 3);
 }
 
+/** A host name as nodes and certificates have it: in lower case, and without the dot of DNS's root. */
+export function canonicalName(name: string): string {
+  return name
+    .trim()
+    .toLowerCase()
+    .replace(/(?<=[a-z\d])\.$/, '');
+}
+
 /** Whether it is a DNS name in lower case: labels of at most 63 characters, 253 in total. */
 export function isDnsName(value: string): boolean {
   return value.length <= 253 && DNS_NAME.test(value);
@@ -156,7 +164,7 @@ export const userName: Check = value =>
     : undefined;
 
 /** A value without the login that a URL or address has before its last @, because a password may contain an @ or a slash. */
-function withoutLogin(value: string): string {
+export function withoutLogin(value: string): string {
   const [, scheme = '', login = '', rest = ''] =
     /^([a-z][a-z0-9+.-]{0,20}:\/\/)?([^]*)@(?!sha256:)([^]*)$/i.exec(value) ?? [];
   return scheme !== '' || login.includes(':') ? `${scheme}${MASK}@${rest}` : value;

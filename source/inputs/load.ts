@@ -7,12 +7,21 @@ import type { VersionFacts } from '../versions/facts';
 import { DEFAULT_KUBE_VERSION, SUPPORTED_RANGE, factsFor } from '../versions/table';
 import { clusterNetwork, type ClusterNetwork } from './cluster-network';
 import { containerRuntime } from './container-runtime';
-import { type Check, bootstrapToken, systemReserved, url, yesOrNo, type Fault, isDnsName } from './fields';
+import {
+  canonicalName,
+  type Check,
+  bootstrapToken,
+  systemReserved,
+  url,
+  yesOrNo,
+  type Fault,
+  isDnsName,
+} from './fields';
 import { clusterImages, withNewerImages } from './images';
 import { severalPossible, mastersOf } from './masters';
 import { addressesOf, addressNumber } from './ipv4';
 import { findMaster, assignedTo } from './own-address';
-import { withForeign } from './variables-file';
+import { shownProblem } from './variables-file';
 import { hasRegistry, registryAccess, yumAccess, type NotAsked } from './registry-access';
 import { Collector, type RawVariables, resolve } from './resolve';
 import type { Problem, Settings } from './settings';
@@ -106,7 +115,7 @@ export async function loadSettings(inputs: RawInputs, host: HostReader): Promise
   const topology = await topologyOf(collector, host, inputs, network);
   const { masters: text, where } = inputs.topology;
   if (topology.others.length > 0) severalPossible(collector, { text, where: where.masters }, facts);
-  const problems = collector.problems.map(withForeign);
+  const problems = collector.problems.map(shownProblem);
   if (problems.length > 0 || facts === undefined) return { problems };
   return {
     settings: {
@@ -197,7 +206,7 @@ async function thisHost(collector: Collector, host: HostReader, raw: Topology, s
 /** The addresses of a flag's value; problems with a name are found later. For this host's own name, the addresses of the host count. */
 async function resolvedOf(host: HostReader, text: string): Promise<readonly string[]> {
   const own = await hostnameOf(host);
-  const names = text.split(',').map(part => part.trim().toLowerCase());
+  const names = text.split(',').map(canonicalName);
   const found = await Promise.all(
     names
       .filter(name => isDnsName(name) && name !== own)
@@ -221,7 +230,7 @@ async function topologyOf(
       ? []
       : await mastersOf(collector, host, here, { text: raw.masters, where: where.masters }, network);
   const vip = await vipOf(collector, host, {
-    text: here === undefined && !onlyImages ? '' : raw.vip,
+    text: here === undefined && !onlyImages ? '' : canonicalName(raw.vip),
     where: where.vip,
     onlyImages,
     platform,

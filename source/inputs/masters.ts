@@ -1,6 +1,6 @@
 import type { HostReader } from '../engine/host';
 import { type ClusterNetwork, addressFault } from './cluster-network';
-import { asciiOf, hostIn, isDnsName, type Fault } from './fields';
+import { canonicalName, asciiOf, hostIn, isDnsName, type Fault } from './fields';
 import type { Master } from './master';
 import { addressesOf, nameOf, addressNumber } from './ipv4';
 import type { Collector } from './resolve';
@@ -164,7 +164,7 @@ export async function mastersOf(
   const entries = text
     .replace(/[\s,]+$/, '')
     .split(',')
-    .map(part => part.trim().toLowerCase());
+    .map(canonicalName);
   const form = formFault(text, entries);
   if (form !== undefined) {
     wrong(text, form);

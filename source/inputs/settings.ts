@@ -31,7 +31,7 @@ export interface Registry {
 
 /** The address that clients and nodes use instead of a master's. */
 export interface Vip {
-  /** As given: an IPv4 address, or a host name in lower case. */
+  /** An IPv4 address, or a host name in lower case. */
   readonly endpoint: string;
   /** Its addresses: one, or several for the name of a load balancer. */
   readonly addresses: readonly string[];

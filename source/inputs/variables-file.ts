@@ -1,6 +1,6 @@
 import { MASK } from '../engine/secret';
-import { replaceSecrets } from '../engine/secret-shapes';
-import { asciiOf, shownValue } from './fields';
+import { isSecretName, replaceSecrets } from '../engine/secret-shapes';
+import { asciiOf, shownValue, withoutLogin } from './fields';
 import type { Problem } from './settings';
 import { isVariable } from './variables';
 import { Unsupported, WordReader } from './word';
@@ -21,9 +21,8 @@ const ASSIGNMENT = /^[ \t]*(export[ \t]+)?([A-Za-z_][A-Za-z0-9_]*)=/;
 const BLANK = /^[ \t]*(#|$)/;
 const CONTROL = /[\u0000-\u0008\u000a-\u001f\u007f]/;
 const SHOWN_LENGTH = 100;
-
-/** A byte order mark, and the line ends of Windows: they cannot be part of a value, so they are left out. */
-const HARMLESS = /^\ufeff|\r$/gm;
+/** Of a line and of its value; references can nest and multiply. */
+const LONGEST = 4096;
 
 /** What other editors and copied text leave in a whole file, with what is wrong and what would be right. */
 const FOREIGN: readonly (readonly [sign: RegExp, wrong: string, right: string])[] = [
@@ -76,8 +75,8 @@ function withoutPem(text: string, file: string, problems: Problem[]): string {
 function cleanLines(text: string, file: string, problems: Problem[]): readonly string[] {
   const clean = (line: string, sign: RegExp): string =>
     line.replace(sign, one => asciiOf(one).replace(/[\s\0\ufffd]/g, ''));
-  // Without any line feed, the line ends are those of old Macs: as one line, all of it could be a comment.
-  let lines: readonly string[] = text.replace(HARMLESS, '').split(text.includes('\n') ? '\n' : '\r');
+  // Old Macs end lines with a carriage return alone: as one line, all of them could be a comment.
+  let lines: readonly string[] = text.replace(/^\ufeff/gm, '').split(/\r*\n|\r/);
   for (const [sign, wrong, right] of FOREIGN) {
     const first = lines.findIndex(line => {
       const value = line.replace(COMMENT, '$1');
@@ -103,6 +102,10 @@ function shown(line: string): string {
   return seen.length > SHOWN_LENGTH ? `${seen.slice(0, SHOWN_LENGTH)}…` : seen;
 }
 
+function mayBeSecret(name = ''): boolean {
+  return isVariable(name) || isSecretName(name);
+}
+
 function notAnAssignment(line: string): Unsupported {
   if (/^[ \t]*(export[ \t]+)?[A-Za-z_]\w*[ \t]+=/.test(line)) {
     return new Unsupported(
@@ -123,7 +126,8 @@ function parseLine(line: string, scope: ReadonlyMap<string, string>): { name: st
   const name = match?.[2];
   if (match === null || name === undefined) throw notAnAssignment(line);
   const word = new WordReader(line, match[0].length, scope, match[1] !== undefined);
-  const value = word.read();
+  const value = line.length > LONGEST ? line : word.read();
+  if (value.length > LONGEST) throw new Unsupported('is too long', `at most ${LONGEST} characters`);
   const rest = line.slice(word.end);
   if (!BLANK.test(rest)) {
     throw new Unsupported(
@@ -163,13 +167,10 @@ export function parseVariables(
       // Another form of an assignment, such as in YAML: the variable is not reported as missing, too.
       const name = ASSIGNMENT.exec(line)?.[2] ?? line.match(/\b[A-Z][A-Z0-9_]+\b/g)?.find(isVariable);
       if (name !== undefined && !environment.has(name)) scope.set(name, '');
-      problems.push({
-        field: name ?? 'line',
-        value: shown(line),
-        where: `${file}:${index + 1}`,
-        wrong: error.wrong,
-        right: error.right,
-      });
+      const value = shown(line);
+      // The name of a reference may be a part of the secret.
+      const { wrong, right } = value.includes(MASK) && mayBeSecret(name) ? error.withoutName : error;
+      problems.push({ field: name ?? 'line', value, where: `${file}:${index + 1}`, wrong, right });
     }
   }
   return { assignments, problems };
@@ -202,8 +203,21 @@ export function nearest<Known extends string>(name: string, known: readonly Know
   return best?.name;
 }
 
+/** The secret part of a bootstrap token. */
+const TOKEN = /(?<=\b[a-z\d]{6}\.)[a-z\d]{16}\b(?![.-])/g;
+
+/** A problem without a login or a token that was given in the wrong place, and with the foreign characters of its value named. */
+export function shownProblem(problem: Problem): Problem {
+  const value = problem.value.includes(MASK) ? problem.value : withoutLogin(problem.value);
+  return withForeign({
+    ...problem,
+    field: problem.field.replace(TOKEN, MASK),
+    value: value.replace(TOKEN, MASK),
+  });
+}
+
 /** Names the characters of a refused value that look like others, or like nothing: `; it has "е" (U+0435)`. */
-export function withForeign(problem: Problem): Problem {
+function withForeign(problem: Problem): Problem {
   const { field, value, wrong } = problem;
   const foreign = [...new Set(`${field}${value}`.replace(/[\t\n\x20-\x7e\u2026]/g, ''))].slice(0, 3);
   if (foreign.length === 0) return problem;

@@ -42,7 +42,7 @@ async function resolved(
     const meant = hostIn(endpoint);
     const isHost = isDnsName(meant) && (!/^[\d.]+$/.test(meant) || addressNumber(meant) !== undefined);
     return {
-      wrong: 'is neither an IPv4 address nor a host name in lower case',
+      wrong: 'is neither an IPv4 address nor a host name',
       right: isHost ? meant : RIGHT,
     };
   }

@@ -3,6 +3,8 @@ export class Unsupported extends Error {
   constructor(
     readonly wrong: string,
     readonly right: string,
+    /** The same for a value that is a secret, of which the other texts would name a part. */
+    readonly withoutName = { wrong, right },
   ) {
     super(wrong);
   }
@@ -213,6 +215,7 @@ export class WordReader {
       throw new Unsupported(
         `refers to ${name}, which no earlier line sets`,
         `a line above that sets ${name}, or \${${name}:-default}; \\$${name} if the dollar sign belongs to the value, as in robot accounts of Harbor`,
+        { wrong: 'has a $ that begins a reference to a variable', right: 'the value in single quotes' },
       );
     }
     return value ?? '';

@@ -236,7 +236,7 @@ describe('the VIP', () => {
 
   it.each([
     ['10.0.0.400', /neither an IPv4/],
-    ['Vip.lab', /neither an IPv4/],
+    ['vip_1.lab', /neither an IPv4/],
     ['nowhere.example', /does not resolve/],
     ['elb.lab', /several addresses \(10\.0\.0\.201, 10\.0\.0\.202\)/],
     ['10.0.0.1', /^is the address of the master master1$/],

@@ -6,6 +6,7 @@ import { secretIn } from '../../inputs/fields';
 import type { RawToken, RawInputs } from '../../inputs/load';
 import type { Problem } from '../../inputs/settings';
 import { rawSsh } from '../../inputs/ssh';
+import { shownProblem } from '../../inputs/variables-file';
 
 /** The sources of settings other than the command line. */
 export interface InputContext {
@@ -34,8 +35,8 @@ async function readText(host: HostReader, path: string): Promise<Read | undefine
     if (found !== undefined && found.size > LARGEST) return { wrong: 'is larger than 1 MiB' };
     const content = await host.read(path);
     if (content === undefined) return undefined;
-    const text = content.toString('utf8');
-    return Buffer.from(text).equals(content) ? { text } : { wrong: 'is not UTF-8 text' };
+    // Other encodings do no harm in a comment; elsewhere, the line is reported.
+    return { text: content.toString('utf8') };
   } catch (error) {
     return { wrong: `cannot be read: ${messageOf(error)}` };
   }
@@ -84,7 +85,7 @@ async function tokenOf(
   if (file === undefined) return {};
   const path = absolute(file, around);
   const problem = (wrong: string, right: string) => ({
-    problem: { field: '--token-file', value: file, where: 'flag', wrong, right },
+    problem: shownProblem({ field: '--token-file', value: file, where: 'flag', wrong, right }),
   });
   const read = await readText(host, path);
   if (read === undefined) return problem('does not exist', 'a file with the token on its first line');

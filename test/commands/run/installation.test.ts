@@ -206,7 +206,9 @@ describe('the variables file', () => {
       });
     }
     const host = new FakeHost({ '/site/variables': Buffer.from([0x41, 0x3d, 0xff]) });
-    expect(await registry(host)).toMatchObject({ wrong: 'is not UTF-8 text' });
+    expect(await registry(host)).toMatchObject({ where: 'variables:1', wrong: 'is not UTF-8' });
+    const commented = Buffer.from('# f\xfcr\nDOCKER_REGISTRY=r.example\n', 'latin1');
+    expect(await registry(new FakeHost({ '/site/variables': commented }))).toBe('r.example');
   });
 });
 
