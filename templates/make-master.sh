@@ -173,8 +173,12 @@ place() {
   half=$folder/.kube-el7-install.${3##*/}
   [ -d "$folder" ] || mkdir -p "$folder" || return 1
   if [ -n "${4:-}" ]; then value "$1" | sed "s/^kind: Pod.*/kind: $4/" >"$half"; else value "$1" >"$half"; fi || return 1
-  [ -s "$half" ] && chmod "$2" "$half" && mv -f "$half" "$3"
+  [ -s "$half" ] && chmod "$2" "$half" && flush "$half" && mv -f "$half" "$3" && flush "$folder"
 }
+
+# After a power cut, XFS may have a file's new name but not its content, and a member of etcd could then not start.
+# Older versions of sync ignore the names, and flush everything.
+flush() { sync "$@" 2>/dev/null || :; }
 
 # age FILE: sets `age` to its age in seconds. Fails if the file has disappeared, because the arithmetic would end the shell.
 age() {
@@ -355,7 +359,7 @@ fill() {
     value "$key" >"$file" && [ -s "$file" ] || return 1
     [ "$mode" = 600 ] || chmod "$mode" "$file" || return 1
   done <"$work/files"
-  mv -f "$half"/* "${ROOT:-}$1" && rm -rf "$half"
+  flush "$half"/* && mv -f "$half"/* "${ROOT:-}$1" && rm -rf "$half"
 }
 
 # shellcheck disable=SC2086 # The paths are words.
@@ -447,7 +451,8 @@ start() {
       mv "$data/member" "$aside" || cannot "$aside"
       did "moved etcd's earlier data to ${aside##*/}"
     fi
-    mkdir -p "$data" && chmod 700 "$data" && echo "$attempt" >"$attempts.new" && mv -f "$attempts.new" "$attempts" || cannot "$attempts"
+    mkdir -p "$data" && chmod 700 "$data" && echo "$attempt" >"$attempts.new" && flush "$attempts.new" &&
+      mv -f "$attempts.new" "$attempts" || cannot "$attempts"
   fi
   let_wait etcd-cluster.yaml "$cluster"
   kind_of "$init"
