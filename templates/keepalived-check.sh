@@ -4,6 +4,9 @@
 # WORK is the directory of its state. keepalived 1.3.5, and 2.1 to 2.2, may start it again while it still runs
 # (vrrp_script_thread of vrrp_scheduler.c), which is harmless.
 work=${WORK:-/run/kube-el7-install}
+# The address at which the others check this master: an apiserver need not listen on the loopback address, or have it in its certificate.
+own=127.0.0.1
+[ ! -s "$work/own" ] || read -r own <"$work/own"
 
 # well SECONDS ADDRESS: succeeds if the apiserver is healthy. If its etcd does not answer, it reports that after two seconds (DefaultHealthcheckTimeout of k8s.io/apiserver).
 # Not /readyz or /livez: in 1.16 they do not check etcd (kubernetes/kubernetes#82712), and an apiserver is useless without its etcd.
@@ -23,11 +26,15 @@ another_is_well() {
   return 1
 }
 
+# Without its address, as after a DHCP lease has ended, a master hears no other one, and keepalived takes the VIP. It does not notice
+# that itself if unicast_src_ip is set (netlink_if_address_filter in keepalived_netlink.c, 2.0.20).
+has_lost_address() { found=$(ip -o -4 addr show to "$own/32") && [ -z "$found" ]; }
+
 give_up() {
   another_is_well "$@" || exit 0
   if [ "$state" != new ]; then
     # If all had failed until now, this one may be healthy again too.
-    [ "$state" = well ] && well 2 127.0.0.1 && exit 0
+    [ "$state" = well ] && well 2 "$own" && exit 0
     echo given-up >"$work/state"
   fi
   exit 1
@@ -44,8 +51,13 @@ state=new
 [ ! -e "$work/state" ] || read -r state <"$work/state"
 good=0 refused=0 seconds=4
 while :; do
-  well "$seconds" 127.0.0.1
-  case $? in
+  well "$seconds" "$own"
+  code=$?
+  if [ "$code" != 0 ] && [ "$#" != 0 ] && has_lost_address; then
+    echo given-up >"$work/state"
+    exit 1
+  fi
+  case $code in
   0)
     good=$((good + 1))
     [ "$state" = given-up ] && [ "$good" -lt 3 ] || break

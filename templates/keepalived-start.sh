@@ -4,7 +4,7 @@
 # It replaces the image's start script, which would write its own configuration.
 # start.sh reload: gives the running keepalived a changed list of masters, without a restart.
 # start.sh loaded: succeeds if keepalived runs with the current template.
-# WORK is the directory of its state. LATE is how many seconds to wait for an interface in the VIP's network.
+# WORK is the directory of its state. LATE is how many seconds to wait for an interface in the VIP's network, and AGAIN how often to look for one after that.
 set -u
 umask 077
 work=${WORK:-/run/kube-el7-install}
@@ -93,6 +93,10 @@ case $route in
     ;;
   *' via '*)
     say "the route to $vip uses a router: the VIP must be an address in the masters' network"
+    # If an interface in that network comes up even later, keepalived ends, and its next start uses that interface.
+    while sleep "${AGAIN:-10}" && kill -0 $$; do
+      case $(ip -o -4 route show to match "$vip" scope link) in [0-9]*) kill $$ ;; esac
+    done >/dev/null 2>&1 &
     ;;
 esac
 
@@ -100,6 +104,7 @@ tracked='/@tracked@/d'
 [ "$interface" = "$own_interface" ] || tracked='s/@tracked@//'
 printf '%s\n' "$tracked" "s/@own@/$own_interface/" "s/@interface@/$interface/" >"$work/interfaces"
 prepare && mv -f "$next.completed" "$configuration" && mv -f "$next" "$work/loaded" || exit 1
+echo "$own" >"$work/own"
 echo "$$ $template $configuration" >"$work/started"
 say "this master uses $interface for $vip"
 exec keepalived --vrrp --use-file="$configuration" --dont-fork --log-console

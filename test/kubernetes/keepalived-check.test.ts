@@ -27,6 +27,8 @@ beforeEach(() => {
      exit "$answer"`,
   );
   program('sleep', `echo "sleep $*" >>"${folder}/asked"`);
+  program('ip', 'echo "2: eth0    inet 10.0.0.1/24"');
+  writeFileSync(join(folder, 'work', 'own'), '10.0.0.1\n');
   for (const one of OTHERS) answers(one, 0);
 });
 
@@ -41,7 +43,7 @@ function answers(address: string, ...codes: readonly number[]): void {
   writeFileSync(join(folder, 'answers', address), codes.map(code => `${code}\n`).join(''));
 }
 const own = (...codes: readonly number[]): void => {
-  answers('127.0.0.1', ...codes);
+  answers('10.0.0.1', ...codes);
 };
 
 /** What was run since the last time: each of curl's calls, and each sleep. */
@@ -75,7 +77,7 @@ describe.each(SHELLS)("keepalived's check, in %s", shell => {
     wasWell();
     expect(may()).toBe(true);
     expect(ran()).toEqual([
-      '--silent --fail --max-time 4 --output /dev/null --noproxy * --cacert /etc/kubernetes/pki/ca.crt https://127.0.0.1:6443/healthz',
+      '--silent --fail --max-time 4 --output /dev/null --noproxy * --cacert /etc/kubernetes/pki/ca.crt https://10.0.0.1:6443/healthz',
     ]);
   });
 
@@ -124,6 +126,16 @@ describe.each(SHELLS)("keepalived's check, in %s", shell => {
     }
   });
 
+  it('gives it up at once on a host that has lost its address, and so reaches no other one', () => {
+    wasWell();
+    for (const one of ['10.0.0.1', ...OTHERS]) answers(one, SLOW);
+    program('ip', 'exit 1');
+    expect(may()).toBe(true);
+    program('ip', '');
+    expect(may()).toBe(false);
+    expect(check(shell, [])).toBe(true);
+  });
+
   it('keeps it where all come back in the same moment', () => {
     wasWell();
     own(SLOW, SLOW, SLOW, 0);
@@ -151,7 +163,7 @@ describe.each(SHELLS)("keepalived's check, in %s", shell => {
     own(0);
     ran();
     expect(may()).toBe(true);
-    expect(ran().filter(line => line.includes('127.0.0.1'))).toHaveLength(3);
+    expect(ran().filter(line => line.includes('10.0.0.1'))).toHaveLength(3);
     expect(may()).toBe(true);
     expect(ran()).toHaveLength(1);
   });

@@ -33,7 +33,7 @@ function program(name: string, script: string): void {
 }
 
 /** Runs the script on a host that has these addresses and this answer to `ip route get`. */
-function start(shell: string, addresses: string, route: string) {
+function start(shell: string, addresses: string, route: string, keepalived = '') {
   writeFileSync(join(folder, 'addresses'), addresses);
   writeFileSync(join(folder, 'route'), route);
   program(
@@ -41,17 +41,23 @@ function start(shell: string, addresses: string, route: string) {
     `case "$*" in
     '-o -4 addr show') cat "${folder}/addresses" ;;
     '-o -4 route get 10.0.0.100') cat "${folder}/route" ;;
+    '-o -4 route show to match 10.0.0.100 scope link') cat "${folder}/late-route" ;;
     'addr del '*) echo "$*" >>"${folder}/deleted" ;;
     *) exit 1 ;;
   esac`,
   );
-  program('keepalived', `printf '%s\\n' "$@" >"${folder}/arguments"`);
+  program('keepalived', `printf '%s\\n' "$@" >"${folder}/arguments"\n${keepalived}`);
   const configuration = join(folder, 'keepalived.conf');
   const { status, stderr } = spawnSync(
     shell,
     [START, '10.0.0.100', '10.0.0.1', join(folder, 'template'), configuration],
     {
-      env: { PATH: `${join(folder, 'bin')}:/usr/sbin:/usr/bin:/sbin:/bin`, WORK: folder, LATE: '1' },
+      env: {
+        PATH: `${join(folder, 'bin')}:/usr/sbin:/usr/bin:/sbin:/bin`,
+        WORK: folder,
+        LATE: '1',
+        AGAIN: '0.1',
+      },
       encoding: 'utf8',
       timeout: 60_000,
     },
@@ -84,6 +90,7 @@ describe.each(SHELLS)('the start of keepalived, in %s', shell => {
     expect(run.configuration).toBe('interface eth0\n10.0.0.100/32 dev eth0\n');
     expect(run.started.split('\n')).toContain(`--use-file=${join(folder, 'keepalived.conf')}`);
     expect(run.deleted).toBe('');
+    expect(readFileSync(join(folder, 'own'), 'utf8')).toBe('10.0.0.1\n');
   });
 
   it('takes off a VIP that a killed keepalived left, and no other address', () => {
@@ -119,6 +126,11 @@ describe.each(SHELLS)('the start of keepalived, in %s', shell => {
     program('sleep', `echo '10.0.0.100 dev eth1 src 10.1.0.1 ' >"${folder}/route"`);
     const run = start(shell, ETH0, '10.0.0.100 via 10.0.0.254 dev eth0 src 10.0.0.1 \n');
     expect(run.configuration).toContain('10.0.0.100/32 dev eth1\n');
+  });
+
+  it('ends keepalived if that interface comes even later, so that the next start finds it', () => {
+    const comes = `trap 'exit 3' TERM; echo '10.0.0.0/24 dev eth1' >"${folder}/late-route"; while :; do sleep 0.1; done`;
+    expect(start(shell, ETH0, '10.0.0.100 via 10.0.0.254 dev eth0 src 10.0.0.1 \n', comes).status).toBe(3);
   });
 
   it('says what the image lacks', () => {
