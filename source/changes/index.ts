@@ -2,7 +2,7 @@ import type { Changes, CertificateSpec, Change, ChangeSummary, Content, Question
 import type { Host, Command } from '../engine/host';
 import { MASK, Secret, SecretBytes } from '../engine/secret';
 import { commandLine } from '../engine/watch';
-import { octal, seconds } from '../engine/words';
+import { octal, seconds } from '../engine/format';
 import { DAY_MINUTES, MINUTE_MS } from '../pki/holds';
 import { isMerged } from './fill-template';
 import { perform, serviceCommand } from './perform';

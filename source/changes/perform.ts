@@ -7,7 +7,7 @@ import type { Command, CommandResult, Host } from '../engine/host';
 import { Secret } from '../engine/secret';
 import { commandLine } from '../engine/watch';
 import { makeCertificate } from '../pki/make';
-import { parseKey } from '../pki/read';
+import { parseKey } from '../pki/parse';
 import { contentBytes } from './fill-template';
 import { CERTIFICATE_MODE, KEY_MODE } from './desired';
 import { onlyBundleOn, PASS_EXCLUDES, yumCommand } from './yum';

@@ -1,9 +1,9 @@
 import type { CertificateSpec } from '../engine/change';
-import { escapeRegExp } from '../engine/words';
+import { escapeRegExp } from '../engine/format';
 import { configurationHash, KEEPALIVED_HASH, KEEPALIVED_SCRIPTS } from '../kubernetes/keepalived';
 import { keyOf, ownCopy } from '../kubernetes/master-files';
 import { askingOwn } from '../kubernetes/etcd-manifests';
-import { certificateFacts, parseCertificate } from '../pki/read';
+import { certificateFacts, parseCertificate } from '../pki/parse';
 import { LEAF_MINUTES } from '../pki/holds';
 import {
   APISERVER_MANIFEST,

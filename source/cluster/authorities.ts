@@ -4,7 +4,7 @@ import { sha256 } from '../engine/digest';
 import { readText } from '../hosts/ask';
 import { CLUSTER_CA, ETCD_CA, FRONT_PROXY_CA, type Pair } from '../hosts/paths';
 import type { Node } from '../kubernetes/api';
-import { certificateFacts, certificatesIn } from '../pki/read';
+import { certificateFacts, certificatesIn } from '../pki/parse';
 
 /** The CAs that are replaced, all of them together. */
 export const AUTHORITIES: readonly Pair[] = [CLUSTER_CA, ETCD_CA, FRONT_PROXY_CA];

@@ -28,7 +28,7 @@ import {
   isSignedBy,
   parseCertificate,
   type CertificateFacts,
-} from '../pki/read';
+} from '../pki/parse';
 import type { StoredMaster } from './stored';
 
 export interface CertificateLocation {

@@ -3,7 +3,7 @@ import { readText } from '../hosts/ask';
 import { CLUSTER_CA, CLUSTER_SIGNER, ENCRYPTION_CONFIG, KUBERNETES, PKI } from '../hosts/paths';
 import { embeddedPair, withClientPair, withTrust } from '../kubernetes/kubeconfig';
 import { keyOf, OWN_PAIRS } from '../kubernetes/master-files';
-import { certificatesIn as parseCertificates } from '../pki/read';
+import { certificatesIn as parseCertificates } from '../pki/parse';
 import { AUTHORITIES } from './authorities';
 import { certificatesIn, certificatesOn, pairOf, readerOf, type FoundCertificate } from './certificates';
 import type { StoredMaster } from './stored';

@@ -1,6 +1,6 @@
 import { Failure, type FailureReport } from '../engine/failure';
 import type { HostReader } from '../engine/host';
-import { listed } from '../engine/words';
+import { listed } from '../engine/format';
 import { ETCD_CLUSTER_MANIFEST, ETCD_INIT_MANIFEST } from '../hosts/paths';
 import type { Master } from '../inputs/master';
 import { type EtcdAlarm, memberOf, parseMembers, type EtcdMember, kindsOf } from '../kubernetes/etcd-cluster';

@@ -90,7 +90,7 @@ export const COMMANDS: Commands = {
     flags: ['yes', 'output', 'plan', 'snapshot', 'accept-data-loss', 'give-up-restore'],
     operands: { most: 7, what: "the masters' names" },
     screens: { command: 'readd-member', opens: 'members' },
-    recipe: async () => (await import('./readd/work')).readdRecipe,
+    recipe: async () => (await import('./readd/recipe')).readdRecipe,
   },
   'masters add': {
     summary: 'add masters to this cluster, or a VIP to a single master; new hosts must be prepared',
@@ -122,7 +122,7 @@ export const COMMANDS: Commands = {
     hosts: 'this one',
     menu: 'Renew certificates that expire soon',
     screens: { command: 'certs renew', opens: 'plan' },
-    recipe: async () => (await import('./renew/work')).renewRecipe,
+    recipe: async () => (await import('./renew/recipe')).renewRecipe,
     run: async (...all) => (await import('./renewal')).renewCertificates(...all),
   },
   'certs rotate-ca': {
@@ -133,7 +133,7 @@ export const COMMANDS: Commands = {
     hosts: 'this one',
     menu: 'Replace the CAs, in three runs',
     screens: { command: 'certs rotate-ca', opens: 'plan' },
-    recipe: async () => (await import('./rotate/work')).rotateRecipe,
+    recipe: async () => (await import('./rotate/recipe')).rotateRecipe,
   },
   upgrade: {
     summary: 'upgrade Kubernetes on all masters; without a version, to the newest patch release',
@@ -218,7 +218,7 @@ export const COMMANDS: Commands = {
     operands: { most: 1, what: 'a name from the list, or a file' },
     screens: { command: 'snapshot restore', opens: 'plan' },
     recipe: async () => (await import('./roll-back/recipe')).restoreRecipe,
-    run: async (...all) => (await import('./snapshots')).restoreSnapshot(...all),
+    run: async (...all) => (await import('./restore-or-schedule')).restoreSnapshot(...all),
   },
   'snapshot schedule': {
     summary: 'save snapshots regularly, on the master that leads etcd; without flags, show the schedule',
@@ -228,7 +228,7 @@ export const COMMANDS: Commands = {
     flags: ['yes', 'output', 'plan', 'every', 'keep', 'keep-days', 'copy-to', 'off', ...SSH],
     hosts: 'recorded',
     recipe: async () => (await import('./snapshot/recipe')).scheduleRecipe,
-    run: async (...all) => (await import('./snapshots')).scheduleSnapshots(...all),
+    run: async (...all) => (await import('./restore-or-schedule')).scheduleSnapshots(...all),
   },
   ...SUPPLIES,
   replay: {
@@ -254,7 +254,7 @@ export const COMMANDS: Commands = {
     manner: 'prints',
     flags: [],
     operands: { least: 1, most: 1, what: 'the file with the request' },
-    run: async (...all) => (await import('./engine')).engine(...all),
+    run: async (...all) => (await import('./perform-request')).engine(...all),
   },
 };
 

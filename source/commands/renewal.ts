@@ -4,7 +4,7 @@ import type { HostReader } from '../engine/host';
 import { LocalHost } from '../hosts/local';
 import type { Commands } from './command';
 import { runElsewhere } from './install/steps/lease-object';
-import { renewalWork } from './renew/work';
+import { renewalWork } from './renew/recipe';
 import { EXIT } from './run/headless';
 import type { ProcessContext } from './run/process-context';
 import { startRun } from './start';

@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { systemClock, type Clock } from './watch';
 import type { Event, EventBody, Listener } from './event';
 import type { Redactor } from './redact';
-import { stamp } from './words';
+import { stamp } from './format';
 
 /** Sorts by time, and differs for two runs in the same second: 20261123T052415Z-1a2b. */
 export function newRunId(date: Date): string {

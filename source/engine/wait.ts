@@ -3,7 +3,7 @@ import type { ChangeContext, Changes, Condition, NextAnswer, PerformableChange, 
 import { Failure } from './failure';
 import type { HostReader } from './host';
 import { systemClock, type Clock } from './watch';
-import { seconds } from './words';
+import { seconds } from './format';
 
 /** Thrown if a wait was stopped before its condition was met or its time ran out; not a failure. */
 export class Stopped extends Error {

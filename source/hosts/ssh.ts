@@ -19,7 +19,7 @@ import { RUN_VARIABLE } from './program';
 import * as scripts from './ssh-files';
 import type { SshConnection } from './ssh-connection';
 import { limited, outliving, script } from './ssh-frame';
-import { octal } from '../engine/words';
+import { octal } from '../engine/format';
 
 const QUERY_MS = 30_000;
 const FILE_MS = 60_000;

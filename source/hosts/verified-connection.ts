@@ -5,7 +5,7 @@ import { connect, type DetailedPeerCertificate, type TLSSocket } from 'node:tls'
 import type { ServerTrust } from '../engine/host';
 import { sha256 } from '../engine/digest';
 import { Anchors, serverFault } from '../pki/chain';
-import { certificatesIn } from '../pki/read';
+import { certificatesIn } from '../pki/parse';
 import { systemRoots, type Origin } from './connections';
 
 /** The options of a connection. */

@@ -1,4 +1,4 @@
-import { listed } from '../engine/words';
+import { listed } from '../engine/format';
 
 /** A master as known to the others: the name of its node and etcd member, and its address. */
 export interface Master {

@@ -1,6 +1,6 @@
 import { Failure } from '../engine/failure';
 import type { HostReader } from '../engine/host';
-import { listed } from '../engine/words';
+import { listed } from '../engine/format';
 import { hostnameOf, readText } from '../hosts/ask';
 import { readAddresses, readRoute, type Assigned } from '../hosts/ip';
 import {

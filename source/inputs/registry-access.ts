@@ -3,7 +3,7 @@ import type { FileStat, HostReader } from '../engine/host';
 import { parseObject } from '../engine/json';
 import { Secret } from '../engine/secret';
 import { readOptionalText } from '../hosts/ask';
-import { certificatesIn } from '../pki/read';
+import { certificatesIn } from '../pki/parse';
 import { type Check, type Fault, absolutePath, secretIn, userName, yesOrNo, url } from './fields';
 import { DOCKER_IO, registryAddress, registryName } from './images';
 import type { Collector } from './resolve';

@@ -1,6 +1,6 @@
 import { type X509Certificate, createHmac } from 'node:crypto';
 import { isObject, list, object } from '../engine/json';
-import { certificateFacts, isSignedBy, parseCertificate, parseKey } from '../pki/read';
+import { certificateFacts, isSignedBy, parseCertificate, parseKey } from '../pki/parse';
 import { fromYaml } from './yaml';
 
 /** The text fields of the first cluster or user of a kubeconfig; undefined if it has none. */

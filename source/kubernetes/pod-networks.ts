@@ -1,4 +1,4 @@
-import { escapeRegExp } from '../engine/words';
+import { escapeRegExp } from '../engine/format';
 import { FLANNEL_SUBNET } from '../hosts/paths';
 import { aligned, contains, parseNetwork } from '../inputs/ipv4';
 

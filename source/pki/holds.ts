@@ -1,5 +1,5 @@
 import type { CertificateSpec } from '../engine/change';
-import { DAY_MS } from '../engine/words';
+import { DAY_MS } from '../engine/format';
 import {
   certificateFacts,
   isSignedBy,
@@ -7,7 +7,7 @@ import {
   parseCertificate,
   parseKey,
   type CertificateFacts,
-} from './read';
+} from './parse';
 
 export const MINUTE_MS = 60 * 1000;
 export const DAY_MINUTES = 24 * 60;

@@ -5,7 +5,7 @@ import type { CertificateSpec } from '../engine/change';
 import { Failure } from '../engine/failure';
 import { Secret } from '../engine/secret';
 import { clockSkewMs, MINUTE_MS } from './holds';
-import { keyFor, parseCertificate } from './read';
+import { keyFor, parseCertificate } from './parse';
 
 /** A certificate (PEM) and its key (PKCS #1 PEM, as kubeadm writes them). */
 export interface MadeCertificate {

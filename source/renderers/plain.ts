@@ -2,7 +2,7 @@ import type { Finding } from '../engine/check';
 import type { Event, Listener, MasterStatus, MemberStatus, StageOutline } from '../engine/event';
 import { masterWords, memberState } from '../engine/view/run-types';
 import { stepTitle } from '../engine/view/stage';
-import { count } from '../engine/words';
+import { count } from '../engine/format';
 import { planText, failureLines, summaryLines } from './texts';
 
 /** The minimum interval between reports on the same wait: a log is read later, not watched. */

@@ -1,5 +1,5 @@
 import { EMPTY_RUN, without } from '../engine/view/run-types';
-import { listed } from '../engine/words';
+import { listed } from '../engine/format';
 import type { Offer, OpenChanges, Opening, NextAction } from './offers';
 import { recheck, restoreScreen } from './recovery/refresh';
 import { RUN_SCREEN, uncovered, type Action, type Next, type ScreensState, commandOf } from './state';

@@ -7,7 +7,7 @@ import { fatalRows } from './preflight/rows';
 import type { App } from './screens';
 import type { Subject } from './session/effects';
 import { Session } from './session/session';
-import { frameText } from './sheet';
+import { frameText } from './compose-frame';
 import { commandOf, failureAsked, type ScreensState } from './state';
 import { endRows, wholeRows } from './summary/rows';
 import { needsAscii } from './terminal/glyphs';

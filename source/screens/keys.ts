@@ -11,7 +11,7 @@ import { pressedRestore } from './restore/keys';
 import { pressedRun } from './run/keys';
 import type { Next, ScreensState, ScreenOf, Shown } from './state';
 import { pressedSummary } from './summary/keys';
-import type { Key } from './terminal/keys';
+import type { Key } from './terminal/decode-keys';
 import { pressedWizard } from './wizard/keys';
 
 /** The key handlers of all screens without an overlay. */

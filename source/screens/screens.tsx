@@ -2,7 +2,7 @@ import { Box, Text, render } from 'ink';
 import { EventEmitter } from 'node:events';
 import { type Row, TONES } from './frame/rows';
 import type { ShownSession } from './session/session';
-import { frameOf } from './sheet';
+import { frameOf } from './compose-frame';
 import type { Terminal } from './terminal/terminal';
 
 const unbroken = (text: string): string => text.replace(/\n/g, ' ');

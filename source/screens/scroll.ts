@@ -8,7 +8,7 @@ import { recoveryRows, noticeRows } from './recovery/rows';
 import { chosenRows, lostRows } from './restore/rows';
 import { bodyRows, commandOf, failureAsked, type ScreensState } from './state';
 import { endRows, detailRows, foldedRows, wholeRows } from './summary/rows';
-import type { Key } from './terminal/keys';
+import type { Key } from './terminal/decode-keys';
 import { textWidth, wrap } from './terminal/width';
 
 /** The scrollable part of the current screen: all its rows, how many are visible, and the first of these. */

@@ -20,7 +20,7 @@ import type {
   Titles,
 } from './offers';
 import type { PlanState } from './plan/tree';
-import type { Key } from './terminal/keys';
+import type { Key } from './terminal/decode-keys';
 import type { Size } from './terminal/painter';
 import { openWizard, type FullAnswers, type WizardState } from './wizard/answers';
 

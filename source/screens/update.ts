@@ -19,7 +19,7 @@ import {
   type ScreenOf,
   type ScreensState,
 } from './state';
-import { PASTED } from './terminal/keys';
+import { PASTED } from './terminal/decode-keys';
 import { offered, validated } from './wizard/answers';
 import { asking, registryAnswered, withWizard } from './wizard/keys';
 

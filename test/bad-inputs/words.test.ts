@@ -8,7 +8,7 @@ import { masterReport } from '../../source/kubernetes/master-node';
 import { masters } from '../../source/cluster/observers/masters';
 import { problemsText } from '../../source/renderers/texts';
 import { Random } from '../support/random';
-import { settings } from '../inputs/told';
+import { settings } from '../inputs/load-settings';
 import { damaged, misshapen, ODD, tried } from './damage';
 import { commandsOf, faultOf, MARK, WatchedHost } from './watched-host';
 

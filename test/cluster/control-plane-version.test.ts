@@ -3,7 +3,7 @@ import { controlPlaneVersion } from '../../source/commands/install/checks/contro
 import { manifestVersion, runningVersions, versionRefusal } from '../../source/cluster/control-plane-version';
 import { kubeadmConfigFile } from '../../source/commands/install/steps/kubeadm-config';
 import { FakeHost } from '../support/fake-host';
-import { settings as settingsOf } from '../inputs/told';
+import { settings as settingsOf } from '../inputs/load-settings';
 
 const MASTERS = [
   { hostname: 'master1', address: '10.0.0.1' },

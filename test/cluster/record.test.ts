@@ -1,12 +1,12 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { clusterName, readRecord, recordOf as readRecordOf } from '../../source/cluster/record';
-import { readdRecipe } from '../../source/commands/readd/work';
+import { readdRecipe } from '../../source/commands/readd/recipe';
 import { etcdManifests } from '../../source/kubernetes/etcd-manifests';
 import { keepalivedFiles } from '../../source/kubernetes/keepalived';
 import { damaged } from '../bad-inputs/damage';
 import { configurationOf, recorded, recordOf } from '../commands/readd/diagnosis/recorded';
 import { NO_INPUTS } from '../../source/inputs/load';
-import { settings as settingsOf } from '../inputs/told';
+import { settings as settingsOf } from '../inputs/load-settings';
 import { FakeHost } from '../support/fake-host';
 import { Random } from '../support/random';
 

@@ -90,7 +90,7 @@ import { rowText, type Row } from '../../source/screens/frame/rows';
 import { HELP } from '../../source/screens/overlay/view';
 import { stages } from '../../source/commands/install';
 import { factsFor, SUPPORTED_RANGE } from '../../source/versions/table';
-import { settings } from '../inputs/told';
+import { settings } from '../inputs/load-settings';
 
 const text = (rows: readonly Row[]) => rows.map(rowText).join('\\n');
 

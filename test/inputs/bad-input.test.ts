@@ -4,7 +4,7 @@ import { addressNumber, contains, overlap, parseNetwork } from '../../source/inp
 import type { Settings } from '../../source/inputs/settings';
 import { VARIABLES } from '../../source/inputs/variables';
 import { Random } from '../support/random';
-import { load } from './told';
+import { load } from './load-settings';
 
 const ROUNDS = 3000;
 const VALUES = [

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { kubeadmConfig } from '../../source/kubernetes/kubeadm-config';
 import { signingMinutesIn } from '../../source/kubernetes/timings';
-import { problems, settings } from './told';
+import { problems, settings } from './load-settings';
 
 const REGISTRY = 'DOCKER_REGISTRY=10.0.0.5:5000\n';
 const YEAR = 365 * 1440;

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { problems, settings } from './told';
+import { problems, settings } from './load-settings';
 
 const R = 'DOCKER_REGISTRY=10.0.0.5:5000\n';
 

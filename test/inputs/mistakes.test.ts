@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { parseArguments } from '../../source/commands/parse';
 import { parseVariables } from '../../source/inputs/variables-file';
-import { problems, settings } from './told';
+import { problems, settings } from './load-settings';
 
 const parse = (...argv: readonly string[]) => parseArguments(argv, { terminal: true });
 

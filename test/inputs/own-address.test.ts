@@ -9,7 +9,7 @@ import { findMaster, type Clues, ownAddress } from '../../source/inputs/own-addr
 import { apply, El7 } from '../commands/install/prepare/el7';
 import { FakeHost } from '../support/fake-host';
 import { CASES, DEFAULT, TWO, type Case } from './hosts-with-addresses';
-import { settings as load } from './told';
+import { settings as load } from './load-settings';
 import { temporaryDirectory } from '../support/temporary-directory';
 
 const run = promisify(execFile);

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { lookedUpHost, problems, settings } from './told';
+import { lookedUpHost, problems, settings } from './load-settings';
 
 const VIP = '10.0.0.100';
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { make } from '../support/certificates';
-import { load, lookedUpHost, problems, settings } from './told';
+import { load, lookedUpHost, problems, settings } from './load-settings';
 
 const R = 'DOCKER_REGISTRY=10.0.0.5:5000\n';
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { lookedUpHost, problems, settings } from './told';
+import { lookedUpHost, problems, settings } from './load-settings';
 
 const R = 'DOCKER_REGISTRY=10.0.0.5:5000\n';
 

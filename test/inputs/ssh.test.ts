@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { lookedUpHost, problems, settings } from './told';
+import { lookedUpHost, problems, settings } from './load-settings';
 
 describe('ssh', () => {
   const key = '-----BEGIN OPENSSH PRIVATE KEY-----\nx\n-----END OPENSSH PRIVATE KEY-----\n';

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { routerIdOf } from '../../source/inputs/vip';
 import { FakeHost } from '../support/fake-host';
-import type { Shortened } from './told';
-import { load, lookedUpHost, problems, settings } from './told';
+import type { Shortened } from './load-settings';
+import { load, lookedUpHost, problems, settings } from './load-settings';
 
 const VIP = '10.0.0.100';
 const AMAZON = { '/sys/class/dmi/id/sys_vendor': 'Amazon EC2\n' };

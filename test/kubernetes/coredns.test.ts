@@ -4,7 +4,7 @@ import { clusterDns, corefile } from '../../source/commands/install/steps/dns';
 import type { Step } from '../../source/engine/step';
 import type { Node, Taint } from '../../source/kubernetes/api';
 import { hasRoom, placementOf, roomComes, runsApart, type Placement } from '../../source/kubernetes/coredns';
-import { settings as settingsOf } from '../inputs/told';
+import { settings as settingsOf } from '../inputs/load-settings';
 import { FakeHost } from '../support/fake-host';
 
 type Deployment = Parameters<typeof placementOf>[0];

@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest';
 import { etcdManifests, firstEtcdManifest, hasLearners } from '../../source/kubernetes/etcd-manifests';
 import { fromYaml } from '../../source/kubernetes/yaml';
 import type { Settings } from '../../source/inputs/settings';
-import { settings as settingsOf } from '../inputs/told';
+import { settings as settingsOf } from '../inputs/load-settings';
 import { temporaryDirectory } from '../support/temporary-directory';
 
 const MASTERS = [1, 2, 3].map(number => ({ hostname: `master${number}`, address: `10.0.0.${number}` }));

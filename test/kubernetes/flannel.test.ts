@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { flannelObjects } from '../../source/kubernetes/flannel';
 import type { Settings } from '../../source/inputs/settings';
-import { settings as load } from '../inputs/told';
+import { settings as load } from '../inputs/load-settings';
 
 const MASTER = { hostname: 'master1', address: '10.0.0.1' };
 

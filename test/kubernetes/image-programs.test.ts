@@ -11,7 +11,7 @@ import { mastersObjects } from '../../source/kubernetes/master-objects';
 import { tillerObjects } from '../../source/kubernetes/tiller';
 import { fromYaml, templateText } from '../../source/kubernetes/yaml';
 import { MASTER } from '../commands/install/masters-host';
-import { lookedUpHost, settings as settingsOf } from '../inputs/told';
+import { lookedUpHost, settings as settingsOf } from '../inputs/load-settings';
 import { programsOf } from '../support/shell-programs';
 
 /** The table of docs/requirements.md: image, and the programs of it that are used. */

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { Master } from '../../source/inputs/master';
 import { keepalivedFiles } from '../../source/kubernetes/keepalived';
-import { lookedUpHost, settings as settingsOf } from '../inputs/told';
+import { lookedUpHost, settings as settingsOf } from '../inputs/load-settings';
 import { temporaryDirectory } from '../support/temporary-directory';
 
 const masters = (...numbers: readonly number[]): readonly Master[] =>

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { keepalivedFiles } from '../../source/kubernetes/keepalived';
 import type { Settings } from '../../source/inputs/settings';
-import { settings as settingsOf } from '../inputs/told';
+import { settings as settingsOf } from '../inputs/load-settings';
 
 const MASTERS = [1, 2, 3].map(at => ({ hostname: `master${at}`, address: `10.0.0.${at}` }));
 

@@ -3,7 +3,7 @@ import { withLineup, withVip } from '../../source/cluster/lineup';
 import { kubeadmPhases, phaseCommand } from '../../source/kubernetes/kubeadm-config';
 import { fromYaml } from '../../source/kubernetes/yaml';
 import { configurationOf } from '../commands/readd/diagnosis/recorded';
-import { settings as settingsOf } from '../inputs/told';
+import { settings as settingsOf } from '../inputs/load-settings';
 
 const MASTER = { hostname: 'master1', address: '10.0.0.1' };
 const SECOND = { hostname: 'master2', address: '10.0.0.2' };

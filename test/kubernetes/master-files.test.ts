@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { masterFilesOf } from '../../source/kubernetes/master-files';
-import { settings as settingsOf } from '../inputs/told';
+import { settings as settingsOf } from '../inputs/load-settings';
 
 const MASTERS = ['1', '2'].map(n => ({ hostname: `master${n}`, address: `10.0.0.${n}` }));
 

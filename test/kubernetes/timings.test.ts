@@ -5,7 +5,7 @@ import { etcdQuotaIn, etcdTimingsIn, withEtcdTuning } from '../../source/kuberne
 import { OWN_TIMINGS } from '../../source/inputs/timings';
 import { fromYaml } from '../../source/kubernetes/yaml';
 import type { EtcdTimings, Settings } from '../../source/inputs/settings';
-import { settings as settingsOf } from '../inputs/told';
+import { settings as settingsOf } from '../inputs/load-settings';
 
 const MASTERS = [1, 2, 3].map(number => ({ hostname: `master${number}`, address: `10.0.0.${number}` }));
 const [MASTER = { hostname: '', address: '' }] = MASTERS;

@@ -7,7 +7,7 @@ import type { CertificateSpec } from '../../source/engine/change';
 import { Secret } from '../../source/engine/secret';
 import { shortcomings } from '../../source/pki/holds';
 import { makeCertificate, type MadeCertificate } from '../../source/pki/make';
-import { certificateFacts, isSignedBy, parseCertificate } from '../../source/pki/read';
+import { certificateFacts, isSignedBy, parseCertificate } from '../../source/pki/parse';
 
 const caSpec: CertificateSpec = {
   certPath: '/pki/ca.crt',

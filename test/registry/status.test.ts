@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { registryStatus } from '../../source/registry/presence';
 import { parseOffer, versionsOnOffer } from '../../source/versions/on-offer';
 import { FakeHost } from '../support/fake-host';
-import { settings } from '../inputs/told';
+import { settings } from '../inputs/load-settings';
 
 const ok = {
   status: 200,

@@ -7,7 +7,7 @@ import { kubeadmConfig } from '../../source/kubernetes/kubeadm-config';
 import { runtime, useRuntime } from '../../source/runtime';
 import { found } from '../commands/install/checks/found';
 import { El7, LOGIN, apply, planOf, settingsWith } from '../commands/install/prepare/el7';
-import { load } from '../inputs/told';
+import { load } from '../inputs/load-settings';
 import { FakeHost } from '../support/fake-host';
 
 const CONFIG = '/etc/containerd/config.toml';

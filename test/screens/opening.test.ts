@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { show } from '../../source/screens/screens';
 import { Session } from '../../source/screens/session/session';
-import { frameText } from '../../source/screens/sheet';
+import { frameText } from '../../source/screens/compose-frame';
 import { paint } from '../../source/screens/terminal/painter';
 import { Terminal } from '../../source/screens/terminal/terminal';
 import { FakeInstaller } from './support/fake-installer';

@@ -2,7 +2,7 @@ import { EventEmitter } from 'node:events';
 import stringWidth from 'string-width';
 import { describe, expect, it, vi } from 'vitest';
 import { ASCII_TWINS, mayColour, needsAscii } from '../../source/screens/terminal/glyphs';
-import { readKeys } from '../../source/screens/terminal/keys';
+import { readKeys } from '../../source/screens/terminal/decode-keys';
 import { Terminal } from '../../source/screens/terminal/terminal';
 import { cut, ends, textWidth, toAscii, wrap } from '../../source/screens/terminal/width';
 import { atRun, Opened } from './support/opened';

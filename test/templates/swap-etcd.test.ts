@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, wri
 import { join } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { etcdManifests } from '../../source/kubernetes/etcd-manifests';
-import { settings } from '../inputs/told';
+import { settings } from '../inputs/load-settings';
 import { CONNECTED, HEADER, LISTENING } from './sockets';
 import { temporaryDirectory } from '../support/temporary-directory';
 

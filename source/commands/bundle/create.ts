@@ -15,7 +15,7 @@ import { saveImages, type Besides } from '../images/copies';
 import type { Source } from '../images/copy';
 import { writePackages } from '../rpms';
 import { filesBelow, findPrograms, type Problem } from '../rpms/binaries';
-import type { Found } from '../rpms/contents';
+import type { Found } from '../rpms/specifications';
 import { indexer, indexPackages, type Package } from '../rpms/repository';
 import { either } from '../run/interruptions';
 import type { ProcessContext } from '../run/process-context';

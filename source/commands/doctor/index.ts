@@ -11,7 +11,7 @@ import { packageRoot, programFile } from '../../package-root';
 import { root } from '../install/checks/root';
 import { keepProgram } from '../install/steps/automatic-renewal';
 import { startTimer, timerUnits } from '../install/steps/timer';
-import { recordedSettings } from '../readd/work';
+import { recordedSettings } from '../readd/recipe';
 import { endChecks } from '../reset/steps/clear';
 import { EXIT } from '../run/headless';
 import { printResult, type ProcessContext, requireRoot } from '../run/process-context';
@@ -29,7 +29,7 @@ import {
 import { apiservers, vip, versions } from './examinations/apiservers';
 import { certificates } from './examinations/certificates';
 import { database, snapshots } from './examinations/database';
-import { files, disks, clock, host, services } from './examinations/host';
+import { files, disks, clock, host, services } from './examinations/host-health';
 import { latency, members } from './examinations/members';
 import { images, dns, nodes, objects, pods } from './examinations/nodes';
 

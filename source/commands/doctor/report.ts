@@ -1,4 +1,4 @@
-import { count } from '../../engine/words';
+import { count } from '../../engine/format';
 import { wrapped } from '../../renderers/texts';
 import { byUrgency } from './codes';
 import type { Found } from './examination';

@@ -15,7 +15,7 @@ import { openArchive, type Archive } from './archive-reader';
 import { ArchiveWriter, dockerIndexOf, indexOf, manifestPath } from './archive-writer';
 import { push, readable, type Source } from './copy';
 import { originOf, referenceOf, Registries, sourceOf } from './registries';
-import { Report } from './report';
+import { Report } from './progress';
 
 interface Copying {
   readonly args: Arguments;

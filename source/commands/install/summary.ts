@@ -25,7 +25,7 @@ import { isTrue, type Node } from '../../kubernetes/api';
 import { dnsHosts } from '../../kubernetes/coredns';
 import { allMasters, apiEndpoint } from '../../kubernetes/api-endpoint';
 import { askNodes } from '../../kubernetes/master-node';
-import { parseCertificate } from '../../pki/read';
+import { parseCertificate } from '../../pki/parse';
 import { caHash, joinEndpoint, joinLine } from './steps/join';
 
 const ROLE = 'node-role.kubernetes.io/';

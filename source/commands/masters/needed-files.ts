@@ -1,5 +1,5 @@
 import { check, ok, warning, type Check } from '../../engine/check';
-import { listed } from '../../engine/words';
+import { listed } from '../../engine/format';
 import { hostnameOf, readText } from '../../hosts/ask';
 import { CONTROL_PLANE_MANIFESTS } from '../../hosts/paths';
 import type { Settings } from '../../inputs/settings';

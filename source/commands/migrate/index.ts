@@ -16,7 +16,7 @@ import { endLease, takeLease } from '../install/steps/lease';
 import { verifyCluster } from '../install/steps/verify-cluster';
 import { verifyEtcd } from '../install/steps/verify-etcd';
 import { stopKeepalived, stopKubelet } from '../reset/steps/stop';
-import { MARK, type Migration } from './node';
+import { MARK, type Migration } from './migration';
 import { drain, uncordon } from './steps/drain';
 import { awaitQuorum, retire, stopPods, startKubelet } from './steps/pods';
 import { systemImages, copyProxies } from './steps/prepare';

@@ -1,6 +1,6 @@
 import { check, fatal, ok, warning, type Check, type Finding } from '../../engine/check';
 import type { HostReader } from '../../engine/host';
-import { listed } from '../../engine/words';
+import { listed } from '../../engine/format';
 import { readText } from '../../hosts/ask';
 import type { Settings } from '../../inputs/settings';
 import type { Recipe } from '../../installer';
@@ -16,7 +16,7 @@ import { readFlags, SYSCONFIG } from '../install/prepare/kubelet-arguments';
 import { illnessOf } from '../upgrade/check';
 import { readPods } from '../upgrade/steps/drain';
 import { migrationStages } from './index';
-import { nodeSettings, readMigration, type Migration } from './node';
+import { nodeSettings, readMigration, type Migration } from './migration';
 import { missingProxies } from './steps/prepare';
 
 /** Moves the node on this host to another container runtime, by the cluster's record or the node's own files. */

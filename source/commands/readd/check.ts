@@ -3,7 +3,7 @@ import { apiAccess } from '../../cluster/access';
 import { readRecord } from '../../cluster/record';
 import { check, ok, type Check, type fatal, type Finding } from '../../engine/check';
 import type { HostReader } from '../../engine/host';
-import { listed } from '../../engine/words';
+import { listed } from '../../engine/format';
 import { KEEPALIVED_CONFIGURATION, KEEPALIVED_MANIFEST } from '../../hosts/paths';
 import {
   noSourceText,

@@ -12,9 +12,9 @@ import { masterSecret } from '../../kubernetes/master-secret';
 import { useRuntime } from '../../runtime';
 import { root } from '../install/checks/root';
 import { system } from '../install/checks/system';
-import { restoreWork } from '../readd/work';
+import { restoreWork } from '../readd/recipe';
 import { findSources } from '../restore/sources';
-import { filesOf, withFiles, writeFiles, type LostFile, mastersIn } from './files';
+import { filesOf, withFiles, writeFiles, type LostFile, mastersIn } from './lost-files';
 
 /** Creates one of the masters of a cluster that has lost all of them, on a new host, from nothing but a snapshot. */
 export const rebuildRecipe: Recipe & Required<Pick<Recipe, 'settings'>> = {

@@ -2,7 +2,7 @@ import type { Membership } from '../../cluster/membership';
 import { run, type Change, directory, write, remove } from '../../engine/change';
 import type { HostReader } from '../../engine/host';
 import { step, type Step } from '../../engine/step';
-import { stamp } from '../../engine/words';
+import { stamp } from '../../engine/format';
 import { present, readText, readUnit } from '../../hosts/ask';
 import { KEPT } from '../../hosts/paths';
 import { timeOf } from '../../kubernetes/renewal-mark';

@@ -5,7 +5,7 @@ import { until, type Change } from '../../engine/change';
 import type { HostReader } from '../../engine/host';
 import { parsed } from '../../engine/json';
 import { fits, text, type Stated } from '../../engine/schema';
-import { stamp } from '../../engine/words';
+import { stamp } from '../../engine/format';
 import { readOptionalText, readText } from '../../hosts/ask';
 import { ETCD_DATA, RESTORE } from '../../hosts/paths';
 import type { Master } from '../../inputs/master';

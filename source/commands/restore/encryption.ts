@@ -1,6 +1,6 @@
 import type { ClusterRecord } from '../../cluster/record';
 import type { HostReader } from '../../engine/host';
-import { listed } from '../../engine/words';
+import { listed } from '../../engine/format';
 import { readText } from '../../hosts/ask';
 import { ENCRYPTION_CONFIG } from '../../hosts/paths';
 import { valuesIn } from './opened';

@@ -1,7 +1,7 @@
 import { OWN, type RestoreSource } from '../../cluster/diagnosis';
 import type { ClusterRecord } from '../../cluster/record';
 import type { HostReader } from '../../engine/host';
-import { listed } from '../../engine/words';
+import { listed } from '../../engine/format';
 import { memberDirectory } from './attempt';
 import { lastRestoreIn, ownData, snapshot, snapshots, type OwnData, type Snapshot } from './data';
 

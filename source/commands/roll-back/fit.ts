@@ -7,7 +7,7 @@ import { readText } from '../../hosts/ask';
 import { CLUSTER_CA, ETCD_CA } from '../../hosts/paths';
 import { APISERVER_KEY } from '../../kubernetes/master-files';
 import { masterSecret } from '../../kubernetes/master-secret';
-import { filesOf, mastersIn, withFiles, type LostFile } from '../rebuild/files';
+import { filesOf, mastersIn, withFiles, type LostFile } from '../rebuild/lost-files';
 import { decryptionOf } from '../restore/encryption';
 
 const LATER = 'Choose a later snapshot: `kube-el7-install snapshot list` shows those on this host.';

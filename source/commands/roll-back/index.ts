@@ -24,7 +24,7 @@ import { removalOf, type Planned } from '../masters/plan';
 import { leaveEtcd } from '../masters/steps/leave';
 import { survey } from '../readd/diagnosis/survey';
 import { readdOut } from '../readd/steps/out';
-import { recordedSettings, summaryOf } from '../readd/work';
+import { recordedSettings, summaryOf } from '../readd/recipe';
 import { restoreStages } from '../restore';
 import {
   attemptFor,

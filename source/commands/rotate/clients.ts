@@ -3,7 +3,7 @@ import { authoritiesOn, commonPhase, trustMark, TRUST_ANNOTATION } from '../../c
 import { readRecord } from '../../cluster/record';
 import { check, ok, warning } from '../../engine/check';
 import type { HostReader } from '../../engine/host';
-import { listed } from '../../engine/words';
+import { listed } from '../../engine/format';
 import { CLUSTER_CA } from '../../hosts/paths';
 import type { Master } from '../../inputs/master';
 import { askApi, items, type Pod } from '../../kubernetes/api';

@@ -6,7 +6,7 @@ import type { HostReader } from '../../engine/host';
 import { ask, lines } from '../../hosts/ask';
 import { factsFor, packageVersion } from '../../versions/table';
 import { fits } from '../install/prepare/packages';
-import type { Found, Program, ProgramName } from './contents';
+import type { Found, Program, ProgramName } from './specifications';
 
 export interface Problem {
   readonly message: string;

@@ -5,11 +5,11 @@ import { ask } from '../../hosts/ask';
 import { LocalHost } from '../../hosts/local';
 import type { Arguments } from '../../installer';
 import { reported } from '../images/copies';
-import type { Report } from '../images/report';
+import type { Report } from '../images/progress';
 import { either } from '../run/interruptions';
 import type { ProcessContext } from '../run/process-context';
 import { findPrograms, type Problem } from './binaries';
-import { packagesOf, type Found } from './contents';
+import { packagesOf, type Found } from './specifications';
 import { fileNameOf, rpmOf } from './format';
 import { indexer, indexerFlags, INDEXING_MS } from './repository';
 

@@ -1,4 +1,4 @@
-import { count } from '../../engine/words';
+import { count } from '../../engine/format';
 import type { Arguments, Installer } from '../../installer';
 import type { Listener } from '../../engine/event';
 import { EventStream } from '../../engine/events';

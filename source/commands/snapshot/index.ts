@@ -6,7 +6,7 @@ import type { Arguments } from '../../installer';
 import { recognizeRuntime } from '../../runtime';
 import { EXIT } from '../run/headless';
 import { printResult, type ProcessContext, requireRoot } from '../run/process-context';
-import { listSnapshots, snapshotLines, statusLines, scheduleStatus } from './list';
+import { listSnapshots, snapshotLines, statusLines, scheduleStatus } from './inventory';
 
 const SECRET = 'Only root can read snapshots: all Secrets of the cluster are in them.';
 

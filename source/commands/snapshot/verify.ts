@@ -3,7 +3,7 @@ import { Failure } from '../../engine/failure';
 import type { HostReader } from '../../engine/host';
 import { snapshot, snapshotPaths, type Snapshot } from '../restore/data';
 import { openedSnapshot } from '../restore/opened';
-import { listSnapshots } from './list';
+import { listSnapshots } from './inventory';
 
 /** Reads a snapshot from end to end, restores it to a place of its own, and has etcd open what comes of it. */
 export async function verifySnapshot(

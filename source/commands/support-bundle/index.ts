@@ -2,7 +2,7 @@ import { open, rm, type FileHandle } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import type { HostReader } from '../../engine/host';
 import { Redactor } from '../../engine/redact';
-import { stamp } from '../../engine/words';
+import { stamp } from '../../engine/format';
 import { LocalHost } from '../../hosts/local';
 import type { Problem } from '../../inputs/settings';
 import type { Arguments, Opened } from '../../installer';

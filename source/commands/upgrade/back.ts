@@ -6,7 +6,7 @@ import type { HostReader } from '../../engine/host';
 import { parseObject, text } from '../../engine/json';
 import { stageSequence } from '../../engine/schedule';
 import type { Step } from '../../engine/step';
-import { listed, stamp } from '../../engine/words';
+import { listed, stamp } from '../../engine/format';
 import { BUNDLE, BUNDLE_REGISTRY, SNAPSHOTS } from '../../hosts/paths';
 import { tagOf } from '../../inputs/images';
 import type { Master } from '../../inputs/master';
@@ -23,7 +23,7 @@ import { unfinishedAttempt } from '../restore/attempt';
 import { rollBackWork, type Target } from '../roll-back';
 import { lostMasters } from './check';
 import { backStages } from './index';
-import { readKept } from './steps/keep';
+import { readKept } from './steps/backup';
 import { kubeletOf, nodesOf } from './target';
 import { settingsAt, type Upgrade } from './upgrade';
 

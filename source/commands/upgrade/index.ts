@@ -23,7 +23,7 @@ import {
 } from './steps/kubeadm-upgrade';
 import { upgradeDns } from './steps/dns';
 import { drainWorker, uncordon } from './steps/drain';
-import { forgetBefore, keepBefore, restoreHere, restoreLost, restoreObjects } from './steps/keep';
+import { forgetBefore, keepBefore, restoreHere, restoreLost, restoreObjects } from './steps/backup';
 import { upgradeEtcd, upgradeSave, upgradeMaster } from './steps/master';
 import { awaitMasters, upgradeKubeadm, upgradeKubelet, upgradePause } from './steps/node';
 import type { Upgrade } from './upgrade';

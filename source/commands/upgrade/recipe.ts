@@ -3,7 +3,7 @@ import { withAddonImages } from '../../cluster/addon-images';
 import type { Summary } from '../../engine/event';
 import type { HostReader } from '../../engine/host';
 import { commandLine } from '../../engine/watch';
-import { listed } from '../../engine/words';
+import { listed } from '../../engine/format';
 import { BUNDLE_REGISTRY, SNAPSHOTS } from '../../hosts/paths';
 import { tagOf } from '../../inputs/images';
 import { namesOf } from '../../inputs/master';

@@ -1,6 +1,6 @@
 import { clusterConfiguration } from '../../cluster/configuration';
 import { check, fatal, ok, warning, type Check } from '../../engine/check';
-import { listed } from '../../engine/words';
+import { listed } from '../../engine/format';
 import { readText, ask } from '../../hosts/ask';
 import { STATIC_PODS, CONTROL_PLANE_MANIFESTS, KUBELET_CONFIG } from '../../hosts/paths';
 import type { Settings } from '../../inputs/settings';

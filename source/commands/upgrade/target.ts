@@ -4,7 +4,7 @@ import { apiAccess } from '../../cluster/access';
 import { runningVersions } from '../../cluster/control-plane-version';
 import { readRecord, type ClusterRecord } from '../../cluster/record';
 import type { HostReader } from '../../engine/host';
-import { listed } from '../../engine/words';
+import { listed } from '../../engine/format';
 import { ask } from '../../hosts/ask';
 import type { Loaded } from '../../inputs/load';
 import type { Master } from '../../inputs/master';
@@ -16,7 +16,7 @@ import { targetFault, targetFor } from '../../versions/skew';
 import type { VersionFacts } from '../../versions/facts';
 import { compareVersions, factsFor } from '../../versions/table';
 import { registryOf } from '../install/prepare/runtime';
-import { recordedSettings } from '../readd/work';
+import { recordedSettings } from '../readd/recipe';
 import { settingsAt } from './upgrade';
 
 /** The recorded settings at the version that was given, else that of the bundle, or the newest patch release in the yum repositories. */

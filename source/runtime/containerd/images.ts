@@ -1,6 +1,6 @@
 import type { FailureReport } from '../../engine/failure';
 import type { HostReader } from '../../engine/host';
-import { escapeRegExp } from '../../engine/words';
+import { escapeRegExp } from '../../engine/format';
 import { ask, readText } from '../../hosts/ask';
 import { registryHost } from '../../inputs/images';
 import type { Registry } from '../../inputs/settings';

@@ -1,6 +1,6 @@
 import type { HostReader } from '../../engine/host';
 import { jsonFault, object, parseObject, text } from '../../engine/json';
-import { listed } from '../../engine/words';
+import { listed } from '../../engine/format';
 import { fileMode, readText, readToEdit } from '../../hosts/ask';
 import { DOCKER_IO, registryHost, registryName } from '../../inputs/images';
 import type { Registry, Settings } from '../../inputs/settings';

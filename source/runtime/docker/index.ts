@@ -10,7 +10,7 @@ import {
   refusing,
 } from '../../engine/check';
 import type { HostReader } from '../../engine/host';
-import { listed } from '../../engine/words';
+import { listed } from '../../engine/format';
 import { ask, readText, readUnit } from '../../hosts/ask';
 import { CNI_NETWORKS, KUBELET_CONF } from '../../hosts/paths';
 import { registryHost } from '../../inputs/images';

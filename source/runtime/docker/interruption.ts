@@ -1,6 +1,6 @@
 import { warning, type Findings } from '../../engine/check';
 import type { HostReader } from '../../engine/host';
-import { listed } from '../../engine/words';
+import { listed } from '../../engine/format';
 import { containers, docker } from './containers';
 
 /** Containers that do not belong to a cluster stop without notice when docker does, unless it has live-restore, and only those with a restart policy come back. */

@@ -11,7 +11,7 @@ import {
   type ScreenOf,
   type ScreensState,
 } from '../state';
-import type { Key } from '../terminal/keys';
+import type { Key } from '../terminal/decode-keys';
 
 /** Handles the keys of the failure screen. A finished run can be started again only with its settings. */
 export function pressedFailure(state: ScreensState, screen: ScreenOf<'failure'>, key: Key): Next {

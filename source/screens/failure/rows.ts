@@ -1,7 +1,7 @@
 import type { ChangeSummary } from '../../engine/change';
 import type { RunFailure, RunState } from '../../engine/view/run-types';
 import { changeText, stepTitle } from '../../engine/view/stage';
-import { count } from '../../engine/words';
+import { count } from '../../engine/format';
 import { clock, labelledRows, type Row, type Tone } from '../frame/rows';
 import type { ScreensState } from '../state';
 import { ends, shorten, wrap, wrapError } from '../terminal/width';

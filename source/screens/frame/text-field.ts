@@ -1,4 +1,4 @@
-import type { Key } from '../terminal/keys';
+import type { Key } from '../terminal/decode-keys';
 import type { Row } from './rows';
 
 /** One line of text in an input field; `cursor` is the number of characters before it. */

@@ -2,7 +2,7 @@ import { scrolled } from '../scroll';
 import { bundled } from '../flow';
 import type { KeyHint } from '../frame/rows';
 import type { Action, Next, ScreensState } from '../state';
-import type { Key } from '../terminal/keys';
+import type { Key } from '../terminal/decode-keys';
 
 /** The pause between two automatic checks: one check asks every host, and takes seconds. */
 const RECHECK_MS = 30_000;

@@ -1,5 +1,5 @@
 import { type Row, windowTop } from '../frame/rows';
-import type { Key } from '../terminal/keys';
+import type { Key } from '../terminal/decode-keys';
 
 /** An item that can be selected with the arrow keys. */
 export interface ListItem {

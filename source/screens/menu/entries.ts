@@ -1,5 +1,5 @@
 import { illMembers } from '../../cluster/diagnosis';
-import { listed } from '../../engine/words';
+import { listed } from '../../engine/format';
 import type { EntryId, Offer } from '../offers';
 import type { ScreenOf, ScreensState } from '../state';
 

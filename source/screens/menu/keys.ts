@@ -4,7 +4,7 @@ import { textField } from '../frame/text-field';
 import { pressedList } from '../list/list';
 import { recheck } from '../recovery/refresh';
 import type { Next, ScreenOf, ScreensState } from '../state';
-import type { Key } from '../terminal/keys';
+import type { Key } from '../terminal/decode-keys';
 import { entries, LETTERS, markedEntry, type Entry } from './entries';
 import { openListing } from './listing';
 import { pressedPrompt, prompting } from './prompt';

@@ -2,7 +2,7 @@ import { scrolled } from '../scroll';
 import type { KeyHint } from '../frame/rows';
 import type { Listed } from '../offers';
 import type { Action, Next, ScreenOf, ScreensState } from '../state';
-import type { Key } from '../terminal/keys';
+import type { Key } from '../terminal/decode-keys';
 
 /** Runs a command that only reads, and shows what it prints. */
 export function openListing(state: ScreensState, command: Listed): Next {

@@ -3,7 +3,7 @@ import { openOther } from '../flow';
 import { plain, type Row } from '../frame/rows';
 import { fieldRow, textField, typed } from '../frame/text-field';
 import type { Next, Prompt, ScreensState } from '../state';
-import type { Key } from '../terminal/keys';
+import type { Key } from '../terminal/decode-keys';
 import { cut, wrapError } from '../terminal/width';
 
 const QUESTIONS: Readonly<Record<Prompt['id'], string>> = {

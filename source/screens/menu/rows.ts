@@ -5,7 +5,7 @@ import {
   illMembers,
   memberText,
 } from '../../cluster/diagnosis';
-import { count } from '../../engine/words';
+import { count } from '../../engine/format';
 import { summaryRow, urgentRows } from '../health/rows';
 import { labelledRows, type Row, durationText } from '../frame/rows';
 import { MARK } from '../list/list';

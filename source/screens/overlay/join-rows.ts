@@ -1,6 +1,6 @@
 import { awaitedMasters, stepOf } from '../../engine/view/run';
 import type { RunState } from '../../engine/view/run-types';
-import { listed } from '../../engine/words';
+import { listed } from '../../engine/format';
 import { ownCommand } from '../../package-root';
 import { commandRows, plain, type Row } from '../frame/rows';
 import { fit, wrap } from '../terminal/width';

@@ -1,7 +1,7 @@
 import { content, scrolledTop } from '../scroll';
 import { detached, stopped, stoppedAtOnce } from '../run/keys';
 import { bodyRows, uncovered, type Next, type Overlay, type ScreensState } from '../state';
-import type { Key } from '../terminal/keys';
+import type { Key } from '../terminal/decode-keys';
 import { pressedQuestion, pressedSteps } from './lists';
 
 /** The keys of overlays: a question comes first, because the engine waits for it. */

@@ -6,7 +6,7 @@ import { MARK, pressedList } from '../list/list';
 import type { ListSheet } from '../list/sheet';
 import { STATUS_SIGNS } from '../run/rows';
 import { uncovered, type Next, type ScreensState } from '../state';
-import type { Key } from '../terminal/keys';
+import type { Key } from '../terminal/decode-keys';
 import { cut, wrap } from '../terminal/width';
 
 /** The engine's question with its choices; undefined if there is none. */

@@ -5,7 +5,7 @@ import { back, starting, toChecks, toPlan } from '../flow';
 import type { KeyHint } from '../frame/rows';
 import { restoreScreen } from '../recovery/refresh';
 import { bodyRows, failureAsked, type Next, type ScreenOf, type ScreensState, type Shown } from '../state';
-import type { Key } from '../terminal/keys';
+import type { Key } from '../terminal/decode-keys';
 import { pressed, type PlanState } from './tree';
 
 export function pressedPlan(state: ScreensState, screen: ScreenOf<'plan'>, key: Key): Next {

@@ -1,5 +1,5 @@
 import type { ShownValue } from '../../engine/event';
-import { count } from '../../engine/words';
+import { count } from '../../engine/format';
 import type { Settings } from '../../inputs/settings';
 import type { Plan } from '../../installer';
 import { plain, type Row } from '../frame/rows';

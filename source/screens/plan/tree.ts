@@ -1,9 +1,9 @@
 import type { ChangeSummary } from '../../engine/change';
 import type { StepOutline } from '../../engine/event';
-import { count } from '../../engine/words';
+import { count } from '../../engine/format';
 import type { Plan } from '../../installer';
 import { movedMark } from '../list/list';
-import type { Key } from '../terminal/keys';
+import type { Key } from '../terminal/decode-keys';
 import { changeText, stepTitle } from '../../engine/view/stage';
 
 /** One line of the tree: a stage, a step, a change, or a line of a change's content. */

@@ -3,7 +3,7 @@ import { anywhere } from '../scroll';
 import { back, before, codeWhenLeft, toPlan } from '../flow';
 import type { KeyHint } from '../frame/rows';
 import type { Next, ScreenOf, ScreensState } from '../state';
-import type { Key } from '../terminal/keys';
+import type { Key } from '../terminal/decode-keys';
 
 export function pressedPreflight(state: ScreensState, screen: ScreenOf<'preflight'>, key: Key): Next {
   const {

@@ -1,6 +1,6 @@
 import type { Finding } from '../../engine/check';
 import type { CheckState, RunState } from '../../engine/view/run-types';
-import { count } from '../../engine/words';
+import { count } from '../../engine/format';
 import { type Row, type Tone } from '../frame/rows';
 import { fit, wrap } from '../terminal/width';
 

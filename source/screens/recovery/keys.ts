@@ -1,6 +1,6 @@
 import type { Diagnosis } from '../../cluster/diagnosis';
 import { scrolled } from '../scroll';
-import type { Key } from '../terminal/keys';
+import type { Key } from '../terminal/decode-keys';
 import { recheck, saying } from './refresh';
 import { bundled, goOn, openOther } from '../flow';
 import type { KeyHint } from '../frame/rows';

@@ -5,7 +5,7 @@ import {
   type Diagnosis,
   VERDICT_WORDS,
 } from '../../cluster/diagnosis';
-import { listed } from '../../engine/words';
+import { listed } from '../../engine/format';
 import { plain, type Row, type Span, labelledRows, type Tone, durationText } from '../frame/rows';
 import { ROLE_SIGNS } from '../run/rows';
 import type { Examination, ScreensState } from '../state';

@@ -1,7 +1,7 @@
 import { pressed as pressedOverlay } from '../overlay/keys';
 import { pressedScreen } from '../keys';
 import type { ScreensState } from '../state';
-import type { Key } from '../terminal/keys';
+import type { Key } from '../terminal/decode-keys';
 import { atEnd, atStart, sped, stepped, toggled, type Playback } from './playback';
 
 /** The effect of a key in a replay: it controls the playback or the view, or quits. */

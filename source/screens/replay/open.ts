@@ -2,7 +2,7 @@ import type { Event } from '../../engine/event';
 import type { App } from '../screens';
 import { StateHolder } from '../session/session';
 import { openingState, type ScreensState } from '../state';
-import type { Key } from '../terminal/keys';
+import type { Key } from '../terminal/decode-keys';
 import type { Size } from '../terminal/painter';
 import { Terminal, type TerminalPorts, processPorts } from '../terminal/terminal';
 import { pressedReplay } from './keys';

@@ -8,7 +8,7 @@ import { movedMark } from '../list/list';
 import type { OpenChanges } from '../offers';
 import { shared } from '../recovery/keys';
 import type { Next, RestoreChoice, ScreenOf, ScreensState } from '../state';
-import type { Key } from '../terminal/keys';
+import type { Key } from '../terminal/decode-keys';
 
 type Restore = ScreenOf<'restore'>;
 

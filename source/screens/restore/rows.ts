@@ -5,7 +5,7 @@ import {
   noSourceText,
   sourceName,
 } from '../../cluster/diagnosis';
-import { listed } from '../../engine/words';
+import { listed } from '../../engine/format';
 import { labelledRows, plain, type Row, bytes } from '../frame/rows';
 import { fieldRow } from '../frame/text-field';
 import { listRows, MARK, type ListItem } from '../list/list';

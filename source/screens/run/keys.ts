@@ -5,7 +5,7 @@ import { anywhere } from '../scroll';
 import { type KeyHint, plain, type Row } from '../frame/rows';
 import { movedMark } from '../list/list';
 import { type Next, type ScreenOf, type ScreensState, type Shown, uncovered } from '../state';
-import type { Key } from '../terminal/keys';
+import type { Key } from '../terminal/decode-keys';
 
 export function pressedRun(state: ScreensState, screen: ScreenOf<'run'>, key: Key): Next {
   const { run } = state;

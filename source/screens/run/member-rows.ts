@@ -1,6 +1,6 @@
 import type { MemberStatus } from '../../engine/event';
 import type { RunState } from '../../engine/view/run-types';
-import { count } from '../../engine/words';
+import { count } from '../../engine/format';
 import { plain, type Row, bytes } from '../frame/rows';
 import { cut, fit, textWidth, wrapError } from '../terminal/width';
 import { ROLE_SIGNS } from './rows';

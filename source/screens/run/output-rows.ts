@@ -2,7 +2,7 @@ import type { ChangeSummary } from '../../engine/change';
 import { awaitedMasters, masterSteps, stepOf } from '../../engine/view/run';
 import type { StageState, StepState, RunState, Wait } from '../../engine/view/run-types';
 import { changeText, currentStep, stepTitle, waits } from '../../engine/view/stage';
-import { count, listed } from '../../engine/words';
+import { count, listed } from '../../engine/format';
 import { plain, type Row, clock, durationText } from '../frame/rows';
 import type { ScreensState } from '../state';
 import { shorten, textWidth, wrap, wrapShort, wrapError } from '../terminal/width';

@@ -10,7 +10,7 @@ import {
   type StepState,
 } from '../../engine/view/run-types';
 import { stageMs, stageStatus, stepTitle, currentStep } from '../../engine/view/stage';
-import { listed } from '../../engine/words';
+import { listed } from '../../engine/format';
 import { type Tone, type Row, clock, commandRows, plain, rowText } from '../frame/rows';
 import { ends, cut, fit, textWidth, wrap, wrapError } from '../terminal/width';
 import { narrow, outputRows, progress } from './output-rows';

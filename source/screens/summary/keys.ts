@@ -2,7 +2,7 @@ import { anywhere } from '../scroll';
 import type { KeyHint } from '../frame/rows';
 import { recheck } from '../recovery/refresh';
 import { commandOf, type Next, type ScreensState } from '../state';
-import type { Key } from '../terminal/keys';
+import type { Key } from '../terminal/decode-keys';
 
 export function pressedSummary(state: ScreensState, key: Key): Next {
   switch (key) {

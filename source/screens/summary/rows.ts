@@ -2,7 +2,7 @@ import { sourceName, type RestoreSource } from '../../cluster/diagnosis';
 import type { CertificateExpiry, Summary } from '../../engine/event';
 import type { RunState } from '../../engine/view/run-types';
 import { stageMs } from '../../engine/view/stage';
-import { count, DAY_MS, listed } from '../../engine/words';
+import { count, DAY_MS, listed } from '../../engine/format';
 import { changedLines } from '../failure/rows';
 import { plain, type Row, clock, labelledRows } from '../frame/rows';
 import { quorumText, memberRows } from '../run/member-rows';

@@ -1,5 +1,5 @@
 import { mayColour, needsAscii } from './glyphs';
-import { readKeys, type Key } from './keys';
+import { readKeys, type Key } from './decode-keys';
 import { paint, type Painted, type Size } from './painter';
 import { toAscii } from './width';
 

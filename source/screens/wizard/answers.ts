@@ -2,7 +2,7 @@ import type { Answers } from '../../installer';
 import type { RegistryStatus } from '../../registry/presence';
 import type { Problem, Settings } from '../../inputs/settings';
 import { movedMark } from '../list/list';
-import type { Key } from '../terminal/keys';
+import type { Key } from '../terminal/decode-keys';
 import { textField, typed, type TextField } from '../frame/text-field';
 
 /** The questions, in order, with the names of Answers. */

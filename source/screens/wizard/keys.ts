@@ -2,7 +2,7 @@ import { EMPTY_RUN } from '../../engine/view/run-types';
 import type { KeyHint } from '../frame/rows';
 import { recheck } from '../recovery/refresh';
 import type { Action, Effect, Next, ScreensState } from '../state';
-import type { Key } from '../terminal/keys';
+import type { Key } from '../terminal/decode-keys';
 import {
   answersOf,
   FIELDS,

@@ -3,7 +3,7 @@ import type { MasterStatus } from '../../../source/engine/event';
 import { masters } from '../../../source/cluster/observers/masters';
 import type { Settings } from '../../../source/inputs/settings';
 import { MASTER, MastersHost } from '../../commands/install/masters-host';
-import { lookedUpHost, settings as settingsOf } from '../../inputs/told';
+import { lookedUpHost, settings as settingsOf } from '../../inputs/load-settings';
 
 let settings: Settings;
 let made: MastersHost;

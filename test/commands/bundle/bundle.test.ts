@@ -22,7 +22,7 @@ import { parseArguments } from '../../../source/commands/parse';
 import { LocalHost } from '../../../source/hosts/local';
 import { BUNDLE, BUNDLE_SOCKET } from '../../../source/hosts/paths';
 import { useRuntime } from '../../../source/runtime';
-import { settings as settingsOf } from '../../inputs/told';
+import { settings as settingsOf } from '../../inputs/load-settings';
 import { layered, WritableRegistry } from '../../registry/writable';
 import { FakeHost } from '../../support/fake-host';
 import { yumTable } from '../../support/yum';

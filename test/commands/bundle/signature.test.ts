@@ -9,7 +9,7 @@ import { unpackRecipe } from '../../../source/commands/bundle/unpack';
 import { ArchiveWriter } from '../../../source/commands/images/archive-writer';
 import { LocalHost } from '../../../source/hosts/local';
 import { BUNDLE_KEY } from '../../../source/hosts/paths';
-import { settings as settingsOf } from '../../inputs/told';
+import { settings as settingsOf } from '../../inputs/load-settings';
 import { FakeHost } from '../../support/fake-host';
 import { given } from '../run/ports';
 

@@ -2,7 +2,7 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import { cisLines, examineCis, type CisReport } from '../../../source/commands/doctor/cis';
 import { kubeadmConfig } from '../../../source/kubernetes/kubeadm-config';
 import { fromYaml, toYaml } from '../../../source/kubernetes/yaml';
-import { settings as settingsOf } from '../../inputs/told';
+import { settings as settingsOf } from '../../inputs/load-settings';
 import { FakeHost } from '../../support/fake-host';
 import { installed, type Installed } from '../readd/installed';
 import { DoctorHost } from './doctor-host';

@@ -6,7 +6,7 @@ import {
   histogramsIn,
   quantile,
 } from '../../../source/commands/doctor/examinations/members';
-import type { ScheduleStatus } from '../../../source/commands/snapshot/list';
+import type { ScheduleStatus } from '../../../source/commands/snapshot/inventory';
 import { parseMetrics } from '../../../source/kubernetes/etcd-cluster';
 import { ALIVE, cluster } from '../readd/diagnosis/examined-cluster';
 import { metricsOf } from './doctor-host';

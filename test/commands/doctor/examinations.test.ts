@@ -4,7 +4,7 @@ import type { AutomaticRenewal } from '../../../source/cluster/renewals';
 import type { Found } from '../../../source/commands/doctor/examination';
 import { apiservers, vip } from '../../../source/commands/doctor/examinations/apiservers';
 import { certificates } from '../../../source/commands/doctor/examinations/certificates';
-import { files, services } from '../../../source/commands/doctor/examinations/host';
+import { files, services } from '../../../source/commands/doctor/examinations/host-health';
 import { images, dns, nodes } from '../../../source/commands/doctor/examinations/nodes';
 import type { MasterStatus } from '../../../source/engine/event';
 import type { Node } from '../../../source/kubernetes/api';

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { timerRecipe } from '../../../source/commands/doctor';
 import { metricsOf, reportOf } from '../../../source/commands/doctor/report';
-import { settings as settingsOf } from '../../inputs/told';
+import { settings as settingsOf } from '../../inputs/load-settings';
 import { FakeHost } from '../../support/fake-host';
 import { apply } from '../../support/apply';
 import { given } from '../run/ports';

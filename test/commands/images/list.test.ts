@@ -17,7 +17,7 @@ import { factsFor, MINORS } from '../../../source/versions/table';
 import { list } from '../../../source/commands/images';
 import { onlyOfKubeadm } from '../../../source/commands/images/kubeadm';
 import type { ProcessContext } from '../../../source/commands/run/process-context';
-import { settings as settingsOf } from '../../inputs/told';
+import { settings as settingsOf } from '../../inputs/load-settings';
 import { FakeHost } from '../../support/fake-host';
 
 const ALL = ['master1', 'master2', 'master3'];

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { verifiedOn, verifiedThere } from '../../../source/commands/images/verify';
 import { Failure } from '../../../source/engine/failure';
-import { settings as settingsOf } from '../../inputs/told';
+import { settings as settingsOf } from '../../inputs/load-settings';
 import { answer } from '../../registry/asking';
 import { digestOf, TYPES } from '../../registry/stored';
 import { FakeHost } from '../../support/fake-host';

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { stages } from '../../../source/commands/install';
 import { Random } from '../../support/random';
-import { settings as settingsOf } from '../../inputs/told';
+import { settings as settingsOf } from '../../inputs/load-settings';
 import { early, play, without, type Choose } from './any-order';
 import { ClusterHost, MASTER } from './cluster-host';
 import { INSTALLATIONS } from './graph';

@@ -6,7 +6,7 @@ import {
 } from '../../../source/commands/install/steps/automatic-renewal';
 import { LAUNCHER } from '../../../source/hosts/paths';
 import type { Node } from '../../../source/kubernetes/api';
-import { settings as settingsOf } from '../../inputs/told';
+import { settings as settingsOf } from '../../inputs/load-settings';
 import { FakeHost } from '../../support/fake-host';
 import { apply } from '../../support/apply';
 import { MASTERS } from './etcd-host';

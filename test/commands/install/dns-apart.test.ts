@@ -5,7 +5,7 @@ import type { Change } from '../../../source/engine/change';
 import type { Step } from '../../../source/engine/step';
 import type { Settings } from '../../../source/inputs/settings';
 import { COREDNS } from '../../../source/kubernetes/kubeadm-config';
-import { settings as settingsOf } from '../../inputs/told';
+import { settings as settingsOf } from '../../inputs/load-settings';
 import { apply } from '../../support/apply';
 import { ClusterHost, MASTER } from './cluster-host';
 import { initObjects, PATHS } from './kubeadm-stand-in';

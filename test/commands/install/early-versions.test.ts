@@ -10,7 +10,7 @@ import { kubeadmConfig } from '../../../source/kubernetes/kubeadm-config';
 import { corednsObjects } from '../../../source/kubernetes/own-coredns';
 import { tillerObjects } from '../../../source/kubernetes/tiller';
 import { toYaml } from '../../../source/kubernetes/yaml';
-import { settings as settingsOf } from '../../inputs/told';
+import { settings as settingsOf } from '../../inputs/load-settings';
 import { unknownToApi } from '../../support/api-types';
 import { apply, ordered } from '../../support/apply';
 import { difference, type Files } from '../../support/changed-lines';

@@ -9,7 +9,7 @@ import type { Settings } from '../../../source/inputs/settings';
 import { OWN_ETCD } from '../../../source/kubernetes/etcd-manifests';
 import { kubeadmConfig } from '../../../source/kubernetes/kubeadm-config';
 import { MASTER_ANNOTATION } from '../../../source/kubernetes/master-secret';
-import { settings as settingsOf } from '../../inputs/told';
+import { settings as settingsOf } from '../../inputs/load-settings';
 import { FakeHost } from '../../support/fake-host';
 import { MASTER } from './cluster-host';
 

@@ -7,7 +7,7 @@ import { stages } from '../../../source/commands/install';
 import { leftovers } from '../../../source/commands/install/checks/leftovers';
 import { etcdCreate } from '../../../source/commands/install/steps/etcd-create';
 import { templateText } from '../../../source/kubernetes/yaml';
-import { settings as settingsOf } from '../../inputs/told';
+import { settings as settingsOf } from '../../inputs/load-settings';
 import { apply, ordered } from '../../support/apply';
 import { temporaryDirectory } from '../../support/temporary-directory';
 import { MASTER } from './cluster-host';

@@ -4,7 +4,7 @@ import { etcd } from '../../../source/commands/install/steps/etcd';
 import { etcdCreate } from '../../../source/commands/install/steps/etcd-create';
 import { verifyEtcd } from '../../../source/commands/install/steps/verify-etcd';
 import type { Settings } from '../../../source/inputs/settings';
-import { settings as settingsOf } from '../../inputs/told';
+import { settings as settingsOf } from '../../inputs/load-settings';
 import { apply } from '../../support/apply';
 import { FakeHost } from '../../support/fake-host';
 import { EtcdHost, MASTERS } from './etcd-host';

@@ -3,7 +3,7 @@ import { changesOn } from '../../../source/changes';
 import type { Change } from '../../../source/engine/change';
 import type { Step } from '../../../source/engine/step';
 import type { Settings } from '../../../source/inputs/settings';
-import { settings as settingsOf } from '../../inputs/told';
+import { settings as settingsOf } from '../../inputs/load-settings';
 import { apply } from '../../support/apply';
 import { everything, memberAdditions } from './etcd-apply';
 import { EtcdHost } from './etcd-host';

@@ -3,7 +3,7 @@ import { memberAdditionSteps } from '../../../source/commands/install/steps/etcd
 import { startMark, saveBefore } from '../../../source/commands/install/steps/etcd-snapshot';
 import { UNDO } from '../../../source/hosts/paths';
 import type { Settings } from '../../../source/inputs/settings';
-import { settings as settingsOf } from '../../inputs/told';
+import { settings as settingsOf } from '../../inputs/load-settings';
 import type { FakeHost } from '../../support/fake-host';
 import { applyRecorded, recordOn } from '../undo/undoable';
 import { apply } from '../../support/apply';

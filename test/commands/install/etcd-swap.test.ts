@@ -2,7 +2,7 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import { swapSteps } from '../../../source/commands/install/steps/etcd-swap';
 import type { Step } from '../../../source/engine/step';
 import type { Settings } from '../../../source/inputs/settings';
-import { settings as settingsOf } from '../../inputs/told';
+import { settings as settingsOf } from '../../inputs/load-settings';
 import { apply } from '../../support/apply';
 import { memberAdditions, of } from './etcd-apply';
 import { EtcdHost, MASTERS } from './etcd-host';

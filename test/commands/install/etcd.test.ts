@@ -9,7 +9,7 @@ import { Failure } from '../../../source/engine/failure';
 import type { Step } from '../../../source/engine/step';
 import type { Settings } from '../../../source/inputs/settings';
 import { etcdManifests, firstEtcdManifest, runningText } from '../../../source/kubernetes/etcd-manifests';
-import { settings as settingsOf } from '../../inputs/told';
+import { settings as settingsOf } from '../../inputs/load-settings';
 import { FakeHost } from '../../support/fake-host';
 import { apply } from '../../support/apply';
 import { everything } from './etcd-apply';

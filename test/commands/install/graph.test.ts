@@ -3,7 +3,7 @@ import { stages } from '../../../source/commands/install';
 import { Schedule } from '../../../source/engine/schedule';
 import type { Stage } from '../../../source/engine/step';
 import { factsFor, MINORS } from '../../../source/versions/table';
-import { settings } from '../../inputs/told';
+import { settings } from '../../inputs/load-settings';
 import { MASTER } from './cluster-host';
 import { recorded } from '../readd/diagnosis/recorded';
 import { drawn, graphs } from './graph';

@@ -7,7 +7,7 @@ import { findKeeping, RESET } from '../../../source/commands/reset/kept';
 import { restoreStages } from '../../../source/commands/restore';
 import { attemptFor } from '../../../source/commands/restore/attempt';
 import type { Stage } from '../../../source/engine/step';
-import { settings as settingsOf, type Shortened } from '../../inputs/told';
+import { settings as settingsOf, type Shortened } from '../../inputs/load-settings';
 import { changedLines } from '../../support/changed-lines';
 import { FakeHost } from '../../support/fake-host';
 import { readdFor } from '../readd/diagnosis/readd-for';

@@ -5,7 +5,7 @@ import { Failure } from '../../../source/engine/failure';
 import { kubeadmConfig } from '../../../source/kubernetes/kubeadm-config';
 import { masterFilesOf } from '../../../source/kubernetes/master-files';
 import { fromYaml } from '../../../source/kubernetes/yaml';
-import { settings as settingsOf } from '../../inputs/told';
+import { settings as settingsOf } from '../../inputs/load-settings';
 import { FakeHost } from '../../support/fake-host';
 import { apply } from '../../support/apply';
 

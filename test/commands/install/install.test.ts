@@ -2,7 +2,7 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import type { Step } from '../../../source/engine/step';
 import { stages } from '../../../source/commands/install';
 import type { Settings } from '../../../source/inputs/settings';
-import { settings as settingsOf } from '../../inputs/told';
+import { settings as settingsOf } from '../../inputs/load-settings';
 import { apply, momentsOf, ordered, type Moment } from '../../support/apply';
 import { ClusterHost, MASTER } from './cluster-host';
 import { initObjects } from './kubeadm-stand-in';

@@ -6,7 +6,7 @@ import type { Change } from '../../../source/engine/change';
 import { Secret } from '../../../source/engine/secret';
 import type { Settings } from '../../../source/inputs/settings';
 import { RunFixture, stage } from '../../engine/run-fixture';
-import { settings as settingsOf } from '../../inputs/told';
+import { settings as settingsOf } from '../../inputs/load-settings';
 import { FakeHost } from '../../support/fake-host';
 
 const TOKEN = 'abcdef.0123456789abcdef';

@@ -3,7 +3,7 @@ import { lostObjects as check } from '../../../source/commands/install/checks/lo
 import type { Step } from '../../../source/engine/step';
 import { stages } from '../../../source/commands/install';
 import type { Settings } from '../../../source/inputs/settings';
-import { settings as settingsOf } from '../../inputs/told';
+import { settings as settingsOf } from '../../inputs/load-settings';
 import { apply, ordered } from '../../support/apply';
 import { ClusterHost, MASTER } from './cluster-host';
 import { CRI_ANNOTATION, initObjects, PATHS } from './kubeadm-stand-in';

@@ -1,7 +1,7 @@
 import { expect, it, vi } from 'vitest';
 import { memberAdditionSteps } from '../../../source/commands/install/steps/etcd-add';
 import { waitUntil } from '../../../source/engine/wait';
-import { settings as settingsOf } from '../../inputs/told';
+import { settings as settingsOf } from '../../inputs/load-settings';
 import { apply } from '../../support/apply';
 import { FakeClock } from '../../support/fake-clock';
 import { failing } from './etcd-apply';

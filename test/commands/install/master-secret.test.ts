@@ -7,7 +7,7 @@ import { unmetOf } from '../../../source/engine/condition';
 import type { Step } from '../../../source/engine/step';
 import type { Settings } from '../../../source/inputs/settings';
 import type { KubeObject } from '../../../source/kubernetes/objects';
-import { lookedUpHost, settings as settingsOf } from '../../inputs/told';
+import { lookedUpHost, settings as settingsOf } from '../../inputs/load-settings';
 import { apply, APPLIED_COPY, MASTER, MastersHost, planned } from './masters-host';
 
 const SECRET = 'kube-el7-install-master-master2';

@@ -10,7 +10,7 @@ import type { Step } from '../../../source/engine/step';
 import type { Settings } from '../../../source/inputs/settings';
 import { mastersObjects } from '../../../source/kubernetes/master-objects';
 import { toYaml } from '../../../source/kubernetes/yaml';
-import { lookedUpHost, settings as settingsOf } from '../../inputs/told';
+import { lookedUpHost, settings as settingsOf } from '../../inputs/load-settings';
 import { FakeHost } from '../../support/fake-host';
 import { apply, MASTER, MastersHost, planned, STATE, TOKEN } from './masters-host';
 

@@ -1,7 +1,7 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { memberAdditionSteps } from '../../../source/commands/install/steps/etcd-add';
 import type { Settings } from '../../../source/inputs/settings';
-import { settings as settingsOf } from '../../inputs/told';
+import { settings as settingsOf } from '../../inputs/load-settings';
 import { apply, momentsOf } from '../../support/apply';
 import { everything, failing, memberAdditions, of } from './etcd-apply';
 import { EtcdHost, MASTERS } from './etcd-host';

@@ -4,7 +4,7 @@ import { keptTillerCa } from '../../../source/commands/install/steps/tiller';
 import { keepalived } from '../../../source/commands/install/steps/vip';
 import { KEPT_KUBEADM_CONFIG, KUBEADM_CONFIG, TILLER_CA } from '../../../source/hosts/paths';
 import { KEPT_TILLER } from '../../../source/kubernetes/master-files';
-import { settings } from '../../inputs/told';
+import { settings } from '../../inputs/load-settings';
 import { apply } from '../../support/apply';
 import { FakeHost } from '../../support/fake-host';
 import { installed } from '../readd/installed';

@@ -9,7 +9,7 @@ import { Failure, type FailureReport } from '../../../source/engine/failure';
 import type { Step } from '../../../source/engine/step';
 import { waitUntil } from '../../../source/engine/wait';
 import type { Settings } from '../../../source/inputs/settings';
-import { lookedUpHost, settings as settingsOf } from '../../inputs/told';
+import { lookedUpHost, settings as settingsOf } from '../../inputs/load-settings';
 import { FakeClock } from '../../support/fake-clock';
 import { apply, MASTER, MastersHost, planned } from './masters-host';
 

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { pullImages, pullNodeImages } from '../../../source/commands/install/steps/pull-images';
-import { settings as settingsOf } from '../../inputs/told';
+import { settings as settingsOf } from '../../inputs/load-settings';
 import { FakeHost } from '../../support/fake-host';
 
 const said = (words: string): string =>

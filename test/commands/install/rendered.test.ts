@@ -15,7 +15,7 @@ import { tillerObjects } from '../../../source/kubernetes/tiller';
 import { fromYaml, toYaml } from '../../../source/kubernetes/yaml';
 import { useRuntime } from '../../../source/runtime';
 import { factsFor, MINORS as ALL } from '../../../source/versions/table';
-import { settings as settingsOf } from '../../inputs/told';
+import { settings as settingsOf } from '../../inputs/load-settings';
 import { unknownToApi } from '../../support/api-types';
 import { difference, type Files } from '../../support/changed-lines';
 

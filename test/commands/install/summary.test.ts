@@ -3,7 +3,7 @@ import { vipHolder } from '../../../source/cluster/membership';
 import { notes, planNotes, summarize } from '../../../source/commands/install/summary';
 import { findMaster } from '../../../source/inputs/own-address';
 import { makeCertificate } from '../../../source/pki/make';
-import { settings as settingsOf } from '../../inputs/told';
+import { settings as settingsOf } from '../../inputs/load-settings';
 import { FakeHost } from '../../support/fake-host';
 import { MASTER } from './cluster-host';
 

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { bootstrapToken, newToken, joinToken } from '../../../source/commands/install/steps/join';
 import { Secret } from '../../../source/engine/secret';
 import { BOOTSTRAP_TOKEN, JOIN_TOKEN, KUBELET_CONFIG } from '../../../source/hosts/paths';
-import { settings as settingsOf } from '../../inputs/told';
+import { settings as settingsOf } from '../../inputs/load-settings';
 import { FakeHost } from '../../support/fake-host';
 import { MASTER } from './cluster-host';
 

@@ -5,7 +5,7 @@ import { verifyCluster } from '../../../source/commands/install/steps/verify-clu
 import type { Step } from '../../../source/engine/step';
 import type { Settings } from '../../../source/inputs/settings';
 import { PATCH_TO_COME } from '../../../source/kubernetes/coredns';
-import { settings as settingsOf } from '../../inputs/told';
+import { settings as settingsOf } from '../../inputs/load-settings';
 import { apply, ordered } from '../../support/apply';
 import { ClusterHost, MASTER } from './cluster-host';
 import { PATHS } from './kubeadm-stand-in';

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { neededFiles } from '../../../source/commands/masters/needed-files';
 import { FakeHost } from '../../support/fake-host';
-import { settings } from '../../inputs/told';
+import { settings } from '../../inputs/load-settings';
 
 it.each([
   ['--client-ca-file=/etc/kubernetes/pki/ca.crt', undefined],

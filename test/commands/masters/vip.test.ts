@@ -9,7 +9,7 @@ import type { Step } from '../../../source/engine/step';
 import { NO_INPUTS, type Loaded } from '../../../source/inputs/load';
 import type { Vip } from '../../../source/inputs/settings';
 import type { Arguments } from '../../../source/installer';
-import { lookedUpHost, settings as settingsOf } from '../../inputs/told';
+import { lookedUpHost, settings as settingsOf } from '../../inputs/load-settings';
 import { apply, momentsOf, ordered } from '../../support/apply';
 import { ClusterHost, MASTER } from '../install/cluster-host';
 import { merged, PATHS } from '../install/kubeadm-stand-in';

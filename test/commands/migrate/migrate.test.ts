@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import { migrationStages } from '../../../source/commands/migrate/index';
-import { nodeSettings, readMigration } from '../../../source/commands/migrate/node';
+import { nodeSettings, readMigration } from '../../../source/commands/migrate/migration';
 import { clients, neighbours } from '../../../source/commands/migrate/recipe';
 import { flagsFor } from '../../../source/commands/migrate/steps/pods';
 import { upgradedSettings } from '../../../source/commands/upgrade/target';

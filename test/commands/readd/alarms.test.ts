@@ -3,7 +3,7 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import type { Change } from '../../../source/engine/change';
 import { verdictCheck } from '../../../source/commands/readd/check';
 import { examine } from '../../../source/commands/readd/diagnosis/examine';
-import { recoveryWork } from '../../../source/commands/readd/work';
+import { recoveryWork } from '../../../source/commands/readd/recipe';
 import { apply } from '../../support/apply';
 import { MASTERS } from '../install/etcd-host';
 import { AlarmedHost, QUOTA } from './alarmed-host';

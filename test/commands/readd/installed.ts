@@ -7,7 +7,7 @@ import { etcdManifests, OWN_ETCD } from '../../../source/kubernetes/etcd-manifes
 import { keepalivedFiles } from '../../../source/kubernetes/keepalived';
 import { keyOf, masterFilesOf } from '../../../source/kubernetes/master-files';
 import { makeCertificate, type MadeCertificate } from '../../../source/pki/make';
-import { settings as settingsOf } from '../../inputs/told';
+import { settings as settingsOf } from '../../inputs/load-settings';
 import { MASTERS } from '../install/etcd-host';
 import { configurationOf } from './diagnosis/recorded';
 

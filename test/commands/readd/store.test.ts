@@ -3,7 +3,7 @@ import { etcdManifests } from '../../../source/kubernetes/etcd-manifests';
 import { fromYaml } from '../../../source/kubernetes/yaml';
 import type { Readd } from '../../../source/commands/readd/plan';
 import { readdStore } from '../../../source/commands/readd/steps/store';
-import { settings as settingsOf } from '../../inputs/told';
+import { settings as settingsOf } from '../../inputs/load-settings';
 import { EtcdHost, MASTERS } from '../install/etcd-host';
 
 const [here, other, lost] = MASTERS;

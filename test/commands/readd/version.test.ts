@@ -1,6 +1,6 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { verdictCheck } from '../../../source/commands/readd/check';
-import { recoveryWork } from '../../../source/commands/readd/work';
+import { recoveryWork } from '../../../source/commands/readd/recipe';
 import { found } from '../install/checks/found';
 import { apply } from '../../support/apply';
 import { AlarmedHost } from './alarmed-host';

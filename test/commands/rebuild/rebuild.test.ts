@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
 import { rebuildRecipe } from '../../../source/commands/rebuild';
-import { secretData } from '../../../source/commands/rebuild/files';
+import { secretData } from '../../../source/commands/rebuild/lost-files';
 import type { Arguments } from '../../../source/installer';
 import { kubeadmConfig } from '../../../source/kubernetes/kubeadm-config';
 import { FakeHost } from '../../support/fake-host';
 import { NO_INPUTS } from '../../../source/inputs/load';
-import { settings } from '../../inputs/told';
+import { settings } from '../../inputs/load-settings';
 import { openedWith, stored } from './stored-secret';
 
 const KEPT = '/etc/kubernetes/kube-el7-install/kubeadm-init.yaml';

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { clock } from '../../../source/commands/renew/check';
 import { FakeHost } from '../../support/fake-host';
-import { settings } from '../../inputs/told';
+import { settings } from '../../inputs/load-settings';
 
 const HOUR = 3_600_000;
 

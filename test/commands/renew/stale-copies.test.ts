@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { readRecord } from '../../../source/cluster/record';
 import { stages } from '../../../source/commands/install';
-import { renewalWork } from '../../../source/commands/renew/work';
+import { renewalWork } from '../../../source/commands/renew/recipe';
 import type { Arguments } from '../../../source/installer';
 import { apply, ordered } from '../../support/apply';
 import { madeHere } from '../readd/next-run';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { renewalWork } from '../../../source/commands/renew/work';
+import { renewalWork } from '../../../source/commands/renew/recipe';
 import { TILLER_SERVER } from '../../../source/hosts/paths';
 import type { Arguments } from '../../../source/installer';
 import { KEPT_TILLER } from '../../../source/kubernetes/master-files';

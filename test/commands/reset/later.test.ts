@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { readMembership } from '../../../source/cluster/membership';
 import { resetRecipe } from '../../../source/commands/reset';
 import { departure } from '../../../source/commands/reset/check';
-import { settings as settingsOf } from '../../inputs/told';
+import { settings as settingsOf } from '../../inputs/load-settings';
 import { apply } from '../../support/apply';
 import { given } from '../run/ports';
 import { KEPT, reset, ResetHost, resetSteps } from './reset-host';

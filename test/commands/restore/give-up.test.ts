@@ -1,7 +1,7 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { verdictCheck } from '../../../source/commands/readd/check';
 import { examine } from '../../../source/commands/readd/diagnosis/examine';
-import { recoveryWork } from '../../../source/commands/readd/work';
+import { recoveryWork } from '../../../source/commands/readd/recipe';
 import { restoreStages } from '../../../source/commands/restore';
 import { attemptFor, progressOf } from '../../../source/commands/restore/attempt';
 import { findSources } from '../../../source/commands/restore/sources';

@@ -1,7 +1,7 @@
 import { beforeAll, expect, it } from 'vitest';
 import { noRotation } from '../../../source/commands/install/checks/rotation';
-import { renewalWork } from '../../../source/commands/renew/work';
-import { rotationWork } from '../../../source/commands/rotate/work';
+import { renewalWork } from '../../../source/commands/renew/recipe';
+import { rotationWork } from '../../../source/commands/rotate/recipe';
 import { CLUSTER_SIGNER, STATIC_PODS } from '../../../source/hosts/paths';
 import type { Arguments } from '../../../source/installer';
 import { apply } from '../../support/apply';

@@ -19,7 +19,7 @@ import { clientCertificate, trustedCas } from '../../../source/kubernetes/kubeco
 import type { KubeObject } from '../../../source/kubernetes/objects';
 import { MARK_ANNOTATION, markIn } from '../../../source/kubernetes/renewal-mark';
 import { fromYaml } from '../../../source/kubernetes/yaml';
-import { certificatesIn, isSignedBy, parseKey } from '../../../source/pki/read';
+import { certificatesIn, isSignedBy, parseKey } from '../../../source/pki/parse';
 import { MASTERS } from '../install/etcd-host';
 import type { Installed } from '../readd/installed';
 import { RenewHost } from '../renew/renew-host';

@@ -1,6 +1,6 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { rotationPhase } from '../../../source/cluster/authorities';
-import { rotationWork } from '../../../source/commands/rotate/work';
+import { rotationWork } from '../../../source/commands/rotate/recipe';
 import { Secret } from '../../../source/engine/secret';
 import {
   CLUSTER_CA,
@@ -12,7 +12,7 @@ import {
 } from '../../../source/hosts/paths';
 import type { Arguments } from '../../../source/installer';
 import { makeCertificate } from '../../../source/pki/make';
-import { certificateFacts, certificatesIn } from '../../../source/pki/read';
+import { certificateFacts, certificatesIn } from '../../../source/pki/parse';
 import { apply, momentsOf, type Before } from '../../support/apply';
 import { MASTERS } from '../install/etcd-host';
 import type { Installed } from '../readd/installed';

@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { findPrograms } from '../../../source/commands/rpms/binaries';
 import { writePackages } from '../../../source/commands/rpms';
-import type { Found } from '../../../source/commands/rpms/contents';
+import type { Found } from '../../../source/commands/rpms/specifications';
 import { LocalHost } from '../../../source/hosts/local';
 import { temporaryDirectory } from '../../support/temporary-directory';
 

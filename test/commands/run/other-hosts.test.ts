@@ -4,7 +4,7 @@ import { FIRST_JOIN_WORKER, JOIN_WORKER } from '../../../source/hosts/paths';
 import { openInstaller } from '../../../source/commands/run/installation';
 import { otherHosts } from '../../../source/commands/run/preflight';
 import { FakeHost } from '../../support/fake-host';
-import { settings as settingsOf } from '../../inputs/told';
+import { settings as settingsOf } from '../../inputs/load-settings';
 import { fileStep, given, portsOn, recipeOf } from './ports';
 
 const CA = '/site/ca.crt';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { joinRecipe } from '../../../source/commands/install/recipe';
-import { readdRecipe } from '../../../source/commands/readd/work';
+import { readdRecipe } from '../../../source/commands/readd/recipe';
 import { resetRecipe } from '../../../source/commands/reset';
 import { runHeadless } from '../../../source/commands/run/headless';
 import { openInstaller } from '../../../source/commands/run/installation';

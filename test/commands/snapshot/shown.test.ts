@@ -4,7 +4,7 @@ import {
   snapshotLines,
   statusLines,
   scheduleStatus,
-} from '../../../source/commands/snapshot/list';
+} from '../../../source/commands/snapshot/inventory';
 import { scheduleFiles } from '../../../source/commands/snapshot/scheduled';
 import { meantSnapshots, verifiedLine, verifySnapshot } from '../../../source/commands/snapshot/verify';
 import { snapshotScript } from '../../../source/commands/install/steps/etcd-snapshot';

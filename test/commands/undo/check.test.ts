@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import { takingBack, undoRecipe } from '../../../source/commands/undo/recipe';
-import { stamp } from '../../../source/engine/words';
+import { stamp } from '../../../source/engine/format';
 import { UNDO } from '../../../source/hosts/paths';
 import { ResetHost } from '../reset/reset-host';
-import { settings as settingsOf } from '../../inputs/told';
+import { settings as settingsOf } from '../../inputs/load-settings';
 import { given } from '../run/ports';
 import { found } from '../install/checks/found';
 

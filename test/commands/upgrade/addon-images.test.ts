@@ -2,7 +2,7 @@ import { beforeAll, expect, it } from 'vitest';
 import { recordOf } from '../../../source/cluster/record';
 import { askCluster } from '../../../source/commands/doctor/cluster';
 import { images } from '../../../source/commands/doctor/examinations/nodes';
-import { nodeSettings } from '../../../source/commands/migrate/node';
+import { nodeSettings } from '../../../source/commands/migrate/migration';
 import { upgradeRecipe } from '../../../source/commands/upgrade/recipe';
 import { upgradedSettings } from '../../../source/commands/upgrade/target';
 import { CONTROL_PLANE_MANIFESTS, KEPT_KUBEADM_CONFIG, TILLER_SERVER } from '../../../source/hosts/paths';

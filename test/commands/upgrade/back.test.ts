@@ -3,7 +3,7 @@ import { nextToUndo, readUndoRuns } from '../../../source/changes/undo/read';
 import { attemptText } from '../../../source/commands/restore/attempt';
 import { undoUpgrade } from '../../../source/commands/undo/recipe';
 import { backWork, upgradeBack } from '../../../source/commands/upgrade/back';
-import { readKept } from '../../../source/commands/upgrade/steps/keep';
+import { readKept } from '../../../source/commands/upgrade/steps/backup';
 import type { Step } from '../../../source/engine/step';
 import { BEFORE_UPGRADE, KEPT_KUBEADM_CONFIG, RESTORE, SNAPSHOTS, UNDO } from '../../../source/hosts/paths';
 import { COREDNS, KUBEADM_CONFIG_MAP, PROXY } from '../../../source/kubernetes/kubeadm-config';

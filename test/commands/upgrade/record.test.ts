@@ -12,7 +12,7 @@ import { IMAGE_NAMES, IMAGE_VARIABLES } from '../../../source/inputs/variables';
 import { kubeadmConfig } from '../../../source/kubernetes/kubeadm-config';
 import { factsFor, MINORS } from '../../../source/versions/table';
 import { useRuntime } from '../../../source/runtime';
-import { settings } from '../../inputs/told';
+import { settings } from '../../inputs/load-settings';
 import { FakeHost } from '../../support/fake-host';
 import { apply } from '../../support/apply';
 import { temporaryDirectory } from '../../support/temporary-directory';

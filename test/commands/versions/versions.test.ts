@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { offeredVersions, versionLines } from '../../../source/commands/versions';
 import { outlookOf } from '../../../source/versions/outlook';
 import { MINORS } from '../../../source/versions/table';
-import { lookedUpHost, settings as settingsOf } from '../../inputs/told';
+import { lookedUpHost, settings as settingsOf } from '../../inputs/load-settings';
 
 const OFFER = ['1.16.13', '1.18.20', '1.20.2', '1.99.0']
   .map(version => `kubelet.x86_64    ${version}-0    site\n`)

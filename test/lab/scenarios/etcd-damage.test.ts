@@ -6,7 +6,7 @@ import { Lab, until } from '../lab';
 import type { LabHost } from '../lab';
 import { doctorCodes } from './doctor-faults';
 import { expectKnownImages } from './known-images';
-import { standingMaster } from './standing-master';
+import { standingMaster } from './installed-master';
 import { eventsOfType, install, kubectl } from './support';
 
 const MEMBER = '/var/lib/etcd/member';

@@ -7,7 +7,7 @@ import { expectKnownImages } from './known-images';
 import { expectNoSecrets, watchArguments } from './secrets';
 import { complaint, eventsOfType, fileTimes, furtherHost, home, install, kubectl } from './support';
 import type { InstallRun } from './support';
-import { options, pristineMaster, site, token } from './standing-master';
+import { options, pristineMaster, site, token } from './installed-master';
 
 describe('a single master, with --yes --output json and a token of the operator', () => {
   let lab: Lab;

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { Lab, until } from '../lab';
 import type { LabHost } from '../lab';
-import { standingMaster } from './standing-master';
+import { standingMaster } from './installed-master';
 import { home } from './support';
 
 const apiserver = '/etc/kubernetes/manifests/kube-apiserver.yaml';

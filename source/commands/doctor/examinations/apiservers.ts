@@ -10,7 +10,7 @@ import type { MasterStatus } from '../../../engine/event';
 import type { FailureReport } from '../../../engine/failure';
 import type { HostReader } from '../../../engine/host';
 import { commandLine } from '../../../engine/watch';
-import { listed } from '../../../engine/words';
+import { listed } from '../../../engine/format';
 import type { Vip } from '../../../inputs/settings';
 import type { Node, Pod } from '../../../kubernetes/api';
 import { deletedNode } from '../../../kubernetes/master-node';

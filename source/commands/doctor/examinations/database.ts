@@ -2,7 +2,7 @@ import { nearlyFullFix } from '../../../cluster/access';
 import type { Master } from '../../../inputs/master';
 import type { HostReader } from '../../../engine/host';
 import type { Nested } from '../../../engine/nested';
-import { count, DAY_MS, listed } from '../../../engine/words';
+import { count, DAY_MS, listed } from '../../../engine/format';
 import { SNAPSHOTS } from '../../../hosts/paths';
 import {
   fullnessText,
@@ -13,7 +13,12 @@ import {
 } from '../../../kubernetes/etcd-cluster';
 import { MEMBER } from '../../restore/attempt';
 import { droppedEntries, type Entries } from '../../restore/wal/log';
-import { listSnapshots, scheduleStatus, type ListedSnapshot, type ScheduleStatus } from '../../snapshot/list';
+import {
+  listSnapshots,
+  scheduleStatus,
+  type ListedSnapshot,
+  type ScheduleStatus,
+} from '../../snapshot/inventory';
 import { SERVICE_UNIT, TIME_LIMIT_MINUTES } from '../../snapshot/scheduled';
 import { examination, orWell, problem, type Found, well } from '../examination';
 

@@ -2,7 +2,7 @@ import { withAddonImages } from '../../../cluster/addon-images';
 import { apiAccess } from '../../../cluster/access';
 import { otherDnsAnswers, readKubeadmObjects } from '../../../cluster/kubeadm-state';
 import type { Nested } from '../../../engine/nested';
-import { DAY_MS, listed } from '../../../engine/words';
+import { DAY_MS, listed } from '../../../engine/format';
 import { isTrue, type Node, type Pod } from '../../../kubernetes/api';
 import { dnsHosts, hasRoom, readPlacement } from '../../../kubernetes/coredns';
 import { lostObjects, type Lost } from '../../../kubernetes/lost-objects';

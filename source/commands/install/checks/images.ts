@@ -5,7 +5,7 @@ import { BUNDLE_REGISTRY } from '../../../hosts/paths';
 import { tagOf } from '../../../inputs/images';
 import type { Registry, Settings } from '../../../inputs/settings';
 import { IMAGE_VARIABLES } from '../../../inputs/variables';
-import { certificatesIn } from '../../../pki/read';
+import { certificatesIn } from '../../../pki/parse';
 import { neededImages, usedImages } from '../../../registry/needed';
 import { imagesFound, isMissing, type MissingImage, type PresentImage } from '../../../registry/presence';
 import { publicImage } from '../../../registry/public';

@@ -1,6 +1,6 @@
 import { check, fatal, ok, warning, type Check } from '../../../engine/check';
 import type { HostReader } from '../../../engine/host';
-import { listed } from '../../../engine/words';
+import { listed } from '../../../engine/format';
 import { ask, readText } from '../../../hosts/ask';
 import type { Settings } from '../../../inputs/settings';
 import { sysctls } from '../prepare/kernel';

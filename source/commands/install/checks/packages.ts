@@ -2,7 +2,7 @@ import { EXCLUDES, expireMetadata, onlyBundleOn, type YumAction } from '../../..
 import { check, fatal, ok, warning, type Check, type Finding, type Findings } from '../../../engine/check';
 import type { HostReader } from '../../../engine/host';
 import type { Settings } from '../../../inputs/settings';
-import { listed } from '../../../engine/words';
+import { listed } from '../../../engine/format';
 import { ask, lines, readText, readUnit, stopsWith } from '../../../hosts/ask';
 import { runtime } from '../../../runtime';
 import { compareVersions } from '../../../versions/table';

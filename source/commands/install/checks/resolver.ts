@@ -1,6 +1,6 @@
 import { check, fatal, warning, type Check, type Purpose, type Findings, orOk } from '../../../engine/check';
 import type { HostReader } from '../../../engine/host';
-import { listed } from '../../../engine/words';
+import { listed } from '../../../engine/format';
 import { ask, lines, readText } from '../../../hosts/ask';
 import { addressesOf } from '../../../inputs/ipv4';
 import type { Settings } from '../../../inputs/settings';

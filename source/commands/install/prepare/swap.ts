@@ -2,7 +2,7 @@ import { fstabView, withView } from '../../../cluster/disclosure/files';
 import { run, type Undo, revert, service, write } from '../../../engine/change';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
-import { escapeRegExp } from '../../../engine/words';
+import { escapeRegExp } from '../../../engine/format';
 import { ask, blocks, fileMode, lines, readText, readToEdit } from '../../../hosts/ask';
 
 const FSTAB = '/etc/fstab';

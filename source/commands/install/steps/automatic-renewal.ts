@@ -6,7 +6,7 @@ import { RENEWAL_ANNOTATION, RENEWAL_OFF } from '../../../cluster/renewals';
 import { run, revert, type Change, write } from '../../../engine/change';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
-import { stamp } from '../../../engine/words';
+import { stamp } from '../../../engine/format';
 import { readText } from '../../../hosts/ask';
 import { KEPT_PROGRAM, LAST_RENEWAL, LAUNCHER, RENEWAL_TIMER } from '../../../hosts/paths';
 import type { Master } from '../../../inputs/master';

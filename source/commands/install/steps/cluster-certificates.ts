@@ -25,7 +25,7 @@ import { hasOthers, kubeconfigTemplate } from '../../../kubernetes/kubeconfig';
 import { ownCopy, ownDirectories } from '../../../kubernetes/master-files';
 import { toYaml } from '../../../kubernetes/yaml';
 import { shortcomings } from '../../../pki/holds';
-import { certificateFacts, parseCertificate } from '../../../pki/read';
+import { certificateFacts, parseCertificate } from '../../../pki/parse';
 import { memberCertificates } from './etcd-certificates';
 import { areUsed, lostRoot, readKubeadmFiles, SA_PUBLIC, type KubeadmFiles } from './kubeadm-files';
 

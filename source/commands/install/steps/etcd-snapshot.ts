@@ -3,7 +3,7 @@ import { parseVerdict, type Verdict } from '../../../cluster/etcdctl';
 import { type Change, directory, write } from '../../../engine/change';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
-import { stamp } from '../../../engine/words';
+import { stamp } from '../../../engine/format';
 import { readOptionalText, readText } from '../../../hosts/ask';
 import { SNAPSHOT_PROGRAM, SNAPSHOTS } from '../../../hosts/paths';
 import type { Master } from '../../../inputs/master';

@@ -7,7 +7,7 @@ import { sha256 } from '../../../engine/digest';
 import type { HostReader } from '../../../engine/host';
 import { Secret } from '../../../engine/secret';
 import { step, type Step } from '../../../engine/step';
-import { DAY_MS } from '../../../engine/words';
+import { DAY_MS } from '../../../engine/format';
 import { readText } from '../../../hosts/ask';
 import {
   BOOTSTRAP_TOKEN,
@@ -37,7 +37,7 @@ import { endpointHost } from '../../../kubernetes/api-endpoint';
 import { CLUSTER_INFO_MAP, kubeadmConfig, phaseCommand } from '../../../kubernetes/kubeadm-config';
 import { kubeconfigServer, clusterInfoSignature, signatureKey } from '../../../kubernetes/kubeconfig';
 import { toYaml } from '../../../kubernetes/yaml';
-import { parseCertificate } from '../../../pki/read';
+import { parseCertificate } from '../../../pki/parse';
 import { factsFor } from '../../../versions/table';
 import { cgroupDriver, withToken } from './kubeadm-config';
 

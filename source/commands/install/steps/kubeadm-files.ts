@@ -3,7 +3,7 @@ import { Failure } from '../../../engine/failure';
 import type { HostReader } from '../../../engine/host';
 import { apiEndpoint, certSans, localEndpoint } from '../../../kubernetes/api-endpoint';
 import { kubeconfigShortcoming } from '../../../kubernetes/kubeconfig';
-import { certificateFacts, isSignedBy, parseCertificate, parseKey } from '../../../pki/read';
+import { certificateFacts, isSignedBy, parseCertificate, parseKey } from '../../../pki/parse';
 import type { Master } from '../../../inputs/master';
 import type { Settings } from '../../../inputs/settings';
 import { isFinished, readOptionalText } from '../../../hosts/ask';

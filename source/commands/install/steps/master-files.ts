@@ -4,7 +4,7 @@ import type { HostReader } from '../../../engine/host';
 import { isObject } from '../../../engine/json';
 import { Secret } from '../../../engine/secret';
 import { step, type Step } from '../../../engine/step';
-import { escapeRegExp } from '../../../engine/words';
+import { escapeRegExp } from '../../../engine/format';
 import { readOptionalText } from '../../../hosts/ask';
 import { KUBEADM_CONFIG, MASTERS } from '../../../hosts/paths';
 import type { Master } from '../../../inputs/master';

@@ -3,7 +3,7 @@ import { etcdView, type EtcdView } from '../../../cluster/etcd-view';
 import { readStored } from '../../../cluster/stored';
 import { until, type Change, run } from '../../../engine/change';
 import type { HostReader } from '../../../engine/host';
-import { escapeRegExp } from '../../../engine/words';
+import { escapeRegExp } from '../../../engine/format';
 import type { Master } from '../../../inputs/master';
 import type { Settings } from '../../../inputs/settings';
 import { allMasters } from '../../../kubernetes/api-endpoint';

@@ -8,7 +8,7 @@ import { type Change, until, write } from '../../../engine/change';
 import { sha256 } from '../../../engine/digest';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
-import { escapeRegExp } from '../../../engine/words';
+import { escapeRegExp } from '../../../engine/format';
 import { APISERVER_MANIFEST } from '../../../hosts/paths';
 import type { Master } from '../../../inputs/master';
 import type { Settings } from '../../../inputs/settings';

@@ -3,7 +3,7 @@ import { apiserverHealthy } from '../../../cluster/etcd-health';
 import { type Change, type Question, run, until } from '../../../engine/change';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
-import { listed } from '../../../engine/words';
+import { listed } from '../../../engine/format';
 import type { Master } from '../../../inputs/master';
 import { askApi, kubectl, type StatusCondition, WHILE_UNANSWERED } from '../../../kubernetes/api';
 import { swapName, swapPath } from '../../../kubernetes/etcd-swap';

@@ -4,7 +4,7 @@ import { withVip } from '../../../cluster/lineup';
 import { isMet } from '../../../engine/condition';
 import { until, write, service } from '../../../engine/change';
 import { step, type Step } from '../../../engine/step';
-import { stamp } from '../../../engine/words';
+import { stamp } from '../../../engine/format';
 import { readText } from '../../../hosts/ask';
 import { ADMIN_CONF, APISERVER_MANIFEST, KUBEADM_CONFIG, KUBELET_CONF, PKI } from '../../../hosts/paths';
 import type { Master } from '../../../inputs/master';

@@ -4,7 +4,7 @@ import { KUBECTL_TIMEOUT_MS, listCondition, WHILE_UNANSWERED, type Pod } from '.
 import { askNode, MIGRATES } from '../../../kubernetes/master-node';
 import { ownKubectl } from '../../install/steps/join-other';
 import { hasController, isMovable, readPods } from '../../upgrade/steps/drain';
-import type { Migration } from '../node';
+import type { Migration } from '../migration';
 
 /** A PodDisruptionBudget may refuse an eviction for ever. */
 const PATIENCE_MS = 10 * 60_000;

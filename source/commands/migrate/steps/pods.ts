@@ -15,7 +15,7 @@ import { formerRuntime, runtime } from '../../../runtime';
 import { SYSCONFIG } from '../../install/prepare/kubelet-arguments';
 import { cgroupDriver } from '../../install/steps/kubeadm-config';
 import { removeTree } from '../../reset/kept';
-import type { Migration } from '../node';
+import type { Migration } from '../migration';
 import { byNode } from './drain';
 import { isSystem } from './prepare';
 

@@ -12,7 +12,7 @@ import { neededImages } from '../../../registry/needed';
 import { runtime, formerRuntime } from '../../../runtime';
 import { pullStep } from '../../install/steps/pull-images';
 import { readPods } from '../../upgrade/steps/drain';
-import type { Migration } from '../node';
+import type { Migration } from '../migration';
 
 /** Pulls the images without which the node does not become Ready, before anything stops. */
 export function systemImages({ settings, hostname, access }: Migration): Step {

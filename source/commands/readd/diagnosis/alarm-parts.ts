@@ -1,7 +1,7 @@
 import { ownEtcdctl } from '../../../cluster/access';
 import { isWell } from '../../../cluster/diagnosis';
 import { majorityOf, type Comparison } from '../../../cluster/hashes';
-import { listed } from '../../../engine/words';
+import { listed } from '../../../engine/format';
 import { kindsOf } from '../../../kubernetes/etcd-cluster';
 import { type Examined, type Part, willDo } from './verdict-parts';
 

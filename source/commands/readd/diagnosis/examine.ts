@@ -3,7 +3,7 @@ import { dataFault, MOUNT_AGAIN } from '../../../cluster/etcd-data';
 import { readRecord } from '../../../cluster/record';
 import type { FailureReport } from '../../../engine/failure';
 import type { HostReader } from '../../../engine/host';
-import { listed } from '../../../engine/words';
+import { listed } from '../../../engine/format';
 import { continuedBy, unfinishedAttempt, progressOf, type Attempt } from '../../restore/attempt';
 import { findLivePeers, type LivePeers } from '../../restore/opened';
 import { findSources } from '../../restore/sources';

@@ -2,7 +2,7 @@ import { nearlyFullFix, ownEtcdctl } from '../../../cluster/access';
 import { isWell, type Diagnosis, type ExaminedMember } from '../../../cluster/diagnosis';
 import { strangerRemoval, strangerText } from '../../../cluster/etcd-health';
 import type { Comparison } from '../../../cluster/hashes';
-import { listed } from '../../../engine/words';
+import { listed } from '../../../engine/format';
 import {
   type EtcdMember,
   quorumOf,

@@ -4,7 +4,7 @@ import {
   type ExaminedMember,
   type MemberCondition,
 } from '../../../cluster/diagnosis';
-import { listed } from '../../../engine/words';
+import { listed } from '../../../engine/format';
 import { quorumOf } from '../../../kubernetes/etcd-cluster';
 import { clearing, doubted, unlistedAlarm } from './alarm-parts';
 import {

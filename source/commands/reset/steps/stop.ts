@@ -1,7 +1,7 @@
 import { run, until, type Change, type PlannedChanges, service } from '../../../engine/change';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
-import { escapeRegExp } from '../../../engine/words';
+import { escapeRegExp } from '../../../engine/format';
 import { readText, readUnit } from '../../../hosts/ask';
 import { readAddresses } from '../../../hosts/ip';
 import { KEEPALIVED_CONFIGURATION, KEEPALIVED_HIDDEN, KEEPALIVED_MANIFEST } from '../../../hosts/paths';

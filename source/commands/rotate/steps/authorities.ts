@@ -18,7 +18,7 @@ import { CLUSTER_CA, CLUSTER_SIGNER, PKI, RENEWAL, type Pair } from '../../../ho
 import { runKubectl } from '../../../kubernetes/api';
 import { askNodes } from '../../../kubernetes/master-node';
 import { CA_MINUTES } from '../../../pki/holds';
-import { certificateFacts, keyFor } from '../../../pki/read';
+import { certificateFacts, keyFor } from '../../../pki/parse';
 import { begin } from '../../renew/steps/own';
 import { certificatesAt, type Rotation } from '../rotation';
 

@@ -9,7 +9,7 @@ import { COREDNS, COREDNS_MAP } from '../../../kubernetes/kubeadm-config';
 import { pathOf } from '../../../kubernetes/objects';
 import { readCorefile, replaceCorefile, type CorefileMap } from '../../install/steps/dns';
 import type { Upgrade } from '../upgrade';
-import { keptObjects } from './keep';
+import { keptObjects } from './backup';
 
 /**
  * Whether kubeadm would stop because of the version of the running CoreDNS: it wants to migrate the Corefile, and only knows the releases

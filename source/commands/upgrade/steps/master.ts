@@ -8,7 +8,7 @@ import { sha256 } from '../../../engine/digest';
 import type { Question } from '../../../engine/change';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
-import { escapeRegExp } from '../../../engine/words';
+import { escapeRegExp } from '../../../engine/format';
 import { readOptionalText, readText } from '../../../hosts/ask';
 import {
   ADMIN_CONF,

@@ -3,7 +3,7 @@ import { run, until, type Change, type Question, service, write } from '../../..
 import { isMet } from '../../../engine/condition';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
-import { escapeRegExp } from '../../../engine/words';
+import { escapeRegExp } from '../../../engine/format';
 import { ask, fileMode, lines, readToEdit } from '../../../hosts/ask';
 import type { Master } from '../../../inputs/master';
 import type { Settings } from '../../../inputs/settings';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { checks } from '../../../../source/commands/install/checks';
-import { settings as load } from '../../../inputs/told';
+import { settings as load } from '../../../inputs/load-settings';
 
 const settings = await load({ vip: '10.0.0.100', masters: 'master1,master2,master3' });
 

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { etcd } from '../../../../source/commands/install/checks/etcd';
 import { FakeHost } from '../../../support/fake-host';
-import { settings as settingsOf } from '../../../inputs/told';
+import { settings as settingsOf } from '../../../inputs/load-settings';
 
 const INIT = '/etc/kubernetes/manifests/etcd-init.yaml';
 const told = (image: string) =>

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { hostname } from '../../../../source/commands/install/checks/hostname';
 import { FakeHost } from '../../../support/fake-host';
-import { settings as load } from '../../../inputs/told';
+import { settings as load } from '../../../inputs/load-settings';
 import { found, levels } from './found';
 
 describe('hostname', () => {

@@ -7,7 +7,7 @@ import { image, TYPES } from '../../../registry/stored';
 import type { Stored } from '../../../registry/stored';
 import { yumTable } from '../../../support/yum';
 import { El7, settingsWith } from '../prepare/el7';
-import { settings as load } from '../../../inputs/told';
+import { settings as load } from '../../../inputs/load-settings';
 import { found, levels } from './found';
 
 const settings = await settingsWith();

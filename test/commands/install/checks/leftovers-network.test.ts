@@ -2,7 +2,7 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import { leftovers } from '../../../../source/commands/install/checks/leftovers';
 import type { Settings } from '../../../../source/inputs/settings';
 import { El7 } from '../prepare/el7';
-import { settings as load } from '../../../inputs/told';
+import { settings as load } from '../../../inputs/load-settings';
 import { found, levels } from './found';
 
 let settings: Settings;

@@ -2,7 +2,7 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import { networks } from '../../../../source/commands/install/checks/networks';
 import { freeNetwork, overlap, parseNetwork } from '../../../../source/inputs/ipv4';
 import type { Settings } from '../../../../source/inputs/settings';
-import { settings as load } from '../../../inputs/told';
+import { settings as load } from '../../../inputs/load-settings';
 import { FakeHost } from '../../../support/fake-host';
 import { found, levels } from './found';
 

@@ -7,7 +7,7 @@ import type { Settings } from '../../../../source/inputs/settings';
 import { withUpstream } from '../../../../source/kubernetes/coredns';
 import { readResolver, upstreamOf } from '../../../../source/kubernetes/resolver';
 import { fromYaml } from '../../../../source/kubernetes/yaml';
-import { settings as load } from '../../../inputs/told';
+import { settings as load } from '../../../inputs/load-settings';
 import { FakeHost } from '../../../support/fake-host';
 import { apply as prepared } from '../prepare/el7';
 import { found, levels } from './found';

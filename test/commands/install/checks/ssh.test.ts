@@ -5,7 +5,7 @@ import { checksOver } from '../../../../source/commands/install/checks';
 import { registryReached } from '../../../../source/commands/install/checks/registry-reached';
 import { ssh } from '../../../../source/commands/install/checks/ssh';
 import { FakeHost } from '../../../support/fake-host';
-import { settings as settingsOf } from '../../../inputs/told';
+import { settings as settingsOf } from '../../../inputs/load-settings';
 import { El7 } from '../prepare/el7';
 import { found } from './found';
 

@@ -2,7 +2,7 @@ import { beforeEach, describe, expect, it } from 'vitest';
 import { masters } from '../../../../source/commands/install/checks/masters';
 import type { Settings } from '../../../../source/inputs/settings';
 import { FakeHost } from '../../../support/fake-host';
-import { settings as load } from '../../../inputs/told';
+import { settings as load } from '../../../inputs/load-settings';
 import { found, levels } from './found';
 
 const CONFIG = '/var/lib/kube-el7-install/kubeadm-init.yaml';

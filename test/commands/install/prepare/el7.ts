@@ -7,7 +7,7 @@ import type { Settings } from '../../../../source/inputs/settings';
 import type { Answer } from '../../../support/fake-host';
 import { FakeHost } from '../../../support/fake-host';
 import { offered, yumResolves } from '../../../support/yum';
-import { load } from '../../../inputs/told';
+import { load } from '../../../inputs/load-settings';
 
 /** Settings with a plain-HTTP registry at 10.0.0.5:5000, and what is given instead. */
 export async function settingsWith(instead: Partial<Settings> = {}): Promise<Settings> {

@@ -6,7 +6,7 @@ import { networkManager, vxlanChecksums } from '../../../../source/commands/inst
 import { selinux } from '../../../../source/commands/install/prepare/selinux';
 import { swap } from '../../../../source/commands/install/prepare/swap';
 import { yumRepository } from '../../../../source/commands/install/prepare/yum-repository';
-import { settings as settingsOf } from '../../../inputs/told';
+import { settings as settingsOf } from '../../../inputs/load-settings';
 import { El7, apply, planOf, settingsWith } from './el7';
 
 const SWAP = { '/proc/swaps': 'Filename\tType\tSize\tUsed\tPriority\n/dev/sda2 partition\t2097148\t0\t-2\n' };

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { Failure } from '../../../../source/engine/failure';
 import { packages } from '../../../../source/commands/install/prepare/packages';
 import { yumRepository } from '../../../../source/commands/install/prepare/yum-repository';
-import { settings as settingsOf } from '../../../inputs/told';
+import { settings as settingsOf } from '../../../inputs/load-settings';
 import { El7, apply, planOf, settingsWith } from './el7';
 
 const settings = await settingsWith();

@@ -2,7 +2,7 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import type { Arguments } from '../../../../source/installer';
 import { verdictCheck } from '../../../../source/commands/readd/check';
 import { examine } from '../../../../source/commands/readd/diagnosis/examine';
-import { recoveryWork } from '../../../../source/commands/readd/work';
+import { recoveryWork } from '../../../../source/commands/readd/recipe';
 import { installed, type Installed } from '../installed';
 import { ReaddHost } from '../readd-host';
 import { FakeHost } from '../../../support/fake-host';

@@ -2,7 +2,7 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import { examine } from '../../../../source/commands/readd/diagnosis/examine';
 import { verdictCheck } from '../../../../source/commands/readd/check';
 import { readRecord } from '../../../../source/cluster/record';
-import { recoveryWork } from '../../../../source/commands/readd/work';
+import { recoveryWork } from '../../../../source/commands/readd/recipe';
 import { internalAddress } from '../../../../source/kubernetes/master-node';
 import { readdOut } from '../../../../source/commands/readd/steps/out';
 import { KEPT_KUBEADM_CONFIG, KUBEADM_CONFIG } from '../../../../source/hosts/paths';

@@ -2,7 +2,7 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import type { Arguments } from '../../../../source/installer';
 import { sourceOf, verdictCheck } from '../../../../source/commands/readd/check';
 import { examine } from '../../../../source/commands/readd/diagnosis/examine';
-import { recoveryWork } from '../../../../source/commands/readd/work';
+import { recoveryWork } from '../../../../source/commands/readd/recipe';
 import { templateText } from '../../../../source/kubernetes/yaml';
 import { installed, type Installed } from '../installed';
 import { ReaddHost } from '../readd-host';

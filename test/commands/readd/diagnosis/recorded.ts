@@ -2,7 +2,7 @@ import { kubeadmConfig } from '../../../../source/kubernetes/kubeadm-config';
 import type { ClusterRecord } from '../../../../source/cluster/record';
 import type { Master } from '../../../../source/inputs/master';
 import type { Settings } from '../../../../source/inputs/settings';
-import { settings as settingsOf, type Shortened } from '../../../inputs/told';
+import { settings as settingsOf, type Shortened } from '../../../inputs/load-settings';
 
 const MASTERS = [1, 2, 3, 4, 5].map(at => ({ hostname: `master${at}`, address: `10.0.0.${at}` }));
 

@@ -1,6 +1,6 @@
 import { X509Certificate } from 'node:crypto';
 import { afterEach, beforeAll, describe, expect, test } from 'vitest';
-import { certificatesIn } from '../../../../source/pki/read';
+import { certificatesIn } from '../../../../source/pki/parse';
 import { Lab } from '../../lab';
 import type { LabHost } from '../../lab';
 import { administratorAccess } from '../../watch/api';

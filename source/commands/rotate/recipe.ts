@@ -7,7 +7,7 @@ import type { FailureReport } from '../../engine/failure';
 import type { HostReader } from '../../engine/host';
 import { sequence, stageSequence } from '../../engine/schedule';
 import type { Stage, Step } from '../../engine/step';
-import { listed, stamp } from '../../engine/words';
+import { listed, stamp } from '../../engine/format';
 import {
   ADMIN_CONF,
   ADMIN_KUBECONFIG,
@@ -26,20 +26,20 @@ import { endLease, takeLease } from '../install/steps/lease';
 import { masterCopies } from '../install/steps/master-files';
 import { summarize } from '../install/summary';
 import { keepalivedRestarts } from '../readd/check';
-import { recordedSettings } from '../readd/work';
+import { recordedSettings } from '../readd/recipe';
 import { authorities, clock } from '../renew/check';
 import { whyNotFromHere } from '../renew/due';
 import { renewControlPlane, renewEnd } from '../renew/steps/control-plane';
 import { restartEtcd } from '../renew/steps/etcd-pod';
 import { renewFiles, renewStored } from '../renew/steps/others';
 import { renewOwn } from '../renew/steps/own';
-import { NO_RECORD, renewalOn } from '../renew/work';
+import { NO_RECORD, renewalOn } from '../renew/recipe';
 import { clients, namespacesBehind, restartText } from './clients';
 import { type Rotation, aheadOf } from './rotation';
 import { hasNextStarted, rotateAuthorities, rotateEnd } from './steps/authorities';
 import { rotateKeepalived } from './steps/keepalived';
 import { rotateKubelets } from './steps/kubelets';
-import { rotateObjects } from './steps/objects';
+import { rotateObjects } from './steps/publish';
 
 /** Replaces the CAs by what the cluster has recorded of itself: no variables file is read. */
 export const rotateRecipe: Recipe = {

@@ -5,7 +5,7 @@ import type { HostReader } from '../../../engine/host';
 import { sha256 } from '../../../engine/digest';
 import type { Nested } from '../../../engine/nested';
 import type { Step } from '../../../engine/step';
-import { listed } from '../../../engine/words';
+import { listed } from '../../../engine/format';
 import { readUnit, type Unit } from '../../../hosts/ask';
 import { masterReport } from '../../../kubernetes/master-node';
 import { MASTERS_SELECTOR } from '../../../kubernetes/master-objects';

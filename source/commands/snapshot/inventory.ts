@@ -1,6 +1,6 @@
 import { parseVerdict } from '../../cluster/etcdctl';
 import type { HostReader } from '../../engine/host';
-import { count } from '../../engine/words';
+import { count } from '../../engine/format';
 import { readText, ask } from '../../hosts/ask';
 import { SNAPSHOT_PROGRAM } from '../../hosts/paths';
 import { templateText } from '../../kubernetes/yaml';
