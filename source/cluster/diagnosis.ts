@@ -104,7 +104,7 @@ export interface Diagnosis {
   /** The alarms that the repair clears. */
   readonly alarms?: readonly EtcdAlarm[];
   /** How many seconds to wait for the state to improve by itself, for example because a host has just joined. */
-  readonly againForS?: number;
+  readonly retryForS?: number;
   /** The best first; only if the quorum is lost. */
   readonly sources?: readonly RestoreSource[];
 }

@@ -58,12 +58,12 @@ export async function readMembership(host: HostReader): Promise<Membership> {
   const local = [own.address, ...addresses, '127.0.0.1', 'localhost', '[::1]', hostname];
   const mine = role.asks.filter(url => local.includes(hostOf(url) ?? ''));
   const external = etcd === undefined && data === undefined && mine.length === 0 ? role.asks : [];
-  const asks = role.kind === 'master' || role.kind === 'begun' ? ours || etcd !== undefined : false;
+  const asks = role.kind === 'master' || role.kind === 'incomplete' ? ours || etcd !== undefined : false;
   const elsewhere = asks ? (await namedHere(host, role)).filter(address => !local.includes(address)) : [];
   const named = elsewhere.map(one => ({ hostname: one, address: one }));
-  const apart = ours ? await apartFrom(host, own, named) : [];
-  const strange = apart.length > 0;
-  const members = asks ? await listMembers(host, strange ? apart : [own, ...named], known) : undefined;
+  const separated = ours ? await inOtherCluster(host, own, named) : [];
+  const strange = separated.length > 0;
+  const members = asks ? await listMembers(host, strange ? separated : [own, ...named], known) : undefined;
   const access = ours ? known : { ...known, clientHosts: clientHostsOf(members, known) };
   const self =
     members === undefined
@@ -93,7 +93,7 @@ export async function readMembership(host: HostReader): Promise<Membership> {
 }
 
 /** The masters that have the recorded cluster, or that most of them have, if etcd here has the data of another one. */
-async function apartFrom(host: HostReader, own: Master, others: readonly Master[]) {
+async function inOtherCluster(host: HostReader, own: Master, others: readonly Master[]) {
   const [mine, ...ids] = await Promise.all([own, ...others].map(one => clusterIdOf(host, one)));
   const recorded = (await readText(host, ETCD_CLUSTER_ID)).trim();
   const weight = (id: string | undefined): number =>
@@ -223,7 +223,7 @@ export interface Figures {
 /** Whether a host can be removed: the remaining members must have a quorum, and etcd must have one now to remove it. */
 export function departureOf(membership: Membership): Departure {
   const { role, members, mine, others } = membership;
-  if (role.kind !== 'master' && role.kind !== 'begun') return { kind: 'free' };
+  if (role.kind !== 'master' && role.kind !== 'incomplete') return { kind: 'free' };
   if (role.maker !== 'ours') return ofAnother(membership);
   const { kind, data, etcd, asks } = role;
   if (others.length === 0)
@@ -232,7 +232,7 @@ export function departureOf(membership: Membership): Departure {
   if (members === undefined) {
     // Before the first master has an apiserver, no other host can have joined.
     const first = etcd?.named.includes(',') !== true && asks.length === 0;
-    return kind === 'begun' && first ? { kind: 'free' } : { kind: 'unknown' };
+    return kind === 'incomplete' && first ? { kind: 'free' } : { kind: 'unknown' };
   }
   return mine === undefined ? { kind: 'free' } : counted(membership);
 }

@@ -157,14 +157,14 @@ export async function recordOf(host: HostReader): Promise<ClusterRecord> {
     );
   }
   const words = {
-    begun: 'The installation on this host is not complete.',
+    incomplete: 'The installation on this host is not complete.',
     worker: 'This host is a worker, not a master.',
     prepared: 'This host is prepared, and is not part of a cluster yet.',
     nothing: 'This host is not part of a cluster.',
   };
   throw noMaster(
     words[role.kind],
-    role.kind === 'begun' ? 'Run `kube-el7-install` again: it continues.' : hint,
+    role.kind === 'incomplete' ? 'Run `kube-el7-install` again: it continues.' : hint,
   );
 }
 

@@ -48,8 +48,8 @@ const ENDPOINT =
 
 /** The role of a host and the tool that created it, from its files. The menu, the checks, reset, undo, readd-member and restore all use it. */
 export interface Role {
-  /** prepared: this installer has run here, but there is no cluster; begun: an unfinished cluster. */
-  readonly kind: 'nothing' | 'prepared' | 'begun' | 'worker' | 'master';
+  /** prepared: this installer has run here, but there is no cluster; incomplete: an unfinished cluster. */
+  readonly kind: 'nothing' | 'prepared' | 'incomplete' | 'worker' | 'master';
   /** Unknown for a worker: its files are the same for every tool that uses kubeadm. */
   readonly maker: 'ours' | 'other' | 'unknown';
   /** The evidence, the strongest first. */
@@ -125,7 +125,7 @@ function ourRole({ pods, records, foreign, all }: Seen, etcd: StaticEtcd | undef
     records.some(path => path !== KUBEADM_CONFIG && path !== BOOTSTRAP_TOKEN);
   const data = made ? all.find(({ directory }) => directory === ETCD_DATA) : undefined;
   return {
-    kind: complete ? 'master' : 'begun',
+    kind: complete ? 'master' : 'incomplete',
     maker: 'ours',
     evidence: [...records, ...(etcd === undefined ? [] : [etcd.manifest])],
     began: finished || records.includes(KUBEADM_CONFIG),
@@ -196,7 +196,7 @@ function otherRole(
     };
   }
   if (ofNode.length > 0) return { ...common, kind: 'worker', maker: 'unknown', evidence: ofNode };
-  if (ca.length > 0) return { ...common, kind: 'begun', maker: 'unknown', evidence: ca };
+  if (ca.length > 0) return { ...common, kind: 'incomplete', maker: 'unknown', evidence: ca };
   return {
     ...common,
     kind: journal.length > 0 ? 'prepared' : 'nothing',

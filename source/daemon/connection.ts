@@ -110,11 +110,11 @@ class EngineFault extends Error {
   }
 }
 
-/** Takes part in the run of an engine: passes on its events and questions, and the signals that stop it. `lastWords` is the end of its process's log, after its exit. */
+/** Takes part in the run of an engine: passes on its events and questions, and the signals that stop it. `lastOutput` is the end of its process's log, after its exit. */
 export async function follow(
   connection: EngineConnection,
   { listener, ask, signal, now, leave }: RunOptions,
-  lastWords: () => Promise<readonly string[]> = () => Promise.resolve([]),
+  lastOutput: () => Promise<readonly string[]> = () => Promise.resolve([]),
 ): Promise<Outcome | 'left'> {
   const { past, asks, pid } = connection.hello;
   let heard = 0;
@@ -141,7 +141,7 @@ export async function follow(
   try {
     const final = await connection.final;
     if (final === undefined && leave?.aborted === true) return 'left';
-    return outcomeOf(final ?? (await gone(pid, lastWords)));
+    return outcomeOf(final ?? (await gone(pid, lastOutput)));
   } finally {
     for (const end of silence) end();
   }
@@ -158,8 +158,8 @@ function outcomeOf(final: Final): Outcome {
   throw final.kind === 'refused' ? new Failure(final.report) : new EngineFault(final.stack);
 }
 
-async function gone(pid: number, lastWords: () => Promise<readonly string[]>): Promise<Final> {
-  const seen = await lastWords();
+async function gone(pid: number, lastOutput: () => Promise<readonly string[]>): Promise<Final> {
+  const seen = await lastOutput();
   return {
     kind: 'refused',
     report: {

@@ -94,7 +94,7 @@ export function daemonInstaller(
           environment: { HOME: ports.home },
         });
         const connection = await met(runSocket(ports.directory, run), process, log);
-        const outcome = await follow(connection, { ...options, listener }, () => lastWords(log)).catch(
+        const outcome = await follow(connection, { ...options, listener }, () => lastOutput(log)).catch(
           waiting(ports.directory),
         );
         left = outcome === 'left';
@@ -128,7 +128,7 @@ async function met(socket: string, process: OwnProcess, log: string): Promise<En
         code: 'engine-not-started',
         message: `The process of the run exited before the run started (${end}); nothing was changed.`,
         hint: 'The lines below are its output. Run the same command again; if the error repeats, report a bug with these lines.',
-        seen: await lastWords(log),
+        seen: await lastOutput(log),
       });
     }
     await delay(PAUSE_MS);
@@ -149,7 +149,7 @@ function waiting(directory: string): (error: unknown) => Promise<never> {
   };
 }
 
-async function lastWords(log: string): Promise<readonly string[]> {
+async function lastOutput(log: string): Promise<readonly string[]> {
   const text = await readFile(log, 'utf8').catch(() => '');
   return text
     .split('\n')

@@ -20,7 +20,7 @@ const NODES = '/api/v1/nodes';
 const MIN_READY_S = 10;
 
 /** The rule that schedules the replicas on different hosts. Its selector uses the labels that kubeadm sets (cmd/kubeadm/app/phases/addons/dns/manifests.go). */
-const APART = {
+const SPREAD = {
   labelSelector: { matchLabels: { 'k8s-app': 'kube-dns' } },
   topologyKey: 'kubernetes.io/hostname',
 };
@@ -71,11 +71,11 @@ export interface Room {
 
 /**
  * The scheduling rule of CoreDNS. unknown: the API does not answer; left: there is nothing to do, because the Deployment does not exist,
- * has one replica, or has a rule from someone else; apart: our rule is set; together: there is no rule.
+ * has one replica, or has a rule from someone else; spread: our rule is set; together: there is no rule.
  */
 export type Placement =
   | { readonly kind: 'unknown' | 'left' }
-  | { readonly kind: 'apart'; readonly room: Room }
+  | { readonly kind: 'spread'; readonly room: Room }
   | {
       readonly kind: 'together';
       readonly room: Room;
@@ -102,7 +102,7 @@ export function placementOf(deployment: Deployment, nodes: readonly Node[]): Pla
   const isOther = labels !== undefined && labels['k8s-app'] !== 'kube-dns';
   if (replicas < 2 || isOther) return { kind: 'left' };
   const room = roomOf(deployment, nodes);
-  if (rules.length > 0) return rules.some(isOurs) ? { kind: 'apart', room } : { kind: 'left' };
+  if (rules.length > 0) return rules.some(isOurs) ? { kind: 'spread', room } : { kind: 'left' };
   const chosen = affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution !== undefined;
   if (chosen || topologySpreadConstraints.length > 0 || strategy?.type === 'Recreate')
     return { kind: 'left' };
@@ -116,7 +116,7 @@ export const PATCH_TO_COME = patchOf(true);
 
 /** As a strategic merge patch, which keeps all other fields. It would replace the list of required rules, so it is only for Deployments without any. */
 function patchOf(waits: boolean): string {
-  const podAntiAffinity = { requiredDuringSchedulingIgnoredDuringExecution: [APART] };
+  const podAntiAffinity = { requiredDuringSchedulingIgnoredDuringExecution: [SPREAD] };
   return JSON.stringify({
     spec: {
       ...(waits ? { minReadySeconds: MIN_READY_S } : {}),
@@ -126,9 +126,9 @@ function patchOf(waits: boolean): string {
 }
 
 function isOurs(rule: unknown): boolean {
-  const { topologyKey, labelSelector } = rule as Partial<typeof APART>;
+  const { topologyKey, labelSelector } = rule as Partial<typeof SPREAD>;
   const { matchLabels } = labelSelector ?? {};
-  return topologyKey === APART.topologyKey && matchLabels?.['k8s-app'] === 'kube-dns';
+  return topologyKey === SPREAD.topologyKey && matchLabels?.['k8s-app'] === 'kube-dns';
 }
 
 function roomOf({ spec }: Deployment, nodes: readonly Node[]): Room {
@@ -194,7 +194,7 @@ export async function dnsHosts(host: HostReader, access: ApiAccess): Promise<rea
 }
 
 /** The condition that one replica is ready, and another one on another host is ready too, or was when that host last reported. */
-export function runsApart(access: ApiAccess): Question {
+export function runsSpread(access: ApiAccess): Question {
   const query = { labelSelector: LABEL };
   return listCondition('CoreDNS runs on different hosts', access, { path: PODS, query }, pods => {
     const hosts = hostsOf(pods as readonly Pod[]);

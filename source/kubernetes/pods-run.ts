@@ -29,12 +29,12 @@ function lackOf({ metadata: { name, deletionTimestamp }, status = {} }: Pod): st
   const reasons = [
     status.reason,
     unplaced?.message,
-    ...waiting.map(({ reason, message }) => [reason, message].filter(isSaid).join(': ')),
+    ...waiting.map(({ reason, message }) => [reason, message].filter(isNonEmpty).join(': ')),
   ];
-  return [`${name} ${status.phase ?? ''}`.trim(), ...reasons.filter(isSaid)].join(', ');
+  return [`${name} ${status.phase ?? ''}`.trim(), ...reasons.filter(isNonEmpty)].join(', ');
 }
 
-function isSaid(text: string | undefined): text is string {
+function isNonEmpty(text: string | undefined): text is string {
   return text !== undefined && text !== '';
 }
 

@@ -24,10 +24,10 @@ export class Anchors {
 
   constructor(certificates: readonly X509Certificate[]) {
     for (const certificate of certificates) {
-      const apart = takeApart(certificate);
-      if (apart === undefined) continue;
+      const parsed = takeApart(certificate);
+      if (parsed === undefined) continue;
       this.#fingerprints.add(fingerprint(certificate));
-      this.#bySubject.set(apart.subject, [...(this.#bySubject.get(apart.subject) ?? []), apart]);
+      this.#bySubject.set(parsed.subject, [...(this.#bySubject.get(parsed.subject) ?? []), parsed]);
     }
   }
 

@@ -59,9 +59,9 @@ export function takeApart(certificate: X509Certificate): Certificate | undefined
   const known = read.get(certificate);
   if (known !== undefined) return known;
   try {
-    const apart = parts(certificate);
-    read.set(certificate, apart);
-    return apart;
+    const parsed = parts(certificate);
+    read.set(certificate, parsed);
+    return parsed;
   } catch {
     return undefined;
   }

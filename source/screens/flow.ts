@@ -157,7 +157,7 @@ export function commandTitle(state: ScreensState): string {
 /** The exit code when leaving the current screen. */
 export function codeWhenLeft({ screen, run, phase }: ScreensState): number {
   if (screen.kind === 'summary') return 0;
-  if (phase !== 'not-begun') return 1;
+  if (phase !== 'not-started') return 1;
   if (screen.kind === 'loading' && screen.unready !== undefined) return 3;
   return screen.kind === 'preflight' && (run.preflight?.fatal ?? 0) > 0 ? 2 : 130;
 }

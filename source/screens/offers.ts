@@ -83,7 +83,7 @@ export function offered(offers: Offers | undefined): readonly Offer[] {
 /** The state of a host, determined from a few files. */
 export interface HostState {
   readonly host: string;
-  readonly kind: 'nothing' | 'prepared' | 'begun' | 'master' | 'worker';
+  readonly kind: 'nothing' | 'prepared' | 'incomplete' | 'master' | 'worker';
   /** The node of another tool, with the evidence: "a master of a cluster that was created by kubeadm …". */
   readonly other?: string;
   /** A run is in progress here. */

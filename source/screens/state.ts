@@ -161,7 +161,7 @@ export interface ScreensState {
   /** From the events of the checks and the run. */
   readonly run: RunState;
   /** Whether a run was started here, so that something may have changed, and whether it still runs. */
-  readonly phase: 'not-begun' | 'running' | 'over';
+  readonly phase: 'not-started' | 'running' | 'over';
   /** The user has requested a stop. */
   readonly stopping?: 'after-change' | 'at-once';
   /** The run was started elsewhere: without its settings, no plan or new run is possible here. */
@@ -257,7 +257,7 @@ export function openingState(product: string, size: Size, now: number, defaults:
     screen: { kind: 'wizard' },
     wizard: openWizard(defaults),
     run: EMPTY_RUN,
-    phase: 'not-begun',
+    phase: 'not-started',
     choice: 0,
     command: 'install',
     offers: [],

@@ -45,14 +45,14 @@ function value(random: Random, kind: readonly string[]): string {
   return random.chance(30) ? damaged(Buffer.from(chosen), random).toString('utf8') : chosen;
 }
 
-interface Said {
+interface Inputs {
   readonly files: Readonly<Record<string, Buffer>>;
   readonly arguments: Arguments;
   readonly values: readonly string[];
 }
 
 /** Right in every part, with the mark wherever a site's own words go. */
-function right(random: Random): Said {
+function right(random: Random): Inputs {
   const several = random.chance(60);
   const tag = random.below(100);
   return {
@@ -87,7 +87,7 @@ function right(random: Random): Said {
 }
 
 /** Right, but for at most three parts of it. */
-function generated(random: Random): Said {
+function generated(random: Random): Inputs {
   const values: string[] = [];
   const one = (kind: readonly string[]): string => {
     const made = value(random, kind);
@@ -136,7 +136,7 @@ function generated(random: Random): Said {
   return { values, files: { '/site/variables': text, '/site/token': token }, arguments: spoilt };
 }
 
-async function loaded(said: Said, host: WatchedHost): Promise<Settings | readonly Problem[]> {
+async function loaded(said: Inputs, host: WatchedHost): Promise<Settings | readonly Problem[]> {
   const { inputs, problems } = await gather(host, said.arguments, around);
   const result = await loadSettings(inputs, host);
   if ('problems' in result) return [...problems, ...result.problems];

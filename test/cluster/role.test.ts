@@ -21,19 +21,24 @@ describe('a host of this product', () => {
   it.each<[string, Files, string, string]>([
     ['a new one', {}, 'nothing', 'unknown'],
     ['one that was prepared', { [`${STATE}/journal.jsonl`]: '' }, 'prepared', 'unknown'],
-    ['one cut off before etcd', { '/etc/kubernetes/pki/ca.crt': 'x' }, 'begun', 'unknown'],
-    ['one with the token made', { [`${STATE}/bootstrap-token`]: 'x' }, 'begun', 'ours'],
-    ['one whose etcd is there', { [`${MANIFESTS}/etcd-init.yaml`]: ourEtcd(), ...DATA }, 'begun', 'ours'],
+    ['one cut off before etcd', { '/etc/kubernetes/pki/ca.crt': 'x' }, 'incomplete', 'unknown'],
+    ['one with the token made', { [`${STATE}/bootstrap-token`]: 'x' }, 'incomplete', 'ours'],
+    [
+      'one whose etcd is there',
+      { [`${MANIFESTS}/etcd-init.yaml`]: ourEtcd(), ...DATA },
+      'incomplete',
+      'ours',
+    ],
     [
       'one on which etcd is swapped',
       { [`${MANIFESTS}/.etcd-init.yaml`]: ourEtcd(), ...DATA },
-      'begun',
+      'incomplete',
       'ours',
     ],
     [
       'one whose kubeadm init was cut off',
       { ...CONFIG, ...APISERVER, ...DATA, [`${MANIFESTS}/etcd-init.yaml`]: ourEtcd() },
-      'begun',
+      'incomplete',
       'ours',
     ],
     ['a finished one', { ...CONFIG, ...FINISHED, ...APISERVER, [KUBELET]: 'x', ...DATA }, 'master', 'ours'],
@@ -46,7 +51,7 @@ describe('a host of this product', () => {
     [
       'one that is being made',
       { '/etc/kubernetes/kube-el7-install/written': 'x', ...APISERVER },
-      'begun',
+      'incomplete',
       'ours',
     ],
     [

@@ -3,7 +3,7 @@ import { apiAccess } from '../../source/cluster/access';
 import { clusterDns, corefile } from '../../source/commands/install/steps/dns';
 import type { Step } from '../../source/engine/step';
 import type { Node, Taint } from '../../source/kubernetes/api';
-import { hasRoom, placementOf, roomComes, runsApart, type Placement } from '../../source/kubernetes/coredns';
+import { hasRoom, placementOf, roomComes, runsSpread, type Placement } from '../../source/kubernetes/coredns';
 import { settings as settingsOf } from '../inputs/load-settings';
 import { FakeHost } from '../support/fake-host';
 
@@ -133,13 +133,13 @@ describe('the replicas of CoreDNS', () => {
 
   it('are apart with our rule, whoever else has set it', () => {
     const given = deployment({}, { affinity: rule('kubernetes.io/hostname', 'kube-dns') });
-    expect(placementOf(given, two).kind).toBe('apart');
+    expect(placementOf(given, two).kind).toBe('spread');
   });
 });
 
 const access = apiAccess({ hostname: 'master1', address: '10.0.0.1' });
 
-function lackOf(question: ReturnType<typeof runsApart>, items: readonly object[]): string | undefined {
+function lackOf(question: ReturnType<typeof runsSpread>, items: readonly object[]): string | undefined {
   if (question.kind !== 'request' || question.lacks === undefined) throw new Error('it asks for no list');
   return question.lacks({ items });
 }
@@ -167,7 +167,7 @@ describe('that CoreDNS runs on different hosts', () => {
       ],
     },
   });
-  const holds = (pods: readonly object[]): boolean => lackOf(runsApart(access), pods) === undefined;
+  const holds = (pods: readonly object[]): boolean => lackOf(runsSpread(access), pods) === undefined;
 
   it('is so with two that are ready on two', () => {
     expect(holds([pod('master1'), pod('worker1')])).toBe(true);

@@ -27,7 +27,7 @@ export { until } from './hosts/until';
 const outerPackages = new URL('hosts/outer.sh', import.meta.url).pathname;
 
 /** What an instance that is up offers its hosts; kept on disk so that another command finds it. */
-interface Standing extends Ground {
+interface Services extends Ground {
   readonly registry: Omit<Registries, 'pids'>;
   readonly yumRepository: string;
   readonly kubernetesVersion: string;
@@ -93,7 +93,7 @@ export class Lab {
           startDns(this.instance, this.servers),
         ]);
         const { plain, tls, caFile, username, password, passwordFile } = registries;
-        const standing: Standing = {
+        const services: Services = {
           base,
           disk: artifacts.disk,
           repoFile: yum.repoFile,
@@ -101,7 +101,7 @@ export class Lab {
           yumRepository: yum.baseUrl,
           kubernetesVersion: artifacts.kubernetesVersion,
         };
-        writeFileSync(this.standingFile, JSON.stringify(standing), { mode: 0o600 });
+        writeFileSync(this.servicesFile, JSON.stringify(services), { mode: 0o600 });
       },
     );
   }
@@ -117,7 +117,7 @@ export class Lab {
   machines(name: string): readonly LabHost[] {
     return machineNumbers(this.instance, name).map(last => {
       const key = `${name}/${last}`;
-      const known = this.hosts.get(key) ?? new LabHost(this.instance, name, () => this.standing, last);
+      const known = this.hosts.get(key) ?? new LabHost(this.instance, name, () => this.services, last);
       this.hosts.set(key, known);
       return known;
     });
@@ -159,13 +159,13 @@ export class Lab {
   }
 
   /** The registries' addresses (host:port), the CA of the TLS one and its login. */
-  get registry(): Standing['registry'] {
-    return this.standing.registry;
+  get registry(): Services['registry'] {
+    return this.services.registry;
   }
 
   /** URL of the RPM repository. */
   get yumRepository(): string {
-    return this.standing.yumRepository;
+    return this.services.yumRepository;
   }
 
   /** An address that no host has, for a cluster's VIP, and the name that the hosts know it by. */
@@ -186,12 +186,12 @@ export class Lab {
 
   /** The version that hosts install. */
   get kubernetesVersion(): string {
-    return this.standing.kubernetesVersion;
+    return this.services.kubernetesVersion;
   }
 
   /** Whether the bridge and the servers were raised and not taken down since. */
   get isUp(): boolean {
-    return existsSync(this.standingFile) && hasInterface(this.instance.bridge);
+    return existsSync(this.servicesFile) && hasInterface(this.instance.bridge);
   }
 
   /** Stops the hosts, cleanly where they can, and the servers; everything is kept for another day. */
@@ -207,7 +207,7 @@ export class Lab {
       }),
     );
     await stopServers(this.servers);
-    rmSync(this.standingFile, { force: true });
+    rmSync(this.servicesFile, { force: true });
     await removeBridges(this.instance);
   }
 
@@ -244,13 +244,13 @@ export class Lab {
     return join(this.instance.state, 'servers');
   }
 
-  private get standingFile(): string {
+  private get servicesFile(): string {
     return join(this.instance.state, 'standing.json');
   }
 
-  private get standing(): Standing {
-    if (!existsSync(this.standingFile)) throw new Error('this lab is not up: npm run lab -- up');
-    return JSON.parse(readFileSync(this.standingFile, 'utf8')) as Standing;
+  private get services(): Services {
+    if (!existsSync(this.servicesFile)) throw new Error('this lab is not up: npm run lab -- up');
+    return JSON.parse(readFileSync(this.servicesFile, 'utf8')) as Services;
   }
 
   private processesLeft(): readonly string[] {

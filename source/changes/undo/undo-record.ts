@@ -26,7 +26,7 @@ const MARKED_ONLY = [
 export class UndoRecord {
   readonly #known = new Set<string>();
   #count = 0;
-  #begun = false;
+  #hasHeader = false;
   #last: Promise<void> = Promise.resolve();
 
   constructor(
@@ -62,7 +62,7 @@ export class UndoRecord {
   ): Promise<void> {
     const lines: string[] = [];
     const subjects: string[] = [];
-    if (!this.#begun) lines.push(JSON.stringify(this.header));
+    if (!this.#hasHeader) lines.push(JSON.stringify(this.header));
     const started = this.#known.has(`${place ?? ''} cluster`);
     for (const one of found) {
       const { inverse, bytes, beforeCluster } = one;
@@ -90,7 +90,7 @@ export class UndoRecord {
     }
     if (lines.length === 0) return;
     await this.store.append(lines.map(line => `${line}\n`).join(''));
-    this.#begun = true;
+    this.#hasHeader = true;
     for (const subject of subjects) this.#known.add(subject);
   }
 

@@ -22,7 +22,7 @@ export class Report {
   #file: { readonly file: string; readonly bytes: number } | undefined;
   #passed = 0;
   #size = 0;
-  #told = 0;
+  #printedAt = 0;
 
   constructor(
     private readonly output: Arguments['output'],
@@ -36,13 +36,13 @@ export class Report {
   begin(blobs: readonly Blob[]): void {
     this.#size = blobs.reduce((sum, { size }) => sum + size, 0);
     this.#passed = 0;
-    this.#told = Date.now();
+    this.#printedAt = Date.now();
   }
 
   passed(bytes: number): void {
     this.#passed += bytes;
-    if (Date.now() - this.#told < EVERY_MS) return;
-    this.#told = Date.now();
+    if (Date.now() - this.#printedAt < EVERY_MS) return;
+    this.#printedAt = Date.now();
     this.line(`          ${mib(this.#passed)} of ${mib(this.#size)} MiB`);
   }
 

@@ -57,7 +57,7 @@ export function stages(settings: Settings, master: Master): readonly Stage[] {
   const tillers = tillerSteps(settings, master, { ...images, ...plane });
   const masters = otherMasters(settings, master, { ...tools, ...plane, ...clients, ...network });
   // Runs in parallel to the following steps: moving all replicas takes a minute, and the verification waits for it.
-  const apart = after(
+  const spread = after(
     [network.corefile, network.flannel, plane.lostObjects, masters.joins.slice(0, 1)],
     spreadDns(settings, master),
   );
@@ -69,7 +69,7 @@ export function stages(settings: Settings, master: Master): readonly Stage[] {
   // The apiserver here must answer until that is verified.
   const swaps = [...masters.swaps.slice(0, -1), ...after(storedAgain, masters.swaps.slice(-1))];
   const before = parallel(
-    ...[clients.administrator, clients.joinCommand, network.flannel, tools.etcdctl, apart],
+    ...[clients.administrator, clients.joinCommand, network.flannel, tools.etcdctl, spread],
     ...[plane.loadBalancer, tillers.home, tillers.deployed, plane.daemon, storedAgain],
     // The Jobs are deleted while the cluster is verified.
     swaps.slice(-1),
@@ -82,7 +82,7 @@ export function stages(settings: Settings, master: Master): readonly Stage[] {
     stage('etcd', 'etcd', { ...etcds, ...tools }),
     stage('control-plane', 'Control plane', plane),
     stage('clients', 'Client certificates', clients),
-    stage('network', 'Network', { ...network, apart }),
+    stage('network', 'Network', { ...network, spread }),
     stage('tiller', 'tiller', tillers),
     stage('masters', 'Masters', {
       joins: masters.joins,

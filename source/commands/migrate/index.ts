@@ -26,10 +26,10 @@ import { systemImages, copyProxies } from './steps/prepare';
  * drained, all its pods are stopped, and the kubelet starts them again. An interrupted run continues with what is left.
  */
 export async function migrationStages(host: HostReader, migration: Migration): Promise<readonly Stage[]> {
-  const { hostname, record, started, moved } = migration;
+  const { hostname, record, started, migrated } = migration;
   const ends = record === undefined ? [] : endLease(record);
   // The node uses that runtime; an interrupted run in the other direction may have drained it.
-  if (moved && !started) return [{ id: 'end', title: 'End', steps: sequence(uncordon(migration), ends) }];
+  if (migrated && !started) return [{ id: 'end', title: 'End', steps: sequence(uncordon(migration), ends) }];
   const before: readonly Stage[] = [
     { id: 'prepare', title: `Prepare ${runtime.name}`, steps: prepareSteps(migration) },
     {
@@ -47,7 +47,7 @@ export async function migrationStages(host: HostReader, migration: Migration): P
     {
       id: 'stop',
       title: `Stop the pods of ${formerRuntime().name}`,
-      steps: moved ? [] : stopSteps(migration),
+      steps: migrated ? [] : stopSteps(migration),
     },
     {
       id: 'start',
@@ -75,8 +75,8 @@ function prepareSteps(migration: Migration): readonly Step[] {
 const RECENT_MS = 60 * 60_000;
 
 /** Also for an interrupted run, if etcd has not been stopped yet. */
-async function saveSteps(host: HostReader, { settings, record, started, moved }: Migration) {
-  if (record === undefined || moved) return [];
+async function saveSteps(host: HostReader, { settings, record, started, migrated }: Migration) {
+  if (record === undefined || migrated) return [];
   const { here } = record;
   if (started && !(await isMet(host, etcdHealthy('', here.address)))) return [];
   return sequence(

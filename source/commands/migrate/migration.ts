@@ -35,7 +35,7 @@ export interface Migration {
   /** An interrupted run has stopped pods here. */
   readonly started: boolean;
   /** The kubelet has the flags for the selected runtime. */
-  readonly moved: boolean;
+  readonly migrated: boolean;
 }
 
 export async function readMigration(host: HostReader, settings: Settings): Promise<Migration> {
@@ -54,7 +54,7 @@ export async function readMigration(host: HostReader, settings: Settings): Promi
     access: { address, caFile: CLUSTER_CA.certPath, certFile, keyFile },
     ...(record === undefined ? {} : { record: { ...record, settings } }),
     started: mark !== undefined,
-    moved: uses === runtime.name,
+    migrated: uses === runtime.name,
   };
 }
 

@@ -40,12 +40,12 @@ export const migrateRecipe: Recipe = {
   },
 };
 
-async function notes(host: HostReader, { record, hostname, started, moved }: Migration) {
-  if (moved && !started) return [`${hostname} uses ${runtime.name} already.`];
+async function notes(host: HostReader, { record, hostname, started, migrated }: Migration) {
+  if (migrated && !started) return [`${hostname} uses ${runtime.name} already.`];
   const former = formerRuntime();
   const others = await former.containers.others(host);
   return [
-    ...(record?.masters.length === 1 && !moved
+    ...(record?.masters.length === 1 && !migrated
       ? [`The API does not answer for about a minute, because ${hostname} is the only master.`]
       : []),
     others.length > 0

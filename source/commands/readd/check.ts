@@ -51,7 +51,7 @@ export async function settled(
 ): Promise<Diagnosis | undefined> {
   for (let waitedMs = 0; ; waitedMs += pauseMs) {
     const diagnosis = await examine(host, snapshot, words);
-    if (waitedMs >= (diagnosis?.againForS ?? 0) * 1000) return diagnosis;
+    if (waitedMs >= (diagnosis?.retryForS ?? 0) * 1000) return diagnosis;
     await delay(pauseMs);
   }
 }

@@ -133,7 +133,7 @@ export function stillNeeded(membership: Membership): FailureReport | undefined {
 function freeText({ role }: Membership): string {
   if (role.maker === 'other') return 'an unfinished installation without etcd data';
   if (role.kind === 'nothing' || role.kind === 'prepared') return 'none';
-  return role.kind === 'begun'
+  return role.kind === 'incomplete'
     ? 'an unfinished installation that no other host depends on'
     : 'a master that is not an etcd member any more';
 }

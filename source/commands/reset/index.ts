@@ -156,7 +156,7 @@ export function takeDown(
 
 /** The data directory of the removed etcd; those of other etcds on this host stay. */
 function dataOf({ kind, maker, etcd, data, strays }: Role): string | undefined {
-  if (kind !== 'master' && kind !== 'begun') return undefined;
+  if (kind !== 'master' && kind !== 'incomplete') return undefined;
   if (maker !== 'ours') return etcd?.dataDirectory ?? data?.directory;
   return strays.some(({ directory }) => directory === ETCD_DATA) ? undefined : ETCD_DATA;
 }

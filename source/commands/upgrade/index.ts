@@ -106,7 +106,8 @@ function sharedStages(upgrade: Upgrade, lost: readonly Master[]): readonly [Stag
   // Each master has to know that the newer version was taken back: otherwise, its DaemonSet restores no lost manifest.
   const stored = isBack ? [...others, here] : others;
   // A run on another master may have upgraded this host's etcd, but not all.
-  const isLeft = upgrade.begunWith !== undefined && upgrade.begunWith.tags.etcd !== settings.facts.tags.etcd;
+  const isLeft =
+    upgrade.startedWith !== undefined && upgrade.startedWith.tags.etcd !== settings.facts.tags.etcd;
   return [
     {
       id: 'masters',
@@ -160,10 +161,11 @@ export function backStages(back: Upgrade, lost: readonly Master[], end: readonly
 }
 
 /** flannel, if the new version has another one. One in another namespace replaces the one before, whose routes stay meanwhile. */
-function networkSteps({ before, settings, here, flannelLeft, begunWith }: Upgrade): readonly Step[] {
+function networkSteps({ before, settings, here, flannelLeft, startedWith }: Upgrade): readonly Step[] {
   const from = flannelLeft ?? before.facts.flannel.namespace;
   const moves = from !== settings.facts.flannel.namespace;
-  const same = JSON.stringify((begunWith ?? before.facts).flannel) === JSON.stringify(settings.facts.flannel);
+  const same =
+    JSON.stringify((startedWith ?? before.facts).flannel) === JSON.stringify(settings.facts.flannel);
   if (same && !moves && before.images.flannel === settings.images.flannel) return [];
   return sequence(
     pullImages('addons', "the addons' images", settings),

@@ -25,7 +25,7 @@ import { lostPlugins, ownFlags, ownSettings, masterNames } from './site-changes'
 import { haveNewAddons, withFlannelLeft } from './steps/kubeadm-upgrade';
 import { drainArguments } from './steps/drain';
 import { FLAG_FILES, KEEP_PROGRAM, RESTORE_PROGRAM } from './steps/node';
-import { begunWith, upgradedSettings, kubeletOf, nodesOf } from './target';
+import { startedWith, upgradedSettings, kubeletOf, nodesOf } from './target';
 import type { Upgrade } from './upgrade';
 import { recordOf } from '../../cluster/record';
 
@@ -48,8 +48,8 @@ export const upgradeRecipe: Recipe = {
   },
   async work(settings, host) {
     const record = await withAddonImages(host, await recordOf(host));
-    const begun = { before: record.settings, begunWith: begunWith(record, await nodesOf(host, record)) };
-    const upgrade = await withFlannelLeft(host, { ...record, ...begun, settings });
+    const from = { before: record.settings, startedWith: startedWith(record, await nodesOf(host, record)) };
+    const upgrade = await withFlannelLeft(host, { ...record, ...from, settings });
     return {
       stages: upgradeStages(upgrade, await lostMasters(host, upgrade)),
       notes: notesBefore(upgrade),

@@ -44,7 +44,7 @@ export async function upgradedSettings(host: HostReader, args: Arguments): Promi
   const settings = settingsAt(
     (await withAddonImages(host, record)).settings,
     target,
-    begunWith(record, nodes),
+    startedWith(record, nodes),
   );
   const left = nodes.filter(({ status }) => status.nodeInfo?.containerRuntimeVersion?.startsWith('docker:'));
   if (!settings.facts.dockershim && (left.length > 0 || settings.runtime === 'docker')) {
@@ -84,7 +84,7 @@ export async function upgradedSettings(host: HostReader, args: Arguments): Promi
  * The facts of the oldest kubelet on a master, if that is older than the record. An upgrade records its version on the other masters
  * before it upgrades etcd and flannel, and leaves etcd out while a master is lost. The kubelets come after all of that.
  */
-export function begunWith(
+export function startedWith(
   { masters, settings }: ClusterRecord,
   nodes: readonly Node[],
 ): VersionFacts | undefined {

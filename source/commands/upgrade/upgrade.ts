@@ -15,7 +15,7 @@ export interface Upgrade extends ClusterRecord {
   /** The namespace that flannel is still in, although this host has recorded a version that has another one. */
   readonly flannelLeft?: string;
   /** The facts of the version that an unfinished upgrade began with, if the record already has a later one. */
-  readonly begunWith?: VersionFacts | undefined;
+  readonly startedWith?: VersionFacts | undefined;
 }
 
 /** The cluster's settings with another version and its images; `from` has the default tags to leave. Throws if the version is not in the table. */

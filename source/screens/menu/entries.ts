@@ -90,7 +90,7 @@ function titleOf(state: ScreensState, id: EntryId): string {
     case 'recovery':
       return recoveryTitle(state);
     case 'install':
-      return kind === 'begun' ? 'Continue the installation' : 'Check and complete the installation';
+      return kind === 'incomplete' ? 'Continue the installation' : 'Check and complete the installation';
     case 'more':
       return 'Nodes, certificates, snapshots, masters';
     case 'version':

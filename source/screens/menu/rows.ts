@@ -28,7 +28,7 @@ function kindText({ kind, other }: HostState, found: Diagnosis | undefined): str
     case 'nothing':
     case 'prepared':
       return 'not part of a cluster';
-    case 'begun':
+    case 'incomplete':
       return 'an installation was started here, but is not finished';
     case 'worker':
       return 'a worker of a cluster';

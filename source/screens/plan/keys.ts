@@ -16,7 +16,7 @@ export function pressedPlan(state: ScreensState, screen: ScreenOf<'plan'>, key: 
       return left(state, screen);
     case 'q':
       if (failureAsked(state)) return left(state, screen);
-      return [state, { kind: 'exit', code: state.phase === 'not-begun' ? 130 : 1 }];
+      return [state, { kind: 'exit', code: state.phase === 'not-started' ? 130 : 1 }];
     case 'r':
       if (plan !== undefined && 'failed' in plan) return toPlan(state, nextAction, at);
       break;

@@ -38,7 +38,7 @@ export function planSheet(state: ScreensState, screen: Shown<'plan'>['screen']):
   const isOpen = plan !== undefined && 'plan' in plan;
   return {
     left: `${state.product}   plan${what}`,
-    right: isOpen && state.phase === 'not-begun' ? 'nothing is changed yet' : '',
+    right: isOpen && state.phase === 'not-started' ? 'nothing is changed yet' : '',
     keys: planKeys({ state, screen }),
     rows: rowsOf(state, plan),
   };

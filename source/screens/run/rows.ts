@@ -164,8 +164,8 @@ function hostsAtWork({ host: own, stages }: RunState): ReadonlyMap<string, reado
     const name = step.host ?? own;
     hosts.set(name, [...(hosts.get(name) ?? []), step]);
   }
-  const apart = steps.some(({ host, status }) => host !== undefined && status === 'running');
-  return apart ? hosts : new Map();
+  const isRemote = steps.some(({ host, status }) => host !== undefined && status === 'running');
+  return isRemote ? hosts : new Map();
 }
 
 /** The pane next to the stages. If no stage is selected and several hosts are being changed, each has its part; the stage of the masters has a table. */

@@ -44,7 +44,7 @@ export class StateHolder<Result> implements ShownSession {
   readonly exit: Promise<Result>;
   #state: ScreensState;
   readonly #listeners = new Set<() => void>();
-  #told = false;
+  #notified = false;
   #resolve: (result: Result) => void = () => undefined;
   #reject: (reason: unknown) => void = () => undefined;
 
@@ -64,10 +64,10 @@ export class StateHolder<Result> implements ShownSession {
   protected set state(state: ScreensState) {
     if (state === this.#state) return;
     this.#state = state;
-    if (this.#told) return;
-    this.#told = true;
+    if (this.#notified) return;
+    this.#notified = true;
     queueMicrotask(() => {
-      this.#told = false;
+      this.#notified = false;
       this.#listeners.forEach(listener => listener());
     });
   }

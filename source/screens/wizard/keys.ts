@@ -82,6 +82,6 @@ export function wizardKeys({ wizard, phase, hostState }: ScreensState): readonly
     ...(choosing ? [['↑↓', 'choose'] as const] : []),
     ['enter', last ? 'check this host' : 'next'],
     ...(wizard.field === 'KUBE_VERSION' && hostState === undefined ? [] : [['esc', 'back'] as const]),
-    ['Ctrl-C', phase === 'not-begun' ? 'quit, change nothing' : 'quit'],
+    ['Ctrl-C', phase === 'not-started' ? 'quit, change nothing' : 'quit'],
   ];
 }

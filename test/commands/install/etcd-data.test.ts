@@ -22,7 +22,7 @@ beforeAll(async () => {
   settings = await settingsOf({});
 });
 
-interface Told {
+interface Contents {
   /** The objects that are in etcd, by the beginnings of their keys; nothing answers where absent. */
   readonly objects?: readonly string[];
   readonly id?: string;
@@ -32,7 +32,7 @@ interface Told {
 }
 
 /** A single master whose installation has come to its end, as it is after a boot. */
-async function finished({ objects, id = 'c1', recorded, mountPoint }: Told): Promise<EtcdHost> {
+async function finished({ objects, id = 'c1', recorded, mountPoint }: Contents): Promise<EtcdHost> {
   const host = new EtcdHost();
   host
     .answer(/^docker info /, '{"CgroupDriver":"systemd"}')
@@ -73,7 +73,7 @@ async function planned(host: EtcdHost): Promise<readonly string[]> {
 }
 
 describe('on a master that is finished', () => {
-  it.each<readonly [string, Told, string, RegExp]>([
+  it.each<readonly [string, Contents, string, RegExp]>([
     ['whose disk did not come up', {}, 'etcd-data-missing', /is the disk of .* mounted.*reset/s],
     ['whose disk belongs on member', { mountPoint: MEMBER }, 'etcd-data-missing', /mounted/],
     ['whose log has its own disk', { mountPoint: `${MEMBER}/wal` }, 'etcd-data-missing', /mounted/],

@@ -16,9 +16,13 @@ describe('what a host is already', () => {
       ['/var/lib/kube-el7-install/journal.jsonl', '/etc/docker/daemon.json', '/etc/sysconfig/kubelet'],
       'prepared',
     ],
-    ['one whose installation was cut off before etcd', ['/etc/kubernetes/pki/ca.crt'], 'begun'],
-    ['one whose etcd is there', [CONFIG, '/etc/kubernetes/manifests/etcd-init.yaml'], 'begun'],
-    ['one on which etcd is being swapped', [CONFIG, '/etc/kubernetes/manifests/.etcd-init.yaml'], 'begun'],
+    ['one whose installation was cut off before etcd', ['/etc/kubernetes/pki/ca.crt'], 'incomplete'],
+    ['one whose etcd is there', [CONFIG, '/etc/kubernetes/manifests/etcd-init.yaml'], 'incomplete'],
+    [
+      'one on which etcd is being swapped',
+      [CONFIG, '/etc/kubernetes/manifests/.etcd-init.yaml'],
+      'incomplete',
+    ],
     ['a worker', [KUBELET, '/etc/kubernetes/pki/ca.crt'], 'worker'],
     ['a master', [KUBELET, APISERVER, FINISHED, '/etc/kubernetes/manifests/etcd-cluster.yaml'], 'master'],
   ])('%s', async (_, paths, kind) => {

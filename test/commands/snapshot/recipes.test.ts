@@ -11,7 +11,7 @@ import { apply, PROGRAM, SERVICE, SnapshotHost, SNAPSHOTS, TIMER } from './snaps
 
 beforeAll(recorded);
 
-interface Said {
+interface Planned {
   readonly steps: readonly Step[];
   /** Flags that are wrong. */
   readonly wrong: readonly string[];
@@ -19,7 +19,7 @@ interface Said {
 }
 
 /** What a command line comes to. */
-async function said(recipe: Recipe, host: SnapshotHost, flags: Partial<Arguments> = {}): Promise<Said> {
+async function said(recipe: Recipe, host: SnapshotHost, flags: Partial<Arguments> = {}): Promise<Planned> {
   const all = { ...given, ...flags };
   const loaded = await recipe.settings?.(host, all, NO_INPUTS);
   if (loaded === undefined || 'problems' in loaded)

@@ -6,14 +6,14 @@ import { complaint, eventsOf, eventsOfType, freshHost, home, install } from './s
 import { Terminal } from './terminal';
 import { enginesOf, InstallUnderWay } from './under-way';
 
-interface Told {
+interface Status {
   readonly state: string;
   readonly run?: { readonly id: string; readonly outcome?: string };
   readonly question?: { readonly text: string };
 }
 
-async function statusOf(host: LabHost): Promise<Told> {
-  return JSON.parse(await host.succeed(`${home}/kube-el7-install status --output json`)) as Told;
+async function statusOf(host: LabHost): Promise<Status> {
+  return JSON.parse(await host.succeed(`${home}/kube-el7-install status --output json`)) as Status;
 }
 
 /** What engines are met at, and told by. */

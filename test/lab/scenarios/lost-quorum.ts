@@ -1,9 +1,9 @@
 import { expect } from 'vitest';
 import type { LabHost } from '../lab';
-import type { Standing } from './replaced';
+import type { InstalledCluster } from './replaced';
 
 /** Loses all masters but one at once, while writes go on, and returns when that was done: until then a write may still be acknowledged. */
-export async function loseOthers(cluster: Standing, survivor: LabHost): Promise<number> {
+export async function loseOthers(cluster: InstalledCluster, survivor: LabHost): Promise<number> {
   await cluster.writer.writesAfter(Date.now());
   await Promise.all(cluster.masters.filter(host => host !== survivor).map(host => host.powerCut()));
   return Date.now();
@@ -11,7 +11,7 @@ export async function loseOthers(cluster: Standing, survivor: LabHost): Promise<
 
 /** Asserts that of what was acknowledged until then exactly that is lost which has a later revision than the one reported; how much that is. */
 export async function expectReportedLoss(
-  cluster: Pick<Standing, 'writer'>,
+  cluster: Pick<InstalledCluster, 'writer'>,
   master: LabHost,
   until: number,
 ): Promise<number> {

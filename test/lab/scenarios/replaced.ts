@@ -16,7 +16,7 @@ import type { InstallRun } from './support';
 const awayAtMostMs = 5000;
 
 /** Masters that are lost and put back while writes go on and somebody asks the API all the time. */
-export class Standing {
+export class InstalledCluster {
   private constructor(
     readonly lab: Lab,
     private readonly roles: readonly string[],
@@ -26,10 +26,10 @@ export class Standing {
   ) {}
 
   /** Raises them, where no three stand or others are wanted, and starts what watches. */
-  static async raise(lab: Lab, wanted?: Wanted): Promise<Standing> {
+  static async raise(lab: Lab, wanted?: Wanted): Promise<InstalledCluster> {
     await (wanted === undefined ? wholeMasters(lab) : newMasters(lab, wanted));
     const access = await administratorAccess(lab.host('master1'), lab.vip);
-    return new Standing(
+    return new InstalledCluster(
       lab,
       wanted?.names ?? three,
       wanted?.variables ?? {},
@@ -122,10 +122,10 @@ export class Standing {
 }
 
 /** A cluster for all tests of a group, raised before the first and taken away after the last. */
-export function standing(wanted?: Wanted): () => Standing {
-  let raised: Standing | undefined;
+export function standing(wanted?: Wanted): () => InstalledCluster {
+  let raised: InstalledCluster | undefined;
   beforeAll(async () => {
-    raised = await Standing.raise(await Lab.open(undefined, console.log), wanted);
+    raised = await InstalledCluster.raise(await Lab.open(undefined, console.log), wanted);
   });
   afterAll(async () => {
     await raised?.stop();

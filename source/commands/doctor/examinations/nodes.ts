@@ -193,8 +193,8 @@ export const dns = examination({
         'See why: `kubectl --namespace kube-system describe pods --selector k8s-app=kube-dns`, and the same with `logs`.',
       );
     }
-    const apart = new Set(hosts).size > 1;
-    if (apart || !('room' in placement) || !hasRoom(placement.room))
+    const isSpread = new Set(hosts).size > 1;
+    if (isSpread || !('room' in placement) || !hasRoom(placement.room))
       return well(`CoreDNS is ready on ${[...new Set(hosts)].join(', ')}`);
     return problem(
       'dns-together',

@@ -62,7 +62,7 @@ async function otherMaster(host: HostReader, role: Role): Promise<Findings> {
   const [kubelet] = ours || role.kind !== 'worker' ? [] : role.evidence;
   const fresh = ['nothing', 'prepared'].includes(role.kind);
   // Put there by the site, or left: the installation would replace them, also a key that exists nowhere else.
-  const reasons = role.kind === 'begun' && !ours ? await unusableCas(host) : [];
+  const reasons = role.kind === 'incomplete' && !ours ? await unusableCas(host) : [];
   // Data in other directories does not conflict, nor do copies next to the data of the cluster that runs here.
   const strays = role.data === undefined ? role.strays : [];
   return [

@@ -75,7 +75,7 @@ export function spreadDns(settings: Settings, master: Master): Step {
       };
     },
     plan: ({ placement, started, job }) => {
-      if (placement.kind === 'left' || placement.kind === 'apart') return [];
+      if (placement.kind === 'left' || placement.kind === 'spread') return [];
       // The Job runs only on masters, which it chooses in the same way.
       if (!settings.facts.severalMasters) return [];
       // The Job is created last, after everything that it needs, and does the rest itself.

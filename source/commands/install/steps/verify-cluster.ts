@@ -8,7 +8,7 @@ import { step, type Step } from '../../../engine/step';
 import { namesOf, type Master } from '../../../inputs/master';
 import type { Settings } from '../../../inputs/settings';
 import { askApi, type ApiAccess } from '../../../kubernetes/api';
-import { hasRoom, readPlacement, runsApart } from '../../../kubernetes/coredns';
+import { hasRoom, readPlacement, runsSpread } from '../../../kubernetes/coredns';
 import { allMasters } from '../../../kubernetes/api-endpoint';
 import { FLANNEL_DAEMON, isReplaced } from '../../../kubernetes/flannel';
 import { keepalivedRuns } from '../../../kubernetes/keepalived';
@@ -39,7 +39,7 @@ export function verifyCluster(settings: Settings, master: Master): Step {
 interface Deployed {
   readonly coredns: boolean;
   /** Whether CoreDNS must run on different hosts by our rule, and enough hosts can run it. */
-  readonly apart: boolean;
+  readonly spread: boolean;
   readonly proxy: boolean;
   readonly flannel: boolean;
 }
@@ -63,12 +63,12 @@ async function deployed(host: HostReader, { facts }: Settings, master: Master): 
     }),
   );
   const where = await placement;
-  const apart = where.kind === 'apart' && hasRoom(where.room);
+  const spread = where.kind === 'spread' && hasRoom(where.room);
   const flannel = !(await isReplaced(host, apiAccess(master)));
-  return { coredns: coredns !== false, apart, proxy: proxy !== false, flannel };
+  return { coredns: coredns !== false, spread, proxy: proxy !== false, flannel };
 }
 
-function conditionsOf(settings: Settings, master: Master, { coredns, apart, ...daemons }: Deployed) {
+function conditionsOf(settings: Settings, master: Master, { coredns, spread, ...daemons }: Deployed) {
   const masters = allMasters(settings, master);
   const access = apiAccess(master);
   const endpoint = endpointHealthy(settings, master);
@@ -85,7 +85,7 @@ function conditionsOf(settings: Settings, master: Master, { coredns, apart, ...d
       : []),
     // By name: a site's own CoreDNS may have other labels than kubeadm's.
     ...(coredns ? [podsRun('coredns runs', access, { namespace: SYSTEM }, [CORE_DNS])] : []),
-    ...(apart ? [runsApart(access)] : []),
+    ...(spread ? [runsSpread(access)] : []),
     ...masters.flatMap(({ hostname }) => addonsRun(settings, access, hostname, daemons)),
   ];
 }

@@ -35,7 +35,7 @@ export function unlistedAlarm(examined: Examined): Part {
   return {
     verdict: 'wait',
     summary: `${alive} of ${voters} voters answer and have a leader, but report that they are unhealthy, and do not say whether etcd has an alarm.`,
-    againForS: 30,
+    retryForS: 30,
     hint: `Check again in a few seconds. If this persists, check the disks with /var/lib/etcd, because etcd does not answer in time, and run ${ownEtcdctl(examined, 'alarm', 'list')}`,
   };
 }

@@ -76,7 +76,7 @@ function rollingBack(diagnosis: Diagnosis, unfinished: Attempt, mayGiveUp: boole
     hint: `If the run was interrupted, continue it: \`${continuedBy(unfinished)}\`.${mayGiveUp ? abort : ''}`,
     readd: [],
     willDo: [],
-    againForS: 0,
+    retryForS: 0,
     ...(mayGiveUp ? { mayGiveUp: true } : {}),
   };
 }
@@ -102,7 +102,7 @@ function givenUp(
     hint: 'Aborting it loses no data, and what it has saved is kept. Afterwards, check whether all members are healthy.',
     readd: [],
     willDo: GIVEN_UP,
-    againForS: 0,
+    retryForS: 0,
   };
 }
 

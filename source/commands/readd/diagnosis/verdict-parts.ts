@@ -66,7 +66,7 @@ export function unseen({ members, here }: Examined): Part {
   return {
     verdict: 'wait',
     summary: `etcd has its quorum, but ${names(silent)} ${silent.length === 1 ? 'does' : 'do'} not answer to ${here}: ${listed([...new Set(silent.map(({ detail }) => detail))])}.`,
-    againForS: LED_WITHIN_S,
+    retryForS: LED_WITHIN_S,
     hint: `Nothing has to be restored. Allow TCP 2379-2381 between the masters, in their firewalls and in the network, and check again.`,
   };
 }
@@ -100,7 +100,7 @@ export function noLeader(alive: number, voters: number): Part {
       voters === 1
         ? 'The only etcd member answers, but is not healthy yet: it has no leader.'
         : `${alive} of ${voters} voters answer, which is enough, but they have not elected a leader yet.`,
-    againForS: LED_WITHIN_S,
+    retryForS: LED_WITHIN_S,
     hint:
       voters === 1
         ? `Check again in a few seconds. If this persists, check the disk with /var/lib/etcd, and etcd's log: \`${runtime.advice.running('etcd')}\`, \`${runtime.advice.logs}\`.`
@@ -144,7 +144,7 @@ export function waits(ill: readonly ExaminedMember[], heard: readonly string[]):
   return {
     verdict: 'wait',
     summary: `${names(gone)} ${gone.length === 1 ? 'is' : 'are'} unavailable: ${gone.map(({ name, detail }) => (gone.length === 1 ? detail : `${name}: ${detail}`)).join('; ')}. The other masters keep running.`,
-    againForS: HEARD_WITHIN_S,
+    retryForS: HEARD_WITHIN_S,
     hint:
       advised.length > 0
         ? [...new Set(advised)].join(' ')
@@ -174,7 +174,7 @@ function comes(coming: readonly ExaminedMember[]): Part {
   return {
     verdict: 'wait',
     summary: `The host of ${who} is up, but its etcd is not ready: ${coming.map(({ detail }) => detail).join('; ')}. The other masters keep running.`,
-    againForS: COMES_WITHIN_S,
+    retryForS: COMES_WITHIN_S,
     hint: `A host that has just joined takes a minute or two, and one that has just failed still counts as running for 40 s. If this persists, check there: \`journalctl -u kubelet\`, and \`${runtime.advice.all()}\` for etcd.`,
   };
 }
@@ -195,7 +195,7 @@ export function hindered(
   const [is, again] = silent.length === 1 ? ['is', 'it is'] : ['are', 'they are'];
   return {
     verdict: 'wait',
-    ...(silent.every(({ name }) => heard.includes(name)) ? { againForS: COMES_WITHIN_S } : {}),
+    ...(silent.every(({ name }) => heard.includes(name)) ? { retryForS: COMES_WITHIN_S } : {}),
     summary: `${names(due)} cannot be replaced yet: etcd accepts no new member while another one does not answer or cannot vote: ${silent.map(({ name, detail }) => `${name} (${detail})`).join(', ')}.`,
     hint: `This is possible as soon as ${names(silent)} ${is} healthy again, or if ${again} replaced in the same run: for that, a new host with that name has to join. Then check again.`,
   };

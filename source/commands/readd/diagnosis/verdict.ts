@@ -79,7 +79,7 @@ export function contested({ here, rivals, healthy }: Examined): Part | undefined
   return {
     verdict: 'wait',
     summary: `etcd on ${who} belongs to another cluster than etcd on ${here}, this host, and may have the right data.`,
-    againForS: STOPS_WITHIN_S,
+    retryForS: STOPS_WITHIN_S,
     hint: `Nothing is changed, because one of the two would lose its data. If ${who} ${rivals.length === 1 ? 'has' : 'have'} the right data, run \`kube-el7-install readd-member\` on ${first}: it replaces the member on ${here}. If ${here} has it, as after a restore, run \`kube-el7-install reset --accept-data-loss\` on ${who}, join again, and check again here.`,
   };
 }

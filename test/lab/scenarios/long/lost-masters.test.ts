@@ -4,14 +4,14 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { until, type LabHost } from '../../lab';
 import { expectReportedLoss } from '../lost-quorum';
-import { standing, type Standing } from '../replaced';
+import { standing, type InstalledCluster } from '../replaced';
 import { complaint, install } from '../support';
 
 const snapshots = '/var/lib/kube-el7-install/snapshots';
 const restore = 'snapshot restore /root/etcd.db --yes --output json';
 
 /** Destroys all masters after a snapshot was saved, and gives a new first one the snapshot and copies of these directories. Returns when the last write may have been acknowledged. */
-async function loseAll(cluster: Standing, ...kept: readonly string[]): Promise<number> {
+async function loseAll(cluster: InstalledCluster, ...kept: readonly string[]): Promise<number> {
   const { masters, writer } = cluster;
   const [first] = masters;
   if (first === undefined) throw new Error('there is a master');

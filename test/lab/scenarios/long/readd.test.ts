@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { standing } from '../replaced';
-import type { Standing } from '../replaced';
+import type { InstalledCluster } from '../replaced';
 import { complaint, eventsOfType, install } from '../support';
 import { Terminal, wrapped } from '../terminal';
 import { killAfter } from '../under-way';
@@ -56,7 +56,7 @@ describe('a master whose host was destroyed', () => {
   });
 });
 
-async function byScreen(cluster: Standing, name: string): Promise<void> {
+async function byScreen(cluster: InstalledCluster, name: string): Promise<void> {
   const host = cluster.lab.host(name);
   const terminal = await Terminal.openInstaller(cluster.survivor(name), 'readd-member');
   try {
