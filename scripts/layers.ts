@@ -124,7 +124,7 @@ export const LAYERS: readonly Layer[] = [
     name: 'commands/renew',
     imports:
       'engine pki hosts versions inputs changes kubernetes cluster installer.ts commands/install commands/readd',
-    holds: 'renewing the certificates of all masters, or of this one where nothing answers any more',
+    holds: 'renewing the certificates of all masters, or only of this one if the cluster is unavailable',
   },
   {
     name: 'commands/rotate',

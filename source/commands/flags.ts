@@ -77,7 +77,7 @@ export const FLAGS = {
   },
   every: { value: '6h', help: 'with snapshot schedule: save one so often; 1h to 24h (default: 24h)' },
   keep: { value: 'N', help: 'with snapshot schedule: keep so many of them (default: 7)' },
-  'keep-days': { value: 'N', help: 'with snapshot schedule: keep none that is older, except the newest' },
+  'keep-days': { value: 'N', help: 'with snapshot schedule: delete older ones, except the most recent' },
   cis: {
     help: 'with doctor: compare this master or worker with the CIS Kubernetes Benchmark, item by item',
   },

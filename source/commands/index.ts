@@ -76,8 +76,8 @@ export const COMMANDS: Commands = {
     run: async (args, context) => (await import('./certs')).certs(args, context),
   },
   nodes: {
-    summary: 'list all nodes, with what is wrong with each; exit code 1 if something is',
-    menu: 'List the nodes, with what is wrong with each',
+    summary: 'list all nodes and their problems; exit code 1 if there are any',
+    menu: 'List the nodes and their problems',
     manner: 'prints',
     flags: ['output'],
     run: async (args, context) => (await import('./nodes')).nodes(args, context),

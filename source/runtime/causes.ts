@@ -116,7 +116,7 @@ export const causesOf = (runtime: string, root: string): readonly Cause[] => [
     // After a power cut (moby#17083, #49291).
     pattern: /networks have same bridge name|default bridge network: .*has active endpoints/,
     message: `${runtime} does not start, because its own list of networks is damaged, as after a power cut.`,
-    hint: `Remove it, it is made again: rm -r ${root}/network/files. Then run again.`,
+    hint: `Delete it, so that docker creates it again: rm -r ${root}/network/files. Then run again.`,
   },
   {
     // docker-ce before 18.09 has no docker.socket on EL7 (moby#27661).

@@ -30,7 +30,7 @@ describe('ssh', () => {
   });
 
   it.each([
-    [key.replace(/\n/g, '\r\n'), /line ends of Windows/],
+    [key.replace(/\n/g, '\r\n'), /Windows line endings/],
     [key.trimEnd(), /or none at its end/],
     ['PuTTY-User-Key-File-2: ssh-rsa\r\nEncryption: none\r\n', /PuTTY/],
     [key.replace(/OPENSSH/g, 'RSA').trimEnd(), undefined],

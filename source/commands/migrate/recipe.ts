@@ -52,7 +52,7 @@ async function notes(host: HostReader, { record, hostname, started, migrated }: 
       ? `${former.name} stays enabled, because it also runs ${listed(others)}.`
       : `${former.name} stays installed with its images, but is disabled. To go back: kube-el7-install runtime migrate ${former.name}`,
     `Once you do not want to go back, remove ${former.name}'s package and its data: ${former.remains.join(', ')}`,
-    `Once all nodes use ${runtime.name}, set CONTAINER_RUNTIME=${runtime.name} in your variables file. New nodes get what it says.`,
+    `Once all nodes use ${runtime.name}, set CONTAINER_RUNTIME=${runtime.name} in your variables file. New nodes use this setting.`,
   ];
 }
 

@@ -79,7 +79,7 @@ function verdictFinding(diagnosis: Diagnosis, flags: ReaddFlags): Finding {
         ? {
             level: 'warning',
             message,
-            fix: `${cluster} is restored from what is left, as confirmed with --accept-data-loss.`,
+            fix: `${cluster} is restored from the remaining data, as confirmed with --accept-data-loss.`,
           }
         : { level: 'fatal', message, fix: `${hint} ${restoreHint(diagnosis, flags)}` };
     default:
@@ -144,7 +144,7 @@ export function keepalivedRestarts(
       if (edited.length === 0) return [];
       return problem(
         `${path} on ${listed(edited)} was changed by someone else, so keepalived there cannot be restarted with its new configuration`,
-        `Move the file away there, on one master after the other: it is put back within a minute as the cluster stores it. Repeat your change afterwards.`,
+        `Move the file away there, on one master after the other: the stored version is restored within a minute. Repeat your change afterwards.`,
       );
     });
     return findings.length === 0 ? ok('nobody else has changed its files') : findings;

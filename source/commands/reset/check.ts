@@ -52,7 +52,7 @@ export function departure(flags: ResetFlags): Check {
         ? []
         : warning(
             `data of an etcd outside of this cluster is left unchanged: ${strayText(strays)}`,
-            'Nothing. If it is not needed any more, remove it yourself afterwards.',
+            'No action is needed. If it is not needed any more, remove it yourself afterwards.',
           ),
     ];
   });
@@ -85,7 +85,7 @@ function findings(membership: Membership, flags: ResetFlags): Findings {
       if (external.length > 0)
         return warning(
           `${membership.own.hostname} is a master whose etcd is on other hosts (${membership.external.join(', ')}): that etcd and its data are not changed`,
-          'Nothing, if another master remains or the data is not needed any more.',
+          'No action is needed if another master remains or the data is not needed any more.',
         );
       return role.kind === 'worker'
         ? warning(
@@ -146,7 +146,10 @@ function lastMaster({ own }: Membership, { unasked, acceptsLoss }: ResetFlags): 
   const what = `${own.hostname} is the cluster's only master: the cluster and all its data are deleted`;
   return unasked && !acceptsLoss
     ? fatal(what, 'Add --accept-data-loss to --yes, if that is intended.')
-    : warning(what, 'Nothing, if that is intended. A snapshot is kept, unless you use --keep-nothing.');
+    : warning(
+        what,
+        'No action is needed if that is intended. A snapshot is kept, unless you use --keep-nothing.',
+      );
 }
 
 function unknownOthers({ own, others }: Membership, { acceptsLoss }: ResetFlags): Findings {

@@ -192,9 +192,7 @@ export async function snapshot(host: HostReader, record: ClusterRecord, path: st
   const beside = await host.read(path.replace(/\.db$/, '.json'));
   const noted = parseVerdict(beside?.toString('utf8'));
   if (beside !== undefined && (noted?.hash !== verdict.hash || noted.revision !== verdict.revision))
-    return rejected(
-      'it differs from what was recorded when it was taken: its hash or revision is another one',
-    );
+    return rejected('its hash or revision differs from what was recorded when it was taken');
   const { revision } = verdict;
   const time = await timeOf(host, path);
   return {

@@ -81,7 +81,10 @@ export function rollBackCheck(
       notes.map(ok),
       yes && planOnly !== true && acceptDataLoss !== true
         ? fatal(loss, 'If that is intended, add --accept-data-loss.')
-        : warning(loss, 'Nothing, if that is intended. The present data is moved aside, not deleted.'),
+        : warning(
+            loss,
+            'No action is needed if that is intended. The present data is moved aside, not deleted.',
+          ),
     ];
   });
 }

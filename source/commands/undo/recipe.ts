@@ -43,7 +43,7 @@ export function takingBack(reached: readonly string[], withData = false): Check 
 }
 
 const NO_UPGRADE = fatal(
-  '--roll-back-data is for an unfinished upgrade, and the last run here is none',
+  '--roll-back-data is for an unfinished upgrade, and the last run on this host was not an upgrade',
   'To take etcd back to a snapshot: kube-el7-install snapshot restore SNAPSHOT --roll-back-data.',
 );
 
@@ -170,7 +170,7 @@ async function breaks(host: HostReader, undoing: Undoing): Promise<Finding | und
   if (role.kind !== 'master') return undefined;
   return warning(
     `the cluster on ${own.hostname} is deleted with everything in it; its keys and a snapshot of etcd, or etcd's data, are kept in ${KEPT}`,
-    'Nothing, if that is intended.',
+    'No action is needed if that is intended.',
   );
 }
 

@@ -97,7 +97,7 @@ async function etcdFormat(host: HostReader, masters: readonly Master[]): Promise
 }
 
 const ROLLING_BACK = fatal(
-  "the masters are reverted, and etcd's data is being taken back, which is not finished",
+  "the masters are reverted, but the rollback of etcd's data is incomplete",
   'Continue it: kube-el7-install undo --roll-back-data',
 );
 

@@ -135,7 +135,7 @@ const MIGRATE =
 export function removedApis({ facts, kubeVersion }: Settings): Check {
   return check('removed-apis', 'Removed API versions', async host => {
     const { here, masters, settings } = await recordOf(host);
-    const none = ok(`clients use none that ${kubeVersion} does not serve`);
+    const none = ok(`no client uses an API version that ${kubeVersion} removes`);
     if (settings.facts.minor === facts.minor) return none;
     if (isBetween(UNCOUNTED.release, settings.facts.minor, facts.minor)) {
       const what = `${kubeVersion} does not serve ${UNCOUNTED.versions}, and it is unknown whether clients of this cluster use them`;

@@ -11,7 +11,10 @@ const POLICIES: Readonly<Record<string, readonly Item[]>> = {
     judge('Who has the role cluster-admin', 'kubectl get clusterrolebindings -o wide | grep cluster-admin'),
     judge('Who can read Secrets', 'kubectl auth can-i get secrets --all-namespaces --as USER'),
     judge('Wildcards in roles', 'Name the resources and verbs instead.'),
-    judge('Who can create pods', 'Whoever can, can use every Secret and account of the namespace.'),
+    judge(
+      'Who can create pods',
+      'Anyone who can create pods can use every Secret and service account in the namespace.',
+    ),
     judge('No rights for default service accounts', 'Create an account for each program.'),
     judge("Which pods get their account's token", 'Set automountServiceAccountToken: false elsewhere.'),
     judge(

@@ -39,7 +39,7 @@ function recoveryTitle({ examination }: ScreensState): string {
     case 'give-up':
       return 'Abort the restore that was started here';
     case 'quorum-lost':
-      return 'Restore the cluster from what is left';
+      return 'Restore the cluster from the remaining data';
     case 'wait':
     case 'refused':
       return ill === '' ? 'Show what is wrong with etcd' : `Show what is wrong with ${ill}`;

@@ -95,7 +95,7 @@ describe('what a lost cluster can be made again from', () => {
       [{ code: 124 }, 'did not start with a copy of it within 15 min'],
       [
         { code: 125, stderr: "docker: Cannot connect to the Docker daemon.\nSee 'docker run --help'.\n" },
-        'it could not be tested whether it can be opened: docker: Cannot connect to the Docker daemon',
+        'it is not known whether etcd can open it: docker: Cannot connect to the Docker daemon',
       ],
     ] as const) {
       const host = withSnapshot(new RestoreHost(recordOf(1))).drop(INIT);

@@ -118,7 +118,7 @@ export const snapshot: RestoreSource = {
 export const lost = diagnosis({
   verdict: 'quorum-lost',
   summary: "1 of etcd's 3 voters is left, and the quorum is 2: etcd accepts no writes until more are back.",
-  hint: 'If master2 and master3 can come back with their disks, bring them back: then nothing is lost. Only if they are lost for good, restore the cluster from what is left.',
+  hint: 'If master2 and master3 can come back with their disks, bring them back: then nothing is lost. Only if they are lost for good, restore the cluster from the remaining data.',
   quorum: ['now 0 of 3 voters, quorum 2'],
   members: [
     examinedMember('master1', 'well', { detail: 'ok' }),

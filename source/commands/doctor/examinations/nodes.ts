@@ -52,7 +52,7 @@ function pressed({ metadata: { name }, status: { conditions } }: Node): Nested<F
   return problem(
     'node-pressure',
     `Node ${name} reports ${kinds.join(', ')}: the kubelet evicts pods there, and no new ones are placed on it.`,
-    `On ${name}, see \`df -h\`, \`free -m\` and \`ps aux --sort=-rss | head\`, and free what has run out.`,
+    `On ${name}, see \`df -h\`, \`free -m\` and \`ps aux --sort=-rss | head\`, and free the exhausted resource.`,
   );
 }
 

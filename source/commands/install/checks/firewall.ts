@@ -103,7 +103,7 @@ async function filter(host: HostReader, settings: Settings, saved: string): Prom
     if (missing.length === 0) return ok('firewalld is active, and everything needed is open');
     return warning(
       `firewalld is active; it will be configured to allow ${[...new Set(missing.map(rule => rule.opens))].join(', ')}`,
-      'Nothing, if your policy permits that. Otherwise, do not install on this host.',
+      'No action is needed if your policy permits that. Otherwise, do not install on this host.',
     );
   }
   if (firewalld.file === 'enabled') {

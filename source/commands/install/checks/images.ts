@@ -90,7 +90,7 @@ async function withMakersPaths(
     const place = places.find(({ image, other }) => image === one.image && there.includes(other));
     if (place === undefined) return one;
     const { role, other } = place;
-    return { ...one, fix: `It is there as ${other}: set ${IMAGE_VARIABLES[role]}=${other}.` };
+    return { ...one, fix: `The registry has it as ${other}: set ${IMAGE_VARIABLES[role]}=${other}.` };
   });
 }
 

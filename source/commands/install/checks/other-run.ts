@@ -6,7 +6,7 @@ import { runElsewhere } from '../steps/lease-object';
 export const otherRun = check('other-run', 'Other runs', async host => {
   const record = await readRecord(host);
   const found = record && (await runElsewhere(host, record));
-  if (found === undefined) return ok('none changes the masters now');
+  if (found === undefined) return ok('no other run is changing the masters');
   if ('refused' in found) return refusing(found.refused);
   return warning(
     `a run was interrupted, and has not been continued: ${found.interrupted}`,

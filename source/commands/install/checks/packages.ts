@@ -142,7 +142,7 @@ function removed({ packages: found = [], replaced }: Transaction): Findings {
   if (gone.length === 0) return [];
   return warning(
     `yum will remove ${gone.join(', ')}, which conflict with the new packages`,
-    'Nothing, if this host does not need them. Otherwise, use another host.',
+    'No action is needed if this host does not need them. Otherwise, use another host.',
   );
 }
 
@@ -152,7 +152,7 @@ function passesOver(names: readonly string[], excluded: Transaction): Findings {
   if (which.length > 0 && which.every(name => EXCLUDES.split(/[= ]/).includes(nameOf(name)))) return [];
   return warning(
     `yum's configuration excludes ${which.length > 0 ? which.join(', ') : 'what these packages need'}; the installation ignores excludes (--disableexcludes=all)`,
-    'Nothing, if the excludes only prevent accidental updates. Otherwise, do not install on this host.',
+    'No action is needed if the excludes only prevent accidental updates. Otherwise, do not install on this host.',
   );
 }
 

@@ -106,7 +106,7 @@ function refuse({ port, program, pid }: Listener, wanted: string, { strays }: Ro
   const etcds = strays.filter(({ unit }) => unit !== undefined);
   if (program === 'etcd' && etcds.length > 0) {
     return fatal(
-      `${message}: it is an etcd of its own, with its data in ${strayText(etcds)}`,
+      `${message}: it is a standalone etcd, with its data in ${strayText(etcds)}`,
       `If nothing uses it any more: systemctl disable --now ${etcds[0]?.unit ?? ''}. Otherwise, use another host.`,
     );
   }

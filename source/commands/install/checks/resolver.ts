@@ -41,7 +41,7 @@ function localhost(hosts: string): Findings {
   if (fault === 'absent') {
     return warning(
       `${HOSTS} has no line for localhost, which kubeadm uses to check the kubelet; one will be added`,
-      'Nothing, or add the line "127.0.0.1 localhost" to it.',
+      'No action is needed. You can add the line "127.0.0.1 localhost" to it.',
     );
   }
   return fatal(
@@ -117,7 +117,7 @@ function servers(found: Resolver, purpose: Purpose): Findings {
     ? warning(
         `${what}; CoreDNS will forward to ${usable.join(', ')}${from === path ? '' : ` (from ${from})`}`,
         wrong === undefined
-          ? 'Nothing, if pods are to use these servers.'
+          ? 'No action is needed if pods are to use these servers.'
           : `Write a line "nameserver ADDRESS" for each server to ${path}.`,
       )
     : warning(`${what}; CoreDNS will resolve the cluster's names only`, fix);

@@ -1,7 +1,7 @@
 import { check, ok, warning, orOk } from '../../../engine/check';
 import { readSelinux } from '../prepare/selinux';
 
-const ALLOWED = 'Nothing, if your policy permits that. Otherwise, do not install on this host.';
+const ALLOWED = 'No action is needed if your policy permits that. Otherwise, do not install on this host.';
 
 /** SELinux will be set to permissive, which an operator should know beforehand. */
 export const selinux = check('selinux', 'SELinux', async host => {

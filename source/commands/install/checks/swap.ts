@@ -17,7 +17,7 @@ export const swap = check('swap', 'Swap', async host => {
   }
   return warning(
     `${what}; it will be turned off, now and in /etc/fstab, because the kubelet does not start with swap`,
-    'Nothing, if the host does not need swap. Otherwise, use another host.',
+    'No action is needed if the host does not need swap. Otherwise, use another host.',
   );
 });
 

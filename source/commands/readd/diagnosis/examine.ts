@@ -72,7 +72,7 @@ function rollingBack(diagnosis: Diagnosis, unfinished: Attempt, mayGiveUp: boole
   return {
     ...diagnosis,
     verdict: 'wait',
-    summary: `etcd is being taken back to ${unfinished.source}, and that is not finished.`,
+    summary: `The rollback of etcd to ${unfinished.source} is incomplete.`,
     hint: `If the run was interrupted, continue it: \`${continuedBy(unfinished)}\`.${mayGiveUp ? abort : ''}`,
     readd: [],
     willDo: [],

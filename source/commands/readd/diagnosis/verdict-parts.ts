@@ -71,7 +71,7 @@ export function unseen({ members, here }: Examined): Part {
   };
 }
 
-const LAST = 'Only if that is not possible, restore the cluster from what is left.';
+const LAST = 'Only if that is not possible, restore the cluster from the remaining data.';
 
 /** What may restore the quorum without any loss; to be tried before a restore. */
 function lostHints({ members, here }: Examined): readonly string[] {
@@ -79,7 +79,8 @@ function lostHints({ members, here }: Examined): readonly string[] {
   const damaged = own?.condition === 'corrupt';
   const mend = own?.advice === undefined || damaged ? [] : [own.advice];
   if (members.length === 1) {
-    if (damaged) return ['etcd cannot open its data, so the cluster can only be restored from what is left.'];
+    if (damaged)
+      return ['etcd cannot open its data, so the cluster can only be restored from the remaining data.'];
     const look = `See etcd's log: \`${runtime.advice.all('etcd')}\`, \`${runtime.advice.logs}\`. Once the cause is fixed, etcd starts by itself, and nothing is lost.`;
     return [...(mend.length === 0 ? [look] : mend), LAST];
   }
@@ -89,7 +90,7 @@ function lostHints({ members, here }: Examined): readonly string[] {
     gone.length === 1 ? ['its disk', 'it', 'it is'] : ['their disks', 'them', 'they are'];
   return [
     ...mend,
-    `If ${others} can come back with ${disks}, bring ${them} back: then nothing is lost. Only if ${they} lost for good, restore the cluster from what is left.`,
+    `If ${others} can come back with ${disks}, bring ${them} back: then nothing is lost. Only if ${they} lost for good, restore the cluster from the remaining data.`,
   ];
 }
 

@@ -55,7 +55,7 @@ function published({ here }: Rotation, ca: Buffer): readonly Question[] {
   ] as const;
   return places.map(([kind, fieldSelector, content]) => {
     const path = `/api/v1/namespaces/kube-system/${kind}`;
-    const title = `pods find the CAs beside their tokens (${kind})`;
+    const title = `pods receive the CAs with their service account tokens (${kind})`;
     return listCondition(title, apiAccess(here), { path, query: { fieldSelector } }, all =>
       (all as readonly { readonly data?: Readonly<Record<string, string>> }[]).every(
         ({ data }) => data?.['ca.crt'] === content,

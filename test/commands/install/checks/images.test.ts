@@ -84,7 +84,7 @@ describe('images', () => {
     );
     const there = '10.0.0.5:5000/k8s/coredns/coredns:v1.8.0';
     expect(findings.map(({ fix }) => fix)).toEqual([
-      `It is there as ${there}: set COREDNS_IMAGE=${there}.`,
+      `The registry has it as ${there}: set COREDNS_IMAGE=${there}.`,
       expect.stringMatching(/^Push it/),
     ]);
   });
