@@ -230,7 +230,7 @@ describe('what an interrupted run had begun on another host', () => {
 
   it('is waited for, but not what this run has begun', async () => {
     expect((await settle('new', '0')).code).toBe(0);
-    const child = spawn('sh', ['-c', 'echo up; read line', 'incomplete'], {
+    const child = spawn('sh', ['-c', 'echo up; read line', 'begun'], {
       env: { PATH: '/bin', [variable]: 'old' },
     });
     await once(child.stdout, 'data');

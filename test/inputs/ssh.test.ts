@@ -31,7 +31,7 @@ describe('ssh', () => {
 
   it.each([
     [key.replace(/\n/g, '\r\n'), /Windows line endings/],
-    [key.trimEnd(), /or none at its end/],
+    [key.trimEnd(), /no final newline/],
     ['PuTTY-User-Key-File-2: ssh-rsa\r\nEncryption: none\r\n', /PuTTY/],
     [key.replace(/OPENSSH/g, 'RSA').trimEnd(), undefined],
   ])('refuses a key that ssh does not read: %j', async (content, wrong) => {

@@ -59,7 +59,7 @@ describe('what a lost cluster can be made again from', () => {
     expect(rejected.map(({ id, reason }) => [id, reason.split(':')[0]])).toEqual([
       ['member', 'its log in /var/lib/etcd/member/wal is damaged or missing'],
       [SNAPSHOT, 'it is damaged or truncated'],
-      [copy, 'it differs from what was recorded when it was taken'],
+      [copy, 'its hash or revision differs from what was recorded when it was taken'],
     ]);
     // Its database can be read, and what its log had beyond it cannot be known.
     expect(known).toBe(20_900);

@@ -246,7 +246,7 @@ export const yumRepository: Part = {
     ...['docker.service', 'containerd.service', 'containerd.toml'].map(file =>
       beside(join('rpms/files', file)),
     ),
-    ...['contents.ts', 'format.ts'].map(product),
+    ...['specifications.ts', 'format.ts'].map(product),
   ],
   words: [kubernetesVersion, renamedVersion, ...placeholderVersions],
   needs: [kubernetes, kubernetesRenamed, userland, standin('flannel'), standin('lab-runc'), crictl],
