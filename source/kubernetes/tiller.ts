@@ -6,6 +6,8 @@ const NAMESPACE = 'kube-system';
 const LABELS = { app: 'helm', name: 'tiller' };
 const CERTIFICATES = '/etc/certs';
 const SECRET = 'tiller-secret';
+/** Its path in the API. */
+export const TILLER_SECRET = `/api/v1/namespaces/${NAMESPACE}/secrets/${SECRET}`;
 
 /** The labels of tiller's pods. */
 export const TILLER_SELECTOR = 'app=helm,name=tiller';

@@ -49,7 +49,8 @@ export const renewRecipe: Recipe = {
 export async function renewalWork(host: HostReader, args: Arguments): Promise<Work> {
   const record = await readRecord(host);
   if (record === undefined) return { stages: [], refused: NO_RECORD };
-  const takesTiller = await isTillerOverdue(host, new Date());
+  const isNamed = args.words !== undefined && !args.words.includes('tiller');
+  const takesTiller = !isNamed && (await isTillerOverdue(host, record.here, new Date()));
   const settings = { ...record.settings, tiller: record.settings.tiller || takesTiller };
   const { renewal, started, due } = await renewalOn(host, { ...record, settings }, args);
   const others = renewal.blocked ? [] : record.settings.others;

@@ -1,6 +1,5 @@
 import { expect, it } from 'vitest';
 import { renewalWork } from '../../../source/commands/renew/recipe';
-import { TILLER_SERVER } from '../../../source/hosts/paths';
 import type { Arguments } from '../../../source/installer';
 import { KEPT_TILLER } from '../../../source/kubernetes/master-files';
 import { planAndApply } from '../../support/apply';
@@ -10,15 +9,23 @@ import { RenewHost } from './renew-host';
 
 const DAY = 24 * 60 * 60 * 1000;
 
+/** A master that has only a copy of tiller's certificate; tiller has the same, or `used`. */
+async function withTiller(age: number, used?: string): Promise<RenewHost> {
+  const host = new RenewHost(await certified({ age, text: 'DOCKER_REGISTRY=10.0.0.5:5000\nTILLER=yes\n' }));
+  const certificate = Buffer.from(used ?? host.text(`${KEPT_TILLER}/tiller.crt`) ?? '').toString('base64');
+  host.objects.set('/api/v1/namespaces/kube-system/secrets/tiller-secret', {
+    data: { 'tls.crt': certificate },
+  });
+  return host;
+}
+
 it.each<[Partial<Arguments>, number]>([
   [{}, 3],
   [{ words: ['tiller'] }, 1],
 ])(
   "with %j, a master takes over tiller's overdue certificate, all get the new one, and %d restart at most",
   async (given, restarts) => {
-    const host = new RenewHost(
-      await certified({ age: 340, text: 'DOCKER_REGISTRY=10.0.0.5:5000\nTILLER=yes\n' }),
-    );
+    const host = await withTiller(340);
     const { stages } = await renewalWork(host, { command: 'certs renew', ...given } as Arguments);
     expect(stages.at(-1)?.steps.map(({ id }) => id)).toContain('tiller-secret');
     await planAndApply(
@@ -34,16 +41,20 @@ it.each<[Partial<Arguments>, number]>([
   600_000,
 );
 
-it('a master leaves it to the one that has it, while that one has time', async () => {
-  const host = new RenewHost(
-    await certified({ age: 280, text: 'DOCKER_REGISTRY=10.0.0.5:5000\nTILLER=yes\n' }),
-  );
-  const { stages } = await renewalWork(host, { command: 'certs renew' } as Arguments);
-  expect(
-    await planAndApply(
-      stages.flatMap(({ steps }) => steps),
-      host,
-    ),
-  ).toContain('renew-own');
-  expect(host.text(TILLER_SERVER.certPath)).toBeUndefined();
-}, 600_000);
+it.each<[string, number, Partial<Arguments>, string | undefined]>([
+  ['while that one has time', 280, {}, undefined],
+  ['if that one has renewed it, and only the copy here is old', 340, {}, 'a newer one'],
+  ['if only another certificate is renewed', 340, { words: ['apiserver'] }, undefined],
+])(
+  'a master leaves it to the one that has it %s',
+  async (_, age, given, used) => {
+    const { stages } = await renewalWork(await withTiller(age, used), {
+      command: 'certs renew',
+      ...given,
+    } as Arguments);
+    const ids = stages.flatMap(({ steps }) => steps.map(({ id }) => id));
+    expect(ids).toContain('renew-own');
+    expect(ids.filter(id => id.includes('tiller'))).toEqual([]);
+  },
+  600_000,
+);
