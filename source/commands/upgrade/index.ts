@@ -38,7 +38,7 @@ export function upgradeStages(upgrade: Upgrade, lost: readonly Master[]): readon
   const [masters, etcd, network, verify] = sharedStages(upgrade, lost);
   const isNew = before.kubeVersion !== settings.kubeVersion;
   // Also if only etcd is left of an earlier run.
-  const changes = isNew || before.images.etcd !== settings.images.etcd;
+  const changes = isNew || changesEtcd(upgrade);
   return stageSequence(
     {
       id: 'save',
@@ -96,18 +96,19 @@ export function upgradeStages(upgrade: Upgrade, lost: readonly Master[]): readon
   );
 }
 
+function changesEtcd({ before, settings, etcdLeft }: Upgrade): boolean {
+  return etcdLeft === true || before.images.etcd !== settings.images.etcd;
+}
+
 /** What an upgrade and its way back have in common: the other masters, etcd, the pod network, and the end. */
 function sharedStages(upgrade: Upgrade, lost: readonly Master[]): readonly [Stage, Stage, Stage, Stage] {
-  const { before, here, settings } = upgrade;
-  const { others, images } = settings;
+  const { here, settings } = upgrade;
+  const { others } = settings;
   const present = { ...settings, others: others.filter(one => !lost.includes(one)) };
   const isBack = upgrade.isBack === true;
   const verb = isBack ? 'Restore' : 'Upgrade';
   // Each master has to know that the newer version was taken back: otherwise, its DaemonSet restores no lost manifest.
   const stored = isBack ? [...others, here] : others;
-  // A run on another master may have upgraded this host's etcd, but not all.
-  const isLeft =
-    upgrade.startedWith !== undefined && upgrade.startedWith.tags.etcd !== settings.facts.tags.etcd;
   return [
     {
       id: 'masters',
@@ -122,7 +123,7 @@ function sharedStages(upgrade: Upgrade, lost: readonly Master[]): readonly [Stag
       title: `${verb} etcd`,
       // This host comes last: the next run reads the image before from its manifest. Without a lost member, none may stop.
       steps:
-        (images.etcd === before.images.etcd && !isLeft) || lost.length > 0
+        !changesEtcd(upgrade) || lost.length > 0
           ? []
           : sequence(...[...others, here].map(one => upgradeEtcd(upgrade, one))),
     },

@@ -24,6 +24,7 @@ import { upgradeStages } from '.';
 import { lostPlugins, ownFlags, ownSettings, masterNames } from './site-changes';
 import { haveNewAddons, withFlannelLeft } from './steps/kubeadm-upgrade';
 import { drainArguments } from './steps/drain';
+import { withEtcdLeft } from './steps/master';
 import { FLAG_FILES, KEEP_PROGRAM, RESTORE_PROGRAM } from './steps/node';
 import { startedWith, upgradedSettings, kubeletOf, nodesOf } from './target';
 import type { Upgrade } from './upgrade';
@@ -49,7 +50,7 @@ export const upgradeRecipe: Recipe = {
   async work(settings, host) {
     const record = await withAddonImages(host, await recordOf(host));
     const from = { before: record.settings, startedWith: startedWith(record, await nodesOf(host, record)) };
-    const upgrade = await withFlannelLeft(host, { ...record, ...from, settings });
+    const upgrade = await withEtcdLeft(host, await withFlannelLeft(host, { ...record, ...from, settings }));
     return {
       stages: upgradeStages(upgrade, await lostMasters(host, upgrade)),
       notes: notesBefore(upgrade),

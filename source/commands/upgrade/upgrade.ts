@@ -16,6 +16,8 @@ export interface Upgrade extends ClusterRecord {
   readonly flannelLeft?: string;
   /** The facts of the version that an unfinished upgrade began with, if the record already has a later one. */
   readonly startedWith?: VersionFacts | undefined;
+  /** That upgrade was started on another master, and has reached this host's etcd but not all others. */
+  readonly etcdLeft?: boolean;
 }
 
 /** The cluster's settings with another version and its images; `from` has the default tags to leave. Throws if the version is not in the table. */

@@ -5,7 +5,12 @@ import { images } from '../../../source/commands/doctor/examinations/nodes';
 import { nodeSettings } from '../../../source/commands/migrate/migration';
 import { upgradeRecipe } from '../../../source/commands/upgrade/recipe';
 import { upgradedSettings } from '../../../source/commands/upgrade/target';
-import { CONTROL_PLANE_MANIFESTS, KEPT_KUBEADM_CONFIG, TILLER_SERVER } from '../../../source/hosts/paths';
+import {
+  CONTROL_PLANE_MANIFESTS,
+  ETCD_CLUSTER_MANIFEST,
+  KEPT_KUBEADM_CONFIG,
+  TILLER_SERVER,
+} from '../../../source/hosts/paths';
 import { KUBEADM_CONFIG_MAP } from '../../../source/kubernetes/kubeadm-config';
 import type { Loaded } from '../../../source/inputs/load';
 import type { Settings } from '../../../source/inputs/settings';
@@ -65,23 +70,30 @@ it('doctor does not miss their defaults in the registry', async () => {
   expect(found?.map(({ code }) => code)).toEqual(['ok']);
 });
 
+const [OLD, NEW] = ['3.4.13-0', '3.5.6-0'];
+const ETCD = ['upgrade-save', 'lease', ...[1, 3, 2].map(at => `upgrade-etcd-master${at}`)];
+
 it.each([
-  ['1.21.14', ['upgrade-save', 'upgrade-etcd-master1', 'upgrade-etcd-master3', 'upgrade-etcd-master2']],
-  ['1.22.17', []],
-])('an upgrade that the record has already, with kubelets of %s, has the steps %j', async (kubelet, left) => {
+  ['upgrades etcd', '1.21.14', OLD, OLD, ETCD],
+  ["upgrades the other masters' etcd", '1.21.14', NEW, OLD, ETCD],
+  ['leaves an upgraded etcd alone', '1.21.14', NEW, NEW, []],
+  ["leaves the site's etcd alone once it is finished", '1.22.17', OLD, OLD, []],
+])('an upgrade whose version the record has already %s', async (_, kubelet, own, others, left) => {
   const host = master2();
-  for (const path of [KEPT_KUBEADM_CONFIG, ...CONTROL_PLANE_MANIFESTS])
-    host.put(path, (host.text(path) ?? '').replace('v1.20.2', 'v1.22.17'));
+  for (const path of [KEPT_KUBEADM_CONFIG, ...CONTROL_PLANE_MANIFESTS, ETCD_CLUSTER_MANIFEST])
+    host.put(path, (host.text(path) ?? '').replace('v1.20.2', 'v1.22.17').replace(OLD, own));
   host.objects.delete(KUBEADM_CONFIG_MAP);
   const status = { nodeInfo: { kubeletVersion: `v${kubelet}` } };
   const items = MASTERS.map(({ hostname }) => ({ metadata: { name: hostname }, status }));
+  const pods = [own, others].map(tag => ({ spec: { containers: [{ image: `r/etcd:${tag}` }] } }));
   const json = (body: object) => ({ status: 200, headers: {}, body: JSON.stringify(body), roundTripMs: 1 });
   host
     .respond(/\/api\/v1\/nodes$/, json({ items }))
+    .respond(/component%3Detcd$/, json({ items: pods }))
     .respond(/:6443\/version$/, json({ gitVersion: 'v1.22.17' }));
   const settings = settingsIn(await upgradedSettings(host, given('1.22.17')));
   const { stages } = await upgradeRecipe.work(settings, host, given('1.22.17'));
   const ids = stages.flatMap(({ steps }) => steps.map(({ id }) => id));
-  expect(ids.filter(id => /^upgrade-(save|etcd-.*)$/.test(id))).toEqual(left);
-  expect(settings.images.etcd.endsWith(':3.5.6-0')).toBe(left.length > 0);
+  expect(ids.filter(id => /^(upgrade-(save|etcd-.*)|lease)$/.test(id))).toEqual(left);
+  expect(settings.images.etcd.endsWith(NEW)).toBe(kubelet !== '1.22.17');
 });

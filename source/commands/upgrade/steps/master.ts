@@ -16,8 +16,9 @@ import {
   CONTROL_PLANE,
   CONTROL_PLANE_MANIFESTS,
 } from '../../../hosts/paths';
+import { isNewerTag, tagOf } from '../../../inputs/images';
 import type { Master } from '../../../inputs/master';
-import { askApi, type Pod } from '../../../kubernetes/api';
+import { askApi, items, type Pod } from '../../../kubernetes/api';
 import { askingOwn } from '../../../kubernetes/etcd-manifests';
 import { withImage } from '../../../kubernetes/etcd-version';
 import { clientGroup } from '../../../kubernetes/kubeconfig';
@@ -167,6 +168,16 @@ export function upgradeEtcd(upgrade: Upgrade, master: Master): Step {
     what: image,
     changeOn: () => Promise.resolve(change),
   });
+}
+
+/** Adds whether an unfinished upgrade has left a member of etcd with the image that it started with. */
+export async function withEtcdLeft(host: HostReader, upgrade: Upgrade): Promise<Upgrade> {
+  const { here, settings, startedWith } = upgrade;
+  if (startedWith === undefined || startedWith.tags.etcd === settings.facts.tags.etcd) return upgrade;
+  const path = '/api/v1/namespaces/kube-system/pods?labelSelector=component%3Detcd';
+  const pods = (items(await askApi(host, apiAccess(here), path)) ?? []) as readonly Pod[];
+  const tags = pods.flatMap(({ spec }) => spec?.containers.map(({ image }) => tagOf(image)) ?? []);
+  return { ...upgrade, etcdLeft: tags.some(tag => isNewerTag(tagOf(settings.images.etcd), tag)) };
 }
 
 /** An upgrade that was interrupted continues with its first snapshot: a later one would contain what the new version has written. */
