@@ -49,6 +49,8 @@ export function addedIn({ before, after }: Lineup): readonly Master[] {
   return after.filter(({ hostname }) => before.every(one => one.hostname !== hostname));
 }
 
+const REFRESH = /\bvrrp_garp_master_refresh \d+/;
+
 /**
  * keepalived's configuration on one master after the change, with the password of the existing one. A last master keeps its
  * own: nobody could hold the VIP while keepalived restarts there, and it stays the only owner beside a host that was not reset yet.
@@ -60,5 +62,9 @@ export function keepalivedIn({ settings, after }: Lineup, hostname: string, exis
   const content = file?.content ?? existing;
   const text = typeof content === 'string' ? content : 'template' in content ? content.template : existing;
   const password = /\bauth_pass (\S+)/.exec(existing)?.[1] ?? '';
-  return text.replace(/(\bauth_pass )\S+/, (_, words: string) => `${words}${password}`);
+  // Earlier versions had another interval. keepalived would have to restart for it, where it otherwise reloads.
+  const refresh = REFRESH.exec(existing)?.[0];
+  return text
+    .replace(/(\bauth_pass )\S+/, (_, words: string) => `${words}${password}`)
+    .replace(REFRESH, own => refresh ?? own);
 }

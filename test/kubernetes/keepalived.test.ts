@@ -1,11 +1,12 @@
 import { describe, expect, it } from 'vitest';
-import { keepalivedFiles } from '../../source/kubernetes/keepalived';
+import { keepalivedIn } from '../../source/cluster/lineup';
+import { configurationHash, keepalivedFiles } from '../../source/kubernetes/keepalived';
 import type { Settings } from '../../source/inputs/settings';
 import { settings as settingsOf } from '../inputs/load-settings';
 
 const MASTERS = [1, 2, 3].map(at => ({ hostname: `master${at}`, address: `10.0.0.${at}` }));
 
-function told(more: Parameters<typeof settingsOf>[0]): Promise<Settings> {
+function withVip(more: Parameters<typeof settingsOf>[0]): Promise<Settings> {
   return settingsOf({ vip: '10.0.0.100', ...more });
 }
 
@@ -28,17 +29,17 @@ const manifest = (settings: Settings, masters = MASTERS, index = 0): string =>
 describe("keepalived's files", () => {
   it('are as they were looked at and tried with keepalived 2.2.7', async () => {
     const folder = '../fixtures/rendered/keepalived';
-    const three = await told({ masters: 'master1,master2,master3' });
+    const three = await withVip({ masters: 'master1,master2,master3' });
     await expect(configuration(three, MASTERS, 1)).toMatchFileSnapshot(`${folder}/version-3-master2.conf`);
     await expect(manifest(three, MASTERS, 1)).toMatchFileSnapshot(`${folder}/master2.yaml`);
-    const signed = await told({ ...version2, masters: 'master1,master2,master3' });
+    const signed = await withVip({ ...version2, masters: 'master1,master2,master3' });
     await expect(configuration(signed, MASTERS, 1)).toMatchFileSnapshot(`${folder}/version-2-master2.conf`);
-    const single = configuration(await told({}), MASTERS.slice(0, 1));
+    const single = configuration(await withVip({}), MASTERS.slice(0, 1));
     await expect(single).toMatchFileSnapshot(`${folder}/single.conf`);
   });
 
   it('give every master a priority of its own, and all the others as neighbours', async () => {
-    const settings = await told({ masters: 'master1,master2,master3' });
+    const settings = await withVip({ masters: 'master1,master2,master3' });
     const all = MASTERS.map((_, index) => configuration(settings, MASTERS, index));
     const priorities = all.map(text => Number(/priority (\d+)/.exec(text)?.[1]));
     expect(new Set(priorities).size).toBe(3);
@@ -52,7 +53,7 @@ describe("keepalived's files", () => {
   });
 
   it('hold the password only by its place, and nothing in the manifest that tells of it', async () => {
-    const settings = await told({ ...version2, masters: 'master1,master2' });
+    const settings = await withVip({ ...version2, masters: 'master1,master2' });
     const [first] = keepalivedFiles(settings, MASTERS.slice(0, 2), 0);
     expect(first?.content).toMatchObject({
       files: { password: { path: '/var/lib/kube-el7-install/keepalived-password', secret: true } },
@@ -62,14 +63,24 @@ describe("keepalived's files", () => {
   });
 
   it('let the kubelet start the pod anew when the configuration is another one', async () => {
-    const before = manifest(await told({}));
-    const after = manifest(await told({ text: 'DOCKER_REGISTRY=10.0.0.5:5000\nVIP_ROUTER_ID=7\n' }));
+    const before = manifest(await withVip({}));
+    const after = manifest(await withVip({ text: 'DOCKER_REGISTRY=10.0.0.5:5000\nVIP_ROUTER_ID=7\n' }));
     expect(after).not.toBe(before);
-    expect(manifest(await told({}))).toBe(before);
+    expect(manifest(await withVip({}))).toBe(before);
   });
 
   it('are none where a load balancer carries the VIP, or where there is none', async () => {
-    expect(keepalivedFiles(await told({ platform: 'aws' }), MASTERS, 0)).toEqual([]);
+    expect(keepalivedFiles(await withVip({ platform: 'aws' }), MASTERS, 0)).toEqual([]);
     expect(keepalivedFiles(await settingsOf({}), MASTERS, 0)).toEqual([]);
   });
+});
+
+it('a new master is no reason to restart a keepalived of an earlier version', async () => {
+  const settings = await withVip({});
+  const start = files(settings).get('/etc/kubernetes/keepalived/start.sh') ?? '';
+  const before = MASTERS.slice(0, 1);
+  const earlier = configuration(settings, before).replace('master_refresh 5', 'master_refresh 30');
+  const later = keepalivedIn({ settings, before, after: MASTERS }, 'master1', earlier);
+  expect(later).toContain('10.0.0.3');
+  expect(configurationHash(later, [start])).toBe(configurationHash(earlier, [start]));
 });
