@@ -3,7 +3,7 @@ import { until } from '../lab';
 import type { LabHost } from '../lab';
 import { AddressWatch } from '../watch/address';
 import { expectReportedLoss, loseOthers } from './lost-quorum';
-import { standing } from './replaced';
+import { installedCluster } from './replaced';
 import { complaint, eventsOfType, install, kubectl } from './support';
 import { Terminal, wrapped } from './terminal';
 import { InstallUnderWay } from './under-way';
@@ -28,7 +28,7 @@ const NO_EXEC = {
 
 /** One cluster that suffers what there is to suffer; each cause alone, and more of each, is in `long`. */
 describe('three masters', () => {
-  const cluster = standing();
+  const cluster = installedCluster();
 
   test('get their first one back at another address, though the installer is killed with -9 on its way', async () => {
     const since = Date.now();

@@ -122,7 +122,7 @@ export class InstalledCluster {
 }
 
 /** A cluster for all tests of a group, raised before the first and taken away after the last. */
-export function standing(wanted?: Wanted): () => InstalledCluster {
+export function installedCluster(wanted?: Wanted): () => InstalledCluster {
   let raised: InstalledCluster | undefined;
   beforeAll(async () => {
     raised = await InstalledCluster.raise(await Lab.open(undefined, console.log), wanted);

@@ -1,9 +1,9 @@
 import { beforeAll, describe, expect, test } from 'vitest';
-import { standing } from '../replaced';
+import { installedCluster } from '../replaced';
 import { complaint, eventsOfType, install, kubectl } from '../support';
 
 describe('three hardened masters with containerd', () => {
-  const cluster = standing({ variables: { CONTAINER_RUNTIME: 'containerd', HARDENING: 'yes' } });
+  const cluster = installedCluster({ variables: { CONTAINER_RUNTIME: 'containerd', HARDENING: 'yes' } });
   let options = '';
 
   beforeAll(() => {

@@ -3,7 +3,7 @@ import { Lab, until } from '../../lab';
 import type { LabHost } from '../../lab';
 import { doctorCodes } from '../doctor-faults';
 import { first, freshNodes } from '../masters';
-import { standing } from '../replaced';
+import { installedCluster } from '../replaced';
 import { complaint, eventsOfType, install, kubectl } from '../support';
 import type { InstallRun } from '../support';
 
@@ -57,7 +57,7 @@ exit 1
 `;
 
 describe('three masters whose etcd has raised an alarm', () => {
-  const cluster = standing();
+  const cluster = installedCluster();
   /** Writes since then that etcd refused, as the apiserver passes it on. */
   const refused = (since: number): number =>
     cluster().writer.attempts.filter(

@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import { standing } from '../replaced';
+import { installedCluster } from '../replaced';
 import { complaint } from '../support';
 
 describe('five masters', () => {
-  const cluster = standing({ names: ['master1', 'master2', 'master3', 'master4', 'master5'] });
+  const cluster = installedCluster({ names: ['master1', 'master2', 'master3', 'master4', 'master5'] });
 
   test('get two back that were lost at once, one of them at its old address', async () => {
     const since = Date.now();

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { until, type LabHost } from '../../lab';
 import { expectReportedLoss } from '../lost-quorum';
-import { standing, type InstalledCluster } from '../replaced';
+import { installedCluster, type InstalledCluster } from '../replaced';
 import { complaint, install } from '../support';
 
 const snapshots = '/var/lib/kube-el7-install/snapshots';
@@ -39,7 +39,7 @@ async function expectRenewal(host: LabHost): Promise<void> {
 }
 
 describe('a cluster that has lost all masters', () => {
-  const cluster = standing();
+  const cluster = installedCluster();
 
   test('is restored on new hosts, from nothing but a copy of a snapshot', async () => {
     const lostAt = await loseAll(cluster());
@@ -61,7 +61,7 @@ describe('a cluster that has lost all masters', () => {
 });
 
 describe('a single hardened master that was lost', () => {
-  const cluster = standing({ names: ['master1'], variables: { HARDENING: 'yes' } });
+  const cluster = installedCluster({ names: ['master1'], variables: { HARDENING: 'yes' } });
 
   test('is restored from a snapshot and copies of its files', async () => {
     const lostAt = await loseAll(cluster(), '/etc/kubernetes', '/var/lib/kube-el7-install');

@@ -1,13 +1,13 @@
 import { describe, expect, test } from 'vitest';
 import { expectReportedLoss, loseOthers } from '../lost-quorum';
-import { standing } from '../replaced';
+import { installedCluster } from '../replaced';
 import { complaint, install } from '../support';
 
 /** etcd 3.3.25 itself: without learners, and with its JSON API under v3beta. */
 const variables = { ETCD_IMAGE: '${DOCKER_REGISTRY}/etcd:3.3.25' };
 
 describe('three masters, with an etcd that has no learners', () => {
-  const cluster = standing({ variables });
+  const cluster = installedCluster({ variables });
 
   test.each([
     ['master2', 'wiped'],

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { standing } from '../replaced';
+import { installedCluster } from '../replaced';
 import type { InstalledCluster } from '../replaced';
 import { complaint, eventsOfType, install } from '../support';
 import { Terminal, wrapped } from '../terminal';
@@ -12,7 +12,7 @@ const cases = ways.flatMap(way =>
 );
 
 describe('a master whose host was destroyed', () => {
-  const cluster = standing();
+  const cluster = installedCluster();
 
   test.each(cases)('is put back: %s, %s, by %s', async (name, how, way) => {
     const since = Date.now();

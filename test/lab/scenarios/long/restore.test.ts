@@ -1,12 +1,12 @@
 import { describe, expect, test } from 'vitest';
 import { expectReportedLoss, loseOthers } from '../lost-quorum';
-import { standing } from '../replaced';
+import { installedCluster } from '../replaced';
 import { complaint, install } from '../support';
 
 const snapshots = '/var/lib/kube-el7-install/snapshots';
 
 describe('a cluster that has lost two of three masters', () => {
-  const cluster = standing();
+  const cluster = installedCluster();
 
   test('is restored from a snapshot, with the loss that was reported, and grows again one by one', async () => {
     // Of the masters the first has the snapshots of its install.

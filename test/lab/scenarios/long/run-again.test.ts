@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { until, type LabHost } from '../../lab';
 import { namesOf } from '../masters';
-import { standing } from '../replaced';
+import { installedCluster } from '../replaced';
 import { complaint, home, install, kubectl } from '../support';
 import { InstallUnderWay } from '../under-way';
 
@@ -13,7 +13,7 @@ function container(host: LabHost, name: string): Promise<string> {
 }
 
 describe('three masters whose commands are run again, abandoned, or run on the wrong host', () => {
-  const cluster = standing({});
+  const cluster = installedCluster({});
   const first = () => cluster().lab.host('master1');
 
   test('restart one at a time for a newer keepalived and a changed apiserver, and keep their record', async () => {

@@ -4,7 +4,7 @@ import type { LabHost } from '../../lab';
 import { expectServiceReachable, expectWorkingMaster } from '../cluster';
 import { first, freshNodes, installAndJoin } from '../masters';
 import type { Nodes } from '../masters';
-import { standing } from '../replaced';
+import { installedCluster } from '../replaced';
 import { complaint, eventsOfType, install, kubectl } from '../support';
 import { InstallUnderWay } from '../under-way';
 
@@ -86,7 +86,7 @@ describe('a single master with two workers', () => {
 });
 
 describe('three masters, in use', () => {
-  const cluster = standing({});
+  const cluster = installedCluster({});
 
   test('are moved one after the other; no acknowledged write is lost', async () => {
     for (const master of cluster().masters) {

@@ -1,11 +1,11 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { alarms } from '../alarms';
-import { standing } from '../replaced';
+import { installedCluster } from '../replaced';
 
 const minute = 60_000;
 
-const cluster = standing({});
+const cluster = installedCluster({});
 
 test(
   'doctor finds nothing for an hour on three masters in use, asked on each in turn',
