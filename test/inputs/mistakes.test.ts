@@ -36,7 +36,7 @@ it.each([
   { vip: '10.0.0.100', masters: 'root:S3cret@master1,master2,master3' },
   { text: 'DOCKER_REGISTRY_PASSWORD=Pa$S3cret\n' },
   { text: 'HELM_REPO=https://u:pa$S3cret@h.example/x\n' },
-])('%j is refused without the secret', async input => {
+])('a value with a password is refused without it (%#)', async input => {
   const found = await problems(input);
   expect(found).not.toEqual([]);
   expect(JSON.stringify(found)).not.toMatch(/s3cret/i);
