@@ -95,7 +95,8 @@ case $route in
     say "the route to $vip uses a router: the VIP must be an address in the masters' network"
     # If an interface in that network comes up even later, keepalived ends, and its next start uses that interface.
     while sleep "${AGAIN:-10}" && kill -0 $$; do
-      case $(ip -o -4 route show to match "$vip" scope link) in [0-9]*) kill $$ ;; esac
+      # Not `scope link`: older versions of busybox have no such filter.
+      [ -z "$(ip -o -4 route show to match "$vip" | sed -n '/ via /d; /^[0-9]/p')" ] || kill $$
     done >/dev/null 2>&1 &
     ;;
 esac

@@ -41,7 +41,7 @@ function start(shell: string, addresses: string, route: string, keepalived = '')
     `case "$*" in
     '-o -4 addr show') cat "${folder}/addresses" ;;
     '-o -4 route get 10.0.0.100') cat "${folder}/route" ;;
-    '-o -4 route show to match 10.0.0.100 scope link') cat "${folder}/late-route" ;;
+    '-o -4 route show to match 10.0.0.100') echo '10.0.0.0/8 via 10.0.0.254 dev eth0'; cat "${folder}/late-route"; echo >>"${folder}/looks" ;;
     'addr del '*) echo "$*" >>"${folder}/deleted" ;;
     *) exit 1 ;;
   esac`,
@@ -129,7 +129,9 @@ describe.each(SHELLS)('the start of keepalived, in %s', shell => {
   });
 
   it('ends keepalived if that interface comes even later, so that the next start finds it', () => {
-    const comes = `trap 'exit 3' TERM; echo '10.0.0.0/24 dev eth1' >"${folder}/late-route"; while :; do sleep 0.1; done`;
+    // A route through a router is there from the start, and is no reason to end it.
+    const looked = `touch "${folder}/looks"; until [ "$(wc -l <"${folder}/looks")" -ge 2 ]; do sleep 0.1; done`;
+    const comes = `${looked}; trap 'exit 3' TERM; echo '10.0.0.0/24 dev eth1' >"${folder}/late-route"; while :; do sleep 0.1; done`;
     expect(start(shell, ETH0, '10.0.0.100 via 10.0.0.254 dev eth0 src 10.0.0.1 \n', comes).status).toBe(3);
   });
 
