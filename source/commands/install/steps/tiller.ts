@@ -17,7 +17,14 @@ import { list, object } from '../../../engine/json';
 import { Secret } from '../../../engine/secret';
 import { type Step, step } from '../../../engine/step';
 import { present, readText } from '../../../hosts/ask';
-import { HELM_CLIENT, HELM_HOME, KUBEADM_CONFIG, TILLER_CA, TILLER_SERVER } from '../../../hosts/paths';
+import {
+  HELM_CLIENT,
+  HELM_HOME,
+  KUBEADM_CONFIG,
+  type Pair,
+  TILLER_CA,
+  TILLER_SERVER,
+} from '../../../hosts/paths';
 import type { Master } from '../../../inputs/master';
 import type { Settings } from '../../../inputs/settings';
 import { askApi, runKubectl, dataIn } from '../../../kubernetes/api';
@@ -106,15 +113,20 @@ export const keptTillerCa: Step = desiredStep(
   async host => {
     // Where the cluster was installed, an operator removes the CA to get a new one.
     if ((await present(host, [TILLER_CA.certPath, KUBEADM_CONFIG])).length > 0) return [];
-    const copy = async (path: string, mode: number): Promise<readonly Desired[]> => {
-      const text = await readText(host, `${KEPT_TILLER}/${posix.basename(path)}`);
-      return text === '' ? [] : [write(path, new Secret(text), mode)];
-    };
-    // The certificate is the last, because it marks this as done.
-    const files = [...(await copy(TILLER_CA.keyPath, 0o600)), ...(await copy(TILLER_CA.certPath, 0o644))];
-    return files.length === 0 ? [] : [directory(posix.dirname(TILLER_CA.certPath), 0o700), ...files];
+    return fromKeptCopies(host, [TILLER_CA]);
   },
 );
+
+/** Puts this master's copies of some of tiller's pairs in their places. The last certificate is written last: it marks this as done. */
+export async function fromKeptCopies(host: HostReader, pairs: readonly Pair[]): Promise<readonly Desired[]> {
+  const copy = async (path: string, mode: number): Promise<readonly Desired[]> => {
+    const text = await readText(host, `${KEPT_TILLER}/${posix.basename(path)}`);
+    return text === '' ? [] : [write(path, new Secret(text), mode)];
+  };
+  const copies = pairs.flatMap(({ keyPath, certPath }) => [copy(keyPath, 0o600), copy(certPath, 0o644)]);
+  const files = (await Promise.all(copies)).flat();
+  return files.length === 0 ? [] : [directory(posix.dirname(TILLER_CA.certPath), 0o700), ...files];
+}
 
 /** tiller's own CA and its certificates: the client certificate gives full access to the cluster, so no other CA signs it. */
 export function tillerCertificates(settings: Settings): Step {

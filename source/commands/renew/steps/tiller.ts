@@ -1,17 +1,14 @@
-import { posix } from 'node:path';
-import { desiredStep, type Desired } from '../../../changes/desired';
+import { desiredStep } from '../../../changes/desired';
 import { apiAccess } from '../../../cluster/access';
 import { certificatesOn } from '../../../cluster/certificates';
-import { directory, write } from '../../../engine/change';
 import type { HostReader } from '../../../engine/host';
-import { Secret } from '../../../engine/secret';
 import type { Step } from '../../../engine/step';
-import { readText } from '../../../hosts/ask';
 import { TILLER_CA, TILLER_SERVER } from '../../../hosts/paths';
 import type { Master } from '../../../inputs/master';
 import { askApi, dataIn } from '../../../kubernetes/api';
 import { KEPT_TILLER } from '../../../kubernetes/master-files';
 import { TILLER_SECRET } from '../../../kubernetes/tiller';
+import { fromKeptCopies } from '../../install/steps/tiller';
 
 /**
  * Whether this master has to take over tiller's certificate. The master that has it renews it in the last third of its life,
@@ -32,17 +29,11 @@ export async function isTillerOverdue(host: HostReader, here: Master, now: Date)
   return used === (await host.read(`${KEPT_TILLER}/tiller.crt`))?.toString('base64');
 }
 
-/** Puts the copies of tiller's CA and certificate where they are renewed. The certificate is the last: it marks this as done. */
+/** Puts the copies of tiller's CA and certificate where they are renewed. */
 export const takeTillerOver: Step = desiredStep(
   { id: 'renew-take-tiller', title: "Take over the renewal of tiller's certificate" },
-  async host => {
-    if ((await host.stat(TILLER_SERVER.certPath)) !== undefined) return [];
-    const copy = async (path: string, mode: number): Promise<Desired> =>
-      write(path, new Secret(await readText(host, `${KEPT_TILLER}/${posix.basename(path)}`)), mode);
-    const files = [TILLER_CA, TILLER_SERVER].flatMap(({ keyPath, certPath }) => [
-      copy(keyPath, 0o600),
-      copy(certPath, 0o644),
-    ]);
-    return [directory(posix.dirname(TILLER_CA.certPath), 0o700), ...(await Promise.all(files))];
-  },
+  async host =>
+    (await host.stat(TILLER_SERVER.certPath)) === undefined
+      ? fromKeptCopies(host, [TILLER_CA, TILLER_SERVER])
+      : [],
 );
