@@ -83,12 +83,13 @@ export interface Diagnosis {
   readonly here: string;
   /** In the order of the cluster's record. */
   readonly members: readonly ExaminedMember[];
-  /**
-   * whole: nothing to do; readd: can be repaired as described in `willDo`; wait: someone has to do something else first (`hint`);
-   * refused: not allowed now (`hint` says what makes it possible); quorum-lost: only a restore helps;
-   * give-up: a restore was started, has replaced nothing, and other members are back, so it is aborted.
-   */
-  readonly verdict: 'whole' | 'readd' | 'wait' | 'refused' | 'quorum-lost' | 'give-up';
+  readonly verdict:
+    | 'whole' // Nothing has to be done.
+    | 'readd' // It can be repaired as `willDo` describes.
+    | 'wait' // Someone has to do what `hint` says first.
+    | 'refused' // It is not allowed now; `hint` says what makes it possible.
+    | 'quorum-lost' // Only a restore helps.
+    | 'give-up'; // A restore has replaced nothing yet, and other members are back, so it is aborted.
   /** A restore was started, but has replaced nothing yet, so it can be aborted. */
   readonly mayGiveUp?: true;
   /** The situation, in one or two sentences. */

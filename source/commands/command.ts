@@ -15,12 +15,10 @@ export interface Command {
   readonly flags: readonly FlagName[];
   /** Its operands: the maximum number, and what they are. */
   readonly operands?: { readonly least?: number; readonly most: number; readonly what: string };
-  /**
-   * asks: it changes something, so it prompts in a terminal, or needs --yes;
-   * shows: on screens in a terminal, otherwise as lines;
-   * prints: as lines, always.
-   */
-  readonly manner: 'asks' | 'shows' | 'prints';
+  readonly manner:
+    | 'asks' // It changes something, so it prompts in a terminal, or needs --yes.
+    | 'shows' // It uses screens in a terminal, otherwise lines.
+    | 'prints'; // It always prints lines.
   /** The hosts that --ssh reaches, if not those of --masters: only this one, or those of a record. */
   readonly hosts?: 'this one' | 'recorded';
   /** It writes its operand, which --output may name as well. */

@@ -82,13 +82,9 @@ export type Question =
       readonly never?: string;
     };
 
-/**
- * How the effect of a command is reverted, as data; an empty list means that there is nothing to revert.
- * run: by another command, if its output still matches `needed`; paths: by restoring the files that it creates or changes;
- * packages: by removing those that it installs; again: by the same command, once the files that it reads are restored;
- * cluster: by removing the node from its cluster; stays: not at all, which is reported.
- */
+/** How the effect of a command is reverted, as data; an empty list means that there is nothing to revert. */
 export type Undo =
+  // By another command, if the output of `needed` still matches.
   | {
       readonly kind: 'run';
       readonly title: string;
@@ -96,10 +92,15 @@ export type Undo =
       readonly timeoutMs: number;
       readonly needed: { readonly command: Command; readonly matches: string };
     }
+  // By restoring the files that it creates or changes.
   | { readonly kind: 'paths'; readonly paths: readonly string[] }
+  // By removing the packages that it installs.
   | { readonly kind: 'packages'; readonly packages: readonly string[] }
+  // By the same command, once the files that it reads are restored.
   | { readonly kind: 'again' }
+  // By removing the node from its cluster.
   | { readonly kind: 'cluster' }
+  // Not at all, which is reported.
   | { readonly kind: 'stays'; readonly what: string };
 
 /** How long to repeat a change every second while it fails and its output matches this regular expression: for requests that are refused until something else has happened. */

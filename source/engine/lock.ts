@@ -20,10 +20,8 @@ const CLAIM = /^([0-9a-f]+)-(\d+)-(\d+)$/;
 const TRIES = 3;
 
 /**
- * Takes the lock, or throws the Failure "locked", which names its holder.
- * Each process writes its own claim, named by its identity, into the directory, and only then checks for others:
- * of two processes, at least one sees the other. Anyone can delete the claim of a dead process at any time, so a
- * takeover never affects a running one. (A socket in the abstract namespace would be simpler, but Node 16 cannot bind one.)
+ * Takes the lock, or throws the Failure "locked", which names its holder. Each process writes its claim before it looks
+ * for others, so of two at least one sees the other. (Node 16 cannot bind an abstract socket, which would be simpler.)
  */
 export async function takeLock(directory: string, clock: Clock = systemClock): Promise<Lock> {
   await mkdir(directory, { recursive: true, mode: 0o700 });

@@ -4,9 +4,8 @@ import type { HostReader } from './host';
 import { flattened } from './nested';
 
 /**
- * One step of the installer.
- * Apply = probe, plan, record the intent, perform, probe, and then the plan must be empty:
- * so the plan is exactly what runs, verification is included, and running again continues.
+ * One step of the installer: probe, plan, record the intent, perform, and probe again; then the plan must be empty.
+ * So the plan is exactly what runs, verification is included, and a second run continues.
  */
 export interface Step<Observed = unknown> {
   /** The name of its file, and its key in the journal. */

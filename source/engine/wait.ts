@@ -124,9 +124,8 @@ function timedOut(condition: Condition, timeoutMs: number, errors: ReadonlyMap<s
 const PAUSE_MS = 1000;
 
 /**
- * Repeats a change every second while it fails with matching output: for requests that are refused until something else
- * has happened. After the timeout, the last refusal is the failure. Repeated errors are written
- * only to the log; every five seconds there is an event that it is still being tried.
+ * Repeats a change every second while it fails with matching output; after the timeout, throws the last refusal.
+ * Repeated errors go only to the log, and an event every five seconds says that it is still being tried.
  */
 export async function performWithRetry(
   change: PerformableChange,

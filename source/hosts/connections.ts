@@ -26,9 +26,8 @@ const KEPT_CONTENTS = 8;
 const known = new Map<string, Connections>();
 
 /**
- * Connections are reused, because waits send a request every second or two, and the TLS handshake is the most
- * expensive part. They are keyed by the contents of the certificate files: if a file changes, new ones
- * are opened. Idle connections do not keep the process running (Node does not reference them).
+ * Reuses connections, because the TLS handshake is the most expensive part of a wait. If a certificate file changes,
+ * new ones are opened. Idle connections do not keep the process running.
  */
 export function connectionsFor(trust: Trust): Connections {
   const key = digest(trust);

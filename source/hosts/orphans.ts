@@ -35,9 +35,8 @@ export interface SettleOptions {
 }
 
 /**
- * Waits until they have exited, because an interrupted package transaction or kubeadm leaves more to repair
- * than a finished one. Those that take longer than `patienceMs` are stopped, first with SIGTERM. Returns all their pids
- * when they are gone. Call this with the lock held, before anything is started.
+ * Waits until they have exited, and returns their pids: an interrupted yum or kubeadm leaves more to repair.
+ * After `patienceMs` they are stopped, first with SIGTERM. Call this with the lock held, before anything is started.
  */
 export async function settleLeftovers({
   onWait,

@@ -69,9 +69,8 @@ function quoted(word: string): string {
 }
 
 /**
- * The unit of a program, for systemd 219. A shell starts the program, because with SELinux enforcing, systemd itself cannot
- * execute files below /root. KillMode=process: the child processes keep running when the
- * program is killed. The unit's file is deleted at the end.
+ * A unit for systemd 219 that deletes its own file at the end. A shell starts the program, because with SELinux enforcing,
+ * systemd cannot execute files below /root. With KillMode=process, child processes survive a kill.
  */
 export function unitText({ name, title, words, log, environment }: OwnProgram): string {
   return [

@@ -24,9 +24,8 @@ export function localEndpoint(master: Master): string {
 }
 
 /**
- * The names in every apiserver's certificate, in addition to kubeadm's: each master with its name and address, the VIP, and the host itself.
- * The initial masters of a cluster are read from it again: each name comes before its address (recordedMasters in cluster/configuration.ts).
- * The addresses of a load balancer may change, so they are not included.
+ * The extra names in every apiserver's certificate; a load balancer's addresses may change, and are left out.
+ * Each master's name comes before its address, because recordedMasters (cluster/configuration.ts) reads them back.
  */
 export function certSans(settings: Settings, master: Master): readonly string[] {
   const { vip } = settings;

@@ -222,9 +222,8 @@ const MARK = '# kube-el7-install:';
 const MARKED = /^( *)# kube-el7-install: [^\n]*\n(?: *forward \. [^\n]*\n)?/m;
 
 /**
- * Returns the Corefile with the given servers. Without servers, it answers only for the cluster's names, because CoreDNS exits if it
- * has to forward but finds no server (plugin/pkg/parse of CoreDNS), or finds itself (plugin/loop). With `undefined`, it restores
- * kubeadm's line. If an operator has changed that line or its options, nothing is changed.
+ * Returns the Corefile with these servers, with kubeadm's line for `undefined`, and unchanged if an operator edited that line.
+ * Without servers it forwards nothing, because CoreDNS would exit (plugin/pkg/parse, plugin/loop).
  */
 export function withUpstream(corefile: string, upstream: readonly string[] | undefined): string {
   const ours = MARKED.exec(corefile);

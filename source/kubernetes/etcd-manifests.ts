@@ -33,9 +33,8 @@ export interface EtcdPodSpec {
 }
 
 /**
- * The static pod of a member. It listens on all interfaces and requires certificates. Health and metrics are available at the member's
- * address with a certificate (https uses the client port's TLS), and for the probe, which has none, on the loopback interface
- * (--listen-metrics-urls, etcd 3.3 and later). A learner reports healthy there once it has applied the leader's data.
+ * The static pod of a member. Health and metrics need a certificate, except for the probe on the loopback interface
+ * (--listen-metrics-urls, from etcd 3.3). A learner reports healthy once it has applied the leader's data.
  */
 export function etcdPod(spec: EtcdPodSpec): object {
   // It runs only until all members exist, and has no health to check while it waits.
@@ -84,9 +83,8 @@ export function etcdPod(spec: EtcdPodSpec): object {
 const TRIES = { periodSeconds: 10, timeoutSeconds: 15 };
 
 /**
- * Every etcd from 3.3 on serves the metrics on that port as long as its process works:
- * with an alarm, without a quorum, and during a defragmentation. /health reports the state of all members (etcd#13340), and /livez
- * (3.4.29, 3.5.11) reads the database, which blocks during a defragmentation: a restart would prevent a full member from freeing space.
+ * The metrics are served even with an alarm or without a quorum. /health depends on all members (etcd#13340),
+ * and /livez (3.4.29, 3.5.11) blocks during a defragmentation, which a restart must not interrupt.
  */
 const alive = {
   httpGet: { host: '127.0.0.1', path: '/metrics', port: 2381, scheme: 'HTTP' },
@@ -105,9 +103,8 @@ function probes({ startupProbe }: EtcdPodSpec): object {
 }
 
 /**
- * Before 3.4, a new member is a voter as soon as it is added: from one to two members, etcd accepts no writes until it runs.
- * So its container starts earlier, and runs etcd as soon as the first member lists it, which needs no quorum.
- * The image may contain only a shell and etcd's programs.
+ * Before 3.4, a second member votes at once, and etcd accepts no writes until it runs. So its container starts earlier,
+ * and runs etcd as soon as the first member lists it. The image may have only a shell and etcd's programs.
  */
 function awaiting(spec: EtcdPodSpec, address: string): readonly string[] {
   const list = [

@@ -24,18 +24,16 @@ export const TAKEN_BACK_KEY = 'taken-back';
 /** The node annotation with the report of the DaemonSet kube-el7-install-masters, as JSON. */
 export const MASTER_ANNOTATION = 'kube-el7-install/master';
 
-/**
- * The instruction for etcd's pods on a master:
- * wait: both manifests exist as PodERROR, so no etcd runs;
- * start: the init pod runs; `attempt` is new each time that its member is added, so that the data of an earlier attempt is moved aside;
- * vote: the same, and its member can vote: that master's control plane, which uses only this member, may start;
- * cluster: the cluster pod has replaced it, and its manifest is restored if it is lost;
- * out: the member was removed, so no etcd runs there.
- */
+/** The instruction for etcd's pods on a master. */
 export type EtcdTurn =
+  // Both manifests exist as PodERROR, so no etcd runs.
   | { readonly kind: 'wait' }
+  // The init pod runs; with `vote`, its member can vote, so that master's control plane may start.
+  // `attempt` is new each time that the member is added, so that the data of an earlier attempt is moved aside.
   | { readonly kind: 'start' | 'vote'; readonly attempt: string }
+  // The cluster pod has replaced the init pod, and its manifest is restored if it is lost.
   | { readonly kind: 'cluster' }
+  // The member was removed, so no etcd runs there.
   | { readonly kind: 'out' };
 
 /** The instruction in the Secret: one line, words separated by blanks. */

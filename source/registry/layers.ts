@@ -13,9 +13,8 @@ export class Layers {
   #there: Set<string> | undefined = new Set();
 
   /**
-   * Whether the registry lacks a layer, after an interrupted replication or a wrong cleanup. A cache has only those layers that somebody has
-   * pulled, and some registries do not answer HEAD, so that the beginning of the layer is requested, too. Otherwise, only 404 counts: a cache may
-   * fetch the whole layer before it answers, a proxy may drop HEAD, and a registry may limit requests.
+   * Whether the registry lacks a layer. Caches and some registries answer HEAD wrongly, so the layer's start is requested too.
+   * Only 404 counts: a cache may be slow, a proxy may drop HEAD, and a registry may limit requests.
    */
   async lost(manifest: string, ask: Ask): Promise<string | undefined> {
     for (const layer of list(parseObject(manifest)?.['layers'])) {

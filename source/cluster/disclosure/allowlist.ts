@@ -35,9 +35,8 @@ function names(text: string): ReadonlySet<string> {
 }
 
 /**
- * Flags whose values are words and not secret: of kube-apiserver, kube-controller-manager, kube-scheduler, kube-proxy and
- * the kubelet (their --help, 1.16 to 1.23), of etcd 3.3 to 3.5, dockerd, flanneld, kubeadm, kubectl and this program, and of
- * the programs in its hints, such as yum, firewall-cmd and grubby.
+ * Flags whose values are words and not secret, from the --help of Kubernetes 1.16 to 1.23, etcd 3.3 to 3.5,
+ * dockerd, flanneld, this program, and the programs in its hints.
  */
 export const KNOWN_FLAGS = names(`
   admission-control advertise-address advertise-client-urls allocate-node-cidrs alsologtostderr api-audiences

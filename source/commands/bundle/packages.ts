@@ -19,9 +19,8 @@ const DOWNLOAD_MS = 2 * 60 * 60_000;
 const VARIABLES = ['yum', 'dnf'];
 
 /**
- * Lets yum or dnf download every package that an installation may install, with all dependencies: into an empty root,
- * so what this host has does not count. Packages that an interrupted run has downloaded stay. Returns the files' names.
- * `made` is a repository here that has more packages.
+ * Downloads every package that an installation may need, with all dependencies, and returns the files' names.
+ * An empty root hides what this host has. `made` is a local repository with more packages.
  */
 export async function downloadPackages(
   host: HostReader,

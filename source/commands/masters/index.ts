@@ -35,9 +35,8 @@ import { forget, leaveEtcd } from './steps/leave';
 import { vipApiserver, vipCertificate, vipKubeconfigs, vipRecord } from './steps/vip';
 
 /**
- * Adds masters, in this order: store their files in the cluster; wait until their hosts have joined; update the cluster's
- * record, from which an interrupted run continues; save a snapshot of etcd; add, start and promote one member after the
- * other; name them to the others. `alone` is a cluster that has never had several masters: it gets what they need first.
+ * Adds masters. The cluster's record is updated before etcd changes, because an interrupted run continues from it.
+ * `alone` is a cluster that has never had several masters: it first gets what they need.
  */
 export function additionStages(readd: Readd, alone: boolean): readonly Stage[] {
   const { settings, here, lineup, due, steady } = readd;

@@ -23,11 +23,8 @@ import { readdConfiguration, readdOwnRecord, readdProgram, readdFiles, readdStor
 import { readdKeepalived, readdUpdate } from './steps/update-masters';
 
 /**
- * Replaces masters, in this order: save a snapshot of etcd; remove all old members, because etcd adds none while a voter
- * does not answer; add, start and promote each new member; update the addresses on the other masters while the new control
- * planes start; replace the init pods with the cluster pods. The cluster's record is updated last, so that the next run
- * knows what an interrupted one has left to do. If no master has to be replaced, all members are healthy: then the
- * replacement of the pods is checked, because a run may have been interrupted there.
+ * Replaces masters. All old members are removed first, because etcd adds none while a voter does not answer.
+ * The record is updated last, and the pods' swap is always checked, so that an interrupted run can be continued.
  */
 export function readdStages(readd: Readd): readonly Stage[] {
   const { due, settings, here } = readd;

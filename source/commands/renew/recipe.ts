@@ -230,9 +230,8 @@ export function usesNamed(
 }
 
 /**
- * How certificates are renewed, in order. This host comes first and by its own files alone, so that it also works where
- * nothing answers any more. Then one master at a time, each once the one before is well again: so etcd keeps its quorum,
- * and an apiserver answers all the while.
+ * Renews this host first, from its own files alone, so that it also works when nothing answers.
+ * Then one master at a time, so that etcd keeps its quorum and an apiserver always answers.
  */
 export function renewStages(renewal: Renewal, takesTiller = false): readonly Stage[] {
   const { here, settings, blocked } = renewal;

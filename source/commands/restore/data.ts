@@ -206,9 +206,8 @@ export async function snapshot(host: HostReader, record: ClusterRecord, path: st
 const OF_CERTIFICATE = /^[\w+/]{64}$(?=\n[\w+/=]{1,64}\n-----END)/gm;
 
 /**
- * The SHA-256 of everything except the last 32 bytes, those bytes, the first two, which tell a compressed file, and whether it is of another cluster.
- * If it has no CA of this one, the CA may have been replaced since: then the UID of kube-system decides, which this host's data has, too. In etcd, eight bytes
- * are between that name and the UID (ObjectMeta in apimachinery, pkg/apis/meta/v1/generated.proto).
+ * Prints the SHA-256 without the last 32 bytes, those bytes, the first two (compression), and whether the cluster is another.
+ * If the CA differs, the UID of kube-system decides; it follows the name after eight bytes (apimachinery, ObjectMeta).
  */
 const SUMS = [
   'set -e',

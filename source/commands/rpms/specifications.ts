@@ -47,9 +47,8 @@ ExecStart=/usr/bin/kubelet $KUBELET_KUBECONFIG_ARGS $KUBELET_CONFIG_ARGS $KUBELE
 `;
 
 /**
- * The packages of Kubernetes' former repository for EL7, with the same names, versions, places of files and dependencies
- * (kubernetes/release 0b473ac1, packages/rpm). The kubelet requires the CNI plugins that it is packaged with, or newer ones, as it
- * did there. kubeadm requires what it did until 2019: since then, it would not be installed with an older kubelet, or an upgrade would take the kubelet along.
+ * The packages of Kubernetes' former repository for EL7 (kubernetes/release 0b473ac1, packages/rpm).
+ * kubeadm has its dependencies of before 2019: with later ones, upgrading it would upgrade the kubelet too.
  */
 export function packagesOf({ programs, plugins }: Found): readonly Rpm[] {
   const { kubelet, kubeadm, kubectl, loopback, crictl } = programs;

@@ -29,9 +29,8 @@ import { awaitMasters, upgradeKubeadm, upgradeKubelet, upgradePause } from './st
 import type { Upgrade } from './upgrade';
 
 /**
- * How a cluster is upgraded, in order. kubeadm upgrades the control plane here; the other masters get the same files, one after
- * the other, through what the cluster stores for them. Then etcd's members, if their image changes. The kubelets come last: none may
- * be newer than an apiserver that it asks, and the VIP may lead to any of them. `lost` masters are not waited for.
+ * Upgrades this master, the other masters, etcd, and then the kubelets: none may be newer than an apiserver,
+ * and the VIP may lead to any of them. `lost` masters are not waited for.
  */
 export function upgradeStages(upgrade: Upgrade, lost: readonly Master[]): readonly Stage[] {
   const { before, here, settings } = upgrade;

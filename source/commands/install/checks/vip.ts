@@ -21,10 +21,8 @@ const LOOKS = 16;
 const ASKED_MS = 2000;
 
 /**
- * Uses ARP, which even a host answers that drops all other packets. The kernel sends the request when it has a packet for the
- * address. Old entries (STALE) and pending ones (DELAY, PROBE, INCOMPLETE; net/core/neighbour.c of Linux) prove nothing, so
- * packets are sent until there is a result. The probe of an old entry goes only to its old owner, so if it fails, a broadcast follows.
- * `silentMs` is how long packets to the address have had no answer before.
+ * Uses ARP, which even a host with a firewall answers. Old and pending entries prove nothing (Linux, net/core/neighbour.c),
+ * so packets are sent until there is a result. `silentMs` is how long the address has already been silent.
  */
 export async function ownerOf(
   host: HostReader,

@@ -33,9 +33,8 @@ const ADDRESS_DROP_IN = '/etc/systemd/system/kubelet.service.d/10-kube-el7-insta
 const FOUND = '/run/kube-el7-install/kubelet.env';
 
 /**
- * Makes the kubelet find the host's address in the cluster at each start: a host that is cloned from a prepared
- * image gets its address, and joins its cluster, only later. systemd reads the file again for each program of a unit,
- * so the kubelet gets what the first program wrote (systemd.exec, EnvironmentFile=).
+ * Finds the kubelet's address at each start, because a host cloned from a prepared image gets its address later.
+ * systemd reads the file again for each program of a unit (systemd.exec, EnvironmentFile=).
  */
 export function kubeletAddress({ nodeSubnet = '', serviceSubnet }: Settings): readonly Desired[] {
   const text = [

@@ -53,9 +53,8 @@ interface Observed {
 }
 
 /**
- * Spreads CoreDNS over different hosts as soon as several can run it. kubeadm creates both replicas on the first master,
- * where they stay (kubernetes/kubeadm#1931). The rule is not set earlier: with a single node, the second replica would stay Pending.
- * If no other node is expected during this run, a Job in the cluster waits for one and sets the rule.
+ * Spreads CoreDNS, which kubeadm leaves on the first master (kubernetes/kubeadm#1931). With one node, the rule would keep
+ * a replica Pending: if no other node is expected during this run, a Job waits for one and sets the rule.
  */
 export function spreadDns(settings: Settings, master: Master): Step {
   const access = apiAccess(master);

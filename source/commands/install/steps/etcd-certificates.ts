@@ -27,9 +27,8 @@ export function etcdCertificates(settings: Settings, master: Master): Step {
 }
 
 /**
- * Both certificates of one master's member, in a directory on the host with the CA.
- * The server certificate contains the loopback address, which the local apiserver uses, and all masters' addresses: in clusters of earlier versions, apiservers
- * use all members, and before 1.17 they verify each against the name of the first one (kubernetes#72102).
+ * Both certificates of a member. The server's names all masters: apiservers of older installations use all members,
+ * and before 1.17 they verify each against the name of the first one (kubernetes#72102).
  */
 export function memberCertificates(
   all: readonly Master[],

@@ -31,9 +31,8 @@ export function verifiedSnapshots(files: readonly string[]): readonly string[] {
 }
 
 /**
- * Files that may be deleted when a new snapshot is saved: old snapshots, and remains of an interrupted run.
- * Only the installer's own, unchanged files: with its names, regular files, and with the recorded hash next to them.
- * An operator's own files in the same directory are never among them.
+ * Old snapshots and remains of an interrupted run, which may be deleted. An operator's files are never among them:
+ * only regular files count, with the installer's names and their recorded hash.
  */
 export async function oldSnapshots(host: HostReader, master: Master): Promise<readonly string[]> {
   const files = (await host.list(SNAPSHOTS)) ?? [];

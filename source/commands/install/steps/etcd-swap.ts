@@ -118,9 +118,8 @@ function title(voters: number, others: number, { hostname }: Master): string {
 }
 
 /**
- * All others must be healthy, and another apiserver must answer: the local one cannot while its member is down. The member itself may be between two pods
- * if an earlier Job was interrupted. If it is the leader, it transfers the leadership when it stops, without a pause for the others
- * (etcdserver/server.go, Stop, 3.3 to 3.5). That cannot be requested from here, because its init pod listens only on its own host.
+ * The other members must be healthy, and another apiserver must answer. A leader transfers its leadership when it stops
+ * (etcdserver/server.go, Stop, 3.3 to 3.5); that cannot be requested, because an init pod listens only on its own host.
  */
 function prepared(view: EtcdView, all: readonly Master[], one: Master, answering: Master | undefined) {
   const ended = view.started && view.answers.get(one.hostname)?.healthy !== true;
@@ -150,9 +149,8 @@ async function firstAnswering(host: HostReader, others: readonly Master[]): Prom
 }
 
 /**
- * Replaces the init pods with the cluster pods, one master at a time. Starts when all apiservers answer: after its member was down, an apiserver
- * lists everything again, which would take CPU time from one that starts. This host is the last. Its pod was replaced before there was a
- * control plane, unless an earlier version began the installation; then the VIP, which it usually has, moves to a master with its final etcd pod.
+ * Replaces the init pods with the cluster pods, one master at a time. It waits until all apiservers answer, because each
+ * swap makes one list everything again. This host usually has the VIP, so it is the last, if its pod is still due.
  */
 export function swapSteps(settings: Settings, master: Master): readonly Step[] {
   const all = allMasters(settings, master);

@@ -65,9 +65,8 @@ interface Observed {
 }
 
 /**
- * Joins another master to the cluster over ssh, like `kubeadm join` on any node: its token is in a file there
- * only during the join. An interrupted join is continued if possible. Otherwise its files are deleted and
- * it runs again; nothing is reset.
+ * Runs `kubeadm join` on another master over ssh; the token is in a file there only meanwhile.
+ * An interrupted join is continued, or its files are deleted and it runs again. Nothing is reset.
  */
 export function joinOther(settings: Settings, other: Master): Step {
   return step({

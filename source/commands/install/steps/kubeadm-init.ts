@@ -74,10 +74,8 @@ interface Observed {
 }
 
 /**
- * Runs kubeadm, also after an interrupted run: each of its phases uses or overwrites existing objects
- * (it keeps certificates and kubeconfigs, writes manifests and the kubelet's configuration again, and creates or updates objects).
- * It is done when the last object of each phase is in the cluster. A finished control plane is not created again: only its
- * missing files are restored, and it is started.
+ * Runs kubeadm, whose phases are idempotent, until the last object of each phase is in the cluster.
+ * A finished control plane is not created again: its missing files are restored, and it is started.
  */
 export function kubeadmInit(settings: Settings, master: Master): Step {
   return step({

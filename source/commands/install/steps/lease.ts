@@ -192,9 +192,8 @@ interface Own {
 }
 
 /**
- * Takes the lease before the first change of an installation, because one that finds everything done must change nothing.
- * Before other masters can join, there is nobody else. If no apiserver answers or stores it, nobody else can take it, either:
- * this host is repaired without it.
+ * Takes the lease only before the first change, because a run that finds everything done must change nothing.
+ * If no apiserver answers or stores it, nobody else can take it either, so this host is repaired without it.
  */
 function firstLease(leased: Leased, own: Own, clock: Clock): Guard {
   const lost = lostLease(leased, own, clock);

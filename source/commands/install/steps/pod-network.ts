@@ -55,9 +55,8 @@ export function isNamed(endpoint: string): boolean {
 }
 
 /**
- * Restarts kube-proxy if it cannot resolve the cluster's name: the kubelet gives a pod a copy of /etc/hosts
- * from the pod's start (pkg/kubelet/kubelet_pods.go, nodeHostsFileContent), so later entries are never seen.
- * Without kube-proxy, no Service works on that node, and flannel, DNS and all following steps wait for that.
+ * Restarts a kube-proxy that cannot resolve the cluster's name, because no Service works on its node. A pod never sees
+ * later entries of /etc/hosts (pkg/kubelet/kubelet_pods.go, nodeHostsFileContent).
  */
 export function kubeProxies(endpoint: string, master: Master): Step {
   const path = `${PODS}?labelSelector=k8s-app%3Dkube-proxy`;

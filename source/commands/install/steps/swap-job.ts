@@ -59,9 +59,8 @@ export function awaitJobs(asked: Master, all: readonly Master[]): Change {
 }
 
 /**
- * Deletes the Jobs with their pods, and the init pods from the API: the Jobs have verified that they have stopped. The kubelet usually does so itself,
- * but version 1.20 keeps listing a static pod without a container after its manifest is deleted, as after a power cut
- * (pkg/kubelet/kubelet.go, HandlePodRemoves: it is marked as terminating, and the mark stays).
+ * Deletes the Jobs with their pods, and the stopped init pods from the API. After a power cut, the kubelet of 1.20 keeps
+ * listing a static pod whose manifest is gone (pkg/kubelet/kubelet.go, HandlePodRemoves).
  */
 export function deleteSwaps(all: readonly Master[]): Change {
   const jobs = all.map(swapName);

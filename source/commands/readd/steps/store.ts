@@ -38,9 +38,8 @@ import { isStored, addressChangeOf, storeChange, type StoredChange } from '../..
 import type { Due, Readd } from '../plan';
 
 /**
- * Stores the files of a replaced master: with its new address, and with an etcd manifest
- * that lists exactly the current members. keepalived starts later: the others know only
- * the old address and would ignore it, so it would take the VIP. The cluster's record is updated last.
+ * Stores the files of a replaced master, with its new address and the current members of etcd.
+ * keepalived starts later: the others know only the old address and would ignore it, so it would take the VIP.
  */
 export function readdStore(readd: Readd, due: Due): Step {
   const { master, recorded } = due;

@@ -23,9 +23,8 @@ export function stopsKubeadm(tag: string, { settings }: Upgrade): boolean {
 export const HIDE_DNS = onDns('Let kubeadm upgrade CoreDNS whatever its version is', 'label', 'k8s-app-');
 
 /**
- * Restores what kubeadm does not keep of CoreDNS: up to 1.19.4, and in 1.20.0, it may replace a changed Corefile with its own
- * (kubernetes#97016). Up to 1.19.0, it leaves the image before if it does not know its digest, as in registries of sites (kubernetes#94506).
- * And it may reset the number of replicas.
+ * Restores what kubeadm may lose: CoreDNS' number of replicas, a changed Corefile (up to 1.19.4, and 1.20.0; kubernetes#97016),
+ * and the new image, if kubeadm does not know the old one's digest (up to 1.19.0; kubernetes#94506).
  */
 export function upgradeDns({ here, settings }: Upgrade): Step {
   const wanted = settings.images.coredns;

@@ -37,9 +37,8 @@ import { restartEtcd } from '../../renew/steps/etcd-pod';
 import { upgradedRecord, type Upgrade } from '../upgrade';
 
 /**
- * Upgrades the control plane of a master through its stored files: they become those that kubeadm has written here, with its own
- * address. The DaemonSet there writes them, and the kubelet starts the new pods. A master that is lost gets them when it is replaced.
- * For this host, kubeadm has done that already, and only its stored files change.
+ * Stores the files that kubeadm has written here as those of a master, with its address. The DaemonSet there writes them,
+ * and the kubelet starts the new pods. A lost master gets them when it is replaced.
  */
 export function upgradeMaster(upgrade: Upgrade, master: Master): Step {
   const { here, settings } = upgrade;
