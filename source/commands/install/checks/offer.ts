@@ -3,7 +3,7 @@ import type { HostReader } from '../../../engine/host';
 import type { Settings } from '../../../inputs/settings';
 import { LIST_KUBELETS, parseOffer } from '../../../versions/on-offer';
 import { unwrittenRepository } from '../prepare/yum-repository';
-import { askYum } from './transaction';
+import { askYum, queryYum } from './transaction';
 
 /** The versions of packages in the repositories, by name: "kubelet-1.20.2" is queried as "kubelet". */
 export async function packageVersions(
@@ -22,7 +22,7 @@ export async function packageVersions(
     'available',
     ...names,
   ];
-  const { stdout } = await askYum(host, args, repositoryText);
+  const { stdout } = await queryYum(host, args, repositoryText);
   const found = new Map<string, string[]>();
   // name.arch, [epoch:]version-release, repository; yum breaks long lines, so blanks may be line ends.
   for (const [, name = '', version = ''] of stdout.matchAll(
@@ -42,7 +42,7 @@ export async function versionsAtSite(
   const repositoryText = settings && (await unwrittenRepository(host, settings));
   if (fresh) await askYum(host, expireMetadata, repositoryText);
   const args = [PASS_EXCLUDES, ...LIST_KUBELETS];
-  return parseOffer((await askYum(host, args, repositoryText)).stdout);
+  return parseOffer((await queryYum(host, args, repositoryText)).stdout);
 }
 
 /** "kubernetes-cni" of "kubernetes-cni-0.*". */

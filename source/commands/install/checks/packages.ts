@@ -103,7 +103,7 @@ async function transaction(host: HostReader, settings: Settings, asked: Asked): 
     found = await again({});
   }
   if (!isWhole(found, asked.names)) return refused(host, asked, found, again);
-  const excluded = await again({ withExcludes: true, fromCache: true });
+  const excluded = await again({ withExcludes: true, fromCache: !found.unverified });
   return [
     ok(whatComes(asked, found)),
     removed(found),
@@ -188,7 +188,7 @@ async function refused(
         : 'Find out what it waits for: yum repolist. Disable repositories that do not answer.',
     );
   }
-  if (isWhole(await again({ withoutPlugins: true, fromCache: true }), names)) {
+  if (isWhole(await again({ withoutPlugins: true, fromCache: !found.unverified }), names)) {
     return fatal(
       `yum cannot ${action} ${names.join(', ')} because of a plugin (for example versionlock or priorities)`,
       'See yum versionlock list and priority= in /etc/yum.repos.d, and allow these packages.',

@@ -26,6 +26,8 @@ export interface Transaction {
   /** The complete output of yum. */
   readonly output: string;
   readonly code: number;
+  /** The key of signed metadata is not imported yet, so yum's own cache lacks that metadata. */
+  readonly unverified: boolean;
 }
 
 export interface YumOptions {
@@ -53,7 +55,12 @@ const ONLY_TELL = [
 
 /** yum imports no key for signed metadata when it must not change anything (yum: yum/__init__.py, _getAnyKeyForRepo; yumRepo.py, _checkRepoXML). The installation does. */
 const KEY_NOT_IMPORTED = /Gpg Keys not imported/;
-const WITHOUT_METADATA_KEY = '--setopt=*.repo_gpgcheck=0';
+/** In a cache of its own: yum trusts what its cache has, so the installation would use metadata that nobody has verified (yumRepo.py, _commonLoadRepoXML). */
+const UNVERIFIED = [
+  '--setopt=*.repo_gpgcheck=0',
+  '--setopt=*.metadata_expire=0',
+  '--setopt=cachedir=/var/cache/yum/kube-el7-install-unverified',
+];
 
 /** $1 is the text of a .repo file, the rest are yum's arguments: yum uses the host's repositories, with that text instead of our file. */
 const WITH_REPOSITORY = `
@@ -83,12 +90,22 @@ export async function resolve(
     action,
     ...names,
   ];
-  let answer = await askYum(host, args, manner.repositoryText);
-  if (KEY_NOT_IMPORTED.test(answer.stdout + answer.stderr)) {
-    answer = await askYum(host, [WITHOUT_METADATA_KEY, ...args], manner.repositoryText);
-  }
-  const { code, stdout, stderr } = answer;
-  return { ...parseTransaction(stdout), output: `${stdout}\n${stderr}`, code };
+  const { code, stdout, stderr, unverified } = await queryYum(host, args, manner.repositoryText);
+  return { ...parseTransaction(stdout), output: `${stdout}\n${stderr}`, code, unverified };
+}
+
+/** Runs a yum command that changes nothing; again without verifying the metadata, if its key is not imported yet. */
+export async function queryYum(
+  host: HostReader,
+  args: readonly string[],
+  repositoryText: string | undefined,
+) {
+  const answer = await askYum(host, args, repositoryText);
+  const unverified = KEY_NOT_IMPORTED.test(answer.stdout + answer.stderr);
+  return {
+    ...(unverified ? await askYum(host, [...UNVERIFIED, ...args], repositoryText) : answer),
+    unverified,
+  };
 }
 
 /** Runs yum with the repositories of the installation. */

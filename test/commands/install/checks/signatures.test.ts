@@ -86,6 +86,17 @@ describe('signed metadata', () => {
 
   it('is no fault where only the installation may import its key', async () => {
     const said = 'Gpg Keys not imported, cannot verify repomd.xml for repo r';
-    expect(await levels(check, saying(said))).toEqual(['ok']);
+    const host = saying(said);
+    expect(await levels(check, host)).toEqual(['ok']);
+    // The installation would trust what is in yum's own cache.
+    const unverified = host.calls
+      .map(call => JSON.stringify(call))
+      .filter(call => call.includes('repo_gpgcheck=0'));
+    expect(unverified).toHaveLength(2);
+    expect(
+      unverified.filter(
+        call => !call.includes('--setopt=cachedir=') || call.includes(' -C ') || call.includes('"-C"'),
+      ),
+    ).toEqual([]);
   });
 });
