@@ -12,7 +12,7 @@ export const RUN_VARIABLE = 'KUBE_EL7_INSTALL_RUN';
 /** The packages' programs first: sites have other versions of kubectl, kubeadm or docker in /usr/local/bin. */
 export const PATH = '/usr/sbin:/usr/bin:/sbin:/bin:/usr/local/sbin:/usr/local/bin';
 const NOT_FOUND = 127;
-const NOT_EXECUTABLE = 126;
+export const NOT_EXECUTABLE = 126;
 const TIMED_OUT = 124;
 const STOPPED = 130;
 /** The time between SIGTERM and SIGKILL. */

@@ -4,6 +4,7 @@ import { chmod, copyFile, mkdir, open, readdir, readFile, rm, stat } from 'node:
 import { basename, dirname, join } from 'node:path';
 import type { HostReader } from '../../engine/host';
 import { ask, lines } from '../../hosts/ask';
+import { NOT_EXECUTABLE } from '../../hosts/program';
 import { factsFor, packageVersion } from '../../versions/table';
 import { fits } from '../install/prepare/packages';
 import type { Found, Program, ProgramName } from './specifications';
@@ -143,7 +144,11 @@ async function examined(
   await mkdir(dirname(copy), { recursive: true });
   await copyFile(path, copy);
   await chmod(copy, 0o755);
-  const { stdout, stderr } = await ask(host, copy, PROGRAMS[name][0]);
+  const { code, stdout, stderr } = await ask(host, copy, PROGRAMS[name][0]);
+  if (code === NOT_EXECUTABLE) {
+    const message = `${what} cannot be run in ${dirname(copy)} to read its version.`;
+    return { message, fix: 'Put the output on a file system that is not mounted with noexec (see findmnt).' };
+  }
   // CNI plugins before 0.8 do not say their version, but their archive's name does.
   const archive = name === 'loopback' ? basename(from, '.tgz') : '';
   const [, version] =

@@ -116,6 +116,14 @@ describe('the official binaries in a folder', () => {
     expect(await problems()).toContainEqual(expect.stringMatching(/has no CNI plugins\. .*\/v0\.8\.7$/));
   });
 
+  it('are not blamed where the file system runs no programs', async () => {
+    // A stand-in for noexec: the exit code of a program that may not be run.
+    put('kubelet', '#!/bin/sh\nexit 126\n');
+    expect(await problems('1.20.15')).toContainEqual(
+      expect.stringMatching(/^kubelet cannot be run in .*noexec/),
+    );
+  });
+
   it('can be loose in one folder, with other files', async () => {
     downloads();
     execFileSync('tar', ['-xzf', 'cni-plugins-linux-amd64-v0.8.7.tgz'], { cwd: path('') });
