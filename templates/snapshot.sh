@@ -27,7 +27,7 @@ there() {
   case $place in
   /*) sh -c "$@" ;;
   # A shared ssh connection that stays open must not keep the lock.
-  *:*) ssh -o BatchMode=yes -o ConnectTimeout=20 "${place%%:*}" "$(quoted sh -c "$@")" 9>&- ;;
+  *:*) ssh -o BatchMode=yes -o ConnectTimeout=20 -o LogLevel=ERROR "${place%%:*}" "$(quoted sh -c "$@")" 9>&- ;;
   *) kubectl exec -i "$pod" --container make-master -- sh -c "$@" ;;
   esac
 }

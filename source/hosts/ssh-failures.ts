@@ -90,7 +90,7 @@ function hostKey(name: string, address: string, command: string, stderr: string)
       : `The host key of ${name} (${address}) is not in known_hosts, so its identity cannot be verified.`,
     hint: changed
       ? `If it was reinstalled, remove the old key (ssh-keygen -R ${address}), then connect once as root and verify the new one: ${command}`
-      : `Connect once as root, compare the key with the host's own (ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub there), and accept it: ${command}`,
+      : `Connect once as root, compare the key with the host's own of the same type (ls /etc/ssh/*key.pub | xargs -n 1 ssh-keygen -lf there), and accept it: ${command}`,
   };
 }
 

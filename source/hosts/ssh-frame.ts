@@ -93,6 +93,9 @@ export function shellWord(word: string): string {
   return `'${word.replaceAll("'", `'\\''`)}'`;
 }
 
+/** sudo's refusals are recognized by their English text. */
+const SUDO = ['env', 'LC_ALL=C', 'sudo', '-n', '--'];
+
 /** The shell skips the input up to an empty line: on a host with NOPASSWD, sudo leaves the password there. */
 const SUDO_WITH_PASSWORD = [
   ...['env', 'LC_ALL=C'],
@@ -120,7 +123,7 @@ export function remoteLine({ file, args, env }: Command, { user, run, password }
     ...env,
   };
   const words = [
-    ...(user === 'root' ? [] : password === undefined ? ['sudo', '-n', '--'] : SUDO_WITH_PASSWORD),
+    ...(user === 'root' ? [] : password === undefined ? SUDO : SUDO_WITH_PASSWORD),
     ...['env', '-i'],
     ...Object.entries(variables).map(([name, value]) => `${name}=${value}`),
     file,

@@ -81,7 +81,7 @@ describe('words', () => {
 
   it('go through sudo where the user is not root', () => {
     expect(remoteLine({ file: 'id', args: ['-u'] }, { user: 'admin' })).toMatch(
-      /^'sudo' '-n' '--' 'env' '-i' 'PATH=[^']+' 'HOME=\/root' 'LC_ALL=C' 'id' '-u'$/,
+      /^'env' 'LC_ALL=C' 'sudo' '-n' '--' 'env' '-i' 'PATH=[^']+' 'HOME=\/root' 'LC_ALL=C' 'id' '-u'$/,
     );
     expect(shellWord("a'b")).toBe(`'a'\\''b'`);
   });
