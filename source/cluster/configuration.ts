@@ -2,7 +2,7 @@ import { isIPv4 } from 'node:net';
 import type { Change } from '../engine/change';
 import type { HostReader } from '../engine/host';
 import { isObject, texts } from '../engine/json';
-import { readText } from '../hosts/ask';
+import { hostnameOf, readText } from '../hosts/ask';
 import { KEPT_KUBEADM_CONFIG, KUBEADM_CONFIG } from '../hosts/paths';
 import type { Master } from '../inputs/master';
 import { askApi, dataIn, patchObject } from '../kubernetes/api';
@@ -55,17 +55,21 @@ export interface BootstrapState {
   readonly members: readonly Master[];
 }
 
-/** The cluster that was started on this host, not on another master; undefined if there is none. */
+/** The cluster that was started on this host, or whose first master this host has become; undefined if there is none. */
 export async function readBootstrapState(
   host: HostReader,
-  { began, finished }: Role,
+  { began, finished, maker }: Role,
 ): Promise<BootstrapState | undefined> {
-  if (!began) return undefined;
+  if (maker !== 'ours') return undefined;
   const configuration = await readConfiguration(host);
+  const members = configuration === undefined ? [] : recordedMasters(configuration);
+  const isSuccessor =
+    (await host.stat(KEPT_KUBEADM_CONFIG)) !== undefined && members[0]?.hostname === (await hostnameOf(host));
+  if (!began && !isSuccessor) return undefined;
   return {
-    finished,
+    finished: finished || isSuccessor,
     endpoint: word(configuration?.controlPlaneEndpoint)?.replace(/:\d+$/, ''),
-    members: configuration === undefined ? [] : recordedMasters(configuration),
+    members,
   };
 }
 

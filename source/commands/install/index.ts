@@ -16,7 +16,7 @@ import { etcdCreate } from './steps/etcd-create';
 import { etcdCertificates } from './steps/etcd-certificates';
 import { snapshotScript } from './steps/etcd-snapshot';
 import { etcdctl } from './steps/etcdctl';
-import { clusterInfo, bootstrapToken, joinCommand, joinToken } from './steps/join';
+import { clusterInfo, bootstrapToken, joinCommand, joinCommandForMasters, joinToken } from './steps/join';
 import { hardeningFiles, kubeadmConfigFile } from './steps/kubeadm-config';
 import { kubeadmInit } from './steps/kubeadm-init';
 import { endLease } from './steps/lease';
@@ -28,14 +28,7 @@ import { otherMasters, prepareOtherStages } from './steps/other-masters';
 import { ownEtcd } from './steps/own-etcd';
 import { pullImages, pullNodeImages } from './steps/pull-images';
 import { storeMasters } from './steps/store-masters';
-import {
-  helmHome,
-  keptTillerCa,
-  tiller,
-  tillerCertificates,
-  tillerSecretStep,
-  verifyTiller,
-} from './steps/tiller';
+import { helmHome, tiller, tillerCertificates, tillerSecretStep, verifyTiller } from './steps/tiller';
 import { verifyCluster } from './steps/verify-cluster';
 import { verifyEtcd } from './steps/verify-etcd';
 import { loadBalancer, keepalived } from './steps/vip';
@@ -135,9 +128,7 @@ function imagesAndCertificates(settings: Settings, master: Master, prepared: rea
   const ready = (step: Step): Step => after(prepared, step);
   const etcdPki = ready(etcdCertificates(settings, master));
   const token = ready(bootstrapToken(settings));
-  // Before kubeadm's configuration, whose absence shows that the cluster was installed on another host.
-  const tillerCa = settings.tiller ? ready(keptTillerCa) : [];
-  const configuration = after([token, tillerCa], kubeadmConfigFile(settings, master));
+  const configuration = after([token], kubeadmConfigFile(settings, master));
   const pki = after([configuration, etcdPki], clusterCertificates(settings, master));
   return {
     etcdImages: ready(pullImages('etcd', "etcd's images", settings)),
@@ -145,7 +136,6 @@ function imagesAndCertificates(settings: Settings, master: Master, prepared: rea
     addonImages: ready(pullImages('addons', "the addons' images", settings)),
     etcdPki,
     token,
-    tillerCa,
     configuration,
     pki,
     administratorPki: after([pki], administratorCertificate(settings)),
@@ -206,7 +196,7 @@ function clientSteps(settings: Settings, master: Master, { init, lostObjects }: 
     vip,
     administrator: after([init], administrator(settings, master)),
     info,
-    joinCommand: after([init, info], joinCommand(settings, master)),
+    joinCommand: after([init, info], joinCommandForMasters(settings, master)),
   };
 }
 
@@ -222,10 +212,10 @@ function networkSteps(settings: Settings, master: Master, before: Images & Contr
 function tillerSteps(
   settings: Settings,
   master: Master,
-  { init, addonImages, tillerCa }: Images & ControlPlane,
+  { init, addonImages, configuration }: Images & ControlPlane,
 ) {
   if (!settings.tiller) return { certificates: [], home: [], secret: [], deployed: [] };
-  const certificates = after([tillerCa], tillerCertificates(settings));
+  const certificates = after([configuration], tillerCertificates(settings));
   const secret = after([certificates, init], tillerSecretStep(settings, master));
   return {
     certificates,

@@ -1,8 +1,17 @@
 import { describe, expect, it } from 'vitest';
 import { joinRecipe } from '../../../source/commands/install/recipe';
-import { keptTillerCa } from '../../../source/commands/install/steps/tiller';
+import { masterCertificates } from '../../../source/commands/install/steps/cluster-certificates';
+import { kubeadmConfigFile } from '../../../source/commands/install/steps/kubeadm-config';
 import { keepalived } from '../../../source/commands/install/steps/vip';
-import { KEPT_KUBEADM_CONFIG, KUBEADM_CONFIG, TILLER_CA } from '../../../source/hosts/paths';
+import {
+  BOOTSTRAP_TOKEN,
+  KEEPALIVED_CONFIGURATION,
+  KEEPALIVED_PASSWORD,
+  KEPT_KUBEADM_CONFIG,
+  KUBEADM_CONFIG,
+  TILLER_CA,
+  TILLER_SERVER,
+} from '../../../source/hosts/paths';
 import { KEPT_TILLER } from '../../../source/kubernetes/master-files';
 import { settings } from '../../inputs/load-settings';
 import { apply } from '../../support/apply';
@@ -20,12 +29,32 @@ describe('on a cluster that other commands have changed', () => {
     expect(JSON.stringify(token?.plan(await token.probe(host)))).toContain('kubernetesVersion: v1.23.5');
   }, 60_000);
 
-  it("a new first master uses tiller's kept CA; the original one does not, so that it can be replaced there", async () => {
-    const kept = () => new FakeHost({ [`${KEPT_TILLER}/ca.crt`]: 'crt', [`${KEPT_TILLER}/ca.key`]: 'key' });
-    const host = kept();
-    await apply([keptTillerCa], host);
-    expect([host.text(TILLER_CA.certPath), host.text(TILLER_CA.keyPath)]).toEqual(['crt', 'key']);
-    expect(await apply([keptTillerCa], kept().put(KUBEADM_CONFIG, 'x'))).toEqual([]);
+  it("a new first master takes over tiller's pairs and VRRP's password, whatever its variables say; the original one does not", async () => {
+    const copies = ['ca.crt', 'ca.key', 'tiller.crt', 'tiller.key'];
+    const kept = () =>
+      new FakeHost({
+        ...Object.fromEntries(copies.map(name => [`${KEPT_TILLER}/${name}`, name])),
+        [KEEPALIVED_CONFIGURATION]: 'auth_pass Abcd1234\n',
+        [BOOTSTRAP_TOKEN]: 'abcdef.0123456789abcdef',
+      }).answer(/^docker info/, 'systemd\n');
+    const paths = [TILLER_CA, TILLER_SERVER].flatMap(({ certPath, keyPath }) => [certPath, keyPath]);
+    const after = async (host: FakeHost) => {
+      await apply([kubeadmConfigFile(await settings({}), MASTERS[0])], host);
+      return [...paths, KEEPALIVED_PASSWORD].map(path => host.text(path));
+    };
+    expect(await after(kept())).toEqual([...copies, 'Abcd1234']);
+    expect(new Set(await after(kept().put(KUBEADM_CONFIG, 'x')))).toEqual(new Set([undefined]));
+  });
+
+  it('no certificates are made for other masters before the API can say which they have', async () => {
+    const step = masterCertificates(
+      await settings({ vip: '10.0.0.100', masters: 'master1,master2' }),
+      MASTERS[0],
+    );
+    const planned = async (host: FakeHost) =>
+      step.plan(await step.probe(host.respond(/./, { error: 'refused' })));
+    expect(await planned(new FakeHost())).not.toEqual([]);
+    expect(await planned(new FakeHost({ [KEPT_KUBEADM_CONFIG]: 'x' }))).toEqual([]);
   });
 
   it("the last of several masters keeps keepalived's stored files", async () => {

@@ -1,7 +1,12 @@
 import { describe, expect, it } from 'vitest';
-import { bootstrapToken, newToken, joinToken } from '../../../source/commands/install/steps/join';
+import {
+  bootstrapToken,
+  newToken,
+  joinCommandForMasters,
+  joinToken,
+} from '../../../source/commands/install/steps/join';
 import { Secret } from '../../../source/engine/secret';
-import { BOOTSTRAP_TOKEN, JOIN_TOKEN, KUBELET_CONFIG } from '../../../source/hosts/paths';
+import { BOOTSTRAP_TOKEN, JOIN_TOKEN, JOIN_WORKER, KUBELET_CONFIG } from '../../../source/hosts/paths';
 import { settings as settingsOf } from '../../inputs/load-settings';
 import { FakeHost } from '../../support/fake-host';
 import { MASTER } from './cluster-host';
@@ -74,6 +79,33 @@ describe('the token of the join command', () => {
   it('stays while the cluster takes it for an hour more', async () => {
     expect(await planned({ [BOOTSTRAP_TOKEN]: KEPT }, [secret('kept00', 2 * HOUR)])).toEqual([]);
     expect(await planned({ [BOOTSTRAP_TOKEN]: KEPT }, [secret('kept00')])).toEqual([]);
+  });
+
+  it.each([
+    ['is renewed by an installation that waits for a master', ['master1'], [], true],
+    ['is kept while it is valid', ['master1'], [secret('kept00', 2 * HOUR)], false],
+    ['stays expired once all masters have joined', ['master1', 'master2'], [], false],
+  ])('%s', async (_, nodes, tokens, renews) => {
+    const listing = (items: readonly object[]) => ({
+      status: 200,
+      headers: {},
+      body: JSON.stringify({ items }),
+      roundTripMs: 1,
+    });
+    const host = new FakeHost({ [BOOTSTRAP_TOKEN]: KEPT, [JOIN_WORKER]: 'old' })
+      .answer(/^docker info/, { code: 1 })
+      .respond(/\/secrets\?fieldSelector=/, listing(tokens))
+      .respond(/\/nodes/, listing(nodes.map(name => ({ metadata: { name } }))));
+    const step = joinCommandForMasters(
+      await settingsOf({ vip: '10.0.0.100', masters: 'master1,master2' }),
+      MASTER,
+    );
+    const changes = step.plan(await step.probe(host));
+    expect(changes).toHaveLength(renews ? renewal.length + 1 : 1);
+    expect(changes.at(-1)).toMatchObject({
+      path: JOIN_WORKER,
+      content: { files: { token: { path: renews ? JOIN_TOKEN : BOOTSTRAP_TOKEN } } },
+    });
   });
 
   it('is made anew where it has expired, soon will, or is unknown to the cluster', async () => {

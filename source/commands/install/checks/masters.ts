@@ -1,5 +1,7 @@
+import { apiAccess } from '../../../cluster/access';
 import { readBootstrapState, type BootstrapState } from '../../../cluster/configuration';
 import { readRole } from '../../../cluster/role';
+import { readStored } from '../../../cluster/stored';
 import { check, fatal, warning, type Check, type Finding, type Findings, orOk } from '../../../engine/check';
 import type { HostReader } from '../../../engine/host';
 import { readRoute } from '../../../hosts/ip';
@@ -14,12 +16,13 @@ import { isInside } from '../../../inputs/own-address';
 import type { Settings } from '../../../inputs/settings';
 import { clusterAt, pings } from './probe-tcp';
 
-/** Checks the other masters, and that a cluster is continued on the host where it was created. */
+/** Checks the other masters, and that a cluster is continued on its first master. */
 export function masters(settings: Settings): Check {
   const { others } = settings;
   return check('masters', 'Masters', async host => {
-    const bootstrap = await readBootstrapState(host, await readRole(host));
-    const elsewhere = await madeElsewhere(host, bootstrap !== undefined);
+    const role = await readRole(host);
+    const bootstrap = await readBootstrapState(host, role);
+    const elsewhere = await madeElsewhere(host, role.began);
     if (elsewhere !== undefined) return elsewhere;
     const note = quorumNote(others.length + 1);
     const found = await Promise.all(others.map(other => look(host, other, bootstrap !== undefined)));
@@ -28,7 +31,7 @@ export function masters(settings: Settings): Check {
       [
         note === undefined ? [] : warning(note, 'Use an odd number of masters, if possible.'),
         bootstrap?.finished === true ? otherwise(settings, bootstrap) : [],
-        bootstrap?.finished === true ? await outOfOrder(host, others) : [],
+        bootstrap?.finished === true ? await outOfOrder(host, settings) : [],
         await otherForm(host, others),
         found,
       ],
@@ -38,15 +41,21 @@ export function masters(settings: Settings): Check {
 }
 
 /** Refuses on a host that joined its cluster later: such a member has only one of etcd's manifests, which lists the first member first. */
-async function madeElsewhere(host: HostReader, started: boolean): Promise<Finding | undefined> {
+async function madeElsewhere(host: HostReader, began: boolean): Promise<Finding | undefined> {
   // Only the installation writes this file; `join-command` leaves traces on every master.
   if ((await host.stat(KUBEADM_CONFIG)) !== undefined) return undefined;
   // If the first master was replaced, its members are in another order, but it still is the first one.
   const record = await readRecord(host);
   const [first] = record?.masters ?? [];
   if (record !== undefined && first !== undefined && first !== record.here) return madeBy(first.hostname);
-  if (started) return undefined;
-  if (record !== undefined) return LEFT;
+  // The installation would take the init pod of a new member for that of a new cluster.
+  if (record !== undefined) {
+    const manifest = await readText(host, ETCD_CLUSTER_MANIFEST);
+    // The last master has nobody else who would restore a lost manifest.
+    const isRestored = manifest === '' && record.masters.length === 1;
+    return isRestored || /^kind: Pod$/m.test(manifest) ? undefined : NOT_A_MEMBER;
+  }
+  if (began) return undefined;
   for (const path of [ETCD_CLUSTER_MANIFEST, ETCD_INIT_MANIFEST]) {
     const text = await readText(host, path);
     const [, first] = /--initial-cluster=([^=,\s]+)=/.exec(text) ?? [];
@@ -103,29 +112,37 @@ function changeFix(
   return `To change a running cluster, run \`${commands.join('`, then `')}\`. With --plan, it only shows what it would do.`;
 }
 
-/** Masters are added to etcd in their order. If one is missing before others, it was a member already, and must be replaced, not added. */
-async function outOfOrder(host: HostReader, others: readonly Master[]): Promise<Findings> {
-  const members = (await listMembers(host, others)) ?? [];
+/** A master that was a member already must be replaced, not added: it is missing before later ones, or its member was removed. */
+async function outOfOrder(host: HostReader, { own, others }: Settings): Promise<Findings> {
+  const members = await listMembers(host, own === undefined ? others : [...others, own]);
+  if (members === undefined) return [];
   const last = others.reduce((found, one, index) => (memberOf(members, one) ? index : found), -1);
-  const missing = others.slice(0, Math.max(last, 0)).filter(one => memberOf(members, one) === undefined);
-  const names = missing.map(({ hostname }) => hostname);
+  const wereMembers = await Promise.all(
+    others.map(async (one, index) => {
+      if (memberOf(members, one) !== undefined) return false;
+      const stored =
+        index < last || own === undefined ? undefined : await readStored(host, apiAccess(own), one.hostname);
+      return index < last || stored?.turn.kind === 'out';
+    }),
+  );
+  const names = others.filter((_, index) => wereMembers[index]).map(({ hostname }) => hostname);
   if (names.length === 0) return [];
   return fatal(
-    `${names.join(', ')} ${names.length === 1 ? 'is not a member' : 'are not members'} of etcd, but ${others[last]?.hostname ?? ''}, a later master, is one: ${names.length === 1 ? 'it was' : 'they were'} reset or lost`,
+    `${names.join(', ')} ${names.length === 1 ? 'is not a member' : 'are not members'} of etcd any more: ${names.length === 1 ? 'it was' : 'they were'} reset, lost or removed`,
     `Replace a master that was a member before, once it has joined: kube-el7-install readd-member ${names.join(' ')}`,
   );
 }
 
 function madeBy(first: string): Finding {
   return fatal(
-    `this host is a master of a cluster that was created on ${first}, and the installer continues only there`,
+    `this host is a master of a cluster whose first master is ${first}, and the installation runs only there`,
     `Run it on ${first}, with the same flags.`,
   );
 }
 
-const LEFT = fatal(
-  'this host is a master of a running cluster, and the host on which that was created has left it',
-  'There is nothing to install. Use `kube-el7-install doctor` to check the cluster, and `masters add`, `masters remove` and `upgrade` to change it.',
+const NOT_A_MEMBER = fatal(
+  "this host has taken the place of the cluster's first master, but its etcd member is not complete",
+  'First finish the command that was interrupted: `kube-el7-install readd-member` on another master, or `snapshot restore` here.',
 );
 
 /** Nodes are expected by name: "master2" never joins if its host calls itself master2.example.com. The hosts of a site usually agree in that. */

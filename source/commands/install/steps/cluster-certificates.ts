@@ -5,7 +5,7 @@ import { remove, run, type Change, type CertificateSpec, directory, write } from
 import type { HostReader } from '../../../engine/host';
 import { Secret } from '../../../engine/secret';
 import { step, type Step } from '../../../engine/step';
-import { readOptionalText } from '../../../hosts/ask';
+import { isFinished, readOptionalText } from '../../../hosts/ask';
 import {
   KUBEADM_CONFIG,
   ADMINISTRATOR,
@@ -109,9 +109,13 @@ export function administratorCertificate(settings: Settings): Step {
 /** The user name in certificates and kubeconfigs. */
 export const ADMINISTRATOR_NAME = 'administrator';
 
+const BEFORE_API: string = 'master-certificates';
+
 /** The certificates with another master's name, for each of them: created here, because the CAs are here. */
-export function masterCertificates(settings: Settings, master: Master, id = 'master-certificates'): Step {
+export function masterCertificates(settings: Settings, master: Master, id = BEFORE_API): Step {
   return desiredStep({ id, title: "Create the other masters' certificates" }, async host => {
+    // The cluster may have certificates that this host lacks, and that is known only once the API answers.
+    if (id === BEFORE_API && (await isFinished(host))) return [];
     const all = settings.others.map(async other => {
       const stored = await readStored(host, apiAccess(master), other.hostname);
       const wanted = certificatesFor(settings, master, other);

@@ -1,5 +1,5 @@
 import { randomInt } from 'node:crypto';
-import { difference, onlyRoot, desiredStep } from '../../../changes/desired';
+import { type Desired, difference, onlyRoot, desiredStep } from '../../../changes/desired';
 import { apiAccess } from '../../../cluster/access';
 import { readConfiguration, word } from '../../../cluster/configuration';
 import { run, type Change, remove, write } from '../../../engine/change';
@@ -8,7 +8,7 @@ import type { HostReader } from '../../../engine/host';
 import { Secret } from '../../../engine/secret';
 import { step, type Step } from '../../../engine/step';
 import { DAY_MS } from '../../../engine/format';
-import { readText } from '../../../hosts/ask';
+import { isFinished, readText } from '../../../hosts/ask';
 import {
   BOOTSTRAP_TOKEN,
   KUBELET_CONFIG,
@@ -36,6 +36,7 @@ import {
 import { endpointHost } from '../../../kubernetes/api-endpoint';
 import { CLUSTER_INFO_MAP, kubeadmConfig, phaseCommand } from '../../../kubernetes/kubeadm-config';
 import { kubeconfigServer, clusterInfoSignature, signatureKey } from '../../../kubernetes/kubeconfig';
+import { askNodes } from '../../../kubernetes/master-node';
 import { toYaml } from '../../../kubernetes/yaml';
 import { parseCertificate } from '../../../pki/parse';
 import { factsFor } from '../../../versions/table';
@@ -150,17 +151,46 @@ async function isValid(host: HostReader, master: Master): Promise<boolean> {
 
 /** Stores the complete join command, with its token, in a file that only root can read. */
 export function joinCommand(settings: Settings, master: Master): Step {
-  return desiredStep({ id: 'join-command', title: 'Write the join command' }, async host => {
-    const [ca, renewed, endpoint] = await Promise.all([
-      caHash(host),
-      host.stat(JOIN_TOKEN),
-      joinEndpoint(host, settings, master),
-    ]);
-    const path = renewed === undefined ? BOOTSTRAP_TOKEN : JOIN_TOKEN;
-    const template = `${joinLine(endpoint, '{{token}}', ca ?? 'sha256:<of the CA, once it exists>')}\n`;
-    const files = { token: { path, encoding: 'text', secret: true } } as const;
-    return [write(JOIN_WORKER, { template, files }, 0o600)];
+  return desiredStep(JOIN_COMMAND, async host => [await joinFile(host, settings, master, false)]);
+}
+
+const JOIN_COMMAND = { id: 'join-command', title: 'Write the join command' };
+
+/** The same in an installation, with a new token if a master has yet to join and the cluster does not accept the last one: it would wait in vain. */
+export function joinCommandForMasters(settings: Settings, master: Master): Step {
+  const token = joinToken(settings, master);
+  return step({
+    ...JOIN_COMMAND,
+    probe: async host => {
+      const renewal = (await awaitsJoin(host, settings, master)) ? token.plan(await token.probe(host)) : [];
+      const file = await joinFile(host, settings, master, renewal.length > 0);
+      return renewal.length > 0 ? [...renewal, file] : difference(host, [file]);
+    },
+    plan: changes => changes,
   });
+}
+
+async function awaitsJoin(host: HostReader, { others }: Settings, master: Master): Promise<boolean> {
+  if (others.length === 0 || !(await isFinished(host))) return false;
+  const names = (await askNodes(host, apiAccess(master)))?.map(({ metadata }) => metadata.name);
+  return names !== undefined && others.some(({ hostname }) => !names.includes(hostname));
+}
+
+async function joinFile(
+  host: HostReader,
+  settings: Settings,
+  master: Master,
+  renews: boolean,
+): Promise<Desired> {
+  const [ca, renewed, endpoint] = await Promise.all([
+    caHash(host),
+    host.stat(JOIN_TOKEN),
+    joinEndpoint(host, settings, master),
+  ]);
+  const path = renews || renewed !== undefined ? JOIN_TOKEN : BOOTSTRAP_TOKEN;
+  const template = `${joinLine(endpoint, '{{token}}', ca ?? 'sha256:<of the CA, once it exists>')}\n`;
+  const files = { token: { path, encoding: 'text', secret: true } } as const;
+  return write(JOIN_WORKER, { template, files }, 0o600);
 }
 
 /** The command; the endpoint is "host:port". */

@@ -22,6 +22,7 @@ import { kubeadmConfig, TOKEN_PLACE } from '../../../kubernetes/kubeadm-config';
 import { templateText, toYaml } from '../../../kubernetes/yaml';
 import { runtime } from '../../../runtime';
 import { otherSettings, type OtherSetting } from './created-with';
+import { takenOver } from './take-over';
 
 /** Writes kubeadm's configuration to a file that only root can read, because it contains the token. */
 export function kubeadmConfigFile(settings: Settings, master: Master): Step {
@@ -38,7 +39,10 @@ export function kubeadmConfigFile(settings: Settings, master: Master): Step {
       const files = finished ? [text, await readText(host, KEPT_KUBEADM_CONFIG)] : [];
       const running = finished ? await runningVersions(host, allMasters(settings, master)) : [];
       return {
-        changes: await difference(host, [write(KUBEADM_CONFIG, withToken(template), 0o600)]),
+        changes: await difference(host, [
+          ...(await takenOver(host)),
+          write(KUBEADM_CONFIG, withToken(template), 0o600),
+        ]),
         other: otherSettings(settings, template, files),
         running,
       };

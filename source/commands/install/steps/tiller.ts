@@ -16,15 +16,8 @@ import type { HostReader, Command } from '../../../engine/host';
 import { list, object } from '../../../engine/json';
 import { Secret } from '../../../engine/secret';
 import { type Step, step } from '../../../engine/step';
-import { present, readText } from '../../../hosts/ask';
-import {
-  HELM_CLIENT,
-  HELM_HOME,
-  KUBEADM_CONFIG,
-  type Pair,
-  TILLER_CA,
-  TILLER_SERVER,
-} from '../../../hosts/paths';
+import { readText } from '../../../hosts/ask';
+import { HELM_CLIENT, HELM_HOME, type Pair, TILLER_CA, TILLER_SERVER } from '../../../hosts/paths';
 import type { Master } from '../../../inputs/master';
 import type { Settings } from '../../../inputs/settings';
 import { askApi, runKubectl, dataIn } from '../../../kubernetes/api';
@@ -106,16 +99,6 @@ async function compare(host: HostReader, master: Master, path: string): Promise<
   const same = KEYS.every((key, index) => data?.[key] === contents[index]?.toString('base64'));
   return same ? 'same' : 'other';
 }
-
-/** A host that has replaced the first master has tiller's CA only as a kept copy. A new CA would lock out every Helm client. */
-export const keptTillerCa: Step = desiredStep(
-  { id: 'tiller-kept-ca', title: "Use the cluster's CA for tiller" },
-  async host => {
-    // Where the cluster was installed, an operator removes the CA to get a new one.
-    if ((await present(host, [TILLER_CA.certPath, KUBEADM_CONFIG])).length > 0) return [];
-    return fromKeptCopies(host, [TILLER_CA]);
-  },
-);
 
 /** Puts this master's copies of some of tiller's pairs in their places. The last certificate is written last: it marks this as done. */
 export async function fromKeptCopies(host: HostReader, pairs: readonly Pair[]): Promise<readonly Desired[]> {

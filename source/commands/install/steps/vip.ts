@@ -60,10 +60,14 @@ export function keepalived(settings: Settings, master: Master): Step {
 /** A lost password file is written again from the configuration: a new password would separate the masters. */
 async function password(host: HostReader, { vip }: Settings, made: string): Promise<readonly Desired[]> {
   if (vip?.vrrpVersion !== 2) return [];
+  return [write(KEEPALIVED_PASSWORD, new Secret((await passwordInUse(host)) ?? made), 0o600)];
+}
+
+/** VRRPv2's password, from its file or from keepalived's configuration; undefined if there is none. */
+export async function passwordInUse(host: HostReader): Promise<string | undefined> {
   const kept = await readText(host, KEEPALIVED_PASSWORD);
   const used = /\bauth_pass (\S+)/.exec(await readText(host, KEEPALIVED_CONFIGURATION))?.[1] ?? '';
-  const text = [kept, used].find(one => FORM.test(one)) ?? made;
-  return [write(KEEPALIVED_PASSWORD, new Secret(text), 0o600)];
+  return [kept, used].find(one => FORM.test(one));
 }
 
 /** Masters with different settings do not see each other's advertisements, so both groups would take the VIP until the last one is changed. */

@@ -131,7 +131,7 @@ describe('masters', () => {
   });
 
   it.each([
-    ['the second of three', [1, 3], 'master2 is not a member of etcd, but master3, a later master, is one'],
+    ['the second of three', [1, 3], 'master2 is not a member of etcd any more'],
     ['the last', [1, 2], undefined],
     ['both others, as while they are awaited', [1], undefined],
     ['none', [1, 2, 3], undefined],
@@ -142,6 +142,18 @@ describe('masters', () => {
     expect(finding?.level).toBe(message === undefined ? 'ok' : 'fatal');
     expect(finding?.message).toContain(message ?? 'master2, master3');
     if (message !== undefined) expect(finding?.fix).toMatch(/kube-el7-install readd-member master2$/);
+  });
+
+  it.each([
+    ['out', 'fatal'],
+    ['wait', 'ok'],
+  ])('send to readd-member for the last one only if its member was removed: %s', async (turn, level) => {
+    const config = made(WITH_VIP, '10.0.0.1', '10.0.0.2', '10.0.0.3');
+    const data = { 'etcd-turn': Buffer.from(turn).toString('base64') };
+    const host = quiet({ [CONFIG]: config, [JOIN]: 'x\n' })
+      .respond(/:2380\/members$/, listed(1, 2))
+      .respond(/master-master3$/, { ...listed(), body: JSON.stringify({ data }) });
+    expect(await levels(masters(three), host)).toEqual([level]);
   });
 
   const manifest = (state: string) =>
@@ -162,7 +174,7 @@ describe('masters', () => {
     },
   );
 
-  it('say where to go on, or that nobody can, on a master with the record of its cluster', async () => {
+  it('run on the first master of the record, also if another host has taken its place', async () => {
     const kept = '/etc/kubernetes/kube-el7-install/kubeadm-init.yaml';
     const on = async (first: string, files = {}): Promise<string | undefined> => {
       const config = `kubernetesVersion: v1.20.2\n${made(WITH_VIP, first, '10.0.0.1', '10.0.0.3')}`;
@@ -173,10 +185,13 @@ describe('masters', () => {
     };
     // As after `join-command` there.
     for (const files of [{}, { [JOIN]: 'x\n' }])
-      expect(await on('10.0.0.2', files)).toContain(
-        'created on master2, and the installer continues only there',
-      );
-    expect(await on('10.0.0.1')).toContain('the host on which that was created has left it');
+      expect(await on('10.0.0.2', files)).toContain('whose first master is master2');
+    const pod = (kind: string) => ({ '/etc/kubernetes/manifests/etcd-cluster.yaml': `kind: ${kind}\n` });
+    for (const files of [{}, { [JOIN]: 'x\n' }]) {
+      expect(await on('10.0.0.1', { ...files, ...pod('PodERROR') })).toContain('member is not complete');
+      // The record is compared with the flags, as on the host where the cluster was created.
+      expect(await on('10.0.0.1', { ...files, ...pod('Pod') })).toContain('was created with the masters');
+    }
   });
 
   it('are warned of where one does not answer a ping, or there is no ping to tell', async () => {

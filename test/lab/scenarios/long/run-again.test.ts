@@ -1,8 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import { until, type LabHost } from '../../lab';
 import { namesOf } from '../masters';
+import { becomesWhole } from '../masters-state';
 import { installedCluster } from '../replaced';
-import { complaint, home, install, kubectl } from '../support';
+import { complaint, eventsOfType, home, install, kubectl } from '../support';
 import { InstallUnderWay } from '../under-way';
 
 const MANIFESTS = '/etc/kubernetes/manifests';
@@ -90,5 +91,50 @@ describe('three masters whose commands are run again, abandoned, or run on the w
     await old.powerCut();
     expect(await uid()).toBe(before);
     await cluster().expectWhole('the old master3 was reset', since);
+  });
+});
+
+describe('three masters that lose the first one', () => {
+  const cluster = installedCluster({});
+
+  /** Runs the installation twice: the first run restores an object and restarts nothing, the second changes nothing. */
+  async function expectRunsOn(host: LabHost, masters: readonly LabHost[]): Promise<void> {
+    const running = () =>
+      Promise.all(
+        masters.map(one =>
+          one.succeed(
+            "docker ps --format '{{.Names}}' | grep -E '^k8s_(etcd|keepalived|kube-apiserver)' | sort",
+          ),
+        ),
+      );
+    const binding = 'clusterrolebinding kubeadm:kubelet-bootstrap';
+    await kubectl(host, `--kubeconfig /etc/kubernetes/admin.conf delete ${binding}`);
+    const before = await running();
+    const command = `--yes --output json --vip ${cluster().lab.vip.name} --masters ${namesOf(masters)}`;
+    expect(complaint(await install(host, command))).toBe('');
+    await kubectl(host, `get ${binding}`);
+    expect(await running()).toEqual(before);
+    await cluster().writer.writesAfter(Date.now());
+    const again = await install(host, command);
+    expect(complaint(again)).toBe('');
+    expect(eventsOfType(again.events, 'change-started')).toEqual([]);
+  }
+
+  test('run the installation on the host that has replaced it', async () => {
+    await cluster().lose({ master1: 'replaced' });
+    await cluster().join('master1');
+    expect(complaint(await cluster().putBack('master1'))).toBe('');
+    const since = Date.now();
+    await expectRunsOn(cluster().lab.host('master1'), cluster().masters);
+    await cluster().expectWhole('run on the replaced first master', since);
+  });
+
+  test('run the installation on the next master once it is removed', async () => {
+    const [removed, next, last] = cluster().masters as [LabHost, LabHost, LabHost];
+    await removed.powerCut();
+    expect(complaint(await install(next, `masters remove ${removed.name} --yes --output json`))).toBe('');
+    await expectRunsOn(next, [next, last]);
+    await becomesWhole(next, [next, last]);
+    expect(await cluster().writer.lost({ address: next.address })).toEqual([]);
   });
 });
