@@ -36,7 +36,7 @@ turn_in_it='{{if .data}}{{with index .data "etcd-turn"}} {{.}}{{end}}{{end}}'
 say() { echo "$(date -u +%H:%M:%S) $*"; }
 # The latest action, for the log and for the annotation.
 did() {
-  deed=$*
+  action=$*
   look_again
   say "$*"
 }
@@ -135,9 +135,9 @@ newer() { [ "$1" != "$2" ] && [ "$(printf '%s\n%s\n' "$1" "$2" | sort -t . -k 1,
 see_version() {
   runs_known=yes
   runs=$(cat "$own/version" 2>/dev/null)
-  said_version=$(ask get --raw /version 2>/dev/null | sed -n 's/.*"gitVersion": *"v\([0-9.]*\).*/\1/p')
-  [ -n "$said_version" ] && newer "$said_version" "${runs:-0}" || return 0
-  runs=$said_version
+  api_version=$(ask get --raw /version 2>/dev/null | sed -n 's/.*"gitVersion": *"v\([0-9.]*\).*/\1/p')
+  [ -n "$api_version" ] && newer "$api_version" "${runs:-0}" || return 0
+  runs=$api_version
   mkdir -p "$own" && echo "$runs" >"$own/.version" && mv -f "$own/.version" "$own/version" || cannot "$own/version"
 }
 
@@ -431,7 +431,7 @@ start() {
   # A voter has started before. So has a member that had data in this attempt.
   if [ ! -e "$data/member" ] && [ "$attempt" = "$(cat "$own/etcd-had-data" 2>/dev/null)" ] ||
     { [ "${turn%% *}" = vote ] && { [ ! -e "$data/member" ] || [ "$began" != "$attempt" ]; }; }; then
-    told="refused: etcd's data is gone; run kube-el7-install readd-member"
+    etcd_state="refused: etcd's data is gone; run kube-el7-install readd-member"
     return
   fi
   if [ "$began" != "$attempt" ]; then
@@ -441,7 +441,7 @@ start() {
       say 'stopped etcd of an earlier attempt'
     fi
     if listening; then
-      told='wait, etcd of an earlier attempt is still ending'
+      etcd_state='wait, etcd of an earlier attempt is still ending'
       again=yes
       return
     fi
@@ -460,7 +460,7 @@ start() {
     put etcd-init.yaml 600 "$init" Pod || cannot "$init"
     did "started etcd, attempt $attempt"
   fi
-  told=$turn
+  etcd_state=$turn
 }
 
 # Succeeds if etcd's log is there: `member` and `wal` may be the mount points of disks that are not.
@@ -485,11 +485,11 @@ leave() {
     did 'stopped etcd, which is removed from the cluster'
   fi
   if listening; then
-    told='wait, etcd is still ending'
+    etcd_state='wait, etcd is still ending'
     again=yes
     return
   fi
-  told=out
+  etcd_state=out
 }
 
 make_etcd() {
@@ -499,7 +499,7 @@ make_etcd() {
   kind_of "$init"
   init_kind=$kind
   kind_of "$cluster"
-  told=wait
+  etcd_state=wait
   attempt=${turn#* }
   if [ "$turn" = out ]; then
     leave
@@ -507,18 +507,18 @@ make_etcd() {
   fi
   # The cluster pod runs, or a replacement is in progress and has hidden the init pod's manifest: change nothing.
   if [ "$kind" = Pod ] || [ -e "$manifests/.etcd-init.yaml" ]; then
-    told=cluster
+    etcd_state=cluster
     # Its pod does not start without data: a former voter must not come back empty.
     has_log || [ -e "$manifests/.etcd-init.yaml" ] ||
-      told="refused: etcd's data is gone; run kube-el7-install readd-member"
+      etcd_state="refused: etcd's data is gone; run kube-el7-install readd-member"
     return
   fi
   case $turn in
   cluster)
-    told=cluster
+    etcd_state=cluster
     [ "$init_kind$kind" = nonenone ] || return 0
     if ! has_log; then
-      told="refused: etcd's data is gone; run kube-el7-install readd-member"
+      etcd_state="refused: etcd's data is gone; run kube-el7-install readd-member"
       return
     fi
     put etcd-cluster.yaml 600 "$cluster" Pod || cannot "$cluster"
@@ -530,7 +530,7 @@ make_etcd() {
       return
     fi
     case $attempt in
-    '' | *[!A-Za-z0-9._-]*) told='refused: the attempt has no name' ;;
+    '' | *[!A-Za-z0-9._-]*) etcd_state='refused: the attempt has no name' ;;
     *) start ;;
     esac
     ;;
@@ -550,7 +550,7 @@ make_etcd() {
 # --- the node --------------------------------------------------------------------------------------------------------
 
 read_node() {
-  ask get node "$NODE" -o go-template='{{range $key, $value := .metadata.labels}}label {{$key}}{{"\n"}}{{end}}{{range .spec.taints}}taint {{.key}}{{"\n"}}{{end}}{{if .metadata.annotations}}{{with index .metadata.annotations "'$annotation'"}}said {{.}}{{"\n"}}{{end}}{{with index .metadata.annotations "'$socket'"}}socket {{.}}{{"\n"}}{{end}}{{end}}runtime {{.status.nodeInfo.containerRuntimeVersion}}{{"\n"}}' \
+  ask get node "$NODE" -o go-template='{{range $key, $value := .metadata.labels}}label {{$key}}{{"\n"}}{{end}}{{range .spec.taints}}taint {{.key}}{{"\n"}}{{end}}{{if .metadata.annotations}}{{with index .metadata.annotations "'$annotation'"}}reported {{.}}{{"\n"}}{{end}}{{with index .metadata.annotations "'$socket'"}}socket {{.}}{{"\n"}}{{end}}{{end}}runtime {{.status.nodeInfo.containerRuntimeVersion}}{{"\n"}}' \
     >"$work/node" 2>"$work/error" || { complain 'the node cannot be read'; return 1; }
   unlabelled=
   for one in $LABELS; do
@@ -561,14 +561,14 @@ read_node() {
   # kubeadm sets this annotation last: it is missing after an interrupted join, and `kubeadm upgrade` needs it.
   unfinished=
   grep -q '^socket ' "$work/node" || unfinished=yes
-  said=$(sed -n 's/^said //p' "$work/node")
+  reported=$(sed -n 's/^reported //p' "$work/node")
   untainted=
   for one in $TAINTS; do grep -qx "taint $one" "$work/node" || untainted=yes; done
   # The node controller overwrites all taints with its own, partly from outdated data (PatchNodeTaints in pkg/controller/controller_utils.go, up to 1.25).
   changing=
   grep -qx -e 'taint node.kubernetes.io/not-ready' -e 'taint node.kubernetes.io/unreachable' "$work/node" && changing=yes
   unsettled=yes
-  case $unlabelled$said in *'"tainted":true'*) [ -n "$unlabelled" ] || unsettled= ;; esac
+  case $unlabelled$reported in *'"tainted":true'*) [ -n "$unlabelled" ] || unsettled= ;; esac
   known=yes
 }
 
@@ -595,7 +595,7 @@ taint() {
 report() {
   complete=true why=${refusal:-$outdated}
   [ -z "$missing$refusal$held" ] || complete=false
-  body="{\"digest\":\"$digest\",\"complete\":$complete,\"missing\":[${missing#,}],\"changed\":[${changed#,}],\"etcd\":\"$told\"${why:+,\"refused\":\"$why\"}"
+  body="{\"digest\":\"$digest\",\"complete\":$complete,\"missing\":[${missing#,}],\"changed\":[${changed#,}],\"etcd\":\"$etcd_state\"${why:+,\"refused\":\"$why\"}"
   [ "$known" = yes ] || read_node || return 0
   taint || return 0
   [ -n "$unsettled" ] || body="$body,\"tainted\":true"
@@ -603,10 +603,10 @@ report() {
   if [ -z "$refusal" ] && [ -n "$unlabelled" ]; then
     for one in $LABELS; do labels="$labels,\"$one\":\"\""; done
   fi
-  case $unlabelled$unfinished$said in "$body,"*) return ;; esac
+  case $unlabelled$unfinished$reported in "$body,"*) return ;; esac
   [ -z "$unlabelled" ] || [ -z "$labels" ] || did 'labelled the node as a master'
   # One line, because it is compared with the node's annotation.
-  text="$body,\"did\":\"$deed\",\"at\":\"$(date -u +%Y-%m-%dT%H:%M:%SZ)\"}"
+  text="$body,\"did\":\"$action\",\"at\":\"$(date -u +%Y-%m-%dT%H:%M:%SZ)\"}"
   escaped=$(printf '%s' "$text" | sed 's/"/\\"/g')
   annotations="\"$annotation\":\"$escaped\""
   if [ -n "$unfinished" ]; then
@@ -617,7 +617,7 @@ report() {
   ask patch node "$NODE" --type merge \
     --patch "{\"metadata\":{\"labels\":{${labels#,}},\"annotations\":{$annotations}}}" \
     >/dev/null 2>"$work/error" || { complain 'the node cannot be patched'; return; }
-  said=$text
+  reported=$text
   unfinished=
   [ -n "$refusal" ] || unlabelled=
 }
@@ -632,9 +632,9 @@ check() {
   refusal=
   if [ "$HOST_IP" != "$address" ]; then
     refusal="this node has the address $HOST_IP, but the master $NODE has $address"
-    told="refused: another address" missing= changed=
+    etcd_state="refused: another address" missing= changed=
     # No other host has replaced the master: only its kubelet reports another one of its addresses.
-    ! owns "$address" || told="refused: the kubelet reports another address"
+    ! owns "$address" || etcd_state="refused: the kubelet reports another address"
     [ "$refused" = "$refusal" ] || say "nothing is written: $refusal"
     refused=$refusal
     return
@@ -675,8 +675,8 @@ came() {
 }
 
 main() {
-  loaded= stale=yes known=no again=no aside= held= served=no before= turn= said= refused= complained= pauses=$all_pauses timers= moved=yes polling= tail=
-  digest= address= missing= changed= told= refusal= outdated= runs= runs_known= unasked= unlabelled= unfinished= untainted= changing= unsettled= seen= fresh= deed=started
+  loaded= stale=yes known=no again=no aside= held= served=no before= turn= reported= refused= complained= pauses=$all_pauses timers= moved=yes polling= tail=
+  digest= address= missing= changed= etcd_state= refusal= outdated= runs= runs_known= unasked= unlabelled= unfinished= untainted= changing= unsettled= seen= fresh= action=started
   kept=$(cat "$own/written" 2>/dev/null)
   [ -z "$kept" ] || kept=$kept$newline
   record=$kept

@@ -10,7 +10,7 @@ export interface EtcdData {
   readonly directory: string;
   /** The systemd unit of this etcd, if there is one. */
   readonly unit?: string;
-  /** The file that this etcd is told to take its configuration from. */
+  /** This etcd's configuration file. */
   readonly configuration?: string;
   /** It uses files below /etc/kubernetes, for example certificates. */
   readonly needsKubernetes?: true;

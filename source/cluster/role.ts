@@ -41,7 +41,7 @@ const OF_A_MASTER = [
 /** Written by kubeadm on every node; the first one during the join. */
 const OF_A_NODE = ['bootstrap-kubelet', 'kubelet'].map(name => `${KUBERNETES}/${name}.conf`);
 const JOURNAL = `${STATE}/journal.jsonl`;
-/** Where a kubelet may be told its container runtime; the last one is for operators, such as in CRI-O's instructions. */
+/** The files that may set a kubelet's container runtime; the last one is for operators, such as in CRI-O's instructions. */
 const KUBELET_SETTINGS = [KUBELET_FLAGS, KUBELET_CONFIG, '/etc/sysconfig/kubelet'];
 const ENDPOINT =
   /^(?![ \t]*[#;]).*?(?:--container-runtime-endpoint[= ]|containerRuntimeEndpoint: *)["']?([^"'\s]+)/m;

@@ -15,7 +15,7 @@ export interface Certificate {
   readonly algorithm: string;
   /** Undefined where it has no basic constraints. */
   readonly basic: { readonly authority: boolean; readonly pathLength?: number } | undefined;
-  /** Whether its key may sign certificates; undefined where nothing is said. */
+  /** Whether its key may sign certificates; undefined if the certificate does not specify it. */
   readonly signs: boolean | undefined;
   /** Extended key usages, empty for any. */
   readonly usages: readonly string[];

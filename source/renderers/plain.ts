@@ -28,7 +28,7 @@ class PlainLines {
   readonly #titles = new Map<string, string>();
   readonly #waits = new Map<string, number>();
   /** The last reported line of each member and master. */
-  readonly #said = new Map<string, string>();
+  readonly #printed = new Map<string, string>();
 
   text(event: Event): string {
     if (event.type === 'plan') return this.plan(event);
@@ -118,8 +118,8 @@ class PlainLines {
 
   /** Members and masters are checked every few seconds; only changes are reported. */
   private ifNew(about: string, line: string, what = line): readonly string[] {
-    if (this.#said.get(about) === what) return [];
-    this.#said.set(about, what);
+    if (this.#printed.get(about) === what) return [];
+    this.#printed.set(about, what);
     return [line];
   }
 

@@ -136,8 +136,8 @@ function generated(random: Random): Inputs {
   return { values, files: { '/site/variables': text, '/site/token': token }, arguments: spoilt };
 }
 
-async function loaded(said: Inputs, host: WatchedHost): Promise<Settings | readonly Problem[]> {
-  const { inputs, problems } = await gather(host, said.arguments, around);
+async function loaded(rawInputs: Inputs, host: WatchedHost): Promise<Settings | readonly Problem[]> {
+  const { inputs, problems } = await gather(host, rawInputs.arguments, around);
   const result = await loadSettings(inputs, host);
   if ('problems' in result) return [...problems, ...result.problems];
   return problems.length > 0 ? problems : result.settings;
@@ -165,11 +165,11 @@ describe('variables, names, addresses and tokens', () => {
       const random = new Random(SEED);
       const count = { settings: 0, problems: 0, planned: 0 };
       for (let round = 0; round < 3500; round += 1) {
-        const said = generated(random);
-        const host = new WatchedHost(said.files);
+        const rawInputs = generated(random);
+        const host = new WatchedHost(rawInputs.files);
         await tried(
           async () => {
-            const result = await loaded(said, host);
+            const result = await loaded(rawInputs, host);
             if ('kubeVersion' in result) {
               count.settings += 1;
               if (count.settings % 4 === 0 && count.planned < 120) {
@@ -184,11 +184,11 @@ describe('variables, names, addresses and tokens', () => {
                 expect(typeof shown).toBe('string');
               }
             }
-            expect(host.commands.flatMap(command => faultOf(command, said.values) ?? [])).toEqual([]);
+            expect(host.commands.flatMap(command => faultOf(command, rawInputs.values) ?? [])).toEqual([]);
             expect(host.changes).toEqual([]);
           },
           () =>
-            `round ${round}, seed ${SEED}: ${JSON.stringify({ ...said, files: undefined }).slice(0, 3000)}`,
+            `round ${round}, seed ${SEED}: ${JSON.stringify({ ...rawInputs, files: undefined }).slice(0, 3000)}`,
         );
       }
       // Both ends must be seen, or the generator tests nothing.

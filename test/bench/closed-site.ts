@@ -28,12 +28,12 @@ async function seconds(lab: Lab, bundle?: string): Promise<number> {
     (await Promise.all(runs)).forEach(succeeded);
     await joinAll(first(nodes), joining(nodes));
   };
-  const begun = Date.now();
+  const startedAt = Date.now();
   const options = `${source}--vip ${lab.vip.name} --masters ${namesOf(nodes.masters)}`;
   const ended = install(first(nodes), `--yes --output json ${options}`).then(succeeded);
   const [ready] = await Promise.all([whole(nodes.masters), ended, prepare()]);
   await Promise.all(nodes.masters.map(host => host.powerCut()));
-  return (ready - begun) / 1000;
+  return (ready - startedAt) / 1000;
 }
 
 /** Three masters from a bundle, on hosts that reach only each other, beside the same with the site's registry and yum repository. */

@@ -17,6 +17,6 @@ unlink $path;
 
 /** How many milliseconds each fsync really takes where a host keeps etcd. */
 export async function fsyncTimes(host: LabHost): Promise<readonly number[]> {
-  const said = await host.succeed('perl -MTime::HiRes=time -MIO::Handle -', { input: program });
-  return said.trim().split('\n').map(Number);
+  const output = await host.succeed('perl -MTime::HiRes=time -MIO::Handle -', { input: program });
+  return output.trim().split('\n').map(Number);
 }

@@ -48,13 +48,13 @@ export function kubeadm(joining: Joining): Side {
       return cpuSeconds;
     },
     putBack: async (lab, _, survivor, lost) => {
-      const begun = Date.now();
+      const startedAt = Date.now();
       const command = `bash /root/bare-ha.sh forget ${lost.name}`;
-      const said = await survivor.succeed(command, { timeoutMs: LIMIT_MS });
-      const [token = '', key = '', hash = ''] = said.trim().split('\n').pop()?.split(' ') ?? [];
+      const output = await survivor.succeed(command, { timeoutMs: LIMIT_MS });
+      const [token = '', key = '', hash = ''] = output.trim().split('\n').pop()?.split(' ') ?? [];
       const words = ['bash /root/bare-ha.sh join', lab.registry.plain, lab.vip.address, token, key, hash];
       await lost.succeed(words.join(' '), { timeoutMs: LIMIT_MS });
-      return (Date.now() - begun) / 1000;
+      return (Date.now() - startedAt) / 1000;
     },
   };
 }

@@ -51,16 +51,16 @@ async function round(lab: Lab, profile: Profile, side: Side): Promise<PutBack> {
   await missed(survivor, lost.name);
   const api = await ApiProber.start(await administratorAccess(survivor, { address: lab.vip.address }));
   const hosts = { ...before, masters: [survivor, lost, third] };
-  const begun = Date.now();
+  const startedAt = Date.now();
   const seconds = await side.putBack(lab, hosts, survivor, lost);
-  const took = (Date.now() - begun) / 1000;
+  const took = (Date.now() - startedAt) / 1000;
   await recovered(hosts.masters);
   await writer.writesAfter(Date.now() + AFTERWARDS_MS);
   const measured = {
     seconds,
     allSeconds: took,
-    awaySeconds: api.longestAbsence(begun).ms / 1000,
-    without: prober.without(begun),
+    awaySeconds: api.longestAbsence(startedAt).ms / 1000,
+    without: prober.without(startedAt),
     lost: (await writer.lost()).length,
   };
   await api.stop();

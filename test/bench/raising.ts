@@ -101,7 +101,7 @@ export async function raising(lab: Lab, hosts: Hosts, side: Side): Promise<Raise
   const [first] = masters;
   if (first === undefined) throw new Error('there is no host');
   const watch = new AddressWatch(lab.vip.address, masters);
-  const begun = Date.now();
+  const startedAt = Date.now();
   let joined: number | undefined;
   const raise = side.raise(lab, hosts, () => (joined ??= Date.now()));
   const failed = raise.then(() => new Promise<never>(() => undefined));
@@ -114,13 +114,13 @@ export async function raising(lab: Lab, hosts: Hosts, side: Side): Promise<Raise
   await writer.writesAfter(ended + AFTERWARDS_MS);
   const pause = writer.longestPause(joined);
   return {
-    wholeSeconds: (wholeAt - begun) / 1000,
-    endSeconds: (ended - begun) / 1000,
+    wholeSeconds: (wholeAt - startedAt) / 1000,
+    endSeconds: (ended - startedAt) / 1000,
     pauseSeconds: pause.ms / 1000,
-    pausedAtSeconds: (pause.from - begun) / 1000,
+    pausedAtSeconds: (pause.from - startedAt) / 1000,
     cpuSeconds,
     without: prober.without(prober.answered),
-    moves: watch.moves(begun),
+    moves: watch.moves(startedAt),
     writer,
     watch,
     prober,

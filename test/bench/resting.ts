@@ -63,11 +63,11 @@ async function rest(lab: Lab, profile: Profile, side: Side): Promise<readonly Re
   await delay(QUIET_MS);
   const usage = (): ReadonlyMap<string, number> =>
     new Map(hosts.masters.flatMap(({ cgroup }) => [...cpuUsage(cgroup)]));
-  const begun = Date.now();
+  const startedAt = Date.now();
   const before = usage();
   const execs = await countExecs(MEASURED_MS);
   const after = usage();
-  const seconds = (Date.now() - begun) / 1000;
+  const seconds = (Date.now() - startedAt) / 1000;
   // Of a cgroup that came meanwhile it is all of it.
   const used = new Map([...after].map(([path, value]) => [path, value - (before.get(path) ?? 0)]));
   const measured = hosts.masters.map((host, index): Resting => {
@@ -81,10 +81,12 @@ async function rest(lab: Lab, profile: Profile, side: Side): Promise<readonly Re
     return { added: per('added'), all: per('all') };
   });
   for (const [index, { added, all }] of measured.entries()) {
-    const told = ({ cpu, execs: count }: Rest): string =>
+    const describeRest = ({ cpu, execs: count }: Rest): string =>
       `${cpu.toFixed(2)} % of a core and ${count.toFixed(2)} execs/s`;
     const name = hosts.masters[index]?.name ?? '';
-    console.log(`${side.title}: ${name} at rest: ${told(added)} beside Kubernetes, ${told(all)} in all`);
+    console.log(
+      `${side.title}: ${name} at rest: ${describeRest(added)} beside Kubernetes, ${describeRest(all)} in all`,
+    );
   }
   await Promise.all([...hosts.masters, hosts.worker].map(host => host.powerCut()));
   return measured;

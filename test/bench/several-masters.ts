@@ -20,7 +20,7 @@ async function round(lab: Lab, profile: Profile, side: Side): Promise<Round> {
   const raised = await raising(lab, hosts, side);
   tellRaised(side, raised);
   const cuts = await powerCuts(hosts, raised);
-  for (const cut of cuts) console.log(`${side.title}: ${told(cut)}`);
+  for (const cut of cuts) console.log(`${side.title}: ${describeCut(cut)}`);
   await ended(raised);
   const { writer } = raised;
   const lost = (await writer.lost()).length;
@@ -50,7 +50,7 @@ function shown({ name, service }: PowerCut['without']): string {
   return `names away for ${name.toFixed(2)} s, a service ${service.toFixed(2)} s`;
 }
 
-function told(cut: PowerCut): string {
+function describeCut(cut: PowerCut): string {
   const { master, wasLeader, movedSeconds, pauseSeconds, returnSeconds } = cut;
   const was = [...(movedSeconds === undefined ? [] : ['the VIP']), ...(wasLeader ? ['the leader'] : [])];
   return [

@@ -32,10 +32,10 @@ export async function takeovers(lab: Lab, minutes: number, profile: Profile): Pr
   const raised = await raising(lab, hosts, side);
   tellRaised(side, raised);
   await recovered(hosts.masters);
-  const begun = Date.now();
-  const times = await builds(begun + minutes * 60_000);
-  const moves = raised.watch.moves(begun);
-  const pause = raised.writer.longestPause(begun).ms / 1000;
+  const startedAt = Date.now();
+  const times = await builds(startedAt + minutes * 60_000);
+  const moves = raised.watch.moves(startedAt);
+  const pause = raised.writer.longestPause(startedAt).ms / 1000;
   console.log(
     `${String(minutes)} minutes, ${String(times)} builds: the VIP moved ${String(moves)} times, ` +
       `longest pause between writes ${pause.toFixed(2)} s`,

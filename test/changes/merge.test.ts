@@ -15,14 +15,14 @@ const change: PerformableChange = {
 const value = Buffer.from('a key').toString('base64');
 
 async function perform(host: FakeHost) {
-  const told: string[] = [];
+  const messages: string[] = [];
   const secrets: Secret[] = [];
   await changesOn(host).perform(change, {
-    output: (_, line) => told.push(line),
-    note: line => told.push(line),
+    output: (_, line) => messages.push(line),
+    note: line => messages.push(line),
     secret: secret => secrets.push(secret),
   });
-  return { told, secrets };
+  return { told: messages, secrets };
 }
 
 it('sends what the files have, which is shown nowhere', async () => {

@@ -11,7 +11,7 @@ const MASTERS = [
 ];
 const APISERVER = '/etc/kubernetes/manifests/kube-apiserver.yaml';
 const single = await settingsOf({ text: 'DOCKER_REGISTRY=10.0.0.5:5000\nKUBE_VERSION=1.20.2\n' });
-const told = { ...single, others: MASTERS.slice(1) };
+const loaded = { ...single, others: MASTERS.slice(1) };
 
 interface Versions {
   readonly apiservers?: readonly string[];
@@ -68,9 +68,9 @@ describe('a control plane is not made older', () => {
     expect(report?.code).toBe('older-than-running');
     expect(report?.message).toMatch(/The control plane runs v1\.2\S+ \(.+\), but KUBE_VERSION is 1\.20\.2/);
     expect(report?.hint).toContain('kubeadm upgrade');
-    const [finding] = await controlPlaneVersion(told).run(host(versions));
+    const [finding] = await controlPlaneVersion(loaded).run(host(versions));
     expect(finding?.level).toBe('fatal');
-    const step = kubeadmConfigFile(told, { hostname: 'master1', address: '10.0.0.1' });
+    const step = kubeadmConfigFile(loaded, { hostname: 'master1', address: '10.0.0.1' });
     const observed = await step.probe(host(versions));
     expect(() => step.plan(observed)).toThrow(/never replaced by an older one/);
   });
@@ -102,13 +102,13 @@ describe('a control plane is not made older', () => {
     ).toBeUndefined();
     expect(await refused('1.20.2', {})).toBeUndefined();
     const fresh = host({ manifest: 'v1.22.0' }).drop('/var/lib/kube-el7-install/join-worker');
-    expect(await controlPlaneVersion(told).run(fresh)).toEqual([{ level: 'ok', message: 'none runs yet' }]);
+    expect(await controlPlaneVersion(loaded).run(fresh)).toEqual([{ level: 'ok', message: 'none runs yet' }]);
     for (const [kubeVersion, level, next] of [
       ['1.16.13', 'fatal', '1.16.14'],
       ['1.9.6', 'fatal', '1.9.7'],
       ['1.9.7', 'warning', '1.10.11'],
     ] as const) {
-      const [finding] = await controlPlaneVersion({ ...told, kubeVersion }).run(fresh);
+      const [finding] = await controlPlaneVersion({ ...loaded, kubeVersion }).run(fresh);
       expect(finding).toMatchObject({ level, fix: expect.stringContaining(`=${next},`) as string });
     }
   });

@@ -30,11 +30,11 @@ describe('why etcd does not run', () => {
     ['address-3.4', 'etcd-address-gone', /cannot assign requested address/],
     ['flag-3.3', 'etcd-flag', /nonsense-flag/],
   ])('is read from the log %s', (name, code, line) => {
-    const said = etcdLogCause(logOf(name));
-    expect(said?.code).toBe(code);
-    expect(said?.line).toMatch(line);
-    expect(said?.hint).not.toBe('');
-    expect(said?.line.length).toBeLessThanOrEqual(201);
+    const cause = etcdLogCause(logOf(name));
+    expect(cause?.code).toBe(code);
+    expect(cause?.line).toMatch(line);
+    expect(cause?.hint).not.toBe('');
+    expect(cause?.line.length).toBeLessThanOrEqual(201);
   });
 
   it.each([
@@ -249,8 +249,8 @@ describe('why etcd does not run', () => {
     ['cannot open database at /x/db (open /x/db: operation not permitted)', 'etcd-no-permission'],
     ['open wal error: open /x/wal: permission denied', 'etcd-no-permission'],
     ['cannot open database at /x/db (open /x/db: is a directory)', 'etcd-place-taken'],
-  ])('is no damage where its data cannot be reached: %s', (said, code) => {
-    expect(etcdLogCause(`2026-11-30 12:57:50.47 C | etcdserver: ${said}`)).toMatchObject({
+  ])('is no damage where its data cannot be reached: %s', (message, code) => {
+    expect(etcdLogCause(`2026-11-30 12:57:50.47 C | etcdserver: ${message}`)).toMatchObject({
       code,
       damaged: false,
     });

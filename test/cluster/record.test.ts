@@ -30,9 +30,9 @@ function master(name = 'master1', files: Readonly<Record<string, string>> = {}):
 
 /** keepalived's files as the installer leaves them on the first of three masters. */
 async function carried(vrrp: 2 | 3): Promise<Readonly<Record<string, string>>> {
-  const told = await settingsOf(THREE);
-  const vip = { ...(told.vip as NonNullable<typeof told.vip>), vrrpVersion: vrrp };
-  const files = keepalivedFiles({ ...told, vip }, recordOf(3).masters, 0);
+  const configured = await settingsOf(THREE);
+  const vip = { ...(configured.vip as NonNullable<typeof configured.vip>), vrrpVersion: vrrp };
+  const files = keepalivedFiles({ ...configured, vip }, recordOf(3).masters, 0);
   const text = (content: unknown): string =>
     typeof content === 'string' ? content : (content as { readonly template: string }).template;
   return Object.fromEntries(files.map(({ path, content }) => [path, text(content)]));
@@ -55,7 +55,7 @@ describe('what a cluster has recorded', () => {
     ['master1', '1.11.10', TEXT.replace('HARDENING=yes', '')],
   ])('is told on %s as it was installed, with %s', async (name, version, others) => {
     const text = `KUBE_VERSION=${version}\n${others}`;
-    const told = await settingsOf({ ...THREE, text });
+    const configured = await settingsOf({ ...THREE, text });
     const kept = await configurationOf({ ...THREE, text });
     const record = await readRecord(master(name, { ...(await carried(3)), [KEPT]: kept }));
     expect(record?.masters).toEqual(recordOf(3).masters);
@@ -68,7 +68,7 @@ describe('what a cluster has recorded', () => {
       ...(['podSubnet', 'serviceSubnet', 'systemReserved', 'images', 'vip', 'timings'] as const),
       ...(['certificateMinutes', 'hardened'] as const),
     ])
-      expect(record?.settings[field], field).toEqual(told[field]);
+      expect(record?.settings[field], field).toEqual(configured[field]);
   });
 
   it("has the image of the masters' programs, whose name may be the site's own", async () => {
@@ -128,12 +128,12 @@ describe('what a cluster has recorded', () => {
         ...['DOCKER_REGISTRY=10.0.0.5:5000', 'ETCD_HEARTBEAT_INTERVAL=500', 'ETCD_ELECTION_TIMEOUT=2500'],
         ...['LEADER_ELECTION_LEASE=60', 'CONTROL_PLANE_TIMEOUT=605', ''],
       ].join('\n');
-      const told = await settingsOf({ ...THREE, text: slow });
+      const configured = await settingsOf({ ...THREE, text: slow });
       const files = {
         [KEPT]: await configurationOf({ ...THREE, text: slow }),
-        [`${MANIFESTS}/${name}.yaml`]: etcdManifests(told, recordOf(3).masters, 0).cluster,
+        [`${MANIFESTS}/${name}.yaml`]: etcdManifests(configured, recordOf(3).masters, 0).cluster,
       };
-      expect((await readRecord(master('master2', files)))?.settings.timings).toEqual(told.timings);
+      expect((await readRecord(master('master2', files)))?.settings.timings).toEqual(configured.timings);
     },
   );
 

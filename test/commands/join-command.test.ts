@@ -10,9 +10,9 @@ import { fileStep, given, portsOn, recipeOf, TOKEN } from './run/ports';
 const JOIN = `kubeadm join 10.0.0.1:6443 --token ${TOKEN}`;
 
 async function join(host: FakeHost, registry = 'registry.invalid', run?: Installer['run']) {
-  const said = { ...given, command: 'join-command' as const, answers: { DOCKER_REGISTRY: registry } };
+  const args = { ...given, command: 'join-command' as const, answers: { DOCKER_REGISTRY: registry } };
   const recipe = recipeOf([], [fileStep(JOIN_WORKER, `${JOIN}\n`)]);
-  const { installer } = await openInstaller(said, recipe, portsOn(host));
+  const { installer } = await openInstaller(args, recipe, portsOn(host));
   let printed = '';
   let complaint = '';
   const code = await printJoinCommand({

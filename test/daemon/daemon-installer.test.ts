@@ -28,7 +28,7 @@ interface Options {
 /** An installer whose engine is started as in real life, but in this process. */
 async function installing(options: Options = {}) {
   const { host = new FakeHost(FILES), recipe = recipeOf() } = options;
-  const said = { ...given, ...options.given };
+  const commandLine = { ...given, ...options.given };
   const ports: Ports = portsOn(host);
   const directory = folder();
   const started: { readonly program: OwnProgram; readonly request: string; readonly mode: number }[] = [];
@@ -47,8 +47,8 @@ async function installing(options: Options = {}) {
     });
     return Promise.resolve({ ended: () => Promise.resolve(undefined) });
   };
-  const { installer } = await openInstaller(said, recipe, ports);
-  const wrapped = daemonInstaller(installer, said, {
+  const { installer } = await openInstaller(commandLine, recipe, ports);
+  const wrapped = daemonInstaller(installer, commandLine, {
     ...{ directory, logDirectory: ports.directories.logDirectory, product: PRODUCT },
     program: ['node', 'program.cjs'],
     ...{ workingDirectory: '/site', environment: {}, home: '/root' },

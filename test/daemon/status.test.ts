@@ -53,12 +53,12 @@ describe('the status without a run under way', () => {
   });
 
   it('is how the last one ended', async () => {
-    const told = await lines(stateWith(recorded('failed')));
-    expect(told).toMatch(
+    const output = await lines(stateWith(recorded('failed')));
+    expect(output).toMatch(
       /^No run is in progress\.\nThe last one, install on master1, run failed, failed at /,
     );
-    expect(told).toContain('Control plane            failed');
-    expect(told).toContain("the apiserver's image cannot be pulled");
+    expect(output).toContain('Control plane            failed');
+    expect(output).toContain("the apiserver's image cannot be pulled");
     const fine = await statusOf('/nowhere', stateWith(recorded('succeeded')).state);
     expect(fine).toMatchObject({ state: 'ended', run: { outcome: 'succeeded', host: 'master1' } });
     expect(fine.run?.stages.every(({ state }) => state === 'changed' || state === 'unchanged')).toBe(true);
@@ -66,10 +66,10 @@ describe('the status without a run under way', () => {
   });
 
   it('is that it was cut off where it did not end, and how to go on', async () => {
-    const told = await lines(stateWith(recorded('succeeded').slice(0, 60)));
-    expect(told).toContain('was interrupted at 2026-03-02 03:00:');
-    expect(told).toContain('Run the same command again: it continues from there.');
-    expect(told).not.toContain('Awaited');
+    const output = await lines(stateWith(recorded('succeeded').slice(0, 60)));
+    expect(output).toContain('was interrupted at 2026-03-02 03:00:');
+    expect(output).toContain('Run the same command again: it continues from there.');
+    expect(output).not.toContain('Awaited');
   });
 
   it('is for a script that attaches too late the exit code of the run', async () => {
@@ -118,11 +118,11 @@ describe('the status of a run under way', () => {
     const status = await statusOf(directory, state);
     expect(status).toMatchObject({ state: 'at-work', process: { pid: process.pid, attachable: true } });
     expect(status.run?.awaited[0]?.lastError).toContain('connection refused');
-    const told = statusLines(status).join('\n');
-    expect(told).toContain('is in progress: process');
-    expect(told).toContain('kube-el7-install attach');
-    expect(told).toContain('etcd                     running: Start etcd');
-    expect(told).toContain('last error: dial tcp');
+    const output = statusLines(status).join('\n');
+    expect(output).toContain('is in progress: process');
+    expect(output).toContain('kube-el7-install attach');
+    expect(output).toContain('etcd                     running: Start etcd');
+    expect(output).toContain('last error: dial tcp');
   });
 
   it('says that it waits for an answer', async () => {
@@ -131,10 +131,10 @@ describe('the status of a run under way', () => {
     const events = recorded('failed').slice(0, -1);
     const asked = { ...first, type: 'question', question: QUESTION } as unknown as Event;
     await engineAfter([...events, asked], directory);
-    const told = await lines({ directory, state });
-    expect(told).toContain('The run waits for an answer. Run kube-el7-install attach');
-    expect(told).toContain(QUESTION.text);
-    expect(told).toContain('Failed\n  the apiserver');
+    const output = await lines({ directory, state });
+    expect(output).toContain('The run waits for an answer. Run kube-el7-install attach');
+    expect(output).toContain(QUESTION.text);
+    expect(output).toContain('Failed\n  the apiserver');
   });
 });
 

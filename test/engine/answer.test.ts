@@ -51,9 +51,9 @@ describe('an answer', () => {
       'Unhandled Error: no "x"',
     ],
     ['{"cut off', '{"cut off'],
-  ])('%j', (text, said) => {
-    if (said instanceof RegExp) expect(sentenceOf(text)).toMatch(said);
-    else expect(sentenceOf(text)).toBe(said);
+  ])('%j', (text, expected) => {
+    if (expected instanceof RegExp) expect(sentenceOf(text)).toMatch(expected);
+    else expect(sentenceOf(text)).toBe(expected);
   });
 
   it('is one line, however long', () => {

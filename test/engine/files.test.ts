@@ -78,24 +78,29 @@ describe('the journal', () => {
       { id: 'here', title: 'Here', after: [] },
       { id: 'there', title: 'There', host: 'master2', after: [] },
     ];
-    const begun = (step: string, index: number, kind: ChangeSummary['kind'], title: string): EventBody => ({
+    const changeStarted = (
+      step: string,
+      index: number,
+      kind: ChangeSummary['kind'],
+      title: string,
+    ): EventBody => ({
       type: 'change-started',
       ...{ step, index, change: { kind, title, detail: [] } },
     });
     const bodies: readonly EventBody[] = [
       { ...started, stages: [{ id: 'only', title: 'Only', steps }] },
-      begun('here', 0, 'write', '/etc/whole'),
+      changeStarted('here', 0, 'write', '/etc/whole'),
       { type: 'change-finished', step: 'here', index: 0, ms: 1 },
-      begun('here', 1, 'write', '/etc/cut'),
-      begun('there', 0, 'link', '/etc/link -> /etc/cut'),
-      begun('third', 0, 'run', 'yum install /etc/cut'),
+      changeStarted('here', 1, 'write', '/etc/cut'),
+      changeStarted('there', 0, 'link', '/etc/link -> /etc/cut'),
+      changeStarted('third', 0, 'run', 'yum install /etc/cut'),
     ];
     await journalOf('run1', ...bodies);
     // One that did not come as far as its beginning says nothing of the one before.
     await journalOf('run2');
     const journal = await openJournal(directory);
     expect(journal.unfinished).toEqual([{ path: '/etc/cut' }, { path: '/etc/link', host: 'master2' }]);
-    for (const body of [started, begun('here', 0, 'write', '/etc/cut'), finished])
+    for (const body of [started, changeStarted('here', 0, 'write', '/etc/cut'), finished])
       journal.append(event(body, 'run3'));
     await journal.close();
     const next = await openJournal(directory);

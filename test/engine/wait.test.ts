@@ -155,7 +155,7 @@ describe('a wait', () => {
 
 describe('a wait that is told of changes', () => {
   /** The revision counts up with each change; the news of revision N come at the time that is given for it. */
-  function told(news: (revision: string, clock: FakeClock) => Promise<string | { error: string }>) {
+  function watchedHost(news: (revision: string, clock: FakeClock) => Promise<string | { error: string }>) {
     const state = { revision: 1, asked: [] as number[], news: [] as number[] };
     const clock = new FakeClock();
     const answer = (body: string) => ({ status: 200, headers: {}, roundTripMs: 1, body });
@@ -166,8 +166,8 @@ describe('a wait that is told of changes', () => {
       })
       .respond(/news/, async ({ url }) => {
         state.news.push(clock.elapsed());
-        const said = await news(url.replace(/^.*=/, ''), clock);
-        return typeof said === 'string' ? answer(said) : said;
+        const reply = await news(url.replace(/^.*=/, ''), clock);
+        return typeof reply === 'string' ? answer(reply) : reply;
       });
     const condition: Condition = {
       ...answering,
@@ -183,7 +183,7 @@ describe('a wait that is told of changes', () => {
   }
 
   it('asks again when something has changed, and not before', async () => {
-    const { state, waited } = told(async (since, clock) => {
+    const { state, waited } = watchedHost(async (since, clock) => {
       await clock.sleep(20_000);
       state.revision = Number(since) + 1;
       return 'changed';
@@ -194,10 +194,10 @@ describe('a wait that is told of changes', () => {
   });
 
   it('asks again after the usual pause where the server does not answer, or reports no change', async () => {
-    for (const said of [{ error: 'connect ECONNREFUSED' }, '', 'expired']) {
-      const { state, clock, waited } = told(() => {
+    for (const reply of [{ error: 'connect ECONNREFUSED' }, '', 'expired']) {
+      const { state, clock, waited } = watchedHost(() => {
         if (clock.elapsed() > 10_000) state.revision = 3;
-        return Promise.resolve(said);
+        return Promise.resolve(reply);
       });
       await waited();
       expect(state.asked.length).toBeGreaterThan(8);
@@ -206,7 +206,7 @@ describe('a wait that is told of changes', () => {
   });
 
   it('does not ask at the pace of a server that tells of one change after the other', async () => {
-    const { state, clock, waited } = told(() => {
+    const { state, clock, waited } = watchedHost(() => {
       if (clock.elapsed() > 10_000) state.revision = 3;
       return Promise.resolve('changed');
     });
@@ -216,12 +216,12 @@ describe('a wait that is told of changes', () => {
 
   it('stops at once where it is told to, and ends when its time is over, whatever it hears', async () => {
     const stop = new AbortController();
-    const never = told(() => {
+    const never = watchedHost(() => {
       stop.abort();
       return new Promise(() => undefined);
     });
     await expect(never.waited(60_000, stop.signal)).rejects.toBeInstanceOf(Stopped);
-    const late = told(async (_, clock) => {
+    const late = watchedHost(async (_, clock) => {
       await clock.sleep(4000);
       return 'changed';
     });

@@ -120,8 +120,8 @@ describe('connections', () => {
 
   it('on which a server goes on telling end with its first line, and leave the kept one alone', async () => {
     expect(await ask()).toBe('nobody 1');
-    const told = { url: `https://127.0.0.1:${port}/news`, caFile: path('ca.crt'), firstLine: true } as const;
-    expect(await host.request(told)).toMatchObject({ status: 200, body: 'the first' });
+    const watch = { url: `https://127.0.0.1:${port}/news`, caFile: path('ca.crt'), firstLine: true } as const;
+    expect(await host.request(watch)).toMatchObject({ status: 200, body: 'the first' });
     expect(await ask()).toBe('nobody 2');
     expect(connections).toBe(2);
     await vi.waitFor(async () => {
@@ -137,7 +137,7 @@ describe('connections', () => {
   it.each([
     ['that are kept', '/', 'nobody 1'],
     ['on which news are awaited', '/silence', 'undefined'],
-  ])('%s keep no process from ending', async (_, at, said) => {
+  ])('%s keep no process from ending', async (_, at, output) => {
     const module = JSON.stringify(new URL('../../source/hosts/local.ts', import.meta.url).pathname);
     const request = JSON.stringify({
       ...{ url: `https://127.0.0.1:${port}${at}`, caFile: path('ca.crt') },
@@ -154,6 +154,6 @@ describe('connections', () => {
     let seen = '';
     child.stdout.on('data', (chunk: Buffer) => (seen += String(chunk)));
     await once(child, 'close');
-    expect(seen).toBe(`${said}\n[]\n`);
+    expect(seen).toBe(`${output}\n[]\n`);
   });
 });

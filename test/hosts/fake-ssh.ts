@@ -49,8 +49,8 @@ ${login}
     writeFileSync(join(this.directory, 'bin', name), `#!/bin/sh\n${text}\n`, { mode: 0o755 });
   }
 
-  refuse(said: string): void {
-    writeFileSync(join(this.directory, 'refusal'), said);
+  refuse(message: string): void {
+    writeFileSync(join(this.directory, 'refusal'), message);
   }
 
   accept(): void {

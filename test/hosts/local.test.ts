@@ -204,12 +204,12 @@ describe('programs', () => {
     await until(() => pid > 0);
     const one = { pid, command: 'sleep 1000' };
     await until(async () => (await leftovers()).some(found => found.command === one.command));
-    const told: unknown[] = [];
-    const onWait = (found: readonly unknown[]) => told.push(...found);
+    const messages: unknown[] = [];
+    const onWait = (found: readonly unknown[]) => messages.push(...found);
     await settleLeftovers({ signal: AbortSignal.abort() });
     expect(running(pid)).toBe(true);
     expect(await settleLeftovers({ onWait, patienceMs: 300 })).toContainEqual(one);
-    expect(told).toContainEqual(one);
+    expect(messages).toContainEqual(one);
     expect(running(pid)).toBe(false);
     expect((await result).code).toBe(143);
   });

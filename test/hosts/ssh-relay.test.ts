@@ -66,8 +66,8 @@ it.each([
   ['bash: connect: No route to host', 'EHOSTUNREACH'],
   ['bash: 127.0.0.1: Name or service not known', 'ENOTFOUND'],
   ['bash: 127.0.0.1: Temporary failure in name resolution', 'EAI_AGAIN'],
-])('a registry or proxy that only this host reaches is reported: %s', async (said, code) => {
-  const { host } = master2(`[ "$master" = auto ] && exec /bin/sh -c "$1"; echo '${said}' >&2; exit 1`);
+])('a registry or proxy that only this host reaches is reported: %s', async (message, code) => {
+  const { host } = master2(`[ "$master" = auto ] && exec /bin/sh -c "$1"; echo '${message}' >&2; exit 1`);
   const [plain, secured] = [await registry(), await registry({ tls })];
   const proxy = new Secret(new URL(plain).origin);
   for (const request of [{ url: plain }, { url: secured }, { url: plain, proxy }, { url: secured, proxy }]) {

@@ -130,8 +130,8 @@ describe('the connection', () => {
     ['ssh-unreachable', 'Unable to negotiate with 10.0.0.2: no matching cipher found.\n', /in common/],
     ['ssh-unreachable', 'ssh_exchange_identification: Connection closed by remote host\n', /closes connec/],
     ['ssh-unreachable', 'ssh: connect to host 10.0.0.2 port 22: Connection refused\n', /cannot be reached/],
-  ])('that cannot be made is the failure %s', async (code, said, message) => {
-    ssh.refuse(said);
+  ])('that cannot be made is the failure %s', async (code, logLine, message) => {
+    ssh.refuse(logLine);
     await expect(host.read('/etc/hosts')).rejects.toMatchObject({
       report: {
         code,
@@ -165,9 +165,9 @@ describe('the connection', () => {
 
   it('that breaks in the middle is told apart from a program that ends with 255', async () => {
     expect((await host.query({ file: 'sh', args: ['-c', 'exit 255'] })).code).toBe(255);
-    const said = 'echo "client_loop: send disconnect: Broken pipe" >&2; exit 255';
-    expect((await host.query({ file: 'sh', args: ['-c', said] })).code).toBe(255);
-    writeFileSync(ssh.program, `#!/bin/sh\n${said}\n`);
+    const logLine = 'echo "client_loop: send disconnect: Broken pipe" >&2; exit 255';
+    expect((await host.query({ file: 'sh', args: ['-c', logLine] })).code).toBe(255);
+    writeFileSync(ssh.program, `#!/bin/sh\n${logLine}\n`);
     await expect(host.query({ file: 'true', args: [] })).rejects.toMatchObject({
       report: { code: 'ssh-unreachable', message: 'The connection to master2 (10.0.0.2) was lost.' },
     });

@@ -6,7 +6,7 @@ import { problems, settings } from './load-settings';
 const REGISTRY = 'DOCKER_REGISTRY=10.0.0.5:5000\n';
 const YEAR = 365 * 1440;
 
-const told = (text: string) => settings({ text: `${REGISTRY}${text}\n` });
+const settingsWith = (text: string) => settings({ text: `${REGISTRY}${text}\n` });
 
 describe('CERTIFICATE_VALIDITY', () => {
   it.each([
@@ -17,7 +17,7 @@ describe('CERTIFICATE_VALIDITY', () => {
     ['CERTIFICATE_VALIDITY=20m', 20],
     ['CERTIFICATE_VALIDITY=10m', 10],
   ])('%s is %i minutes', async (line, minutes) => {
-    expect((await told(line)).certificateMinutes).toBe(minutes);
+    expect((await settingsWith(line)).certificateMinutes).toBe(minutes);
   });
 
   it.each(['0', '9m', '0m', '3651', '5256001m', '20h', '1.5', '-1', '020', '20 m', 'm'])(
@@ -34,9 +34,9 @@ describe('CERTIFICATE_VALIDITY', () => {
     ['1.19.0', ' cluster-signing-duration'],
   ])('is what kube-controller-manager %s signs for, by %s', async (version, flag) => {
     const host = { hostname: 'master1', address: '10.0.0.1', cgroupDriver: 'systemd' };
-    const short = await told(`KUBE_VERSION=${version}\nCERTIFICATE_VALIDITY=20m`);
+    const short = await settingsWith(`KUBE_VERSION=${version}\nCERTIFICATE_VALIDITY=20m`);
     expect(kubeadmConfig(short, host)).toContain(`${flag}: 20m0s\n`);
-    const year = await told(`KUBE_VERSION=${version}\nCERTIFICATE_VALIDITY=365`);
+    const year = await settingsWith(`KUBE_VERSION=${version}\nCERTIFICATE_VALIDITY=365`);
     expect(kubeadmConfig(year, host)).not.toContain('signing-duration');
   });
 

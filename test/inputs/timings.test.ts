@@ -9,18 +9,18 @@ const NAMES = [
   ...['LEADER_ELECTION_LEASE', 'CONTROL_PLANE_TIMEOUT'],
 ];
 
-const told = (...lines: readonly string[]) => settings({ text: `${REGISTRY}${lines.join('\n')}\n` });
+const settingsWith = (...lines: readonly string[]) => settings({ text: `${REGISTRY}${lines.join('\n')}\n` });
 const wrong = (...lines: readonly string[]) => problems({ text: `${REGISTRY}${lines.join('\n')}\n` });
 
 describe('the times', () => {
   it('are the programs’ own where none is given, and nothing to show', async () => {
-    const made = await told();
+    const made = await settingsWith();
     expect(made.timings).toEqual(OWN_TIMINGS);
     expect(made.values.filter(({ name }) => NAMES.includes(name))).toEqual([]);
   });
 
   it('are those that are given, and shown with where they come from', async () => {
-    const made = await told(
+    const made = await settingsWith(
       ...['ETCD_HEARTBEAT_INTERVAL=500', 'ETCD_ELECTION_TIMEOUT=2500'],
       ...['LEADER_ELECTION_LEASE=60', 'CONTROL_PLANE_TIMEOUT=600'],
     );
@@ -80,7 +80,7 @@ describe('the times', () => {
     ['ETCD_HEARTBEAT_INTERVAL=10000', 'ETCD_ELECTION_TIMEOUT=50000'],
     ['ETCD_ELECTION_TIMEOUT=500'],
   ])('may be at the edge of what etcd starts with: %s %s', async (...lines) => {
-    const { heartbeatMs, electionMs } = (await told(...lines)).timings.etcd;
+    const { heartbeatMs, electionMs } = (await settingsWith(...lines)).timings.etcd;
     expect(electionMs).toBe(5 * heartbeatMs);
     expect(etcdTimingFlags({ heartbeatMs, electionMs })).toHaveLength(2);
   });

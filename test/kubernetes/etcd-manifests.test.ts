@@ -39,7 +39,7 @@ function commandOf(text: string | undefined): readonly string[] {
   return podOf(text).spec.containers[0]?.command ?? [];
 }
 
-function told(image: string, version = '1.20.2'): Promise<Settings> {
+function settingsWith(image: string, version = '1.20.2'): Promise<Settings> {
   return settingsOf({
     text: `DOCKER_REGISTRY=10.0.0.5:5000\nKUBE_VERSION=${version}\nETCD_IMAGE=${image}\n`,
   });
@@ -119,7 +119,7 @@ describe("etcd's manifests", () => {
   it.each(['1.16.15', '1.17.17', '1.18.20', '1.20.2', '1.23.17'])(
     'of Kubernetes %s let no probe end a member for an alarm, a lost quorum, or while it is defragmented',
     async version => {
-      const settings = await told('10.0.0.5:5000/etcd:ours', version);
+      const settings = await settingsWith('10.0.0.5:5000/etcd:ours', version);
       for (const text of [firstEtcdManifest(settings, MASTER), etcdManifests(settings, MASTERS, 1).cluster]) {
         const [container] = podOf(text).spec.containers;
         const { livenessProbe, startupProbe } = container as unknown as Record<string, Probe | undefined>;
@@ -144,7 +144,7 @@ describe("etcd's manifests", () => {
     ['3.5.6-0', true],
     ['3.7.0', false],
   ])('of etcd %s compare their data with the others as they start: %s', async (tag, compares) => {
-    const command = commandOf(firstEtcdManifest(await told(`10.0.0.5:5000/etcd:${tag}`), MASTER));
+    const command = commandOf(firstEtcdManifest(await settingsWith(`10.0.0.5:5000/etcd:${tag}`), MASTER));
     expect(command.includes('--experimental-initial-corrupt-check=true')).toBe(compares);
   });
 });
@@ -159,7 +159,7 @@ describe('learners', () => {
     ['10.0.0.5:5000/etcd:ours', '1.20.2', true],
     ['10.0.0.5:5000/etcd:ours', '1.16.15', false],
   ])('of %s with Kubernetes %s: %s', async (image, version, expected) => {
-    expect(hasLearners(await told(image, version))).toBe(expected);
+    expect(hasLearners(await settingsWith(image, version))).toBe(expected);
   });
 });
 
@@ -183,7 +183,7 @@ describe('the container of a member without a learner’s time', () => {
       );
       program('etcd', 'for one; do echo "$one"; done');
       const [, ...words] = commandOf(
-        etcdManifests(await told('10.0.0.5:5000/etcd:3.3.15-0'), MASTERS, 1).init,
+        etcdManifests(await settingsWith('10.0.0.5:5000/etcd:3.3.15-0'), MASTERS, 1).init,
       );
       const args = shell === 'busybox' ? ['sh', ...words] : words;
       const { status, stdout } = spawnSync(found, args, { env: { PATH: directory }, encoding: 'utf8' });
@@ -198,7 +198,7 @@ describe('the container of a member without a learner’s time', () => {
   );
 
   it('has no probe that would end it while it waits', async () => {
-    const { init, cluster } = etcdManifests(await told('10.0.0.5:5000/etcd:3.3.15-0'), MASTERS, 1);
+    const { init, cluster } = etcdManifests(await settingsWith('10.0.0.5:5000/etcd:3.3.15-0'), MASTERS, 1);
     expect(podOf(init).spec.containers[0]?.livenessProbe).toBeUndefined();
     expect(podOf(cluster).spec.containers[0]?.livenessProbe).toBeDefined();
   });

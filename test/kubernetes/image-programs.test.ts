@@ -123,14 +123,14 @@ END
 
   it('are documented, for every container that is told what to start', () => {
     const masters = [MASTER, { hostname: 'master2', address: '10.0.0.2' }];
-    const pods = (told: Settings): readonly unknown[] => [
-      ...(fromYaml(firstEtcdManifest(told, MASTER)) ?? []),
-      ...Object.values(etcdManifests(told, masters, 1)).flatMap(text => fromYaml(text as string) ?? []),
-      ...mastersObjects(told, MASTER),
-      ...dnsJobObjects(told, MASTER, ROOM_TO_COME, PATCH_TO_COME),
-      swapJob(MASTER, told.images['kube-proxy'], ''),
-      ...flannelObjects(told, MASTER),
-      ...tillerObjects(told),
+    const pods = (loaded: Settings): readonly unknown[] => [
+      ...(fromYaml(firstEtcdManifest(loaded, MASTER)) ?? []),
+      ...Object.values(etcdManifests(loaded, masters, 1)).flatMap(text => fromYaml(text as string) ?? []),
+      ...mastersObjects(loaded, MASTER),
+      ...dnsJobObjects(loaded, MASTER, ROOM_TO_COME, PATCH_TO_COME),
+      swapJob(MASTER, loaded.images['kube-proxy'], ''),
+      ...flannelObjects(loaded, MASTER),
+      ...tillerObjects(loaded),
     ];
     const all = [...containersIn(pods(settings)), ...containersIn(pods(older))];
     expect(all.length).toBeGreaterThan(10);

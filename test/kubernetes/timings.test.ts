@@ -15,7 +15,7 @@ const SLOW = [
 ].join('\n');
 const FLAGS = ['--heartbeat-interval=500', '--election-timeout=2500'];
 
-const told = (text: string, version: string): Promise<Settings> =>
+const settingsWith = (text: string, version: string): Promise<Settings> =>
   settingsOf({ text: `${text}KUBE_VERSION=${version}\n` });
 
 function commandOf(text = ''): readonly string[] {
@@ -42,7 +42,7 @@ describe.each(['1.16.15', '1.18.20', '1.20.2', '1.23.17'])(
   'a slow site’s times in Kubernetes %s',
   version => {
     it('are the same for every member of etcd, as it begins and later', async () => {
-      const manifests = allManifests(await told(SLOW, version));
+      const manifests = allManifests(await settingsWith(SLOW, version));
       expect(manifests).toHaveLength(6);
       for (const text of manifests) {
         expect(commandOf(text)).toEqual(expect.arrayContaining(FLAGS));
@@ -56,7 +56,7 @@ describe.each(['1.16.15', '1.18.20', '1.20.2', '1.23.17'])(
         'leader-elect-renew-deadline': '40s',
         'leader-elect-retry-period': '8s',
       };
-      expect(clusterOf(await told(SLOW, version))).toMatchObject({
+      expect(clusterOf(await settingsWith(SLOW, version))).toMatchObject({
         controllerManager: { extraArgs },
         scheduler: { extraArgs },
         apiServer: { timeoutForControlPlane: '10m5s' },
@@ -68,7 +68,7 @@ describe.each(['1.16.15', '1.18.20', '1.20.2', '1.23.17'])(
         ...['DOCKER_REGISTRY=10.0.0.5:5000', 'ETCD_HEARTBEAT_INTERVAL=100', 'ETCD_ELECTION_TIMEOUT=1000'],
         ...['LEADER_ELECTION_LEASE=15', 'CONTROL_PLANE_TIMEOUT=240', ''],
       ].join('\n');
-      const settings = await told(own, version);
+      const settings = await settingsWith(own, version);
       for (const text of allManifests(settings)) {
         expect(text).not.toMatch(/heartbeat-interval|election-timeout/);
         expect(etcdTimingsIn(text)).toEqual(OWN_TIMINGS.etcd);
@@ -96,7 +96,7 @@ describe('a manifest that is given other times', () => {
   });
 
   it('differs in those alone', async () => {
-    const slow = allManifests(await told(SLOW, '1.20.2'));
+    const slow = allManifests(await settingsWith(SLOW, '1.20.2'));
     const own = allManifests(await settingsOf({}));
     slow.forEach((text, at) => {
       expect(withEtcdTimings(text, OWN_TIMINGS.etcd)).toBe(own[at]);

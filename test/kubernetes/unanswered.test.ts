@@ -6,6 +6,6 @@ it.each([
   ['error: the server doesn\'t have a resource type "lease"', true],
   ['Unable to connect to the server: net/http: TLS handshake timeout', true],
   ['Error from server (NotFound): nodes "master4" not found', false],
-])('kubectl is run again after "%s": %s', (said, again) => {
-  expect(new RegExp(WHILE_UNANSWERED.while).test(said)).toBe(again);
+])('kubectl is run again after "%s": %s', (message, again) => {
+  expect(new RegExp(WHILE_UNANSWERED.while).test(message)).toBe(again);
 });

@@ -166,10 +166,10 @@ describe('docker from 20.10 on, which asks for the digest of a tag at first', ()
   it.each([
     [404, /answers 404 to HEAD/],
     [405, /^$/],
-  ])('containerd needs an answer to HEAD: %i', async (status, said) => {
+  ])('containerd needs an answer to HEAD: %i', async (status, expected) => {
     useRuntime('containerd');
     const registry = await start({ make: answering('HEAD', /manifests/, status) });
-    expect(await reason(registry, false, { ...NEW, version: '1.6.33' })).toMatch(said);
+    expect(await reason(registry, false, { ...NEW, version: '1.6.33' })).toMatch(expected);
   });
 
   it('pulls nothing where a proxy takes the length away, and an older one does', async () => {

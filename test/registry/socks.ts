@@ -5,26 +5,26 @@ import { connect, createServer } from 'node:net';
 export function socksProxy(user: string, password: string) {
   const targets: string[] = [];
   const server = createServer(socket => {
-    const said = async (length: number): Promise<Buffer> => {
+    const receive = async (length: number): Promise<Buffer> => {
       for (;;) {
         const found = socket.read(length) as Buffer | null;
         if (found !== null) return found;
         await once(socket, 'readable');
       }
     };
-    const word = async (): Promise<string> => String(await said((await said(1))[0] ?? 0));
+    const word = async (): Promise<string> => String(await receive((await receive(1))[0] ?? 0));
     const talk = async (): Promise<void> => {
-      const [, count = 0] = await said(2);
-      const wanted = (await said(count)).includes(2);
+      const [, count = 0] = await receive(2);
+      const wanted = (await receive(count)).includes(2);
       socket.write(Buffer.from([5, wanted ? 2 : 255]));
       if (!wanted) return;
-      await said(1);
+      await receive(1);
       const right = (await word()) === user && (await word()) === password;
       socket.write(Buffer.from([1, right ? 0 : 1]));
       if (!right) return;
-      const type = (await said(4))[3];
-      const name = type === 1 ? (await said(4)).join('.') : await word();
-      const port = (await said(2)).readUInt16BE();
+      const type = (await receive(4))[3];
+      const name = type === 1 ? (await receive(4)).join('.') : await word();
+      const port = (await receive(2)).readUInt16BE();
       targets.push(`${name}:${port}`);
       const there = connect(port, '127.0.0.1', () => {
         socket.write(Buffer.from([5, 0, 0, 1, 0, 0, 0, 0, 0, 0]));

@@ -41,11 +41,11 @@ describe('docker as the runtime', () => {
       'docker-1.13.1-84.git07f3374.el7',
       'run --rm --user 0 --network container:n --volumes-from n --security-opt label=disable --env ETCDCTL_API=3 --entrypoint etcdctl inspect --format {{.Image}} n get',
     ],
-  ])('runs a program in a container, or beside it where %s cannot', (version, said) => {
+  ])('runs a program in a container, or beside it where %s cannot', (version, expected) => {
     const { args } = containers.exec('n', 'etcdctl', 'get');
     const fakes = `rpm() { echo ${version}; }\ndocker() { echo "$*"; }\n`;
     const run = spawnSync('sh', ['-c', fakes + String(args[1]), ...args.slice(2)], { encoding: 'utf8' });
-    expect(run.stdout).toBe(`${said}\n`);
+    expect(run.stdout).toBe(`${expected}\n`);
   });
 
   it('finds containers by the whole of their name, and those of pods by dockershim', async () => {

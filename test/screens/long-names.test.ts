@@ -66,8 +66,8 @@ describe.each([80, 100, 120])('the end of a run on %i columns', columns => {
       const widths = rows.map(row => textWidth(row.map(({ text }) => text).join('')));
       expect(Math.max(...widths)).toBeLessThanOrEqual(columns);
     }
-    const told = foldedRows(run, columns).map(row => row.map(({ text }) => text).join(''));
-    expect(told.join('\n')).toContain(name.slice(0, 14));
+    const texts = foldedRows(run, columns).map(row => row.map(({ text }) => text).join(''));
+    expect(texts.join('\n')).toContain(name.slice(0, 14));
   });
 });
 

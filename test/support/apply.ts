@@ -70,9 +70,9 @@ export async function perform(change: Exclude<Change, { kind: 'await' }>, host: 
       await changesOn(host).perform(change, silent);
       return;
     } catch (error) {
-      const said = error instanceof Failure ? (error.report.seen ?? []).join('\n') : '';
+      const stdout = error instanceof Failure ? (error.report.seen ?? []).join('\n') : '';
       const again = change.kind === 'run' ? change.retry : undefined;
-      if (again === undefined || tries > 20 || !new RegExp(again.while).test(said)) throw error;
+      if (again === undefined || tries > 20 || !new RegExp(again.while).test(stdout)) throw error;
     }
   }
 }

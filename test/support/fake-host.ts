@@ -211,8 +211,8 @@ export class FakeHost implements Host {
   merge({ url, body = '' }: HttpRequest): Promise<HttpOutcome> {
     this.calls.push({ kind: 'merge', what: url });
     if (this.#merge === undefined) throw new Error(`the fake host accepts no object at ${url}`);
-    const said = this.#merge(new URL(url).pathname, JSON.parse(body) as object);
-    return Promise.resolve(said ?? { status: 200, headers: {}, body: '{}', roundTripMs: 1 });
+    const merged = this.#merge(new URL(url).pathname, JSON.parse(body) as object);
+    return Promise.resolve(merged ?? { status: 200, headers: {}, body: '{}', roundTripMs: 1 });
   }
 
   async execute(command: Command, options: ExecuteOptions): Promise<CommandResult> {

@@ -6,7 +6,7 @@ const ADMIN = '/etc/kubernetes/admin.conf';
 let trial: MasterTrial;
 afterEach(() => trial.remove());
 
-function begun(shell: string): MasterTrial {
+function startTrial(shell: string): MasterTrial {
   trial = new MasterTrial(shell);
   trial.start();
   return trial;
@@ -28,14 +28,14 @@ describe.each(shells)('what the script that makes masters does to its node, in %
     expect(taints()).toBe(2);
     await trial.until(() => trial.report.tainted === true);
     await trial.kill();
-    node('said {"digest":"of another time","tainted":true}');
+    node('reported {"digest":"of another time","tainted":true}');
     trial.start();
     await trial.until(() => trial.report.digest !== undefined && trial.done.length > 4);
     expect(taints()).toBe(2);
   });
 
   it('says how the kubelet reaches its containers, where a join was cut off before it did, and else leaves that alone', async () => {
-    begun(shell);
+    startTrial(shell);
     await trial.until(() => trial.report.complete === true);
     expect(trial.patch?.socket).toBe('/run/cri.sock');
     await trial.remove();
@@ -58,12 +58,12 @@ describe.each(shells)('what the script that makes masters does to its node, in %
   });
 
   it('says nothing new of a node that has not changed', async () => {
-    begun(shell);
+    startTrial(shell);
     await trial.until(() => trial.report.tainted === true);
-    const said = JSON.stringify(trial.report).replace(/"did".*/, '');
+    const annotation = JSON.stringify(trial.report).replace(/"did".*/, '');
     await trial.kill();
     const before = trial.done.length;
-    trial.write('/cluster/node', `label role/master\nlabel role/control-plane\nsocket /run/cri.sock\nsaid ${said}"at":"then"}\n`);
+    trial.write('/cluster/node', `label role/master\nlabel role/control-plane\nsocket /run/cri.sock\nsaid ${annotation}"at":"then"}\n`);
     trial.output = '';
     trial.start();
     trial.write(ADMIN, '');

@@ -10,7 +10,7 @@ const MEMBER = '/var/lib/etcd/member';
 let trial: MasterTrial;
 afterEach(() => trial.remove());
 
-function begun(shell: string, first = false): MasterTrial {
+function startTrial(shell: string, first = false): MasterTrial {
   trial = new MasterTrial(shell, first);
   trial.start();
   return trial;
@@ -21,7 +21,7 @@ const kind = (path: string): string | undefined => /^kind: (.*)$/m.exec(trial.te
 describe.each(shells)('the script that makes masters, in %s', shell => {
 
   it('writes all files with their modes, and says that the node is a master', async () => {
-    begun(shell, true);
+    startTrial(shell, true);
     await trial.until(() => trial.report.complete === true);
     expect(trial.has('one')).toBe(true);
     expect(trial.paths.map(path => trial.mode(path).toString(8))).toEqual(
@@ -36,7 +36,7 @@ describe.each(shells)('the script that makes masters, in %s', shell => {
   });
 
   it('puts back files that are lost or were cut short', async () => {
-    begun(shell, true);
+    startTrial(shell, true);
     await trial.until(() => trial.report.complete === true);
     trial.drop('/etc/kubernetes/pki');
     trial.write(APISERVER, '');
@@ -79,7 +79,7 @@ describe.each(shells)('the script that makes masters, in %s', shell => {
   });
 
   it('writes what the Secret has anew, but over nothing that somebody else changed', async () => {
-    begun(shell, true);
+    startTrial(shell, true);
     await trial.until(() => trial.report.complete === true);
     trial.write(ADMIN, 'mine\n');
     await trial.until(() => trial.report.changed?.[0] === ADMIN);
@@ -93,7 +93,7 @@ describe.each(shells)('the script that makes masters, in %s', shell => {
   });
 
   it('comes to the same end when it is killed in the midst of its work', async () => {
-    begun(shell, true);
+    startTrial(shell, true);
     await trial.until(() => trial.text(trial.paths[1] ?? '') !== undefined);
     await trial.kill();
     trial.store('two');
@@ -105,13 +105,13 @@ describe.each(shells)('the script that makes masters, in %s', shell => {
   it.each([
     ['a new host', '10.0.0.9', 'refused: another address'],
     ['the same host, where only its kubelet reports', '10.0.0.2', 'refused: the kubelet reports another address'],
-  ])('refuses a node that has another address than the master has: %s', async (_, address, told) => {
+  ])('refuses a node that has another address than the master has: %s', async (_, address, expected) => {
     trial = new MasterTrial(shell, true);
     trial.write('/proc/net/fib_trie', `     |-- 10.0.0.2\n        /24 link UNICAST\n     |-- ${address}\n        /32 host LOCAL\n`);
     trial.start({ HOST_IP: '10.0.0.9' });
     await trial.until(() => trial.report.refused !== undefined);
     expect(trial.report.refused).toContain('10.0.0.9');
-    expect(trial.report.etcd).toBe(told);
+    expect(trial.report.etcd).toBe(expected);
     expect(trial.report.complete).toBe(false);
     expect(trial.patch?.labels).toEqual({});
     expect(trial.list('/etc/kubernetes')).toEqual(['manifests']);
@@ -119,7 +119,7 @@ describe.each(shells)('the script that makes masters, in %s', shell => {
   });
 
   it('goes on repairing while the apiserver is away, and sees what came meanwhile', async () => {
-    begun(shell, true);
+    startTrial(shell, true);
     await trial.until(() => trial.report.complete === true);
     trial.away = true;
     await trial.until(() => trial.output.includes('the Secret cannot be watched'));
@@ -136,7 +136,7 @@ describe.each(shells)('the script that makes masters, in %s', shell => {
 describe.each(shells)("etcd's turn, in %s", shell => {
 
   it('comes when it is given: both manifests wait, one starts, waits again, and starts anew without the data of before', async () => {
-    begun(shell);
+    startTrial(shell);
     await trial.until(() => kind(INIT) === 'PodERROR' && kind(CLUSTER) === 'PodERROR');
     trial.turn('start a1');
     await trial.until(() => kind(INIT) === 'Pod' && trial.report.etcd === 'start a1');
@@ -152,7 +152,7 @@ describe.each(shells)("etcd's turn, in %s", shell => {
   });
 
   it('is not taken from an event that is older than what was read', async () => {
-    begun(shell);
+    startTrial(shell);
     trial.turn('start a1');
     await trial.until(() => trial.report.etcd === 'start a1');
     trial.late('wait');
@@ -163,7 +163,7 @@ describe.each(shells)("etcd's turn, in %s", shell => {
   });
 
   it('does not come while etcd of an earlier attempt still listens', async () => {
-    begun(shell);
+    startTrial(shell);
     trial.turn('start a1');
     await trial.until(() => kind(INIT) === 'Pod');
     trial.write(`${MEMBER}/of-a1`, '');
@@ -178,7 +178,7 @@ describe.each(shells)("etcd's turn, in %s", shell => {
   });
 
   it('does not start a member anew that has lost its data', async () => {
-    begun(shell);
+    startTrial(shell);
     trial.turn('start a1');
     await trial.until(() => kind(INIT) === 'Pod');
     trial.write(`${MEMBER}/data`, '');
@@ -193,7 +193,7 @@ describe.each(shells)("etcd's turn, in %s", shell => {
   });
 
   it('lets what runs go on where the Secret has no word for it', async () => {
-    begun(shell);
+    startTrial(shell);
     trial.turn('start a1');
     await trial.until(() => trial.report.etcd === 'start a1');
     trial.turn('');
@@ -202,7 +202,7 @@ describe.each(shells)("etcd's turn, in %s", shell => {
   });
 
   it('is never a reason to touch what a swap is at work with', async () => {
-    begun(shell);
+    startTrial(shell);
     trial.turn('start a1');
     await trial.until(() => trial.report.etcd === 'start a1');
     trial.turn('cluster');
@@ -218,7 +218,7 @@ describe.each(shells)("etcd's turn, in %s", shell => {
   });
 
   it('puts the cluster pod back where its manifest is lost and its data is not', async () => {
-    begun(shell);
+    startTrial(shell);
     await trial.until(() => kind(INIT) === 'PodERROR' && kind(CLUSTER) === 'PodERROR');
     trial.write(`${MEMBER}/wal/0.wal`, '');
     trial.turn('cluster');
@@ -240,7 +240,7 @@ describe.each(shells)("etcd's turn, in %s", shell => {
     ['the pod that it began as', INIT],
     ['the cluster pod', CLUSTER],
   ])('ends %s once it is out, and says so only when nobody listens any more', async (_, path) => {
-    begun(shell);
+    startTrial(shell);
     await trial.until(() => kind(INIT) === 'PodERROR' && kind(CLUSTER) === 'PodERROR');
     trial.write(`${MEMBER}/data`, '');
     trial.write(path, 'kind: Pod\n');
@@ -265,7 +265,7 @@ describe.each(shells)("etcd's turn, in %s", shell => {
     ['', MEMBER],
     [', though the mount point of its disk is there', `${MEMBER}/wal/0.wal`],
   ])('tells that the data of the cluster pod is gone%s', async (_, lost) => {
-    begun(shell);
+    startTrial(shell);
     await trial.until(() => kind(CLUSTER) === 'PodERROR');
     trial.write(`${MEMBER}/wal/0.wal`, '');
     trial.write(CLUSTER, 'kind: Pod\n');

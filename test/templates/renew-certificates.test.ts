@@ -55,9 +55,9 @@ beforeEach(() => {
   write(`${STATE}/program/made`, '20261201T000000Z sum\n');
   for (const end of ['service', 'timer']) write(`${UNITS}.${end}`, '');
   // master2 has this program already, master3 an older one.
-  const said = (name: string, made: string) => `${new Date().toISOString().slice(0, 19)}Z 0 - ${made} machine-of-${name}\n`;
-  write('nodes/master2', said('master2', '20261201T000000Z'));
-  write('nodes/master3', said('master3', '20260101T000000Z'));
+  const output = (name: string, made: string) => `${new Date().toISOString().slice(0, 19)}Z 0 - ${made} machine-of-${name}\n`;
+  write('nodes/master2', output('master2', '20261201T000000Z'));
+  write('nodes/master3', output('master3', '20260101T000000Z'));
 });
 
 describe.each(['dash', 'bash'])('the program that renews certificates automatically, in %s', shell => {

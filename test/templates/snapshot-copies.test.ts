@@ -124,10 +124,10 @@ describe.each(shells)('the script that copies a snapshot, in %s', shell => {
     ['nobody answers', () => { writeFileSync(join(root, 'code'), '1'); }, 'the pods on master2 cannot be listed'],
     ['there is no snapshot here', () => { rmSync(join(root, `${NAME}.db`)); }, `${NAME}.db is not there`],
     ['the disk there cannot be written', () => { writeFileSync(join(root, 'there'), ''); }, 'kube-el7-install-snapshots on master2 cannot be created'],
-  ])('fails in a line where %s', (_, damage, said) => {
+  ])('fails in a line where %s', (_, damage, expected) => {
     damage();
     const { status, stdout, stderr } = run('copy');
     expect([status, stdout]).toEqual([1, '']);
-    expect(stderr.split('\n').at(-1)?.endsWith(said)).toBe(true);
+    expect(stderr.split('\n').at(-1)?.endsWith(expected)).toBe(true);
   });
 });

@@ -87,9 +87,9 @@ describe.each(shells)('the program that saves etcd, in %s', (...shell) => {
   it.each([
     ['status', 'etcd on this host does not answer: Error: context deadline exceeded\n'],
     ['save', 'etcd could not be saved: Error: context deadline exceeded\n'],
-  ])('says what etcd says where %s fails, and leaves nothing half done', (broken, said) => {
+  ])('says what etcd says where %s fails, and leaves nothing half done', (broken, output) => {
     writeFileSync(join(root, 'broken'), broken);
-    expect(save()).toEqual({ status: 1, stdout: '', stderr: said });
+    expect(save()).toEqual({ status: 1, stdout: '', stderr: output });
     expect(existsSync(own) ? readdirSync(own) : ['.lock']).toEqual(['.lock']);
   });
 

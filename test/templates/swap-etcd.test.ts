@@ -61,7 +61,7 @@ function swap(
 }
 
 /** Begins it in the background. The shell says each command before it runs it, so a look is known to have been made. */
-function begun([program = '', ...args]: readonly string[], env: NodeJS.ProcessEnv, heard: (text: string) => unknown) {
+function startTrial([program = '', ...args]: readonly string[], env: NodeJS.ProcessEnv, heard: (text: string) => unknown) {
   const child = spawn(program, [...args, '-x', '-c', readFileSync(SCRIPT, 'utf8')], { env });
   child.stderr.on('data', (bytes: Buffer) => void heard(bytes.toString()));
   return { child, ended: new Promise<number | null>(resolve => child.on('close', resolve)) };
@@ -121,7 +121,7 @@ describe.each(SHELLS.map(shell => [shell.join(' '), shell] as const))('swapping 
     sockets(LISTENING);
     let traced = '';
     const env = { ...environment(), ENDING: '20', SETTLE: '10' };
-    const { ended } = begun(shell, env, text => (traced += text));
+    const { ended } = startTrial(shell, env, text => (traced += text));
     const looks = (): number => traced.match(/^\+ grep -q '?:094/gm)?.length ?? 0;
     const shown = (): boolean => existsSync(at('etcd-init.yaml'));
     await expect.poll(looks, { timeout: 20_000 }).toBeGreaterThanOrEqual(4);
@@ -152,22 +152,22 @@ describe.each(SHELLS.map(shell => [shell.join(' '), shell] as const))('handing t
   const MANIFEST = 'kind: Pod\nmetadata: {name: keepalived}\n';
   let child: ReturnType<typeof spawn>;
   let ended: Promise<number | null>;
-  let said = '';
+  let output = '';
 
   beforeEach(() => {
-    said = '';
+    output = '';
     writeFileSync(at('keepalived.yaml'), MANIFEST, { mode: 0o600 });
     addresses('10.0.0.1', VIP);
     sockets(LISTENING);
   });
 
   const begin = (more: NodeJS.ProcessEnv = {}): void => {
-    ({ child, ended } = begun(shell, { ...environment(VIP), ...more }, text => (said += text)));
+    ({ child, ended } = startTrial(shell, { ...environment(VIP), ...more }, text => (output += text)));
   };
   const until = (condition: () => boolean): Promise<void> =>
     expect.poll(condition, { timeout: 20_000 }).toBe(true);
   /** How often it has looked for the VIP here. */
-  const looks = (): number => said.match(/^\+ grep -q -e '?-- 10\.0\.0\.100/gm)?.length ?? 0;
+  const looks = (): number => output.match(/^\+ grep -q -e '?-- 10\.0\.0\.100/gm)?.length ?? 0;
   const handed = (): boolean => existsSync(at('.keepalived.yaml')) && !existsSync(at('keepalived.yaml'));
 
   it('ends keepalived first, then etcd, and puts keepalived back once etcd listens again', async () => {
@@ -181,7 +181,7 @@ describe.each(SHELLS.map(shell => [shell.join(' '), shell] as const))('handing t
     await until(() => !existsSync(at('etcd-init.yaml')));
     sockets(CONNECTED);
     await until(() => readFileSync(at('etcd-cluster.yaml'), 'utf8') === cluster);
-    const sought = (): number => said.match(/^\+ grep -q '?:094\[B\] /gm)?.length ?? 0;
+    const sought = (): number => output.match(/^\+ grep -q '?:094\[B\] /gm)?.length ?? 0;
     for (const look of [2, 4]) {
       await until(() => sought() >= look);
       expect(handed()).toBe(true);

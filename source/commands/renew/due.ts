@@ -169,7 +169,7 @@ export async function keptFor(
   };
 }
 
-/** Of two that say the same: one that lasts for another time than before may end earlier, or have begun earlier. */
+/** Compares two certificates for the same subject. With another validity period, the newer one may end or start earlier. */
 function isNewer(one: FoundCertificate, other: FoundCertificate): boolean {
   if (one.status === 'not-valid-yet') return false;
   if (other.status === 'not-valid-yet') return one.ours;

@@ -75,8 +75,8 @@ describe("an operator's files", () => {
         authz: { code: { secret: 12345678 } },
       }),
     );
-    const told = JSON.parse(withoutCanaries(shown)) as Record<string, Record<string, unknown>>;
-    expect(told).toMatchObject({
+    const parsed = JSON.parse(withoutCanaries(shown)) as Record<string, Record<string, unknown>>;
+    expect(parsed).toMatchObject({
       'log-driver': 'splunk',
       'log-opts': {
         'splunk-token': '[secret]',

@@ -30,7 +30,7 @@ const listed = (name: string, number: number, learner = false): string =>
   }${name === '' ? '' : `,"name":"${name}","clientURLs":["https://10.0.0.${number}:2379"]`}}`;
 
 /** A host that etcd was begun on, and on which nothing answers but what is told. */
-function host(told: {
+function host(state: {
   readonly health?: Readonly<Record<number, HttpOutcome>>;
   readonly metrics?: Readonly<Record<number, Readonly<Record<string, string>>>>;
   readonly members?: readonly string[];
@@ -40,12 +40,12 @@ function host(told: {
     ({ url, certFile }) => {
       expect(certFile, url).toBe('/etc/kubernetes/pki/etcd/healthcheck-client.crt');
       const number = Number(/10\.0\.0\.(\d)/.exec(url)?.[1]);
-      const health = told.health?.[number];
+      const health = state.health?.[number];
       if (health === undefined) return { error: REFUSED };
       if (url.endsWith(':2381/health')) return health;
-      if (url.endsWith(':2381/metrics')) return answer(metrics(told.metrics?.[number] ?? {}));
-      return url.endsWith(':2380/members') && told.members !== undefined
-        ? answer(`[${told.members.join(',')}]\n`)
+      if (url.endsWith(':2381/metrics')) return answer(metrics(state.metrics?.[number] ?? {}));
+      return url.endsWith(':2380/members') && state.members !== undefined
+        ? answer(`[${state.members.join(',')}]\n`)
         : { error: REFUSED };
     },
   );
@@ -68,8 +68,8 @@ describe('a member of etcd', () => {
     ['learner', { etcd_server_is_leader: '0', etcd_server_is_learner: '1' }],
     ['voter', { etcd_server_is_leader: '0' }],
   ])('is seen as %s by its metrics', async (role, lines) => {
-    const told = { ...lines, etcd_mvcc_db_total_size_in_bytes: '2.0992e+06' };
-    const [status] = await observed(host({ health: { 1: HEALTHY }, metrics: { 1: told } }), [MASTERS[0]]);
+    const sample = { ...lines, etcd_mvcc_db_total_size_in_bytes: '2.0992e+06' };
+    const [status] = await observed(host({ health: { 1: HEALTHY }, metrics: { 1: sample } }), [MASTERS[0]]);
     expect(status).toEqual({
       name: 'master1',
       address: '10.0.0.1',

@@ -28,7 +28,7 @@ const report = (more: object): object => ({
   ...{ did: 'started', at: '2026-11-23T09:00:00Z', ...more },
 });
 
-const said = (more: object): object => ({ 'kube-el7-install/master': JSON.stringify(report(more)) });
+const annotated = (more: object): object => ({ 'kube-el7-install/master': JSON.stringify(report(more)) });
 
 describe('the masters', () => {
   it('are not spoken of before there is a cluster', async () => {
@@ -64,23 +64,23 @@ describe('the masters', () => {
     ['its files', {}, 'absent', 'it has no files yet'],
     [
       'a file that is missing',
-      said({ complete: false, missing: ['/etc/a'] }),
+      annotated({ complete: false, missing: ['/etc/a'] }),
       'incomplete',
       '/etc/a is missing',
     ],
     [
       'why it refuses',
-      said({ complete: false, refused: 'another address' }),
+      annotated({ complete: false, refused: 'another address' }),
       'incomplete',
       'another address',
     ],
     [
       'why etcd refuses',
-      said({ etcd: "refused: etcd's data is gone" }),
+      annotated({ etcd: "refused: etcd's data is gone" }),
       'complete',
       "refused: etcd's data is gone",
     ],
-    ['its apiserver', said({}), 'complete', 'its apiserver does not answer yet'],
+    ['its apiserver', annotated({}), 'complete', 'its apiserver does not answer yet'],
   ])('say what they wait for first: %s', async (_, annotations, files, lastError) => {
     host.setNode('master2', '10.0.0.2', { annotations, ready: false });
     const [, second] = await seen();
@@ -88,7 +88,7 @@ describe('the masters', () => {
   });
 
   it('are off rather than without an apiserver where the kubelet has stopped reporting', async () => {
-    host.setNode('master2', '10.0.0.2', { annotations: said({}) });
+    host.setNode('master2', '10.0.0.2', { annotations: annotated({}) });
     const node = host.objects.get('/api/v1/nodes/master2') as { status: { conditions: object[] } };
     node.status.conditions = [{ type: 'Ready', status: 'Unknown' }];
     expect((await seen())[1]?.lastError).toMatch(/^it does not report to the cluster any more/);
@@ -96,14 +96,14 @@ describe('the masters', () => {
 
   it('are whole in the end, and say so when a node is not Ready or a file was changed', async () => {
     host.healthy.add('10.0.0.2');
-    host.setNode('master2', '10.0.0.2', { annotations: said({}) });
+    host.setNode('master2', '10.0.0.2', { annotations: annotated({}) });
     expect((await seen())[1]).toEqual({
       ...{ name: 'master2', address: '10.0.0.2', joined: true, files: 'complete' },
       ...{ apiserver: 'healthy', ready: true },
     });
-    host.setNode('master2', '10.0.0.2', { annotations: said({}), ready: false });
+    host.setNode('master2', '10.0.0.2', { annotations: annotated({}), ready: false });
     expect((await seen())[1]?.lastError).toBe('cni is not ready');
-    host.setNode('master2', '10.0.0.2', { annotations: said({ changed: ['/etc/b'] }) });
+    host.setNode('master2', '10.0.0.2', { annotations: annotated({ changed: ['/etc/b'] }) });
     expect((await seen())[1]?.lastError).toBe('/etc/b was changed by someone else');
   });
 });

@@ -250,8 +250,8 @@ it('is unpacked once on a host, which then has a registry with all images', asyn
       target.put(`${BUNDLE}/SHA256SUMS`, readFileSync(join(there, 'SHA256SUMS')));
       return {};
     });
-  const told = { ...given, command: 'bundle unpack', words: [join(directory, 'site.tar')] };
-  const steps = (await unpackRecipe.work(await settingsOf({}), target, told)).stages.flatMap(
+  const commandLine = { ...given, command: 'bundle unpack', words: [join(directory, 'site.tar')] };
+  const steps = (await unpackRecipe.work(await settingsOf({}), target, commandLine)).stages.flatMap(
     one => one.steps,
   );
   expect(await apply(steps, target)).toEqual(['unpack-bundle', 'serve-images']);
@@ -269,13 +269,13 @@ it('is unpacked once on a host, which then has a registry with all images', asyn
 
 it('does not replace the bundle of a node that cannot use its version', async () => {
   await make('site.tar');
-  const said = { ...given, command: 'bundle unpack', words: [join(directory, 'site.tar')] };
+  const commandLine = { ...given, command: 'bundle unpack', words: [join(directory, 'site.tar')] };
   const findings = async (kubelet: string, files = {}) => {
     const node = new FakeHost({ '/etc/kubernetes/kubelet.conf': '', ...files }).answer(
       /^rpm -q --qf /,
       kubelet,
     );
-    const checks = await unpackRecipe.checks(await settingsOf({}), new Map(), said);
+    const checks = await unpackRecipe.checks(await settingsOf({}), new Map(), commandLine);
     return (await checks.find(({ id }) => id === 'bundle')?.run(node.answer(/^readlink /)))?.at(-1);
   };
   expect(await findings('1.20.1')).toMatchObject({ level: 'ok' });

@@ -61,7 +61,7 @@ it('is verified by openssl and by this program, with each kind of key', async ()
   for (const kind of ['rsa', 'ec', 'ed']) {
     await bundle(`${kind}.tar`, `${kind}.key`);
     execFileSync('tar', ['-xf', `${kind}.tar`, SUMS, SIGNATURE], { cwd: directory });
-    const said =
+    const expected =
       kind === 'ed'
         ? openssl(
             'pkeyutl',
@@ -76,7 +76,7 @@ it('is verified by openssl and by this program, with each kind of key', async ()
             SIGNATURE,
           )
         : openssl('dgst', '-sha256', '-verify', `${kind}.pub`, '-signature', SIGNATURE, SUMS);
-    expect(said).toMatch(/^(Verified OK|Signature Verified Successfully)\n$/);
+    expect(expected).toMatch(/^(Verified OK|Signature Verified Successfully)\n$/);
     expect(await verified(`${kind}.tar`, `${kind}.pub`)).toEqual([
       ...[0, `ok       2 files\nok       signed with the key that belongs to ${kind}.pub\n`],
     ]);
@@ -123,8 +123,8 @@ it('needs a private key that only its owner can read', async () => {
 it('is demanded by a host that has a key', async () => {
   const levels = async (name: string) => {
     const target = new FakeHost({ [BUNDLE_KEY]: readFileSync(at('rsa.pub'), 'utf8') });
-    const told = { ...given, command: 'bundle unpack', words: [at(name)] };
-    const checks = await unpackRecipe.checks(await settingsOf({}), new Map(), told);
+    const commandLine = { ...given, command: 'bundle unpack', words: [at(name)] };
+    const checks = await unpackRecipe.checks(await settingsOf({}), new Map(), commandLine);
     return (await checks.find(({ id }) => id === 'bundle')?.run(target))?.map(({ level }) => level);
   };
   await bundle('plain.tar');

@@ -111,12 +111,12 @@ describe('a cluster of three masters', () => {
     const metadata = { name: 'bind', namespace: 'dns' };
     host.objects.set('/api/v1/services', { items: [{ metadata, spec: { clusterIP: '10.96.0.10' } }] });
     const pod = [{ ip: '10.244.0.9' }];
-    const told = async (subsets: readonly object[]) => {
+    const findingsFor = async (subsets: readonly object[]) => {
       host.objects.set('/api/v1/namespaces/dns/endpoints/bind', { subsets });
       return problems(await examineCluster(host, { examinations: [dns] }));
     };
-    expect(await told([{ addresses: pod }])).toEqual([]);
-    expect(await told([{ notReadyAddresses: pod }])).toEqual(['dns-down']);
+    expect(await findingsFor([{ addresses: pod }])).toEqual([]);
+    expect(await findingsFor([{ notReadyAddresses: pod }])).toEqual(['dns-down']);
   });
 
   it('names objects of kubeadm that a run would restore', async () => {
@@ -132,14 +132,14 @@ describe('a cluster of three masters', () => {
     const path = '/etc/kubernetes/manifests/kube-scheduler.yaml';
     const env = (name: string) =>
       `spec:\n  containers:\n  - env:\n    - name: ${name}\n      value: http://proxy:3128\n`;
-    const told = async (name: string) =>
+    const findingsFor = async (name: string) =>
       (await examineCluster(new DoctorHost(made).put(path, env(name)))).findings.map(
         ({ message }) => message,
       );
-    expect(await told('https_proxy')).toContainEqual(
+    expect(await findingsFor('https_proxy')).toContainEqual(
       expect.stringMatching(/^A proxy is set in .*kube-scheduler\.yaml,/),
     );
-    expect(await told('NO_PROXY')).not.toContainEqual(expect.stringContaining('A proxy is set'));
+    expect(await findingsFor('NO_PROXY')).not.toContainEqual(expect.stringContaining('A proxy is set'));
   });
 
   it('tells what it can from the host alone where its API is down', async () => {

@@ -13,9 +13,9 @@ it('is run every hour by the kept copy of the program, until that is ended', asy
     .answer(/^sh -c /)
     .answer(/^systemctl /)
     .answer(/^systemctl show /, 'ActiveState=active\nUnitFileState=enabled\n');
-  const told = { ...given, command: 'doctor', installTimer: true, metrics: '/srv/cluster.prom' } as const;
+  const args = { ...given, command: 'doctor', installTimer: true, metrics: '/srv/cluster.prom' } as const;
   const stepsFor = async (more: object) =>
-    (await timerRecipe.work(await settingsOf({}), host, { ...told, ...more })).stages.flatMap(
+    (await timerRecipe.work(await settingsOf({}), host, { ...args, ...more })).stages.flatMap(
       ({ steps }) => steps,
     );
   await apply(await stepsFor({}), host);

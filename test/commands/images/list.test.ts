@@ -26,8 +26,8 @@ const [OWN] = MASTERS;
 const HOST = { hostname: 'master1', address: '10.0.0.1', cgroupDriver: 'systemd' };
 
 /** Every image that is named in what the installation writes and applies. */
-async function rendered(told: Parameters<typeof settingsOf>[0]): Promise<readonly string[]> {
-  const settings = await settingsOf(told);
+async function rendered(inputs: Parameters<typeof settingsOf>[0]): Promise<readonly string[]> {
+  const settings = await settingsOf(inputs);
   const { kubeVersion, vip, others, tiller, facts } = settings;
   if (OWN === undefined) throw new Error('there is no master');
   const all = [OWN, ...others];
@@ -57,7 +57,7 @@ async function rendered(told: Parameters<typeof settingsOf>[0]): Promise<readonl
 it.each(MINORS)('the images of Kubernetes %s are those in its files', async minor => {
   const text = (tiller: string): string =>
     `KUBE_VERSION=${minor}.14\nDOCKER_REGISTRY=10.0.0.5:5000/k8s\nTILLER=${tiller}\n`;
-  for (const told of [
+  for (const inputs of [
     { text: text('yes') },
     { text: text('no') },
     { text: text('yes'), vip: '10.0.0.100' },
@@ -65,9 +65,9 @@ it.each(MINORS)('the images of Kubernetes %s are those in its files', async mino
     { text: text('no'), vip: 'elb.lab', masters: ALL.join(), platform: 'aws' },
   ]) {
     // It can have only one master.
-    if (!factsFor(`${minor}.14`)?.severalMasters && 'masters' in told) continue;
-    const images = neededImages(await settingsOf(told));
-    expect([...images].sort(), JSON.stringify(told)).toEqual([...new Set(await rendered(told))].sort());
+    if (!factsFor(`${minor}.14`)?.severalMasters && 'masters' in inputs) continue;
+    const images = neededImages(await settingsOf(inputs));
+    expect([...images].sort(), JSON.stringify(inputs)).toEqual([...new Set(await rendered(inputs))].sort());
   }
 });
 

@@ -7,10 +7,10 @@ import { ClusterHost, MASTER } from './cluster-host';
 import { INSTALLATIONS } from './graph';
 import { ThreeMastersHost } from './three-masters-host';
 
-const told = async (name: string) => stages(await settingsOf(INSTALLATIONS[name] ?? {}), MASTER);
-const bare = await told('one master');
-const one = await told('one master, a VIP by keepalived, tiller');
-const three = await told('three masters, a VIP by keepalived');
+const stagesOf = async (name: string) => stages(await settingsOf(INSTALLATIONS[name] ?? {}), MASTER);
+const bare = await stagesOf('one master');
+const one = await stagesOf('one master, a VIP by keepalived, tiller');
+const three = await stagesOf('three masters, a VIP by keepalived');
 
 function lottery(seed: number): Choose {
   const random = new Random(seed);

@@ -17,8 +17,8 @@ const RENEWAL = 'kube-el7-install/renewal';
 const UNIT = '/etc/systemd/system/kube-el7-install-renewal';
 
 /** Three masters by their annotations, and a worker that somebody has given one, too. */
-function cluster(said: Readonly<Record<string, string | undefined>>): FakeHost {
-  const annotations = new Map<string, string | undefined>(Object.entries({ ...said, worker1: 'x' }));
+function cluster(answers: Readonly<Record<string, string | undefined>>): FakeHost {
+  const annotations = new Map<string, string | undefined>(Object.entries({ ...answers, worker1: 'x' }));
   return new FakeHost({ [`${UNIT}.timer`]: 'x', [`${UNIT}.service`]: 'x' })
     .answer(/^systemctl /)
     .answer(/^sh -c /)

@@ -147,19 +147,19 @@ describe('the Job', () => {
 });
 
 describe('the notes at the end', () => {
-  const said = (on: readonly string[], nodes: number): string =>
+  const adviceFor = (on: readonly string[], nodes: number): string =>
     notes(single, MASTER, { dns: { on, nodes } }).join('\n');
 
   it('say where all replicas are, if one host has them all and is not the only one', () => {
-    expect(said(['master1', 'master1'], 3)).toMatch(
+    expect(adviceFor(['master1', 'master1'], 3)).toMatch(
       /All replicas of CoreDNS run on master1: while that host/,
     );
-    expect(said(['master1'], 3)).toMatch(/One replica of CoreDNS is ready, on master1/);
+    expect(adviceFor(['master1'], 3)).toMatch(/One replica of CoreDNS is ready, on master1/);
     for (const [on, nodes] of [
       [['master1', 'worker1'], 3],
       [['master1', 'master1'], 1],
       [[], 3],
     ] as const)
-      expect(said(on, nodes)).not.toContain('CoreDNS');
+      expect(adviceFor(on, nodes)).not.toContain('CoreDNS');
   });
 });

@@ -95,8 +95,8 @@ describe('on a master that is finished', () => {
       'etcd-other-data',
       /mounted/,
     ],
-  ])('%s: nothing is begun over it, and it is said what to do', async (_, told, code, hint) => {
-    const host = await finished(told);
+  ])('%s: nothing is begun over it, and it is said what to do', async (_, contents, code, hint) => {
+    const host = await finished(contents);
     await expect(planned(host)).rejects.toMatchObject({
       report: { code, hint: expect.stringMatching(hint) as string },
     });

@@ -24,11 +24,11 @@ describe('etcd that is slow to answer', () => {
   it.each([
     ['with learners', () => settings],
     ['without learners', () => old],
-  ])('grows all the same %s where each change is done and its answer lost', async (_, told) => {
+  ])('grows all the same %s where each change is done and its answer lost', async (_, loadSettings) => {
     const whole = new EtcdHost();
-    await apply(everything(told()), whole);
+    await apply(everything(loadSettings()), whole);
     const host = new EtcdHost();
-    await apply(everything(told()), host, change => {
+    await apply(everything(loadSettings()), host, change => {
       host.dropped = change.kind === 'run' ? 2 : 0;
       host.lost = change.kind === 'run' ? 1 : 0;
     });
@@ -38,7 +38,7 @@ describe('etcd that is slow to answer', () => {
     // Of each: two that etcd has not done, one that it has, and one that is told so.
     expect(adds).toHaveLength(2 * 4);
     expect(host.executed.filter(command => command.includes(' member promote ')).length).toBe(
-      told() === old ? 0 : 2 * 4,
+      loadSettings() === old ? 0 : 2 * 4,
     );
   });
 

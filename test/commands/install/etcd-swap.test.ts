@@ -109,9 +109,9 @@ describe('swapping the pods', () => {
   });
 
   it('hands the VIP over where keepalived carries it and another master can take it', async () => {
-    const jobOf = async (told: Settings): Promise<string> => {
+    const jobOf = async (loaded: Settings): Promise<string> => {
       const host = new EtcdHost();
-      const [swap] = swapSteps(told, MASTER);
+      const [swap] = swapSteps(loaded, MASTER);
       const changes = swap?.plan(await swap.probe(host)) ?? [];
       const write = changes.find(change => change.kind === 'write');
       return write?.kind === 'write' && typeof write.content === 'string' ? write.content : '';

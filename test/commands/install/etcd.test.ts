@@ -98,9 +98,9 @@ describe('etcd on the first master', () => {
 
   it.each([CLUSTER, INIT])('of a single master is not restarted after an upgrade: %s', async path => {
     const host = await grown();
-    const told = 'DOCKER_REGISTRY=10.0.0.5:5000\nETCD_IMAGE=10.0.0.5:5000/etcd:3.4.3-0\n';
+    const variables = 'DOCKER_REGISTRY=10.0.0.5:5000\nETCD_IMAGE=10.0.0.5:5000/etcd:3.4.3-0\n';
     const [before, after] = await Promise.all(
-      ['1.17.17', '1.18.20'].map(version => settingsOf({ text: `KUBE_VERSION=${version}\n${told}` })),
+      ['1.17.17', '1.18.20'].map(version => settingsOf({ text: `KUBE_VERSION=${version}\n${variables}` })),
     );
     if (before === undefined || after === undefined) throw new Error('no settings');
     const manifest = (of: Settings): string =>

@@ -42,8 +42,8 @@ describe('what comes after what', () => {
 /** The steps of an installation of three masters by id, each with all that it directly or indirectly comes after. */
 async function orderFor(minor: string): Promise<ReadonlyMap<string, ReadonlySet<string>>> {
   const text = `DOCKER_REGISTRY=10.0.0.5:5000\nCONTAINER_RUNTIME=containerd\nTILLER=yes\nKUBE_VERSION=${minor}.0\n`;
-  const told = { vip: '10.0.0.100', masters: 'master1,master2,master3', text };
-  return transitive(stages(await settings(told), MASTER));
+  const inputs = { vip: '10.0.0.100', masters: 'master1,master2,master3', text };
+  return transitive(stages(await settings(inputs), MASTER));
 }
 
 function transitive(all: readonly Stage[]): ReadonlyMap<string, ReadonlySet<string>> {

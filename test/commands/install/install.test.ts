@@ -80,11 +80,11 @@ describe('an installation', () => {
 
   it('comes to the same end when it is killed before any change and run again', async () => {
     // One pull is like the other.
-    const told = moments.filter(
+    const writes = moments.filter(
       ({ step }, at) => !step.startsWith('pull-') || moments[at - 1]?.step !== step,
     );
-    expect(told.length).toBeGreaterThan(35);
-    for (const { host: before, change, step } of told) {
+    expect(writes.length).toBeGreaterThan(35);
+    for (const { host: before, change, step } of writes) {
       const host = before.copy();
       const where = `killed before ${change.kind} of ${step}`;
       await apply(ordered(stages(settings, MASTER)), host);

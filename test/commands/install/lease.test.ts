@@ -126,13 +126,13 @@ describe('only one master changes others', () => {
     [new Cluster().held('7'), 'Conflict'],
     [new Cluster(), 'AlreadyExists'],
   ])('and knows its own lease if the answer to taking it was lost', async (cluster, code) => {
-    const said = ['etcdserver: request timed out', `Error from server (${code}): error when doing it`];
+    const output = ['etcdserver: request timed out', `Error from server (${code}): error when doing it`];
     cluster.host.answer(/ (create|replace) --filename -$/, ({ input }) => {
-      if (said.length > 1) cluster.held('8', JSON.parse(String(input)) as Lease);
-      return { code: 1, stderr: said.shift() ?? '' };
+      if (output.length > 1) cluster.held('8', JSON.parse(String(input)) as Lease);
+      return { code: 1, stderr: output.shift() ?? '' };
     });
     expect(await take(cluster)).toBe('succeeded');
-    expect([said, cluster.lease?.spec?.['holderIdentity']]).toEqual([[], leased.here.hostname]);
+    expect([output, cluster.lease?.spec?.['holderIdentity']]).toEqual([[], leased.here.hostname]);
   });
 
   it.each([
@@ -166,7 +166,7 @@ describe('only one master changes others', () => {
   it.each([
     ['has taken over', (cluster: Cluster) => cluster.held('9'), 'upgrade on master2'],
     ['has come and gone', (cluster: Cluster) => (cluster.objects.clear(), cluster), 'may have changed'],
-  ] as const)('and stops if another one %s while it was suspended', async (_, meanwhile, said) => {
+  ] as const)('and stops if another one %s while it was suspended', async (_, meanwhile, expected) => {
     const cluster = new Cluster();
     cluster.host.answer('first', () => {
       cluster.clock.pass(2 * MINUTE);
@@ -178,7 +178,7 @@ describe('only one master changes others', () => {
     expect(await cluster.run([stage(...takeLease(leased, 'upgrade'), work, ...end)])).toBe('failed');
     const [{ failure } = {}] = cluster.of('run-finished');
     expect(failure?.code).toBe('renewal-elsewhere');
-    expect(failure?.message).toContain(said);
+    expect(failure?.message).toContain(expected);
     expect(cluster.host.executed.filter(one => one.startsWith('second'))).toEqual([]);
   });
 

@@ -169,9 +169,9 @@ describe('a finished cluster', () => {
 
   it('comes to the same end when it is killed before any change', async () => {
     drop(PATHS.proxyConfig, PATHS.corefile, PATHS.kubeadmConfig);
-    const begun = host;
+    const started = host;
     for (let cut = 0; ; cut += 1) {
-      host = begun.copy();
+      host = started.copy();
       let left = cut;
       const killed = await apply(steps, host, () => {
         if (left === 0) throw new Error('killed');

@@ -129,10 +129,10 @@ export class MastersHost extends FakeHost {
   report(name: string, labels: readonly string[], complete = true): this {
     const files = this.secret(`kube-el7-install-master-${name}`)['files'] ?? '';
     const digest = createHash('sha256').update(files).digest('hex');
-    const said = `{"digest":"${digest}","complete":${String(complete)},"missing":[],"changed":[],"etcd":"wait"}`;
+    const annotation = `{"digest":"${digest}","complete":${String(complete)},"missing":[],"changed":[],"etcd":"wait"}`;
     return this.setNode(name, `10.0.0.${name.slice(-1)}`, {
       labels: Object.fromEntries(labels.map(label => [label, ''])),
-      annotations: { 'kube-el7-install/master': said },
+      annotations: { 'kube-el7-install/master': annotation },
     });
   }
 

@@ -22,34 +22,37 @@ describe('etcd', () => {
   it.each([
     ['with learners', () => settings],
     ['without learners', () => old],
-  ])('grows from one member to three %s, and a second time there is nothing to do', async (_, told) => {
-    const host = new EtcdHost();
-    host.behind = 2;
-    host.settling = 2;
-    await apply(everything(told()), host);
-    expect(host.who).toEqual(['master1', 'master2', 'master3']);
-    expect([...host.pods.values()]).toEqual(['etcd-cluster', 'etcd-cluster', 'etcd-cluster']);
-    expect([...host.turns.values()]).toEqual(['cluster', 'cluster', 'cluster']);
-    expect(host.jobs.size).toBe(0);
-    const calls = host.changes.length;
-    expect(await apply(everything(told()), host)).toEqual([]);
-    expect(host.changes.length).toBe(calls);
-  });
+  ])(
+    'grows from one member to three %s, and a second time there is nothing to do',
+    async (_, loadSettings) => {
+      const host = new EtcdHost();
+      host.behind = 2;
+      host.settling = 2;
+      await apply(everything(loadSettings()), host);
+      expect(host.who).toEqual(['master1', 'master2', 'master3']);
+      expect([...host.pods.values()]).toEqual(['etcd-cluster', 'etcd-cluster', 'etcd-cluster']);
+      expect([...host.turns.values()]).toEqual(['cluster', 'cluster', 'cluster']);
+      expect(host.jobs.size).toBe(0);
+      const calls = host.changes.length;
+      expect(await apply(everything(loadSettings()), host)).toEqual([]);
+      expect(host.changes.length).toBe(calls);
+    },
+  );
 
   it.each([
     ['with learners', 38, () => settings],
     ['without learners', 38, () => old],
   ])(
     'comes to the same end %s when it is killed before any of its %d changes and run again',
-    async (_, count, told) => {
+    async (_, count, loadSettings) => {
       const whole = new EtcdHost();
       const moments = await momentsOf(
         () => whole.copy(),
-        before => apply(everything(told()), whole, before),
+        before => apply(everything(loadSettings()), whole, before),
       );
       expect(moments.length).toBe(count);
       for (const { host, at } of moments) {
-        await apply(everything(told()), host);
+        await apply(everything(loadSettings()), host);
         expect(host.who, at).toEqual(whole.who);
         expect([...host.pods].sort(), at).toEqual([...whole.pods].sort());
         const adds = host.executed.filter(command => / member add /.test(command));
@@ -70,10 +73,10 @@ describe('etcd', () => {
     ['without learners', () => old],
   ])(
     'lets a control plane start %s once its member runs and has its vote, and not before',
-    async (_, told) => {
+    async (_, loadSettings) => {
       const host = new EtcdHost();
       const voted: string[] = [];
-      await apply(memberAdditions(told()), host, change => {
+      await apply(memberAdditions(loadSettings()), host, change => {
         const name =
           change.kind === 'run' ? /^Allow the control plane on (\S+) to start/.exec(change.title)?.[1] : '';
         if (!name) return;

@@ -119,8 +119,8 @@ describe('another master', () => {
     const [joined] = await planned(host, step);
     host.setNode('web7', '10.0.0.2');
     const ended = await failed(() => waited(joined, 60_000));
-    const told = await step.diagnose?.(host, ended);
-    expect(told).toMatchObject({
+    const diagnosis = await step.diagnose?.(host, ended);
+    expect(diagnosis).toMatchObject({
       code: 'master-other-name',
       hint: expect.stringContaining('web7') as string,
     });
@@ -164,8 +164,8 @@ describe('another master', () => {
     const [joined] = await planned(host, step);
     const ended = await failed(() => waited(joined, 10_000));
     expect(ended.seen?.join()).toContain('master2 (10.0.0.2) is not a node of the cluster yet');
-    const told = await step.diagnose?.(host, ended);
-    expect(told).toMatchObject({
+    const diagnosis = await step.diagnose?.(host, ended);
+    expect(diagnosis).toMatchObject({
       code: 'timed-out',
       message: 'master2 (10.0.0.2) has not joined the cluster.',
     });
@@ -195,8 +195,8 @@ describe('another master', () => {
       })
       .answer(/^kubectl .* get pods .* spec\.nodeName=master2 /, 'pod kube-el7-install-masters-x\n')
       .answer(/^kubectl .* logs .* kube-el7-install-masters-x /, '09:00:00 the last word\n');
-    const told = await step.diagnose?.(host, { code: 'timed-out', message: 'it took too long' });
-    expect(told?.seen).toEqual([
+    const diagnosis = await step.diagnose?.(host, { code: 'timed-out', message: 'it took too long' });
+    expect(diagnosis?.seen).toEqual([
       'master2 is not Ready: cni is not ready',
       'master2 reports: started (2026-11-23T09:00:00Z)',
       'master2 lacks /etc/kubernetes/admin.conf',

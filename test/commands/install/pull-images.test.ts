@@ -3,7 +3,7 @@ import { pullImages, pullNodeImages } from '../../../source/commands/install/ste
 import { settings as settingsOf } from '../../inputs/load-settings';
 import { FakeHost } from '../../support/fake-host';
 
-const said = (words: string): string =>
+const dockerError = (words: string): string =>
   `Error response from daemon: Get "http://10.0.0.9:5000/v2/": ${words}`;
 
 it('an image is pulled again while the registry does not answer, and not where it refuses', async () => {
@@ -27,7 +27,7 @@ it('an image is pulled again while the registry does not answer, and not where i
     'toomanyrequests: retry-after: 1s',
     'error parsing HTTP 429 response body: invalid character',
   ])
-    expect(refused.test(said(words)), words).toBe(true);
+    expect(refused.test(dockerError(words)), words).toBe(true);
   for (const words of [
     'unauthorized: authentication required',
     'http: server gave HTTP response to HTTPS client',
@@ -36,7 +36,7 @@ it('an image is pulled again while the registry does not answer, and not where i
     'dial tcp: lookup registry.site: no such host',
     'received unexpected HTTP status: 500 Internal Server Error',
   ])
-    expect(refused.test(said(words)), words).toBe(false);
+    expect(refused.test(dockerError(words)), words).toBe(false);
 });
 
 it('a host that is prepared has what it runs as soon as it joins, and as a master also the control plane', async () => {

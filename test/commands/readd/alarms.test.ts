@@ -132,10 +132,10 @@ describe('a full etcd', () => {
     const step = stages.flatMap(stage => stage.steps).find(({ id }) => id === 'etcd-make-room');
     await expect(mend(host)).rejects.toThrow();
     expect(host.alarms).toHaveLength(1);
-    const told = await step?.diagnose?.(host, { code: 'command-failed', message: 'exit code 1' });
-    expect(told).toMatchObject({ code: 'etcd-full' });
-    expect(told?.message).toMatch(/master1: its database has (?:2\.0|1\.9) GiB of a quota of 2\.0 GiB/);
-    expect(told?.hint).toMatch(/--quota-backend-bytes=8589934592/);
+    const report = await step?.diagnose?.(host, { code: 'command-failed', message: 'exit code 1' });
+    expect(report).toMatchObject({ code: 'etcd-full' });
+    expect(report?.message).toMatch(/master1: its database has (?:2\.0|1\.9) GiB of a quota of 2\.0 GiB/);
+    expect(report?.hint).toMatch(/--quota-backend-bytes=8589934592/);
   });
 
   it('is not called full where the defragmentation has failed', async () => {

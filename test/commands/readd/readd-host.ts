@@ -252,14 +252,14 @@ export class ReaddHost extends EtcdHost {
     const refused = this.secrets.get(name)?.get('address') !== address;
     const turn = this.turns.get(name) ?? 'wait';
     const lost = this.emptied.has(name) && turn === 'cluster';
-    const said = {
+    const annotation = {
       digest: sha256(this.secrets.get(name)?.get('files') ?? ''),
       ...{ complete: !refused, missing: [], changed: this.edited.get(name) ?? [] },
       etcd: refused ? 'refused: another address' : lost ? "refused: etcd's data is gone" : turn,
       ...(refused ? { refused: 'this node has another address' } : {}),
     };
     const labels = Object.fromEntries(this.installed.settings.facts.masterLabels.map(one => [one, '']));
-    const annotations = { 'kube-el7-install/master': JSON.stringify(said) };
+    const annotations = { 'kube-el7-install/master': JSON.stringify(annotation) };
     return node(name, address, { labels, annotations });
   }
 }

@@ -9,7 +9,10 @@ import { EtcdHost, MASTERS } from '../install/etcd-host';
 const [here, other, lost] = MASTERS;
 
 /** A cluster of three whose third master has joined anew, with another address where one is given. */
-async function begun(version: string, address: string = lost.address): Promise<readonly [EtcdHost, Readd]> {
+async function startedReadd(
+  version: string,
+  address: string = lost.address,
+): Promise<readonly [EtcdHost, Readd]> {
   const host = new EtcdHost();
   host.members = MASTERS.map(({ hostname, address: at }, index) => ({
     ...{ id: String(index + 161), url: `https://${at}:2380`, name: hostname, learner: false },
@@ -60,7 +63,7 @@ async function manifest(
 
 describe('what a master that is put back begins with', () => {
   it('is a member of exactly the survivors and itself, at its new address, whose manifest waits', async () => {
-    const { kind, words } = await manifest(...(await begun('1.20.2', '10.0.0.6')));
+    const { kind, words } = await manifest(...(await startedReadd('1.20.2', '10.0.0.6')));
     expect(kind).toBe('PodERROR');
     expect(words).toContain(
       '--initial-cluster=master1=https://10.0.0.1:2380,master2=https://10.0.0.2:2380,master3=https://10.0.0.6:2380',
@@ -74,19 +77,19 @@ describe('what a master that is put back begins with', () => {
     ['its own name', { name: 'master3' }, 'a2=https://10.0.0.2:2380'],
     ['the name of another one', { name: 'master1' }, 'a1=https://10.0.0.1:2380,a2=https://10.0.0.2:2380'],
   ])('lists each member that is there, also one with %s', async (_, changed, listed) => {
-    const [host, readd] = await begun('1.20.2');
+    const [host, readd] = await startedReadd('1.20.2');
     host.members = host.members.map(one => (one.name === 'master2' ? { ...one, ...changed } : one));
     const { words } = await manifest(host, readd);
     expect(words.find(word => word.startsWith('--initial-cluster='))).toContain(`${listed},master3=`);
   });
 
   it('names it once at the same address, though its old member is not out yet', async () => {
-    const { words } = await manifest(...(await begun('1.20.2')));
+    const { words } = await manifest(...(await startedReadd('1.20.2')));
     expect(words.find(word => word.startsWith('--initial-cluster='))?.match(/master3=/g)).toHaveLength(1);
   });
 
   it('has the times of the members that are there, then and later, whatever they were as it was stored', async () => {
-    const [host, readd] = await begun('1.20.2');
+    const [host, readd] = await startedReadd('1.20.2');
     const { cluster } = etcdManifests(readd.settings, MASTERS, 2);
     const data = { 'etcd-turn': 'out', 'etcd-cluster.yaml': cluster, address: lost.address };
     const body = JSON.stringify({
@@ -111,7 +114,7 @@ describe('what a master that is put back begins with', () => {
   });
 
   it('waits until it is a member, in an etcd that knows no learners', async () => {
-    const { words } = await manifest(...(await begun('1.16.15')));
+    const { words } = await manifest(...(await startedReadd('1.16.15')));
     expect(words[0]).toBe('sh');
     expect(words[2]).toContain('--endpoints=https://10.0.0.1:2379 ');
     expect(words[2]).toContain('*https://10.0.0.3:2380*');

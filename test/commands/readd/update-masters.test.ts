@@ -82,12 +82,12 @@ describe('a master that has another address is told to all', () => {
 
   it('where the VIP is after the others, since it moves each time', async () => {
     const readd = await readdFor(new ReaddHost(made).replace('master3', '10.0.0.13'));
-    const told = (holder: string): readonly string[] =>
+    const stepsWith = (holder: string): readonly string[] =>
       readdStages({ ...readd, holder })
         .flatMap(({ steps }) => steps.map(({ id }) => id))
         .filter(id => id.startsWith('readd-tell-'));
-    expect(told('master1')).toEqual(['readd-tell-master2', 'readd-tell-master1']);
-    expect(told('master2')).toEqual(['readd-tell-master1', 'readd-tell-master2']);
+    expect(stepsWith('master1')).toEqual(['readd-tell-master2', 'readd-tell-master1']);
+    expect(stepsWith('master2')).toEqual(['readd-tell-master1', 'readd-tell-master2']);
   });
 
   it.each(['master1', 'master2', 'master3'])(

@@ -54,8 +54,8 @@ async function loaded(one: Case) {
   const given = { snapshot: '/root/etcd.db', yes: true, acceptDataLoss: true, ...one.flags } as Arguments;
   // The host was prepared with --kube-version.
   const file = { label: 'variables', text: 'KUBE_VERSION=1.28.9\n' };
-  const told = { ...NO_INPUTS, file, flags: { DOCKER_REGISTRY: '10.0.0.5:5000/site' } };
-  return rebuildRecipe.settings(host, given, told);
+  const inputs = { ...NO_INPUTS, file, flags: { DOCKER_REGISTRY: '10.0.0.5:5000/site' } };
+  return rebuildRecipe.settings(host, given, inputs);
 }
 
 describe('a cluster that has lost all masters', () => {

@@ -20,8 +20,8 @@ it.each([
       there === undefined ? { error: 'refused' } : answer,
     );
   }
-  const told = await settings({ vip: '10.0.0.100', masters: 'master1,master2,master3' });
-  const [finding] = await clock(told).run(host);
+  const loaded = await settings({ vip: '10.0.0.100', masters: 'master1,master2,master3' });
+  const [finding] = await clock(loaded).run(host);
   expect(finding?.level).toBe(refused === undefined ? 'ok' : 'fatal');
   if (refused !== undefined) expect(finding?.message).toMatch(refused);
 });

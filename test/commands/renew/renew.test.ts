@@ -232,10 +232,10 @@ describe('certificates that have all ended', () => {
       const { notes = [] } = await renewalWork(host, { command: 'certs renew' } as Arguments);
       return { notes: notes.join('\n'), done: await renew(host) };
     };
-    const begun = await run(first);
-    expect(begun.done).toEqual(['renew-own', 'renew-control-plane', 'renew-end']);
-    expect(begun.notes).toContain('as root on master2 and master3, one after the other');
-    expect(begun.notes).toContain('again on master1');
+    const firstRun = await run(first);
+    expect(firstRun.done).toEqual(['renew-own', 'renew-control-plane', 'renew-end']);
+    expect(firstRun.notes).toContain('as root on master2 and master3, one after the other');
+    expect(firstRun.notes).toContain('again on master1');
     for (const host of [second, third]) {
       host.edited.set('master1', ['/etc/kubernetes/pki/apiserver.crt']);
       const { hostname } = host.here;

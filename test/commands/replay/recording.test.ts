@@ -25,15 +25,15 @@ async function replayed(content: string | Buffer | undefined, ...flags: readonly
   if (content !== undefined) writeFileSync(path, content);
   const parsed = parseArguments(['replay', 'journal', ...flags], { terminal: false });
   if (parsed.kind !== 'arguments') throw new Error(JSON.stringify(parsed));
-  const said = { code: 0, printed: '', complained: '' };
-  said.code = await replay(parsed.arguments, {
+  const result = { code: 0, printed: '', complained: '' };
+  result.code = await replay(parsed.arguments, {
     workingDirectory: directory,
     product: 'kube-el7-install 0.1.0',
     signal: new AbortController().signal,
-    print: text => (said.printed += text),
-    complain: text => (said.complained += text),
+    print: text => (result.printed += text),
+    complain: text => (result.complained += text),
   });
-  return said;
+  return result;
 }
 
 describe('a journal', () => {

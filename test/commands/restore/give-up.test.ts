@@ -137,11 +137,11 @@ describe('a restore that was begun, and the others come back', () => {
 
   it('is not gone on with whatever is accepted, and is told how it is given up instead of whom to power off', async () => {
     const host = others(await cutOff(master(), 'restore-copy'), '10.0.0.2');
-    const said = given({ acceptDataLoss: true });
-    const [finding] = (await verdictCheck(said).run(host)).slice(-1);
+    const args = given({ acceptDataLoss: true });
+    const [finding] = (await verdictCheck(args).run(host)).slice(-1);
     expect(finding).toMatchObject({ level: 'fatal' });
     expect(finding?.fix).toContain('without --accept-data-loss: it aborts the restore');
-    expect((await recoveryWork(host, said)).stages).toEqual([]);
+    expect((await recoveryWork(host, args)).stages).toEqual([]);
     const { sources, known } = await findSources(host, host.record);
     const [source] = sources;
     if (source === undefined) throw new Error('no source');
@@ -164,9 +164,9 @@ describe('a restore that was begun, and nobody is there', () => {
     expect(found).toMatchObject({ verdict: 'quorum-lost', mayGiveUp: true });
     expect(found?.hint).toContain('--give-up-restore');
     expect((await verdictCheck(given()).run(host)).at(-1)?.level).toBe('fatal');
-    const said = given({ giveUpRestore: true });
-    expect((await verdictCheck(said).run(host)).at(-1)?.level).toBe('warning');
-    await apply((await recoveryWork(host, said)).stages, host);
+    const args = given({ giveUpRestore: true });
+    expect((await verdictCheck(args).run(host)).at(-1)?.level).toBe('warning');
+    await apply((await recoveryWork(host, args)).stages, host);
     expect([host.runs(CLUSTER), host.runs(APISERVER), host.text(RESTORE)]).toEqual([true, true, undefined]);
   });
 });
@@ -176,9 +176,9 @@ describe('a restore that has replaced the data', () => {
     const host = others(await cutOff(master(), 'restore-start'), ...OTHERS);
     expect(await examine(host)).toMatchObject({ verdict: 'quorum-lost' });
     expect(await examine(host)).not.toHaveProperty('mayGiveUp');
-    const said = given({ giveUpRestore: true });
-    expect((await verdictCheck(said).run(host)).at(-1)).toMatchObject({ level: 'fatal' });
-    expect((await recoveryWork(host, said)).stages).toEqual([]);
+    const args = given({ giveUpRestore: true });
+    expect((await verdictCheck(args).run(host)).at(-1)).toMatchObject({ level: 'fatal' });
+    expect((await recoveryWork(host, args)).stages).toEqual([]);
     expect(host.text(`${ASIDE}/snap/db`)).toBe('of the old cluster, revision 900');
   });
 

@@ -137,23 +137,26 @@ describe('what a lost cluster can be made again from', () => {
   it.each([
     [1, 'Kept: what etcd'],
     [3, 'Kept: everything that'],
-  ])('counts what the etcd of %i masters has dropped from its log when it started', async (masters, said) => {
-    const host = new RestoreHost(recordOf(masters));
-    const whole = new WrittenLog().entry(1).state(1);
-    const end = whole.length;
-    const before = Buffer.concat([whole.entry(2).state(2).entry(3).state(3).bytes, Buffer.alloc(2 ** 22)]);
-    // The length of a record is damaged, so that it seems to have some MiB.
-    before[end + 2] = 0x20;
-    host.put(`/var/lib/etcd/member/${LOG_FILE}.broken`, before, 0o644);
-    host.put(
-      `/var/lib/etcd/member/${LOG_FILE}`,
-      new WrittenLog().entry(1).state(1).entry(2, 40, 3).state(2, 3).bytes,
-      0o600,
-    );
-    const { sources } = await findSources(host, host.record);
-    expect(sources[0]?.loss).toContain(said);
-    expect(sources[0]?.loss.includes('its entries 2 to 3 cannot be read')).toBe(masters === 1);
-  });
+  ])(
+    'counts what the etcd of %i masters has dropped from its log when it started',
+    async (masters, message) => {
+      const host = new RestoreHost(recordOf(masters));
+      const whole = new WrittenLog().entry(1).state(1);
+      const end = whole.length;
+      const before = Buffer.concat([whole.entry(2).state(2).entry(3).state(3).bytes, Buffer.alloc(2 ** 22)]);
+      // The length of a record is damaged, so that it seems to have some MiB.
+      before[end + 2] = 0x20;
+      host.put(`/var/lib/etcd/member/${LOG_FILE}.broken`, before, 0o644);
+      host.put(
+        `/var/lib/etcd/member/${LOG_FILE}`,
+        new WrittenLog().entry(1).state(1).entry(2, 40, 3).state(2, 3).bytes,
+        0o600,
+      );
+      const { sources } = await findSources(host, host.record);
+      expect(sources[0]?.loss).toContain(message);
+      expect(sources[0]?.loss.includes('its entries 2 to 3 cannot be read')).toBe(masters === 1);
+    },
+  );
 
   it('has etcd open the same data once', async () => {
     const host = new RestoreHost(recordOf(3)).answer(
@@ -185,11 +188,11 @@ describe('what a lost cluster can be made again from', () => {
     const host = withSnapshot(new RestoreHost(recordOf(3))).put('/etc/kubernetes/pki/ca.crt', cert);
     host.answer(/^sh -c set -e\nhead /, ({ args }) => {
       const name = /\/root\/(.*)$/.exec(args.at(-1) ?? '')?.[1] ?? 'ours.db';
-      const said = execFileSync('sh', [...args.slice(0, -2), join(directory, 'own'), join(directory, name)])
+      const output = execFileSync('sh', [...args.slice(0, -2), join(directory, 'own'), join(directory, name)])
         .toString()
         .trim()
         .split('\n');
-      return ['c'.repeat(64), 'c'.repeat(64), ...said.slice(2)].join('\n');
+      return ['c'.repeat(64), 'c'.repeat(64), ...output.slice(2)].join('\n');
     });
     const found = await findSources(
       host.put('/root/other.db', 'revision 7000'),

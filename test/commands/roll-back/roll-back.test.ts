@@ -122,8 +122,8 @@ describe('the check before a rollback', () => {
   });
 
   it('refuses while another restore is not finished', async () => {
-    const begun = { id: '20261125T181553Z', source: 'member', revision: 1, known: 1, own: '' };
-    const host = three().put(RESTORE, attemptText(begun));
+    const unfinished = { id: '20261125T181553Z', source: 'member', revision: 1, known: 1, own: '' };
+    const host = three().put(RESTORE, attemptText(unfinished));
     expect(await findings(host)).toEqual([expect.stringMatching(/^fatal: A restore from member/)]);
   });
 });

@@ -126,8 +126,8 @@ export class RotateHost extends RenewHost {
     };
     for (const { metadata, status } of items) {
       if (this.away.has(metadata.name)) status.conditions = [{ type: 'Ready', status: 'Unknown' }];
-      const told = this.told.get(metadata.name);
-      if (told !== undefined) metadata.annotations[TRUST_ANNOTATION] = told;
+      const reported = this.told.get(metadata.name);
+      if (reported !== undefined) metadata.annotations[TRUST_ANNOTATION] = reported;
     }
     return answer({ items });
   }

@@ -22,8 +22,8 @@ function put(name: string, content: string | Buffer): void {
 }
 
 /** A script that says a version as the real program does; like a downloaded file, it is not executable. */
-function program(name: string, said: string): void {
-  put(name, `#!/bin/sh\n[ "$*" = "${ASKED[name.replace(/.*\//, '')] ?? ''}" ] && echo '${said}' >&2\n`);
+function program(name: string, output: string): void {
+  put(name, `#!/bin/sh\n[ "$*" = "${ASKED[name.replace(/.*\//, '')] ?? ''}" ] && echo '${output}' >&2\n`);
 }
 const ASKED: Readonly<Record<string, string>> = {
   kubelet: '--version',

@@ -8,7 +8,7 @@ import { FakeInstaller } from '../../screens/support/fake-installer';
 import { given } from './ports';
 
 /** What stands on standard output. */
-async function printed(said: Partial<Arguments>, installer: FakeInstaller): Promise<string> {
+async function printed(args: Partial<Arguments>, installer: FakeInstaller): Promise<string> {
   let text = '';
   const print = (more: string): void => {
     text += more;
@@ -16,9 +16,9 @@ async function printed(said: Partial<Arguments>, installer: FakeInstaller): Prom
   installer.defaults = { ...installer.defaults, DOCKER_REGISTRY: '10.0.0.5:5000' };
   const never = new AbortController().signal;
   const code = await runHeadless({
-    ...{ installer, problems: [], print, arguments: { ...given, ...said } },
+    ...{ installer, problems: [], print, arguments: { ...given, ...args } },
     ...{ signal: never, now: never, hangUp: never },
-    listener: said.output === 'json' ? jsonListener(print) : plainListener(print),
+    listener: args.output === 'json' ? jsonListener(print) : plainListener(print),
     complain: complaint => expect.unreachable(complaint),
   });
   expect(code).toBe(0);

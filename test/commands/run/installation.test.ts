@@ -15,15 +15,15 @@ async function headless(
   host: FakeHost,
   options: { given?: Partial<Arguments>; recipe?: Recipe; ports?: Partial<Ports>; signal?: AbortSignal } = {},
 ) {
-  const said = { ...given, ...options.given };
+  const args = { ...given, ...options.given };
   const ports = portsOn(host, options.ports);
-  const { installer, problems } = await openInstaller(said, options.recipe ?? recipeOf(), ports);
+  const { installer, problems } = await openInstaller(args, options.recipe ?? recipeOf(), ports);
   const seen: Event[] = [];
   let complaint = '';
   const code = await runHeadless({
     installer,
     problems,
-    arguments: said,
+    arguments: args,
     listener: event => seen.push(event),
     signal: options.signal ?? new AbortController().signal,
     now: new AbortController().signal,
@@ -178,8 +178,8 @@ describe('a plan', () => {
 });
 
 describe('the variables file', () => {
-  const registry = async (host: FakeHost, said: Partial<Arguments> = {}, recipe = recipeOf()) => {
-    const { installer, problems } = await openInstaller({ ...given, ...said }, recipe, portsOn(host));
+  const registry = async (host: FakeHost, args: Partial<Arguments> = {}, recipe = recipeOf()) => {
+    const { installer, problems } = await openInstaller({ ...given, ...args }, recipe, portsOn(host));
     return problems.length > 0 ? problems[0] : installer.defaults.DOCKER_REGISTRY;
   };
 
@@ -244,8 +244,8 @@ describe('a token', () => {
 
 it('puts answers over flags, and tells the defaults', async () => {
   const host = new FakeHost({ '/site/variables': VARIABLES });
-  const said = { ...given, answers: { KUBE_VERSION: '1.19.16' } };
-  const { installer } = await openInstaller(said, recipeOf(), portsOn(host));
+  const args = { ...given, answers: { KUBE_VERSION: '1.19.16' } };
+  const { installer } = await openInstaller(args, recipeOf(), portsOn(host));
   expect(installer.defaults).toEqual({
     KUBE_VERSION: '1.19.16',
     DOCKER_REGISTRY: '10.0.0.5:5000',

@@ -16,20 +16,20 @@ describe('VIP and masters', () => {
   });
 
   it('keep their own source where the wizard changes only one', async () => {
-    const said = await gather(new FakeHost(), { ...given, answers: { vip: 'a', masters: 'b' } }, around);
-    const told = withAnswers(said.inputs, { masters: 'c', KUBE_VERSION: '1.19.16' });
-    expect(told.topology).toEqual({ vip: 'a', masters: 'c', where: { vip: 'flag', masters: 'answer' } });
-    expect(told.answers).toEqual({ KUBE_VERSION: '1.19.16' });
-    expect(withAnswers(told, {}).topology).toEqual(told.topology);
+    const gathered = await gather(new FakeHost(), { ...given, answers: { vip: 'a', masters: 'b' } }, around);
+    const rawInputs = withAnswers(gathered.inputs, { masters: 'c', KUBE_VERSION: '1.19.16' });
+    expect(rawInputs.topology).toEqual({ vip: 'a', masters: 'c', where: { vip: 'flag', masters: 'answer' } });
+    expect(rawInputs.answers).toEqual({ KUBE_VERSION: '1.19.16' });
+    expect(withAnswers(rawInputs, {}).topology).toEqual(rawInputs.topology);
   });
 
   it('keep platform and ssh beside what the wizard answers', async () => {
-    const said = await gather(
+    const gathered = await gather(
       new FakeHost(),
       { ...given, platform: 'aws', ssh: { user: 'admin', keyFile: 'key' } },
       around,
     );
-    expect(withAnswers(said.inputs, { vip: 'a' }).topology).toMatchObject({
+    expect(withAnswers(gathered.inputs, { vip: 'a' }).topology).toMatchObject({
       vip: 'a',
       platform: 'aws',
       ssh: { user: 'admin', keyFile: { argument: 'key', path: '/site/key' } },

@@ -11,8 +11,8 @@ import { kubeadmMaster } from '../../cluster/kubeadm-host';
 import { ResetHost } from '../reset/reset-host';
 import { given, portsOn } from './ports';
 
-async function run(host: ResetHost, recipe: Recipe, said: Partial<Arguments>) {
-  const all: Arguments = { ...given, answers: {}, ...said };
+async function run(host: ResetHost, recipe: Recipe, args: Partial<Arguments>) {
+  const all: Arguments = { ...given, answers: {}, ...args };
   const { installer, problems } = await openInstaller(all, recipe, portsOn(host));
   const seen: Event[] = [];
   let complaint = '';
@@ -59,8 +59,8 @@ describe('without a variables file', () => {
   it.each<[string, Recipe, Partial<Arguments>, number]>([
     ['undo', undoRecipe, { command: 'undo' }, 2],
     ['the join command', joinRecipe, { command: 'join-command', planOnly: true }, 0],
-  ])('%s asks for none', async (_, recipe, said, code) => {
-    const done = await run(cast(new ResetHost()), recipe, said);
+  ])('%s asks for none', async (_, recipe, args, code) => {
+    const done = await run(cast(new ResetHost()), recipe, args);
     expect([done.code, done.complaint.includes('DOCKER_REGISTRY')]).toEqual([code, false]);
   });
 

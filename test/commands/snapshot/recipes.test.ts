@@ -19,7 +19,7 @@ interface Planned {
 }
 
 /** What a command line comes to. */
-async function said(recipe: Recipe, host: SnapshotHost, flags: Partial<Arguments> = {}): Promise<Planned> {
+async function planOf(recipe: Recipe, host: SnapshotHost, flags: Partial<Arguments> = {}): Promise<Planned> {
   const all = { ...given, ...flags };
   const loaded = await recipe.settings?.(host, all, NO_INPUTS);
   if (loaded === undefined || 'problems' in loaded)
@@ -33,7 +33,7 @@ async function said(recipe: Recipe, host: SnapshotHost, flags: Partial<Arguments
 describe('snapshot save', () => {
   it('saves under a name of its own each time, and is done once that is there', async () => {
     const host = await new SnapshotHost().recorded();
-    const { steps } = await said(saveRecipe, host, { copyTo: '/backup' });
+    const { steps } = await planOf(saveRecipe, host, { copyTo: '/backup' });
     const [title = ''] = await apply(steps, host);
     expect(title).toMatch(/^Save etcd to \/var\/\S+\/\d{8}T\d{6}Z-saved\.db, and copy it to \/backup$/);
     expect(await apply(steps, host)).toEqual([]);
@@ -41,11 +41,13 @@ describe('snapshot save', () => {
   });
 
   it('refuses a host that is no master, what is no place, and a place that cannot be reached', async () => {
-    await expect(said(saveRecipe, new SnapshotHost())).rejects.toThrow('This host is not part of a cluster.');
+    await expect(planOf(saveRecipe, new SnapshotHost())).rejects.toThrow(
+      'This host is not part of a cluster.',
+    );
     const host = await new SnapshotHost().recorded();
     for (const copyTo of ['backup', '-oProxyCommand=x:/a', 'nas:backup', '/a b', '/$(x)', 'a@b@c:/d'])
-      expect((await said(saveRecipe, host, { copyTo })).wrong, copyTo).toEqual(['--copy-to']);
-    const { found } = await said(saveRecipe, host, { copyTo: 'root@nas:/backup' });
+      expect((await planOf(saveRecipe, host, { copyTo })).wrong, copyTo).toEqual(['--copy-to']);
+    const { found } = await planOf(saveRecipe, host, { copyTo: 'root@nas:/backup' });
     expect(found.map(({ level }) => level)).toEqual(['ok', 'fatal']);
   });
 });
@@ -55,7 +57,7 @@ describe('snapshot schedule', () => {
 
   it('lets systemd run the program, which needs neither Node.js nor this installer', async () => {
     const host = await new SnapshotHost().recorded();
-    const { steps, found } = await said(scheduleRecipe, host, flags);
+    const { steps, found } = await planOf(scheduleRecipe, host, flags);
     await apply(steps, host);
     expect(host.text(TIMER)).toContain('OnCalendar=*-*-* 00,06,12,18:00:00\nPersistent=true\n');
     const service = host.text(SERVICE) ?? '';
@@ -65,7 +67,7 @@ describe('snapshot schedule', () => {
     const timer = ['kube-el7-install-snapshot.timer'];
     expect([[...host.active], [...host.enabled]]).toEqual([timer, timer]);
     expect(await apply(steps, host)).toEqual([]);
-    await apply((await said(scheduleRecipe, host, { keep: '9' })).steps, host);
+    await apply((await planOf(scheduleRecipe, host, { keep: '9' })).steps, host);
     expect(await readSchedule(host)).toEqual({ hours: 6, keep: 9, days: 30, copyTo: '/backup' });
     const fix = 'Run the same command on master2, master3, or add --ssh here.';
     expect(found.at(-1)).toMatchObject({ level: 'warning', fix });
@@ -73,7 +75,7 @@ describe('snapshot schedule', () => {
 
   it('is on every master with --ssh', async () => {
     const host = await new SnapshotHost().recorded();
-    const { steps, found } = await said(scheduleRecipe, host, { ...flags, ssh: {} });
+    const { steps, found } = await planOf(scheduleRecipe, host, { ...flags, ssh: {} });
     const hosts = steps.flatMap(({ id, host: there = 'here' }) => (id.startsWith('etcdctl') ? [] : [there]));
     expect(hosts).toEqual(['here', 'master2', 'master3']);
     expect(found.map(({ level }) => level)).toEqual(['ok', 'ok', 'ok']);
@@ -82,7 +84,7 @@ describe('snapshot schedule', () => {
   it('names all that is wrong with it', async () => {
     const host = await new SnapshotHost().recorded();
     const wrong = { every: '5h', keep: '0', keepDays: 'x', copyTo: 'y', ssh: { user: '-x' } };
-    expect((await said(scheduleRecipe, host, wrong)).wrong).toEqual([
+    expect((await planOf(scheduleRecipe, host, wrong)).wrong).toEqual([
       ...['--every', '--keep', '--keep-days', '--copy-to', '--ssh-user'],
     ]);
   });
@@ -91,10 +93,10 @@ describe('snapshot schedule', () => {
     const saved = '20260101T000000Z-scheduled-x';
     const scheduled = async (): Promise<SnapshotHost> => {
       const host = (await new SnapshotHost().recorded()).withSnapshot(saved);
-      await apply((await said(scheduleRecipe, host, flags)).steps, host);
+      await apply((await planOf(scheduleRecipe, host, flags)).steps, host);
       return host;
     };
-    const { steps } = await said(scheduleRecipe, await scheduled(), { off: true });
+    const { steps } = await planOf(scheduleRecipe, await scheduled(), { off: true });
     const { length: count } = await apply(steps, await scheduled());
     expect(count).toBeGreaterThan(5);
     for (let cut = 0; cut <= count; cut += 1) {

@@ -25,19 +25,19 @@ afterAll(() => {
 async function bundle(host: FakeHost, file: string, signal = new AbortController().signal) {
   const parsed = parseArguments(['support-bundle', file], { terminal: false });
   if (parsed.kind !== 'arguments') throw new Error(JSON.stringify(parsed));
-  const said = { code: 0, printed: '', complained: '' };
-  said.code = await supportBundle(parsed.arguments, {
+  const result = { code: 0, printed: '', complained: '' };
+  result.code = await supportBundle(parsed.arguments, {
     host,
     workingDirectory: directory,
     environment: { HOME: '/root' },
     product: 'kube-el7-install 0.1.0',
     root: true,
     signal,
-    print: text => (said.printed += text),
-    complain: text => (said.complained += text),
+    print: text => (result.printed += text),
+    complain: text => (result.complained += text),
     openInstaller: () => Promise.reject(new Error('no settings here')),
   });
-  return said;
+  return result;
 }
 
 /** What the system's own tar finds in a bundle. */

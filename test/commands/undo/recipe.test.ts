@@ -10,11 +10,11 @@ import { UNDO } from '../../../source/hosts/paths';
 import { Undoable } from './undoable';
 import { given, portsOn, recipeOf } from '../run/ports';
 
-async function run(said: Arguments, recipe: Recipe, ports: Ports) {
-  const { installer, problems } = await openInstaller(said, recipe, ports);
+async function run(args: Arguments, recipe: Recipe, ports: Ports) {
+  const { installer, problems } = await openInstaller(args, recipe, ports);
   const seen: Event[] = [];
   const code = await runHeadless({
-    ...{ installer, problems, arguments: said },
+    ...{ installer, problems, arguments: args },
     listener: event => seen.push(event),
     signal: new AbortController().signal,
     now: new AbortController().signal,

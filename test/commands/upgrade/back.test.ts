@@ -92,8 +92,8 @@ it("does not start the control plane while etcd's data is being reverted", async
   const host = new UpgradeHost(installed);
   const all = await steps(host);
   await apply(all.slice(0, all.findIndex(({ id }) => id === 'upgrade-apply') + 1), host);
-  const begun = { id: '20261125T181553Z', source: '/a.db', revision: 1, known: 1, own: '' };
-  host.put(RESTORE, attemptText({ ...begun, rollsBack: 'undo' }));
+  const attempt = { id: '20261125T181553Z', source: '/a.db', revision: 1, known: 1, own: '' };
+  host.put(RESTORE, attemptText({ ...attempt, rollsBack: 'undo' }));
   expect(await upgradeBack(host)).toMatchObject([
     { level: 'fatal', fix: expect.stringContaining('undo --roll-back-data') as string },
   ]);
@@ -118,10 +118,10 @@ it('taking it back goes on where it was killed, and the upgrade can begin again'
 it('what is there before the upgrade is kept again, if an earlier attempt has kept it with a wrong clock', async () => {
   const host = new UpgradeHost(installed);
   const moments = await during(host, await steps(host));
-  const begun = moments.find(({ step }) => step === 'upgrade-kubeadm')?.host;
+  const started = moments.find(({ step }) => step === 'upgrade-kubeadm')?.host;
   const note = `${BEFORE_UPGRADE}/upgrade.json`;
-  begun?.put(note, (begun.text(note) ?? '').replace(/"since":"\d{4}/, '"since":"2600'));
-  expect(await apply(await steps(begun ?? host), begun ?? host)).toContain('upgrade-keep');
+  started?.put(note, (started.text(note) ?? '').replace(/"since":"\d{4}/, '"since":"2600'));
+  expect(await apply(await steps(started ?? host), started ?? host)).toContain('upgrade-keep');
 });
 
 it.each([

@@ -48,13 +48,13 @@ it.each(PAIRS)(
     const before = await settings({ text });
     const lines = IMAGE_NAMES.map(name => `${IMAGE_VARIABLES[name]}=${before.images[name]}\n`).join('');
     const cluster = settingsAt(before, `${to}.14`);
-    const told = { text: `${text.replace(from, to)}${lines}`, cluster };
-    const next = await settings(told);
+    const inputs = { text: `${text.replace(from, to)}${lines}`, cluster };
+    const next = await settings(inputs);
     expect(next.images).toEqual(cluster.images);
     expect(otherSettings(next, kubeadmConfig(next, HOST), [kubeadmConfig(cluster, HOST)])).toEqual([]);
     // One that is newer is meant.
     const own = '10.0.0.5:5000/etcd:3.9.1';
-    const { images } = await settings({ ...told, text: told.text.replace(before.images.etcd, own) });
+    const { images } = await settings({ ...inputs, text: inputs.text.replace(before.images.etcd, own) });
     expect(images.etcd).toBe(own);
   },
 );

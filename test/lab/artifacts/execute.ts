@@ -29,10 +29,10 @@ export async function execute(
           resolve();
           return;
         }
-        const said = readFileSync(log, 'utf8').trimEnd().split('\n').slice(-shownLines).join('\n');
+        const output = readFileSync(log, 'utf8').trimEnd().split('\n').slice(-shownLines).join('\n');
         reject(
           new Error(
-            `${program} ${parameters.join(' ')}: ${signal ?? `exit code ${code ?? 'unknown'}`}; see ${log}\n${said}`,
+            `${program} ${parameters.join(' ')}: ${signal ?? `exit code ${code ?? 'unknown'}`}; see ${log}\n${output}`,
           ),
         );
       });

@@ -27,16 +27,20 @@ async function underFault(
   order(master, {});
   await fault.make(master);
   const under = await install(master, flags);
-  const told = complaint(under);
+  const failure = complaint(under);
   report(`under the fault it exited with code ${String(under.code)}`);
   await fault.end(master);
   const after = under.code === 0 ? under : await install(master, flags);
   const differs = after.code === 0 ? await comesToTheSame(ground, reference) : [complaint(after)];
-  const shown = stack.test(told) ? ['a stack was shown'] : [];
+  const shown = stack.test(failure) ? ['a stack was shown'] : [];
   return {
     survived: after.code === 0 && differs.length === 0 && shown.length === 0,
     ...{ times: 1, starts: under.code === 0 ? 1 : 2, failures: after.code === 0 ? 0 : 1, missed: [] },
-    detail: [`under the fault: exit code ${String(under.code)}; ${told.slice(0, 600)}`, ...shown, ...differs],
+    detail: [
+      `under the fault: exit code ${String(under.code)}; ${failure.slice(0, 600)}`,
+      ...shown,
+      ...differs,
+    ],
     note: `${fault.note}; the installer exited with code ${String(under.code)}${under.code === 0 ? ' under it' : ', and was run again once the fault was gone'}`,
   };
 }

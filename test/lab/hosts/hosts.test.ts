@@ -80,18 +80,18 @@ test('waiting ends at once when it has become hopeless', async () => {
 
 test('what holds a lock is done before the next one starts', async () => {
   const directory = temporaryDirectory();
-  const said: string[] = [];
+  const messages: string[] = [];
   const work = (name: string) => async (): Promise<void> => {
-    said.push(`${name} begins`);
+    messages.push(`${name} begins`);
     await start('true', []).result;
-    said.push(`${name} ends`);
+    messages.push(`${name} ends`);
   };
   const path = join(directory, 'lock');
   await Promise.all([
     withLock(path, () => undefined, work('one')),
     withLock(path, () => undefined, work('two')),
   ]);
-  const [first] = said[0]?.split(' ') ?? [];
-  expect([`${first} begins`, `${first} ends`]).toEqual(said.slice(0, 2));
-  expect(said).toHaveLength(4);
+  const [first] = messages[0]?.split(' ') ?? [];
+  expect([`${first} begins`, `${first} ends`]).toEqual(messages.slice(0, 2));
+  expect(messages).toHaveLength(4);
 });

@@ -67,12 +67,14 @@ export async function expectServiceReachable(
   await until('the pod on the worker to have asked the service', 120_000, async () => {
     const phase = await kubectl(master, "get pod probe-client -o jsonpath='{.status.phase}'");
     if (phase === 'Succeeded') return;
-    const said = await master.run('kubectl logs probe-client');
-    throw new Error(`it is ${phase}: ${said.stdout}${said.stderr}\n${await pathOfService(master, worker)}`);
+    const result = await master.run('kubectl logs probe-client');
+    throw new Error(
+      `it is ${phase}: ${result.stdout}${result.stderr}\n${await pathOfService(master, worker)}`,
+    );
   });
-  const said = await kubectl(master, 'logs probe-client');
-  expect(said).toContain('probe-server');
-  expect(said).toContain(registry.split(':')[0]);
+  const output = await kubectl(master, 'logs probe-client');
+  expect(output).toContain('probe-server');
+  expect(output).toContain(registry.split(':')[0]);
 }
 
 /** What each station on the way to the service says of it, from the pod behind it to the worker's netfilter. */

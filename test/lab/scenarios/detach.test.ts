@@ -75,9 +75,9 @@ describe('a run that nobody has to stay with', () => {
     expect(card).toMatch(/Install packages[^]*kubelet/);
     expect(card).toMatch(/Fix/);
     await dropped(first);
-    const told = await statusOf(master);
-    expect(told.state).toBe('waits-for-answer');
-    expect(told.question?.text).toMatch(/kubelet|packages|yum/i);
+    const status = await statusOf(master);
+    expect(status.state).toBe('waits-for-answer');
+    expect(status.question?.text).toMatch(/kubelet|packages|yum/i);
     await master.succeed('mv /root/lab.repo /etc/yum.repos.d/');
     const second = await install(master, '--yes --output plain');
     expect(second.code).toBe(1);
@@ -150,8 +150,8 @@ describe('a run that nobody has to stay with', () => {
       expect((await statusOf(master)).state).toBe('at-work');
     });
     await dropped(terminal);
-    const told = await statusOf(master);
-    expect(told.state).toBe('at-work');
+    const status = await statusOf(master);
+    expect(status.state).toBe('at-work');
     const followed = await master.run(`${home}/kube-el7-install attach --output json`, {
       timeoutMs: 900_000,
     });
@@ -159,7 +159,7 @@ describe('a run that nobody has to stay with', () => {
     expect(followed.code).toBe(0);
     const events = eventsOf(followed.stdout);
     expect(events[0]?.type === 'wait-started' || events[0]?.type === 'run-started').toBe(true);
-    expect(events[0]?.run).toBe(told.run?.id);
+    expect(events[0]?.run).toBe(status.run?.id);
     expect(events.map(({ seq }) => seq)).toEqual(events.map((_, index) => (events[0]?.seq ?? 0) + index));
     expect(eventsOfType(events, 'run-started')[0]?.resumed).toBe(true);
     await expectWorkingMaster(master, { tiller: false });

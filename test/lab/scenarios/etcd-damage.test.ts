@@ -73,9 +73,9 @@ describe('a single master whose etcd has damaged data', () => {
     ['with its last record torn', ({ end: at }, file) => `truncate --size=${at - 3} ${file}`],
   ])('is offered its own data %s, with the revision that etcd then has', async (_, damage) => {
     await damaged(master, damage);
-    const told = await examined(master);
-    expect(told).toContain('Nothing that had reached its disk is lost.');
-    const [, revision] = /\bmember: revision (\d+)/.exec(told) ?? [];
+    const output = await examined(master);
+    expect(output).toContain('Nothing that had reached its disk is lost.');
+    const [, revision] = /\bmember: revision (\d+)/.exec(output) ?? [];
     await begin(master, ['etcd-cluster.yaml']);
     expect(await outcome(master)).toBe('healthy');
     // A lease that has run out meanwhile takes its keys along, and each counts.
@@ -121,12 +121,12 @@ describe('a single master whose etcd has damaged data', () => {
       await damaged(master, damage);
       await begin(master, ['etcd-cluster.yaml']);
       expect(await outcome(master)).toBe('ended');
-      const told = await examined(master);
-      expect(told).toMatch(why);
-      expect(told).toContain("This host's own etcd data cannot be used: ");
-      expect(told).not.toMatch(/\bmember\)?: revision/);
-      expect(told).not.toContain('Nothing that had reached its disk is lost');
-      expect(told).toContain(`${SNAPSHOTS}/nightly.db: revision`);
+      const output = await examined(master);
+      expect(output).toMatch(why);
+      expect(output).toContain("This host's own etcd data cannot be used: ");
+      expect(output).not.toMatch(/\bmember\)?: revision/);
+      expect(output).not.toContain('Nothing that had reached its disk is lost');
+      expect(output).toContain(`${SNAPSHOTS}/nightly.db: revision`);
       await end(master);
     },
   );

@@ -46,7 +46,7 @@ function complaints(run: InstallRun): readonly string[] {
 }
 
 /** A finding as a line: its level, and what it says. */
-function said(level: string, { source }: RegExp): RegExp {
+function findingPattern(level: string, { source }: RegExp): RegExp {
   return new RegExp(`^${level}: ${source.startsWith('^') ? source.slice(1) : `.*${source}`}`);
 }
 
@@ -83,7 +83,7 @@ describe('the preflight on hosts as sites have them', () => {
       for (const [check, level, message] of says) {
         const findings = found.find(({ id }) => id === check)?.findings ?? [];
         expect(findings.map(one => `${one.level}: ${one.message}`)).toContainEqual(
-          expect.stringMatching(said(level, message)),
+          expect.stringMatching(findingPattern(level, message)),
         );
       }
       // Of a host that is otherwise plain nothing else is said.

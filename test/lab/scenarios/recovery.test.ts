@@ -124,7 +124,7 @@ async function etcdHasEnded(host: LabHost): Promise<void> {
   const asked =
     "if rpm --quiet -q docker; then docker ps --all --filter name=k8s_etcd --format '{{.Status}}'; else crictl ps --all | grep ' etcd '; fi";
   await until(`etcd on the old ${host.name} to end`, 180_000, async () => {
-    const said = await host.succeed(asked);
-    if (!/exited/i.test(said)) throw new Error(said || 'it has not been started');
+    const output = await host.succeed(asked);
+    if (!/exited/i.test(output)) throw new Error(output || 'it has not been started');
   });
 }

@@ -130,11 +130,11 @@ describe('three masters and a worker, behind a VIP that is a host name', () => {
 
   test("reach each other's pods over the card that the cluster is on, which each has announced", async () => {
     for (const host of [...cluster.masters, ...cluster.workers]) {
-      const said = await kubectl(
+      const output = await kubectl(
         master(),
         `get node ${host.name} -o jsonpath='{.metadata.annotations.flannel\\.alpha\\.coreos\\.com/public-ip} {.status.addresses[?(@.type=="InternalIP")].address}'`,
       );
-      expect(said).toBe(`${host.address} ${host.address}`);
+      expect(output).toBe(`${host.address} ${host.address}`);
       expect(await host.succeed('ip -4 route show default')).toContain('dev ens160');
     }
   });

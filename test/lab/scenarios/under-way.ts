@@ -6,7 +6,7 @@ import type { LabHost } from '../lab';
 import { eventsOf, home } from './support';
 import type { InstallRun } from './support';
 
-const said = '/root/installer-stderr';
+const stderrFile = '/root/installer-stderr';
 
 /** The processes that do a run on a host, by their ids outside it. A program that one of them is just starting still has its arguments, and is none. */
 export function enginesOf(host: LabHost): readonly number[] {
@@ -29,7 +29,7 @@ export class InstallUnderWay {
   ) {}
 
   static start(host: LabHost, options = '--yes --output json'): InstallUnderWay {
-    const command = `cd ${home} && exec ./kube-el7-install ${options} 2>${said}`;
+    const command = `cd ${home} && exec ./kube-el7-install ${options} 2>${stderrFile}`;
     return new InstallUnderWay(host, host.start(command, { timeoutMs: 30 * 60_000 }));
   }
 
@@ -67,7 +67,7 @@ export class InstallUnderWay {
   /** Waits for its end. */
   async ended(): Promise<InstallRun> {
     const { code, stdout } = await this.running.result;
-    const stderr = await this.host.read(said);
+    const stderr = await this.host.read(stderrFile);
     return { code, stdout, stderr, events: eventsOf(stdout) };
   }
 

@@ -23,9 +23,9 @@ export function record(
     const client = new ApiClient(task.access, task.timeoutMs);
     const once = begin(client, task);
     while (!over) {
-      const said = await once();
-      process.stdout.write(`${JSON.stringify(said)}\n`);
-      await delay(Math.max(0, said.at + task.everyMs - Date.now()));
+      const answer = await once();
+      process.stdout.write(`${JSON.stringify(answer)}\n`);
+      await delay(Math.max(0, answer.at + task.everyMs - Date.now()));
     }
     client.close();
   };

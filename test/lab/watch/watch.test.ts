@@ -43,8 +43,8 @@ class FakeApi {
     const there = this.stored.has(name);
     const revision = this.stored.get(name) ?? 1000 + this.stored.size;
     this.stored.set(name, revision);
-    const said = there ? {} : { metadata: { resourceVersion: String(revision) } };
-    if (this.behaviour === 'well') response.writeHead(there ? 409 : 201).end(JSON.stringify(said));
+    const reply = there ? {} : { metadata: { resourceVersion: String(revision) } };
+    if (this.behaviour === 'well') response.writeHead(there ? 409 : 201).end(JSON.stringify(reply));
   }
 }
 

@@ -86,11 +86,11 @@ export class Writing {
 
   /** As the answer says; one that only says that the write is there already is asked for once more. */
   private async revision(number: number, answer: Answer): Promise<number | undefined> {
-    const said =
+    const reply =
       'error' in answer || answer.status === 201
         ? answer
         : await this.client.ask('GET', `${path}/${writeName(this.run, number)}`);
-    return 'error' in said ? undefined : revisionIn(said.body);
+    return 'error' in reply ? undefined : revisionIn(reply.body);
   }
 }
 

@@ -141,7 +141,7 @@ function restarts(
       problem(
         crashing ? 'pod-crashing' : 'pod-restarts',
         crashing ? `${message} It does not run now.` : message,
-        `See what it said last: \`kubectl --namespace ${namespace} logs ${name} --container ${one.name} --previous\`.`,
+        `See its last output: \`kubectl --namespace ${namespace} logs ${name} --container ${one.name} --previous\`.`,
       ),
     ];
   });

@@ -130,7 +130,7 @@ async function judge(host: HostReader, need: Need): Promise<Finding> {
   return ok(where);
 }
 
-/** The share above which a thin pool is told, in percent. */
+/** The usage above which a thin pool is reported, in percent. */
 const NEARLY_FULL = 90;
 
 /** File systems on a thin pool of LVM fail if it is full, however much space df shows. With as much space as its volumes have, it cannot be. */

@@ -6,7 +6,7 @@ import type { Registry } from '../../../inputs/settings';
 
 /** chrony's name for the local clock as a reference. */
 const OWN_CLOCK = '7F7F0101';
-/** A larger difference is told, in seconds: certificates are made with this host's time. */
+/** A larger difference is reported, in seconds: certificates are made with this host's time. */
 const MUCH = 60;
 
 export const CLOCK_UNKNOWN =

@@ -113,26 +113,26 @@ it.each([
   ['http://r/repodata/1-primary.sqlite.bz2: [Errno 14] HTTP Error 404 - Not Found', 'yum clean expire-cache'],
   ['Error: Cannot find a valid baseurl for repo: base/7/x86_64', 'CentOS 7 has no mirrors'],
   ['http://r/a.rpm: [Errno -1] Package does not match intended download.', 'yum clean all'],
-])('says what to do about what yum tells: %s', (said, fix) => {
-  expect(fixFor(said)).toContain(fix);
+])('says what to do about what yum tells: %s', (output, fix) => {
+  expect(fixFor(output)).toContain(fix);
 });
 
 it('names the latest of the versions that do not suit', () => {
   const has = (how: string, version: string) =>
     `           ${how}: kubernetes-cni-${version}.x86_64 (site)\n               kubernetes-cni = ${version}`;
-  const said = [
+  const output = [
     'Error: Package: kubelet-1.20.2-0.x86_64 (site)',
     '           Requires: kubernetes-cni >= 0.8.7',
     has('Installed', '0.6.0-0'),
     ...['0.3.0.1-0', '0.5.1-0', '0.6.0-0', '0.7.5-0'].map(version => has('Available', version)),
   ].join('\n');
-  expect(complaints(said)).toEqual([
+  expect(complaints(output)).toEqual([
     'kubelet-1.20.2-0.x86_64 requires kubernetes-cni >= 0.8.7, but installed is kubernetes-cni-0.6.0-0.x86_64, available is kubernetes-cni-0.6.0-0.x86_64, available is kubernetes-cni-0.7.5-0.x86_64',
   ]);
 });
 
 it('tells which update would take a package from another one', () => {
-  const said = [
+  const output = [
     'Error: Package: systemd-python-219-62.el7.x86_64 (@anaconda)',
     '           Requires: systemd = 219-62.el7',
     '           Removing: systemd-219-62.el7.x86_64 (@anaconda)',
@@ -140,8 +140,8 @@ it('tells which update would take a package from another one', () => {
     '           Updated By: systemd-219-78.el7_9.9.x86_64 (updates)',
     '               systemd = 219-78.el7_9.9',
   ].join('\n');
-  expect(complaints(said)).toEqual([
+  expect(complaints(output)).toEqual([
     'systemd-python-219-62.el7.x86_64 requires systemd = 219-62.el7, but systemd-219-78.el7_9.9.x86_64 would replace systemd-219-62.el7.x86_64',
   ]);
-  expect(fixFor(said)).toContain('yum update');
+  expect(fixFor(output)).toContain('yum update');
 });

@@ -4,7 +4,7 @@ import { FakeHost } from '../../../support/fake-host';
 import { settings as settingsOf } from '../../../inputs/load-settings';
 
 const INIT = '/etc/kubernetes/manifests/etcd-init.yaml';
-const told = (image: string) =>
+const settingsWith = (image: string) =>
   settingsOf({ text: `DOCKER_REGISTRY=10.0.0.5:5000\nKUBE_VERSION=1.22.17\nETCD_IMAGE=${image}\n` });
 const BODY = { status: 200, headers: {}, roundTripMs: 1 };
 
@@ -69,6 +69,6 @@ it.each<readonly [string, FakeHost, string, string, RegExp]>([
     /number 9 \(of an unnamed member\): number 9 is unknown to this program/,
   ],
 ])('tells of %s', async (_, host, image, level, message) => {
-  const findings = await etcd(await told(image)).run(host);
+  const findings = await etcd(await settingsWith(image)).run(host);
   expect(findings).toMatchObject([{ level, message: expect.stringMatching(message) as string }]);
 });

@@ -16,18 +16,18 @@ const ETCD = `${MANIFESTS}/etcd.yaml`;
 const unasked = { unasked: true, acceptsLoss: false };
 const accepting = { unasked: true, acceptsLoss: true };
 
-async function messages(host: ResetHost, said = unasked): Promise<readonly string[]> {
-  const all = await found(departure(said), host);
+async function messages(host: ResetHost, args = unasked): Promise<readonly string[]> {
+  const all = await found(departure(args), host);
   return all.map(({ level, message, fix = '' }) => `${level}: ${message} | ${fix}`);
 }
 
 describe('the departure of a master that kubeadm made', () => {
   it('is named, and refused without --accept-data-loss where it is the last one', async () => {
-    const said = await messages(kubeadmMaster());
-    expect(said[0]).toMatch(
+    const texts = await messages(kubeadmMaster());
+    expect(texts[0]).toMatch(
       /^warning: this host is a master of a cluster that was created by kubeadm, not by this installer \(.*etcd\.yaml\)/,
     );
-    expect(said[1]).toMatch(
+    expect(texts[1]).toMatch(
       /^fatal: master1 is the cluster's only master: .* all its data are deleted \| Add --accept-data-loss/,
     );
     expect((await messages(kubeadmMaster(), accepting))[1]).toMatch(/^warning: /);
@@ -64,9 +64,9 @@ describe('the departure of a master that kubeadm made', () => {
   ])('is refused where it cannot be known, since %s', async (_, change) => {
     const host = kubeadmMaster();
     change(host);
-    const said = await messages(host);
-    expect(said.filter(one => one.startsWith('fatal'))).toHaveLength(1);
-    expect(said.join()).toContain('--accept-data-loss');
+    const texts = await messages(host);
+    expect(texts.filter(one => one.startsWith('fatal'))).toHaveLength(1);
+    expect(texts.join()).toContain('--accept-data-loss');
     expect((await messages(host, accepting)).filter(one => one.startsWith('fatal'))).toEqual([]);
   });
 
@@ -89,8 +89,8 @@ describe('the departure of a master that kubeadm made', () => {
       '/var/lib/etcd/member/snap/db': undefined,
       [`${MANIFESTS}/kube-apiserver.yaml`]: apiserver,
     };
-    const said = await messages(kubeadmMaster(1, files));
-    expect(said[1]).toMatch(
+    const texts = await messages(kubeadmMaster(1, files));
+    expect(texts[1]).toMatch(
       /^warning: master1 is a master whose etcd is on other hosts \(https:\/\/10\.7\.0\.1:2379, /,
     );
   });
@@ -108,18 +108,18 @@ describe('the departure of a master that kubeadm made', () => {
       /crio\.sock.*etcdctl snapshot save/,
     ],
   ])('is refused whatever is accepted for %s, with what to do', async (_, files, why) => {
-    const said = await messages(kubeadmMaster(1, files), accepting);
-    expect(said).toHaveLength(1);
-    expect(said[0]).toMatch(/^fatal: /);
-    expect(said[0]).toMatch(why);
+    const texts = await messages(kubeadmMaster(1, files), accepting);
+    expect(texts).toHaveLength(1);
+    expect(texts[0]).toMatch(/^fatal: /);
+    expect(texts[0]).toMatch(why);
   });
 
   it("of a worker with somebody else's etcd leaves that alone, and says so", async () => {
     const host = kubeadmMaster();
     for (const [path] of host.modes()) if (!/kubelet\.conf|\/var\/lib\/etcd/.test(path)) host.drop(path);
-    const said = await messages(host);
-    expect(said[0]).toMatch(/^warning: master1 is a worker/);
-    expect(said[1]).toMatch(/^warning: data of an etcd .* is left unchanged: \/var\/lib\/etcd \|/);
+    const texts = await messages(host);
+    expect(texts[0]).toMatch(/^warning: master1 is a worker/);
+    expect(texts[1]).toMatch(/^warning: data of an etcd .* is left unchanged: \/var\/lib\/etcd \|/);
   });
 });
 

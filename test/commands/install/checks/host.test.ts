@@ -273,8 +273,8 @@ describe('time', () => {
   });
 
   it.each(['yes', 'no'])('tells what chronyd corrects too slowly, where the kernel says %s', async flag => {
-    const said = `${tracking('0A0000FE', 'Normal')}System time     : 7200.123456 seconds slow of NTP time\n`;
-    const [finding] = await found(time(), host(`NTP synchronized: ${flag}\n`, said));
+    const output = `${tracking('0A0000FE', 'Normal')}System time     : 7200.123456 seconds slow of NTP time\n`;
+    const [finding] = await found(time(), host(`NTP synchronized: ${flag}\n`, output));
     expect(finding?.message).toContain('2 h behind');
     expect(finding?.fix).toBe('chronyc makestep');
   });

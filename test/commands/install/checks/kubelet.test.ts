@@ -68,10 +68,10 @@ describe("the kubelet's flags", () => {
       /cloud\.conf, but this file/,
     ],
   ])('%s is fatal, and named with why', async (flag, why) => {
-    const told = await given(`--v=2 ${flag}`);
-    expect(told).toMatch(/^fatal /);
-    expect(told.split('\n')).toHaveLength(1);
-    expect(told).toMatch(why);
+    const reported = await given(`--v=2 ${flag}`);
+    expect(reported).toMatch(/^fatal /);
+    expect(reported.split('\n')).toHaveLength(1);
+    expect(reported).toMatch(why);
   });
 
   it("labels of Kubernetes' own namespaces are kept up to 1.15", async () => {
@@ -110,18 +110,18 @@ describe("the kubelet's flags", () => {
     ['\n\ufeffKUBELET_EXTRA_ARGS=--v=2', /begins with "<U\+FEFF>KUBELET_EXTRA_ARGS="/],
     ['--system-reserved=memory=1Gi', /will be removed, because KUBELET_SYSTEM_RESERVED is not set/],
   ])('%s is a warning', async (flag, what) => {
-    const told = await given(flag);
-    expect(told).toMatch(/^warning /);
-    expect(told).toMatch(what);
+    const reported = await given(flag);
+    expect(reported).toMatch(/^warning /);
+    expect(reported).toMatch(what);
   });
 
   it.each([
     ['KUBELET_ARGS="--max-pods=200"', /^warning line 1 of .* does not get/],
     ['KUBELET_KUBEADM_ARGS=--network-plugin=cni', /^fatal line 1 of .* replaces the flags that kubeadm/],
     ['KUBELET_LOG_DIR=/var/log', /^ok /],
-  ])('with another variable in their file: %s', async (line, told) => {
+  ])('with another variable in their file: %s', async (line, expected) => {
     const [{ level, message } = { level: '', message: '' }] = await found(check, withFile(`${line}\n`));
-    expect(`${level} ${message}`).toMatch(told);
+    expect(`${level} ${message}`).toMatch(expected);
   });
 
   it.each([

@@ -19,8 +19,8 @@ interface Left {
 
 function host({ links = [], files = {}, rules = '' }: Left): El7 {
   const all = ['lo 127.0.0.1/8', 'eth0 10.0.0.1/24', 'docker0 172.17.0.1/16', ...links];
-  const told = new El7(files);
-  told
+  const el7 = new El7(files);
+  el7
     .answer(
       'ip -o link show',
       all
@@ -38,7 +38,7 @@ function host({ links = [], files = {}, rules = '' }: Left): El7 {
         .join(''),
     )
     .answer('iptables-save', `*nat\n:PREROUTING ACCEPT [0:0]\n${rules}COMMIT\n`);
-  return told;
+  return el7;
 }
 
 const FATAL: readonly [string, Left, RegExp, string][] = [

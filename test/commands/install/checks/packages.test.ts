@@ -64,10 +64,10 @@ describe('packages', () => {
       yumResolves(['bind-utils']),
     ],
     ['dnf', 'No match for argument: docker\nNo match for argument: kubeadm-1.20.2\n', ''],
-  ])('names what is missing, and what there is instead: %s', async (_, said, table) => {
+  ])('names what is missing, and what there is instead: %s', async (_, output, table) => {
     const list = 'Available Packages\nkubeadm.x86_64     1.19.16-0\n                   site\n';
     const kube = yumResolves(WANTED.filter(one => !/docker|kubeadm/.test(one)));
-    const first = { code: 1, stdout: said + (table === '' ? '' : kube), stderr: 'Error: Nothing to do\n' };
+    const first = { code: 1, stdout: output + (table === '' ? '' : kube), stderr: 'Error: Nothing to do\n' };
     const findings = await found(check, asking({ first, list }));
     expect(findings.map(one => one.message)).toEqual([
       'no repository offers docker',

@@ -68,25 +68,25 @@ describe('signatures', () => {
 
 /** With repo_gpgcheck=1 in [main], which all repositories inherit, yum 3 checks the signature of repomd.xml (yum: config.py, RepoConf; yumRepo.py, _checkRepoXML). */
 describe('signed metadata', () => {
-  const saying = (said: string): El7 =>
+  const saying = (output: string): El7 =>
     new El7()
       .answer(/ --assumeno /, ({ args }) =>
         args.includes('--setopt=*.repo_gpgcheck=0')
           ? { code: 1, stdout: whole }
-          : { code: 1, stderr: `http://r/repodata/repomd.xml: [Errno -1] ${said}` },
+          : { code: 1, stderr: `http://r/repodata/repomd.xml: [Errno -1] ${output}` },
       )
       .answer(/ list available /);
 
   it('is missed where yum will reject the repository', async () => {
-    const said = 'Error finding signature for repomd.xml for r: failure: repodata/repomd.xml.asc from r';
-    const [finding] = await found(check, saying(said));
+    const output = 'Error finding signature for repomd.xml for r: failure: repodata/repomd.xml.asc from r';
+    const [finding] = await found(check, saying(output));
     expect(finding).toMatchObject({ level: 'fatal' });
     expect(finding?.fix).toContain('repo_gpgcheck=0');
   });
 
   it('is no fault where only the installation may import its key', async () => {
-    const said = 'Gpg Keys not imported, cannot verify repomd.xml for repo r';
-    const host = saying(said);
+    const output = 'Gpg Keys not imported, cannot verify repomd.xml for repo r';
+    const host = saying(output);
     expect(await levels(check, host)).toEqual(['ok']);
     // The installation would trust what is in yum's own cache.
     const unverified = host.calls

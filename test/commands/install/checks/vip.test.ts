@@ -192,14 +192,16 @@ describe('vip', () => {
     expect(await levels(vip(VIP, 0), free().answer(/route get/, answer))).toEqual([level]);
   });
 
-  const begun = (endpoint: string) => ({ [CONFIG]: `a: b\ncontrolPlaneEndpoint: ${endpoint}:6443\nc: d\n` });
+  const createdWith = (endpoint: string) => ({
+    [CONFIG]: `a: b\ncontrolPlaneEndpoint: ${endpoint}:6443\nc: d\n`,
+  });
   const answering = (files: Readonly<Record<string, string>>) => free(files).answer(/^ping /, {});
 
   it.each([
-    ["kubeadm's configuration", begun('10.0.0.100'), 'ok'],
+    ["kubeadm's configuration", createdWith('10.0.0.100'), 'ok'],
     ["kubeadm's configuration, in quotes", { [CONFIG]: 'controlPlaneEndpoint: "10.0.0.100:6443"\n' }, 'ok'],
     ["keepalived's", { [KEEPALIVED]: 'virtual_ipaddress {\n  10.0.0.100/32 dev eth0\n}\n' }, 'ok'],
-    ['the configuration of another VIP', begun('10.0.0.10'), 'fatal'],
+    ['the configuration of another VIP', createdWith('10.0.0.10'), 'fatal'],
     ['another address in keepalived', { [KEEPALIVED]: '110.0.0.100 10.0.0.1001 10.0.0.10\n' }, 'fatal'],
   ])('knows its own cluster by %s', async (_, files, level) => {
     expect(await levels(vip(VIP, 0), answering(files))).toEqual([level]);
@@ -207,8 +209,8 @@ describe('vip', () => {
 
   it('looks at the address that a name has got since', async () => {
     const named: Vip = { ...VIP, endpoint: 'vip.lab' };
-    expect(await levels(vip(named, 0), answering(begun('vip.lab')))).toEqual(['ok']);
-    const moved = { ...begun('vip.lab'), [KEEPALIVED]: '10.0.0.99/32\n' };
+    expect(await levels(vip(named, 0), answering(createdWith('vip.lab')))).toEqual(['ok']);
+    const moved = { ...createdWith('vip.lab'), [KEEPALIVED]: '10.0.0.99/32\n' };
     expect(await levels(vip(named, 0), answering(moved))).toEqual(['fatal']);
   });
 

@@ -33,10 +33,10 @@ describe("a file of the site's that gets our lines", () => {
     async (_, step, path, ours) => {
       const host = site();
       const plan = (await planOf(step, host)).map(change => wording(change));
-      const told = JSON.stringify(plan);
-      expect(told).toContain(path);
+      const serialized = JSON.stringify(plan);
+      expect(serialized).toContain(path);
       expect(plan.flatMap(({ detail }) => detail).join('\n')).toContain(ours);
-      expect(told).not.toContain('Canary');
+      expect(serialized).not.toContain('Canary');
       await apply(step, host);
       expect(host.text(path)).toContain('Canary');
     },

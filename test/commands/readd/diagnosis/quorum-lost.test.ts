@@ -43,10 +43,10 @@ describe('where the quorum is lost', () => {
   });
 
   it('what is restored from is what was named, and says what is lost', async () => {
-    const told = given({ acceptDataLoss: true, snapshot: SNAPSHOT });
-    const findings = await verdictCheck(told).run(lost());
+    const args = given({ acceptDataLoss: true, snapshot: SNAPSHOT });
+    const findings = await verdictCheck(args).run(lost());
     expect(findings.at(-1)).toMatchObject({ level: 'warning' });
-    const { stages, notes } = await recoveryWork(lost(), told);
+    const { stages, notes } = await recoveryWork(lost(), args);
     expect(stages.length).toBeGreaterThan(0);
     expect(notes?.join(' ')).toContain('Lost: everything after revision 500');
   });

@@ -22,8 +22,8 @@ export function recordOf(count: number, place = 0): ClusterRecord {
 }
 
 /** kubeadm's configuration as an installation of those masters keeps it on each of them. */
-export async function configurationOf(told: Shortened): Promise<string> {
+export async function configurationOf(inputs: Shortened): Promise<string> {
   const [first] = MASTERS as [Master];
-  const text = kubeadmConfig(await settingsOf(told), { ...first, cgroupDriver: 'cgroupfs' });
+  const text = kubeadmConfig(await settingsOf(inputs), { ...first, cgroupDriver: 'cgroupfs' });
   return text.replace(/^bootstrapTokens:\n(?:[ -].*\n)*/m, '');
 }

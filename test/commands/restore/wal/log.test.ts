@@ -71,8 +71,10 @@ describe("etcd's log", () => {
     expect(readLog(files)).toMatchObject({ committed: 4n, last: 4n });
     // Its first file was removed when a snapshot had made it needless.
     expect(readLog(files.slice(1))).toBeUndefined();
-    const begun = [new WrittenLog().add(5, Buffer.from([0x08, 4, 0x10, 2])).bytes, Buffer.alloc(0)];
-    expect(readLog([...begun.slice(1), Buffer.concat([LOG, commitAll(state)])])).toMatchObject({ last: 4n });
+    const segments = [new WrittenLog().add(5, Buffer.from([0x08, 4, 0x10, 2])).bytes, Buffer.alloc(0)];
+    expect(readLog([...segments.slice(1), Buffer.concat([LOG, commitAll(state)])])).toMatchObject({
+      last: 4n,
+    });
     const wrong = Buffer.from(next);
     wrong[11] = (wrong[11] ?? 0) ^ 1;
     expect(readLog([LOG, Buffer.concat([wrong, commitAll(state)])])).toBeUndefined();
