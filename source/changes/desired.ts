@@ -48,7 +48,7 @@ export function desiredStep(
   });
 }
 
-/** A step that changes texts in those of some files that exist. They may contain secrets. */
+/** A step that rewrites the text of each listed file that exists. The files may contain secrets. */
 export function rewriteStep(
   { id, title }: Pick<Step, 'id' | 'title'>,
   paths: readonly string[],
@@ -79,7 +79,7 @@ async function isThere(
       return wanted !== undefined && (await host.read(one.path))?.equals(wanted) === true;
     }
     case 'directory': {
-      // It may be a link to one on another disk, such as /var/lib/etcd: then that one counts.
+      // The path may be a link to a directory on another disk, as /var/lib/etcd often is, so check the target.
       const itself = stat?.kind === 'link' ? await host.stat(`${one.path}/.`) : stat;
       return itself?.kind === 'directory' && itself.mode === one.mode;
     }

@@ -2,17 +2,20 @@ import type { Command, HostReader } from '../engine/host';
 import { readText } from '../hosts/ask';
 import { BUNDLE, REPOSITORY_FILE } from '../hosts/paths';
 
-/** Excludes prevent accidental updates, which this is not. Kubernetes' own instructions use the same flag. */
+/** Ignores excludes: they prevent accidental updates, and this one is intended. Kubernetes' own instructions use the same flag. */
 export const PASS_EXCLUDES = '--disableexcludes=all';
 
-/** All but those of the installer's own repository, which are no decision of the site. */
+/** Ignores only the excludes of the installer's own repository, because the site did not choose those. */
 export const PASS_OWN_EXCLUDES = '--disableexcludes=kube-el7-install';
 
-/** For the configuration of a repository: `yum update` would make the kubelet newer than the apiserver, and kubernetes-cni 1.0 has no program for flannel (flannel#1471). */
+/**
+ * The excludes for a repository's configuration. Without them, `yum update` would make the kubelet newer than the apiserver,
+ * and install kubernetes-cni 1.0, which has no program for flannel (flannel#1471).
+ */
 export const EXCLUDES = 'exclude=kubelet kubeadm kubectl kubernetes-cni';
 
 /**
- * Arguments of yum, so that it finds packages that were added since it last looked: it does so every six hours (yum.conf(5), metadata_expire).
+ * The yum arguments that refresh its metadata, which it otherwise caches for six hours (yum.conf(5), metadata_expire).
  * A bundle's metadata is deleted: the next bundle's may be older, which yum would ignore (yumRepo.py, _groupCheckDataMDNewer).
  */
 export function expireMetadata(only: readonly string[]): readonly string[] {

@@ -19,9 +19,9 @@ export const ETCD_PORTS = { clients: 2379, peers: 2380, metrics: 2381 } as const
 /** How to connect to the members of an etcd, from this installer or another tool. */
 export interface EtcdAccess {
   readonly scheme: 'https' | 'http';
-  /** The scheme for peers, if it is another one. */
+  /** The scheme for peers, if it differs from `scheme`. */
   readonly peerScheme?: 'https' | 'http';
-  /** Where members serve clients, by where they serve peers, if that differs. */
+  /** Maps a member's peer address to its client address, if the two differ. */
   readonly clientHosts?: ReadonlyMap<string, string>;
   readonly ports: Readonly<Record<keyof typeof ETCD_PORTS, number>>;
   /** Absent if the connections are not encrypted. */

@@ -17,8 +17,8 @@ const CONTAINERS: Readonly<Record<string, ImageName>> = {
 };
 
 /**
- * The record with the images that flannel and tiller have in the cluster. A master's files do not name them, so the record alone has
- * their defaults, which a site's registry may lack. It stays as it is for what the API does not tell.
+ * Returns the record with the images that flannel and tiller use in the cluster. A master's files do not name them, so the record
+ * has only the defaults, which a site's registry may lack. An image that the API does not report stays unchanged.
  */
 export async function withAddonImages(host: HostReader, record: ClusterRecord): Promise<ClusterRecord> {
   const { here, settings } = record;

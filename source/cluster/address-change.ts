@@ -55,7 +55,10 @@ export interface ReaddressedFiles {
   readonly certificates: readonly CertificateSpec[];
 }
 
-/** Returns the files of a master that must change: those that name other masters, and an apiserver that uses other masters' etcd. A certificate with a changed address, or without a new master, is created again by the same CA, with otherwise the same names. */
+/**
+ * Returns the files of a master that must change: those that name other masters, and an apiserver that uses other masters' etcd.
+ * A certificate that has a changed address or lacks a new master is reissued by the same CA, and keeps its other names.
+ */
 export function readdressedFiles(
   stored: StoredMaster,
   changes: MasterChanges,

@@ -10,19 +10,19 @@ import { certificateFacts, certificatesIn } from '../pki/parse';
 export const AUTHORITIES: readonly Pair[] = [CLUSTER_CA, ETCD_CA, FRONT_PROXY_CA];
 
 /**
- * How far the replacement of a CA is, by its file, whose first certificate signs. trust: the new one comes second;
- * sign: the new one comes first; end: there is one, as before the replacement.
+ * The phase of a CA rotation, read from the CA's file, whose first certificate signs. trust: the new CA is second;
+ * sign: the new CA is first; end: the file has only one CA, as before the rotation.
  */
 export type Phase = 'trust' | 'sign' | 'end';
 
-/** The CAs in one file, and how far their replacement is; without a phase if they are no CA of this installer with its successor. */
+/** The CAs in one file, and their rotation phase. The phase is absent if this installer's rotation did not produce that combination. */
 export interface Authority {
   readonly pair: Pair;
   readonly certificates: readonly X509Certificate[];
   readonly phase?: Phase;
 }
 
-/** The name of the CA that replaces another one: "kubernetes", "kubernetes-2", "kubernetes-3". OpenSSL finds a CA by its name, so no two have the same. */
+/** The name of a CA's successor: "kubernetes", "kubernetes-2", "kubernetes-3". OpenSSL finds a CA by its name, so names must be unique. */
 export function successorOf(name: string): string {
   const [, base = name, number = '1'] = /^(.*)-(\d+)$/.exec(name) ?? [];
   return `${base}-${Number(number) + 1}`;
@@ -45,7 +45,7 @@ function phaseOf([first, second, ...more]: readonly string[]): Phase | undefined
   return first === successorOf(second) ? 'sign' : undefined;
 }
 
-/** The phase that was begun last: all CAs go through it together, and a run can be killed between them. Undefined if one has none. */
+/** The latest phase that was started. The CAs may differ, because a run can be killed between two of them. Undefined if a CA has no phase. */
 export function commonPhase(authorities: readonly Authority[]): Phase | undefined {
   const has = (one: Phase | undefined): boolean => authorities.some(({ phase }) => phase === one);
   if (has(undefined)) return undefined;
@@ -56,7 +56,7 @@ export function commonPhase(authorities: readonly Authority[]): Phase | undefine
 /** The node annotation that names the CAs that its kubelet trusts; it exists while they are replaced. */
 export const TRUST_ANNOTATION = 'kube-el7-install/ca';
 
-/** A short name for the content of a file of CAs, which YAML takes for text. */
+/** A short hash of a CA file. The prefix makes YAML parse it as a string. */
 export function trustMark(content: string | Buffer): string {
   return `ca-${sha256(content).slice(0, 16)}`;
 }

@@ -4,7 +4,7 @@ import { nodeCauses, slowEtcd } from './node-causes';
 
 /** Known messages of programs, and what they mean for an operator; the first match counts. */
 export const causes = (): readonly Cause[] => [
-  // Before those of the runtime, which says the same of a registry.
+  // These come before the runtime's causes, because the runtime prints the same errors for a registry.
   {
     pattern:
       /(?:\/apis?\/|:6443|:23(?:79|80)|API server).*x509: certificate has expired or is not yet valid/i,
@@ -17,7 +17,7 @@ export const causes = (): readonly Cause[] => [
     hint: 'The last line shows the address: check that it belongs to this cluster, and that this host has no certificates of an earlier one (`kube-el7-install reset` removes them). Then run again.',
   },
   {
-    // Then, it looks for a bootstrap-kubelet.conf, which its last lines name (kubernetes#98150).
+    // The kubelet then looks for bootstrap-kubelet.conf, so its last log lines name only that file (kubernetes#98150).
     pattern: /existing bootstrap client certificate.* is expired/i,
     message:
       "The kubelet does not start, because its own certificate has expired, or this host's clock is wrong.",
@@ -30,7 +30,7 @@ export const causes = (): readonly Cause[] => [
     hint: 'Use the one before it: cd /var/lib/kubelet/pki && ln -sf "$(grep -l BEGIN kubelet-client-2* | tail -n 1)" kubelet-client-current.pem. Then run again.',
   },
   {
-    // The same words as for lost cgroups, and for a full disk.
+    // This comes first, because leaked cgroups and a full disk produce the same error text.
     pattern: /(?:i|fs)notify.*(?:no space left on device|too many open files)/i,
     message: 'A program cannot watch its files, because the kernel allows too few watches.',
     hint: 'Allow more: printf "fs.inotify.max_user_watches = 524288\\nfs.inotify.max_user_instances = 8192\\n" >/etc/sysctl.d/99-inotify.conf; sysctl --system. Then run again.',
@@ -47,14 +47,14 @@ export const causes = (): readonly Cause[] => [
     hint: 'Run `echo 3 >/proc/sys/vm/drop_caches`, and run again. If that does not help, boot with cgroup.memory=nokmem.',
   },
   {
-    // Before "disk quota exceeded" is taken for a disk (moby#22865).
+    // This comes before the causes that treat "disk quota exceeded" as a disk problem (moby#22865).
     pattern: /session key(?:ring)?: .*quota exceeded/,
     message: 'No container starts, because the kernel allows root too few keys.',
     hint: 'Allow more: printf "kernel.keys.root_maxkeys = 1000000\\nkernel.keys.root_maxbytes = 25000000\\n" >/etc/sysctl.d/99-keys.conf; sysctl --system. Then run again.',
   },
   ...runtime.causes,
   {
-    // After those of the runtime, about the certificate of a registry.
+    // This comes after the runtime's causes, which match errors about a registry's certificate.
     pattern: /x509: /,
     message: "A program refuses another one's certificate.",
     hint: 'The last line shows why: compare the clocks of both hosts (`date`), or give the other program a certificate with the name and from the CA that this one expects. Then run again.',
@@ -75,7 +75,7 @@ export const causes = (): readonly Cause[] => [
     hint: 'Check `df -h`, free space, and run again.',
   },
   {
-    // Without a DNS server, and without IPv6, lookups say the same of [::1].
+    // Requires "bind", because DNS lookups print the same error for [::1] on a host without a DNS server and without IPv6.
     pattern: /bind.{0,60}cannot assign requested address/i,
     message: 'A program does not start, because this host does not have the address that it is to use.',
     hint: 'The last line shows the address: compare `ip address`, restore it, and run again.',
@@ -116,7 +116,7 @@ export const causes = (): readonly Cause[] => [
     hint: 'The last line shows which one: correct /etc/sysconfig/kubelet, or KUBELET_SYSTEM_RESERVED in the variables file, and run again.',
   },
   {
-    // After a change of its policy, or of the number of processors (kubernetes#95041, #110478).
+    // Occurs after the manager's policy or the number of processors has changed (kubernetes#95041, #110478).
     pattern: /(?<path>\/\S*\/(?:cpu|memory)_manager_state)/,
     message:
       'The kubelet does not start, because PATH does not fit its settings, or the processors of this host.',
@@ -134,7 +134,7 @@ export const causes = (): readonly Cause[] => [
     hint: 'Delete the interface there, it is created again: ip link delete PATH',
   },
   {
-    // Of host-local, after many restarts of a node (kubernetes#57280).
+    // An error of the CNI plugin host-local, after many restarts of a node (kubernetes#57280).
     pattern: /no IP addresses available in (?:range set|network)/,
     message:
       'No pod starts, because the addresses for pods on this node are used up, or were never returned.',

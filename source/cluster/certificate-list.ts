@@ -118,13 +118,13 @@ function kubeletRow({ hostname, expires }: KubeletCertificate, issuer: string, m
   ];
 }
 
-/** A node, and when its kubelet's client certificate ends; undefined where it does not say. */
+/** A node, and when its kubelet's client certificate expires; undefined if the kubelet does not report it. */
 interface KubeletCertificate {
   readonly hostname: string;
   readonly expires: Date | undefined;
 }
 
-/** Those of all nodes, as their kubelets tell through the API: the files of a worker cannot be read from elsewhere. */
+/** Reads the expiry dates from all kubelets through the API, because a worker's files cannot be read from another host. */
 export async function kubeletCertificates(
   host: HostReader,
   access: ApiAccess,
@@ -139,7 +139,7 @@ export async function kubeletCertificates(
   );
 }
 
-/** What is left of it, in seconds; before 1.18 the moment of its end (kubernetes pkg/kubelet/certificate/kubelet.go). */
+/** The certificate's remaining seconds; before 1.18, its expiry time (kubernetes pkg/kubelet/certificate/kubelet.go). */
 const METRIC = /^kubelet_certificate_manager_client_(ttl|expiration)_seconds (-?\d\S*)$/m;
 
 function endIn(metrics: string, now: Date): Date | undefined {

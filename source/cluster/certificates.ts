@@ -33,11 +33,14 @@ import type { StoredMaster } from './stored';
 
 export interface CertificateLocation {
   readonly path: string;
-  /** Who shows it to whom, for people. */
+  /** The purpose of the certificate, for display. */
   readonly use: string;
   /** The CA that signs it; absent for a CA. */
   readonly ca?: Pair;
-  /** pair: the key is in a file beside it; kubeconfig: both are in it; kubelet: in one file that the kubelet itself renews; copy: of one that is renewed elsewhere. */
+  /**
+   * pair: the key is in a separate file; kubeconfig: the kubeconfig contains certificate and key;
+   * kubelet: both are in one file that the kubelet renews; copy: a copy of a certificate that is renewed elsewhere.
+   */
   readonly form: 'pair' | 'kubeconfig' | 'kubelet' | 'copy';
 }
 
@@ -80,34 +83,34 @@ export const CERTIFICATE_PLACES: readonly CertificateLocation[] = [
   { path: `${KEPT_TILLER}/tiller.crt`, use: 'tiller', ca: pairOf(`${KEPT_TILLER}/ca.crt`), form: 'copy' },
 ];
 
-/** The pair of a certificate's path; helm's own names end otherwise. */
+/** The certificate and key paths for a certificate path. Helm's files have other extensions. */
 export function pairOf(certPath: string): Pair {
   const keyPath =
     certPath === HELM_CLIENT.certPath ? HELM_CLIENT.keyPath : certPath.replace(/\.crt$/, '.key');
   return { certPath, keyPath };
 }
 
-/** expiring: it has less than a month left, or less than a third of a shorter life. not-valid-yet: this clock, or the one that it was made by, is wrong. */
+/** expiring: less than a month is left, or less than a third of a shorter lifetime. not-valid-yet: this host's clock or the issuer's clock is wrong. */
 export type CertificateStatus = 'valid' | 'expiring' | 'expired' | 'not-valid-yet';
 
 export interface FoundCertificate {
   readonly place: CertificateLocation;
   readonly facts: CertificateFacts;
   readonly issuer: string;
-  /** A CA that lies beside it has signed it; true for a CA. */
+  /** Whether a CA in the master's CA file signed it; true for a CA. */
   readonly ours: boolean;
-  /** While a CA is replaced: another one signs by now, or it is in a kubeconfig that trusts others than lie beside it. */
+  /** During a CA rotation: its issuer is not the current signer, or its kubeconfig trusts other CAs than those in the CA file. */
   readonly outdated: boolean;
-  /** It lasts as long as its CA, so that no other one could last longer. */
+  /** It is valid at least as long as its CA, so a renewal cannot extend it. */
   readonly endsWithCa: boolean;
   readonly status: CertificateStatus;
-  /** Of a CA, those of all in its file. */
+  /** For a CA, the fingerprints of all certificates in its file. */
   readonly fingerprint: string;
 }
 
 type Read = (path: string) => Promise<Buffer | undefined>;
 
-/** Every certificate that is read somewhere: from a host's files, or from what the cluster keeps for a master. They are compared with the CAs that `readCa` finds. */
+/** All certificates that `read` finds, in a host's files or in a master's stored files. They are checked against the CAs that `readCa` finds. */
 export async function certificatesIn(
   read: Read,
   now: Date,
@@ -159,7 +162,7 @@ function fingerprints(certificates: readonly X509Certificate[]): string {
   return certificates.map(({ fingerprint256 }) => fingerprint256).join(' ');
 }
 
-/** A kubelet asks for another one itself after 70 to 90 % of the time (client-go, util/certificate): with less left, something keeps it from that. */
+/** A kubelet renews its certificate after 70 to 90 % of the lifetime (client-go, util/certificate). If less is left, that renewal is failing. */
 export function certificateStatus(
   { notBefore, expires }: Pick<CertificateFacts, 'notBefore' | 'expires'>,
   byKubelet: boolean,

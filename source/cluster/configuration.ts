@@ -31,7 +31,10 @@ export interface Configuration {
   readonly systemReserved?: Readonly<Record<string, string>>;
 }
 
-/** Reads kubeadm's configuration on this host; undefined if it does not exist or cannot be read. The copy that all masters have is preferred: it is updated when a master moves. */
+/**
+ * Reads kubeadm's configuration on this host; undefined if it does not exist or cannot be read.
+ * The copy that all masters have is preferred, because it is updated when a master moves.
+ */
 export async function readConfiguration(host: HostReader): Promise<Configuration | undefined> {
   return configurationIn(
     (await readText(host, KEPT_KUBEADM_CONFIG)) || (await readText(host, KUBEADM_CONFIG)),
@@ -73,7 +76,10 @@ export async function readBootstrapState(
   };
 }
 
-/** The initial masters of a cluster, in their order: in the names of the apiserver's certificate, each is followed by its address (certSans in kubernetes/api-endpoint.ts). After them come the VIP and this host's loopback address. */
+/**
+ * The initial masters of a cluster, in order, from the names in the apiserver's certificate (certSans in kubernetes/api-endpoint.ts).
+ * Each master's name is followed by its address. The VIP and this host's loopback address come last.
+ */
 export function recordedMasters({ apiServer, controlPlaneEndpoint }: Configuration): readonly Master[] {
   const names = texts(apiServer?.certSANs);
   const endpoint = word(controlPlaneEndpoint)?.replace(/:\d+$/, '');

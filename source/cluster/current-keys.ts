@@ -18,13 +18,13 @@ export async function keySource(host: HostReader, path: string): Promise<string>
   return path === CLUSTER_SIGNER && (await host.stat(path)) === undefined ? CLUSTER_CA.certPath : path;
 }
 
-/** Whether a file of CAs contains the one that signs in another such file, which is the first there. */
+/** Whether the CA file `trusted` contains the signing CA of `other`, which is its first certificate. */
 export function trustsSigner(trusted: string, other: string): boolean {
   const [signer] = parseCertificates(other);
   return signer === undefined || parseCertificates(trusted).some(({ raw }) => raw.equals(signer.raw));
 }
 
-/** Whether an apiserver with one encryption configuration can read the Secrets that another one encrypts: with the first key there. */
+/** Whether the encryption configuration `own` can decrypt Secrets that were written with `other`, which encrypts with its first key. */
 export function canDecrypt(own: string, other: string): boolean {
   const [, key = ''] = /\bidentity: *\{|\bsecret: *["']?([^\s"',}]+)/.exec(other) ?? [];
   return own.includes(key);
@@ -84,7 +84,7 @@ async function hasReplacedCas(host: HostReader, stored: (path: string) => string
   return refused.includes(true);
 }
 
-/** Whether a stored certificate is not valid for long, although this host's is. */
+/** Whether a stored certificate is invalid or expires soon, while this host's is valid. */
 function expires({ place, status }: FoundCertificate, own: readonly FoundCertificate[]): boolean {
   const here = own.find(one => one.place.path === place.path);
   return place.ca !== undefined && status !== 'valid' && here?.status === 'valid';

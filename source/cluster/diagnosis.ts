@@ -1,7 +1,10 @@
 import { SNAPSHOTS } from '../hosts/paths';
 import type { EtcdAlarm } from '../kubernetes/etcd-cluster';
 
-/** The condition of one master's etcd. `node-address`: healthy, but its node reports another address; `ended`: stopped by an interrupted run that was about to remove it; `absent`: not a member; `unlisted`: its etcd is healthy, but the list of members cannot be read; `full`: healthy, but its quota is used up. */
+/**
+ * The condition of one master's etcd. `node-address`: healthy, but its node reports another address; `full`: healthy, but its quota is used up;
+ * `ended`: stopped for removal by an interrupted run; `absent`: not a member; `unlisted`: healthy, but the member list cannot be read.
+ */
 export type MemberCondition =
   | 'well'
   | 'unreachable'

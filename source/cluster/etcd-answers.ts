@@ -84,8 +84,8 @@ function reasonOf(status: number, body: string, { hasLeader }: Partial<EtcdMetri
 }
 
 /**
- * The alarms, if members with a leader report that they are unhealthy. A member may have missed an alarm or its end, so those that are unhealthy are asked.
- * If none lists the alarms, a member that is healthy without them still proves that there are some, unless another one has none.
+ * Reads the alarms from the members that have a leader but report unhealthy, because other members may have missed an alarm or its end.
+ * If none answers, a member that is healthy only with alarms excluded implies an alarm, unless another member is fully healthy.
  */
 async function alarmsBehind(
   host: HostReader,
@@ -132,7 +132,7 @@ export async function memberStatus(
   return Number.isSafeInteger(revision) ? { revision } : undefined;
 }
 
-/** What `read` finds in the answer of a member's JSON gateway, whose path is another one up to 3.3. Uses the client port, which needs a quorum. */
+/** Queries a member's JSON gateway and parses the answer with `read`. The path differs up to 3.3. Uses the client port, which needs a quorum. */
 export async function askGateway<Found>(
   host: HostReader,
   { address }: Master,

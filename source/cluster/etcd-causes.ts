@@ -32,7 +32,7 @@ export const CAUSES: readonly EtcdCause[] = [
     what: "its data differs from another member's",
     hint: 'Run `kube-el7-install readd-member` on another master: it compares the data of all members, and replaces the one that differs from the majority.',
   },
-  // Before the damages: etcd says that it cannot open its data, and then the reason.
+  // This comes before the causes for damaged data, because etcd first says that it cannot open its data, and only then why.
   {
     pattern:
       /file already locked|failed to open database: (?:bolt: )?timeout|is flocked by another|holds the file lock|waiting for the lock|database file is locked/,
@@ -41,7 +41,7 @@ export const CAUSES: readonly EtcdCause[] = [
     hint: 'Check `ps -C etcd -o pid,args` and `fuser -v /var/lib/etcd/member/snap/db`, and stop the wrong one.',
   },
   {
-    // It reads them for each connection (client/pkg/transport/listener.go), so it runs without them, and refuses all connections.
+    // etcd reads these files for each connection (client/pkg/transport/listener.go). Without them it keeps running, but refuses all connections.
     pattern: /open \S*\/(?:server|peer)\.(?:crt|key): no such file/,
     code: 'etcd-certificate',
     what: 'it cannot read its own certificates',
@@ -141,7 +141,7 @@ export const CAUSES: readonly EtcdCause[] = [
     damaged: true,
   },
   {
-    // The second one: the log has its own disk, which is not mounted (etcd-manifests.ts).
+    // "resource busy" means that the WAL has its own disk, which is not mounted (etcd-manifests.ts).
     pattern: /has already been bootstrapped|create WAL.*resource busy/i,
     code: 'etcd-data-gone',
     what: 'it is a member of the cluster, but its own data is gone',
@@ -150,7 +150,7 @@ export const CAUSES: readonly EtcdCause[] = [
   {
     pattern: /cluster ID mismatch/i,
     code: 'etcd-other-cluster',
-    // Both write this, whichever of them has the wrong data.
+    // Both members log this error, whichever of them has the wrong data.
     what: 'it and another member have the data of different clusters',
     hint: 'To keep the cluster, run `kube-el7-install readd-member` on one of its masters: it finds the member with the wrong data. For a new cluster: move /var/lib/etcd elsewhere on the host whose data is not needed any more, and run again.',
   },

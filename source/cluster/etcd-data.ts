@@ -32,7 +32,10 @@ export function isMemberData(name: string): boolean {
   return OURS.test(name);
 }
 
-/** Finds all directories with data of an etcd member: the default one and its subdirectories (EL7's package uses /var/lib/etcd/default.etcd), the configured ones, and `also`. */
+/**
+ * Finds all directories with data of an etcd member: the default one and its subdirectories
+ * (EL7's package uses /var/lib/etcd/default.etcd), the configured ones, and `also`.
+ */
 export async function readEtcdData(
   host: HostReader,
   also: readonly string[] = [],

@@ -89,7 +89,10 @@ export async function withQuorum(
   };
 }
 
-/** Refuses to continue if etcd has a member that is not one of the masters, by its address: it counts for the quorum, but may not run. Members that are about to be removed are allowed. */
+/**
+ * Refuses to continue if the address of an etcd member is not that of a master: the member counts for the quorum, but may be down.
+ * Members that are about to be removed are allowed.
+ */
 export function refuseStrangers(
   { members = [] }: EtcdView,
   all: readonly Master[],

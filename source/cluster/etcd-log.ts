@@ -31,7 +31,7 @@ const DEADLY =
 /** Go's stack trace, which does not contain the cause. */
 const TRACE = /^(?:\[signal |goroutine \d+ |\s|\S+\(.*\)$|created by |exit status )/;
 const NESTED = /invalid memory address/;
-/** An error of Go's runtime, which does not say where it is; and a line of the trace behind it that is not from Go's own packages. */
+/** A Go runtime error does not say where it occurred. PLACE matches a line of its stack trace outside of Go's own packages. */
 const RUNTIME_ERROR = /^panic: runtime error: /;
 const PLACE = /^[\w-]+\.[\w.-]+\/(?:\S+\/)?([\w-]+)\.\S*\(/;
 const NEAR = 20;
@@ -70,7 +70,7 @@ export function withoutTrace(lines: readonly string[]): readonly string[] {
 
 const LOOK = 'Fix the cause that its last line shows, then check again.';
 
-/** The latest line with a known cause; more specific causes come first. Damage counts only where etcd ends with it, because it also tells of what it has repaired. */
+/** The latest line with a known cause; more specific causes come first. Damage counts only in a fatal line, because etcd also logs damage that it repaired. */
 function first(lines: readonly Line[], causes: readonly EtcdCause[]): EtcdLogCause | undefined {
   for (const cause of causes) {
     const found = [...lines]

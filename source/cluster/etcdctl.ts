@@ -57,7 +57,7 @@ export function parseVerdict(text: string | undefined): Verdict | undefined {
   }
 }
 
-/** The program that saves etcd and keeps copies of snapshots, with what it is to do. */
+/** The command that runs snapshot.sh with these arguments. The script saves etcd and keeps copies of snapshots. */
 export function snapshotProgram(...words: readonly string[]): Command {
   return { file: 'sh', args: ['-c', templateText('snapshot.sh'), 'sh', ...words] };
 }

@@ -61,7 +61,7 @@ function sentence({ what }: EtcdLogCause): string {
   return `etcd does not run: ${what}.`;
 }
 
-/** What the programs say then follows from the failure, or has nothing to do with it. */
+/** These failures need no logs: the logs would show only their consequences, or unrelated errors. */
 const EXPLAINED = ['bug', 'command-killed', 'etcd-open', 'etcd-other-member'];
 
 /** Adds the host's own logs to a failure: the last lines of the containers of some pods, and the kubelet's last errors. */

@@ -16,7 +16,10 @@ export interface Lineup {
 /** The additional names in the apiservers' certificates, in any copy of kubeadm's configuration. */
 const SANS = /^( *)(certSANs|apiServerCertSANs):\n((?:\1 *- .*\n)+)/m;
 
-/** kubeadm's configuration with the masters after the change: they are the names that come in pairs with an address (recordedMasters in configuration.ts). Its other names stay. */
+/**
+ * Returns kubeadm's configuration with the masters after the change. Masters are listed as pairs of name and address
+ * (recordedMasters in configuration.ts). Other names are kept.
+ */
 export function withLineup(text: string, { before, after }: Lineup): string {
   const pairs = (masters: readonly Master[]): readonly string[] =>
     masters.flatMap(({ hostname, address }) => [hostname, address]);
@@ -52,8 +55,8 @@ export function addedIn({ before, after }: Lineup): readonly Master[] {
 const REFRESH = /\bvrrp_garp_master_refresh \d+/;
 
 /**
- * keepalived's configuration on one master after the change, with the password of the existing one. A last master keeps its
- * own: nobody could hold the VIP while keepalived restarts there, and it stays the only owner beside a host that was not reset yet.
+ * keepalived's configuration on one master after the change, with the existing password. The last remaining master keeps its configuration:
+ * no other host could hold the VIP during a restart, and it must stay the only owner while a removed host is not reset yet.
  */
 export function keepalivedIn({ settings, after }: Lineup, hostname: string, existing: string): string {
   if (after.length === 1) return existing;

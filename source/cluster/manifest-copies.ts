@@ -27,7 +27,7 @@ export async function manifestsWithProxy(host: HostReader): Promise<readonly str
   );
 }
 
-/** What they do, and what to do with them. */
+/** Describes the effect of manifest copies, and how to fix it. */
 export function aboutCopies(names: readonly string[]): { readonly what: string; readonly fix: string } {
   const paths = names.map(name => `${STATIC_PODS}/${name}`).join(' ');
   return {

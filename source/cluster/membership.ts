@@ -39,7 +39,7 @@ export interface Membership {
   /** The health by address, of this host and the others. */
   readonly answers: ReadonlyMap<string, MemberAnswer>;
   readonly alarms: readonly EtcdAlarm[];
-  /** etcd here has the data of another cluster than the other masters, to which the rest refers. */
+  /** Whether etcd here has the data of another cluster than the other masters. The other fields then describe their cluster. */
   readonly strange: boolean;
   /** Why this installer cannot reset this host. */
   readonly beyond?: string;
@@ -92,7 +92,7 @@ export async function readMembership(host: HostReader): Promise<Membership> {
   };
 }
 
-/** The masters that have the recorded cluster, or that most of them have, if etcd here has the data of another one. */
+/** If etcd here has the data of another cluster, returns the masters with the recorded cluster ID, or with the most common one. */
 async function inOtherCluster(host: HostReader, own: Master, others: readonly Master[]) {
   const [mine, ...ids] = await Promise.all([own, ...others].map(one => clusterIdOf(host, one)));
   const recorded = (await readText(host, ETCD_CLUSTER_ID)).trim();
@@ -128,7 +128,10 @@ function clientHostsOf(
   return new Map([...clientHosts, ...found]);
 }
 
-/** Files that list the members of this installer's clusters, used if another one is damaged; apiserver and kubeadm's configuration list them in clusters of earlier versions. */
+/**
+ * Files that list the members of this installer's clusters; there are several in case one is damaged.
+ * In clusters of earlier versions, the apiserver's manifest and kubeadm's configuration list them.
+ */
 const NAMING = [
   ...[ETCD_INIT_MANIFEST, ETCD_CLUSTER_MANIFEST, APISERVER_MANIFEST],
   ...[KUBEADM_CONFIG, KEPT_KUBEADM_CONFIG],
@@ -158,7 +161,7 @@ function memberHere(
   );
 }
 
-/** This host's address may have changed. A member of its name that answers elsewhere has replaced it, and is not its own. */
+/** Finds this host's member by name, because its address may have changed. A member with that name that answers elsewhere is a replacement. */
 async function memberByName(
   host: HostReader,
   members: readonly EtcdMember[],

@@ -29,7 +29,7 @@ export const nodeCauses = (): readonly Cause[] => [
     hint: 'Check `date`, and run `kube-el7-install certs renew`. Then run again.',
   },
   {
-    // cadvisor knows no size of these (kubernetes#38337, #98009).
+    // cadvisor cannot measure these file systems (kubernetes#38337, #98009).
     pattern: /failed to get device for dir|could not find device with major/,
     message:
       'The kubelet does not start, because /var/lib/kubelet is on a file system that it cannot measure, such as NFS or tmpfs.',
@@ -54,7 +54,7 @@ export const nodeCauses = (): readonly Cause[] => [
     hint: 'The last lines of `kubectl describe pod` with its name and namespace show why, for example too little free CPU. Fix that, and run again.',
   },
   {
-    // Their plugins come before flannel's in the order of the file names.
+    // The CNI files of Calico and Weave sort before flannel's, so they are used instead.
     pattern: /\/var\/lib\/calico\/|error getting ClusterInformation|127\.0\.0\.1:6784/,
     message: 'No pod starts on a node, because it still has the configuration of another pod network.',
     hint: 'Move all files but 10-flannel.conflist out of /etc/cni/net.d there, and run again.',

@@ -206,7 +206,7 @@ export function clusterName({ settings, here }: ClusterRecord): string {
 /** The first of these static pods that exists. Also finds a hidden one: while the VIP is handed over, etcd's pod is replaced, or etcd is restored. */
 async function manifestOf(host: HostReader, ...paths: readonly string[]): Promise<string> {
   const hidden = (path: string): string => `${STATIC_PODS}/.${path.slice(STATIC_PODS.length + 1)}`;
-  // It may be moved back between the first two looks.
+  // Read the visible path twice, because the manifest may be moved back between the first two reads.
   for (const place of paths.flatMap(path => [path, hidden(path), path])) {
     const text = await readText(host, place);
     if (imageIn(text) !== undefined) return text;

@@ -53,7 +53,10 @@ export async function manifestNames(host: HostReader): Promise<readonly string[]
   return found.filter(({ kind }) => kind === 'file' || kind === 'link').map(({ name }) => name);
 }
 
-/** Reads the manifests that the kubelet uses: every file whose name does not start with a dot, with any extension (kubernetes pkg/kubelet/config/file.go, extractFromDir). Also the ones that the installer hides temporarily. */
+/**
+ * Reads the manifests that the kubelet uses: every file whose name does not start with a dot, with any extension
+ * (kubernetes pkg/kubelet/config/file.go, extractFromDir). Also reads those that the installer hides temporarily.
+ */
 export async function readStaticPods(host: HostReader): Promise<StaticPods> {
   const configured = /^staticPodPath: *["']?([^"'\s]+)/m.exec(await readText(host, KUBELET_CONFIG))?.[1];
   const directory = configured?.replace(/\/+$/, '') ?? STATIC_PODS;
@@ -232,7 +235,10 @@ export function staticEtcd(container: StaticContainer, ours: boolean): StaticEtc
   };
 }
 
-/** kubeadm creates a client certificate for health checks next to the server's. Without it, the server's certificate is used, which kubeadm creates for both purposes (kubernetes cmd/kubeadm/app/phases/certs/certlist.go). */
+/**
+ * kubeadm creates a client certificate for health checks next to the server's. If it is missing, the server's certificate is used,
+ * because kubeadm creates that for both purposes (kubernetes cmd/kubeadm/app/phases/certs/certlist.go).
+ */
 function accessOf({ flags, onHost }: StaticContainer, peer: URL): Pick<StaticEtcd, 'access' | 'clientPair'> {
   const client = firstUrl(flags.get('advertise-client-urls')) ?? firstUrl(flags.get('listen-client-urls'));
   if (client === undefined) return { access: undefined };

@@ -8,7 +8,7 @@ const LIKELY = [...FLAG_NAMES].sort(
   (one, other) => Number(flagOf(one).short === undefined) - Number(flagOf(other).short === undefined),
 );
 
-/** Reads the flags one by one, and collects all problems: util.parseArgs takes the flag after one without a value for that value. */
+/** Reads the flags one by one, and collects all problems. util.parseArgs would take the next flag as a missing value. */
 export class Reader {
   readonly problems: Problem[] = [];
   readonly values = new Map<FlagName, string>();

@@ -168,7 +168,7 @@ export const EXCLUSIVE: readonly (readonly [FlagName, FlagName])[] = [
   ['off', 'copy-to'],
 ];
 
-/** The flags that have the same names in the arguments, there in camel case. */
+/** The flags whose property in the arguments has the same name, in camel case. */
 export const SAME: readonly FlagName[] = [
   ...([
     'bundle',

@@ -75,7 +75,10 @@ function named(words: readonly string[], commands: Commands): ReturnType<typeof 
   return found;
 }
 
-/** The output of --help: of the command that the words name; or of all, with the flags of an installation only, since all would scroll the commands away. */
+/**
+ * The output of --help for the named command.
+ * Without a name, it lists all commands but only the flags of an installation, so that the commands do not scroll away.
+ */
 export function helpText(commands: Commands = COMMANDS, words: readonly string[] = []): string {
   const asked = named(words, commands);
   const isGeneral = asked.length === 0;
@@ -198,7 +201,7 @@ complete -F _kube_el7_install ${PROGRAM}
 `;
 }
 
-/** Both, by their file names. */
+/** The manual page and the bash completion, with their file names. */
 export function manual(version: string): readonly (readonly [string, string])[] {
   return [
     [`${PROGRAM}.8`, manPage(version)],

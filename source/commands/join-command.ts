@@ -12,7 +12,10 @@ import { portsOf, type ProcessContext } from './run/process-context';
 import { either } from './run/interruptions';
 import { recipeOf, type Commands } from './command';
 
-/** Prints the command that joins a worker, with its token. This is the only place that shows a token, because the operator asks for it. If the token has expired, it creates a new one first. */
+/**
+ * Prints the command that joins a worker, after creating a new token if the old one has expired.
+ * This is the only place that shows a token, because the operator asks for it.
+ */
 export async function printJoinCommand(options: {
   readonly installer: Installer;
   readonly host: HostReader;

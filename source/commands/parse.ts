@@ -47,7 +47,7 @@ function commandOf(reader: Reader, commands: Commands): Named {
     ? `${near}, if you meant that`
     : `one of ${others || 'the commands in --help'}`;
   reader.wrong('command', typed, wrong, right);
-  // An unknown command may not ask anything, so that --yes is not missing.
+  // Treats an unknown command as one that never prompts, so that no missing --yes is reported.
   return { name: fallback.name, command: { ...fallback.command, manner: 'prints' }, length: words.length };
 }
 

@@ -19,7 +19,10 @@ import type { Problem } from '../inputs/settings';
 
 const LOCK = join(STATE, 'lock');
 
-/** Runs a command with a recipe, or shows its plan, on screens or as lines; returns the exit code. The screens are loaded only when they are opened. */
+/**
+ * Runs a command with a recipe, or shows its plan, on screens or as lines; returns the exit code.
+ * The screens are loaded only when they are opened.
+ */
 export async function startRun(
   named: Arguments,
   context: ProcessContext,
@@ -52,7 +55,7 @@ export async function startRun(
   const atWork = root ? await engineAtWork() : undefined;
   if (atWork !== undefined) return attachScreens(atWork, context);
   if (problems.length > 0) {
-    // With those of the values, except for what the questions would have asked.
+    // Also reports problems with the settings, except for values that the wizard would have asked for.
     const loaded = await installer.settings({});
     const more = 'problems' in loaded ? loaded.problems.filter(one => isMore(one, problems)) : [];
     complain(problemsText([...problems, ...more]));

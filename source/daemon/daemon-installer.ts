@@ -32,7 +32,10 @@ export interface DaemonOptions {
   start(program: OwnProgram): Promise<OwnProcess>;
 }
 
-/** The same installer, except that `run` is performed by a separate process, which survives its terminal. Its command line contains no secrets: its input is in a file that only root can read. */
+/**
+ * The same installer, except that `run` is performed by a separate process, which survives its terminal.
+ * Its command line contains no secrets: its input is in a file that only root can read.
+ */
 export function daemonInstaller(
   installer: Installer,
   args: Arguments,

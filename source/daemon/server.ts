@@ -51,7 +51,10 @@ interface Client {
   sent: number;
 }
 
-/** The engine's side of the socket: sends all events from the start to every client, and accepts the first answer. It never waits for slow, disconnected or misbehaving clients. */
+/**
+ * The engine's side of the socket: sends all events from the start to every client, and accepts the first answer.
+ * It never waits for slow, disconnected or misbehaving clients.
+ */
 export class EngineServer {
   /** Receives the run's events. */
   readonly listener: Listener;

@@ -13,7 +13,10 @@ const TELLING =
 const HTML =
   /^(?:<\?xml[^>]*>\s*|<!--[^]*?-->\s*)*(?=<(?:!doctype html|html|head|body|h\d)\b)[^]*?(?:<(title|h\d)>\s*([^<]{1,100}?)\s*<\/\1>|$)/i;
 
-/** The message of an answer or a log line, in one line: the message field of JSON, the title of an HTML page, the message in the XML of an object store, or the last line of other text. Undefined if it is empty. */
+/**
+ * The message of an answer or a log line, in one line: the message field of JSON, the title of an HTML page,
+ * the message in the XML of an object store, or the last line of other text. Undefined if it is empty.
+ */
 export function sentenceOf(text: string): string | undefined {
   const trimmed = text.trim();
   if (trimmed === '') return undefined;
@@ -43,7 +46,10 @@ const CHECK = /^\s*\[ERROR [\w.-]+\]: (.+)/;
 const SCRIPT_FAILED = /^error: %\w+\(\S+\) scriptlet failed/;
 const OF_YUM = /^\s*$|^\s*(?:Installing|Updating|Cleanup|Erasing) *: |scriptlet/;
 
-/** Why a program failed, from its output: kubeadm's failed checks, what the failed script of a package said last, or the last line that reports a failure, or else the last line. */
+/**
+ * Why a program failed, from its output: kubeadm's failed checks, the last output of a failed package script,
+ * the last line that reports a failure, or else the last line.
+ */
 export function reasonIn(lines: readonly string[]): string | undefined {
   const checks = lines.flatMap(line => CHECK.exec(line)?.[1] ?? []);
   if (checks.length > 0) return cut(checks.join('; '));

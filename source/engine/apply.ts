@@ -205,7 +205,7 @@ export async function performChange(
 const LOOKS = 10;
 const LOOK_EVERY_MS = 1000;
 
-/** A busy host may lose again what a wait has reached, such as a healthy apiserver. */
+/** On a busy host, a condition that was met may fail again, such as a healthy apiserver. */
 const WAITS_AGAIN = 3;
 
 async function verify(step: Step, host: HostReader, context: ApplyContext, note: (line: string) => void) {
@@ -231,7 +231,7 @@ async function verify(step: Step, host: HostReader, context: ApplyContext, note:
   });
 }
 
-/** These errors are explained best by themselves: with a path that the installer could not write, the other run that changes the masters, or the host that is off. */
+/** These failures need no diagnosis: they already name the unwritable path, the other run that changes the masters, or the host that is off. */
 const EXPLAINED = [
   'file-not-written',
   'journal-not-written',

@@ -8,7 +8,10 @@ export type Filling =
   | { readonly path: string; readonly encoding: 'text' | 'base64' | 'sha256'; readonly secret: boolean }
   | { readonly nested: Template; readonly encoding: 'base64' };
 
-/** Text with `{{name}}` placeholders that are filled when it is written: so a kubeconfig with its key can be planned before the key exists, and the key never appears in an event. */
+/**
+ * Text with `{{name}}` placeholders that are filled when it is written. So a kubeconfig can be planned
+ * before its key exists, and the key never appears in an event.
+ */
 export interface Template {
   readonly template: string;
   readonly files: Readonly<Record<string, Filling>>;
@@ -103,7 +106,10 @@ export type Undo =
   // Not at all, which is reported.
   | { readonly kind: 'stays'; readonly what: string };
 
-/** How long to repeat a change every second while it fails and its output matches this regular expression: for requests that are refused until something else has happened. */
+/**
+ * How long to repeat a change every second while it fails and its output matches this regular expression.
+ * For requests that are refused until something else has happened.
+ */
 export interface Retry {
   readonly while: string;
   /** The meaning of that output, for people: "the cluster does not answer"; the expression itself if absent. */

@@ -207,7 +207,7 @@ async function runUntilHalt(
   return failed;
 }
 
-/** What a refused object means is for the guard to say, which looks again. */
+/** Ignores an object that the API refused: the guard runs again and decides what that means. */
 function unlessRefused(error: unknown): void {
   if (failureIn(error)?.report.code !== 'object-not-stored') throw error;
 }

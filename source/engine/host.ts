@@ -30,7 +30,10 @@ export type ServerTrust =
   /** Docker's insecure registries: nothing is verified. */
   | 'anyone';
 
-/** A read-only HTTP(S) request; POST is for APIs that need it, such as etcd's. TLS is verified with `caFile` if set, otherwise with the system's CAs; only `trust` can change that. */
+/**
+ * A read-only HTTP(S) request; POST is for APIs that need it, such as etcd's.
+ * TLS is verified with `caFile` if set, otherwise with the system's CAs; only `trust` can change that.
+ */
 export interface HttpRequest {
   readonly url: string;
   readonly method?: 'GET' | 'HEAD' | 'POST';

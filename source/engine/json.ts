@@ -7,7 +7,7 @@ export function parsed(json: string): unknown {
   }
 }
 
-/** Where a text that should be a JSON object is wrong, in parentheses: " (line 3)". Empty if V8 does not tell. */
+/** The position of the error in invalid JSON, in parentheses: " (line 3)". Empty if V8 does not report it. */
 export function jsonFault(json: string): string {
   if (json.startsWith('\ufeff')) return ' (it begins with a byte order mark)';
   try {

@@ -18,7 +18,7 @@ const FLAGS: readonly (readonly [programs: string, flags: string])[] = [
   ['redis-cli', 'a'],
 ];
 
-/** The flag of a password beside that of its user, also where it is a word: not the priority of journalctl, or a property of systemd-run. */
+/** A -p flag next to a -u flag, even if its value is a plain word. Excludes journalctl's priorities and systemd-run's properties. */
 const BESIDE_USER = String.raw`\s-p(?:(?<=\s-u[ =]?[^\s"'-]\S{0,60}\s-p)|(?=[ =]\S{4,60}\s-u\s))(?=[ =]["']?(?!(?:emerg|alert|crit|warning|notice|info|debug)\b)[^\s"'=$/:.]{4,}(?:["'\s]|$))`;
 
 /** What stands before a password in other commands, in statements of SQL, and in settings. */
@@ -61,5 +61,5 @@ const BEFORE: readonly string[] = [
 /** A word after a flag, as in a shell (`-p X`, `-pX`, `-p="X Y"`), in a list (`"-p", "X"`) or in the audit log (`a1="-p" a2="X"`). */
 const ITS_WORD = String.raw`(?:["']\s*(?:,|a\d+=)\s*["']|,\s+|\s*=?\s*\\?["']?))(?![-,])((?<=")[^"\n]+|(?<=')[^'\n]+|[^\s"']+)`;
 
-/** A password that only its place in a command shows. */
+/** A password that is recognized only by its position in a command. */
 export const PASSWORD_OF_PROGRAM = new RegExp(`((?:${BEFORE.join('|')})${ITS_WORD}`, 'g');

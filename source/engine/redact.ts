@@ -40,7 +40,10 @@ export class Redactor {
   readonly #fragments = new Fragments();
   #pattern: RegExp | undefined;
 
-  /** Masks this value from now on, also in base64, in JSON strings and URLs; a long one also in pieces. Values shorter than three characters are not masked, because that would mask everything. */
+  /**
+   * Masks this value from now on, also in base64, JSON strings and URLs; a long value also in pieces.
+   * Values shorter than three characters are not masked, because that would mask everything.
+   */
   add(secret: Secret): void {
     const value = secret.reveal().trim();
     if (value.length < 3) return;

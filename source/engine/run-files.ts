@@ -16,7 +16,10 @@ export interface RunFiles {
   close(): Promise<void>;
 }
 
-/** Takes the lock, then opens the journal and the logs, which from then on receive every event before any screen. Throws the Failure "locked" if another run is in progress. */
+/**
+ * Takes the lock, then opens the journal and the logs, which from then on receive every event before any screen.
+ * Throws the Failure "locked" if another run is in progress.
+ */
 export async function openRun(
   stream: EventStream,
   directories: { readonly stateDirectory: string; readonly logDirectory: string },

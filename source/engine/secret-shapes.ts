@@ -26,7 +26,7 @@ type Replace = (value: string) => string;
 
 /** What separates the words of a command in a list of JSON or YAML. */
 const NEXT = String.raw`\\?["'],(?=\\?["'])|\n[ \t]*- `;
-/** A value without quotes. It goes on after a separator, unless another word, field or option follows. */
+/** A value without quotes. It continues after a separator, unless another word, field or option follows. */
 const BARE = String.raw`(?:[^\s"',;}&)\]\\]|[,;}&)\]](?=[A-Za-z_-]*[^\sA-Za-z"',;}&)\]\\=:_.-][^\s"',;}&)\]\\=:]*(?:[\s"',;}&)\]\\]|$)))+`;
 /** A value in quotes; the end of one that a program has cut off is missing. */
 const QUOTED = String.raw`\\+"(?:(?!\\+").)*(?:\\+"|$)|"(?:[^"\\\n]|\\.)*(?:"|$)|'[^'\n]*(?:'|$)`;
@@ -76,7 +76,10 @@ const LISTED_WORD = /^([ \t]*(?:- )+(["']?))(.*)\2$/gm;
 const CHPASSWD =
   /\bchpasswd\b[^\n]*(?:\n[ \t]*(?:(?:expire|list):[^\n]*|(?:- )?["']?[\w.$-]+:\S[^\n]*)(?=\n|$))*/g;
 const USER_LINE = /((?:^[ \t]*(?:- )?|["']|\\n)[\w.$-]+:)([^\s"'\\][^\n"'\\]*)/gm;
-/** Secrets that only their place shows, in the settings of SNMP, IPsec, time servers, RADIUS, iSCSI and routers: snmpd.conf(5), ipsec.secrets(5), chrony.keys and ntp.keys(5), targets.conf(5), rsyslog's ommysql, FRR. */
+/**
+ * Secrets that are recognized only by their position, in the settings of SNMP, IPsec, time servers, RADIUS, iSCSI and routers:
+ * snmpd.conf(5), ipsec.secrets(5), chrony.keys and ntp.keys(5), targets.conf(5), rsyslog's ommysql, FRR.
+ */
 const BY_PLACE =
   /(^[ \t]*\d{1,5}[ \t]+(?:M|MD5|SHA\d*)[ \t]+(?=[^\s/]\S+[ \t]*$)|(?:^|[\s"'])(?:(?:ro|rw)community6?[ \t]+|com2sec6?[ \t]+(?:-Cn[ \t]+\S+[ \t]+)?\S+[ \t]+\S+[ \t]+|(?:trap2?|inform)sink[ \t]+\S+[ \t]+|authcommunity[ \t]+\S+[ \t]+|(?:incoming|outgoing)user[ \t]+\S+[ \t]+)|^[ \t]*(?:neighbor|username|user|enable|ip ospf)[ \t](?:[^\n]{0,60}[ \t])?(?:(?:insecure-)?password|secret|authentication-key|md5)[ \t]+(?:\d[ \t]+)?(?=\S+[ \t]*$)|[ \t](?:MD5|SHA[\d-]*|DES|AES[\d-]*)[ \t]+(?<=\bcreateUser[ \t][^\n]{0,200})|[ \t](?=0x)(?<=\busmUser[ \t][^\n]{0,200})|:[ \t]?(?:PSK|XAUTH|EAP|NTLM)[ \t]+|:[ \t]?RSA[ \t]+\S+[ \t]+(?=")|\bsecret[ \t]+(?="[^"\n]+"[ \t]*;)|:ommysql:(?:[^\s,]+,){3})("[^"\n]+"|[^\s"]+)/gm;
 /** In mount's options: it ends at a comma, before a path, or with the line. The kubelet prints it without quotes. */
@@ -148,7 +151,7 @@ function encodesSecret(encoded: string): boolean {
   return LOGIN.test(text) || replaceSecrets(text, () => MASK) !== text;
 }
 
-/** Values after the name of a secret that are none: a boolean, a small number, a path, or the mask. */
+/** Values that are not secret, even after a secret's name: a boolean, a small number, a path, or the mask. */
 const NO_SECRET =
   /^\\*["']?(?:true|false|yes|no|on|off|null|none|nil|never|\[|[|>][+-]?\d?|\d{1,3}[smhd]?|(?:\d+[smhd])+|simple|\/(?:bin|etc|home|lib|opt|root|run|srv|tmp|usr|var)(?:\/[\w./@:+-]*)?|\[secret\]?|\[hidden\]?|)\\*["']?$/i;
 
@@ -170,7 +173,7 @@ export function replaceSecrets(text: string, replace: Replace): string {
     .replace(WEBHOOK, (_, before: string, value: string) => before + replace(value))
     .replace(AUTHORITY, (_, scheme: string, login: string) => {
       const at = login.search(/[:/@\\]/);
-      // Without a password, the user is a token; also with the one that GitHub wants beside it.
+      // The user name is a token if there is no password, or if the password is GitHub's placeholder x-oauth-basic.
       const isUser =
         at > 0 && at < login.length - 1 && login[at] === ':' && !login.endsWith(':x-oauth-basic');
       const user = isUser ? login.slice(0, at + 1) : '';

@@ -24,9 +24,9 @@ export interface Step<Observed = unknown> {
   diagnose?(host: HostReader, failure: FailureReport): Promise<FailureReport>;
   /** The rollback after a failure, if the step must not stay incomplete; performed when the cause is known, and reported with it. Pure; planned from a new probe. */
   rollback?(observed: Observed): readonly Change[];
-  /** What is repeated for as long as a run with this step lives. */
+  /** Changes that are repeated while a run with this step is in progress. */
   readonly upkeep?: Upkeep;
-  /** Asked before each change of the run until nothing is due, and no more once this step begins. */
+  /** Called before each change of the run until it returns no changes. Not called once this step has started. */
   readonly guard?: Guard;
 }
 

@@ -18,7 +18,10 @@ export interface WaitOptions {
   readonly onProgress: (elapsedMs: number, lastError: string) => void;
 }
 
-/** The pauses between checks, which grow: a request over an open connection costs almost nothing, but a program such as kubectl needs a third of a second of CPU time, which other programs need to start. */
+/**
+ * The growing pauses between checks. A request over an open connection costs almost nothing, but a program such as kubectl
+ * takes a third of a second of CPU time from the programs that are starting.
+ */
 const PAUSES = {
   request: { first: 250, more: 50, longest: 1000 },
   command: { first: 1500, more: 100, longest: 2500 },

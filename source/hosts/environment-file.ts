@@ -17,8 +17,8 @@ const BLANKS = ' \t\n\r';
 type State = 'before name' | 'name' | 'before value' | 'value' | 'single' | 'double' | 'comment';
 
 /**
- * Parses the file like systemd 219, and like later versions except for backslashes in quotes: quoted parts may follow each other, only a quote at the start of a value counts, and a backslash escapes the next character, also in a comment, and removes a line break (systemd: src/shared/fileio.c, parse_env_file_internal).
- * An assignment with an invalid name, such as "export NAME", is returned, but has no effect.
+ * Parses like systemd 219 (src/shared/fileio.c, parse_env_file_internal); later versions differ only for backslashes in quotes. Quotes count only at the start of a value
+ * or after a quoted part. A backslash escapes a character or joins lines, even in a comment. Invalid names ("export NAME") are returned, but have no effect.
  */
 export function parseEnvironmentFile(text: string): readonly Assignment[] {
   const assignments: Assignment[] = [];
@@ -84,7 +84,10 @@ export interface Word {
   readonly text: string;
 }
 
-/** Splits a value like systemd does for $NAME: at blanks outside of quotes, and removes the quotes. Undefined for an unclosed double quote, with which the unit does not start (systemd: src/shared/util.c, unquote_first_word). */
+/**
+ * Splits a value like systemd does for $NAME: at blanks outside of quotes, and removes the quotes (systemd: src/shared/util.c, unquote_first_word).
+ * Undefined for an unclosed double quote, with which the unit does not start.
+ */
 export function wordsOf(value: string): readonly Word[] | undefined {
   const words: Word[] = [];
   let quote = '';

@@ -36,7 +36,7 @@ export async function localRequest(asked: Asked): Promise<HttpOutcome> {
   }
 }
 
-/** A request, whatever it does there. */
+/** The parts of a request that determine its connection. */
 export type Reached = Omit<HttpRequest, 'method' | 'body' | 'firstLine'> & {
   readonly method?: string;
   /** Only with `trust`: other requests share their connections. */
@@ -57,14 +57,17 @@ export async function connectionOptions(asked: Reached): Promise<RequestOptions>
   };
 }
 
-/** Verification is enabled explicitly, so that NODE_TLS_REJECT_UNAUTHORIZED cannot disable it. For IP addresses, Node omits SNI and verifies the certificate against them. */
+/**
+ * Verification is enabled explicitly, so that NODE_TLS_REJECT_UNAUTHORIZED cannot disable it.
+ * For IP addresses, Node omits SNI and verifies the certificate against the address.
+ */
 async function verified(asked: Reached): Promise<RequestOptions> {
   const ca = asked.caFile === undefined ? await systemRoots() : readFileSync(asked.caFile);
   const shown = asked.shows === undefined ? {} : { agent: false, checkServerIdentity: showing(asked.shows) };
   return { rejectUnauthorized: true, ...connectionsFor({ ca, ...ownPair(asked) }), ...shown };
 }
 
-/** A server that was given another certificate may still show the one that it began with. */
+/** Checks the fingerprint, because a server may still present its old certificate after the file was replaced. */
 function showing(fingerprint: string) {
   return (server: string, certificate: PeerCertificate): Error | undefined =>
     checkServerIdentity(server, certificate) ??

@@ -51,7 +51,10 @@ export const dropInsOf = (unit: string): string => `/etc/systemd/system/${unit}.
 export const dropInOf = (unit: string): string => `${dropInsOf(unit)}/10-kube-el7-install.conf`;
 export const PKI = `${KUBERNETES}/pki`;
 export const ETCD_PKI = `${PKI}/etcd`;
-/** With HARDENING: the key with which Secrets are encrypted in etcd, and the audit policy. The apiserver reads this directory anyway, and whoever keeps the PKI keeps the key. */
+/**
+ * With HARDENING: the key that encrypts Secrets in etcd, and the audit policy.
+ * The apiserver already reads this directory, and a backup of the PKI then includes the key.
+ */
 export const ENCRYPTION_CONFIG = `${PKI}/encryption.yaml`;
 export const AUDIT_POLICY = `${PKI}/audit-policy.yaml`;
 export const AUDIT_LOGS = '/var/log/kubernetes';
@@ -127,9 +130,12 @@ export function pairAt(base: string): Pair {
 }
 
 export const CLUSTER_CA = pairAt(`${PKI}/ca`);
-/** The first certificate of that file, alone: kube-controller-manager signs with no file that has several (pkg/controller/certificates/signer/ca_provider.go). It exists while the CA is replaced. */
+/**
+ * Only the first certificate of ca.crt, during a CA rotation: kube-controller-manager cannot sign
+ * with a file that has several (pkg/controller/certificates/signer/ca_provider.go).
+ */
 export const CLUSTER_SIGNER = `${PKI}/ca-signer.crt`;
-/** What the apiserver names users by to its extensions is signed by it. */
+/** Signs the client certificate that the apiserver uses to pass user names to extension apiservers. */
 export const FRONT_PROXY_CA = pairAt(`${PKI}/front-proxy-ca`);
 export const ETCD_CA = pairAt(`${ETCD_PKI}/ca`);
 /** The client certificate for etcd of the installer and other readers. */

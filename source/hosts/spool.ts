@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Failure } from '../engine/failure';
 
-/** The size of a program's output in a moment: a full file system still accepts directories and short files. */
+/** A test write as large as a burst of output, because a full file system still accepts directories and short files. */
 const PROBE = Buffer.alloc(16 * 1024);
 
 /**

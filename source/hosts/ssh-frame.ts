@@ -113,7 +113,10 @@ export function remoteInput(
   return { input: password.derive(value => `${value}\n${rest}`) };
 }
 
-/** A command as a single line for ssh, with the same environment as on this host: kubeadm would use a proxy that the login sets (/etc/environment, /etc/profile.d), and write it into manifests. */
+/**
+ * A command as a single line for ssh, with the same environment as on this host. Otherwise, kubeadm would use a proxy
+ * that the login sets (/etc/environment, /etc/profile.d), and write it into manifests.
+ */
 export function remoteLine({ file, args, env }: Command, { user, run, password }: SshLogin): string {
   const variables = {
     PATH,

@@ -93,7 +93,7 @@ export class SshHost implements Host {
       this.#certificates.set(path, content);
       return content;
     };
-    // Before a connection takes one of the few sessions, which reading needs too.
+    // Read the files first: the connection takes one of the few ssh sessions, and reading needs one, too.
     if (trust !== 'anyone') await Promise.allSettled([systemRoots(read), ...trust.files.map(read)]);
     const connect = this.connection.connect.bind(this.connection);
     return localRequest({ ...request, origin: { read, connect } });

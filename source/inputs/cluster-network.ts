@@ -114,7 +114,10 @@ function dnsAddress(value: string, services: Network): Fault | undefined {
   return undefined;
 }
 
-/** Validates the cluster's domain, subnets and DNS address. Limits: the apiserver accepts service subnets of at most 20 bits, kubeadm needs ten addresses in them; every node gets a /24 from the pod network, and flannel needs space for four. */
+/**
+ * Validates the cluster's domain, subnets and DNS address. The apiserver accepts service subnets of at most 20 bits, and kubeadm
+ * needs ten addresses in them. Every node gets a /24 from the pod network, and flannel needs space for four.
+ */
 export function clusterNetwork(collector: Collector): ClusterNetwork {
   const domain = collector.take('CLUSTER_DOMAIN', 'cluster.local', clusterDomain);
   const serviceSubnet = collector.take('SERVICE_SUBNET', DEFAULT_SERVICES, value =>

@@ -199,12 +199,12 @@ function kubeNames(
 const UPGRADED = [...KUBE_IMAGES, 'pause', 'coredns', 'etcd', 'flannel'] as const;
 
 const RECORD = "the cluster's record";
-/** Stands in the source of an image before the line of the variables with an older one, which is not used. */
+/** The prefix of an image's source if the cluster's image overrides an older one in the variables. */
 export const INSTEAD_OF = `${RECORD}, instead of `;
 
 /**
- * The values for a cluster that exists: none of its images is replaced by an older one. After an upgrade, the variables may still have those of the version before.
- * Only flannel can go back, to what this version of Kubernetes has by default: an upgrade leaves no older one.
+ * Keeps the images of an existing cluster from being downgraded, because after an upgrade the variables may still name the old ones.
+ * Only flannel may be downgraded, as far as the default for this Kubernetes version: an upgrade never leaves an older one.
  */
 export function withNewerImages(
   { values, ...rest }: Resolved,

@@ -141,12 +141,12 @@ export async function loadSettings(inputs: RawInputs, host: HostReader): Promise
   };
 }
 
-/** A run that renews takes minutes, and begins in the last third. */
+/** The shortest lifetime: a renewal takes minutes, and starts only in the last third. */
 const LEAST_MINUTES = 10;
-/** As long as a CA: what it signs ends with it in any case. */
+/** The lifetime of a CA: a certificate cannot outlast its CA. */
 const MOST_DAYS = 3650;
 
-/** "365" are days, "20m" are minutes; undefined where it is neither, or out of range. */
+/** Parses "365" as days and "20m" as minutes; undefined for other text, or if it is out of range. */
 function minutesOf(text: string): number | undefined {
   const [, digits, unit] = /^([1-9]\d{0,6})(m?)$/.exec(text) ?? [];
   const minutes = Number(digits) * (unit === 'm' ? 1 : DAY_MINUTES);
@@ -161,7 +161,7 @@ function fault(text: string): Fault | undefined {
   };
 }
 
-/** How long the certificates that are made last, in minutes; left out, it is kubeadm's year, and not shown. */
+/** The lifetime of new certificates, in minutes. If it is not set, it is kubeadm's one year, and is not shown. */
 function certificateMinutes(collector: Collector): number {
   const value = collector.optional('CERTIFICATE_VALIDITY', fault);
   return (value === undefined ? undefined : minutesOf(value)) ?? LEAF_MINUTES;

@@ -85,7 +85,10 @@ function isPlain(entry: string): boolean {
   return /^[\d.-]+$/.test(entry) ? addressNumber(entry) !== undefined : isDnsName(entry);
 }
 
-/** The names in a list as other tools write it: with other separators, URLs or ports, each with its address (master1=10.0.0.1), and ranges (master[1-3], master{1..3}, 10.0.0.1-3). */
+/**
+ * The names in a list as other tools write it: with other separators, URLs or ports, each with its address (master1=10.0.0.1),
+ * and ranges (master[1-3], master{1..3}, 10.0.0.1-3).
+ */
 function namesIn(text: string): readonly string[] {
   return asciiOf(text)
     .replace(/(?<=\w)[=:]\d+(\.\d+){3}/g, '')

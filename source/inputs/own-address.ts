@@ -93,7 +93,7 @@ export async function ownAddress(
       named.length > 0 && !named.includes(source ?? '') ? undefined : known(source, `the route to ${peer}`);
     if (found !== undefined) return found;
   }
-  // Several addresses tell nothing: on EL7, a name that nobody else knows resolves to all of them (nss-myhostname).
+  // Several addresses prove nothing: on EL7, a hostname that no other source knows resolves to all of the host's addresses (nss-myhostname).
   const routed = known((await readRoute(host, ANYWHERE)).source, 'the default route');
   const others = candidates.filter(({ address }) => address !== routed?.address);
   const isShared = routed?.address === SHARED && others.length > 0 && (await isVirtualBox(host));

@@ -76,7 +76,7 @@ const OTHER_FORMS: readonly (readonly [sign: RegExp, wrong: string, right: strin
     "has a certificate in OpenSSL's own form",
     'the plain certificate (openssl x509 -in FILE -out NEW)',
   ],
-  // These two begin like DER, but the first thing in them is a version, or a type.
+  // These two start like a DER certificate, but their first element is a version or a type.
   [
     /^0[^]{2,4}\u0002\u0001\u0003/,
     'is in PKCS #12 form, with a private key',
@@ -166,8 +166,8 @@ export function hasRegistry({ registry }: Pick<Settings, 'registry'>): boolean {
 export type NotAsked = 'optional' | 'name';
 
 /**
- * Validates the registry and its connection, and reads the files on the host; the password immediately becomes a Secret.
- * Where nothing connects to the registry, its files may be missing: operators remove the password's after the installation, and machines outside of the site never had them.
+ * Validates the registry and its connection, and reads the files on the host; the password immediately becomes a Secret. If the command does not connect
+ * to the registry, the files may be missing: operators delete the password file after the installation, and machines outside of the site never had them.
  */
 export async function registryAccess(
   collector: Collector,

@@ -21,7 +21,7 @@ const ASSIGNMENT = /^[ \t]*(export[ \t]+)?([A-Za-z_][A-Za-z0-9_]*)=/;
 const BLANK = /^[ \t]*(#|$)/;
 const CONTROL = /[\u0000-\u0008\u000a-\u001f\u007f]/;
 const SHOWN_LENGTH = 100;
-/** Of a line and of its value; references can nest and multiply. */
+/** The maximum length of a line and of its value, because references can nest and multiply. */
 const LONGEST = 4096;
 
 /** What other editors and copied text leave in a whole file, with what is wrong and what would be right. */
@@ -93,7 +93,10 @@ function cleanLines(text: string, file: string, problems: Problem[]): readonly s
 const FIRST_WORD =
   /^[ \t]*((?:export[ \t]+)?([A-Za-z_]\w*)[ \t]*([=:]?)[ \t]*)((?:"[^"]*"?|'[^']*'?|[^\s"'])*)\s*(\S?)/;
 
-/** A rejected line without possible secrets. Other text than a known variable may be the rest of one, such as a line of a key; and other words than the first one a password. */
+/**
+ * A rejected line without possible secrets. A line without a known variable may be part of a secret, such as a line of a key.
+ * Words after the first may be a password.
+ */
 function shown(line: string): string {
   const [, before = '', name = '', sign = '', word = '', more = ''] = FIRST_WORD.exec(line) ?? [];
   if (!isVariable(name)) return sign === '=' ? `${before}${MASK}` : '';
@@ -189,7 +192,10 @@ function distance(one: string, other: string): number {
   return row[other.length] ?? 0;
 }
 
-/** The known name that is most similar (edit distance); undefined if none is close or has the same first letter ("uninstall"), because a wrong suggestion is misleading. */
+/**
+ * The most similar known name, by edit distance. Undefined if none is close or has the same first letter ("uninstall"),
+ * because a wrong suggestion is misleading.
+ */
 export function nearest<Known extends string>(name: string, known: readonly Known[]): Known | undefined {
   const limit = Math.max(2, Math.floor(name.length / 3));
   let best: { name: Known; distance: number } | undefined;

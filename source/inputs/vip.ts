@@ -143,8 +143,8 @@ async function fact(host: HostReader, path: string): Promise<string> {
 }
 
 /**
- * Identifies the machine from its firmware. Amazon's newer machines have Amazon in sys_vendor; the older ones have Xen, with Amazon's BIOS and a UUID that starts with ec2.
- * The UUID counts only on Xen: elsewhere, one in 4096 starts with ec2.
+ * Identifies the machine from its firmware. Amazon's newer machines have Amazon in sys_vendor; the older ones have Xen, with Amazon's BIOS
+ * and a UUID that starts with ec2. The UUID counts only on Xen: elsewhere, one in 4096 starts with ec2.
  */
 export async function platformHere(host: HostReader): Promise<Platform> {
   const vendor = await fact(host, `${DMI}/sys_vendor`);

@@ -3,7 +3,7 @@ export class Unsupported extends Error {
   constructor(
     readonly wrong: string,
     readonly right: string,
-    /** The same for a value that is a secret, of which the other texts would name a part. */
+    /** The messages for a secret value, because `wrong` and `right` may quote a part of it. */
     readonly withoutName = { wrong, right },
   ) {
     super(wrong);

@@ -225,8 +225,8 @@ export const WHILE_UNANSWERED = {
 } as const;
 
 /**
- * kubectl's errors if an object exists already, or has changed since it was read: after a lost answer, that was the first attempt.
- * Whether it was another program shows when the step looks again.
+ * kubectl's errors if an object already exists, or has changed since it was read. After a lost answer, the first attempt is the cause.
+ * If another program is the cause, the step's next probe shows that.
  */
 export const CHANGED_SINCE = 'Error from server \\((?:AlreadyExists|Conflict)\\)';
 

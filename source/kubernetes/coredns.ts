@@ -145,7 +145,10 @@ function usableOf(nodes: readonly Node[], { selector, tolerated }: Pick<Room, 's
   return nodes.filter(one => holds(one, { selector, tolerated })).map(({ metadata }) => metadata.name);
 }
 
-/** Whether a rolling update stops a replica before its successor runs, like kubeadm's: otherwise the new one needs another host (pkg/controller/deployment/util, ResolveFenceposts, rounds down). */
+/**
+ * Whether a rolling update stops a replica before its successor runs, like kubeadm's. Otherwise, the new replica needs another host
+ * (pkg/controller/deployment/util, ResolveFenceposts, rounds down).
+ */
 function givesWay(maxUnavailable: number | string, replicas: number): boolean {
   const percent = /^(\d+)%$/.exec(String(maxUnavailable))?.[1];
   const count = percent === undefined ? Number(maxUnavailable) : (Number(percent) * replicas) / 100;
@@ -276,7 +279,7 @@ export function isKubeadms(corefile: string): boolean {
   return OF_KUBEADM.exec(text)?.[0] === text;
 }
 
-/** A Corefile for CoreDNS 1.5 and later: without what had no effect any more, and ends 1.7 (its release notes); `proxy` became `forward`. */
+/** Converts a Corefile for CoreDNS 1.5 and later: `proxy` becomes `forward`. Removes obsolete options, which make 1.7 exit (its release notes). */
 export function withoutRemoved(corefile: string): string {
   return corefile
     .replace(/^[ \t]+(?:upstream|resyncperiod)\b.*\n/gm, '')

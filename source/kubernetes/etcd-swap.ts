@@ -25,7 +25,10 @@ export function swapJob(master: Master, image: string, script: string, vip?: str
   return masterJob(master, { name: swapName(master), container: 'swap', image, script, env });
 }
 
-/** The condition that the cluster pod runs on a master, according to that apiserver. Its manifest is written only after the init pod has stopped, which may still be listed. */
+/**
+ * The condition that the cluster pod runs on a master, according to that apiserver.
+ * Its manifest is written only after the init pod has stopped, although the API may still list the init pod.
+ */
 export function clusterPodRuns(access: ApiAccess, { hostname }: Master): Question {
   const name = staticPodOf('etcd-cluster', hostname);
   const query = { labelSelector: 'component=etcd', fieldSelector: `spec.nodeName=${hostname}` };

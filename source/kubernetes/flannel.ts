@@ -149,7 +149,7 @@ function configObject({ facts, podSubnet }: Settings): KubeObject {
     { type: 'flannel', delegate: { hairpinMode: true, isDefaultGateway: true } },
     ...(portmap ? [{ type: 'portmap', capabilities: { portMappings: true } }] : []),
   ];
-  // The plugins without portmap (0.5.1) know no later one.
+  // The CNI plugins without portmap (0.5.1) support no later cniVersion.
   const cniVersion = portmap ? '0.3.1' : '0.3.0';
   const json = (value: object): string => `${JSON.stringify(value, undefined, 2)}\n`;
   return {

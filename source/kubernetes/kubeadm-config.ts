@@ -220,7 +220,10 @@ export interface KubeadmPhase {
 
 export type KubeadmPhases = Readonly<Record<'kubeadm' | 'kubelet' | 'coredns' | 'kube-proxy', KubeadmPhase>>;
 
-/** The phases that can restore a single object (cmd/kubeadm/app/phases: uploadconfig, kubelet, addons; the same in all supported versions, except that kubeadm 1.11 creates no Roles for joining nodes). */
+/**
+ * The phases that can restore a single object (cmd/kubeadm/app/phases: uploadconfig, kubelet, addons).
+ * They are the same in all supported versions, except that kubeadm 1.11 creates no Roles for joining nodes.
+ */
 export function kubeadmPhases(facts: Settings['facts']): KubeadmPhases {
   const ruled = (name: string): readonly string[] =>
     facts.oldKubeadm ? [] : [`${SYSTEM_RBAC}/roles/${name}`, `${SYSTEM_RBAC}/rolebindings/${name}`];

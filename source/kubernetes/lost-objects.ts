@@ -52,7 +52,10 @@ export function lostObjects(found: KubeadmObjects, settings: Settings): readonly
   ];
 }
 
-/** The last object that each of kubeadm's phases creates (the same in all supported versions): upload-config, mark-control-plane, bootstrap-token, addon coredns, addon kube-proxy. Returns the missing ones. */
+/**
+ * Checks the last object that each of kubeadm's phases creates, and returns the missing ones. The phases are the same in all
+ * supported versions: upload-config, mark-control-plane, bootstrap-token, addon coredns, addon kube-proxy.
+ */
 export function unmadeObjects(found: KubeadmObjects, settings: Settings): readonly string[] {
   const last = [
     ...[KUBEADM_CONFIG_MAP, settings.facts.earlyKubeadm ? COREDNS : kubeletConfigMap(settings.facts)],
@@ -103,7 +106,10 @@ function left(what: string, because: string, otherwise?: string): Lost {
   return { what, because, ...(otherwise === undefined ? {} : { otherwise }) };
 }
 
-/** Without the binding, only authenticated clients can read cluster-info, which the Kubernetes documentation recommends as a hardening ("kubeadm join": Turning off public access to the cluster-info ConfigMap). */
+/**
+ * Without the binding, only authenticated clients can read cluster-info. The Kubernetes documentation recommends that as hardening
+ * ("kubeadm join": Turning off public access to the cluster-info ConfigMap).
+ */
 function lostOfJoins(lacks: Lacks): readonly Lost[] {
   const unbound = lacks(CLUSTER_INFO_BINDING)
     ? [

@@ -30,7 +30,7 @@ import type { Desired } from '../changes/desired';
 const KEPT = `${KUBERNETES}/kube-el7-install`;
 /** The checksums and paths of the files that the DaemonSet has written on a master, and may replace (make-master.sh). */
 export const WRITTEN_FILES = `${KEPT}/written`;
-/** Where it keeps what makes tiller's certificates. */
+/** The directory with a master's copies of tiller's certificates and keys. */
 export const KEPT_TILLER = `${KEPT}/tiller`;
 /** kubeadm's configuration without the token. */
 export const CONFIG_WITHOUT_TOKEN = `${MASTERS}/${posix.basename(KUBEADM_CONFIG)}`;

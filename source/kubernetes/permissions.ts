@@ -31,7 +31,10 @@ function account(name: string): object {
 const BY_COREDNS = { path: COREDNS, account: 'coredns' };
 const BY_PROXY = { path: PROXY, account: 'kube-proxy' };
 
-/** Those without which a cluster keeps working for a while: until a kubelet's certificate expires, a node joins, or CoreDNS or kube-proxy restarts (cmd/kubeadm/app/phases: bootstraptoken/node/tlsbootstrap.go, addons). */
+/**
+ * A cluster works without these permissions until a kubelet's certificate expires, a node joins, or CoreDNS or kube-proxy restarts
+ * (cmd/kubeadm/app/phases: bootstraptoken/node/tlsbootstrap.go, addons).
+ */
 export const PERMISSIONS: readonly Permission[] = [
   {
     object: bound(

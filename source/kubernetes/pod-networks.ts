@@ -67,7 +67,10 @@ export function isOfCluster(device: string): boolean {
   return COMMON.test(device) || POD_NETWORKS.some(({ interfaces }) => interfaces.test(device));
 }
 
-/** The chains of kube-proxy, the kubelet, the CNI plugins and flannel (since flannel#1650), and the one that an earlier version of this installer created for etcd members that did not answer. */
+/**
+ * The chains of kube-proxy, the kubelet, the CNI plugins and flannel (since flannel#1650),
+ * and the chain that an earlier version of this installer created for etcd members that did not answer.
+ */
 const CLUSTER_CHAIN = /^(KUBE-|CNI-|FLANNEL-)/;
 /** Podman uses the same CNI plugins, and one that flannel does not use: its rules are those of running containers. */
 const OF_PODMAN = /^:CNI-(?:ADMIN|FORWARD) |name: \\"podman\\"/m;

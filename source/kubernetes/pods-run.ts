@@ -46,7 +46,10 @@ function lackIn(pods: readonly Pod[], workload: Workload): string | undefined {
   return last === undefined ? `${workload.name} has no pod yet` : `${workload.name} is not ready: ${last}`;
 }
 
-/** The condition that each of these workloads has a ready pod among the selected ones. Pods of others, or on other nodes, do not count. Its last error shows why a container waits. */
+/**
+ * The condition that each of these workloads has a ready pod among the selected ones.
+ * Pods of other workloads or on other nodes do not count. The last error shows why a container waits.
+ */
 export function podsRun(
   title: string,
   access: ApiAccess,

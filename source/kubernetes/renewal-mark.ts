@@ -15,7 +15,7 @@ export function markIn(manifest: string): string | undefined {
   return LINE.exec(manifest)?.[1];
 }
 
-/** The same, to find the later of two. Empty without one, and for one that a wrong clock has dated more than an hour ahead. */
+/** The mark, for comparing two manifests. Empty if there is none, or if a wrong clock dated it more than an hour ahead. */
 export function pastMarkIn(manifest: string): string {
   const mark = markIn(manifest) ?? '';
   return (timeOf(mark)?.getTime() ?? 0) > Date.now() + 60 * 60_000 ? '' : mark;

@@ -83,7 +83,10 @@ export function upstreamOf({ file, usable }: Resolver): readonly string[] | unde
   return nameservers.length > 0 && nameservers.every(one => usable.includes(one)) ? undefined : usable;
 }
 
-/** The first word after `nameserver` that is no address, such as "10.0.0.1,10.0.0.2": the host's own programs ignore that line (glibc's res_init), and CoreDNS uses it as it is. */
+/**
+ * The first word after `nameserver` that is not an address, such as "10.0.0.1,10.0.0.2".
+ * The host's own programs ignore that line (glibc's res_init), but CoreDNS uses it unchanged.
+ */
 export function misspelled({ nameservers }: ResolverFile): string | undefined {
   return nameservers.find(
     word => addressNumber(word) === undefined && !/^[0-9a-f:]*:[0-9a-f:.]*(?:%\S+)?$/i.test(word),

@@ -17,7 +17,7 @@ interface Question extends ChainRules {
   readonly now: Date;
 }
 
-/** Certificates that are trusted as they stand, by subject: roots, issuing CAs, or a server's own. */
+/** Trust anchors by subject: root CAs, issuing CAs, or a server's own certificate. */
 export class Anchors {
   readonly #bySubject = new Map<string, Certificate[]>();
   readonly #fingerprints = new Set<string>();
@@ -73,7 +73,7 @@ interface Pool {
   readonly anchors: Anchors;
 }
 
-/** Looks for a way from the last certificate to an anchor, and tells the fault of the last one that was tried. */
+/** Searches for a path from the last certificate to a trust anchor. If there is none, returns the error of the last path that was tried. */
 function chainsFault(chain: readonly Certificate[], pool: Pool, question: Question): string | undefined {
   const child = chain[chain.length - 1];
   if (child === undefined || chain.length > LONGEST) return 'its chain of certificates is too long';
@@ -131,7 +131,7 @@ function verifies(child: X509Certificate, parent: X509Certificate): boolean {
   }
 }
 
-/** `below` counts the certificates that stand under this one, the server's among them. */
+/** `below` is the number of certificates below this one in the chain, including the server's. */
 function placeFault({ certificate, basic }: Certificate, below: number, anchor: boolean): string | undefined {
   const named = shownName(certificate);
   if (!anchor && basic?.authority !== true) return `certificate of "${named}" is not one of a CA`;
@@ -140,7 +140,7 @@ function placeFault({ certificate, basic }: Certificate, below: number, anchor: 
     : undefined;
 }
 
-/** What is asked of the whole chain: every usage allows for servers, and the names are within every constraint. */
+/** Checks the whole chain: every extended key usage must allow servers, and the names must meet every name constraint. */
 function chainFault(chain: readonly Certificate[]): string | undefined {
   const unfit = chain.find(
     ({ usages }) => usages.length > 0 && !usages.some(usage => SERVES.includes(usage)),

@@ -19,7 +19,7 @@ export const LEAF_MINUTES = 365 * DAY_MINUTES;
 
 const RENEWAL_MS = 30 * DAY_MS;
 
-/** A certificate with less than this left is created again: thirty days, or the last third of one that is short. */
+/** The renewal period before a certificate expires: thirty days, or the last third of a short lifetime. */
 export function lastPart(lifetimeMs: number): number {
   return Math.min(RENEWAL_MS, lifetimeMs / 3);
 }
@@ -29,28 +29,28 @@ export function clockSkewMs(minutes: number): number {
   return Math.min(60 * MINUTE_MS, (minutes * MINUTE_MS) / 10);
 }
 
-/** Whether a certificate was made here for so long a time, and not before that moment: by its two dates, which only `makeCertificate` has so far apart. */
+/** Whether this installer created a certificate with this lifetime, at `since` or later. Only `makeCertificate` sets the two dates exactly this far apart. */
 export function isMadeSince(
   { notBefore, expires }: Pick<CertificateFacts, 'notBefore' | 'expires'>,
   { minutes, since }: { readonly minutes: number; readonly since: Date },
 ): boolean {
   const skew = clockSkewMs(minutes);
   const lifetime = expires.getTime() - notBefore.getTime();
-  // Certificates know whole seconds.
+  // Certificate dates have a resolution of one second.
   return (
     notBefore.getTime() >= since.getTime() - skew - 1000 &&
     Math.abs(lifetime - minutes * MINUTE_MS - skew) <= 2000
   );
 }
 
-/** The bytes that the paths of a specification hold; undefined where there is no file. */
+/** The contents of a specification's files; undefined for a missing file. */
 export interface CertificateFiles {
   readonly cert?: Buffer | undefined;
   readonly key?: Buffer | undefined;
   readonly issuer?: Buffer | undefined;
 }
 
-/** Why the files do not satisfy the specification, in words for an operator; empty where they do. The modes of the files are not looked at. */
+/** Why the files do not satisfy the specification, for an operator; empty if they do. File modes are not checked. */
 export function shortcomings(spec: CertificateSpec, files: CertificateFiles, now: Date): readonly string[] {
   if (files.cert === undefined && files.key === undefined) return ['absent'];
   if (files.cert === undefined) return ['the certificate is absent'];
@@ -92,7 +92,7 @@ function trustMissing(spec: CertificateSpec, files: CertificateFiles, now: Date)
     reasons.push(`it is not signed by ${spec.issuer?.certPath ?? 'its CA'}`);
   }
   const { expires, notBefore } = certificateFacts(certificate);
-  // A certificate that ends with its CA cannot be made to last longer, and a short one is not renewed from its first day.
+  // A certificate that expires with its CA cannot be extended. A short-lived certificate is renewed only in its last third.
   const last = lastPart(spec.minutes * MINUTE_MS);
   const endsWithIssuer = issuer !== undefined && expires >= certificateFacts(issuer).expires;
   if (expires <= now || (expires.getTime() - now.getTime() < last && !endsWithIssuer)) {

@@ -14,8 +14,8 @@ export interface MadeCertificate {
 }
 
 /**
- * Makes what a specification asks for: RSA 2048, SHA-256. A given key is used instead of a new one.
- * Key usages are those of kubeadm (client-go util/cert); servers may also be clients, since etcd's gateway dials itself.
+ * Creates a certificate from a specification: RSA 2048, SHA-256. A given key is used instead of a new one.
+ * Key usages are those of kubeadm (client-go util/cert); servers may also be clients, since etcd's gateway connects to its own server.
  */
 export async function makeCertificate(
   spec: CertificateSpec,

@@ -92,7 +92,10 @@ function subjectParts(subject: string | undefined): Map<string, string> {
   return parts;
 }
 
-/** The certificates of a PEM text, as Go finds them (encoding/pem Decode, x509 AppendCertsFromPEM): markers are lines of their own, no headers, what cannot be read is passed over. */
+/**
+ * Finds the certificates in a PEM text like Go (encoding/pem Decode, x509 AppendCertsFromPEM):
+ * markers must be on their own lines, and blocks that have headers or cannot be parsed are skipped.
+ */
 export function certificatesIn(pem: string): readonly X509Certificate[] {
   const blocks = pem.matchAll(
     /(?:^|\n)-----BEGIN CERTIFICATE-----[ \t]*\r?\n([A-Za-z0-9+/=\s]+?)-----END CERTIFICATE-----(?=[ \t]*(?:\r?\n|$))/g,

@@ -2,7 +2,7 @@ import type { X509Certificate } from 'node:crypto';
 import { isIPv6 } from 'node:net';
 import forge from 'node-forge';
 
-/** What decides whether a certificate may stand in a chain, beyond what node:crypto tells. */
+/** The fields that chain verification needs and node:crypto does not provide. */
 export interface Certificate {
   readonly certificate: X509Certificate;
   /** DER, byte for byte: names are equal where these are. */
@@ -21,7 +21,7 @@ export interface Certificate {
   readonly usages: readonly string[];
   readonly names: Names | undefined;
   readonly constraints: { readonly permitted: Names; readonly excluded: Names } | undefined;
-  /** Extensions that are critical and not looked at here. */
+  /** Critical extensions that this module does not check. */
   readonly strange: readonly string[];
 }
 
@@ -54,7 +54,7 @@ const { asn1 } = forge;
 
 const read = new WeakMap<X509Certificate, Certificate>();
 
-/** Takes a certificate apart; undefined where it is none of X.509's. */
+/** Parses a certificate's fields; undefined if it is not valid X.509. */
 export function takeApart(certificate: X509Certificate): Certificate | undefined {
   const known = read.get(certificate);
   if (known !== undefined) return known;
@@ -130,7 +130,7 @@ function nameConstraints(node: Node): Certificate['constraints'] {
   return { permitted: list(0), excluded: list(1) };
 }
 
-/** Go looks at names of mail, DNS, URIs and addresses; a constraint of another kind is one that it cannot keep. */
+/** Go checks constraints on mail addresses, DNS names, URIs and IP addresses. It cannot enforce other kinds. */
 function isKnownConstraint({ id, value }: { readonly id: string; readonly value: string }): boolean {
   if (id !== NAME_CONSTRAINTS) return true;
   const ranges = children(parse(value)).flatMap(children);
@@ -188,7 +188,7 @@ export function hostNameFits(pattern: string, host: string): boolean {
 /** 4 or 16 bytes, as certificates have them. */
 export function addressBytes(address: string): Buffer {
   if (!isIPv6(address)) return Buffer.from(address.split('.').map(Number));
-  // URL knows every way to write one, also with an IPv4 address at its end.
+  // The URL parser normalizes every IPv6 notation, including one that ends in an IPv4 address.
   const [head = '', tail] = new URL(`http://[${address}]/`).hostname.slice(1, -1).split('::');
   const groups = (part: string) => (part === '' ? [] : part.split(':'));
   const first = groups(head);
@@ -205,7 +205,10 @@ export function shownNames(names: Names | undefined): string {
   return [...(names?.dns ?? []), ...addresses].join(', ');
 }
 
-/** Whether all names are within what a CA is allowed to sign (RFC 5280, 4.2.1.10; Go's checkNameConstraints). A certificate with a common name alone is in no constraint. */
+/**
+ * Whether all names are within what a CA is allowed to sign (RFC 5280, 4.2.1.10; Go's checkNameConstraints).
+ * A certificate with only a common name is within no constraint.
+ */
 export function inConstraints(
   names: Names | undefined,
   { permitted, excluded }: { readonly permitted: Names; readonly excluded: Names },

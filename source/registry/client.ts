@@ -146,7 +146,7 @@ async function problemOf(asked: Promise<unknown>): Promise<Problem | undefined> 
   return asked.then(() => undefined, problemIn);
 }
 
-/** What a refusal says; other errors are bugs. */
+/** The problem in a Refusal. Other errors are bugs, and are thrown again. */
 function problemIn(error: unknown): Problem {
   if (error instanceof Refusal) return error.problem;
   throw error;

@@ -34,7 +34,7 @@ export function blobsOf(manifest: string): readonly Blob[] {
   return [...new Map(found.map(blob => [blob.digest, blob])).values()];
 }
 
-/** Passes a part on, and throws at its end unless it is what its digest says. `hash` has the bytes before `from`. */
+/** Streams a blob, and throws at the end if it does not match its digest. `hash` already contains the bytes before `from`. */
 export async function* verified(
   { digest, size }: Blob,
   content: AsyncIterable<Buffer> | Iterable<Buffer>,
@@ -55,10 +55,10 @@ export async function* verified(
   });
 }
 
-/** What was read is not what its digest says. */
+/** The content that was read does not match its digest. */
 export class DamagedPart extends Refusal {}
 
-/** A part cannot be read any more, however often that is tried. */
+/** A blob could not be read, even after all retries. */
 class LostSource extends Refusal {}
 
 /** For parts that are large, or that a registry stores slowly once it has them. */
@@ -73,7 +73,7 @@ export class Repository {
     private readonly image: ImageReference,
   ) {}
 
-  /** A part from a byte on; continued where it broke if the connection is lost. Not verified. */
+  /** Reads a blob from an offset, and resumes after a lost connection. The content is not verified. */
   async *read({ digest, size }: Blob, from = 0): AsyncGenerator<Buffer> {
     let at = from;
     for (let failed = 0; at < size;) {
@@ -105,7 +105,7 @@ export class Repository {
     }
   }
 
-  /** Uploads a part unless it is there; `content` gives it from its beginning, for each attempt. Returns whether anything was sent. */
+  /** Uploads a blob unless the registry has it. `content` returns a new stream for each attempt. Returns whether anything was sent. */
   async store(blob: Blob, content: () => AsyncIterable<Buffer>): Promise<boolean> {
     let sends = false;
     await repeated(async () => {
@@ -118,7 +118,7 @@ export class Repository {
     return sends;
   }
 
-  /** As docker does (docker/distribution blobWriter): announced, sent, then named by its digest. */
+  /** Uploads like docker (docker/distribution blobWriter): starts the upload, sends the content, then commits it with its digest. */
   async #upload({ digest, size }: Blob, content: AsyncIterable<Buffer>): Promise<void> {
     const upload = await this.#ask('POST', 'blobs/uploads/', { headers: { 'content-length': '0' } });
     const sent = await this.#ask('PATCH', await placeIn(upload, this.endpoint.base), {

@@ -37,7 +37,7 @@ export interface EndpointOptions {
 
 /** An image as its registry has it. */
 export interface OfferedImage {
-  /** Of what its tag names, which may be a list for several platforms: docker shows this one. */
+  /** The digest that the tag refers to, as docker shows it. It may be that of a list for several platforms. */
   readonly digest: string;
   /** The manifest for this architecture, and its media type. */
   readonly type: string;
@@ -47,7 +47,7 @@ export interface OfferedImage {
 /** Lists that contain each other would never end. */
 const MOST_LISTS = 4;
 
-/** A registry that is a cache first gets the manifest itself. Docker waits for it without a limit, but not for the first answer and the token. */
+/** A pull-through cache must fetch the manifest first. Docker waits for it without a timeout, unlike for the first answer and the token. */
 const CACHED_MS = 60_000;
 
 const STORAGE =
@@ -141,8 +141,8 @@ export class Endpoint {
   }
 
   /**
-   * A registry may end a token before its time: then the request is repeated with another one. containerd sends a login only after a refusal,
-   * and as that one asks for it (remotes/docker/resolver.go, retryRequest).
+   * A registry may reject a token before it expires, so the request is repeated with a new token. containerd sends a login only after a refusal,
+   * using the scheme that the refusal asks for (remotes/docker/resolver.go, retryRequest).
    */
   async #renewing<Found extends Pick<Answer, 'status' | 'headers'> & { readonly body: string | Readable }>(
     { path }: ImageReference,

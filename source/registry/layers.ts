@@ -4,7 +4,10 @@ import { Refusal, type Answer } from './refusal';
 /** Requests a layer by its path: with HEAD, or only its first byte. */
 type Ask = (path: string, part: 'HEAD' | 'first byte') => Promise<Answer>;
 
-/** This host does not reach the storage to which a registry redirects. A cache that fetches the whole layer first only takes long, and a proxy may refuse these requests alone. */
+/**
+ * Matches if this host cannot reach the storage to which a registry redirects. Timeouts and refusals do not count:
+ * a cache may fetch the whole layer first, and a proxy may refuse only these requests.
+ */
 const NOT_STORED = /^it redirects to (?!.*(?:does not answer in time|which answers))/;
 
 /** The layers that one registry has: Kubernetes' images share most of theirs. */

@@ -114,7 +114,7 @@ function ofList(content: Content, type: string, { name, anyList }: Abilities): M
   return none(`exists for ${others || 'no platform'}, but not for linux/${ARCHITECTURE}`);
 }
 
-/** Why an image with this configuration does not run here. docker pulls those for other processors all the same, and does not mind how they are written. */
+/** Why an image with this configuration does not run here. docker also pulls images for other architectures, and accepts any spelling of the name. */
 export function otherPlatform({ os, architecture }: Content): string | undefined {
   if (text(os).toLowerCase() === 'windows') return 'is for Windows, and these hosts are Linux';
   const wanted = text(architecture);

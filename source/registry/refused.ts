@@ -71,7 +71,7 @@ function unauthorized(
     return refusal('access', `it answers 401${errorText(answer)}: there is no such image, or ${who}`);
   }
   if (schemes.length > 0 && !schemes.includes('basic')) {
-    // As a proxy of Windows in front of it does.
+    // A Windows proxy in front of the registry does this, for example.
     return refusal(
       'registry',
       `it requires a login by ${schemes.join(' or ')}, which docker does not have`,

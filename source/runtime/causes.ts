@@ -84,7 +84,7 @@ export const causesOf = (runtime: string, root: string): readonly Cause[] => [
     hint: 'Run `yum update container-selinux selinux-policy`, and run again.',
   },
   {
-    // Of a runc that was not built for EL7, or with the libseccomp of EL7.2 (containerd#6209, moby#35906).
+    // Occurs if runc was not built for EL7, or with the libseccomp of EL7.2 (containerd#6209, moby#35906).
     pattern: /undefined symbol: seccomp_|runc did not terminate suc+essfully: (?:exit status 127|unknown)/,
     message: 'No container starts, because runc needs a newer libseccomp than this host has.',
     hint: 'Run `yum update libseccomp`. If that does not help, runc was not built for EL7 (`rpm -qf /usr/bin/runc`): install that of the package containerd.io. Then run again.',
@@ -193,7 +193,7 @@ export const causesOf = (runtime: string, root: string): readonly Cause[] => [
     hint: "Reboot this host. If that does not help, remove cgroup_disable= from the kernel's command line, and update the kernel. Then run again.",
   },
   {
-    // Of /proc and /sys, containers without privileges see the same.
+    // Excludes /proc and /sys, because unprivileged containers get the same error there.
     pattern:
       /(?<![^\s:"'=])(?<path>\/(?!(?:proc|sys)\/)[^\s:"']+): (?:read-only file system|input\/output error)/i,
     message: 'A disk has failed, or was mounted read-only: PATH cannot be used.',
@@ -213,7 +213,7 @@ export const causesOf = (runtime: string, root: string): readonly Cause[] => [
   {
     pattern: /no available network|non-overlapping IPv4 address pool/,
     message: `${runtime} does not start: it finds no free network for its bridge docker0, because the routes of this host cover all that it would use.`,
-    // Of RFC 2544: sites rarely use that range.
+    // The address is from the range of RFC 2544, which sites rarely use.
     hint: 'Give it one that the site does not use, in /etc/docker/daemon.json: "bip": "198.18.0.1/24". Then run again.',
   },
   {

@@ -1,6 +1,6 @@
 import type { Cause } from './runtime';
 
-/** What a line about a registry has, unlike one of another program with a certificate: its API, its token service, or the word. */
+/** Distinguishes a registry's certificate errors from those of other programs: by its API path, its token service, or a keyword. */
 const REGISTRY = String.raw`(?:\/v\d\/|[?&]service=|registry|pull|manifest).*`;
 
 /** The errors of docker and containerd if they cannot pull an image, and their meaning. */

@@ -7,15 +7,21 @@ export interface VersionFacts {
   /** The version of kubeadm's configuration API that is written, e.g. "kubeadm.k8s.io/v1beta2". */
   readonly kubeadmApi: string;
   /**
-   * The version of kubeadm's package, if it is a later one than Kubernetes': each kubeadm also creates clusters of the minor version before its own
-   * (MinimumControlPlaneVersion in cmd/kubeadm/app/constants), so that each way to configure it is needed for two of them. It is the last release whose package requires nothing later.
+   * The version of kubeadm's package, if it is later than Kubernetes'. Each kubeadm also creates clusters of the previous minor version (MinimumControlPlaneVersion
+   * in cmd/kubeadm/app/constants), so one configuration format serves two versions. It is the last release whose package requires nothing later.
    */
   readonly kubeadmPackage?: string | undefined;
   /** The version of kubectl's package, if it is a later one than Kubernetes': before 1.8, it has no --cache-dir. */
   readonly kubectlPackage?: string | undefined;
-  /** Whether kubeadm is 1.11 or earlier, with one MasterConfiguration, `kubeadm alpha phase`, images whose names end in the architecture, and no choice of CoreDNS' image (kubernetes/kubeadm-alpha.ts). */
+  /**
+   * Whether kubeadm is 1.11 or earlier, with one MasterConfiguration, `kubeadm alpha phase`, image names that end in the architecture,
+   * and no choice of CoreDNS' image (kubernetes/kubeadm-alpha.ts).
+   */
   readonly oldKubeadm: boolean;
-  /** Whether kubeadm is 1.8 or 1.9, which does not configure kubelets, knows no VIP, and deploys kube-dns. The installer does those parts itself (docs/decisions/0022). */
+  /**
+   * Whether kubeadm is 1.8 or 1.9, which does not configure kubelets, supports no VIP, and deploys kube-dns.
+   * The installer does those parts itself (docs/decisions/0022).
+   */
   readonly earlyKubeadm: boolean;
   /** The versions in which the API serves the groups that are not yet v1, by the later name. */
   readonly betaApis: Readonly<Record<string, string>>;
@@ -67,11 +73,14 @@ export interface VersionFacts {
   readonly signingDuration: string;
   /** Whether the kubelet reads all manifests again from time to time, and so stops the pod of an invalid one (pkg/kubelet/config/file.go). */
   readonly rereadsManifests: boolean;
-  /** Whether `kubectl delete` waits until the object is gone, and has the flag --wait against that. */
+  /** Whether `kubectl delete` waits until the object is gone, and has the flag --wait to turn that off. */
   readonly deleteWaits: boolean;
   /** The flag with which `kubectl drain` also removes pods with an emptyDir; the first name is gone in 1.31. */
   readonly drainFlag: '--delete-local-data' | '--delete-emptydir-data';
-  /** The versions of the package kubernetes-cni, as a pattern for yum, that fit the kubelet's and have the program `flannel`: 1.0 removed it (kubernetes/release, rpm/kubelet.spec). A site's repository may have only one of them. */
+  /**
+   * A yum pattern for the versions of kubernetes-cni that fit the kubelet and have the program `flannel`, which 1.0 removed
+   * (kubernetes/release, rpm/kubelet.spec). A site's repository may have only one of them.
+   */
   readonly cniPackage: string;
   /** Whether kubeadm can upgrade a cluster to it without renewing certificates (cmd/kubeadm/app/cmd/upgrade/apply.go). */
   readonly upgrades: boolean;

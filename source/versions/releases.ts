@@ -112,7 +112,7 @@ export const CHANGES: readonly (readonly [version: string, changed: Changed])[] 
       containerd: true,
       flannel: { podSecurityPolicy: true },
       priorities: true,
-      // Without it, the API removes priorityClassName from objects (pkg/api/pod/util.go), which then never are as they are wanted.
+      // Without this gate, the API removes priorityClassName from objects (pkg/api/pod/util.go), so they never match their manifests.
       apiServer: { extraArgs: { 'feature-gates': 'PodPriority=true' } },
     },
   ],
@@ -210,7 +210,8 @@ export const CHANGES: readonly (readonly [version: string, changed: Changed])[] 
     {
       supportEnded: '2022-10',
       tags: { etcd: '3.5.6-0', pause: '3.5', coredns: 'v1.8.4', flannel: 'v0.22.3' },
-      // From 1.22.14, 1.23.11 and 1.24.5 on, the kubelet's package requires kubernetes-cni 1.1.1, which has no program flannel (kubernetes/release e35146e8, packages/rpm/kubelet.spec).
+      // From 1.22.14, 1.23.11 and 1.24.5 on, the kubelet's package requires kubernetes-cni 1.1.1, which has no program flannel
+      // (kubernetes/release e35146e8, packages/rpm/kubelet.spec).
       flannel: { podSecurityPolicy: false, namespace: 'kube-flannel', cniPluginImage: true },
       kubeadmApi: 'kubeadm.k8s.io/v1beta3',
       clusterStatus: false,

@@ -37,7 +37,10 @@ export interface Target {
   readonly wrote: readonly string[];
 }
 
-/** Returns all recorded runs on this host, latest first. Truncated lines are ignored: their change was never made. Throws the Failure "undo-unreadable" for other invalid lines. */
+/**
+ * Returns all recorded runs on this host, latest first. Truncated lines are ignored: their change was never made.
+ * Throws the Failure "undo-unreadable" for other invalid lines.
+ */
 export async function readUndoRuns(host: HostReader): Promise<readonly UndoRun[]> {
   const names = (await host.list(UNDO)) ?? [];
   const records = names.filter(name => name.endsWith('.jsonl')).reverse();
@@ -74,7 +77,7 @@ export function nextToUndo(runs: readonly UndoRun[]): Undoing | undefined {
   const left = runs.filter(run => !run.undone);
   const [newest] = left;
   if (newest === undefined) return undefined;
-  // Masters renew certificates by themselves, also after an upgrade that has stopped. That has nothing to revert.
+  // Skip certificate renewals: they have nothing to revert, and masters also run them after an upgrade has stopped.
   // The earlier bundle is unpacked again before an upgrade is reverted.
   const before = left.find(
     ({ command }) => !['certs renew', 'bundle unpack', 'join-command'].includes(command),

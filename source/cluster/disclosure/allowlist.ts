@@ -66,7 +66,10 @@ export const KNOWN_FLAGS = names(`
   get-zone-of-interface ipset property remove-args remove-interface replicas restart setopt sort unset update-kernel zone
 `);
 
-/** Fields whose values are words and not secret: of Kubernetes objects, the configuration of kubeadm and the kubelet, docker's daemon.json, and the installer's own files. */
+/**
+ * Fields whose values are words and not secret. They come from Kubernetes objects, the configuration of kubeadm and the kubelet,
+ * docker's daemon.json, and the installer's own files.
+ */
 export const KNOWN_KEYS = names(`
   apiVersion kind name namespace generateName uid nodeName hostname image imageID imageName imagePullPolicy
   containerID ready started phase reason type status restartPolicy dnsPolicy priorityClassName schedulerName

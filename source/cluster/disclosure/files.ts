@@ -26,7 +26,10 @@ const DROPPED = ['managedFields'];
 const TEXTS = ['message', 'lastError'];
 const LONGEST = 400;
 
-/** Returns a document with only the harmless values: known fields, numbers, booleans, addresses, paths. Other values become [hidden], or [secret] if their name suggests one. */
+/**
+ * Returns a document with only the harmless values: known fields, numbers, booleans, addresses, paths.
+ * Other values become [hidden], or [secret] if their name suggests a secret.
+ */
 export function shownTree(value: unknown): unknown {
   return shown(value, '', false);
 }

@@ -8,7 +8,10 @@ import { openArchive, type Archive } from '../images/archive-reader';
 import { fromSystem } from '../images/copies';
 import type { Problem } from '../rpms/binaries';
 
-/** What a bundle has besides its images: an RPM repository, the program with its Node.js, a bill of materials, and the digest of each file. */
+/**
+ * What a bundle has besides its images: an RPM repository,
+ * the program with its Node.js, a bill of materials, and the digest of each file.
+ */
 export const RPMS = 'rpms';
 export const PROGRAM = 'kube-el7-install';
 export const BILL = 'sbom.json';
@@ -21,7 +24,7 @@ export function sumsOf(text: string): ReadonlyMap<string, string> {
   return new Map(lines(text).map(line => [line.slice(66), line.slice(0, 64)]));
 }
 
-/** Files that nobody vouches for. */
+/** Files that are missing from the list of digests. */
 export function unlisted({ files }: Archive, sums: ReadonlyMap<string, string>): readonly string[] {
   return files.filter(name => !sums.has(name) && name !== SUMS && name !== SIGNATURE);
 }
@@ -60,7 +63,7 @@ function digestFor({ asymmetricKeyType: type }: KeyObject): 'sha256' | null {
   return type?.startsWith('ed') === true ? null : 'sha256';
 }
 
-/** What signs a text with the private key in a file, or why that is not possible. */
+/** Returns a function that signs a text with the private key in a file, or the problem with the key. */
 export async function signerWith(
   host: HostReader,
   path: string,

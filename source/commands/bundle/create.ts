@@ -22,7 +22,7 @@ import type { ProcessContext } from '../run/process-context';
 import { BILL, PROGRAM, RPMS, SERVED, SIGNATURE, SUMS, signerWith } from './contents';
 import { downloadPackages } from './packages';
 
-/** What the release's archive has, without what an operator adds to its folder. */
+/** The contents of the release archive. Files that an operator adds to its folder are left out. */
 const RELEASE = [
   ...['kube-el7-install', 'dist', 'runtime', 'templates', 'docs', 'variables.external'],
   ...['README.md', 'CHANGELOG.md', 'LICENSE', 'THIRD-PARTY-LICENSES'],

@@ -13,7 +13,7 @@ import { possiblePackages } from '../install/prepare/packages';
 import { readYumConfiguration, unwrittenRepository } from '../install/prepare/yum-repository';
 import { verifySignatures } from './package-signatures';
 
-/** Also for a slow mirror. */
+/** Long enough for a slow mirror. */
 const DOWNLOAD_MS = 2 * 60 * 60_000;
 /** Variables in the addresses of repositories: yum and dnf read them below the root that they install to. */
 const VARIABLES = ['yum', 'dnf'];
@@ -49,11 +49,11 @@ export async function downloadPackages(
   if (made !== undefined) await copyTo(rpms, made, wanted);
   // Kubernetes' own repository had the file's digest before its name.
   const nameOf = (file: string): string => file.replace(/^[0-9a-f]{64}-/, '');
-  // yum 3 says so, whatever its exit code.
+  // yum 3 prints this on success, whatever its exit code.
   const isDone = code === 0 || /"Download Only"/i.test(stdout);
   const there = isDone ? await readdir(rpms) : [];
   const missing = [
-    // yum 3 goes on without them.
+    // yum 3 skips unavailable packages and continues.
     ...unavailable(`${stdout}\n${stderr}`),
     ...wanted.filter(name => !there.some(file => nameOf(file) === name)),
   ];
@@ -85,7 +85,7 @@ export async function downloadPackages(
   return files;
 }
 
-/** The text of the .repo file that yum uses instead of the one on this host; undefined for that one. */
+/** The text of the .repo file that yum uses instead of this host's; undefined to use this host's file. */
 async function repositories(host: HostReader, settings: Settings, made: string | undefined) {
   const text = await unwrittenRepository(host, settings);
   if (made === undefined) return text;

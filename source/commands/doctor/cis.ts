@@ -44,7 +44,7 @@ interface Readings {
   readonly minor: number;
 }
 
-/** Prints how this node compares with the benchmark. Returns 1 if an item does not hold. */
+/** Prints how this node compares with the benchmark. Returns 1 if an item fails. */
 export async function cis(args: Arguments, context: ProcessContext): Promise<number> {
   requireRoot(
     context,
@@ -58,7 +58,7 @@ export async function cis(args: Arguments, context: ProcessContext): Promise<num
 /** Compares this node with the CIS benchmark. Reads files and the arguments of running programs, and changes nothing. */
 export async function examineCis(host: HostReader): Promise<CisReport> {
   const { kind } = await readRole(host);
-  // It says why the host is not a node.
+  // Throws with the reason if the host is not a node.
   if (kind !== 'worker') await recordOf(host);
   const role = kind === 'worker' ? kind : 'master';
   const [name, version, flags, files] = await Promise.all([

@@ -58,14 +58,14 @@ export async function etcdMetrics(
   return new Map(answers.flat());
 }
 
-/** The error of a request that had less time than others, because the check ends. It says nothing about the other side. */
+/** The error of a request that the overall time limit cut short. It says nothing about the server. */
 export const LATE = 'no answer in time';
 
 /** A host that is up answers within milliseconds. */
 const REQUEST_MS = 3000;
-/** For what may take longer, such as a registry that first has to fetch an image itself, in a second look. */
+/** The timeout for slow requests in the retry, such as to a registry that must fetch an image first. */
 export const PATIENT_MS = 8000;
-/** What a program gets in addition: it takes that long to start on a busy host. */
+/** Extra time for a program, which can take this long to start on a busy host. */
 const START_MS = 2000;
 
 /**
@@ -80,7 +80,7 @@ export class TimeLimitedHost implements HostReader {
   constructor(
     readonly host: HostReader,
     limitMs: number,
-    /** The most that a request gets if it asks for more time than others. */
+    /** The upper limit for a request that asks for a longer timeout. */
     private readonly mostMs = REQUEST_MS,
   ) {
     this.name = host.name;

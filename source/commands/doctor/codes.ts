@@ -1,6 +1,6 @@
 /**
- * All problems that can be reported, most urgent first. The codes are stable, because automation matches on them; docs/doctor.md describes each.
- * fatal: something does not work now, or the next failure stops it; warning: it works, but not for much longer, or not after the next restart.
+ * All problems, most urgent first. Automation matches on the codes, so they are stable; docs/doctor.md describes each.
+ * fatal: something is broken, or the next failure breaks it. warning: it works, but will fail soon or after the next restart.
  */
 export const CODES = {
   'etcd-quorum-lost': 'fatal',

@@ -9,7 +9,7 @@ const OK = 'ok';
 /** A finding: a problem with its code, or `ok`. */
 export interface Found extends Finding {
   readonly code: Code | typeof OK;
-  /** It is no problem, but the menu shows it too. */
+  /** Not a problem, but the menu shows it too. */
   readonly notice?: true;
 }
 
@@ -47,7 +47,7 @@ export function examination<Read>(
   };
 }
 
-/** A subject that is in order, summarized in a few words. */
+/** A healthy subject, summarized in a few words. */
 export function well(message: string): Found {
   return { ...ok(message), code: OK };
 }

@@ -33,7 +33,7 @@ import { files, disks, clock, host, services } from './examinations/host-health'
 import { latency, members } from './examinations/members';
 import { images, dns, nodes, objects, pods } from './examinations/nodes';
 
-/** All examinations, in the order in which the report lists the subjects that are in order. */
+/** All examinations, in the order in which the report lists healthy subjects. */
 const EXAMINATIONS: readonly Examination[] = [
   members,
   database,
@@ -58,7 +58,7 @@ const EXAMINATIONS: readonly Examination[] = [
 /** All requests end within this time. Examinations that are still running after the grace period are reported as not checked. */
 const LIMIT_MS = 12_000;
 const GRACE_MS = 1000;
-/** The second look has its own limit: it is needed most where the first one took all of its time. */
+/** The retry has its own time limit: it matters most when the first attempt used up its time. */
 const SECOND_LOOK_MS = 20_000;
 
 /** Checks the cluster from this master and prints a report. Returns 1 if something needs attention. */
@@ -78,8 +78,8 @@ export async function health(): Promise<ReturnType<typeof healthOf>> {
 }
 
 /**
- * Runs all examinations in parallel. It only reads, and ends even if hosts do not respond. Those that find a problem or get
- * no answer run again, with more time: on a busy host, a program may miss its time limit once, and a pod may just be restarting.
+ * Runs all examinations in parallel, read-only, and finishes even if hosts do not respond.
+ * Retries with more time after a problem or no answer: a program on a busy host may time out once, and a pod may just be restarting.
  */
 export async function examineCluster(
   reader: HostReader,
@@ -141,7 +141,7 @@ async function resultOf(
 
 const TIMER = { id: 'doctor-timer', title: 'Let systemd check the cluster every hour', timer: DOCTOR_TIMER };
 
-/** Starts or ends the hourly checks on this master. */
+/** Enables or disables the hourly checks on this master. */
 export const timerRecipe: Recipe = {
   command: 'doctor',
   settings: recordedSettings,

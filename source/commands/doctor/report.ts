@@ -44,7 +44,7 @@ export function reportOf(
   return { v: 1, ...about, verdict, findings: [...problems, ...well], notExamined };
 }
 
-/** The report as text: the verdict, the problems with their fixes, and one line for each subject that is in order. */
+/** The report as text: the verdict, the problems with their fixes, and one line for each healthy subject. */
 export function reportLines(report: Report): readonly string[] {
   const { findings, notExamined } = report;
   const well = findings.filter(({ level }) => level === 'ok');

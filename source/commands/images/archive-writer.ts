@@ -11,7 +11,7 @@ import { DamagedPart, verified, type Blob } from '../../registry/content';
 import { digestOf } from '../../registry/manifest';
 import type { Readable, Source } from './copy';
 
-/** A part's bytes from one on. */
+/** Reads a blob, starting at the byte offset `from`. */
 type Read = (from: number) => AsyncIterable<Buffer> | Iterable<Buffer>;
 
 /**
@@ -37,7 +37,7 @@ export class ArchiveWriter {
     return new ArchiveWriter(path, await open(partial, constants.O_RDWR | constants.O_CREAT, 0o644));
   }
 
-  /** Adds a part of an image, unless it is there. */
+  /** Adds a blob, unless the archive already has it. */
   async part(blob: Blob, read: Read, passed: (bytes: number) => void): Promise<void> {
     await this.#add(blobPath(blob), blob, read, { passed });
   }
@@ -180,7 +180,7 @@ export const ROLE = 'kube-el7-install.role';
 /** containerd imports the image under this name. */
 export const NAME = 'io.containerd.image.name';
 
-/** Where a part is in an archive of images (OCI image layout). */
+/** The path of a blob in an archive of images (OCI image layout). */
 export function blobPath({ digest }: { readonly digest: string }): string {
   return `blobs/${digest.replace(':', '/')}`;
 }

@@ -34,7 +34,7 @@ export function copyImages(copying: Copying): Promise<number> {
 
 /** What an archive has besides images. */
 export interface Besides {
-  /** Whether this machine lacks something for it, which is reported. */
+  /** Returns whether this machine lacks a prerequisite, and reports it. */
   lacks(report: Report): Promise<boolean>;
   collect(sources: readonly Source[], report: Report): Promise<(writer: ArchiveWriter) => Promise<void>>;
 }
@@ -102,7 +102,7 @@ export function loadImages(copying: Copying, path: string): Promise<number> {
   });
 }
 
-/** Runs a copy until its end, or until it is interrupted: the process then exits, and another one continues. */
+/** Runs a copy until it finishes or is interrupted. After an interruption, the process exits and the next run resumes the copy. */
 export async function reported(
   { args, context }: Pick<Copying, 'args' | 'context'>,
   copy: (report: Report) => Promise<void>,
@@ -136,7 +136,7 @@ function registriesOf({ args, context, settings, host }: Copying): Registries {
   return new Registries(host, settings, originOf(args.from), context.environment);
 }
 
-/** All images where they come from. None if one is missing there: then all problems are reported. */
+/** Finds all images at their origin. If any is missing, reports all problems and returns no images. */
 async function sourcesOf({ args, settings }: Copying, registries: Registries, report: Report) {
   const missing: MissingImage[] = [];
   const found = await Promise.all(

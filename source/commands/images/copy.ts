@@ -8,16 +8,16 @@ import type { Registries } from './registries';
 
 /** An image that can be read: from a registry, or from an archive. */
 export interface Readable extends Pick<OfferedImage, 'type' | 'text'> {
-  /** A part's bytes from one on. */
+  /** Reads a blob, starting at the byte offset `from`. */
   read(blob: Blob, from?: number): AsyncIterable<Buffer>;
 }
 
-/** An image that can be copied, with its name where it goes. */
+/** An image that can be copied, with its name at the destination. */
 export interface Source extends Pick<UsedImage, 'role' | 'image'> {
   readonly content: Readable;
 }
 
-/** "copied", "present": the registry had all of it; "kept": it has another image with this name. */
+/** "present": the registry already had the complete image. "kept": the registry has a different image with this name. */
 export type Outcome = 'copied' | 'present' | 'kept';
 
 /** An image of a registry, verified to be there; or why it cannot be read. */
@@ -34,7 +34,7 @@ export async function readable(
 const TAG_TAKEN =
   'If that image is not needed, delete the tag in the registry, and run the same command again.';
 
-/** Puts an image into a registry: the parts that it lacks, then the tag. A tag that names another image stays. */
+/** Pushes an image to a registry: the missing blobs, then the tag. Does not overwrite a tag that names another image. */
 export async function push(
   image: Readable,
   to: ImageReference,

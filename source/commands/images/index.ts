@@ -11,7 +11,7 @@ import { printResult, type ProcessContext, siteSettings } from '../run/process-c
 import { kubeadmLines, onlyOfKubeadm } from './kubeadm';
 import { originOf } from './registries';
 
-/** They do not connect to the site's registry, and may run outside of the site: the files of its CA and its login may be missing. */
+/** These commands do not use the site's registry and may run outside the site, so its CA and login files may be missing. */
 const OUTSIDE = ['images list', 'images save', 'bundle create'];
 
 /** Runs something with the settings, or reports what is wrong with them. Returns the exit code. */

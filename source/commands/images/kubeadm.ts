@@ -8,7 +8,10 @@ import { neededImages } from '../../registry/needed';
 const ANY_HOST = { hostname: 'master', address: '192.0.2.1', cgroupDriver: 'systemd' };
 const ANY_TOKEN = '000000.0000000000000000';
 
-/** The images that this host's kubeadm lists for the settings, and this program does not. Undefined if the kubeadm of that version is not here, or lists none. */
+/**
+ * The images that the local kubeadm lists for the settings, but this program does not.
+ * Undefined if that version of kubeadm is not installed, or lists no images.
+ */
 export async function onlyOfKubeadm(
   host: HostReader,
   settings: Settings,
@@ -27,7 +30,7 @@ export async function onlyOfKubeadm(
   return listed.filter(image => !neededImages(settings).includes(image));
 }
 
-/** The same for people. */
+/** The additional images as text. */
 export function kubeadmLines(more: readonly string[] | undefined): readonly string[] {
   if (more === undefined) return [];
   if (more.length === 0) return ['', 'The kubeadm on this host lists no other image.'];

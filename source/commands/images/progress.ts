@@ -14,7 +14,7 @@ const MEANING: Readonly<Record<Outcome | 'saved' | 'elsewhere', string>> = {
   elsewhere: 'not in DOCKER_REGISTRY: the hosts pull it from where it is',
 };
 
-/** Tells of a copy: a line for each image once it is done, and every ten seconds how far a large one is; or one JSON object at the end. */
+/** Reports a copy: a line for each finished image, and the progress of a large one every ten seconds; or one JSON object at the end. */
 export class Report {
   readonly #images: { readonly image: string; readonly outcome: keyof typeof MEANING }[] = [];
   readonly #problems: Pick<Finding, 'message' | 'fix'>[] = [];
@@ -58,7 +58,7 @@ export class Report {
     this.line(`FAILED    ${message}\n          ${fix}`);
   }
 
-  /** A package that was made, or one with its name that was there. */
+  /** Reports a package that was built, or kept because it already existed. */
   package(file: string, outcome: 'saved' | 'kept'): void {
     this.#packages.push({ file, outcome });
     this.line(`${outcome.padEnd(9)} ${file}`);
@@ -75,7 +75,7 @@ export class Report {
     if (this.output === 'json') this.print(`${JSON.stringify(all)}\n`);
   }
 
-  /** Nothing of it is in JSON output. */
+  /** Prints a line, except in JSON output. */
   line(text: string): void {
     if (this.output !== 'json') this.print(`${text}\n`);
   }

@@ -22,7 +22,7 @@ export function originOf(from: string | undefined): Origin {
   return { address: from.replace(/^https?:\/\//, ''), plainHttp: from.startsWith('http://') };
 }
 
-/** The name of an image there: below the origin as it is below DOCKER_REGISTRY, or as its makers name it. */
+/** The name of an image at the origin: the same path as below DOCKER_REGISTRY, or its upstream name. */
 export function sourceOf(
   { role, image }: UsedImage,
   { registry }: Settings,
@@ -74,7 +74,7 @@ export class Registries {
   async #open(name: string, pushes: boolean): Promise<RegistryClient> {
     const { environment, host, settings, origin } = this;
     const variables = Object.entries(environment).flatMap(([key, value = '']) => [[key, value] as const]);
-    // It pulls every format that a runtime of today does.
+    // Accepts every format that a current runtime can pull.
     const puller: Puller = { mirrors: [], insecure: [], proxies: proxiesIn(new Map(variables)) };
     const own = registryName(settings.registry) === name ? settings.registry : undefined;
     const file = runtime.loginFile.replace('/root', homeOf(environment));

@@ -85,13 +85,13 @@ export function stages(settings: Settings, master: Master): readonly Stage[] {
     }),
     stage('grow', 'Add etcd members', { grow: masters.grow }),
     stage('swap', "Replace etcd's init pods", { swaps, end: masters.swapsEnd }),
-    // The first installation takes it, too: a master that has joined could be upgraded meanwhile, for example.
+    // The first installation also takes the lease, because another run could upgrade a master that has already joined, for example.
     stage('verify', 'Verify', {
       verified,
       end: after(verified, endLease({ here: master, settings }, { first: true })),
     }),
     stage('renewal', 'Automatic renewal of certificates', {
-      // systemd reloads twice for it. While the masters join, a small host needs that CPU time for its apiserver.
+      // The timer reloads systemd twice, so it waits: while the masters join, a small host needs that CPU time for its apiserver.
       timer: after([plane.daemon, plane.lostObjects, masters.grow.slice(-1)], renewalTimer(settings)),
       // Last, because it copies a hundred megabytes, which would delay etcd on a slow disk.
       program: after(verified, sequence(...renewalProgram(settings, master))),

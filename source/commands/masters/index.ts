@@ -99,8 +99,8 @@ export function additionStages(readd: Readd, alone: boolean): readonly Stage[] {
 }
 
 /**
- * Names the new masters to the others, and starts their keepalived after that: each would take the VIP from masters that
- * ignore it.
+ * Registers the new masters with the others, and only then starts their keepalived.
+ * Otherwise, the others would ignore a new master, and it would take the VIP.
  */
 function meetSteps(readd: Readd): readonly Step[] {
   const { settings, here } = readd;
@@ -136,7 +136,7 @@ export function vipStage({ settings, here }: Readd): Stage {
   };
 }
 
-/** What an installation of several masters has in the cluster for the first one. */
+/** Gives a single master the cluster objects that an installation with several masters creates. */
 function firstOfSeveral({ settings, here }: Readd): readonly Step[] {
   const alone = { ...settings, others: [] };
   return sequence(

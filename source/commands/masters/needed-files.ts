@@ -8,7 +8,10 @@ import { masterFilesOf } from '../../kubernetes/master-files';
 /** Flags with a file that a program reads when it starts. */
 const READ = /^ +- ["']?--(?:[\w-]+-)?(?:file|config|kubeconfig)=(\/[^\s"']+)/gm;
 
-/** New masters get this one's manifests, and the files that every cluster has. What a site has added, such as a CA for OIDC or a key that encrypts Secrets, they do not. */
+/**
+ * New masters get this master's manifests and the standard files.
+ * They do not get files that a site has added, such as a CA for OIDC or a key that encrypts Secrets.
+ */
 export function neededFiles(settings: Settings): Check {
   return check('needed-files', 'Control plane files', async host => {
     const here = { hostname: await hostnameOf(host), address: '' };

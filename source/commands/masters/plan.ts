@@ -19,9 +19,9 @@ export interface Addition {
 
 export interface Removal {
   readonly readd: Readd;
-  /** With the masters before. */
+  /** The record before the removal. */
   readonly record: ClusterRecord;
-  /** In the order in which they leave; `voters` has the number of voters before each, by the name of those that vote. */
+  /** The masters in the order of removal. `voters` has the number of voters before each voter's removal, by hostname. */
   readonly order: { readonly masters: readonly Master[]; readonly voters: ReadonlyMap<string, number> };
   /** Those whose etcd still runs. A host that has just died counts as running for the cluster, but not here. */
   readonly alive: readonly Master[];
@@ -33,7 +33,10 @@ export function recordWith(record: ClusterRecord, masters: readonly Master[]): C
   return { ...record, masters, settings: { ...record.settings, others } };
 }
 
-/** Plans the addition of masters; `examined` has the members of all masters, new ones included. One that an interrupted run has begun is continued. Pure. */
+/**
+ * Plans the addition of masters, or continues an interrupted one. Pure.
+ * `examined` has the members of all masters, including the new ones.
+ */
 export function additionOf(
   record: ClusterRecord,
   added: readonly Master[],
@@ -150,7 +153,10 @@ export function removalOf(
   };
 }
 
-/** Why a voter cannot be removed now; undefined if it can. etcd needs its quorum for the removal itself, and the others need one afterwards. */
+/**
+ * Why a voter cannot be removed now; undefined if it can.
+ * etcd needs its quorum for the removal itself, and the others need one afterwards.
+ */
 function tooFew(
   { hostname }: Master,
   { voters, healthy, alive }: Voters & { readonly alive: boolean },

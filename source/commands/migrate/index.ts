@@ -22,8 +22,8 @@ import { awaitQuorum, retire, stopPods, startKubelet } from './steps/pods';
 import { systemImages, copyProxies } from './steps/prepare';
 
 /**
- * How a node gets another container runtime, in order: that one first, with the images, while all pods still run; then the node is
- * drained, all its pods are stopped, and the kubelet starts them again. An interrupted run continues with what is left.
+ * Sets up the new runtime and its images while all pods still run.
+ * Then drains the node and stops all its pods, and the kubelet starts them again. An interrupted run continues with the remaining steps.
  */
 export async function migrationStages(host: HostReader, migration: Migration): Promise<readonly Stage[]> {
   const { hostname, record, started, migrated } = migration;
@@ -99,7 +99,7 @@ function verifySteps({ settings, record }: Migration): readonly Step[] {
   if (record === undefined) return [];
   const { here } = record;
   return sequence(
-    // Each runtime has its own id for the image that it is from.
+    // Each runtime has its own ID for the image that etcdctl is copied from.
     etcdctl(settings),
     verifyEtcd(settings, here),
     spreadDns(settings, here),

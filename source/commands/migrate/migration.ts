@@ -105,7 +105,7 @@ async function workerSettings(host: HostReader): Promise<Loaded> {
       hint: 'Run the same command on the master or worker that is to use another container runtime. On a new host, set CONTAINER_RUNTIME in the variables file.',
     });
   }
-  // Says why this host has no record.
+  // Throws with the reason why this host has no record.
   if (role.kind !== 'worker' || role.maker === 'other') return recordOf(host);
   const texts = await Promise.all([SYSCONFIG, KUBELET_FLAGS].map(path => readText(host, path)));
   const pause = /--pod-infra-container-image=([^\s"']+)/.exec(texts.join('\n'))?.[1];
@@ -114,7 +114,7 @@ async function workerSettings(host: HostReader): Promise<Loaded> {
   const flags = { KUBE_VERSION: version, DOCKER_REGISTRY: pause.slice(0, pause.lastIndexOf('/')) };
   const loaded = await loadSettings({ ...NO_INPUTS, flags }, host);
   if ('problems' in loaded) return loaded;
-  // Those of its pods are read from the cluster.
+  // The images of its pods are read from the cluster.
   const names = Object.keys(loaded.settings.images) as ImageName[];
   const images = Object.fromEntries(names.map(name => [name, pause])) as Settings['images'];
   return { settings: { ...loaded.settings, images } };

@@ -56,7 +56,7 @@ async function notes(host: HostReader, { record, hostname, started, migrated }: 
   ];
 }
 
-/** Whether the other nodes are well, and none of them is being moved: one at a time. */
+/** Whether the other nodes are healthy, and none of them is being migrated: only one node may migrate at a time. */
 export function neighbours(settings: Settings): Check {
   return check('neighbours', 'Nodes', async host => {
     const { access, hostname, record, started } = await readMigration(host, settings);

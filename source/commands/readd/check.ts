@@ -125,7 +125,7 @@ function restoreHint(diagnosis: Diagnosis, flags: ReaddFlags): string {
   return `With --accept-data-loss, it is restored from ${first}the one that --snapshot names: ${listed.join(' ')}`;
 }
 
-/** A file that someone else has changed is left as it is, so keepalived would never get other addresses or CAs, and two masters could take the VIP. */
+/** Manually edited files are not updated. keepalived would then never get new addresses or CAs, and two masters could take the VIP. */
 export function keepalivedRestarts(
   problem: typeof fatal,
   {

@@ -78,7 +78,7 @@ function backStages(readd: Readd): readonly Stage[] {
       ),
     },
     {
-      // All members are voters by now: with two voters, neither may stop. The apiservers have started, which need their members for that.
+      // All members are voters by now: with two voters, neither may stop. The apiservers, which need their members, have started.
       id: 'swap',
       title: `Finish ${names}`,
       // The replacement of the pods is last: until then, the next run finds the master unfinished.
@@ -154,8 +154,8 @@ function swapSteps(readd: Readd, masters: readonly Master[]): readonly Step[] {
 }
 
 /**
- * Tells the masters that stay about changed addresses, one at a time. They know only the address of another master: each
- * apiserver uses its local etcd. The steps `meanwhile` must not depend on the stored files of those masters.
+ * Updates the changed addresses on the remaining masters, one at a time. They know only the address of another master:
+ * each apiserver uses its local etcd. The steps `meanwhile` must not depend on the stored files of those masters.
  */
 export function updateSteps(readd: Readd, meanwhile: readonly Step[] = []): readonly Step[] {
   const { away, settings, here } = readd;

@@ -43,8 +43,8 @@ export function isCorrupt({ alarms }: Pick<Readd, 'alarms'>): boolean {
 }
 
 /**
- * The healthy masters in the order in which they are updated. The one with the VIP is the last, so that it moves only once if keepalived has to restart:
- * each time, the kubelet that loses it pauses for up to 45 s (docs/decisions/0014).
+ * The healthy masters in the order in which they are updated. The one with the VIP is the last, so that it moves only
+ * once if keepalived has to restart: each time, the kubelet that loses it pauses for up to 45 s (docs/decisions/0014).
  */
 export function inTurn({ steady, holder }: Pick<Readd, 'steady' | 'holder'>): readonly Master[] {
   const has = ({ hostname }: Master): boolean => hostname === holder;
@@ -68,7 +68,10 @@ export function additionFor(readd: Readd, one: Due, learners: boolean): MemberAd
   };
 }
 
-/** The IDs of members that are expected although they belong to no healthy master: those that are removed, and those that are not changed. */
+/**
+ * The IDs of members that are expected although they belong to no healthy master:
+ * those that are removed, and those that are not changed.
+ */
 export function expectedOf({ due, untouched }: Readd): readonly string[] {
   return [...due.flatMap(({ outgoing }) => outgoing ?? []), ...untouched];
 }

@@ -98,7 +98,10 @@ interface NewHost {
   readonly renews: boolean;
 }
 
-/** A new host with copies of a master's directories has the kept program, but not the command that starts it. After an interrupted restore, it may have only the timer. */
+/**
+ * A new host with copies of a master's directories has the kept program, but not its launcher.
+ * After an interrupted restore, it may have only the timer.
+ */
 async function copiedHost(host: HostReader): Promise<NewHost | undefined> {
   const found = await present(host, [KEPT_PROGRAM, RENEWAL_TIMER, LAUNCHER]);
   // npm may have put a command of that name there.
@@ -225,7 +228,7 @@ async function withoutWorkers(host: HostReader, args: Arguments): Promise<Loaded
 const NEW_WORKER =
   'a master. To replace a worker, run `kube-el7-install prepare` on its new host, and then the command that `kube-el7-install join-command` prints here';
 
-/** Settings by what the cluster has recorded of itself; words are names of its masters. */
+/** The cluster's recorded settings. The operands must be names of its masters. */
 export async function recordedSettings(host: HostReader, args: Arguments): Promise<Loaded> {
   const record = await recordOf(host);
   const known = record.masters.map(({ hostname }) => hostname);

@@ -57,7 +57,10 @@ export function withFiles(host: HostReader, files: readonly LostFile[]): HostRea
   };
 }
 
-/** Gives the host the files of the lost master. From then on it is one whose etcd is lost, and an interrupted restore continues as there. */
+/**
+ * Writes the lost master's files to this host.
+ * It then counts as a master whose etcd is lost, and an interrupted restore resumes as on such a master.
+ */
 export function writeFiles(hostname: string, files: readonly LostFile[]): Step {
   return desiredStep(
     { id: 'lost-master-files', title: `Write the files of ${hostname}` },

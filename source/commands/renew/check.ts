@@ -59,8 +59,8 @@ function foreignFinding({ place, issuer }: FoundCertificate): Finding {
 }
 
 /**
- * Certificates are made with this host's time and go to all masters: where they are not valid yet, or no longer, nothing starts again.
- * Any apiserver tells its time, and its own certificate does not matter for that. If one master agrees with this host, the other is wrong.
+ * Certificates are issued with this host's time. On a master whose clock considers them invalid, nothing restarts.
+ * Any apiserver reports its time, even with an invalid certificate. If one master agrees with this host, the other master is wrong.
  */
 export function clock({ others, certificateMinutes }: Settings): Check {
   return check('clock', 'Clock', async host => {

@@ -22,30 +22,33 @@ import { isMadeSince } from '../../pki/holds';
 
 /** Which certificates are renewed, and for how long. */
 interface Choice {
-  /** Also those that last for long, unless they were made since then. */
+  /** Also renews certificates that are far from expiry, unless they were issued after `since`. */
   readonly all: boolean;
-  /** Only these, whenever they expire, by what they are for. */
+  /** Renews only the certificates with these uses, whenever they expire. */
   readonly uses?: readonly string[];
   readonly since: Date;
-  /** Those that are in the last third of their life at that moment. */
+  /** Renews the certificates that are in the last third of their lifetime at this time. */
   readonly lateAt: Date;
   readonly minutes: number;
-  /** While CAs are replaced: also what an older one has signed, and kubeconfigs that trust others. `signer` is the file with the certificate by which kube-controller-manager signs. */
+  /**
+   * During a CA rotation, also renews certificates from an older CA, and kubeconfigs that trust other CAs.
+   * `signer` is the certificate file that kube-controller-manager signs with.
+   */
   readonly rotation?: { readonly signer: string };
 }
 
 /** What the steps of a renewal have in common. */
 export interface Renewal extends ClusterRecord {
   readonly choice: Choice;
-  /** With which pods are restarted, once for each renewal. */
+  /** The value that is written to manifests to restart their pods, once for each renewal. */
   readonly mark: string;
-  /** Too many other masters have nothing but certificates that have ended: etcd can have no quorum before they are renewed there. */
+  /** Too many other masters have only expired certificates: etcd has no quorum until those are renewed. */
   readonly blocked: boolean;
 }
 
 /**
- * What a run renews once one certificate is late: also those that are late within another 20th of their life. They were made one after
- * the other, and each master restarts only once for all of them.
+ * Once one certificate is due, also renews those that become due within another 20th of their lifetime.
+ * They were issued one after the other, and this way each master restarts only once.
  */
 export function withNext(choice: Choice): Choice {
   return { ...choice, lateAt: new Date(choice.lateAt.getTime() + choice.minutes * 3000) };
@@ -56,8 +59,8 @@ function isLate({ notBefore, expires }: FoundCertificate['facts'], at: Date): bo
 }
 
 /**
- * Whether a certificate is renewed. Never one that another CA has signed than the one beside it: somebody has put it there.
- * A kubelet renews its own, so that is only made for it where it has not come to that.
+ * Whether a certificate is renewed. Never if the CA next to it did not sign it: an operator has put it there.
+ * A kubelet renews its own certificate, so that one is due only if the kubelet has failed to do so.
  */
 export function isDue(found: FoundCertificate, choice: Choice): boolean {
   const { place, facts, ours, endsWithCa, status } = found;
@@ -68,11 +71,11 @@ export function isDue(found: FoundCertificate, choice: Choice): boolean {
   if (endsWithCa) return false;
   if (choice.uses !== undefined) return choice.uses.includes(place.use) && !isMadeSince(facts, choice);
   if (place.form === 'kubelet') return status !== 'valid';
-  // Not by their present status: those that become late during the run would seem to be left over.
+  // Ignores the current status: certificates that become due during the run would look as if they were skipped.
   return choice.all ? !isMadeSince(facts, choice) : isLate(facts, choice.lateAt);
 }
 
-/** A certificate that says the same, by the same CA, and is valid from now on. */
+/** A certificate with the same contents and the same CA, valid from now on. */
 export function likeBefore(
   { place, facts }: FoundCertificate,
   minutes: number,
@@ -91,12 +94,12 @@ export function likeBefore(
   };
 }
 
-/** A certificate that the cluster keeps for a master, and what lies on this host for it. */
+/** A certificate that the cluster stores for a master, and its counterpart on this host. */
 interface KeptCertificate {
   readonly kept: FoundCertificate;
   readonly file: MasterFile;
   readonly made: FoundCertificate | undefined;
-  /** What lies here was made after it. */
+  /** The certificate on this host was issued after the stored one. */
   readonly newer: boolean;
 }
 
@@ -107,17 +110,20 @@ interface KeptManifest {
   readonly made: string;
 }
 
-/** What the cluster keeps for one master, compared with this host. */
+/** What the cluster stores for one master, compared with this host. */
 export interface KeptMaster {
   readonly stored: StoredMaster;
-  /** Those that are to be other ones than they are kept. */
+  /** The stored certificates that must be replaced. */
   readonly due: readonly KeptCertificate[];
   readonly manifests: readonly KeptManifest[];
-  /** What it has once it was given those. */
+  /** The master's certificates after the replacement. */
   readonly after: readonly FoundCertificate[];
 }
 
-/** Compares them; undefined where the cluster keeps nothing. `patient` waits for an apiserver that is just starting, and throws where it stays silent. */
+/**
+ * Compares a master's stored files with this host's; undefined if the cluster stores none.
+ * `patient` waits for an apiserver that is starting, and throws if it does not answer.
+ */
 export async function keptFor(
   host: HostReader,
   renewal: Renewal,
@@ -137,7 +143,7 @@ export async function keptFor(
   };
   const read = readerOf(stored);
   const [kept, made] = await Promise.all([
-    // While CAs are replaced, those here are ahead.
+    // During a CA rotation, this host's CAs are newer than the stored ones.
     certificatesIn(read, now, async path => (await host.read(path)) ?? read(path)),
     certificatesIn(readMade, now),
   ]);
@@ -157,7 +163,8 @@ export async function keptFor(
     const text = (await read(path))?.toString('utf8') ?? '';
     return { path, source, kept: text, made: await readText(host, source) };
   });
-  // Another master may have renewed its own: that it shares some with this one is no reason to restart it. It cannot renew a CA or a copy.
+  // Another master may have renewed its own certificates, so a newer shared one here is no reason to restart it.
+  // It cannot renew a CA or a copy.
   const follows = ({ ca, form }: FoundCertificate['place']): boolean =>
     index === 0 || ca === undefined || form === 'copy';
   const due = compared.filter(one => isDue(one.kept, choice) || (one.newer && follows(one.kept.place)));
@@ -180,7 +187,7 @@ function isNewer(one: FoundCertificate, other: FoundCertificate): boolean {
   );
 }
 
-/** With which its pods are to be restarted: as those here were, so that all masters' manifests say the same. */
+/** The mark that restarts a master's pods. Reuses this host's mark if it is newer, so that all masters' manifests match. */
 export function markFor({ manifests }: KeptMaster, own: string, { mark }: Renewal): string {
   const before = pastMarkIn(manifests[0]?.kept ?? '');
   const here = pastMarkIn(own);

@@ -34,7 +34,7 @@ import { renewFiles, renewStored } from './steps/others';
 import { MARK, renewKubelet, renewOwn } from './steps/own';
 import { isTillerOverdue, takeTillerOver } from './steps/tiller';
 
-/** Renews certificates by what the cluster has recorded of itself: no variables file is asked. */
+/** Renews certificates, using the cluster's recorded settings. Reads no variables file. */
 export const renewRecipe: Recipe = {
   command: 'certs renew',
   settings(host, { words = [], ...args }) {
@@ -55,7 +55,7 @@ export async function renewalWork(host: HostReader, args: Arguments): Promise<Wo
   const { renewal, started, due } = await renewalOn(host, { ...record, settings }, args);
   const others = renewal.blocked ? [] : record.settings.others;
   const why = await Promise.all(others.map(one => whyNotFromHere(host, renewal, one)));
-  // One that stays away for months is no reason for a run every day.
+  // A master that is down for months must not cause a run every day.
   const reached = others.filter((_, at) => why[at] === undefined);
   const [left, kept] = await Promise.all([
     leftOf(host, renewal),
@@ -119,8 +119,8 @@ export async function renewalOn(
 }
 
 /**
- * Whether etcd has no quorum before certificates are renewed on other masters, too. A kubelet with an expired certificate does not start
- * (kubernetes pkg/kubelet/certificate/bootstrap, isClientConfigStillValid): after a reboot, nothing listens there. An alert is about this host's own certificate.
+ * Whether etcd lacks a quorum until other masters are renewed too. After a reboot, nothing listens there: a kubelet with an expired
+ * certificate does not start (kubernetes pkg/kubelet/certificate/bootstrap, isClientConfigStillValid). A TLS alert concerns this host.
  */
 async function isBlocked(
   host: HostReader,
@@ -170,7 +170,10 @@ async function summaryOf(host: HostReader, renewal: Renewal): Promise<Summary> {
   return { ...summary, notes: [...left, ...workers] };
 }
 
-/** A kubelet with an expired certificate registers again with a token; its pods keep running (cmd/kubeadm/app/cmd/phases/join/kubelet.go). */
+/**
+ * A kubelet with an expired certificate registers again with a token;
+ * its pods keep running (cmd/kubeadm/app/cmd/phases/join/kubelet.go).
+ */
 async function workerNotes(
   host: HostReader,
   { here, masters, settings }: ClusterRecord,
@@ -191,7 +194,7 @@ async function workerNotes(
 const WORKER_COMMAND =
   "kube-el7-install join-command | sed 's|^kubeadm join|rm -f /etc/kubernetes/kubelet.conf; kubeadm join phase kubelet-start|'";
 
-/** Kubelets renew their own. */
+/** Excludes kubelets, which renew their own certificates. */
 const RENEWED = CERTIFICATE_PLACES.filter(
   ({ ca, form, use }) => ca !== undefined && form !== 'copy' && use !== 'kubelet',
 );

@@ -28,7 +28,10 @@ interface ResetFlags {
   readonly acceptsLoss: boolean;
 }
 
-/** Checks whether this host may leave its cluster: not if the others need it, not without confirmation if it is the last master, and not if it is a type of cluster that this installer cannot remove. */
+/**
+ * Checks whether this host may leave its cluster.
+ * Refuses if the others need it, or if this installer cannot remove that type of cluster. The last master needs a confirmation.
+ */
 export function departure(flags: ResetFlags): Check {
   return check('departure', 'Role in the cluster', async host => {
     const membership = await readMembership(host);

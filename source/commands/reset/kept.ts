@@ -52,7 +52,7 @@ export async function findKeeping(
   const left = (await host.stat(`${path}/${LEFT}`)) !== undefined;
   const ageMs = now.getTime() - (timeOf(path.slice(KEPT.length + 1))?.getTime() ?? 0);
   if (path !== fresh.path && isOutdated(membership, left, ageMs)) {
-    // With the kubelet still stopped, that run has passed its checks, and the host cannot answer them any more.
+    // If the kubelet is still stopped, that run has passed its checks, and they cannot be repeated on this host.
     const started = ['inactive', 'failed'].includes((await readUnit(host, 'kubelet.service')).active);
     return { ...fresh, started, left: started && left && membership.members === undefined, abandoned: open };
   }

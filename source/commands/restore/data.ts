@@ -32,7 +32,10 @@ export type OwnData =
     }
   | { readonly unusable: string; readonly revision?: number };
 
-/** Reads the member's files, and opens a copy of them with etcd. A running member is queried too: its revision counts as seen by clients. */
+/**
+ * Reads the member's files, and opens a copy of them with etcd.
+ * A running member is queried too: its revision counts as seen by clients.
+ */
 export async function ownData(host: HostReader, record: ClusterRecord): Promise<OwnData> {
   const directory = await memberDirectory(host);
   const database = `${directory}/snap/db`;
@@ -51,7 +54,7 @@ export async function ownData(host: HostReader, record: ClusterRecord): Promise<
   if ('unusable' in found) return unusable(found.unusable);
   const { time: seconds, ignored } = log.state;
   const time = seconds === undefined ? await modified(host, log.path) : isoTime(seconds);
-  // Of several masters, the others have sent them again.
+  // With several masters, the other members have resent dropped entries.
   const unread = ignored ?? (record.masters.length > 1 ? undefined : await droppedEntries(host, directory));
   return {
     revision: found.revision,
@@ -80,7 +83,10 @@ async function currentRevision(host: HostReader, record: ClusterRecord): Promise
   return found === undefined ? (await memberStatus(host, record.settings, here))?.revision : Number(found);
 }
 
-/** The two possible names of etcd's manifest, and the name under which it is hidden. While that exists, the DaemonSet kube-el7-install-masters does not change etcd (make-master.sh). */
+/**
+ * The two possible names of etcd's manifest, and its name while hidden.
+ * While the hidden file exists, the DaemonSet kube-el7-install-masters does not change etcd (make-master.sh).
+ */
 export const ETCD_MANIFESTS = [ETCD_CLUSTER_MANIFEST, ETCD_INIT_MANIFEST] as const;
 export const HIDDEN = ETCD_INIT_HIDDEN;
 
@@ -92,14 +98,17 @@ export function kindOf(text: string | undefined): Kind {
   return /^kind: Pod$/m.test(text) ? 'pod' : 'waiting';
 }
 
-/** The same pod in a form that the kubelet ignores: the DaemonSet kube-el7-install-masters does not touch a changed file, but restores a missing one. */
+/**
+ * The same pod in a form that the kubelet ignores:
+ * the DaemonSet kube-el7-install-masters does not touch a changed file, but restores a missing one.
+ */
 export function waitingText(text: string): string {
   return text.replace(/^kind: Pod$/m, `kind: ${WAITING_KIND}`);
 }
 
 /**
- * This master's apiserver manifest, which may list lost members in a cluster of an earlier version. Then it gets a new first line, which makes it differ from
- * all earlier versions: the DaemonSet kube-el7-install-masters overwrites files that it has written before, with the content from the restored cluster.
+ * In a cluster of an earlier version, the apiserver manifest may list lost members. It then gets a new first line that makes it unique:
+ * the DaemonSet kube-el7-install-masters overwrites files that it has written before with the restored cluster's content.
  */
 export function restoredManifest(text: string, attempt: string): string {
   if (!asksOthers(text)) return text;
@@ -154,7 +163,10 @@ export async function snapshotPaths(host: HostReader): Promise<readonly string[]
   return all.flat().filter(path => path.endsWith('.db'));
 }
 
-/** Whether a file of this size is a database without the checksum of a snapshot: it has whole pages (etcd clientv3/snapshot, hasChecksum). */
+/**
+ * Whether a file of this size is a database without the checksum of a snapshot:
+ * it has whole pages (etcd clientv3/snapshot, hasChecksum).
+ */
 export function isUnsigned(bytes: number): boolean {
   return bytes > 0 && bytes % 4096 === 0;
 }
@@ -202,7 +214,10 @@ export async function snapshot(host: HostReader, record: ClusterRecord, path: st
   };
 }
 
-/** The last whole line of each certificate, a part of its signature. The apiserver stores its CA as text in the ConfigMap extension-apiserver-authentication. */
+/**
+ * The last whole line of each certificate, a part of its signature.
+ * The apiserver stores its CA as text in the ConfigMap extension-apiserver-authentication.
+ */
 const OF_CERTIFICATE = /^[\w+/]{64}$(?=\n[\w+/=]{1,64}\n-----END)/gm;
 
 /**

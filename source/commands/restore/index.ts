@@ -14,7 +14,10 @@ import { restoreKubelet } from './steps/restore-kubelet';
 import { restoreSecrets } from './steps/restore-secrets';
 import { restoreFinish, restoreControlPlane, restoreRevision, restoreStart } from './steps/restore-start';
 
-/** Creates a cluster of one member on this host again if the quorum is lost for good. It can be interrupted at any point before `restore-swap`, and etcd's data is unchanged. */
+/**
+ * Recreates a one-member cluster on this host if the quorum is permanently lost.
+ * An interruption before `restore-swap` leaves etcd's data unchanged.
+ */
 export function restoreStages(
   record: ClusterRecord,
   source: Pick<RestoreSource, 'id'>,

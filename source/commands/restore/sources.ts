@@ -22,7 +22,10 @@ interface Revision {
 /** An estimate, if this host's own etcd cannot tell how much came after the snapshots: two hours of a small cluster. */
 const UNKNOWN = 20_000;
 
-/** Finds the sources on this host from which a lost cluster can be restored. Reads only, and needs no quorum. `also` is a snapshot in another directory. */
+/**
+ * Finds the sources on this host from which a lost cluster can be restored.
+ * Reads only, and needs no quorum. `also` is a snapshot in another directory.
+ */
 export async function findSources(
   host: HostReader,
   record: ClusterRecord,

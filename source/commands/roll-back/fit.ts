@@ -13,8 +13,8 @@ import { decryptionOf } from '../restore/encryption';
 const LATER = 'Choose a later snapshot: `kube-el7-install snapshot list` shows those on this host.';
 
 /**
- * Whether etcd opens a snapshot, and whether a running cluster can go back to it. Masters get their files from what the
- * cluster stores, so all but keys and certificates go back, too: other masters or versions would break the cluster.
+ * Whether etcd opens a snapshot, and whether a running cluster can roll back to it. The masters' stored files roll back too,
+ * except keys and certificates, so a snapshot with other masters or versions would break the cluster.
  */
 export async function fitOf(host: HostReader, record: ClusterRecord, path: string): Promise<Findings> {
   const { settings, here } = record;

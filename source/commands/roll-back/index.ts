@@ -51,7 +51,7 @@ export const rollBackRecipe: Recipe & Required<Pick<Recipe, 'settings'>> = {
 /** The snapshot to go back to. */
 export interface Target {
   readonly path: string;
-  /** With `undo`: the version of the upgrade that the same run reverts before. */
+  /** With `undo`: the version of the upgrade that the same run reverts first. */
   readonly reverted?: string;
 }
 
@@ -59,11 +59,14 @@ interface RollBack {
   readonly record: ClusterRecord;
   readonly source: RestoreSource;
   readonly attempt: Attempt;
-  /** What leaves this host's member as the only one; nothing if it has already been stopped. */
+  /** The steps that remove all other members; empty if this host's member has already been stopped. */
   readonly shrink: readonly Step[];
 }
 
-/** Shows the loss and the effect on the quorum. Refuses a snapshot that does not fit the cluster. `targetOf` may find none, if another check says why. */
+/**
+ * Shows the loss and the effect on the quorum. Refuses a snapshot that does not fit the cluster.
+ * `targetOf` may find none, if another check says why.
+ */
 export function rollBackCheck(
   { yes, planOnly, acceptDataLoss }: Arguments,
   targetOf: (host: HostReader) => Target | undefined | Promise<Target | undefined>,
@@ -102,7 +105,7 @@ export async function rollBackWork(host: HostReader, target: Target): Promise<Wo
   const { record, source, attempt, shrink, notes } = planned;
   const { settings, here } = record;
   const taken = takeLease(record, commandOf(target)).map(one => ({ ...one, id: 'roll-back-lease' }));
-  // The lease is in the data that is replaced, so it ends before.
+  // The lease is stored in the data that is replaced, so it is released first.
   const beforeStop = shrink.length === 0 ? [] : sequence(taken, shrink, endLease(record));
   const next =
     settings.others.length === 0
@@ -161,7 +164,10 @@ async function planRollBack(host: HostReader, target: Target): Promise<Planned<R
   return 'refusal' in planned ? planned : { record, source, attempt, ...planned };
 }
 
-/** The verified snapshot, with etcd's present revision. `stopped` is an attempt that has stopped etcd: once it has replaced the data, it needs no snapshot. */
+/**
+ * The verified snapshot, with etcd's present revision.
+ * `stopped` is an attempt that has stopped etcd: once it has replaced the data, it needs no snapshot.
+ */
 async function sourceFor(
   host: HostReader,
   record: ClusterRecord,

@@ -10,7 +10,10 @@ import { askApi, items, type Pod } from '../../kubernetes/api';
 
 const TOKEN = '/var/run/secrets/kubernetes.io/serviceaccount';
 
-/** The namespaces with pods that have a token for the API, and started before the CAs were published: a client reads CAs only when it starts. */
+/**
+ * The namespaces with pods that have a token for the API,
+ * and started before the CAs were published: a client reads CAs only when it starts.
+ */
 export async function namespacesBehind(host: HostReader, here: Master): Promise<readonly string[]> {
   const [answer, ca] = await Promise.all([
     askApi(host, apiAccess(here), '/api/v1/pods'),

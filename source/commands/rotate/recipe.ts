@@ -41,7 +41,7 @@ import { rotateKeepalived } from './steps/keepalived';
 import { rotateKubelets } from './steps/kubelets';
 import { rotateObjects } from './steps/publish';
 
-/** Replaces the CAs by what the cluster has recorded of itself: no variables file is read. */
+/** Replaces the CAs, using the cluster's recorded settings. Reads no variables file. */
 export const rotateRecipe: Recipe = {
   command: 'certs rotate-ca',
   settings: recordedSettings,
@@ -88,7 +88,7 @@ export async function rotationWork(host: HostReader, args: Arguments): Promise<W
     const stages = rotationStages(to(last));
     if (started || (await isPending(host, stages))) return workOf(host, to(last), stages);
   }
-  // With the mark of an unfinished renewal, masters that have it already would not restart.
+  // A new mark: masters that already have the mark of an unfinished renewal would not restart.
   const next = { ...to(NEXT[last ?? 'end']), mark: stamp(new Date()) };
   return workOf(host, next, rotationStages(next));
 }
@@ -132,7 +132,7 @@ function workOf(host: HostReader, rotation: Rotation, stages: readonly Stage[]):
   };
 }
 
-/** The installation has written it, and the cluster does not store it. */
+/** The installation wrote root's kubeconfig, and the cluster does not store it. */
 function rootKubeconfig({ hostname }: Master): string {
   return `Root's kubeconfig on ${hostname} was not changed. Run there: cp ${ADMIN_CONF} ${ADMIN_KUBECONFIG}`;
 }
@@ -202,9 +202,8 @@ function nodesAway(names: readonly string[]): FailureReport {
 }
 
 /**
- * One of the three phases in which CAs are replaced, as Kubernetes' page on the manual rotation of CA certificates has them. Each is a renewal of
- * certificates with other CAs: this host first, then one master at a time. Whoever reads CAs only at its start is restarted where
- * others are trusted than before.
+ * One of the three phases in Kubernetes' page on the manual rotation of CA certificates. Each renews the certificates:
+ * this host first, then one master at a time. Programs that read CAs only at startup are restarted if the trusted CAs change.
  */
 export function rotationStages(rotation: Rotation): readonly Stage[] {
   const { here, settings, phase } = rotation;
@@ -260,7 +259,7 @@ export function rotationStages(rotation: Rotation): readonly Stage[] {
   return stages.map(stage => ({ ...stage, steps: stage.steps.map(one => planned(one, rotation)) }));
 }
 
-/** What follows from the CAs is planned as if they were changed already. */
+/** Plans the steps that depend on the CAs as if the CAs were already changed. */
 function planned(one: Step, { phase }: Rotation): Step {
   return one.id === 'rotate-authorities'
     ? one

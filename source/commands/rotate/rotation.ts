@@ -5,19 +5,19 @@ import type { Renewal } from '../renew/due';
 
 /** What the steps of a replacement of the CAs have in common. */
 export interface Rotation extends Renewal {
-  /** What this run leads to. */
+  /** The phase that this run moves the cluster to. */
   readonly phase: Phase;
   readonly nodes: readonly Node[];
 }
 
-/** The certificates of a CA's file as a phase has them; that of a new CA stands for itself until there is one. */
+/** The certificates in a CA's file in a phase. Until the new CA exists, the current certificate is its placeholder. */
 export function certificatesAt({ certificates }: Authority, phase: Phase): readonly string[] {
   const [first = '', second = first] = certificates.map(String);
   if (phase === 'trust') return [first, second];
   return phase === 'sign' ? [second, first] : [first];
 }
 
-/** A host as it is once its CAs are changed, so that the plan shows all that follows from that. */
+/** A view of the host with its CAs already changed, so that the plan shows all resulting changes. */
 export async function aheadOf(host: HostReader, phase: Phase): Promise<HostReader> {
   const due = (await authoritiesOn(host)).filter(one => one.phase !== phase);
   const texts = new Map(

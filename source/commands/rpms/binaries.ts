@@ -16,7 +16,7 @@ export interface Problem {
 
 const NODE = /^kubernetes-(node|server)-.*\.tar\.gz$/;
 
-/** The arguments with which a program says its version, and the archives that have it. `loopback` stands for all CNI plugins. */
+/** The arguments that print a program's version, and the archives that contain it. `loopback` stands for all CNI plugins. */
 const PROGRAMS: Readonly<Record<ProgramName, readonly [asked: readonly string[], archives: RegExp]>> = {
   kubelet: [['--version'], NODE],
   kubeadm: [['version'], NODE],
@@ -35,8 +35,8 @@ interface Candidate {
 }
 
 /**
- * Finds the programs among what an operator has downloaded to a folder: release archives, or what they contain. `work` is a
- * folder for unpacked files. Without `version`, it is the kubelet's. Returns all problems at once.
+ * Finds the programs in a folder of downloads: release archives, or their contents. Returns all problems at once.
+ * `work` is a folder for unpacked files. `version` defaults to the kubelet's version.
  */
 export async function findPrograms(
   host: HostReader,
@@ -75,7 +75,7 @@ async function pluginsIn({ path }: Program): Promise<readonly string[]> {
   return plugins;
 }
 
-/** Unpacks all archives that have no fault. */
+/** Lists the candidate programs in a folder, and unpacks the valid archives. */
 async function candidatesIn(host: HostReader, folder: string, work: string) {
   const candidates: Candidate[] = [];
   const problems: Problem[] = [];
@@ -100,7 +100,7 @@ async function candidatesIn(host: HostReader, folder: string, work: string) {
   return { candidates, problems, missing: [...missing] };
 }
 
-/** Returns why it cannot. */
+/** Unpacks an archive. Returns the reason if that fails. */
 async function unpack(host: HostReader, archive: string, folder: string): Promise<string | undefined> {
   await mkdir(folder, { recursive: true });
   // The archive of a server has images too, which are large.
@@ -149,7 +149,7 @@ async function examined(
     const message = `${what} cannot be run in ${dirname(copy)} to read its version.`;
     return { message, fix: 'Put the output on a file system that is not mounted with noexec (see findmnt).' };
   }
-  // CNI plugins before 0.8 do not say their version, but their archive's name does.
+  // CNI plugins before 0.8 do not print their version, but the name of their archive contains it.
   const archive = name === 'loopback' ? basename(from, '.tgz') : '';
   const [, version] =
     /(?:\bv|version )(\d+\.\d+\.\d+[\w.+-]*)/.exec(`${stdout}\n${stderr}\n${archive}`) ?? [];
@@ -206,13 +206,13 @@ function downloadOf(name: ProgramName, kubernetes?: string): string {
     return `Download cni-plugins for linux and amd64 from https://github.com/containernetworking/${project}/releases/tag/v${best}`;
   }
   if (name === 'crictl') {
-    // It uses version 1 of the CRI, and v1alpha2 (cri-tools 1616f258): each runtime of EL7 has one of them.
+    // This release supports CRI v1 and v1alpha2 (cri-tools 1616f258): each runtime of EL7 has one of them.
     return 'Download crictl for linux and amd64 from https://github.com/kubernetes-sigs/cri-tools/releases/tag/v1.24.2';
   }
   return `Download https://dl.k8s.io/v${programVersion(name, kubernetes) ?? 'VERSION'}/kubernetes-node-linux-amd64.tar.gz`;
 }
 
-/** What to download: together what is in one archive. */
+/** The missing programs as problems, one for each archive to download. */
 function downloads(folder: string, missing: readonly ProgramName[], kubernetes: string | undefined) {
   return [...new Set(missing.map(name => downloadOf(name, kubernetes)))].map(fix => {
     const names = missing.filter(name => downloadOf(name, kubernetes) === fix).join(', ');
@@ -220,7 +220,7 @@ function downloads(folder: string, missing: readonly ProgramName[], kubernetes: 
   });
 }
 
-/** All files of some files and folders, by their paths there. */
+/** Lists the named files and the files in the named folders, with paths relative to `root`. */
 export async function filesBelow(root: string, names: readonly string[]): Promise<readonly string[]> {
   const found = await Promise.all(
     names.map(async name => {

@@ -67,7 +67,7 @@ async function load(entry: Entry): Promise<Loaded> {
   return { ...entry, content: content === undefined ? undefined : Buffer.from(content) };
 }
 
-/** What rpm only reads to recognize a package. */
+/** The lead, which rpm reads only to recognize a package. */
 function leadOf({ name, version }: Rpm): Buffer {
   const lead = Buffer.alloc(96);
   lead.write('edabeedb0300', 'hex');
@@ -118,7 +118,7 @@ function padding(length: number, to: number): Buffer {
   return Buffer.alloc((to - (length % to)) % to);
 }
 
-/** Tags by number, and their values. The region, which comes first and ends the values, is what digests are made of. */
+/** A header: the tags sorted by number, then their values. Digests cover the region, whose tag is first and whose value is last. */
 function headerOf(region: number, tags: readonly Tag[]): Buffer {
   const index: Buffer[] = [];
   let values = Buffer.alloc(0);

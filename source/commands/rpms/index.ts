@@ -13,7 +13,7 @@ import { packagesOf, type Found } from './specifications';
 import { fileNameOf, rpmOf } from './format';
 import { indexer, indexerFlags, INDEXING_MS } from './repository';
 
-/** Makes the packages of Kubernetes, and adds them to a yum repository, which may have others. */
+/** Builds the Kubernetes packages and adds them to a yum repository, which may contain other packages. */
 export function build(args: Arguments, context: ProcessContext): Promise<number> {
   return reported({ args, context }, async report => {
     const host = new LocalHost({ signal: either(context.signal, context.hangUp) });
@@ -26,7 +26,7 @@ export function build(args: Arguments, context: ProcessContext): Promise<number>
   });
 }
 
-/** Writes the packages to a folder. What it has with the same name stays: it may be signed, and hosts may have it. */
+/** Writes the packages to a folder. Keeps an existing file with the same name: it may be signed, or installed on hosts. */
 export async function writePackages(
   found: Found,
   folder: string,

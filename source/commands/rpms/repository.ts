@@ -32,7 +32,7 @@ export function indexerFlags(program: string): readonly string[] {
 }
 
 const DATA = ['primary', 'filelists', 'other'] as const;
-/** Also for thousands of packages. */
+/** Long enough for thousands of packages. */
 export const INDEXING_MS = 10 * 60_000;
 
 /** Makes a yum repository of the RPMs in a folder: always the same metadata for the same RPMs, without times, in one order. */
@@ -63,14 +63,14 @@ export async function indexPackages(
     }),
   );
   const primary = data[0]?.text ?? '';
-  // yum keeps what it has instead of metadata that is older (yumRepo.py, _groupCheckDataMDNewer).
+  // yum ignores metadata that is older than its cached copy (yumRepo.py, _groupCheckDataMDNewer).
   const built = [...primary.matchAll(/<time [^>]*build="(\d+)"/g)].map(([, time]) => Number(time));
   const index = Buffer.from(indexOf(data, Math.max(0, ...built)));
   const metadata = data.map(({ name, file }) => [`${name}.xml.gz`, file] as const);
   return { packages: packagesIn(primary), metadata: [...metadata, ['repomd.xml', index]] };
 }
 
-/** Several workers write the packages in any order, with the time when each was downloaded. */
+/** Makes the metadata reproducible: createrepo's workers write the packages in any order, each with its download time. */
 function settled(xml: string): string {
   const packages = xml.match(/<package [\s\S]*?<\/package>/g) ?? [];
   const end = '</package>';

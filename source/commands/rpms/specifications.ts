@@ -2,7 +2,7 @@ import { posix } from 'node:path';
 import { factsFor } from '../../versions/table';
 import type { Entry, Rpm } from './format';
 
-/** A program, with the version that it says. */
+/** A program, with the version that it reports. */
 export interface Program {
   readonly path: string;
   readonly version: string;

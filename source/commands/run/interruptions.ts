@@ -16,7 +16,10 @@ export interface Interruptions {
   readonly hangUp: AbortSignal;
 }
 
-/** Starts to handle signals. The third one exits immediately; so does the first one if nothing has to be finished, because the command does not listen. */
+/**
+ * Starts to handle signals. The third signal exits immediately.
+ * So does the first if the command has no listener, and so has nothing to finish.
+ */
 export function interruptions(exitNow: (code: number) => void): Interruptions {
   const [stop, now, hangUp] = [new AbortController(), new AbortController(), new AbortController()];
   for (const name of ['SIGINT', 'SIGTERM'] as const) {

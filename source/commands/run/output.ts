@@ -18,7 +18,10 @@ function lose(stream: Output, error: unknown): void {
   complain(`The output is incomplete: ${fileReason(code)}.\n`);
 }
 
-/** Writes, and calls back when that is done. Node's streams write only a part of a text into a file if the disk gets full, and report nothing. */
+/**
+ * Writes, and calls back when that is done.
+ * Node's streams write only a part of a text into a file if the disk gets full, and report nothing.
+ */
 function write(stream: Output, text: string, done: () => void = () => undefined): void {
   try {
     if (!lost.has(stream)) {

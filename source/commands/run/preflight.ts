@@ -57,7 +57,10 @@ function refused(error: unknown): boolean {
   return code === 'EACCES' || code === 'EPERM';
 }
 
-/** A reader that treats unreadable files as absent, and lists them: so users other than root can see a plan, with a note about what is missing. */
+/**
+ * A reader that treats unreadable files as absent, and lists them:
+ * so users other than root can see a plan, with a note about what is missing.
+ */
 export function tolerant(host: HostReader): {
   readonly host: HostReader;
   readonly unreadable: ReadonlySet<string>;

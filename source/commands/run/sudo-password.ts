@@ -2,7 +2,10 @@ import { createInterface } from 'node:readline';
 import { Failure } from '../../engine/failure';
 import type { Arguments } from '../../installer';
 
-/** Asks for the password of --ask-sudo-password, without showing it. Without a terminal, it is the first line of the input. Undefined after Ctrl-C. */
+/**
+ * Asks for the password of --ask-sudo-password, without showing it.
+ * Without a terminal, it is the first line of the input. Undefined after Ctrl-C.
+ */
 export async function withSudoPassword(
   args: Arguments,
   input: NodeJS.ReadableStream & { readonly isTTY?: boolean },

@@ -21,7 +21,7 @@ export async function list(args: Arguments, context: ProcessContext): Promise<nu
   return EXIT.done;
 }
 
-/** 1 where one of them cannot be used. */
+/** Verifies snapshots. Returns 1 if one of them is unusable. */
 export async function verify(args: Arguments, context: ProcessContext): Promise<number> {
   requireRoot(context, SECRET);
   const [{ recordOf }, { meantSnapshots, verifiedLine, verifySnapshot }] = await Promise.all([
@@ -44,7 +44,7 @@ export async function showSchedule(args: Arguments, context: ProcessContext): Pr
   return EXIT.done;
 }
 
-/** The named snapshot on a host that belongs to no cluster, where one must be named; undefined on others. */
+/** The snapshot to rebuild from, which is required on a host without a cluster; undefined on other hosts. */
 export async function lostCluster(
   words: readonly string[] | undefined,
   context: ProcessContext,
@@ -81,7 +81,7 @@ export async function namedSnapshot(
   });
 }
 
-/** The snapshot to restore from, where one is named; throws where etcd here has a quorum. */
+/** The snapshot to restore from, if one is named. Throws if the local etcd has a quorum. */
 export async function sourceMeant(
   words: readonly string[] | undefined,
   context: ProcessContext,

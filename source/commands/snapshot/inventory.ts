@@ -8,12 +8,12 @@ import { table } from '../../renderers/texts';
 import { timeOf, snapshotPaths } from '../restore/data';
 import { LAST_SCHEDULED, readSchedule, SERVICE_UNIT, TIMER_UNIT, type Schedule } from './scheduled';
 
-/** A snapshot as its name and the notes beside it tell of it; nothing of it is read. */
+/** A snapshot as described by its name and the metadata next to it. Its content is not read. */
 export interface ListedSnapshot {
   readonly path: string;
   readonly time: string;
   readonly bytes: number;
-  /** The newest write in it; absent where nobody has noted it. */
+  /** The latest revision in the snapshot; absent if it was not recorded. */
   readonly revision?: number;
 }
 
@@ -30,7 +30,7 @@ export async function listSnapshots(host: HostReader): Promise<readonly ListedSn
   return found.sort((one, other) => (one.time < other.time ? 1 : -1));
 }
 
-/** The same for people: by directory, since the whole paths are long. */
+/** The list as text, grouped by directory because the full paths are long. */
 export function snapshotLines(all: readonly ListedSnapshot[]): readonly string[] {
   if (all.length === 0)
     return ['There are no snapshots on this host. To save one: kube-el7-install snapshot save'];
@@ -63,13 +63,13 @@ export interface ScheduleStatus extends Schedule {
   readonly next?: string;
   readonly last?: {
     readonly time: string;
-    /** cut-off: it began and did not end. */
+    /** cut-off: it started but did not finish. */
     readonly outcome: 'succeeded' | 'failed' | 'running' | 'cut-off';
     readonly output: readonly string[];
   };
 }
 
-/** Undefined where there is none. */
+/** The status of the schedule; undefined if there is no schedule. */
 export async function scheduleStatus(host: HostReader): Promise<ScheduleStatus | undefined> {
   const schedule = await readSchedule(host);
   if (schedule === undefined) return undefined;
@@ -99,7 +99,7 @@ async function lastOf(host: HostReader): Promise<ScheduleStatus['last']> {
   return { time, outcome: stdout.trim() === 'activating' ? 'running' : 'cut-off', output };
 }
 
-/** The same for people. */
+/** The status as text. */
 export function statusLines(status: ScheduleStatus | undefined): readonly string[] {
   if (status === undefined)
     return [

@@ -32,7 +32,7 @@ export const saveRecipe: Recipe = {
   },
 };
 
-/** Begins a schedule on this master, and with --ssh on all; or ends it. */
+/** Creates or removes a schedule on this master, or with --ssh on all masters. */
 export const scheduleRecipe: Recipe = {
   command: 'snapshot schedule',
   settings: scheduleSettings,
@@ -69,7 +69,7 @@ function scheduleSettings(host: HostReader, args: Arguments): Promise<Loaded> {
   return withSsh(host, args, problems, () => recordedSettings(host, args));
 }
 
-/** The cluster's recorded settings with what --ssh says; `load` is called if neither has problems. */
+/** The cluster's recorded settings plus the --ssh options. Calls `load` if neither has problems. */
 export async function withSsh(
   host: HostReader,
   args: Arguments,

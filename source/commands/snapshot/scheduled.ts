@@ -14,19 +14,19 @@ import type { Arguments } from '../../installer';
 import { templateText } from '../../kubernetes/yaml';
 import { startTimer, timerUnits } from '../install/steps/timer';
 
-/** When snapshots are taken, how many stay, and where else they are. */
+/** When snapshots are taken, how many are kept, and where they are copied to. */
 export interface Schedule {
-  /** How many hours lie between two; they divide a day. */
+  /** The interval in hours; a divisor of 24. */
   readonly hours: number;
   readonly keep: number;
-  /** After so many days one goes, but for the newest. */
+  /** Snapshots older than this many days are deleted, except the newest. */
   readonly days?: number;
   readonly copyTo?: string;
 }
 
 export const TIMER_UNIT = posix.basename(SNAPSHOT_TIMER);
 export const SERVICE_UNIT = posix.basename(SNAPSHOT_SERVICE);
-/** What came of the last one, as snapshot.sh notes it. */
+/** The result of the last scheduled snapshot, written by snapshot.sh. */
 export const LAST_SCHEDULED = `${SNAPSHOTS}/last-scheduled`;
 
 /** How long a scheduled snapshot may take with its copy: less than the shortest interval. */
@@ -34,10 +34,10 @@ export const TIME_LIMIT_MINUTES = 55;
 
 const HOURS = [1, 2, 3, 4, 6, 8, 12, 24];
 const DEFAULT: Schedule = { hours: 24, keep: 7 };
-/** Nothing in it that a shell, systemd or ssh would read otherwise. */
+/** Allows no character that is special to a shell, systemd or ssh. */
 const PLACE = /^(?:(?:[\w][\w.-]*@)?[A-Za-z0-9][A-Za-z0-9.-]*:)?\/[\w./+-]*$/;
 
-/** Where a copy goes to, as given; a problem where that is no place. */
+/** Reports a problem if --copy-to is not a valid destination. */
 export function placeProblems({ copyTo }: Pick<Arguments, 'copyTo'>): readonly Problem[] {
   if (copyTo === undefined || PLACE.test(copyTo)) return [];
   return [
@@ -50,7 +50,7 @@ export function placeProblems({ copyTo }: Pick<Arguments, 'copyTo'>): readonly P
   ];
 }
 
-/** What flags say, over the schedule that there is, else over the defaults; with every problem. */
+/** Applies the flags to the existing schedule, or to the defaults. Returns the new schedule, or all problems. */
 export function scheduleOf(
   args: Arguments,
   before = DEFAULT,
@@ -102,7 +102,7 @@ export function scheduleFiles(
   const words = [SNAPSHOT_PROGRAM, 'scheduled', SNAPSHOTS, clusterName(record), ...ownEtcdctl(record.here)];
   const service = [
     'Type=oneshot',
-    // A timer does not start a service that still runs, and a copy to a lost NFS server never ends by itself.
+    // A timer does not start a service that is still running, and a copy to a lost NFS server hangs forever.
     `TimeoutStartSec=${TIME_LIMIT_MINUTES}min`,
     ...Object.entries(environment).flatMap(([name, value]) =>
       value === undefined ? [] : [`Environment=${name}=${value}`],
@@ -119,7 +119,7 @@ export function scheduleFiles(
   ];
 }
 
-/** The schedule of a host as its units have it; undefined where they are not there. */
+/** Reads a host's schedule from its systemd units; undefined if they do not exist. */
 export async function readSchedule(host: HostReader): Promise<Schedule | undefined> {
   const [service, timer] = await Promise.all([
     readText(host, SNAPSHOT_SERVICE),
@@ -149,7 +149,7 @@ export function startSchedule(record: ClusterRecord, schedule: Schedule): Step {
 
 const COPY_MS = 30 * 60_000;
 
-/** Saves etcd under a name, whether it has a quorum or not, and copies it where that is wanted. */
+/** Saves a named snapshot of etcd, even without a quorum, and copies it to `copyTo` if that is set. */
 export function saveNow(here: Master, name: string, copyTo?: string): Step {
   const snapshot = `${SNAPSHOTS}/${name}`;
   const copied = copyTo === undefined ? '' : `, and copy it to ${copyTo}`;
@@ -171,7 +171,7 @@ export function saveNow(here: Master, name: string, copyTo?: string): Step {
   });
 }
 
-/** etcd's client program as it asks the member of this host, at an address that stays whatever the host's becomes. */
+/** The etcdctl command for this host's member. It uses the loopback address, because the host's address may change. */
 function ownEtcdctl(here: Master): readonly string[] {
   const { file, args }: Command = etcdctlCommand({ ...here, address: '127.0.0.1' });
   return [file, ...args];

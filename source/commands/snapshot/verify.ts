@@ -5,7 +5,7 @@ import { snapshot, snapshotPaths, type Snapshot } from '../restore/data';
 import { openedSnapshot } from '../restore/opened';
 import { listSnapshots } from './inventory';
 
-/** Reads a snapshot from end to end, restores it to a place of its own, and has etcd open what comes of it. */
+/** Reads the entire snapshot, restores it to a separate directory, and opens the result with etcd. */
 export async function verifySnapshot(
   host: HostReader,
   record: ClusterRecord,
@@ -20,7 +20,7 @@ export async function verifySnapshot(
     : { path, rejected: `etcd restores it only up to revision ${opened.revision} of ${found.revision}` };
 }
 
-/** The snapshots that are meant: paths, or names as the list has them; the newest one where none is given. */
+/** Resolves paths, or names from the snapshot list, to snapshots. Defaults to the newest snapshot. */
 export async function meantSnapshots(
   host: HostReader,
   words: readonly string[],
@@ -40,7 +40,7 @@ export async function meantSnapshots(
   });
 }
 
-/** The file itself: a link such as latest.db may lead to another one by the time that it is read again. */
+/** Resolves links: a link such as latest.db may point to another snapshot by the time it is read again. */
 export async function targetOf(host: HostReader, path: string): Promise<string> {
   if ((await host.stat(path))?.kind !== 'link') return path;
   const { code, stdout } = await host.query({ file: 'readlink', args: ['-e', '--', path] });

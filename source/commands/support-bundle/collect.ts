@@ -137,7 +137,10 @@ interface Entry {
   readonly content: Buffer;
 }
 
-/** Creates a gzipped tar archive (ustar, POSIX 1003.1) with files that only root can read. It is created in memory, so that no unmasked data reaches a disk. */
+/**
+ * Creates a gzipped tar archive (ustar, POSIX 1003.1) with files that only root can read.
+ * It is created in memory, so that no unmasked data reaches a disk.
+ */
 export async function tarball(entries: readonly Entry[], seconds: number): Promise<Buffer> {
   const blocks = entries.flatMap(entry => [
     tarHeader({ name: entry.name, size: entry.content.length, mode: 0o600, seconds }),

@@ -18,7 +18,10 @@ import { findMaster } from '../../inputs/own-address';
 import { kubectl } from '../../kubernetes/api';
 import { runtime } from '../../runtime';
 
-/** One item of a bundle, as data: its source, its name in the bundle, and its view. Without a view, flags and secrets in the text are masked. */
+/**
+ * One item of a bundle, as data: its source, its name in the bundle, and its view.
+ * Without a view, flags and secrets in the text are masked.
+ */
 export type Part = { readonly name: string } & (
   | {
       readonly kind: 'command';

@@ -63,17 +63,20 @@ const LARGEST = 1024 * 1024;
 /** Not searched: files that the installer has already masked, and programs. */
 const PASSED = /(^|\/)(journal[^/]*\.jsonl|lock|bin|snapshots)$/;
 
-/** Files that another one names, which may be anywhere: the variables of a unit, and the login of a mount (mount.cifs(8), s3fs(1)). */
+/** Files that another file refers to, which may be anywhere: a unit's variables, and a mount's login (mount.cifs(8), s3fs(1)). */
 const NAMED_FILES =
   /(?:^\s*EnvironmentFile=-?|\b(?:cred(?:entials)?|passwd_file|secretfile)=)(\/[^\s*?,"']+)/gm;
 
 const KEY_BLOCK = /-----BEGIN ([A-Z0-9 ]*PRIVATE KEY)-----[\s\S]*?-----END \1-----/g;
 const BOOTSTRAP_TOKEN = /(?<![A-Za-z0-9._-])[a-z0-9]{6}\.[a-z0-9]{16}(?![A-Za-z0-9_-])/g;
-/** A file that is secret as a whole, by its name. */
+/** The names of files whose entire content is secret. */
 const WHOLE = /(^|[-_./])(token|password|passwd|secret)$|\.key$/;
 const LONGEST_WHOLE = 16 * 1024;
 const WORD = String.raw`(?:"[^"\n]*"|'[^'\n]*'|[^\s"'#]\S*)`;
-/** Files with a password in each line, and its place there: pppd(8), davfs2.conf(5), ipsec.secrets(5), chrony.conf(5), Postfix's SASL_README, libpq's password file, pam_radius_auth, cntlm(1) and FRR. */
+/**
+ * Files with a password in each line, and its place there: pppd(8), davfs2.conf(5), ipsec.secrets(5),
+ * chrony.conf(5), Postfix's SASL_README, libpq's password file, pam_radius_auth, cntlm(1) and FRR.
+ */
 const TABLES: readonly (readonly [name: RegExp, password: RegExp])[] = [
   [/(?:\b(?:ch|p)ap-|davfs2\/)secrets$/, new RegExp(String.raw`^[ \t]*(?:${WORD}[ \t]+){2}(${WORD})`, 'gm')],
   [/\bsecrets$/, /("[^"\n]+")/g],
@@ -83,7 +86,7 @@ const TABLES: readonly (readonly [name: RegExp, password: RegExp])[] = [
   [/\b(?:cntlm|frr|zebra|bgpd|ospfd)\.conf$/, /^[ \t]*(?:enable[ \t]+)?pass\w*[ \t]+(?:\d[ \t]+)?(\S+)/gim],
   [/\.pgpass$/, /^(?!#)(?:(?:\\.|[^:\\\n])*:){4}(.+)/gm],
 ];
-/** Common words in the places of secrets that are none: masking them would make everything unreadable. */
+/** Common words that appear where secrets do, but are not secret. Masking them would make everything unreadable. */
 const NO_SECRETS = /^(?:true|false|null|none|yes|no|\[secret\]|bearer|basic|authentication|[a-z-]{1,7})$/i;
 
 /** Finds all secrets in a file's text, by its name and content. */
@@ -102,7 +105,7 @@ export function secretsIn(path: string, text: string): readonly Secret[] {
   );
 }
 
-/** A word without its quotes, as it is written and as it is meant. */
+/** A word without its quotes, both with and without its backslash escapes. */
 function plain(word: string): readonly string[] {
   const bare = word.trim().replace(/^(["'])(.*)\1$/, '$2');
   return [...new Set([bare, bare.replace(/\\(.)/g, '$1')])];
@@ -117,7 +120,10 @@ function decoded(value: string): readonly string[] {
   return [text, ...(password.length >= 3 && password !== text ? [password] : [])];
 }
 
-/** Finds all secrets on this host, so that they can be masked everywhere. Unreadable files are reported: they cannot be in the bundle either, unless another program printed their content. */
+/**
+ * Finds all secrets on this host, so that they can be masked everywhere.
+ * Reports unreadable files, which cannot be in the bundle unless another program printed their content.
+ */
 export async function hostSecrets(
   host: HostReader,
   more: readonly string[],

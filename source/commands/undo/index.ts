@@ -24,7 +24,10 @@ export interface ResetState {
   readonly keeping: Keeping;
 }
 
-/** Reverts runs in reverse order: the cluster that they created, then each step's changes, the last one first. `reached` are the other hosts that can be changed from here. */
+/**
+ * Reverts runs in reverse order: first the cluster that they created, then the changes of each step.
+ * `reached` lists the other hosts that can be changed from here.
+ */
 export async function undoStages(
   host: HostReader,
   settings: Settings,

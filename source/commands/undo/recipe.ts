@@ -144,7 +144,10 @@ function isUnderNode(inverse: Inverse): boolean {
   );
 }
 
-/** A cluster with other hosts is not deleted. One that is in use may be, so this says what happens to its data: with --yes, nobody sees the plan. */
+/**
+ * Refuses to delete a cluster with other hosts.
+ * A cluster that is in use can be deleted, so this reports what happens to its data: with --yes, nobody sees the plan.
+ */
 async function breaks(host: HostReader, undoing: Undoing): Promise<Finding | undefined> {
   const { membership, keeping } = await resetStateOf(host, undoing);
   // An interrupted undo has already passed this check.

@@ -27,13 +27,13 @@ import { readKept } from './steps/backup';
 import { kubeletOf, nodesOf } from './target';
 import { settingsAt, type Upgrade } from './upgrade';
 
-/** The way back from an unfinished upgrade; `since`: when that began. */
+/** The rollback of an unfinished upgrade; `since` is when the upgrade started. */
 interface Back {
   readonly back: Upgrade;
   readonly since: string;
 }
 
-/** Why an upgrade cannot be taken back, with the way out; otherwise how. */
+/** How to revert an upgrade; or why that is not possible, and what to do instead. */
 async function wayBack(host: HostReader): Promise<Back | Finding> {
   const [record, kept] = await Promise.all([readRecord(host), readKept(host)]);
   // The copies are removed once the cluster has recorded the new version.
@@ -85,7 +85,10 @@ function releaseOf(version: string): string {
   return /^v?(\d+\.\d+)/.exec(version)?.[1] ?? '0';
 }
 
-/** The minor version that all members of etcd have reached together; undefined if none answers. An older etcd cannot use their data any more (etcd documentation, "Upgrade etcd from 3.4 to 3.5"). */
+/**
+ * The cluster version of etcd: the minor version that all members have reached; undefined if none answers.
+ * An older etcd cannot use their data (etcd documentation, "Upgrade etcd from 3.4 to 3.5").
+ */
 async function etcdFormat(host: HostReader, masters: readonly Master[]): Promise<string | undefined> {
   const answers = await Promise.all(
     masters.map(({ address }) => host.request(etcdRequest(address, '/version', { port: 'clients' }))),
@@ -101,7 +104,7 @@ const ROLLING_BACK = fatal(
   'Continue it: kube-el7-install undo --roll-back-data',
 );
 
-/** Whether the last upgrade can be taken back here. */
+/** Whether the last upgrade can be reverted here. */
 export async function upgradeBack(host: HostReader, withData = false): Promise<readonly Finding[]> {
   if ((await rollingBack(host)) !== undefined) return withData ? otherRun.run(host) : [ROLLING_BACK];
   const found = await wayBack(host);
@@ -124,7 +127,10 @@ export async function upgradeBack(host: HostReader, withData = false): Promise<r
   ];
 }
 
-/** How it is taken back; `end` are the last steps, for an upgrade that began at that time. `withData` also takes etcd back to the snapshot from before it. */
+/**
+ * Plans the rollback. `end` gives the last steps for an upgrade that started at the given time.
+ * `withData` also restores etcd from the snapshot taken before the upgrade.
+ */
 export async function backWork(
   host: HostReader,
   end: (since: string) => readonly Step[],

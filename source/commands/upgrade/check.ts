@@ -37,8 +37,8 @@ const SETTLE_MS = 2 * 60_000;
 const PAUSE_MS = 2000;
 
 /**
- * Waits for two minutes at most, if an upgrade to that version has begun here: an interrupted one may be restarting this control plane,
- * and a new kubelet may be restarting that of any master. If such a master counted as lost, the next one's etcd would be restarted at the same time.
+ * Waits up to two minutes if this upgrade has already started here: an interrupted run or a new kubelet may be restarting a control plane.
+ * If that master counted as lost, the next master's etcd would be restarted at the same time.
  */
 async function settled(host: HostReader, { here, settings }: Masters, version: string): Promise<void> {
   const isNew = manifestVersion(await readText(host, APISERVER_MANIFEST)) === `v${version}`;
@@ -55,7 +55,7 @@ async function settled(host: HostReader, { here, settings }: Masters, version: s
   while ((await isRestarting()) && Date.now() < end) await delay(PAUSE_MS);
 }
 
-/** Whether every master is well. An upgrade that has begun goes on without one that was lost since, so that it can be replaced. */
+/** Whether every master is healthy. A started upgrade continues without a master that was lost since, so that it can be replaced. */
 export function mastersWell({ kubeVersion }: Settings): Check {
   return check('masters-well', 'Masters', async host => {
     const record = await recordOf(host);
@@ -116,7 +116,10 @@ export function leftFix({ hostname }: Master, version: string): string {
   return `If ${hostname} is lost, replace it afterwards: kube-el7-install readd-member ${hostname}. Otherwise, run kube-el7-install upgrade ${version} there.`;
 }
 
-/** From 1.19 on, an apiserver counts the requests for versions that a later release does not serve (staging/src/k8s.io/apiserver/pkg/endpoints/metrics). */
+/**
+ * From 1.19 on, an apiserver counts the requests for versions that a later
+ * release does not serve (staging/src/k8s.io/apiserver/pkg/endpoints/metrics).
+ */
 const DEPRECATED = /^apiserver_requested_deprecated_apis\{(.*)\} [1-9]/gm;
 
 /** The only release that removed API versions before they were counted (its changelog, "API changes"). */
@@ -125,7 +128,7 @@ const UNCOUNTED = {
   versions: 'apps/v1beta1, apps/v1beta2, and extensions/v1beta1 except for Ingress',
 } as const;
 
-/** kube-controller-manager watches all that there is of each resource, and this one has no other version. */
+/** kube-controller-manager watches every resource, and this resource has no other API version. */
 const POLICIES = '/apis/policy/v1beta1/podsecuritypolicies';
 
 const MIGRATE =
@@ -166,7 +169,10 @@ export function removedApis({ facts, kubeVersion }: Settings): Check {
   });
 }
 
-/** The operator's flags of the kubelet that the new version does not have any more, so that it would not start. An upgrade changes the minor version by one at most. */
+/**
+ * The operator's kubelet flags that the new version has removed, which would keep it from starting.
+ * An upgrade changes the minor version by one at most.
+ */
 export function keptFlags(settings: Settings): Check {
   return check('kubelet', "The kubelet's flags", async host => {
     const flags = readFlags(await readText(host, SYSCONFIG)) ?? [];

@@ -36,7 +36,7 @@ export function upgradeStages(upgrade: Upgrade, lost: readonly Master[]): readon
   const { before, here, settings } = upgrade;
   const [masters, etcd, network, verify] = sharedStages(upgrade, lost);
   const isNew = before.kubeVersion !== settings.kubeVersion;
-  // Also if only etcd is left of an earlier run.
+  // Also true if an earlier run left only etcd to upgrade.
   const changes = isNew || changesEtcd(upgrade);
   return stageSequence(
     {
@@ -85,7 +85,7 @@ export function upgradeStages(upgrade: Upgrade, lost: readonly Master[]): readon
     {
       id: 'nodes',
       title: 'Upgrade the kubelets',
-      // A new kubelet may restart its master's etcd. Without a lost member, none may stop.
+      // A new kubelet may restart its master's etcd. While a member is lost, no other member may stop.
       steps:
         lost.length > 0
           ? [uncordon(upgrade)]
@@ -99,7 +99,7 @@ function changesEtcd({ before, settings, etcdLeft }: Upgrade): boolean {
   return etcdLeft === true || before.images.etcd !== settings.images.etcd;
 }
 
-/** What an upgrade and its way back have in common: the other masters, etcd, the pod network, and the end. */
+/** The stages that an upgrade and its rollback share: the other masters, etcd, the pod network, and the end. */
 function sharedStages(upgrade: Upgrade, lost: readonly Master[]): readonly [Stage, Stage, Stage, Stage] {
   const { here, settings } = upgrade;
   const { others } = settings;
@@ -120,7 +120,7 @@ function sharedStages(upgrade: Upgrade, lost: readonly Master[]): readonly [Stag
     {
       id: 'etcd',
       title: `${verb} etcd`,
-      // This host comes last: the next run reads the image before from its manifest. Without a lost member, none may stop.
+      // This host is last: the next run reads the previous image from its manifest. While a member is lost, no other may stop.
       steps:
         !changesEtcd(upgrade) || lost.length > 0
           ? []
@@ -140,7 +140,7 @@ function sharedStages(upgrade: Upgrade, lost: readonly Master[]): readonly [Stag
   ];
 }
 
-/** How an upgrade is taken back, before the cluster has recorded it: this host gets what it had before, and the others the same, as in an upgrade. */
+/** Reverts an upgrade that the cluster has not recorded yet. Restores this host first, then updates the others as in an upgrade. */
 export function backStages(back: Upgrade, lost: readonly Master[], end: readonly Step[]): readonly Stage[] {
   const { here, settings } = back;
   return stageSequence(
@@ -160,7 +160,7 @@ export function backStages(back: Upgrade, lost: readonly Master[], end: readonly
   );
 }
 
-/** flannel, if the new version has another one. One in another namespace replaces the one before, whose routes stay meanwhile. */
+/** Upgrades flannel if its version changes. A flannel in another namespace replaces the old one, whose routes stay meanwhile. */
 function networkSteps({ before, settings, here, flannelLeft, startedWith }: Upgrade): readonly Step[] {
   const from = flannelLeft ?? before.facts.flannel.namespace;
   const moves = from !== settings.facts.flannel.namespace;
@@ -175,11 +175,11 @@ function networkSteps({ before, settings, here, flannelLeft, startedWith }: Upgr
 }
 
 /**
- * The kubelet of a node, and the pause image of its containerd: the kubelet keeps only the one that it knows itself when it removes unused images
- * (pkg/kubelet/images, detectImages), and a later registry may not have the one before.
+ * Upgrades a node's kubelet and containerd's pause image. The kubelet's image garbage collection keeps
+ * only its own pause image (pkg/kubelet/images, detectImages), and the registry may later lack the old one.
  */
 function kubeletSteps(settings: Settings, node: Master, masters?: readonly Master[]): readonly Step[] {
-  // How a node's containerd reaches the registry is its own matter.
+  // Each node keeps its own containerd settings for reaching the registry.
   const registry = { ...settings.registry, plainHttp: false };
   const pause = settings.facts.dockershim
     ? []

@@ -30,7 +30,7 @@ import { startedWith, upgradedSettings, kubeletOf, nodesOf } from './target';
 import type { Upgrade } from './upgrade';
 import { recordOf } from '../../cluster/record';
 
-/** Upgrades a cluster, by what it has recorded of itself: no variables file is read. */
+/** Upgrades a cluster, using its recorded settings. Reads no variables file. */
 export const upgradeRecipe: Recipe = {
   command: 'upgrade',
   settings: (host, args) => withSsh(host, args, [], () => upgradedSettings(host, args)),

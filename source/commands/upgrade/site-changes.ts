@@ -37,7 +37,7 @@ const OF_DATA = /^(?:(?:experimental-)?encryption-provider-config|etcd-prefix)$/
 const FIX =
   "Add them to the component's extraArgs, and the files that they need to its extraVolumes: kubectl --namespace kube-system edit configmap kubeadm-config. Then run this again.";
 
-/** kubeadm writes the manifests again, from its configuration in the cluster: what somebody has added only to the manifests would be gone. */
+/** kubeadm regenerates the manifests from its configuration in the cluster, so changes made only in the manifests would be lost. */
 export const ownFlags = check('own-flags', 'Control plane flags', async host => {
   const { here } = await recordOf(host);
   const [configuration = '', ...manifests] = await Promise.all([
@@ -69,7 +69,7 @@ const PLUGINS: Readonly<Record<string, string>> = {
   PersistentVolumeLabel: '1.31',
 };
 
-/** An apiserver does not start with a plugin that it does not know. `tryFlags` cannot find that: with --version, it does not look at their names. */
+/** An apiserver does not start with an unknown plugin. `tryFlags` misses that, because --version does not check plugin names. */
 export function lostPlugins({ kubeVersion }: Settings): Check {
   return check('admission-plugins', 'Admission plugins', async host => {
     const { here } = await recordOf(host);
@@ -87,7 +87,10 @@ export function lostPlugins({ kubeVersion }: Settings): Check {
   });
 }
 
-/** kubeadm writes the kubelet's configuration again, from the cluster's: what was changed on this node alone would be gone, such as maxPods, and with it pods above the default. */
+/**
+ * kubeadm regenerates the kubelet's configuration from the cluster's, so changes on this node alone would be lost.
+ * If that is maxPods, the pods above the default are lost too.
+ */
 export const ownSettings = check('own-settings', "The kubelet's settings", async host => {
   const { stdout: version } = await ask(host, 'kubelet', ['--version']);
   const name = factsFor(/v([\d.]+)/.exec(version)?.[1] ?? '')?.kubeletConfig ?? '';
@@ -122,8 +125,8 @@ interface PodScheduling {
 }
 
 /**
- * Pods that run on masters by a name that the new version's kubeadm removes or adds there: by a removed label, a DaemonSet's pods are deleted at once,
- * and others do not start again; without a toleration of the new taint, neither do.
+ * Finds pods on masters that depend on a label or taint that the new kubeadm changes. If a label is removed,
+ * DaemonSet pods are deleted at once and other pods do not start again. Pods that do not tolerate a new taint do not start again either.
  */
 export function masterNames({ facts, kubeVersion }: Settings): Check {
   return check('master-names', 'Pods on masters', async host => {

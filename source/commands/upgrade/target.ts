@@ -23,7 +23,7 @@ import { settingsAt } from './upgrade';
 export async function upgradedSettings(host: HostReader, args: Arguments): Promise<Loaded> {
   const { words = [], ...rest } = args;
   const record = await readRecord(host);
-  // Says why there is none.
+  // Throws with the reason why there is no record.
   if (record === undefined) return recordedSettings(host, rest);
   const onlyBundle = await onlyBundleOn(host);
   await ask(host, 'yum', expireMetadata(onlyBundle));

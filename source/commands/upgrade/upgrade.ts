@@ -8,9 +8,9 @@ import { factsFor } from '../../versions/table';
 export interface Upgrade extends ClusterRecord {
   /** The settings that the cluster has recorded, with the version before. */
   readonly before: Settings;
-  /** It leads back to the older version. */
+  /** This run reverts to the older version. */
   readonly isBack?: true;
-  /** On the way back: the latest version that any run of the upgrade has tried. */
+  /** In a rollback: the latest version that any run of the upgrade has tried. */
   readonly attempted?: string;
   /** The namespace that flannel is still in, although this host has recorded a version that has another one. */
   readonly flannelLeft?: string;
@@ -20,7 +20,7 @@ export interface Upgrade extends ClusterRecord {
   readonly etcdLeft?: boolean;
 }
 
-/** The cluster's settings with another version and its images; `from` has the default tags to leave. Throws if the version is not in the table. */
+/** The cluster's settings with another version and its images. `from` has the old default tags. Throws for an unknown version. */
 export function settingsAt(before: Settings, kubeVersion: string, from = before.facts): Settings {
   const facts = factsFor(kubeVersion);
   if (facts === undefined) throw new Error(`${kubeVersion} is not in the table`);

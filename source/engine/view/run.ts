@@ -192,7 +192,10 @@ export function stepOf(run: RunState, id: string) {
   return run.stages.flatMap(({ steps }) => steps).find(step => step.id === id);
 }
 
-/** The masters that someone has to join now: their node is not in the cluster and was not deleted, the join command exists, and this run does not connect to them over ssh. */
+/**
+ * The masters that someone has to join now: their node is not in the cluster and was not deleted,
+ * the join command exists, and this run does not connect to them over ssh.
+ */
 export function awaitedMasters(run: RunState): readonly MasterStatus[] {
   const status = stepOf(run, 'join-command')?.status;
   if (status !== 'changed' && status !== 'unchanged') return [];

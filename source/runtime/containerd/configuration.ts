@@ -21,7 +21,7 @@ import { CONFIG_TOML, insecureRegistries, registryFile } from './images';
 
 const CRICTL_YAML = '/etc/crictl.yaml';
 
-/** Made at each start of containerd. */
+/** containerd creates this socket at each start. */
 const SOCKET = ENDPOINT.replace('unix://', '');
 
 /** From its CRI plugin, which the package's own configuration disables. */
@@ -106,7 +106,7 @@ function answering({ storageDriver, cgroupDriver }: RuntimeInfo): Finding {
   );
 }
 
-/** Without crictl, this also looks like this. */
+/** The finding if containerd does not answer, which is also the case if crictl is missing. */
 function notAnswering(loaded: string): Finding {
   if (loaded === 'masked') {
     return fatal('containerd.service is masked', 'systemctl unmask containerd.service');

@@ -59,7 +59,7 @@ async function statusOf(host: HostReader, id: string): Promise<Record<string, un
 /** The output of a container that runs in the background. */
 const logOf = (name: string): string => `/run/${name}.log`;
 
-/** The files of a container, which is its image. */
+/** The directory where a container's image is mounted. */
 const filesOf = (name: string): string => `/run/${name}.files`;
 
 /**

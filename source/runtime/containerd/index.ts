@@ -7,7 +7,7 @@ import { advice, images, CERTIFICATES, CONFIG_TOML } from './images';
 
 const WHY = 'CONTAINER_RUNTIME is containerd';
 
-/** With dockershim, the kubelet uses that by default; later, it does not know the first flag any more. */
+/** A kubelet with dockershim uses docker by default, so it needs --container-runtime. Later versions removed that flag. */
 const kubeletArguments: Runtime['kubeletArguments'] = ({ dockershim }) => [
   ...(dockershim ? ['--container-runtime=remote'] : []),
   `--container-runtime-endpoint=${ENDPOINT}`,
@@ -36,7 +36,7 @@ export const containerdRuntime: Runtime = {
   rootDirectory: '/var/lib/containerd',
   configuredRoot,
   podDirectories: [],
-  // It watches them from its start on: created again, they are not noticed, and no pod starts (containerd#6490).
+  // None, because containerd watches these directories from its start. It does not notice recreated ones, and then no pod starts (containerd#6490).
   networkDirectories: [],
   configurationDirectory: '/etc/containerd',
   configurationFile: CONFIG_TOML,

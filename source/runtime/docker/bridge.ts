@@ -12,7 +12,7 @@ const POOLS = [
 /** Of a larger pool, the first networks are enough. */
 const MOST = 256;
 
-/** The networks of which docker's bridge gets the first one without routes, before docker runs. With `bip`, it gets that one in any case. */
+/** The candidate networks for docker's bridge before docker runs: it takes the first one without routes. With `bip`, it always takes that network. */
 export async function bridge(
   host: HostReader,
   devices: readonly string[],

@@ -160,7 +160,10 @@ function openFiles(json: string, flags: string): number {
   return Number(object(nofile)['Soft'] ?? flag ?? LEAST_FILES);
 }
 
-/** The flags that EL7's package starts docker with: its docker.service, /etc/sysconfig/docker and docker-storage. The options of other log drivers do not fit its journald. */
+/**
+ * The flags that EL7's package starts docker with: its docker.service, /etc/sysconfig/docker and docker-storage.
+ * The package logs to journald, which rejects the options of other log drivers.
+ */
 export const EL7_FLAGS =
   '--default-runtime --authorization-plugin --exec-opt --userland-proxy-path --init-path --seccomp-profile --selinux-enabled --log-driver --log-opt --signature-verification --storage-driver';
 

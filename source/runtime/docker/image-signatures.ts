@@ -9,7 +9,7 @@ import { valuesOf } from './containers';
 const POLICY = '/etc/containers/policy.json';
 
 /**
- * Why EL7's own docker would not pull from a registry. It verifies signatures unless it is told not to: its package does that in OPTIONS, which
+ * Why EL7's own docker would not pull from a registry. It verifies signatures by default. Its package disables that in OPTIONS, which
  * sites replace (projectatomic/docker, --signature-verification).
  */
 export async function signatureProblem(
@@ -33,7 +33,7 @@ export async function signatureProblem(
   };
 }
 
-/** Those for the longest part of the name that the policy has (containers/image, requirementsForImageRef). */
+/** The policy's requirements for the longest matching prefix of the name (containers/image, requirementsForImageRef). */
 function requirements(policy: Readonly<Record<string, unknown>>, registry: Registry): readonly unknown[] {
   const scopes = object(object(policy['transports'])['docker']);
   const [, ...path] = registry.address.split('/');

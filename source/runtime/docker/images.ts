@@ -41,7 +41,10 @@ export function abilities({ version, go }: Puller): Abilities {
   };
 }
 
-/** Go has TLS 1.3 from 1.13 on; the rest are docker's own settings (go-connections/tlsconfig ServerDefault). Unlike OpenSSL's security levels, Go has no limits for keys. */
+/**
+ * Go has TLS 1.3 from 1.13 on; the rest are docker's own settings (go-connections/tlsconfig ServerDefault).
+ * Unlike OpenSSL's security levels, Go has no limits for keys.
+ */
 function tlsOf(newer: boolean, go: number): Abilities['rules']['tls'] {
   return {
     minVersion: newer ? 'TLSv1.2' : 'TLSv1',

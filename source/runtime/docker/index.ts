@@ -224,7 +224,10 @@ function tooNew(version: string | undefined, { dockerLimit: limit, minor }: Sett
   return fatal(`docker ${version} is too new for Kubernetes ${minor}: ${limit.why}`, limit.fix);
 }
 
-/** CoreDNS 1.11 and later do not run as root. docker before 23.0.7 then drops the permission to listen at port 53 (moby#45491, #46222), which only kernels from 4.11 on do not require. */
+/**
+ * CoreDNS 1.11 and later do not run as root. docker before 23.0.7 then drops the permission to listen on port 53 (moby#45491, #46222).
+ * Kernels before 4.11 require that permission.
+ */
 function tooOld(version: string | undefined, coredns: string): Findings {
   const tag = /:v?(\d+\.\d+\.\d+)[^/]*$/.exec(coredns)?.[1];
   if (version === undefined || tag === undefined) return [];

@@ -54,7 +54,10 @@ function left(state: ScreensState, { nextAction, at }: ScreenOf<'plan'>): Next {
     : earlier;
 }
 
-/** The user has confirmed the plan. A plan from before the checks is followed by them, with the same settings, to which the run is bound; if data may be lost, a single key is not enough. */
+/**
+ * The user has confirmed the plan. If the checks have not run yet, they run now, with the same settings as the run.
+ * If data may be lost, a single key is not enough to confirm.
+ */
 function agreed(state: ScreensState, { nextAction }: ScreenOf<'plan'>, { plan: { notes } }: PlanState): Next {
   if (nextAction !== 'plan')
     return starting({ ...without(state, 'notes'), ...(notes === undefined ? {} : { notes }) });

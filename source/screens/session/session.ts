@@ -12,7 +12,7 @@ import { perform, type Asking, type Performer, type Subject } from './effects';
 const BURST_MS = 100;
 /** Durations and repeated waits are updated once a second. */
 const TICK_MS = 1000;
-/** After this many ticks without a key or a step's event, a run is drawn at every fifth one: it may wait for an hour, on a small host. */
+/** After this many ticks without a key or a step's event, only every fifth tick is drawn, because a run may wait for an hour on a small host. */
 const STILL_TICKS = 30;
 const EVERY = 5;
 /** Events that only update a wait, a member or a master wait for the next tick. */

@@ -215,7 +215,7 @@ function title(state: ScreensState): string {
 function next(state: ScreensState): string | undefined {
   switch (commandOf(state)) {
     case 'undo':
-      // Otherwise, the cluster stays.
+      // Without that stage, the cluster still exists.
       return state.run.stages.some(({ id }) => id === 'take-down')
         ? 'To install again, run kube-el7-install: it creates a new, empty cluster.'
         : undefined;

@@ -22,7 +22,10 @@ import {
 import { SERVICE_UNIT, TIME_LIMIT_MINUTES } from '../../snapshot/scheduled';
 import { examination, orWell, problem, type Found, well } from '../examination';
 
-/** Log entries that a member has not applied yet. At 5000, etcd rejects requests (etcdserver/v3_server.go, maxGapBetweenApplyAndCommitIndex). */
+/**
+ * Log entries that a member has not applied yet.
+ * At 5000, etcd rejects requests (etcdserver/v3_server.go, maxGapBetweenApplyAndCommitIndex).
+ */
 const BEHIND = 1000;
 const SOON_DAYS = 30;
 
@@ -33,7 +36,7 @@ interface Read {
   readonly members: ReadonlyMap<string, EtcdMetrics>;
   /** Snapshots of this host's member, oldest first. */
   readonly saved: readonly ListedSnapshot[];
-  /** Entries that a single master's etcd has dropped from its log. Of several masters, the others have sent them again. */
+  /** Entries that a single master's etcd has dropped from its log. With several masters, the other members resend them. */
   readonly dropped?: Entries | undefined;
 }
 
@@ -54,7 +57,10 @@ export const database = examination<Read>({
   judge: read => orWell([shortened(read), quota(read), behind(read), growth(read)], summary(read)),
 });
 
-/** etcd does not apply an entry whose index its database already has (etcdserver/server.go, applyEntryNormal), and the new ones begin where the log was cut. */
+/**
+ * etcd skips an entry whose index is already in its database (etcdserver/server.go, applyEntryNormal).
+ * New entries start where the log was truncated, so they may be skipped.
+ */
 function shortened({ here, members, dropped }: Read): Nested<Found> {
   if (dropped === undefined) return [];
   const [from, to] = dropped.map(Number) as [number, number];
@@ -178,7 +184,7 @@ function scheduled({ hours, next, last, outdated, copyTo }: ScheduleStatus, now:
   return well(`saved every ${hours === 1 ? 'hour' : `${hours} hours`} by the master that leads etcd`);
 }
 
-/** A new cluster has a week until snapshots are missed. */
+/** A new cluster has a week before missing snapshots are reported. */
 function unscheduled({ now, saved, since }: ReadSnapshots): Found {
   const newest = saved.at(-1);
   // Without the API, the cluster may be new.

@@ -78,7 +78,10 @@ interface Read {
   readonly second: ReadonlyMap<string, string>;
 }
 
-/** The latency of etcd's disk and network. The metrics count from the start of etcd, so they are read twice: if there were enough writes in between, only those are evaluated. */
+/**
+ * The latency of etcd's disk and network. The metrics count from the start of etcd, so they are read twice.
+ * If there were enough writes in between, only those are evaluated.
+ */
 export function latency(pauseMs = 2000) {
   return examination<Read>({
     id: 'latency',

@@ -26,7 +26,7 @@ export const nodes = examination<readonly Node[]>({
     orWell([all.map(notReady), all.map(pressed), all.map(migrating)], `all ${all.length} are Ready`),
 });
 
-/** Up to 1.23, and from 1.20 on. */
+/** `master` is used up to 1.23, and `control-plane` from 1.20 on. */
 const MASTER_LABELS = ['master', 'control-plane'].map(role => `node-role.kubernetes.io/${role}`);
 
 function notReady(node: Node): Nested<Found> {

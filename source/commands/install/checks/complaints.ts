@@ -67,7 +67,7 @@ const FIXES: readonly (readonly [RegExp, string])[] = [
     'This host has no subscription, so it has no repositories: subscription-manager register; subscription-manager attach --auto. Or name a repository of the site that has all packages in YUM_REPOSITORY.',
   ],
   [
-    // Of June 2020, where no later kubelet is in the repository (kubernetes#92242).
+    // Affects the builds of June 2020, if the repository has no later kubelet (kubernetes#92242).
     /kubernetes-cni is obsoleted by kubelet/,
     'The latest kubelet of this repository is a build that takes the place of kubernetes-cni: 1.16.11-0, 1.17.7-0 or 1.18.4-0. Replace it by the next build, such as kubelet-1.18.4-1, or remove it there.',
   ],
@@ -135,7 +135,7 @@ const FIXES: readonly (readonly [RegExp, string])[] = [
     'Sign the packages of this repository, or set gpgcheck=0 in its configuration.',
   ],
   [
-    // Of useradd and groupadd, in the scripts of packages.
+    // Errors of useradd and groupadd in package scripts.
     /cannot (?:open|lock) \/etc\/g?(?:passwd|shadow|group)/,
     'The users of this host cannot be changed. For an immutable file: lsattr /etc/passwd /etc/*shadow /etc/group; chattr -i with its name. After a crash: rm -f /etc/{passwd,shadow,group,gshadow}.lock',
   ],
@@ -200,7 +200,7 @@ const FIXES: readonly (readonly [RegExp, string])[] = [
     'Correct proxy= in /etc/yum.conf, with proxy_username= and proxy_password= if it wants a login; or set proxy=_none_ for a repository that needs no proxy.',
   ],
   [
-    // The certificates of machines that are paid by the hour are in a package.
+    // On pay-as-you-go cloud machines, a package provides the certificates for the repositories.
     /\brhui\S* \[Errno 14\] (?:HTTPS? Error 40[13]|curl#58)/i,
     "The cloud's certificate for its repositories has expired. Update the package that has it: yum update --disablerepo='*' --enablerepo='*microsoft*' in Azure, --enablerepo='*client-config*' in AWS",
   ],
@@ -213,7 +213,7 @@ const FIXES: readonly (readonly [RegExp, string])[] = [
     "CentOS 7 has no mirrors any more. In /etc/yum.repos.d, replace mirrorlist= and baseurl= by a baseurl= of the site's mirror or of vault.centos.org, or disable these repositories.",
   ],
   [
-    // As of Nexus and Artifactory.
+    // Nexus and Artifactory answer like this, for example.
     /HTTPS? Error 40[13]/,
     'The repository requires a login, or refuses that of this host. Set username= and password= in its configuration in /etc/yum.repos.d, or allow this host to read it without.',
   ],

@@ -10,11 +10,11 @@ export async function nearestDirectory(host: HostReader, path: string): Promise<
   return '/';
 }
 
-/** The file systems of other hosts, also of the one that runs this virtual machine. */
+/** Network file systems, including folders that a hypervisor shares with its virtual machine. */
 export const NETWORK =
   /^(?:nfs4?|cifs|smb3?|ceph|glusterfs|fuse\..+|9p|vboxsf|afs|ocfs2|gfs2|lustre|beegfs|gpfs)$/;
 
-/** The file system of a directory: its type is '' if findmnt does not tell. */
+/** The file system of a directory; its type is '' if findmnt does not report it. */
 export async function fileSystemOf(
   host: HostReader,
   directory: string,

@@ -16,7 +16,7 @@ import { nearestDirectory } from './directory';
 import { ETCD_DATA, SNAPSHOTS } from '../../../hosts/paths';
 
 const GIB = 1024 ** 3;
-/** How many files must still be possible: those in Kubernetes' images. */
+/** The minimum number of free inodes: enough for the files in Kubernetes' images. */
 const LEAST_INODES = 20_000;
 /** The kubelet's default for evicting pods. */
 const INODES_PERCENT = 5;
@@ -73,7 +73,7 @@ async function forPackages(host: HostReader): Promise<Findings> {
 interface Space {
   readonly size: number;
   readonly free: number;
-  /** 0, or NaN for "-", of a file system without a fixed number of files. */
+  /** 0, or NaN for "-", if the file system has no fixed number of inodes. */
   readonly inodes: number;
   readonly inodesFree: number;
   /** "on /var". */
@@ -133,7 +133,7 @@ async function judge(host: HostReader, need: Need): Promise<Finding> {
 /** The usage above which a thin pool is reported, in percent. */
 const NEARLY_FULL = 90;
 
-/** File systems on a thin pool of LVM fail if it is full, however much space df shows. With as much space as its volumes have, it cannot be. */
+/** File systems on an LVM thin pool fail when the pool is full, whatever df shows. Only a pool that is smaller than its volumes can fill up. */
 async function thinPools(host: HostReader): Promise<Findings> {
   const fields = 'vg_name,lv_name,pool_lv,lv_size,data_percent,metadata_percent';
   const how = ['--noheadings', '--separator', ',', '--units', 'b', '--nosuffix', '-o', fields];

@@ -4,7 +4,10 @@ import { ask, lines, readUnit } from '../../../hosts/ask';
 import type { Settings } from '../../../inputs/settings';
 import { missingRules, readFirewall } from '../prepare/firewalld';
 
-/** The chains through which the cluster's packets pass, and the beginning of a rule there for one interface, which may be the cluster's. libvirt has such rules in FORWARD. */
+/**
+ * The chains that the cluster's packets pass, each with a pattern for a rule's interface, which may be the cluster's.
+ * FORWARD has no pattern, because libvirt adds rules for its own interfaces there.
+ */
 const CHAINS = {
   PREROUTING: String.raw`(?:(?: !)? -i \S+)?`,
   INPUT: String.raw`(?:(?: !)? -i \S+)?`,
@@ -13,13 +16,13 @@ const CHAINS = {
 } as const;
 /** The rest of a rule for all packets, or for all new connections of a protocol, with its target. */
 const FOR_ALL = String.raw`(?: -p (?:tcp|udp|vrrp|112)| -m (?:tcp|udp)| --tcp-flags \S+ SYN(?= )| -m (?:state --|conntrack --ct)state (?:\w+,)*NEW\S*| -m (?:state ! --|conntrack ! --ct)state (?!\S*NEW)\S+| -m comment --comment (?:"(?:[^"\\]|\\.)*"|\S+))* -[jg] (\S+)`;
-/** Those that the cluster's hosts must reach. */
+/** The ports that the cluster's hosts must reach. */
 const PORTS = [2379, 2380, 2381, 6443, 8472, 10250] as const;
 
-/** A rule's limit to ports, or to all others. */
+/** The port match of a rule, which may be negated. */
 const LIMIT = / (?:-m multiport )?(! )?--dports? ([\d:,]+)/g;
 
-/** The rules without their limits to ports of which the cluster needs one: for it, they are like rules for all ports. */
+/** Removes each port match that covers a port of the cluster, because such a rule affects the cluster like a rule for all ports. */
 function forOurPorts(rules: string): string {
   return rules.replace(LIMIT, (limit: string, not: string | undefined, ports: string) => {
     const ranges = ports.split(',').map(range => range.split(':').map(Number));
@@ -48,7 +51,10 @@ function blocks(rules: string, chain: string, from: string, depth = 0): boolean 
 /** Services that load rules of the site. iptables-save does not show those of nftables. */
 const OTHERS = ['iptables.service', 'nftables.service'] as const;
 
-/** Rules that exempt connections from tracking, without which the kernel does not translate the addresses of Services and pods. Such rules are common for DNS servers; those for lo or single addresses do no harm. */
+/**
+ * Rules that exempt connections from tracking. Without tracking, the kernel does not translate the addresses of Services and pods.
+ * Such rules are common on DNS servers; those for lo or single addresses do no harm.
+ */
 const UNTRACKED =
   /^-A (?!KUBE-|cali-|CILIUM_)(?!.* (?:-[io] lo|-[sd] \S+\/32) ).* -j (?:NOTRACK|CT --notrack)$/m;
 

@@ -45,7 +45,7 @@ async function afterBoot(host: HostReader, name: string): Promise<Findings> {
   );
 }
 
-/** EL7's installer writes ONBOOT=no for interfaces that nobody has turned on in it: started by hand, they last until the next boot. */
+/** EL7's installer writes ONBOOT=no for interfaces that were not enabled during setup. If started by hand, they are down after the next boot. */
 async function interfaceAtBoot(host: HostReader, settings: Settings): Promise<Findings> {
   const card = await cardOf(host, settings);
   if (!('device' in card)) return [];
@@ -63,7 +63,7 @@ function nameFault(name: string): string | undefined {
   if (name.length > LONGEST) {
     return `has ${name.length} characters, but the node's label kubernetes.io/hostname can have only ${LONGEST}`;
   }
-  // As inet_aton(3) reads "4711", the address 0.0.18.103.
+  // inet_aton(3) parses "4711" as the address 0.0.18.103.
   if (/^\d+(\.\d+){0,2}$/.test(name)) return 'has only digits, so programs take it for an address';
   return NODE_NAME.test(name.toLowerCase())
     ? undefined

@@ -119,7 +119,7 @@ function legible(name: string): string {
 
 const DROP_INS = dropInsOf('kubelet.service');
 
-/** What kubeadm's command line of the kubelet consists of, and a flag in each part that may stand there instead. */
+/** The variables in kubeadm's command line for the kubelet, each with a flag that a drop-in may use instead of the variable. */
 const PARTS: readonly (readonly [variable: string, flag: string])[] = [
   ['KUBELET_KUBECONFIG_ARGS', '--kubeconfig='],
   ['KUBELET_CONFIG_ARGS', '--config='],
@@ -230,7 +230,10 @@ function replaced(flags: readonly Flag[], wanted: readonly string[]): Findings {
   });
 }
 
-/** The kubelet does not start if it has to reserve more than there is, or needs a reservation that is not there (pkg/kubelet/cm, validateNodeAllocatable and cpumanager.NewManager; kubernetes#70161). */
+/**
+ * The kubelet does not start if it must reserve more than the host has, or if a required reservation is missing
+ * (pkg/kubelet/cm, validateNodeAllocatable and cpumanager.NewManager; kubernetes#70161).
+ */
 async function reserved(
   host: HostReader,
   { systemReserved }: Settings,

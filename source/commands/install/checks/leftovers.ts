@@ -61,7 +61,7 @@ async function otherMaster(host: HostReader, role: Role): Promise<Findings> {
   const foreign = (await manifestNames(host)).filter(name => !ours || !OURS.includes(name));
   const [kubelet] = ours || role.kind !== 'worker' ? [] : role.evidence;
   const fresh = ['nothing', 'prepared'].includes(role.kind);
-  // Put there by the site, or left: the installation would replace them, also a key that exists nowhere else.
+  // The installation would replace unusable CAs that the site provided or that were left over, even if their key exists nowhere else.
   const reasons = role.kind === 'incomplete' && !ours ? await unusableCas(host) : [];
   // Data in other directories does not conflict, nor do copies next to the data of the cluster that runs here.
   const strays = role.data === undefined ? role.strays : [];
@@ -70,7 +70,7 @@ async function otherMaster(host: HostReader, role: Role): Promise<Findings> {
       ? []
       : fatal(`${STATIC_PODS} has pods of another installation: ${foreign.join(', ')}`, reset),
     kubelet === undefined ? [] : fatal(`this host is already a node of another cluster (${kubelet})`, reset),
-    // As after `rm -r /etc/kubernetes`: the kubelet prefers it to the one that kubeadm init makes (kubeadm#2500).
+    // After `rm -r /etc/kubernetes`, the kubelet prefers its old certificate to the one that kubeadm init creates (kubeadm#2500).
     fresh && (await host.stat(KUBELET_CLIENT)) !== undefined
       ? fatal(
           `the kubelet has a certificate of an earlier cluster (${KUBELET_CLIENT}), which the new one refuses`,

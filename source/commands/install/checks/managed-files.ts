@@ -18,7 +18,10 @@ async function immutableOf(host: HostReader, paths: readonly string[]): Promise<
   return [...stdout.matchAll(/^\S*i\S* +(\/\S+)$/gm)].map(([, path = '']) => path);
 }
 
-/** Files of the site that the installation changes, and that another program changes back: the kubelet would not start after the next boot, or pods would lose their network. */
+/**
+ * Files of the site that the installation changes, and that another program changes back.
+ * The kubelet would not start after the next boot, or pods would lose their network.
+ */
 export function managedFiles(settings: Settings): Check {
   return check('managed-files', 'Managed files', async host => {
     const steps = [selinux(), swap(), sysctls(), nameResolution(settings)];

@@ -51,7 +51,7 @@ async function madeElsewhere(host: HostReader, began: boolean): Promise<Finding 
   // The installation would take the init pod of a new member for that of a new cluster.
   if (record !== undefined) {
     const manifest = await readText(host, ETCD_CLUSTER_MANIFEST);
-    // The last master has nobody else who would restore a lost manifest.
+    // If only one master is left, no other master can restore its lost manifest.
     const isRestored = manifest === '' && record.masters.length === 1;
     return isRestored || /^kind: Pod$/m.test(manifest) ? undefined : NOT_A_MEMBER;
   }

@@ -23,7 +23,10 @@ export interface Taken {
   /** A host's address in it. */
   readonly address?: number;
   readonly what: string;
-  /** Whether it is only on this host: a bridge of containers or virtual machines, or the one that the runtime will create. Or a single host of the site that this one needs. */
+  /**
+   * bridge: a local bridge for containers or virtual machines; planned: the bridge that the runtime will create;
+   * host: a single host of the site that this host needs.
+   */
   readonly role?: 'bridge' | 'planned' | 'host';
 }
 

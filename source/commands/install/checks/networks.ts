@@ -99,7 +99,7 @@ function judge(name: string, value: string, { smallest, other, taken, running }:
   );
 }
 
-/** What the cluster must not cover. Its routes are more specific than those to a wider network, of which only the host's own address counts. */
+/** The addresses that the cluster's network must not cover. In a wider network, only the host's own address counts: the cluster's routes are more specific. */
 function needed({ network, address }: Taken, cluster: Network): readonly Network[] {
   if (network.prefix >= cluster.prefix) return [network];
   return address === undefined ? [] : [{ first: address, prefix: 32 }];

@@ -33,7 +33,10 @@ export async function packageVersions(
   return found;
 }
 
-/** The versions of Kubernetes that yum offers, also from the repository of the settings, which a new host does not have yet. Unless `fresh`, yum may answer from its cache. */
+/**
+ * The versions of Kubernetes that yum offers, including those in the configured repository, which a new host does not have yet.
+ * Without `fresh`, yum may answer from its cache.
+ */
 export async function versionsAtSite(
   host: HostReader,
   settings: Settings | undefined,

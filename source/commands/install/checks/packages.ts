@@ -74,7 +74,10 @@ async function automaticUpdates(host: HostReader): Promise<Findings> {
   return [];
 }
 
-/** EL7's own packages of Kubernetes and OpenShift's have programs of the same names. yum notices that only after the download, and then installs nothing (kubernetes#66826). */
+/**
+ * EL7's own Kubernetes packages and OpenShift's contain programs with the same names.
+ * yum notices the conflict only after the download, and then installs nothing (kubernetes#66826).
+ */
 async function otherOwners(host: HostReader): Promise<Finding | undefined> {
   const programs = KUBE_PACKAGES.map(name => `/usr/bin/${name}`);
   const { stdout } = await ask(host, 'rpm', ['-qf', '--qf', '%{NAME}\\n', ...programs]);
@@ -148,7 +151,7 @@ function removed({ packages: found = [], replaced }: Transaction): Findings {
 
 function passesOver(names: readonly string[], excluded: Transaction): Findings {
   const which = lacking(names, excluded);
-  // As it should be.
+  // These excludes are recommended, so they need no warning.
   if (which.length > 0 && which.every(name => EXCLUDES.split(/[= ]/).includes(nameOf(name)))) return [];
   return warning(
     `yum's configuration excludes ${which.length > 0 ? which.join(', ') : 'what these packages need'}; the installation ignores excludes (--disableexcludes=all)`,

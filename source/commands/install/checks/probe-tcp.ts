@@ -34,8 +34,8 @@ export async function clusterAt(host: HostReader, address: string): Promise<stri
 const HEADERS = 28;
 
 /**
- * Whether an address answers ping, also with packets of a size; undefined if this host has no ping. A router with a smaller MTU says so to the
- * first packet, and the second one is divided, like those of connections: only packets that disappear count.
+ * Whether an address answers ping, optionally with a packet size; undefined if this host has no ping. A router with a smaller MTU rejects
+ * the first packet, so the second is fragmented, as in real connections. Only silently dropped packets count as a failure.
  */
 export async function pings(host: HostReader, address: string, size?: number): Promise<boolean | undefined> {
   const large = size === undefined ? [] : ['-M', 'want', '-s', String(size - HEADERS)];

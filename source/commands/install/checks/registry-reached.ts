@@ -5,7 +5,7 @@ import type { Registry } from '../../../inputs/settings';
 import { runtime } from '../../../runtime';
 import { proxyFor } from '../../../runtime/puller';
 
-/** Connects to $1 at one of the other arguments, and ends with the error of the last one. */
+/** Connects to $1 at one of the other arguments, and exits with the error of the last one. */
 const CONNECT = `
 host=$1
 shift

@@ -4,7 +4,10 @@ import { ask } from '../../../hosts/ask';
 import type { Master } from '../../../inputs/master';
 import { messageOf } from '../../../engine/failure';
 
-/** Checks another master over ssh: that it is reachable and is the right host, then everything that is checked before a host is prepared. Successful checks are summarized in one line. */
+/**
+ * Checks another master over ssh: that it is reachable and is the right host, then everything that is checked before a host is prepared.
+ * Successful checks are summarized in one line.
+ */
 export function ssh(reached: HostReader, other: Master, checks: readonly Check[]): Check {
   return check(`ssh-${other.hostname}`, `${other.hostname}, over ssh`, async () => {
     const wrong = await identity(reached, other);

@@ -6,7 +6,7 @@ import type { Registry } from '../../../inputs/settings';
 
 /** chrony's name for the local clock as a reference. */
 const OWN_CLOCK = '7F7F0101';
-/** A larger difference is reported, in seconds: certificates are made with this host's time. */
+/** A larger difference is reported, in seconds: certificates are created with this host's time. */
 const MUCH = 60;
 
 export const CLOCK_UNKNOWN =
@@ -15,7 +15,10 @@ export const CLOCK_UNKNOWN =
 const SYNCHRONIZE =
   'systemctl enable --now chronyd (or ntpd, if this site uses it), with servers in /etc/chrony.conf (or /etc/ntp.conf) that this host can reach.';
 
-/** Certificates and leases need a correct clock. The kernel's flag is checked first, as shown by EL7's timedatectl ("NTP synchronized") or a later one ("System clock synchronized"); then chronyd, which may synchronize the clock without setting the flag. Without either, the clock is compared with the registry's, if there is one. */
+/**
+ * Certificates and leases need a correct clock. This checks the kernel's flag (timedatectl: "NTP synchronized" on EL7, later "System clock synchronized"),
+ * and time services such as chronyd, which may not set the flag. Otherwise, it compares the clock with the registry's, if there is one.
+ */
 export function time(registry?: Registry): Check {
   return check('time', 'Time', async host => {
     const { stdout } = await ask(host, 'timedatectl', []);
@@ -27,7 +30,7 @@ export function time(registry?: Registry): Check {
     if (tracked?.level === 'warning') return tracked;
     if (/(?:NTP|System clock) synchronized: yes/.test(stdout)) return ok('the clock is synchronized');
     if (tracked !== undefined) return tracked;
-    // With its option -x, as databases want it, ntpd does not tell the kernel.
+    // With the option -x, which databases recommend, ntpd does not set the kernel's flag.
     if ((await ask(host, 'ntpstat', [])).code === 0) return ok('ntpd keeps the clock synchronized');
     if (/^Enabled/.test((await ask(host, 'vmware-toolbox-cmd', ['timesync', 'status'])).stdout))
       return ok('VMware keeps the clock like that of its host');

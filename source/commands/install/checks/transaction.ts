@@ -53,7 +53,10 @@ const ONLY_TELL = [
   '--setopt=skip_broken=0',
 ];
 
-/** yum imports no key for signed metadata when it must not change anything (yum: yum/__init__.py, _getAnyKeyForRepo; yumRepo.py, _checkRepoXML). The installation does. */
+/**
+ * yum imports no key for signed metadata when it must not change anything; the installation does import it
+ * (yum: yum/__init__.py, _getAnyKeyForRepo; yumRepo.py, _checkRepoXML).
+ */
 const KEY_NOT_IMPORTED = /Gpg Keys not imported/;
 /** In a cache of its own: yum trusts what its cache has, so the installation would use metadata that nobody has verified (yumRepo.py, _commonLoadRepoXML). */
 const UNVERIFIED = [
@@ -128,7 +131,10 @@ const DOES: readonly (readonly [RegExp, Resolved['does']])[] = [
   [/^Remov/, 'remove'],
 ];
 
-/** The table of yum 3 and dnf: headings that end in a colon, with rows of name, architecture, version, repository and size. What is longer than its column moves the rest to the next line, also in the first row (yum: output.py, fmtColumns). */
+/**
+ * Parses the table of yum 3 and dnf: headings that end in a colon, with rows of name, architecture, version, repository and size.
+ * A value that is wider than its column moves the rest to the next line, also in the first row (yum: output.py, fmtColumns).
+ */
 export function parseTransaction(stdout: string): Pick<Transaction, 'packages' | 'replaced'> {
   const [, table] = /\n=+\n Package\s[^=]*\n=+\n([\s\S]*?)\nTransaction Summary\n/.exec(stdout) ?? [];
   if (table === undefined) return { packages: undefined, replaced: [] };

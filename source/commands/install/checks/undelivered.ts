@@ -24,7 +24,10 @@ done
 exit 0
 `;
 
-/** An incomplete copy of a repository: yum resolves everything, and fails at the download (kismatic#872). Google's repository had its packages outside of itself, in ../../pool. */
+/**
+ * With an incomplete copy of a repository, yum resolves everything and then fails at the download (kismatic#872).
+ * Google's repository kept its packages outside of its own directory, in ../../pool.
+ */
 export async function undelivered(
   host: HostReader,
   packages: readonly Resolved[],

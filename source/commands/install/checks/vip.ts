@@ -201,7 +201,7 @@ const CLOUDS: readonly (readonly [sign: RegExp, name: string])[] = [
   [/^OpenTelekomCloud$/m, 'Open Telekom Cloud'],
   [/^DigitalOcean$/m, 'DigitalOcean'],
   [/^Hetzner$/m, 'Hetzner Cloud'],
-  // The tag of machines in Azure; others of Hyper-V do not have it.
+  // The asset tag of Azure machines; other Hyper-V machines do not have it.
   [/^7783-7084-3265-9085-8269-3286-77$/m, 'Azure'],
 ];
 

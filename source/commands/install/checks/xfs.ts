@@ -12,7 +12,7 @@ export const xfs = check('xfs', 'File system of images', async host => {
   if (type === '') {
     return warning(`the file system of ${wanted} could not be determined`, `findmnt -T ${directory}`);
   }
-  // Whether overlayfs passes it on depends on the kernel (moby#19631).
+  // Whether overlayfs inherits noexec depends on the kernel (moby#19631).
   const noexec = warning(
     `${wanted} is on ${target}, which is mounted with noexec: containers may not start (permission denied)`,
     `Remove noexec from the options of ${target} in /etc/fstab, and run mount -o remount,exec ${target}; or put ${wanted} on a separate file system.`,

@@ -133,7 +133,10 @@ function parseZone(stdout: string): Zone {
   };
 }
 
-/** The ports that other hosts must reach: apiserver, kubelet, etcd's clients, peers and health, and flannel's VXLAN. Scheduler and controller manager listen only on the loopback interface. */
+/**
+ * The ports that other hosts must reach: apiserver, kubelet, etcd's clients, peers and health, and flannel's VXLAN.
+ * The scheduler and the controller manager listen only on the loopback interface.
+ */
 const PORTS = ['6443/tcp', '10250/tcp', '2379-2380/tcp', '2381/tcp', '8472/udp'] as const;
 
 /** VRRP, on every host, because each can become a master. As a rich rule, because the firewalld of EL7.2 does not know --add-protocol. */

@@ -188,8 +188,8 @@ const SETTINGS: Settings = {
 };
 
 /**
- * Of EL7's kernel. On hosts that were tuned as web servers, it drops connections of pods that other hosts see at one address (kubernetes#33945, flannel#530).
- * And it removes no directory that is mounted in another namespace, so pods stay in Terminating: containerd and docker before 17.12 do not set that (containerd#3667, moby#34886).
+ * Parameters of EL7's kernel. tcp_tw_recycle, common on web servers, drops connections of pods that share one source address (kubernetes#33945, flannel#530).
+ * Without may_detach_mounts, pods stay in Terminating; containerd and docker before 17.12 do not set it (containerd#3667, moby#34886).
  */
 const IF_THERE: Settings = { 'net.ipv4.tcp_tw_recycle': '0', 'fs.may_detach_mounts': '1' };
 

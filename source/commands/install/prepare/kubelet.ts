@@ -122,8 +122,8 @@ export function byFlags({ clusterDns, clusterDomain }: Settings): Desired {
 }
 
 /**
- * The settings that every node needs before it joins: KUBELET_EXTRA_ARGS in /etc/sysconfig/kubelet, which comes last on the command line and so overrides kubeadm's flags and the cluster's KubeletConfiguration.
- * The cluster DNS comes to each node with that KubeletConfiguration. The service is only enabled: without kubeadm's configuration, it could not start.
+ * The settings that every node needs before it joins. KUBELET_EXTRA_ARGS in /etc/sysconfig/kubelet overrides kubeadm's flags and the KubeletConfiguration,
+ * which provides the cluster DNS. The service is only enabled, because it cannot start without kubeadm's configuration.
  */
 export function kubelet(settings: Settings): Step {
   return step({

@@ -16,8 +16,8 @@ export const KUBE_PACKAGES = ['kubelet', 'kubeadm', 'kubectl'] as const;
 const CAPABILITIES = ['kernel', 'iptables', 'bind-utils'] as const;
 
 /**
- * Programs and their packages. EL7's minimal installation has openssl, which is used to check certificates.
- * The others are used by kubeadm's preflight checks, the kubelet and port-forward; later builds of the Kubernetes packages do not depend on them any more (kubernetes/kubernetes#135306).
+ * Programs and their packages. openssl, part of EL7's minimal installation, checks certificates. kubeadm's preflight checks, the kubelet and
+ * port-forward use the others, but later builds of the Kubernetes packages no longer depend on them (kubernetes/kubernetes#135306).
  */
 const PROGRAMS = [
   ['/usr/bin/openssl', 'openssl'],

@@ -34,7 +34,10 @@ export const ACCOUNTING_TEXT = [
   '',
 ].join('\n');
 
-/** Settings that the runtime needs before it starts: the registry's CA or that it has no TLS, and a limit for container logs. Storage and cgroup driver are not changed. */
+/**
+ * Settings that the runtime needs before it starts: the registry's CA or that it has no TLS, and a limit for container logs.
+ * The storage and cgroup drivers are not changed.
+ */
 export function runtimeConfiguration(settings: Settings): Step {
   return step({
     id: `${runtime.name}-configuration`,

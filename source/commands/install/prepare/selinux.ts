@@ -17,7 +17,10 @@ interface Observed {
   readonly kernel: 'selinux=0' | 'enforcing=1' | undefined;
 }
 
-/** Sets SELinux to permissive, now and after a reboot: the volumes of Kubernetes' static pods have no labels on EL7 (kubeadm's instructions require the same). Disabled stays disabled. */
+/**
+ * Sets SELinux to permissive, now and after a reboot, because the volumes of Kubernetes' static pods have no labels on EL7.
+ * kubeadm's instructions require the same. Disabled stays disabled.
+ */
 export function selinux(): Step {
   return step({
     id: 'selinux',
@@ -67,8 +70,8 @@ export async function readSelinux(host: HostReader): Promise<Observed> {
 }
 
 /**
- * A line counts if it starts with SELINUX= and one of three words, in any case and with any text after it; the first one wins (libselinux: selinux_config.c, selinux_getenforcemode).
- * Only some versions ignore blanks before the word.
+ * The first line counts that starts with SELINUX= and one of three words, in any case and with any text after it
+ * (libselinux: selinux_config.c, selinux_getenforcemode). Only some versions ignore blanks before the word.
  */
 const LINE = /^(SELINUX=\s*)([A-Za-z]+)/;
 const ENFORCING = /^(SELINUX=\s*)enforcing/i;

@@ -23,19 +23,19 @@ import { endTimer, startTimer, timerUnits } from './timer';
 const MADE = `${KEPT_PROGRAM}/made`;
 const TIMER = { id: 'renewal-timer', timer: RENEWAL_TIMER };
 
-/** Lets systemd start the renewal on this host, or ends that. It does nothing until the program is there. */
+/** Starts or removes the systemd timer for the renewal on this host. The timer does nothing until the program is installed. */
 export function renewalTimer(settings: Settings): Step {
   return settings.renewsCertificates
     ? startTimer({ ...TIMER, title: 'Let systemd renew certificates' }, units(settings))
     : endRenewal();
 }
 
-/** Keeps the program that renews certificates, and copies itself to the other masters; or switches the renewal off on all. */
+/** Installs the renewal program, which copies itself to the other masters; or turns the renewal off on all masters. */
 export function renewalProgram(settings: Settings, master: Master): readonly Step[] {
   return [...(settings.renewsCertificates ? [keepProgram()] : []), renewalSwitch(settings, master)];
 }
 
-/** For a master without the timer that stays while others leave. It would get the timer only from their next check, in the night. */
+/** Sets up the renewal on a master that has no timer and stays while others leave. Otherwise, only their next nightly check would set it up. */
 export async function takeOverRenewal(
   host: HostReader,
   settings: Settings,
@@ -48,7 +48,7 @@ export async function takeOverRenewal(
     const note = `${here.hostname} does not renew certificates automatically. If the cluster was installed today with that, remove its first master tomorrow: the others get the renewal from it in the night.`;
     return { steps: [], notes: [note] };
   }
-  // The timer is last: with it, a run that is continued leaves these steps out.
+  // The timer comes last, because a resumed run skips these steps once the timer exists.
   return { steps: [keepProgram(), renewalTimer({ ...settings, renewsCertificates: true })], notes: [] };
 }
 
@@ -116,7 +116,10 @@ function programSum(): string {
   return createHash('sha256').update(readFileSync(programFile)).update(text).digest('hex');
 }
 
-/** Often enough for several attempts in the last third of a certificate's life. The masters do not begin at the same moment: each waits for a part of SPREAD (seconds). systemd 219 has no RandomizedDelaySec. */
+/**
+ * The timer runs often enough for several attempts in the last third of a certificate's lifetime. Each master first waits
+ * for a part of SPREAD (seconds), so that they do not start together: systemd 219 has no RandomizedDelaySec.
+ */
 function units({ certificateMinutes: minutes }: Settings): readonly Desired[] {
   const [when, spread] =
     minutes >= 30 * DAY_MINUTES

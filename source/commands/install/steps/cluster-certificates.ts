@@ -125,7 +125,7 @@ export function masterCertificates(settings: Settings, master: Master, id = BEFO
   });
 }
 
-/** Another master may have renewed a certificate: then the cluster stores a later one than this host has, which must not go back to the older one. */
+/** Another master may have renewed a certificate. The cluster then stores a newer one, which this host's older copy must not overwrite. */
 async function renewedElsewhere(
   host: HostReader,
   other: Master,
@@ -164,7 +164,10 @@ export function certificatesFor(settings: Settings, master: Master, other: Maste
   ];
 }
 
-/** An apiserver's certificate at `base`.crt. Like kubeadm's (cmd/kubeadm/app/util/pkiutil, GetAPIServerAltNames), it has the apiserver's names in the cluster, and the additional ones of kubeadm's configuration. */
+/**
+ * An apiserver's certificate at `base`.crt. Like kubeadm's (cmd/kubeadm/app/util/pkiutil, GetAPIServerAltNames),
+ * it has the apiserver's names in the cluster, and the additional names in kubeadm's configuration.
+ */
 export function apiserverCertificate(settings: Settings, master: Master, base: string): CertificateSpec {
   const service = parseNetwork(settings.serviceSubnet);
   const inside = service === undefined ? [] : [addressText(aligned(service).first + 1)];

@@ -13,7 +13,10 @@ interface ClusterStatus {
   readonly apiEndpoints?: Readonly<Record<string, unknown>>;
 }
 
-/** Adds the masters that kubeadm did not create to its ClusterStatus, so that `kubeadm upgrade` works on them, and removes those that have left. Versions of kubeadm without that list need nothing. */
+/**
+ * Adds the masters that kubeadm did not create to its ClusterStatus, so that `kubeadm upgrade` works on them, and removes those that have left.
+ * Versions of kubeadm without that list need nothing.
+ */
 export function clusterStatus(settings: Settings, master: Master, left: readonly Master[] = []): Step {
   const all = allMasters(settings, master);
   return step({

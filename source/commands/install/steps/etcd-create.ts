@@ -49,7 +49,7 @@ export function etcdCreate(settings: Settings, master: Master): Step {
       const words = [ETCD_DATA, image, master.hostname, peerUrl(master), String(WITHIN_S)];
       return [
         directory(ETCD_DATA, 0o700),
-        // The kubelet does not start it yet. It shows whose data that is, if the run is interrupted.
+        // The kubelet does not start this manifest yet. If the run is interrupted, the file shows that the data belongs to this installer.
         write(ETCD_CLUSTER_MANIFEST, manifest, 0o600),
         run(
           `Create the data of a new etcd cluster in ${MEMBER}`,

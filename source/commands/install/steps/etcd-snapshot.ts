@@ -39,14 +39,14 @@ export async function oldSnapshots(host: HostReader, master: Master): Promise<re
   const own: string[] = [];
   for (const name of verifiedSnapshots(files).filter(one => OURS.test(one)))
     if ((await isFile(host, `${name}.db`)) && (await noted(host, name)) !== undefined) own.push(name);
-  // Those from the future are the oldest: the clock was wrong then, and the next ones would never be kept.
+  // Snapshots with a future date count as the oldest: the clock was wrong, and they would displace every new snapshot.
   const now = stamp(new Date());
   const oldestFirst = [...own.filter(name => name > now), ...own.filter(name => name <= now)];
   const revisionOf = async (name: string): Promise<number> => (await noted(host, name))?.revision ?? 0;
   const kept = await Promise.all(oldestFirst.slice(-KEPT).map(revisionOf));
   const old: string[] = [];
   for (const name of oldestFirst.slice(0, -KEPT))
-    // Otherwise, etcd has lost data since.
+    // Keep a snapshot with a higher revision than the newer ones, because etcd has lost data since it was saved.
     if ((await revisionOf(name)) <= Math.max(...kept) && (await isAsNoted(host, master, name)))
       old.push(`${SNAPSHOTS}/${name}.db`, `${SNAPSHOTS}/${name}.json`);
   return [...old, ...(await cutOff(host, files))];

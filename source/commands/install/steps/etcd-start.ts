@@ -121,7 +121,10 @@ async function withMember(host: HostReader, timeout: FailureReport, addition: Me
   };
 }
 
-/** Promotes the new member to a voter as soon as it has caught up, waits until all members have the same leader, and then lets the local control plane start, which uses only this member. An interrupted run continues from the state in the Secret. */
+/**
+ * Promotes the new member to a voter once it has caught up, and waits until all members have the same leader. Then lets its master's
+ * control plane start, which uses only this member. An interrupted run continues from the state in the Secret.
+ */
 export function etcdPromote(addition: MemberAddition): Step {
   const { other, before } = addition;
   const masters = [...before, other];
@@ -149,7 +152,10 @@ export function etcdPromote(addition: MemberAddition): Step {
   });
 }
 
-/** If the Secret was lost and created again, the attempt of a running voter is unknown, and its control plane would wait forever. `cluster` keeps everything running until its pods are replaced. */
+/**
+ * If the Secret was lost and created again, the attempt of a running voter is unknown, and its control plane would wait forever.
+ * The instruction `cluster` keeps everything running until its pods are replaced.
+ */
 function forgotten({ view }: ObservedAddition, { other: { hostname } }: MemberAddition): readonly Change[] {
   return view.answers.get(hostname)?.healthy === true ? [giveTurn(hostname, { kind: 'cluster' })] : [];
 }

@@ -193,8 +193,8 @@ const stopped: Question = {
 };
 
 /**
- * A pod that has just started may be started again although its manifest is gone: the kubelet had begun to look at it before (1.20, pod_workers.go).
- * It ends that one after two seconds. Until then, it answers as if it was the cluster pod, which finds the ports taken.
+ * The kubelet may restart a new pod although its manifest is gone, if a sync had already begun (1.20, pod_workers.go).
+ * That pod is stopped after two seconds. Until then, it answers in place of the cluster pod, which finds the ports in use.
  */
 const ended: Question = {
   kind: 'command',
@@ -242,7 +242,7 @@ async function memberFault(host: HostReader, settings: Settings, master: Master)
  * the same (etcd's tuning guide), and a member with shorter ones would trigger elections. A single member is simply restarted.
  */
 async function timingsFault(host: HostReader, { timings: { etcd: wanted } }: Settings, master: Master) {
-  // While one of the first two exists, the last one is not in use yet.
+  // The cluster manifest is not in use while the init manifest exists, visible or hidden.
   const texts = await Promise.all(
     [ETCD_INIT_MANIFEST, ETCD_INIT_HIDDEN, ETCD_CLUSTER_MANIFEST].map(path => host.read(path)),
   );

@@ -9,7 +9,7 @@ import { jobOf } from '../../../kubernetes/names';
 import { templateText, toYaml } from '../../../kubernetes/yaml';
 import { create } from './manifest-step';
 
-/** A kubelet that reached the API over the VIP needs half a minute to notice that the VIP has left, and then tells that the Job has ended. */
+/** A kubelet that reached the API over the VIP needs half a minute to notice that the VIP has moved. Only then does it report that the Job has finished. */
 const TIMEOUT_MS = 5 * 60_000;
 
 /**
@@ -36,10 +36,10 @@ export function handVipOver(
   });
   const path = `${MANIFESTS}/${id}.yaml`;
   return [
-    // Of two masters nobody but the other one can take it.
+    // With two masters, only the other master can take the VIP, so wait for its keepalived.
     ...(more.length > 0 ? [] : [until(keepalivedRuns(apiAccess(here), successor.hostname), TIMEOUT_MS)]),
     write(path, toYaml(job), 0o600),
-    // One of a run that was cut off.
+    // An interrupted run may have left a Job.
     deleteJob(name),
     create(id),
     until(

@@ -66,7 +66,7 @@ async function configuration(host: HostReader, settings: Settings, master: Maste
   return kubeadmConfig(settings, { ...master, cgroupDriver: await cgroupDriver(host) });
 }
 
-/** What the node had when the configuration was made: its runtime may have changed since, which is no other setting of the cluster. */
+/** Keeps the runtime values of the original configuration: a later change of the node's runtime is not a change of the cluster's settings. */
 function withNode(template: string, made = ''): string {
   return template.replace(
     /^( *(?:criSocket|cgroupDriver): ).*$/gm,

@@ -123,7 +123,7 @@ export function lostRoot({
   });
 }
 
-/** Why CAs that exist before an installation cannot be used. Without that, they are the new cluster's. */
+/** Why CAs that exist before an installation cannot be used. If there is no reason, the new cluster uses them. */
 export async function unusableCas(host: HostReader): Promise<readonly string[]> {
   const pairs = [CLUSTER_CA, FRONT_PROXY_CA, ETCD_CA];
   const found = await Promise.all(

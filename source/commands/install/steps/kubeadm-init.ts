@@ -163,7 +163,7 @@ function planFinished(
 }
 
 /**
- * Checks of kubeadm that fail although all is well: the kubelet that runs etcd already listens on 10250, and all images have been pulled,
+ * Checks of kubeadm that fail on a correct host: the kubelet that runs etcd already listens on 10250, and all images have been pulled,
  * but kubeadm wants its own pause image in imageRepository, whatever PAUSE_IMAGE is (GetPauseImage in cmd/kubeadm/app/images/images.go).
  */
 const PASSED = ['Port-10250', 'ImagePull'];

@@ -35,15 +35,15 @@ import {
   type Leased,
 } from './lease-object';
 
-/** A run that has not renewed it for so long has ended. */
+/** A run that has not renewed its lease for this long has ended. */
 const LASTS_MS = 60_000;
 const ENDED_TIMEOUT_MS = 10 * 60_000;
 /** Longer than the API takes to answer a watch. After such a silence, the holder could not renew it either. */
 const SILENCE_MS = 30_000;
-/** How long it is enough to have seen the own lease: changes often follow each other at once. */
+/** How long a read of this run's own lease stays valid, because changes often follow each other immediately. */
 const SEEN_MS = 1000;
 
-/** Waits until the lease was not renewed for long enough. It fails as soon as it is. */
+/** Waits until the lease has expired. Fails as soon as its holder renews it. */
 function hasEnded(lease: Lease, leased: Leased, access: ApiAccess, clock: Clock): Question {
   const path = pathOf(leaseOf(leased)).replace(/\/[^/]*$/, '');
   const query = { fieldSelector: `metadata.name=${NAME}` };
@@ -60,7 +60,7 @@ function hasEnded(lease: Lease, leased: Leased, access: ApiAccess, clock: Clock)
   });
 }
 
-/** Makes sure that only one run changes masters, with what it does. If no certificate explains why the API is silent, it waits for an answer. */
+/** Takes the lease, so that only one run changes masters. If the API does not answer, this waits, unless an invalid certificate is the cause. */
 export function takeLease(leased: Leased, command: RunName, clock: Clock = systemClock): readonly Step[] {
   const { here, settings } = leased;
   const object = leaseOf(leased);
@@ -185,7 +185,7 @@ function lostLease(leased: Leased, own: Own, clock: Clock): Guard {
   };
 }
 
-/** Whether this run has had the lease, and the version of the one that it has tried to replace; '' if there was none. */
+/** Whether this run has held the lease, and the version of the lease that it tried to replace; '' if there was none. */
 interface Own {
   held: boolean;
   tried: string | undefined;
@@ -224,7 +224,7 @@ function firstLease(leased: Leased, own: Own, clock: Clock): Guard {
   };
 }
 
-/** Lets others change masters again. Until then, the lease is renewed while the run lives; with `first`, the first change takes it. */
+/** Releases the lease, so that other runs can change masters. Until then, the run renews it. With `first`, the run takes it before its first change. */
 export function endLease(
   leased: Leased,
   { first = false, clock = systemClock }: { readonly first?: boolean; readonly clock?: Clock } = {},

@@ -26,7 +26,7 @@ interface ManifestStep {
   readonly id: string;
   readonly title: string;
   readonly objects: readonly KubeObject[];
-  /** The objects with what they keep of the cluster's own. */
+  /** Returns the objects with the values that must be kept from the running cluster. */
   readonly keeping?: (host: HostReader, objects: readonly KubeObject[]) => Promise<readonly KubeObject[]>;
   /** The condition to wait for after it is applied. */
   readonly ready?: { readonly condition: Condition; readonly timeoutMs: number };

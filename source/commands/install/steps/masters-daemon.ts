@@ -18,7 +18,10 @@ import { MASTERS_NAMESPACE } from '../../../kubernetes/master-secret';
 import { templateText } from '../../../kubernetes/yaml';
 import { manifestStep } from './manifest-step';
 
-/** Deploys the DaemonSet that turns each host of --masters into a master after it has joined. This step does not wait for it: each master reports when it has run there, this host at the end. */
+/**
+ * Deploys the DaemonSet that turns each host of --masters into a master after it has joined.
+ * This step does not wait for it: each master reports when it has run there, this host at the end.
+ */
 export function mastersDaemon(settings: Settings, master: Master): Step {
   return manifestStep(
     {

@@ -80,7 +80,7 @@ export function otherMasters(settings: Settings, master: Master, before: Before)
 interface Observed {
   /** undefined if the apiserver does not answer. */
   readonly nodes: readonly Node[] | undefined;
-  /** Of the list of files in its Secret. */
+  /** The digest of the list of files in its Secret. */
   readonly digest: string | undefined;
   readonly healthy: boolean;
 }
@@ -120,7 +120,7 @@ export function otherMaster(
       const [nodes, digest, healthy] = await Promise.all([
         asked,
         storedDigest(host, master, other),
-        // An apiserver that is starting takes its time to answer, and not every part waits for it.
+        // A starting apiserver answers slowly, so only the part 'ready' uses a long timeout.
         part === 'ready'
           ? isServing(host, other, 30_000)
           : asked.then(all => nodeOf(all, other) === undefined && isServing(host, other)),

@@ -8,7 +8,7 @@ import { explain } from '../../../cluster/evidence';
 /** The time for one large image over a slow connection. */
 const PULL_TIMEOUT_MS = 20 * 60_000;
 
-/** The runtime's errors if it cannot reach a registry (from Go's net and net/http), or if that limits requests, as the preflight waits for it, too: it is back soon. */
+/** The runtime's errors for an unreachable registry (from Go's net and net/http) or a rate limit. These usually pass, so they are retried, as in the preflight. */
 const WHILE_AWAY = {
   while: [
     'connect: (connection refused|no route to host|network is unreachable)',

@@ -65,7 +65,7 @@ export function storeMasters(settings: Settings, master: Master, part: Part): St
         all.map((one, index) => look(host, master, one, masterEntries(settings, all, index, part))),
       );
       if (masters.every(({ restarts }) => restarts === undefined)) return { masters, first: [] };
-      // The DaemonSet has to write the files. A master that has them since a failed run has to work before the next one gets them.
+      // The DaemonSet must run to write the files. A master that got them in a failed run must be healthy before the next master gets them.
       const done = masters.filter(({ live }) => live === 'same').flatMap(({ running }) => running);
       return { masters, first: [...daemon.plan(await daemon.probe(host)), ...done] };
     },

@@ -100,7 +100,7 @@ async function compare(host: HostReader, master: Master, path: string): Promise<
   return same ? 'same' : 'other';
 }
 
-/** Puts this master's copies of some of tiller's pairs in their places. The last certificate is written last: it marks this as done. */
+/** Restores some of tiller's certificates and keys from this master's copies. The last certificate is written last, and marks this as done. */
 export async function fromKeptCopies(host: HostReader, pairs: readonly Pair[]): Promise<readonly Desired[]> {
   const copy = async (path: string, mode: number): Promise<readonly Desired[]> => {
     const text = await readText(host, `${KEPT_TILLER}/${posix.basename(path)}`);

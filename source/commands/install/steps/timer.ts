@@ -52,7 +52,7 @@ export function startTimer({ id, title, timer }: Named, files: readonly Desired[
   });
 }
 
-/** Stops it and removes its files; the timer's own goes last: as long as it is there, all is done again. */
+/** Stops the timer and removes its files. The timer's unit is removed last, so that an interrupted run repeats the whole step. */
 export function endTimer({ id, title, timer }: Named, programs: readonly string[]): Step {
   const beside = timer.replace(/timer$/, 'service');
   return step({

@@ -38,7 +38,7 @@ export function keepalived(settings: Settings, master: Master): Step {
         directory(KEEPALIVED, 0o700),
         ...files,
       ];
-      // The last of several masters keeps the stored files: it would not get the next ones after a change here.
+      // The last remaining master keeps its stored files: after a local change, it would not get later updates of them.
       const isStored = settings.others.length === 0 && (await host.stat(KEPT_KUBEADM_CONFIG)) !== undefined;
       return {
         changes:

@@ -50,7 +50,7 @@ export function enroll(lineup: Lineup, here: Master, master: Master): Step {
   });
 }
 
-/** Those of the names for which an abandoned `masters add` has stored files, before the record named them. */
+/** The named hosts that have stored files from an abandoned `masters add`, but are not in the record. */
 export async function enrolledOnly(
   host: HostReader,
   { here, masters }: ClusterRecord,

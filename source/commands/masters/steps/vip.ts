@@ -49,7 +49,10 @@ export function vipApiserver(settings: Settings, here: Master): Step {
   });
 }
 
-/** Writes the VIP to kubeadm's kubeconfigs on this host. Those of the controller manager and the scheduler keep this host's address, which suits them. */
+/**
+ * Writes the VIP to kubeadm's kubeconfigs on this host.
+ * Those of the controller manager and the scheduler keep this host's address, which suits them.
+ */
 export function vipKubeconfigs(settings: Settings, here: Master): Step {
   const server = apiEndpoint(settings, here);
   // If the run is interrupted before the kubelet's restart, the kubelet uses the apiserver on its own host until its next start.

@@ -14,7 +14,10 @@ function leaves(pod: Pod): boolean {
   return isMovable(pod) && hasController(pod);
 }
 
-/** Moves the pods of the node on this host to workers, if there is another one. The node does that itself, because a worker has no other identity. */
+/**
+ * Moves the pods of the node on this host to workers, if there is another one.
+ * The node does that itself, because a worker has no other identity.
+ */
 export function drain({ hostname, access, settings }: Migration): Step {
   return step({
     id: 'migrate-drain',

@@ -23,7 +23,10 @@ import { isSystem } from './prepare';
 const GRACE_S = 30;
 const STOP_MS = 10 * 60_000;
 
-/** Waits until all members of etcd are healthy, so that the quorum stays without this one. An interrupted run may have stopped it already. */
+/**
+ * Waits until all members of etcd are healthy, so that the quorum stays without this one.
+ * An interrupted run may have stopped it already.
+ */
 export function awaitQuorum({ here, masters }: ClusterRecord, started: boolean): Step {
   const pause = masters.length - 1 < quorumOf(masters.length) ? '; writes stop until it is back' : '';
   return step({
@@ -39,7 +42,7 @@ export function awaitQuorum({ here, masters }: ClusterRecord, started: boolean):
   });
 }
 
-/** Stops all pods after the kubelet. What their network plugins have noted would otherwise stay for ever: addresses, and ports of the host. */
+/** Stops all pods after the kubelet. Otherwise, their network plugins would never release their addresses and host ports. */
 export function stopPods(): Step {
   const former = formerRuntime();
   return step({
@@ -122,7 +125,7 @@ export function startKubelet(migration: Migration): Step {
       ]);
       const agreed = (text: string): string => text.replace(DRIVER, `$1${driver}`);
       return {
-        // Last, kubeadm's: it shows which runtime the node has.
+        // kubeadm's file is written last, because it shows which runtime the node uses.
         files: [
           {
             path: SYSCONFIG,
@@ -176,7 +179,7 @@ function usesRuntime({ hostname, access }: Migration): Question {
   });
 }
 
-/** The cluster shows the containers before until the kubelet reports the new ones. */
+/** The API shows the old containers until the kubelet reports the new ones. */
 function podsRun({ hostname, access }: Migration): Question {
   const list = { path: '/api/v1/pods', query: { fieldSelector: `spec.nodeName=${hostname}` } };
   return listCondition(`the system pods of ${hostname} run with ${runtime.name}`, access, list, pods => {

@@ -11,7 +11,7 @@ const KNOWN = ['CORRUPT', 'NOSPACE'];
 /** Why etcd's members and alarms must not be changed; undefined if they may be. */
 export function doubted(examined: Examined): Part | undefined {
   const { alarms, compared, voters, here } = examined;
-  // Members are healthy only without alarms, but list none.
+  // The members are healthy only if alarms are ignored, but they list no alarm.
   if (kindsOf(alarms).includes('unknown')) return unlistedAlarm(examined);
   const unknown = kindsOf(alarms).filter(kind => !KNOWN.includes(kind));
   if (unknown.length > 0) return unknownAlarm(unknown, examined);

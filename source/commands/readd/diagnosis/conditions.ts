@@ -48,7 +48,7 @@ export interface Common {
   readonly full: readonly string[];
 }
 
-/** Whether etcd's member is not the one that runs there, or must not continue. */
+/** The conditions in which the registered member no longer runs on that host, or must not continue. */
 const REPLACED: readonly MemberCondition[] = [
   'address-changed',
   'wiped',
@@ -97,8 +97,8 @@ function abandoned({ master, node, addresses = [] }: Seen, { members }: Common):
 }
 
 /**
- * Whether it is still the member's host, which has its recorded address, whatever its node reports, as with a second network. Its etcd may only not answer
- * at the moment. A host that replaces it reports that itself; until then, its node has the report of the earlier one.
+ * Whether the member's host still has its recorded address, even if its node reports another one, as with a second network.
+ * Its etcd may be down only briefly. A replacement host sends its own report; until then, the node has the old host's report.
  */
 function isSameHost(seen: Seen, common: Common): boolean {
   const { etcd = '' } = seen.node?.report ?? {};

@@ -39,7 +39,7 @@ export async function examine(
   const unusable = rejected
     .map(({ id, reason }) => `${id === OWN ? "This host's own etcd data" : id} cannot be used: ${reason}.`)
     .join(' ');
-  // Without its data, the log of a single master's etcd tells nothing.
+  // Without its data, the log of a single master's etcd has no useful information.
   const first =
     fault === undefined
       ? [diagnosis.hint]
@@ -112,7 +112,7 @@ const GIVEN_UP = [
   'remove the copies that the restore has made, and its record',
 ];
 
-/** The actions of a restore, for people. */
+/** The actions of a restore, as shown to the operator. */
 const RESTORED = [
   "keep etcd's data on this host: it is moved aside, never deleted",
   'create a cluster of one member from the source, with a new identity',

@@ -96,7 +96,7 @@ export async function survey(host: HostReader, record: ClusterRecord): Promise<E
 
 type Identity = Pick<Seen, 'clusterId' | 'clockMs'>;
 
-/** What was asked first, all at the same time. */
+/** The results of the first queries, which run in parallel. */
 interface Overview {
   readonly view: EtcdView;
   readonly nodes: readonly Node[];
@@ -158,7 +158,10 @@ async function look(
   };
 }
 
-/** Whether the replacement of a master's etcd pod is not finished. The init pod accepts clients only from its own host, so nothing listens on that address. */
+/**
+ * Whether the replacement of a master's etcd pod is not finished.
+ * The init pod accepts clients only from its own host, so nothing listens on that address.
+ */
 async function isSwapping(host: HostReader, here: Master, master: Master): Promise<boolean> {
   const path = `/apis/batch/v1/namespaces/${MASTERS_NAMESPACE}/jobs/${swapName(master)}`;
   const [clients, job] = await Promise.all([
@@ -180,13 +183,19 @@ async function askIdentity(host: HostReader, { address }: Master): Promise<Ident
   };
 }
 
-/** How far the clock of most masters is ahead of this host's, whose own clock may be the wrong one. With two masters, this host's counts. */
+/**
+ * How far the clock of most masters is ahead of this host's, whose own clock may be the wrong one.
+ * With two masters, this host's counts.
+ */
 function commonClock(seen: readonly Seen[]): number {
   const clocks = seen.flatMap(({ clockMs }) => clockMs ?? []).sort((one, other) => one - other);
   return clocks.length < 3 ? 0 : (clocks[Math.floor(clocks.length / 2)] ?? 0);
 }
 
-/** Whether the cluster's data has this master as a member, but etcd does not: somebody has restored it by hand. After `readd-member`, the lost masters are out. */
+/**
+ * Whether the cluster's data lists this master as a member, but etcd does not.
+ * That indicates a manual restore: `readd-member` marks the lost masters as removed.
+ */
 function isMissed({ master, turn }: Seen, members: readonly EtcdMember[]): boolean {
   return turn?.kind === 'cluster' && memberOf(members, master) === undefined;
 }

@@ -13,7 +13,7 @@ import {
 } from '../../../kubernetes/etcd-cluster';
 import { runtime } from '../../../runtime';
 
-/** No member is added or replaced beside it: it may be the second learner, or the voter that costs the quorum. */
+/** An unknown member blocks additions and replacements: it may be the second learner, or the voter that costs the quorum. */
 export function strange(stranger: EtcdMember, { members, here }: Examined): Part {
   const own = members.find(({ name }) => name === here);
   return {
@@ -257,7 +257,7 @@ export interface Examined {
   readonly learners: boolean;
 }
 
-/** The actions of a repair, in order, a few words each. Alarms are cleared after members with different data are removed, and before any member is added. */
+/** The repair actions, in order. Alarms are cleared after members with different data are removed, and before any is added. */
 export function willDo(
   due: readonly ExaminedMember[],
   { here, members, learners, alarms }: Examined,

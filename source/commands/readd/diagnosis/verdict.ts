@@ -137,7 +137,10 @@ function addressTaken({ member: { name, address, newAddress = '' }, owner }: Tak
   };
 }
 
-/** etcd adds no member while one of its voters does not answer, and no second learner (etcdserver/server.go, mayAddMember; api/membership, ErrTooManyLearners). */
+/**
+ * etcd adds no member while one of its voters does not answer,
+ * and no second learner (etcdserver/server.go, mayAddMember; api/membership, ErrTooManyLearners).
+ */
 function blocksAddition({ role, healthy }: ExaminedMember): boolean {
   return role === 'learner' || (role !== 'none' && !healthy);
 }
@@ -147,7 +150,10 @@ function leaves({ outgoing, role }: ExaminedMember): boolean {
   return outgoing !== undefined && role !== 'learner';
 }
 
-/** The members that can be removed one after the other. Each is stopped before it is removed, so that it cannot come back. So the others must have a quorum while it still counts. */
+/**
+ * The members that can be removed one after the other. Each is stopped first, so that it cannot come back.
+ * The others must therefore have a quorum while it still counts as a voter.
+ */
 function affordable(due: readonly ExaminedMember[], { voters, healthy }: Examined) {
   let [left, well] = [voters, healthy];
   return due.filter(one => {

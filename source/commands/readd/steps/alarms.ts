@@ -91,7 +91,10 @@ function leaderLast(masters: readonly Master[], { answers }: EtcdView): readonly
   return [...masters.filter(one => !leads(one)), ...masters.filter(leads)];
 }
 
-/** The share of the quota that the database may use afterwards: the alarm is raised by the first write that does not fit, before the quota is reached (etcdserver/quota.go, Available). */
+/**
+ * The share of the quota that the database may use afterwards.
+ * The first write that does not fit raises the alarm, before the quota is reached (etcdserver/quota.go, Available).
+ */
 const ROOM_AT = 0.95;
 
 /** The result in the member's metrics. A negative quota means that there is none (etcdserver/quota.go). */
@@ -131,7 +134,7 @@ function clear({ here, settings }: Readd, { member, kind }: EtcdAlarm): Change {
   );
 }
 
-/** The share of a defragmented database that is in use, at least. */
+/** The minimum share of a defragmented database that is in use. */
 const IN_USE_AT = 0.95;
 
 const NOT_FREED =

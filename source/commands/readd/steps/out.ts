@@ -49,7 +49,7 @@ export function readdOut(readd: Readd, due: Due): Step {
       if (!there && readded && turn?.kind === 'cluster') return [];
       const voters = view.members?.filter(({ learner }) => !learner).length ?? 0;
       const alive = view.answers.get(hostname)?.healthy === true;
-      // It still counts after it has stopped: without the quorum, it could not be removed any more.
+      // A stopped member still counts as a voter, and removing it needs a quorum.
       if (view.started && there && alive && wellBeside(readd, view) < quorumOf(voters))
         throw new Failure(tooFew(due, wellBeside(readd, view), voters));
       return [

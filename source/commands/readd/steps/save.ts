@@ -43,7 +43,10 @@ function suffix({ due, alarms, snapshot }: Readd): string {
   return `before-readd-${names.join('-')}`;
 }
 
-/** Saves and verifies a snapshot of etcd on this host before its members are changed. A recent one is reused if it is the latest: a later one may exist because members were changed again. */
+/**
+ * Saves and verifies a snapshot of etcd on this host before its members change.
+ * Reuses a recent snapshot only if it is the latest: a later one may mean that the members changed again.
+ */
 export function readdSave(readd: Readd): Step {
   return saveBefore(readd.here, 'readd-save', suffix(readd), FRESH_MS, { latest: true });
 }
@@ -97,20 +100,23 @@ async function observe(
   return { newest: newestOf(running), stored: stored.filter(({ version }) => version !== '') };
 }
 
-/** Why no master can be replaced: its stored files are older than the running control plane, as after `kubeadm upgrade`, or during an upgrade. */
+/**
+ * Why no master can be replaced: its stored files are older than the running control plane,
+ * as after `kubeadm upgrade`, or during an upgrade.
+ */
 function refusalOf({ newest, stored }: Observed): FailureReport | undefined {
   const old = stored.filter(({ version }) => newest && compareVersions(version, newest.version) < 0);
   return newest === undefined || old.length === 0 ? undefined : refusal(newest, old);
 }
 
-/** Tells that before a run that replaces masters. If the API does not answer, the diagnosis says what to do. */
+/** Reports outdated stored files before a run that replaces masters. If the API does not answer, the diagnosis says what to do. */
 export async function storedVersions(host: HostReader): Promise<Findings> {
   const { here, masters } = await recordOf(host);
   const report = refusalOf(await observe(host, here, { steady: masters, all: masters }, readStored));
   return report === undefined ? [] : refusing(report);
 }
 
-/** Verifies it again. Changes nothing. */
+/** Repeats the check of the stored versions during the run. Changes nothing. */
 export function readdVersion({ here, steady, due }: Readd): Step {
   const all = [...due.map(({ master }) => master), ...steady];
   return step({

@@ -46,7 +46,10 @@ const EXEC_DENIED = /\(Forbidden\)|admission webhook|failed calling webhook/;
 const POD_UNREACHABLE =
   'Error from server(?! \\(Forbidden)|unable to upgrade connection|container not found|not started yet';
 
-/** What is updated on a master together: certificates and keepalived's files, which contain the others' addresses; the record separately. */
+/**
+ * What is updated on a master together: certificates and keepalived's files,
+ * which contain the others' addresses; the record separately.
+ */
 const PARTS = {
   addresses: {
     id: 'tell',
@@ -109,7 +112,10 @@ export function readdUpdate(readd: Readd, master: Master, part: keyof typeof PAR
   });
 }
 
-/** The record is updated after all other masters, because the next run starts from it. The DaemonSet kube-el7-install-masters does not change a file that it has not written, as after a restore from before there was a record. */
+/**
+ * The record is updated after all other masters, because the next run starts from it. The DaemonSet kube-el7-install-masters
+ * changes only files that it has written, which excludes the record after a restore from before the record existed.
+ */
 async function ownRecord(host: HostReader, readd: Readd): Promise<string | undefined> {
   const text = await readOptionalText(host, KEPT_KUBEADM_CONFIG);
   if (text === undefined) return undefined;

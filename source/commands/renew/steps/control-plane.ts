@@ -24,21 +24,21 @@ import { podRestarted, podShows } from '../../install/steps/master-condition';
 import { isDue, type Renewal, whyNotFromHere } from '../due';
 import { MARK } from './own';
 
-/** On slow hosts a pod takes minutes to end and to start. */
+/** On slow hosts, a pod takes minutes to stop and start. */
 export const POD_TIMEOUT_MS = 10 * 60_000;
 
 interface Pod {
   readonly path: string;
   readonly next: string;
   readonly marked: boolean;
-  /** What it comes to once it has been restarted. */
+  /** The conditions that the pod meets after its restart. */
   readonly conditions: readonly Question[];
   readonly met: boolean;
 }
 
 /**
- * Restarts this host's control plane. etcd needs none of that: it reads its certificates at each handshake (3.3 to 3.5, pkg/transport/listener.go, baseConfig).
- * The apiserver does so for some of its own, from 1.17 on and more with each version; the other two read their kubeconfig once.
+ * Restarts this host's control plane. etcd rereads its certificates at each handshake (3.3 to 3.5, pkg/transport/listener.go, baseConfig).
+ * The apiserver rereads only some, from 1.17 on; the controller manager and the scheduler read their kubeconfig once.
  */
 export function renewControlPlane(renewal: Renewal): Step {
   const { here, mark } = renewal;
@@ -47,7 +47,7 @@ export function renewControlPlane(renewal: Renewal): Step {
     title: `Restart the control plane on ${here.hostname} with its new certificates`,
     probe: async host => {
       const found = await certificatesOn(host, new Date());
-      // What is yet to be renewed is for the plan, which tells of all that follows.
+      // Certificates that are still due count too, so that the plan shows the restarts.
       const started = (await host.stat(MARK)) !== undefined || found.some(one => isDue(one, renewal.choice));
       const shown = shownBy(found);
       const signer = await signerOn(host);
@@ -58,7 +58,7 @@ export function renewControlPlane(renewal: Renewal): Step {
           const text = await readText(host, path);
           const conditions = conditionsOf(renewal, here, name, shown);
           const met = !started || (await unmet(host, conditions)).length === 0;
-          // One without metadata in lines of its own is not kubeadm's, and is left to whoever wrote it.
+          // A manifest without metadata on separate lines is not kubeadm's, so it is left unchanged.
           const next = restartedBy(renewal, mark, withSigner(text, signer));
           return { path, next, marked: !started || next === text, conditions, met };
         }),
@@ -76,7 +76,7 @@ export function renewControlPlane(renewal: Renewal): Step {
   });
 }
 
-/** A manifest with which the kubelet restarts its pod, and kube-controller-manager signs with the CA that signs by now. */
+/** Changes a manifest so that the kubelet restarts its pod, and kube-controller-manager signs with the current signing CA. */
 export function restartedBy({ choice: { rotation } }: Renewal, mark: string, manifest: string): string {
   const marked = withMark(manifest, mark);
   if (rotation === undefined) return marked;
@@ -85,7 +85,10 @@ export function restartedBy({ choice: { rotation } }: Renewal, mark: string, man
 
 const SIGNER_FLAG = /^(\s*- --cluster-signing-cert-file=)(.*)$/m;
 
-/** kube-controller-manager does not start with two certificates in that file. A renewal may restart it after an interrupted run of rotate-ca. */
+/**
+ * kube-controller-manager does not start with two certificates in that file.
+ * A renewal may restart it after an interrupted run of rotate-ca.
+ */
 async function signerOn(host: HostReader): Promise<string> {
   const cluster = (await authoritiesOn(host)).find(({ pair }) => pair === CLUSTER_CA);
   return cluster?.phase === 'trust' || cluster?.phase === 'sign' ? CLUSTER_SIGNER : CLUSTER_CA.certPath;
@@ -105,14 +108,17 @@ export function awaitAll(of: readonly Question[], timeoutMs = POD_TIMEOUT_MS): P
   return until(condition, timeoutMs);
 }
 
-/** By path: what servers are to show by now. */
+/** The certificates that the servers must present now, by path. */
 type Shown = ReadonlyMap<string, string>;
 
 export function shownBy(found: readonly FoundCertificate[]): Shown {
   return new Map(found.map(({ place, fingerprint }) => [place.path, fingerprint]));
 }
 
-/** What shows that a pod on a master has its new certificates: a handshake with the apiserver and with etcd, and for all that the pod was started with the new mark. */
+/**
+ * The conditions that prove that a pod has its new certificates:
+ * it started with the new mark, and for the apiserver and etcd, a TLS handshake confirms it.
+ */
 export function conditionsOf(
   { here, mark, blocked }: Renewal,
   master: Master,
@@ -131,7 +137,7 @@ export function conditionsOf(
     {
       kind: 'request',
       title: `etcd on ${master.hostname} uses its new certificate`,
-      // With the same certificate as its port for clients, where a member that has just started answers only with a quorum (embed/serve.go, ReadyNotify).
+      // Uses the same certificate as the client port, where a new process answers only with a quorum (embed/serve.go, ReadyNotify).
       request: etcdRequest(master.address, '/metrics'),
       status: 200,
     },

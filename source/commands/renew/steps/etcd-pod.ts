@@ -20,7 +20,7 @@ import { create } from '../../install/steps/manifest-step';
 import { storeChange } from '../../install/steps/store-masters';
 import { POD_TIMEOUT_MS } from './control-plane';
 
-/** In the Secret of a master, beside its files: the manifest with which its etcd is put back. */
+/** The key in a master's Secret for the manifest that restores its etcd. */
 const STORED = 'etcd-cluster.yaml';
 
 /** A change to the manifest of a member. */
@@ -35,7 +35,7 @@ export interface ManifestChange {
 interface Restart {
   /** Part of the names of its steps and Jobs. */
   readonly id: string;
-  /** What etcd then has, for people. */
+  /** The result of the change, as shown to the operator. */
   readonly what: string;
   readonly changeOn: (host: HostReader) => Promise<ManifestChange>;
 }
@@ -118,7 +118,7 @@ function changeThere({ settings }: ClusterRecord, master: Master, id: string, { 
   });
   return [
     write(`${MANIFESTS}/${file}.yaml`, toYaml(job), 0o600),
-    // One of an interrupted run.
+    // An interrupted run may have left a Job.
     deleteJob(name),
     create(file),
   ];

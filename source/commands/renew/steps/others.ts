@@ -30,7 +30,7 @@ import { awaitTaken, storeChange } from '../../install/steps/store-masters';
 import { isDue, likeBefore, type Renewal, keptFor, markFor, whyNotFromHere, type KeptMaster } from '../due';
 import { awaitAll, conditionsOf, restartedBy, shownBy } from './control-plane';
 
-/** What names another master in its certificate is made here, where the CAs are too; what all have alike is here already. */
+/** Issues the certificates that name another master here, where the CAs are. Shared certificates already exist on this host. */
 export function renewFiles(renewal: Renewal, master: Master): Step {
   const { hostname } = master;
   return step({
@@ -62,7 +62,7 @@ function needsRestart({ due }: KeptMaster): boolean {
   return due.some(({ kept }) => kept.place.form !== 'copy');
 }
 
-/** Its kubeconfigs with the pairs of this host's, and its manifests with another mark. */
+/** A master's kubeconfigs with the key pairs from this host, and its manifests with a new mark. */
 async function textsOf(host: HostReader, renewal: Renewal, kept: KeptMaster): Promise<readonly Desired[]> {
   const mark = markFor(kept, await readText(host, APISERVER_MANIFEST), renewal);
   const ca = await host.read(CLUSTER_CA.certPath);
@@ -85,8 +85,8 @@ async function textsOf(host: HostReader, renewal: Renewal, kept: KeptMaster): Pr
 }
 
 /**
- * Gives a master its new certificates by what the cluster keeps for it: the program there writes them, and the kubelet starts
- * its control plane again, since the manifests have another mark. Of this host's own only the kept copies are changed.
+ * Delivers new certificates through a master's stored files. The DaemonSet there writes them,
+ * and the new mark in the manifests makes the kubelet restart the control plane. For this host, only the stored copies change.
  */
 export function renewStored(renewal: Renewal, master: Master): Step {
   const { here } = renewal;
@@ -124,7 +124,7 @@ export function renewStored(renewal: Renewal, master: Master): Step {
   });
 }
 
-/** Undefined where the cluster has all of it already. */
+/** The change to a master's stored files; undefined if they are up to date. */
 async function changeOf(host: HostReader, { choice: { rotation }, here }: Renewal, kept: KeptMaster) {
   const manifests = kept.manifests.filter(({ kept: before, made }) => pastMarkIn(made) > pastMarkIn(before));
   const certificates = kept.due.flatMap(({ kept: { place }, file }) =>
@@ -139,7 +139,7 @@ async function changeOf(host: HostReader, { choice: { rotation }, here }: Renewa
   if (changed.length === 0) return undefined;
   const signer =
     rotation?.signer === CLUSTER_SIGNER ? [{ path: CLUSTER_SIGNER, source: CLUSTER_SIGNER }] : [];
-  // The keys of a hardened cluster: what an operator has changed in them here, all apiservers use once they have restarted.
+  // The encryption keys of a hardened cluster: all apiservers use an operator's changes from this host after they restart.
   const { hostname, files, values } = kept.stored;
   const before = values.get(keyOf(ENCRYPTION_CONFIG))?.toString('utf8') ?? '';
   const copied = hostname === here.hostname || canDecrypt(await readText(host, ENCRYPTION_CONFIG), before);

@@ -18,14 +18,14 @@ import { isDue, likeBefore, type Renewal } from '../due';
 
 interface Due {
   readonly found: FoundCertificate;
-  /** A kubeconfig with places for the pair, where that is part of one. */
+  /** If the key pair is embedded in a kubeconfig: that kubeconfig, with placeholders for the pair. */
   readonly around: string;
 }
 
-/** There while a renewal is under way: with it, pods are restarted that read their certificates only as they start. */
+/** Exists during a renewal. It triggers the restart of pods that read their certificates only at startup. */
 export const MARK = `${RENEWAL}/begun`;
 
-/** This host's own files, made here by the CAs that lie here: it needs no API, and no etcd. */
+/** Renews this host's own files with the local CAs, so it needs neither the API nor etcd. */
 export function renewOwn(renewal: Renewal): Step {
   return step({
     id: 'renew-own',
@@ -35,7 +35,7 @@ export function renewOwn(renewal: Renewal): Step {
   });
 }
 
-/** The kubelet's, where it could not renew it in time: without it no pod is started or ended here. */
+/** Renews the kubelet's certificate if the kubelet has not done so in time. Without it, no pod starts or stops here. */
 export function renewKubelet(renewal: Renewal): Step {
   return step({
     id: 'renew-kubelet',
@@ -47,7 +47,8 @@ export function renewKubelet(renewal: Renewal): Step {
         : [
             begin(renewal),
             due.map(one => renewed(one, renewal)),
-            // One that was cut off before this ends by itself, five minutes after its certificate, and reads the new one (client-go, kubelet/certificate/transport.go).
+            // If the run is interrupted here, the kubelet exits five minutes after its certificate expires,
+            // and then reads the new one (client-go, kubelet/certificate/transport.go).
             service('restart', 'kubelet'),
           ],
   });

@@ -174,7 +174,10 @@ const FAMILIES = ['iptables', 'ip6tables'] as const;
 /** The networks of a cluster, as far as they are known. */
 export type Networks = Partial<Pick<Settings, 'podSubnet' | 'serviceSubnet'>>;
 
-/** Removes what kubeadm reset leaves: the pod network with its interfaces and routes, and the rules of kube-proxy, the kubelet and flannel. */
+/**
+ * Removes what kubeadm reset leaves: the pod network with its interfaces and routes,
+ * and the rules of kube-proxy, the kubelet and flannel.
+ */
 export function podNetwork({ podSubnet: configured, serviceSubnet }: Networks): Step {
   return step({
     id: 'pod-network',

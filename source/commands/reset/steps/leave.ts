@@ -27,7 +27,10 @@ import {
 import { removeMember, moveLeader } from '../../install/steps/member-addition';
 import { noteLeft, type Keeping } from '../kept';
 
-/** Removes this host's member from etcd through a remaining one, after the leadership has moved there; not if that would cost the quorum. */
+/**
+ * Removes this host's member from etcd through a remaining one,
+ * after the leadership has moved there; not if that would cost the quorum.
+ */
 export function leaveEtcd(keeping: Keeping, membership: Membership): Step {
   const { path } = keeping;
   return step({
@@ -117,7 +120,10 @@ export function waitAgain({ hostname }: Master): Step {
 
 const NODE_ADDRESSES = '{.status.addresses[?(@.type=="InternalIP")].address}';
 
-/** Deletes this host's Node object, after its kubelet has stopped and cannot create it again; not if the cluster does not answer, or if another host has taken it over. */
+/**
+ * Deletes this host's Node object after the kubelet has stopped, so that it is not created again.
+ * Skips that if the cluster does not answer, or if another host has taken over the Node.
+ */
 export function deleteNode({ own: { hostname }, role }: Membership): Step {
   return step({
     id: 'leave-node',

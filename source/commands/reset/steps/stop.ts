@@ -40,8 +40,8 @@ export function stopKeepalived(by = runtime): Step {
 }
 
 /**
- * The same while everything else still runs, before the local etcd leaves the cluster, because the local apiserver uses only that member. make-master.sh
- * leaves the hidden manifest alone for five minutes (`lent`), and restores it if a reset was interrupted.
+ * The same while everything else still runs, before the local etcd leaves the cluster, because the local apiserver uses only that member.
+ * make-master.sh leaves the hidden manifest alone for five minutes (`lent`), and restores it if a reset was interrupted.
  */
 export function handVipOver(): Step {
   return step({

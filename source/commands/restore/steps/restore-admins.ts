@@ -7,11 +7,17 @@ import { ADMIN_CONF } from '../../../hosts/paths';
 import { askApi, CHANGED_SINCE, KUBECTL_TIMEOUT_MS, WHILE_UNANSWERED } from '../../../kubernetes/api';
 import { clientGroup } from '../../../kubernetes/kubeconfig';
 
-/** From 1.29 on, the group of admin.conf, and the binding that gives it its rights (cmd/kubeadm/app/phases/kubeconfig, EnsureAdminClusterRoleBinding). */
+/**
+ * From 1.29 on, the group of admin.conf, and the binding that gives it its
+ * rights (cmd/kubeadm/app/phases/kubeconfig, EnsureAdminClusterRoleBinding).
+ */
 const ADMINS = 'kubeadm:cluster-admins';
 const BINDING = `/apis/rbac.authorization.k8s.io/v1/clusterrolebindings/${ADMINS}`;
 
-/** A snapshot from before the upgrade to 1.29 lacks that binding, so admin.conf has no rights. The installer's own certificate needs none. */
+/**
+ * A snapshot from before the upgrade to 1.29 lacks that binding, so admin.conf has no rights.
+ * The installer's own certificate needs none.
+ */
 export function restoreAdmins({ here }: ClusterRecord): Step {
   const access = apiAccess(here);
   const create = [

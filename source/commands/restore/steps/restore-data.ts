@@ -128,7 +128,7 @@ export function restoreCopy(record: ClusterRecord, attempt: Attempt): Step {
   });
 }
 
-/** Atomically. */
+/** Copies the data atomically. */
 const COPY = [
   'set -e',
   'rm -rf "$2.new"',

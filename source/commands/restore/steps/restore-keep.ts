@@ -45,7 +45,10 @@ export function isIntended({ rollsBack }: Attempt, { healthy }: LivePeers): bool
   return rollsBack !== undefined && healthy;
 }
 
-/** Saves a verified snapshot of this host's etcd while it still runs, whatever the source of the restore is: a member can provide one without a quorum. The data of a stopped one is only moved aside. */
+/**
+ * Saves a verified snapshot of this host's running etcd, whatever the source of the restore; that needs no quorum.
+ * The data of a stopped member is only moved aside.
+ */
 export function restoreSafety(record: ClusterRecord, attempt: Attempt): Step {
   const name = `${SNAPSHOTS}/${attempt.id}-before-restore`;
   return step({
@@ -189,7 +192,10 @@ async function look(host: HostReader, record: ClusterRecord, attempt: Attempt): 
   };
 }
 
-/** Up to 1.10, the kubelet keeps the pod of a manifest that has become invalid until the file is moved (pkg/kubelet/config/file_linux.go). */
+/**
+ * Up to 1.10, the kubelet keeps the pod of a manifest that has become
+ * invalid until the file is moved (pkg/kubelet/config/file_linux.go).
+ */
 function forgotten({ path, text }: Observed['controlPlane'][number]): readonly Change[] {
   const script = 'mv -T "$1" "$2" && mv -T "$2" "$1"';
   const words = ['sh', '-c', script, 'sh', path, path.replace(/[^/]+$/, '.$&')];

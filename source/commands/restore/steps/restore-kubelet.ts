@@ -37,7 +37,10 @@ export function restoreKubelet({ settings, here }: ClusterRecord): Step {
   });
 }
 
-/** In kubeadm 1.11, that phase writes only the configuration: the flags have a phase of their own, and none starts the kubelet (cmd/kubeadm/app/cmd/phases/kubelet.go). */
+/**
+ * In kubeadm 1.11, that phase writes only the configuration:
+ * the flags have a phase of their own, and none starts the kubelet (cmd/kubeadm/app/cmd/phases/kubelet.go).
+ */
 function restOfStart(settings: Settings): readonly Change[] {
   if (!settings.facts.oldKubeadm || settings.facts.earlyKubeadm) return [];
   return [

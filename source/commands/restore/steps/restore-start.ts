@@ -96,7 +96,7 @@ async function memberCount(host: HostReader, { address }: Master): Promise<numbe
   return 'status' in answer && answer.status === 200 ? parseMembers(answer.body)?.length : undefined;
 }
 
-/** If both are missing, it is created again: with existing data, its list of initial members is not checked. */
+/** Recreates the manifest if it is neither hidden nor active. With existing data, etcd ignores its list of initial members. */
 function manifestBack({ hidden, running }: Observed, record: ClusterRecord): readonly Change[] {
   if (hidden !== undefined) return [unhide(hidden)];
   if (running) return [];
@@ -127,8 +127,8 @@ function goalOf({ revision, known }: Attempt): number | undefined {
 }
 
 /**
- * Raises etcd's revision above any that a client has seen. A kubelet or controller that has seen revision 5000 watches from there,
- * and an apiserver whose etcd went back to 4000 sends no events until 5000 is reached again (k8s.io/apiserver, storage/cacher/cacher.go): the client would miss them.
+ * Raises etcd's revision above any that a client has seen. A client that has seen revision 5000 watches from there, and would miss events:
+ * an apiserver whose etcd went back to 4000 sends none until 5000 (k8s.io/apiserver, storage/cacher/cacher.go).
  */
 export function restoreRevision(record: ClusterRecord, attempt: Attempt): Step {
   const planned = goalOf(attempt);
@@ -177,7 +177,10 @@ const RAISE = [
   'for one in $all; do wait "$one" || exit 1; done',
 ].join('\n');
 
-/** Starts the apiserver with only this host's etcd, then the pods that depend on it. Their caches of the old data disappeared with the old processes. */
+/**
+ * Starts the apiserver with only this host's etcd, then the pods that depend on it.
+ * Their caches of the old data disappeared with the old processes.
+ */
 export function restoreControlPlane(record: ClusterRecord, attempt: Attempt): Step {
   const { here } = record;
   const healthy = apiserverHealthy(`the apiserver on ${here.hostname} is healthy`, here);

@@ -42,7 +42,7 @@ export async function hasNextStarted(host: HostReader): Promise<boolean> {
   return (await readText(host, LEAVING)) === cluster?.certificates.join('');
 }
 
-/** Changes the files of the CAs on this host. All else follows from them, so an interrupted run continues by them. */
+/** Changes the CA files on this host. All other changes derive from them, so an interrupted run resumes from these files. */
 export function rotateAuthorities(rotation: Rotation): Step {
   const { phase } = rotation;
   return step({
@@ -72,14 +72,14 @@ export function rotateAuthorities(rotation: Rotation): Step {
   });
 }
 
-/** Before the CA's own file: kube-controller-manager must find it there as soon as that has two certificates. */
+/** Written before the CA's own file: kube-controller-manager needs the signer as soon as that file has two certificates. */
 function signer(authority: Authority, phase: Phase): PlannedChanges {
   if (authority.pair !== CLUSTER_CA || phase === 'end') return [];
   const [content = ''] = certificatesAt(authority, phase);
   return write(CLUSTER_SIGNER, content, 0o644);
 }
 
-/** The keys come first: whoever signs looks for the one that belongs to the first certificate. */
+/** Writes the keys first: a signer looks for the key that matches the first certificate. */
 function changesOf(authority: Observed, phase: Phase): PlannedChanges {
   const { pair, keys } = authority;
   if (phase === 'trust') return withSuccessor(authority);

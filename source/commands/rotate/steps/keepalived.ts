@@ -14,7 +14,10 @@ import { giveFiles } from '../../install/steps/store-masters';
 import { POD_TIMEOUT_MS } from '../../renew/steps/control-plane';
 import type { Rotation } from '../rotation';
 
-/** Its pod has the file of the CAs that was there when it started. With others, it would take no apiserver for healthy, and keep the VIP where one has failed. */
+/**
+ * The keepalived pod keeps the CA file that it started with.
+ * With outdated CAs, it would consider every apiserver unhealthy, and leave the VIP on a master whose apiserver has failed.
+ */
 export function rotateKeepalived({ here, masters }: Rotation, master: Master): Step {
   const { hostname } = master;
   return step({

@@ -41,8 +41,8 @@ function hasTrust({ metadata }: Node, ca: Buffer): boolean {
 }
 
 /**
- * Gives kubelets the CAs, by a Job on each node, and, once the new CA signs, a certificate by it. A kubelet reads its kubeconfig only when it starts.
- * Such a Job has succeeded once the restarted kubelet has told the API so.
+ * Runs a Job on each node that gives the kubelet the CAs and, once the new CA signs, a new certificate.
+ * A kubelet reads its kubeconfig only at startup, so the Job succeeds when the restarted kubelet has reported to the API.
  */
 export function rotateKubelets(rotation: Rotation, which: 'own' | 'others'): Step {
   const { here, phase } = rotation;
@@ -70,7 +70,7 @@ export function rotateKubelets(rotation: Rotation, which: 'own' | 'others'): Ste
       return [
         certificates.map((certificate): Change => ({ kind: 'certificate', certificate })),
         write(path, manifestOf(rotation, due, ca, certificates), 0o600),
-        // Those of an interrupted run.
+        // Deletes what an interrupted run has left.
         deleteAll(path),
         create(FILE),
         until(succeeded(rotation, due), POD_TIMEOUT_MS),
@@ -94,7 +94,7 @@ export function rotateKubelets(rotation: Rotation, which: 'own' | 'others'): Ste
   });
 }
 
-/** As kube-controller-manager signs one for a kubelet; the kubelet itself replaces it in time, with another key. */
+/** A kubelet certificate like those that kube-controller-manager signs. The kubelet later rotates it, with a new key. */
 function certificateOf(hostname: string, { choice }: Rotation): CertificateSpec {
   return {
     ...pairOf(`${RENEWAL}/kubelet-${hostname}.crt`),

@@ -16,8 +16,8 @@ import { awaitAll, POD_TIMEOUT_MS } from '../../renew/steps/control-plane';
 import type { Rotation } from '../rotation';
 
 /**
- * Publishes the CAs where joining nodes and pods find them. The cluster's own pods are then replaced, one node after the other: a client reads
- * its CAs only when it starts (client-go, transport/tls_cache.go).
+ * Publishes the CAs where joining nodes and pods find them. The cluster's own pods are then replaced,
+ * one node after the other: a client reads its CAs only when it starts (client-go, transport/tls_cache.go).
  */
 export function rotateObjects(rotation: Rotation): Step {
   const restarts = rotation.phase !== 'sign';
@@ -33,7 +33,7 @@ export function rotateObjects(rotation: Rotation): Step {
           ...(await publishCas(host, rotation.here, (published, own) => published === own)),
           ...workloads,
         ],
-        // What is not yet so: that kube-controller-manager has published the CAs, and that pods have restarted with them.
+        // The unmet conditions: kube-controller-manager has published the CAs, and pods have restarted with them.
         unpublished: await unmet(host, published(rotation, ca)),
         unrestarted: workloads.length > 0 ? restarted : await unmet(host, restarted),
       };
@@ -47,7 +47,10 @@ export function rotateObjects(rotation: Rotation): Step {
   });
 }
 
-/** Up to 1.23 in the Secrets with the tokens (pkg/controller/serviceaccount/tokens_controller.go), from 1.20 on in a ConfigMap (pkg/controller/certificates/rootcacertpublisher). */
+/**
+ * The CAs are published in the token Secrets up to 1.23 (pkg/controller/serviceaccount/tokens_controller.go),
+ * and in a ConfigMap from 1.20 on (pkg/controller/certificates/rootcacertpublisher).
+ */
 function published({ here }: Rotation, ca: Buffer): readonly Question[] {
   const places = [
     ['secrets', 'type=kubernetes.io/service-account-token', ca.toString('base64')],

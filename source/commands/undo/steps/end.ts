@@ -5,7 +5,7 @@ import { step, type Step } from '../../../engine/step';
 import { UNDO } from '../../../hosts/paths';
 import { removeTree } from '../../reset/kept';
 
-/** Deletes directories that were created for the changes, if they are empty again. Files of others keep them. */
+/** Deletes the directories that were created for the changes. A directory that contains other files stays. */
 export function directories(targets: readonly Target[], host: string | undefined): Step {
   const paths = targets
     .filter(target => target.host === host)

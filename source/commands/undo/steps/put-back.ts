@@ -19,7 +19,7 @@ interface FormerPath {
   readonly wrote: readonly string[];
 }
 
-/** Restores the previous state of a path, unless it has it. Directories that did not exist are handled last, when their contents are gone. */
+/** Restores the previous state of a path, if it differs. New directories are handled last, when their contents are gone. */
 export async function putBack(
   host: HostReader,
   wanted: FormerPath,

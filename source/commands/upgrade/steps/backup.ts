@@ -50,15 +50,15 @@ function copyOf(path: string): string {
   return `${BEFORE_UPGRADE}/${posix.basename(path)}`;
 }
 
-/** The upgrade that can be taken back from this host; undefined if there is none. */
+/** The upgrade that can be reverted from this host; undefined if there is none. */
 export async function readKept(host: HostReader): Promise<Stated<typeof note> | undefined> {
   const found = parsed(await readText(host, NOTE));
   return fits(note, found) ? found : undefined;
 }
 
 /**
- * Manifests that kubeadm had moved away when it was cut off: it moves the new one there after that, and does not start again without
- * them (cmd/kubeadm/app/phases/upgrade, upgradeComponent and staticPodManifestHealth).
+ * Manifests that are missing because kubeadm was interrupted between moving the old file out and the new file in.
+ * kubeadm does not run again without them (cmd/kubeadm/app/phases/upgrade, upgradeComponent and staticPodManifestHealth).
  */
 export async function lostManifests(
   host: HostReader,
@@ -74,7 +74,7 @@ export async function lostManifests(
   return found.flat();
 }
 
-/** Keeps what kubeadm replaces, so that the upgrade can be taken back. An upgrade that was interrupted has done so. */
+/** Backs up what kubeadm replaces, so that the upgrade can be reverted. An interrupted upgrade already has this backup. */
 export function keepBefore(upgrade: Upgrade): Step {
   const { before, settings } = upgrade;
   return step<readonly Change[]>({
@@ -107,7 +107,7 @@ export function keepBefore(upgrade: Upgrade): Step {
           JSON.stringify({ apiVersion: 'v1', kind: 'List', items: objects }),
           "kubeadm's objects in the cluster",
         ),
-        // The last one: without it, the others do not count.
+        // Written last: without this file, the backup does not count.
         keep(NOTE, JSON.stringify({ ...record, ...later, images: before.images }), 'the versions'),
       ];
     },
@@ -115,7 +115,7 @@ export function keepBefore(upgrade: Upgrade): Step {
   });
 }
 
-/** Removes all that once it is of no use: the upgrade is complete, or was taken back. */
+/** Removes the backup once the upgrade is complete or reverted. */
 export const forgetBefore: Step = step({
   id: 'upgrade-forget',
   title: 'Remove the copies of what the upgrade has replaced',
@@ -192,7 +192,7 @@ function putBack({ path, kept }: Observed['files'][number]): Change {
   return write(path, content, path === KUBELET_CONFIG ? 0o644 : 0o600);
 }
 
-/** Lets an upgrade go on that was cut off while kubeadm replaced a manifest. */
+/** Lets an upgrade continue that was interrupted while kubeadm replaced a manifest. */
 export function restoreLost({ here }: Upgrade): Step {
   return step({
     id: 'upgrade-restore-lost',

@@ -17,7 +17,7 @@ import { askNodes, isReady } from '../../../kubernetes/master-node';
 import { roleLabels } from '../../../versions/table';
 import type { Upgrade } from '../upgrade';
 
-/** On a node that this program has drained, so that one that an operator has cordoned stays so. */
+/** Marks a node that this program has drained, so that nodes that an operator has cordoned stay cordoned. */
 const MARK = 'kube-el7-install/drained';
 const DRAIN_MS = 15 * 60_000;
 /** A PodDisruptionBudget may refuse an eviction for ever. */
@@ -29,8 +29,8 @@ export function drainArguments({ facts }: Settings, hostname: string): readonly 
 }
 
 /**
- * Moves the pods of a worker to others before its kubelet is upgraded. Not if there is no other node for them, or if one has no controller: `kubectl drain`
- * then moves none, or with --force deletes that one for good. All keep running during the upgrade.
+ * Drains a worker before its kubelet is upgraded. Skips that if no other node can take the pods, or if a pod has no controller:
+ * `kubectl drain` would move none, or with --force delete that pod permanently. The pods then keep running during the upgrade.
  */
 export function drainWorker({ here, settings }: Upgrade, { hostname }: Master): Step {
   return step({

@@ -45,8 +45,8 @@ interface Observed {
 }
 
 /**
- * Checks of kubeadm that fail although an upgrade is possible: it does not know every plugin in a Corefile (`template`), and wants its own pause image
- * in imageRepository, whatever PAUSE_IMAGE is. The masters have been checked (`mastersWell`); a lost one is replaced afterwards.
+ * Checks of kubeadm that fail although an upgrade is possible: it does not know every Corefile plugin (`template`), and expects
+ * its pause image in imageRepository, whatever PAUSE_IMAGE is. `mastersWell` has checked the masters; a lost one is replaced later.
  */
 const PASSED = [
   'CoreDNSUnsupportedPlugins',
@@ -160,7 +160,10 @@ async function addonTag(host: HostReader, { here }: Upgrade, path: string): Prom
   return image && tagOf(image);
 }
 
-/** Records the new version in the installer's own files here. The copy that all masters have comes from their stored files, this host's last: the next run starts from it. */
+/**
+ * Records the new version in the installer's local files.
+ * The shared copy is updated through each master's stored files, on this host last, because the next run starts from it.
+ */
 export function upgradeRecord(upgrade: Upgrade): Step {
   return rewriteStep(
     { id: 'upgrade-record', title: `Record that the cluster runs ${upgrade.settings.kubeVersion}` },
@@ -217,8 +220,8 @@ const PROGRAMS = {
 } as const;
 
 /**
- * Has the new programs read the flags that a site has added to kubeadm's configuration, before anything is replaced: a program does not start with
- * a flag or a feature gate that its version does not have any more, and kubeadm waits five minutes for it. With --version, they read all flags, and end.
+ * Tests the site's flags with the new programs before anything is replaced. A program does not start with a removed flag or feature gate,
+ * and kubeadm would wait five minutes for it. With --version, the programs parse all flags and exit.
  */
 function tryFlags({ settings }: Upgrade, configuration: string): readonly Change[] {
   const [document] = fromYaml(configuration) ?? [];

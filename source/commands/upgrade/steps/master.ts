@@ -55,7 +55,7 @@ export function upgradeMaster(upgrade: Upgrade, master: Master): Step {
         return { change: undefined, due: false, taken: true, awaited: [] };
       const change = await changeOf(host, upgrade, master, stored);
       const away = !isHere && (await whyNotFromHere(host, upgrade, master)) !== undefined;
-      // Somebody has changed files there: of the others, none may become newer than its apiserver.
+      // Its files were edited manually, so none is updated: no other component may become newer than its apiserver.
       if (away && (await runsOld(host, master, settings.kubeVersion)))
         return { change: undefined, due: false, taken: true, awaited: [] };
       const node = await askNode(host, apiAccess(here), hostname);
@@ -113,7 +113,8 @@ async function changeOf(host: HostReader, upgrade: Upgrade, master: Master, stor
       return found === undefined ? [] : [[path, sha256(found[1])] as const];
     }),
   );
-  // An upgrade to 1.29 replaces it here (createSuperAdminKubeConfig in cmd/kubeadm/app/phases/upgrade/postupgrade.go). All masters have the same.
+  // An upgrade to 1.29 replaces it here (createSuperAdminKubeConfig in cmd/kubeadm/app/phases/upgrade/postupgrade.go).
+  // All masters have the same.
   const admin = await readText(host, ADMIN_CONF);
   const regrouped = admin !== '' && clientGroup(admin) !== clientGroup(text(keyOf(ADMIN_CONF)));
   if (regrouped) sums.set(ADMIN_CONF, sha256(admin));
@@ -124,7 +125,10 @@ async function changeOf(host: HostReader, upgrade: Upgrade, master: Master, stor
   };
 }
 
-/** A record of a third version is left by a run on another master, or to another patch release. All masters have the same, so it becomes this host's. */
+/**
+ * A run on another master, or to another patch release, can leave a record of a third version.
+ * All masters share one record, so this host's replaces it.
+ */
 async function recordFor(host: HostReader, upgrade: Upgrade, stored: string): Promise<string> {
   const isKnown = [upgrade.before, upgrade.settings].some(({ kubeVersion }) =>
     stored.includes(`kubernetesVersion: v${kubeVersion}\n`),

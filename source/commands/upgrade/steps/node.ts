@@ -17,7 +17,7 @@ import { awaitAll } from '../../renew/steps/control-plane';
 
 const READY_MS = 10 * 60_000;
 const PAUSE_FLAG = /(--pod-infra-container-image=)[^\s"']+/g;
-/** The only value since 1.24, and a flag that the kubelet does not know any more from 1.27 on. */
+/** The only value since 1.24. The kubelet no longer accepts the flag from 1.27 on. */
 const REMOTE = /--container-runtime=remote(?![\w-]) ?/g;
 /** Where kubeadm and the installer name the image of the pods' sandboxes. kubeadm's upgrade does not change it. */
 export const FLAG_FILES = ['/var/lib/kubelet/kubeadm-flags.env', SYSCONFIG];
@@ -56,8 +56,8 @@ export function upgradeKubeadm({ kubeVersion }: Settings): Step {
 }
 
 /**
- * Upgrades the kubelet of a node, with its configuration, and restarts it. Containers keep running meanwhile, except on a master whose kubelet
- * gets another minor version (see awaitMasters): it releases the VIP before. `masters` are all masters if the node is one.
+ * Upgrades and restarts the kubelet of a node. Containers keep running, except on a master that gets another minor
+ * version (see awaitMasters), which releases the VIP first. `masters` lists all masters if the node is a master.
  */
 export function upgradeKubelet(settings: Settings, node: Master, masters: readonly Master[] = []): Step {
   const { kubeVersion, images, facts } = settings;
@@ -125,8 +125,8 @@ export function upgradePause({ images: { pause } }: Settings): Step {
 }
 
 /**
- * A kubelet of another minor version may restart the static pods of its master, etcd too, because it counts the hash of their containers or their UID
- * otherwise (kubernetes#87461). Meanwhile, no other master may do the same.
+ * A kubelet of another minor version may restart its master's static pods, including etcd,
+ * because it computes their container hash or UID differently (kubernetes#87461). Only one master may do so at a time.
  */
 export function awaitMasters(masters: readonly Master[], next: Master): Step {
   const healthy = [
@@ -141,7 +141,7 @@ export function awaitMasters(masters: readonly Master[], next: Master): Step {
   });
 }
 
-/** Only this phase: the control plane of a master is upgraded by its stored files, which the others would change. */
+/** Runs only this phase: a master's control plane is upgraded through its stored files, which the other phases would change. */
 const CONFIGURE: Change = run(
   "Update the kubelet's configuration from the cluster",
   ['kubeadm', 'upgrade', 'node', 'phase', 'kubelet-config'],
@@ -162,7 +162,7 @@ function kubeletRuns({ hostname }: Master, state: string): Question {
 /** Packages as yum wants them: "kubelet-1.20.15". */
 interface Packages {
   readonly missing: readonly string[];
-  /** Older versions beside the new ones, which yum removes last: it was cut off before. */
+  /** Older versions that are still installed, because yum was interrupted before it removed them. */
   readonly doubled: readonly string[];
 }
 
