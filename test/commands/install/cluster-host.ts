@@ -191,8 +191,8 @@ export class ClusterHost extends FakeHost {
     this.state.apiserver = true;
     const made = initObjects.slice(0, this.initObjects);
     for (const [path, object] of made) this.state.objects.set(path, object);
-    const id = this.text('/var/lib/kube-el7-install/bootstrap-token')?.split('.')[0] ?? '';
-    this.state.objects.set(`${system}/secrets/bootstrap-token-${id}`, { metadata: { name: id } });
+    const token = `bootstrap-token-${this.text('/var/lib/kube-el7-install/bootstrap-token')?.slice(0, 6)}`;
+    this.state.objects.set(`${system}/secrets/${token}`, { metadata: { name: token } });
     if (!this.state.objects.has(PATHS.clusterInfo))
       this.state.objects.set(PATHS.clusterInfo, { data: { kubeconfig: 'clusters: []' } });
     return made.length === initObjects.length ? {} : { code: 1, stderr: 'killed' };

@@ -12,7 +12,10 @@ export async function nextRun(host: ReaddHost): Promise<readonly string[]> {
   if (record === undefined) throw new Error('there is no record');
   const { settings, here } = record;
   const stored = (['begin', 'end'] as const).map(part => storeMasters(settings, here, part));
-  return apply([masterCertificates(settings, here), masterFiles(settings, here), ...stored], host);
+  return apply(
+    [masterCertificates(settings, here, 'master-certificates-again'), masterFiles(settings, here), ...stored],
+    host,
+  );
 }
 
 /** Gives a host what the installer leaves where it has made the cluster. */

@@ -96,7 +96,7 @@ describe('certificates are renewed', () => {
     const after = new RenewHost({ ...old, secrets: second.secrets });
     for (const [path, mode] of first.modes())
       if (path.startsWith('/var/lib/kube-el7-install/')) after.put(path, first.text(path) ?? '', mode);
-    expect(await nextRun(after)).toEqual(['master-certificates', 'master-files']);
+    expect(await nextRun(after)).toEqual(['master-certificates-again', 'master-files']);
     expectRenewed(after);
   });
 

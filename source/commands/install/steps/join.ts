@@ -8,7 +8,7 @@ import type { HostReader } from '../../../engine/host';
 import { Secret } from '../../../engine/secret';
 import { step, type Step } from '../../../engine/step';
 import { DAY_MS } from '../../../engine/format';
-import { isFinished, readText } from '../../../hosts/ask';
+import { readText } from '../../../hosts/ask';
 import {
   BOOTSTRAP_TOKEN,
   KUBELET_CONFIG,
@@ -97,7 +97,7 @@ export function joinToken(settings: Settings, master: Master): Step {
       return { template, valid: await isValid(host, master) };
     },
     plan: ({ valid, template }): readonly Change[] => {
-      if (valid) return [];
+      if (valid === true) return [];
       if (settings.facts.earlyKubeadm) return [write(JOIN_TOKEN, token, 0o600), storeToken(token)];
       return [
         write(JOIN_TOKEN, token, 0o600),
@@ -138,11 +138,13 @@ function storeToken(token: Secret): Change {
   return run('Store the new token in the cluster', command, KUBECTL_TIMEOUT_MS, more);
 }
 
-async function isValid(host: HostReader, master: Master): Promise<boolean> {
+/** Whether the cluster accepts the token for long enough; undefined if it does not answer. */
+async function isValid(host: HostReader, master: Master): Promise<boolean | undefined> {
   const bytes = (await host.read(JOIN_TOKEN)) ?? (await host.read(BOOTSTRAP_TOKEN));
   const id = bytes?.toString('utf8').split('.')[0];
   const path = '/api/v1/namespaces/kube-system/secrets?fieldSelector=type%3Dbootstrap.kubernetes.io%2Ftoken';
-  const secrets = (items(await askApi(host, apiAccess(master), path)) ?? []) as readonly TokenSecret[];
+  const secrets = items(await askApi(host, apiAccess(master), path)) as readonly TokenSecret[] | undefined;
+  if (secrets === undefined) return undefined;
   const secret = secrets.find(one => one.metadata.name === `bootstrap-token-${id ?? ''}`);
   if (secret === undefined) return false;
   const expiration = Buffer.from(secret.data?.expiration ?? '', 'base64').toString('utf8');
@@ -162,7 +164,7 @@ export function joinCommandForMasters(settings: Settings, master: Master): Step 
   return step({
     ...JOIN_COMMAND,
     probe: async host => {
-      const renewal = (await awaitsJoin(host, settings, master)) ? token.plan(await token.probe(host)) : [];
+      const renewal = (await needsToken(host, settings, master)) ? token.plan(await token.probe(host)) : [];
       const file = await joinFile(host, settings, master, renewal.length > 0);
       return renewal.length > 0 ? [...renewal, file] : difference(host, [file]);
     },
@@ -170,10 +172,11 @@ export function joinCommandForMasters(settings: Settings, master: Master): Step 
   });
 }
 
-async function awaitsJoin(host: HostReader, { others }: Settings, master: Master): Promise<boolean> {
-  if (others.length === 0 || !(await isFinished(host))) return false;
+async function needsToken(host: HostReader, { others }: Settings, master: Master): Promise<boolean> {
+  if (others.length === 0) return false;
   const names = (await askNodes(host, apiAccess(master)))?.map(({ metadata }) => metadata.name);
-  return names !== undefined && others.some(({ hostname }) => !names.includes(hostname));
+  const awaits = names !== undefined && others.some(({ hostname }) => !names.includes(hostname));
+  return awaits && (await isValid(host, master)) === false;
 }
 
 async function joinFile(
