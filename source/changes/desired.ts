@@ -121,7 +121,7 @@ function refuseToReplace(spec: CertificateSpec, reasons: readonly string[]): voi
   throw new Failure({
     code: 'ca-unusable',
     message: `The CA at ${spec.certPath} cannot be used: ${reasons.join(', ')}. It is not replaced, because other hosts may trust it.`,
-    hint: `Restore the right pair at ${spec.certPath} and ${spec.keyPath}, or move both elsewhere to create a new CA.`,
+    hint: `Restore the correct certificate and key at ${spec.certPath} and ${spec.keyPath}, or move both elsewhere to create a new CA.`,
   });
 }
 

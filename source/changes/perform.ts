@@ -180,7 +180,7 @@ function commandFailed(
   if (signal !== undefined) {
     return new Failure({
       code: 'command-killed',
-      message: `${title}: ${command.file} was ended by ${signal} from outside of the installer.`,
+      message: `${title}: ${command.file} was terminated by ${signal} from outside of the installer.`,
       hint: 'If `dmesg` shows that the kernel has killed it, this host needs more memory. Then run again: it continues.',
       ...(seen.length > 0 && { seen }),
     });

@@ -27,7 +27,7 @@ export const causes = (): readonly Cause[] => [
     // XFS leaves a file empty that was written just before (client-go, certificate_store.go).
     pattern: /kubelet-client-current\.pem\\?" into cert\/key pair/,
     message: 'The kubelet does not start, because its own certificate is damaged, as after a power cut.',
-    hint: 'Use the one before it: cd /var/lib/kubelet/pki && ln -sf "$(grep -l BEGIN kubelet-client-2* | tail -n 1)" kubelet-client-current.pem. Then run again.',
+    hint: 'Use the previous certificate: cd /var/lib/kubelet/pki && ln -sf "$(grep -l BEGIN kubelet-client-2* | tail -n 1)" kubelet-client-current.pem. Then run again.',
   },
   {
     // This comes first, because leaked cgroups and a full disk produce the same error text.
@@ -37,13 +37,13 @@ export const causes = (): readonly Cause[] => [
   },
   {
     pattern: /\/sys\/fs\/cgroup\/\S*: (?:no space left on device|cannot allocate memory)/,
-    message: 'The kernel cannot create more cgroups, because it has lost those of earlier containers.',
+    message: 'The kernel cannot create more cgroups, because it has leaked those of earlier containers.',
     hint: 'Reboot this host. Then update its kernel to 3.10.0-1062.4.1 or later, or boot with cgroup.memory=nokmem, and run again.',
   },
   {
     // EL7's kernel needs 64 KiB in one piece for each container (moby#40835).
     pattern: /final child's pid from pipe/i,
-    message: 'No container starts, because the free memory of this host is in pieces that are too small.',
+    message: 'No container starts, because the free memory of this host is too fragmented.',
     hint: 'Run `echo 3 >/proc/sys/vm/drop_caches`, and run again. If that does not help, boot with cgroup.memory=nokmem.',
   },
   {
@@ -119,8 +119,8 @@ export const causes = (): readonly Cause[] => [
     // Occurs after the manager's policy or the number of processors has changed (kubernetes#95041, #110478).
     pattern: /(?<path>\/\S*\/(?:cpu|memory)_manager_state)/,
     message:
-      'The kubelet does not start, because PATH does not fit its settings, or the processors of this host.',
-    hint: 'Move pods with processors of their own away (`kubectl drain`), then run there: rm /var/lib/kubelet/*_manager_state; systemctl restart kubelet',
+      'The kubelet does not start, because PATH does not match its settings or the processors of this host.',
+    hint: 'Evict the pods that have exclusive CPUs (`kubectl drain`), then run there: rm /var/lib/kubelet/*_manager_state; systemctl restart kubelet',
   },
   {
     pattern: /"cni0" already has an IP address different from/,
@@ -137,7 +137,7 @@ export const causes = (): readonly Cause[] => [
     // An error of the CNI plugin host-local, after many restarts of a node (kubernetes#57280).
     pattern: /no IP addresses available in (?:range set|network)/,
     message:
-      'No pod starts, because the addresses for pods on this node are used up, or were never returned.',
+      'No pod starts, because the addresses for pods on this node are used up, or were never released.',
     hint: 'If the node has few pods, move them away (`kubectl drain`), then run there: rm -r /var/lib/cni/networks/cbr0; reboot',
   },
   {
@@ -150,7 +150,7 @@ export const causes = (): readonly Cause[] => [
     pattern: /Corefile:\d+ - Error during parsing|^plugin\/(?!loop|kubernetes)\w+: /,
     message:
       'CoreDNS does not start, because its configuration has something that this version does not accept.',
-    hint: 'The last line shows the place: correct it with `kubectl --namespace kube-system edit configmap coredns`, and run again.',
+    hint: 'The last line shows where: correct it with `kubectl --namespace kube-system edit configmap coredns`, and run again.',
   },
   {
     pattern: /plugin\/loop: Loop|no nameservers found/,

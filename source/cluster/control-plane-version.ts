@@ -81,7 +81,7 @@ export function versionRefusal(wanted: string, running: readonly Running[]): Fai
   return {
     code: 'older-than-running',
     message: `${summary}: a newer control plane is never replaced by an older one.`,
-    hint: `${unfinished}Set KUBE_VERSION=${newest.version}. If you have run \`kubeadm upgrade\` yourself, run \`${upgrade}\` before: it also updates the files that are stored for the repair of masters.`,
+    hint: `${unfinished}Set KUBE_VERSION=${newest.version}. If you have run \`kubeadm upgrade\` yourself, run \`${upgrade}\` first: it also updates the files that are stored for the repair of masters.`,
     seen,
   };
 }

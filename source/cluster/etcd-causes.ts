@@ -58,7 +58,7 @@ export const CAUSES: readonly EtcdCause[] = [
     pattern: /too many open files|newosproc|failed to create new OS thread|pthread_create failed/,
     code: 'etcd-limits',
     common: true,
-    what: 'it may not open more files, or start more threads',
+    what: 'it has reached its limit of open files or threads',
     hint: 'Raise LimitNOFILE and TasksMax in the unit of the container runtime, or fs.file-max and kernel.pid_max of this host. Its data is not damaged: it then starts by itself.',
   },
   {

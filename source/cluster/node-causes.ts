@@ -20,7 +20,7 @@ export const nodeCauses = (): readonly Cause[] => [
     pattern:
       /no JWS signed token|token id \S+ is invalid for this cluster|JWS signature|signing request: Unauthorized/,
     message: 'This host cannot join with its token, which has expired, or was deleted in the cluster.',
-    hint: 'Run `kube-el7-install join-command` on a master: it makes a new one if necessary. Run the command that it prints here.',
+    hint: 'Run `kube-el7-install join-command` on a master: it creates a new token if necessary. Run the command that it prints here.',
   },
   {
     pattern: /You must be logged in to the server/,
@@ -81,14 +81,14 @@ export const nodeCauses = (): readonly Cause[] => [
   {
     // pkg/kubelet/pleg/generic.go, and dockershim's libdocker. "has yet to be successful" is normal after a start.
     pattern: /pleg was last seen active|operation timeout: context deadline exceeded/,
-    message: `A node does not get Ready, because ${runtime.name} answers too slowly there, or not at all.`,
+    message: `A node does not become Ready, because ${runtime.name} answers too slowly there, or not at all.`,
     hint: `Check its load (\`top\`). If it does not recover, run \`systemctl restart ${runtime.name}\` there, and run again.`,
   },
   {
     // etcd: api/v3rpc/rpctypes/error.go
     pattern: /mvcc: database space exceeded/,
     message: 'etcd accepts no writes, because its database has reached its limit.',
-    hint: 'Run `kube-el7-install readd-member`: it makes room in it. Then run again.',
+    hint: 'Run `kube-el7-install readd-member`: it frees space in the database. Then run again.',
   },
   {
     pattern: /plugin\/errors: .*->\S+:53: (?:read: )?(?:i\/o timeout|connection refused)/,
@@ -104,7 +104,7 @@ export const nodeCauses = (): readonly Cause[] => [
   },
   {
     pattern: /failed calling (?:admission )?webhook "(?<path>[^"]+)"/,
-    message: 'The cluster stores no objects of some kinds, because its webhook PATH does not answer.',
+    message: 'The cluster cannot store some kinds of objects, because its webhook PATH does not answer.',
     hint: 'Start the pods behind it, or delete its configuration (`kubectl get validatingwebhookconfigurations,mutatingwebhookconfigurations`), and run again.',
   },
   {

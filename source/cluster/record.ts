@@ -146,7 +146,7 @@ export async function recordOf(host: HostReader): Promise<ClusterRecord> {
   const record = await readRecord(host);
   if (record !== undefined) return record;
   const role = await readRole(host);
-  const hint = 'Run the same command on a master of a cluster that this installer has made.';
+  const hint = 'Run the same command on a master of a cluster that this installer created.';
   if (role.maker === 'other') throw noMaster(`This host is ${otherText(role)}.`, hint);
   const renamed = await renamedText(host);
   if (renamed !== undefined) throw noMaster(`This host ${renamed.wrong}.`, renamed.right);

@@ -70,7 +70,7 @@ export async function awaitEngine(
   return EXIT.hungUp;
 }
 
-const UNRECORDED = 'It has ended before it changed anything. Run the same command again to see why.';
+const UNRECORDED = 'The run ended before it changed anything. Run the same command again to see why.';
 
 /** The exit code of the last run, for a script that attaches just after its end. */
 export function exitCodeOf({ state, run }: Status): number {

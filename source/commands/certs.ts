@@ -87,7 +87,7 @@ function wrappedUnknown(unknown: readonly string[]): readonly string[] {
   return ['', 'The list is incomplete for these hosts:', ...unknown.map(name => `  ${name}`), WHY_UNKNOWN];
 }
 
-const WHY_UNKNOWN = 'The API on this host, or the kubelet on those, does not answer.';
+const WHY_UNKNOWN = 'Their kubelets do not answer, or the API on this host does not.';
 
 function dueLines(due: readonly ListedCertificate[], all: number): readonly string[] {
   if (due.some(({ status }) => status === 'not-valid-yet')) return NOT_VALID_YET.split(/(?<=clock\.) /);

@@ -59,7 +59,7 @@ export const FLAGS = {
     help: 'show every change without making it; for an installation, use the command plan',
   },
   'accept-data-loss': {
-    help: 'with --yes: reset the only master, which ends its cluster, restore a cluster that has lost most of its masters, or roll its data back',
+    help: 'with --yes: reset the only master, which deletes its cluster, restore a cluster that has lost most of its masters, or roll its data back',
   },
   'roll-back-data': {
     help: "with snapshot restore: take a healthy cluster back to the snapshot; with undo of an upgrade: also take etcd's data back to before it",
@@ -75,9 +75,15 @@ export const FLAGS = {
     value: 'PLACE',
     help: 'with snapshot save or schedule: also copy the snapshot to this directory, or over ssh to another host (root@10.0.0.9:/snapshots)',
   },
-  every: { value: '6h', help: 'with snapshot schedule: save one so often; 1h to 24h (default: 24h)' },
-  keep: { value: 'N', help: 'with snapshot schedule: keep so many of them (default: 7)' },
-  'keep-days': { value: 'N', help: 'with snapshot schedule: delete older ones, except the most recent' },
+  every: {
+    value: '6h',
+    help: 'with snapshot schedule: the time between snapshots; 1h to 24h (default: 24h)',
+  },
+  keep: { value: 'N', help: 'with snapshot schedule: how many snapshots to keep (default: 7)' },
+  'keep-days': {
+    value: 'N',
+    help: 'with snapshot schedule: delete those over N days old, except the newest',
+  },
   cis: {
     help: 'with doctor: compare this master or worker with the CIS Kubernetes Benchmark, item by item',
   },
@@ -88,7 +94,7 @@ export const FLAGS = {
     value: 'FILE',
     help: "with doctor: also write the result to this file, for node_exporter's textfile collector",
   },
-  off: { help: 'with snapshot schedule or doctor --install-timer: end it; the snapshots stay' },
+  off: { help: 'with snapshot schedule or doctor --install-timer: turn it off; snapshots are kept' },
   from: {
     value: 'REGISTRY',
     help: 'with images mirror or save, and bundle create: the registry to copy from, like DOCKER_REGISTRY; http:// before it allows plain HTTP (default: the public registries)',
@@ -99,7 +105,7 @@ export const FLAGS = {
   },
   binaries: {
     value: 'DIR',
-    help: 'with bundle create: make the packages of Kubernetes from its official binaries in this directory, for versions that no yum repository has',
+    help: 'with bundle create: build the Kubernetes packages from its official binaries in this directory, for versions that no yum repository has',
   },
   sign: { value: 'KEY', help: 'with bundle create: sign the bundle with this private key (PEM)' },
   key: {

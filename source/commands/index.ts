@@ -147,7 +147,7 @@ export const COMMANDS: Commands = {
     recipe: async () => (await import('./upgrade/recipe')).upgradeRecipe,
   },
   'runtime migrate': {
-    summary: 'move this node from docker to containerd, drained; one node at a time',
+    summary: 'drain this node and move it from docker to containerd; one at a time',
     usage: '[RUNTIME]',
     manner: 'asks',
     flags: ['yes', 'output', 'plan'],
@@ -172,7 +172,7 @@ export const COMMANDS: Commands = {
     manner: 'asks',
     flags: ['yes', 'output', 'plan', 'keep-nothing', 'accept-data-loss', ...SITE],
     hosts: 'this one',
-    menu: 'Reset this host to what prepare left',
+    menu: 'Reset this host to a prepared state',
     screens: { command: 'reset', opens: 'plan' },
     recipe: async () => (await import('./reset')).resetRecipe,
   },

@@ -43,7 +43,7 @@ export interface ListedNode {
 
 /** Prints all nodes of the cluster. Returns 1 if something is wrong with one of them. */
 export async function nodes(args: Arguments, context: ProcessContext): Promise<number> {
-  requireRoot(context, "Only root can list the nodes: it takes the cluster's certificates and keys.");
+  requireRoot(context, "Only root can list the nodes: this needs the cluster's certificates and keys.");
   const all = await allNodes(new TimeLimitedHost(new LocalHost(), LIMIT_MS), new Date());
   printResult(args, context, { nodes: all }, nodeLines(all));
   return all.every(({ problems }) => problems.length === 0) ? EXIT.done : EXIT.failed;

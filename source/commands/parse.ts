@@ -92,7 +92,7 @@ function outputOf(reader: Reader, name: string, { manner, flags, oneLine }: Comm
   const plan = flags.includes('plan') ? '--plan' : 'the plan command';
   const right = `--yes as well (then there are no prompts), or ${plan}`;
   if (raw !== undefined) {
-    reader.wrong('--output', raw, 'cannot prompt, and without --yes there are prompts', right);
+    reader.wrong('--output', raw, 'cannot show prompts, so it needs --yes', right);
   } else if (!terminal && reader.problems.length === 0) {
     reader.wrong(
       '--yes',

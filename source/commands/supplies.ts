@@ -48,8 +48,7 @@ export const SUPPLIES: Readonly<Record<string, Command>> = {
     run: async (args, context) => (await import('./images')).load(args, context),
   },
   'rpms build': {
-    summary:
-      'make the packages of Kubernetes from its official binaries, for a yum repository that lacks them',
+    summary: 'build the Kubernetes packages from its official binaries, for a yum repository that lacks them',
     usage: 'BINARIES REPOSITORY',
     manner: 'prints',
     flags: ['output', 'kube-version'],

@@ -26,7 +26,7 @@ export async function unmetOf(
   for (const question of several ? condition.of : [condition]) {
     const unmet = await ask(host, question, timeoutMs);
     if (unmet === undefined) continue;
-    const error = several ? `not yet so: ${question.title} (${unmet.error})` : unmet.error;
+    const error = several ? `not yet true: ${question.title} (${unmet.error})` : unmet.error;
     return { ...unmet, error, kind: question.kind };
   }
   return undefined;

@@ -30,10 +30,10 @@ const FILE_ERRORS: Readonly<Record<string, string>> = {
   EISDIR: 'a directory exists at this path',
   ENOTDIR: 'a file exists where a directory is needed',
   EEXIST: 'something else exists at this path',
-  EBUSY: 'it is mounted by itself, or in use',
-  ELOOP: 'its links lead back to it',
+  EBUSY: 'it is a mount point, or is in use',
+  ELOOP: 'its symbolic links form a loop',
   EIO: 'the disk fails (see dmesg)',
-  ESTALE: 'its network file system has lost it',
+  ESTALE: 'its network file handle is stale',
 };
 
 /** What a file system's error code means; the code itself if it is unusual. */

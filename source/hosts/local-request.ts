@@ -73,7 +73,7 @@ function showing(fingerprint: string) {
     checkServerIdentity(server, certificate) ??
     (certificate.fingerprint256 === fingerprint
       ? undefined
-      : new Error(`it shows another certificate, which ends ${certificate.valid_to}`));
+      : new Error(`it shows another certificate, which expires ${certificate.valid_to}`));
 }
 
 /** A new connection for each request, like docker. */

@@ -30,7 +30,7 @@ export async function scratchDirectory(
   }
   throw new Failure({
     code: 'file-not-written',
-    message: `No directory accepts temporary files (${wrong.join('; ')}).`,
+    message: `Temporary files cannot be written to any directory (${wrong.join('; ')}).`,
     hint: 'Free space there, or mount it writable (df -h /run /tmp /var/tmp; df -i), then run again.',
   });
 }

@@ -32,13 +32,13 @@ const refusalsOf = (name: string): readonly (readonly [pattern: RegExp, message:
   ],
   [
     /no matching .* found/,
-    `${name} and this host have no method for ssh in common.`,
+    `${name} and this host have no ssh algorithm in common.`,
     `Allow one of those that the line below offers, in this host's /root/.ssh/config (KexAlgorithms, HostKeyAlgorithms, Ciphers or MACs), or in sshd_config on ${name}.`,
   ],
   [
     // tcp_wrappers, MaxStartups, and PAM's rules for accounts.
     /exchange_identification: (?:Connection closed|read: )|Connection (?:closed|reset) by/,
-    `${name} closes connections of ssh from this host.`,
+    `${name} closes ssh connections from this host.`,
     `See the reason in /var/log/secure on ${name}: often /etc/hosts.deny, /etc/security/access.conf, an expired account, or MaxStartups in sshd_config.`,
   ],
 ];
@@ -53,7 +53,7 @@ export function loginFailure(target: SshTarget, stderr: string, when: 'login' | 
     return new Failure({
       code: 'ssh-login',
       message: `${name} (${address}) refuses the login of ${user}${keyFile === undefined ? '' : ` with the key ${keyFile}`}.`,
-      hint: `Add this host's root public key, or that of --ssh-key, to ${user}'s ~/.ssh/authorized_keys on ${name}. The key must have no passphrase: ssh-agent is not used, because a run outlives your session. This must then work as root, without a question: SSH_AUTH_SOCK= ${command}`,
+      hint: `Add this host's root public key, or that of --ssh-key, to ${user}'s ~/.ssh/authorized_keys on ${name}. The key must have no passphrase: ssh-agent is not used, because a run outlives your session. This must then work as root, without a prompt: SSH_AUTH_SOCK= ${command}`,
       seen,
     });
   }

@@ -101,5 +101,5 @@ function errorIn(complaint: string, { server, port }: Wanted): Error {
   const messages = complaint
     .split('\n')
     .filter(line => line !== '' && !/^(?:begin|end)-[0-9a-f]+$/.test(line));
-  return new Error(`no connection to ${server}:${port} over ssh: ${messages.at(-1) ?? 'ssh has ended'}`);
+  return new Error(`no connection to ${server}:${port} over ssh: ${messages.at(-1) ?? 'ssh has exited'}`);
 }

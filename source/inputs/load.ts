@@ -63,7 +63,7 @@ function kubeVersion(collector: Collector): string {
     if (factsFor(value) !== undefined) return undefined;
     const right = `a full version from ${SUPPORTED_RANGE}, such as ${DEFAULT_KUBE_VERSION}`;
     const [meant = ''] = /\d+\.\d+\.\d+/.exec(value) ?? [];
-    if (factsFor(meant) !== undefined) return { wrong: 'is not only a version', right: meant };
+    if (factsFor(meant) !== undefined) return { wrong: 'contains more than a version', right: meant };
     return /^\d+\.\d+\.\d+$/.test(value)
       ? { wrong: 'is not a supported version', right }
       : { wrong: 'is not a full version', right };

@@ -133,7 +133,7 @@ export function severalPossible(
     field: '--masters',
     value: text,
     where,
-    wrong: `names several masters, and Kubernetes ${facts.minor} cannot choose the nodes that get their keys by name`,
+    wrong: `names several masters, and Kubernetes ${facts.minor} cannot select by name which nodes get their keys`,
     right: 'Kubernetes 1.11 or later, or a single master',
   });
 }

@@ -59,7 +59,7 @@ const OTHER_FORMS: readonly (readonly [sign: RegExp, wrong: string, right: strin
   [
     JOINED,
     'has an END line that continues with other text, so docker does not read the certificates on both sides of it',
-    "a line break behind each of them (sed -i 's/-----END CERTIFICATE-----/&\\n/' FILE)",
+    "a line break after each of them (sed -i 's/-----END CERTIFICATE-----/&\\n/' FILE)",
   ],
   [
     /^[ \t]+-----BEGIN /m,
@@ -239,7 +239,7 @@ const repositoryUrl: Check = value => {
   }
   if (fault !== undefined) return fault;
   if (/\.repo$/.test(value))
-    return { wrong: 'is the URL of a .repo file', right: 'the one behind baseurl= in that file' };
+    return { wrong: 'is the URL of a .repo file', right: 'the URL after baseurl= in that file' };
   const base = value.replace(/\/repodata(?:\/[^/]*)?$/, '');
   return base === value ? undefined : { wrong: "is in the repository's own data", right: base };
 };

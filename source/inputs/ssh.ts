@@ -47,7 +47,7 @@ async function keyFault(host: HostReader, path: string): Promise<Fault | undefin
     if (text.includes('BEGIN OPENSSH PRIVATE KEY') && !WHOLE_KEY.test(text)) {
       return {
         wrong: 'has Windows line endings or no final newline, so ssh does not read it',
-        right: `the file with those of Linux (sed -i -e 's/\\r$//' -e '$a\\' ${path})`,
+        right: `the file with Unix line endings (sed -i -e 's/\\r$//' -e '$a\\' ${path})`,
       };
     }
     if (!/^-----BEGIN [A-Z ]*PRIVATE KEY-----/m.test(text)) {

@@ -37,7 +37,11 @@ const FOREIGN: readonly (readonly [sign: RegExp, wrong: string, right: string])[
     'has typographic quotes, as in text that was copied from a document',
     'straight quotes, or none',
   ],
-  [/[\u2010-\u2015\u2212]/g, 'has a dash, as in text that was copied from a document', 'a hyphen (-)'],
+  [
+    /[\u2010-\u2015\u2212]/g,
+    'has a typographic dash, as in text that was copied from a document',
+    'a hyphen (-)',
+  ],
   [/[\u3001\u3002\uff01-\uff5e]/g, 'has full-width characters', 'the line typed again, in ASCII'],
 ];
 

@@ -175,7 +175,7 @@ export async function platformOf(
     value: raw,
     where: 'flag',
     wrong: 'is not a known platform',
-    right: `one of ${NAMES.join(', ')}; without the flag it is recognized`,
+    right: `one of ${NAMES.join(', ')}; without the flag it is detected`,
   });
   return platformHere(host);
 }

@@ -104,7 +104,7 @@ function faultOfOne({ certificate, strange }: Certificate, now: Date): string | 
   }
   return strange.length === 0
     ? undefined
-    : `certificate of "${named}" has an extension that docker has to know and does not (${strange.join(', ')})`;
+    : `certificate of "${named}" has a critical extension that docker does not support (${strange.join(', ')})`;
 }
 
 function signatureFault(child: Certificate, parent: Certificate, { sha1 }: ChainRules): string | undefined {

@@ -119,7 +119,7 @@ function issuerOf(forge: typeof forgeModule, spec: CertificateSpec, issuer: Made
     throw new Failure({
       code: 'ca-unreadable',
       message: `${spec.issuer.certPath} cannot be used to sign ${spec.certPath}: it is not an RSA certificate in PEM.`,
-      hint: `Put the CA's certificate and key at ${spec.issuer.certPath} and ${spec.issuer.keyPath}, or move both away to have new ones made.`,
+      hint: `Put the CA's certificate and key at ${spec.issuer.certPath} and ${spec.issuer.keyPath}, or move both elsewhere so that new ones are created.`,
     });
   }
 }
@@ -131,7 +131,7 @@ function privateKeyOf(forge: typeof forgeModule, key: Secret, path: string): for
     throw new Failure({
       code: 'key-unreadable',
       message: `${path} cannot be used to sign: it is not an RSA key in PEM without a passphrase.`,
-      hint: `Put the right key at ${path}, or move it and its certificate away to have new ones made.`,
+      hint: `Put the right key at ${path}, or move it and its certificate elsewhere so that new ones are created.`,
     });
   }
 }

@@ -49,7 +49,7 @@ export async function* verified(
   }
   if (length === size && `sha256:${hash.digest('hex')}` === digest) return;
   throw new DamagedPart({
-    reason: `is damaged where it comes from: its part ${digest} has other content`,
+    reason: `is damaged at its source: the content of blob ${digest} does not match its digest`,
     fix: 'Push it there again, or copy it from another place.',
     whole: false,
   });

@@ -51,7 +51,7 @@ const MOST_LISTS = 4;
 const CACHED_MS = 60_000;
 
 const STORAGE =
-  "Check the registry's storage, its access to that, and the clocks of both; or let it not redirect to its storage.";
+  "Check the registry's storage, its access to that, and the clocks of both; or turn off its redirects to the storage.";
 
 const HEAD = 'Let the registry, or the proxy in front of it, answer HEAD like GET.';
 
@@ -185,7 +185,7 @@ export class Endpoint {
     const head = await ask(tag, 'HEAD').catch(async (error: unknown) => {
       if (!(await ask(tag).then(isSuccess, () => false))) throw error;
       const why = String(error).replace(/^[^]*\((.*)\)$|^Error: /, '$1');
-      const what = `it answers GET, but not HEAD, with which ${docker.name} begins (${why})`;
+      const what = `it answers GET, but not HEAD, which ${docker.name} sends first (${why})`;
       throw refusal('registry', what, HEAD);
     });
     if (docker.needsHead) {
@@ -193,7 +193,7 @@ export class Endpoint {
       if (isSuccess(head) || head.status === 405 || !isSuccess(found)) return found;
       throw refusal(
         'image',
-        `the registry answers ${head.status} to HEAD for its manifest, and ${docker.name} does not ask otherwise`,
+        `the registry answers ${head.status} to HEAD for its manifest, and ${docker.name} does not fall back to GET`,
         HEAD,
       );
     }
@@ -207,7 +207,7 @@ export class Endpoint {
       throw refusal(
         'image',
         `the registry returns its manifest without ${missing}, which ${docker.name} requires`,
-        'Check the proxy in front of the registry: a proxy that compresses responses removes their length. Satellite and Katello of before 2022 do not send it: update them.',
+        'Check the proxy in front of the registry: a proxy that compresses responses removes their length. Satellite and Katello releases before 2022 do not send it: update them.',
       );
     }
     const found = await ask(digest);

@@ -81,7 +81,10 @@ const KNOWN: readonly (readonly [RegExp, string])[] = [
     'its certificate, or that of its CA, is signed with SHA-1, which docker accepts only up to 20.10.17 (Go up to 1.17); replace it with one with SHA-256',
   ],
   [/^certificate /, 'docker refuses its certificate'],
-  [/^ENOENT\b/, 'docker cannot pull from it while this file is missing, such as behind a link'],
+  [
+    /^ENOENT\b/,
+    'docker cannot pull from it while this file is missing, for example because of a broken link',
+  ],
   [/ECONNREFUSED/, 'nothing listens on its port'],
   [
     /socket hang up|ECONNRESET/,

@@ -42,7 +42,11 @@ export function refusedImage(
   if (status === 401) return unauthorized(answer, ping, login);
   if (status === 403 && isPage(answer)) {
     const reason = 'answers 403 with a web page, as a firewall or a proxy in front of it does';
-    return refusal('registry', `it ${reason}`, 'Allow this host there to pull from the registry.');
+    return refusal(
+      'registry',
+      `it ${reason}`,
+      'Configure the firewall or proxy to let this host pull from the registry.',
+    );
   }
   if (status === 403) {
     const who = login === undefined ? 'it requires a login' : 'this login has no permission to pull it';
@@ -74,7 +78,7 @@ function unauthorized(
     // A Windows proxy in front of the registry does this, for example.
     return refusal(
       'registry',
-      `it requires a login by ${schemes.join(' or ')}, which docker does not have`,
+      `it requires a login by ${schemes.join(' or ')}, which docker does not support`,
       'Let the registry, or the proxy in front of it, accept logins by Basic or Bearer at /v2/.',
     );
   }

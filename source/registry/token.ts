@@ -95,7 +95,7 @@ async function tokenFor(asked: Asked): Promise<Secret> {
     throw refusal(
       'registry',
       `it requires an unencrypted login at ${url.host}, which is refused`,
-      'Let the registry name its token service with https. If a proxy in front of it ends TLS, set its outer address, such as external_url of Harbor.',
+      'Let the registry name its token service with https. If a proxy in front of it terminates TLS, set its external address, such as external_url of Harbor.',
     );
   }
   const from = `its token service ${url.host}`;

@@ -72,7 +72,7 @@ export async function follow<
       const other = url.host !== from.host;
       const otherCa = other && /unknown authority/.test(outcome.error);
       const reach = other
-        ? `Let this host reach ${url.host}, or let the registry not redirect to it.`
+        ? `Let this host reach ${url.host}, or turn off the registry's redirects to it.`
         : undefined;
       const fix = otherCa ? addCaOf(url) : proxy ? CHECK_PROXY : reach;
       throw refusal('registry', `${where}${reason}`, fix);

@@ -19,13 +19,13 @@ export const causesOf = (runtime: string, root: string): readonly Cause[] => [
   {
     // The default of containerd, and that of a kubelet without the flag (kubernetes#90326).
     pattern: /(?:get sandbox|failed pulling) image "(?:k8s\.gcr\.io|registry\.k8s\.io)\/pause/,
-    message: 'No pod starts, because the pause image is to come from the Internet.',
+    message: 'No pod starts, because the pause image is configured to be pulled from the Internet.',
     hint: 'Name the one in your registry: with containerd as sandbox_image in /etc/containerd/config.toml, with docker as --pod-infra-container-image in /etc/sysconfig/kubelet. Restart that program, and run again.',
   },
   {
     // With MountFlags=slave, as in older units of docker (moby#22806, #31490).
     pattern: /is not a shared (?:or slave )?mount/,
-    message: `No container with mounts of the host starts, because ${runtime} has its mounts apart from the host's.`,
+    message: `No container with mounts of the host starts, because ${runtime} runs in a separate mount namespace.`,
     hint: `Remove MountFlags from its unit (systemctl cat ${runtime}), run \`mount --make-rshared /\`, restart ${runtime}, and run again.`,
   },
   {
@@ -36,7 +36,7 @@ export const causesOf = (runtime: string, root: string): readonly Cause[] => [
   {
     // runc from 1.1 on names the program instead: "exec /coredns: operation not permitted".
     pattern: /exec (?:user process caused:? "?|\/\S+: )operation not permitted/,
-    message: `No container that must not gain privileges starts, such as CoreDNS, because ${runtime} labels containers for SELinux.`,
+    message: `Containers that forbid privilege escalation, such as CoreDNS, do not start, because ${runtime} labels containers for SELinux.`,
     hint: `Remove --selinux-enabled from /etc/sysconfig/docker, or selinux-enabled from /etc/docker/daemon.json, restart ${runtime}, and run again.`,
   },
   {
@@ -87,7 +87,7 @@ export const causesOf = (runtime: string, root: string): readonly Cause[] => [
     // Occurs if runc was not built for EL7, or with the libseccomp of EL7.2 (containerd#6209, moby#35906).
     pattern: /undefined symbol: seccomp_|runc did not terminate suc+essfully: (?:exit status 127|unknown)/,
     message: 'No container starts, because runc needs a newer libseccomp than this host has.',
-    hint: 'Run `yum update libseccomp`. If that does not help, runc was not built for EL7 (`rpm -qf /usr/bin/runc`): install that of the package containerd.io. Then run again.',
+    hint: 'Run `yum update libseccomp`. If that does not help, runc was not built for EL7 (`rpm -qf /usr/bin/runc`): install runc from the package containerd.io. Then run again.',
   },
   {
     pattern: /INVALID_ZONE: docker/,
@@ -103,7 +103,7 @@ export const causesOf = (runtime: string, root: string): readonly Cause[] => [
   {
     pattern: /exec failed:.*read parent: connection reset by peer/,
     message:
-      'docker cannot run programs in running containers, so probes that do that fail: a fault of its build 1.13.1-84.',
+      'docker cannot run programs in running containers, so exec probes fail: this is a bug in build 1.13.1-84.',
     hint: 'Run `yum update docker`, and run again.',
   },
   {
@@ -137,7 +137,7 @@ export const causesOf = (runtime: string, root: string): readonly Cause[] => [
   },
   {
     pattern: /Base Device UUID and Filesystem verification failed/,
-    message: `${runtime} does not start, because its thin pool is another one than before.`,
+    message: `${runtime} does not start, because its thin pool is not the one that it used before.`,
     hint: `Compare \`lvs\` with /etc/sysconfig/docker-storage. If no image and container is needed any more, remove ${root}, and run again.`,
   },
   {
@@ -233,7 +233,7 @@ export const causesOf = (runtime: string, root: string): readonly Cause[] => [
     // McAfee's threat prevention, isectpd (moby#37817).
     pattern: /(?:ApplyLayer|tar file|unpack).*permission denied/,
     message: `An image cannot be unpacked: another program of this host, such as a virus scanner, does not let ${runtime} write its files.`,
-    hint: `Exclude ${root} from its protection. With McAfee, \`systemctl stop isectpd\` shows whether it is that. Then run again.`,
+    hint: `Exclude ${root} from its protection. With McAfee, \`systemctl stop isectpd\` shows whether it is the cause. Then run again.`,
   },
   {
     // For a layer, the path is one inside of it.

@@ -43,8 +43,8 @@ export const pullCauses = (runtime: string): readonly Cause[] => [
   {
     // docker/distribution registry/client/repository.go, descriptorFromResponse: docker from 20.10 on.
     pattern: /missing or empty Content-(?:Type|Length) header/,
-    message: `An image cannot be pulled: the registry does not tell its type or length, which ${runtime} requires.`,
-    hint: 'Check the proxy in front of the registry: it must not compress or replace answers. Satellite and Katello of before 2022 need an update. Then run again.',
+    message: `An image cannot be pulled: the registry does not report its type or length, which ${runtime} requires.`,
+    hint: 'Check the proxy in front of the registry: it must not compress or replace answers. Satellite and Katello releases before 2022 need an update. Then run again.',
   },
   {
     pattern: /toomanyrequests|429 Too Many Requests/,
@@ -68,7 +68,7 @@ export const pullCauses = (runtime: string): readonly Cause[] => [
     // Harbor's messages.
     pattern: /cannot be pulled due to configured policy|image is not signed|PROJECTPOLICYVIOLATION/i,
     message:
-      'An image is in the registry, but its policy does not allow to pull it (vulnerabilities, or no signature).',
+      'An image is in the registry, but its policy does not allow pulling it (vulnerabilities, or no signature).',
     hint: "Change the policy of the registry's project, or push another image, and run again.",
   },
   {

@@ -154,7 +154,7 @@ describe('performing', () => {
     [3, 'Load it: modprobe exited with code 3: line 39.'],
     [124, 'Load it: modprobe did not finish within 60 s and was stopped.'],
     [127, 'Load it: the program modprobe does not exist on this host.'],
-    [143, 'Load it: modprobe was ended by SIGTERM from outside of the installer.', 'command-killed'],
+    [143, 'Load it: modprobe was terminated by SIGTERM from outside of the installer.', 'command-killed'],
   ])(
     'tells exit code %i in words, with the last lines',
     async (code, message, failure = 'command-failed') => {

@@ -67,7 +67,7 @@ it.each([
     /restart docker/,
   ],
   ['rpc error: code = Unknown desc = operation timeout: context deadline exceeded', /restart docker/],
-  ['E1222 1 status.go:71] errors.errorString{s:"etcdserver: mvcc: database space exceeded"}', /makes room/],
+  ['E1222 1 status.go:71] errors.errorString{s:"etcdserver: mvcc: database space exceeded"}', /frees space/],
   [
     '[ERROR] plugin/errors: 2 1234.5678. HINFO: read udp 10.244.0.2:45170->10.0.0.2:53: i/o timeout',
     /port 53/,

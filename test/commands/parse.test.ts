@@ -86,9 +86,7 @@ describe('output', () => {
     expect(given(['--yes'], pipe).output).toBe('plain');
     expect(given(['--yes', '--output', 'json'], pipe).output).toBe('json');
     expect(given(['prepare', '--output', 'json'], pipe).output).toBe('json');
-    expect(fields(['--output', 'json'])).toEqual([
-      '--output cannot prompt, and without --yes there are prompts',
-    ]);
+    expect(fields(['--output', 'json'])).toEqual(['--output cannot show prompts, so it needs --yes']);
     expect(fields(['--output', 'plain'])).toHaveLength(1);
     expect(fields(['join-command', '--output', 'json'])[0]).toContain('cannot be used with join-command');
   });

@@ -55,8 +55,8 @@ describe('a wait', () => {
     const { met, progress } = wait(host, all);
     await met;
     expect(progress.map(([, error]) => error)).toEqual([
-      'not yet so: it is up (booting)',
-      'not yet so: etcd answers (HTTP 503: health: true)',
+      'not yet true: it is up (booting)',
+      'not yet true: etcd answers (HTTP 503: health: true)',
     ]);
     expect([answers.length, healths.length]).toEqual([1, 0]);
     const late = wait(new FakeHost().answer('up', 'booting'), all, 5000);

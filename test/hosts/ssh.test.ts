@@ -128,7 +128,7 @@ describe('the connection', () => {
     ['ssh-unreachable', 'ssh: connect to host 10.0.0.2 port 22: No route to host\n', /cannot be reached/],
     ['ssh-unreachable', '/root/.ssh/config: line 3: Bad configuration option: x\n', /its own configuration/],
     ['ssh-unreachable', 'Unable to negotiate with 10.0.0.2: no matching cipher found.\n', /in common/],
-    ['ssh-unreachable', 'ssh_exchange_identification: Connection closed by remote host\n', /closes connec/],
+    ['ssh-unreachable', 'ssh_exchange_identification: Connection closed by remote host\n', /closes ssh co/],
     ['ssh-unreachable', 'ssh: connect to host 10.0.0.2 port 22: Connection refused\n', /cannot be reached/],
   ])('that cannot be made is the failure %s', async (code, logLine, message) => {
     ssh.refuse(logLine);

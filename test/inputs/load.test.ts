@@ -108,8 +108,8 @@ describe('where a value comes from', () => {
 
 describe('one thing wrong', () => {
   const cases: readonly (readonly [string, string, RegExp])[] = [
-    ['KUBE_VERSION=v1.20.2', 'KUBE_VERSION', /not only a version/],
-    ['KUBE_VERSION=1.20.2-0', 'KUBE_VERSION', /not only a version/],
+    ['KUBE_VERSION=v1.20.2', 'KUBE_VERSION', /more than a version/],
+    ['KUBE_VERSION=1.20.2-0', 'KUBE_VERSION', /more than a version/],
     ['KUBE_VERSION=1.6.13', 'KUBE_VERSION', /not a supported version/],
     [
       'KUBE_VERSION=1.9.11\nCONTAINER_RUNTIME=containerd',

@@ -103,7 +103,7 @@ it.each([
     'https://node:canary@mirror/el7',
     'none: write a .repo file with username= and password= to /etc/yum.repos.d of each host',
   ],
-  ['http://mirror/kubernetes.repo', 'the one behind baseurl= in that file'],
+  ['http://mirror/kubernetes.repo', 'the URL after baseurl= in that file'],
 ])('the yum repository %s was meant otherwise', async (value, right) => {
   const found = await problems({ text: `${R}YUM_REPOSITORY=${value}\n` });
   expect(found.map(problem => problem.right)).toEqual([right]);

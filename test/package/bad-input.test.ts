@@ -92,6 +92,6 @@ describe('the built program', () => {
     );
     expect(exitCode, stderr).toBe(3);
     expect(stderr).toContain('wrong in the input; nothing was changed');
-    expect(stderr).not.toMatch(/fault of|uv_cwd|\n\s+at /);
+    expect(stderr).not.toMatch(/This is a bug|uv_cwd|\n\s+at /);
   });
 });

@@ -92,7 +92,7 @@ it.each<[string, HttpOutcome, boolean, RegExp | undefined]>([
   const [missing] = await imagesMissing(host, SITE, [IMAGE], DOCKER);
   if (wrong === undefined) expect(missing).toBeUndefined();
   else expect(missing).toMatchObject({ reason: expect.stringMatching(wrong) as string, whole: true });
-  expect(missing?.fix ?? 'not redirect').toContain('not redirect');
+  expect(missing?.fix ?? 'redirects to').toContain('redirects to');
 });
 
 it('the path of the web pages of Artifactory and Nexus is recognized', async () => {

@@ -63,7 +63,7 @@ describe.each(shells)('what the script that makes masters does to its node, in %
     const annotation = JSON.stringify(trial.report).replace(/"did".*/, '');
     await trial.kill();
     const before = trial.done.length;
-    trial.write('/cluster/node', `label role/master\nlabel role/control-plane\nsocket /run/cri.sock\nsaid ${annotation}"at":"then"}\n`);
+    trial.write('/cluster/node', `label role/master\nlabel role/control-plane\nsocket /run/cri.sock\nreported ${annotation}"at":"then"}\n`);
     trial.output = '';
     trial.start();
     trial.write(ADMIN, '');

@@ -56,7 +56,7 @@ export async function readIn(file: string, name: string): Promise<string> {
 }
 
 const MADE_BY =
-  'Use a key that openssl has made: openssl genpkey -algorithm RSA -pkeyopt rsa_keygen_bits:3072';
+  'Use a key created with openssl: openssl genpkey -algorithm RSA -pkeyopt rsa_keygen_bits:3072';
 
 /** Ed25519 and Ed448 have their own digest; `openssl dgst -sha256 -verify` checks all others. */
 function digestFor({ asymmetricKeyType: type }: KeyObject): 'sha256' | null {
@@ -111,10 +111,10 @@ export async function signatureFault(
   const isRight = isSigned(await archive.read(SUMS), Buffer.from(signature, 'latin1'), pem);
   if (isRight === true) return undefined;
   if (isRight === undefined) {
-    const fix = 'Make one from the private key: openssl pkey -in KEY -pubout';
+    const fix = 'Create one from the private key: openssl pkey -in KEY -pubout';
     return { message: `${path} ${pem === '' ? 'does not exist' : 'is not a public key'}.`, fix };
   }
   if (!hasSignature) return { message: 'The bundle is not signed.', fix: 'Create it with --sign KEY.' };
   const fix = `If ${path} is the right key, do not use this bundle: it was changed, or somebody else created it.`;
-  return { message: `The signature of the bundle does not fit the key in ${path}.`, fix };
+  return { message: `The signature of the bundle does not match the key in ${path}.`, fix };
 }

@@ -101,7 +101,8 @@ export function create(
 /** Images that the hosts would look for elsewhere. */
 function outside(settings: Settings): readonly Problem[] {
   const images = neededImages(settings).filter(image => !image.startsWith(`${BUNDLE_REGISTRY}/`));
-  const fix = 'Name it $DOCKER_REGISTRY/... in the variables file. --from says where it is now.';
+  const fix =
+    'Name it $DOCKER_REGISTRY/... in the variables file. Use --from for the registry that has it now.';
   return images.map(image => ({ message: `${image}: hosts with a bundle cannot pull it from there.`, fix }));
 }
 
@@ -116,7 +117,7 @@ async function lacking(host: HostReader, { root, packageRoot, product }: Process
   if ((await indexer(host)) === undefined) {
     const fix = 'Install it: yum install createrepo';
     problems.push({
-      message: 'createrepo is not installed here. It makes a repository of the packages.',
+      message: 'createrepo is not installed here. It is needed to create the yum repository.',
       fix,
     });
   }

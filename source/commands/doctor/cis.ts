@@ -48,7 +48,7 @@ interface Readings {
 export async function cis(args: Arguments, context: ProcessContext): Promise<number> {
   requireRoot(
     context,
-    "Only root can compare a node with the benchmark: it takes the cluster's certificates and keys.",
+    "Only root can compare a node with the benchmark: this needs the cluster's certificates and keys.",
   );
   const report = await examineCis(new LocalHost());
   printResult(args, context, report, cisLines(report));

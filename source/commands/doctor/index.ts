@@ -63,7 +63,7 @@ const SECOND_LOOK_MS = 20_000;
 
 /** Checks the cluster from this master and prints a report. Returns 1 if something needs attention. */
 export async function doctor(args: Arguments, context: ProcessContext): Promise<number> {
-  requireRoot(context, "Only root can check the cluster: it takes the cluster's certificates and keys.");
+  requireRoot(context, "Only root can check the cluster: this needs the cluster's certificates and keys.");
   const host = new LocalHost();
   const report = await examineCluster(host);
   // node_exporter is another user.

@@ -46,7 +46,7 @@ export async function openArchive(path: string): Promise<Archive> {
       const annotations = object(one['annotations']);
       const digest = text(one['digest']);
       const manifest = await read(blobPath({ digest }));
-      if (digestOf(manifest) !== digest) throw damaged(path, `${digest} has other content`);
+      if (digestOf(manifest) !== digest) throw damaged(path, `${digest} does not match its content`);
       if (text(annotations[ROLE]) === '') throw damaged(path, 'it was written by another program');
       const lacking = blobsOf(manifest).find(blob => places.get(blobPath(blob))?.size !== blob.size);
       if (lacking !== undefined) throw damaged(path, `${lacking.digest} is missing`);

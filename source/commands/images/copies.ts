@@ -161,7 +161,7 @@ function elsewhereProblem(registry: string, { whole, reason }: Pick<MissingImage
     return { reason: PLAIN, fix: `To accept unencrypted images, use --from http://${registry}` };
   }
   const fix = whole
-    ? `See that this machine reaches ${registry}, through HTTPS_PROXY if the site has a proxy, or name another registry with --from.`
+    ? `Check that this machine reaches ${registry}, through HTTPS_PROXY if the site has a proxy, or name another registry with --from.`
     : 'Name a registry that has it with --from.';
   return { reason, fix };
 }

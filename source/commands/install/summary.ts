@@ -158,7 +158,7 @@ function mastersNotes(settings: Settings, master: Master): readonly string[] {
     `Masters: ${masters.map(({ hostname }) => hostname).join(', ')}. etcd has ${voters} voters: quorum ${quorum}, may lose ${voters - quorum}.`,
     ...evenNote(settings),
     `Workers join with the same command as the masters; it is in ${JOIN_WORKER}.`,
-    `The snapshots of etcd that were taken before it grew are in ${SNAPSHOTS} on ${master.hostname}; take your own regularly.`,
+    `The snapshots of etcd that were taken before members were added are in ${SNAPSHOTS} on ${master.hostname}; take your own regularly.`,
   ];
 }
 
@@ -180,9 +180,9 @@ function carrierNotes({ platform, others }: Settings, vip: Vip): readonly string
 }
 
 function awaitedNote({ others, ssh }: Settings): string {
-  if (ssh !== undefined) return `${namesOf(others)} are prepared and joined over ssh as ${ssh.user}.`;
-  const awaited = `${namesOf(others)} ${others.length === 1 ? 'is' : 'are'} expected to join`;
-  return `${awaited}: prepare them with \`kube-el7-install prepare\`, and once the control plane on this host runs, run the command that \`kube-el7-install join-command\` prints here on each of them. They then become masters automatically.`;
+  const subject = `${namesOf(others)} ${others.length === 1 ? 'is' : 'are'}`;
+  if (ssh !== undefined) return `${subject} prepared and joined over ssh as ${ssh.user}.`;
+  return `${subject} expected to join: prepare them with \`kube-el7-install prepare\`, and wait until the control plane on this host runs. Then, on each of them, run the command that \`kube-el7-install join-command\` prints here. They then become masters automatically.`;
 }
 
 function evenNote({ others }: Settings): readonly string[] {

@@ -94,7 +94,7 @@ function repairFirst(ill: readonly Master[], { members }: Examined): FailureRepo
   const names = found.map(({ name }) => name).join(' ');
   return {
     code: 'masters-unhealthy',
-    message: `No master is added while another one is unhealthy: ${found.map(one => `${one.name} ${memberText(one)}`).join('; ')}.`,
+    message: `No master can be added while another one is unhealthy: ${found.map(one => `${one.name} ${memberText(one)}`).join('; ')}.`,
     hint: `Repair it (\`kube-el7-install readd-member\`), or remove it if it is gone for good: \`kube-el7-install masters remove ${names}\`.`,
   };
 }
@@ -172,7 +172,7 @@ function tooFew(
   if (left >= quorumOf(voters - 1)) return undefined;
   return {
     code: 'quorum-at-risk',
-    message: `${hostname} is not removed: ${left} healthy of ${voters - 1} voters would be left, and the quorum is ${quorumOf(voters - 1)}, so etcd would accept no more writes.`,
+    message: `${hostname} is not removed: ${left} of ${voters - 1} remaining voters would be healthy, and the quorum is ${quorumOf(voters - 1)}, so etcd would accept no more writes.`,
     hint: 'This is possible as soon as another member is healthy again. See `kube-el7-install doctor`, then run this again.',
   };
 }

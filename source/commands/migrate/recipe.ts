@@ -51,7 +51,7 @@ async function notes(host: HostReader, { record, hostname, started, migrated }: 
     others.length > 0
       ? `${former.name} stays enabled, because it also runs ${listed(others)}.`
       : `${former.name} stays installed with its images, but is disabled. To go back: kube-el7-install runtime migrate ${former.name}`,
-    `Once you do not want to go back, remove ${former.name}'s package and its data: ${former.remains.join(', ')}`,
+    `When you no longer need to go back, remove ${former.name}'s package and its data: ${former.remains.join(', ')}`,
     `Once all nodes use ${runtime.name}, set CONTAINER_RUNTIME=${runtime.name} in your variables file. New nodes use this setting.`,
   ];
 }
@@ -70,7 +70,7 @@ export function neighbours(settings: Settings): Check {
     if (moving.length > 0) {
       findings.push(
         fatal(
-          `${names(moving)} is being moved to another runtime, and only one node may be at a time`,
+          `${names(moving)} is being moved to another runtime, and only one node can move at a time`,
           `Wait until it has finished. If it was interrupted, run kube-el7-install runtime migrate there again.`,
         ),
       );
@@ -95,7 +95,7 @@ export function neighbours(settings: Settings): Check {
 function silent(address: string, started: boolean): Finding {
   return started
     ? warning(
-        'the cluster does not answer, since an interrupted run has stopped pods here',
+        'the cluster does not answer, because an interrupted run stopped pods here',
         'Nothing: this run continues it.',
       )
     : fatal(
@@ -121,7 +121,7 @@ export function clients(settings: Settings): Check {
     const names = using.map(({ metadata }) => `${metadata.namespace ?? ''}/${metadata.name}`);
     return warning(
       `${listed(names)} will not find what they look for in ${name}'s socket or directory`,
-      `Use versions that work with ${runtime.name}, or remove them. Its logs of containers are in /var/log/pods.`,
+      `Use versions that work with ${runtime.name}, or remove them. Container logs are in /var/log/pods.`,
     );
   });
 }

@@ -57,7 +57,7 @@ export async function settled(
 }
 
 function memberFinding({ name, address, role, condition, detail }: ExaminedMember): Finding {
-  const message = `${name} (${address}), ${role === 'none' ? 'no member' : role}: ${detail}`;
+  const message = `${name} (${address}), ${role === 'none' ? 'not a member' : role}: ${detail}`;
   if (condition === 'well') return { level: 'ok', message };
   return { level: 'warning', message, fix: 'The diagnosis below says what to do.' };
 }

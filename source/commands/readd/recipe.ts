@@ -112,7 +112,7 @@ async function copiedHost(host: HostReader): Promise<NewHost | undefined> {
 }
 
 const NO_SCHEDULES =
-  'Schedules of snapshots and of `doctor` were on the lost hosts. If you had them, set them up again: `kube-el7-install snapshot schedule`, `kube-el7-install doctor --install-timer`.';
+  'Schedules for snapshots and `doctor` were lost with the hosts. If you had them, set them up again: `kube-el7-install snapshot schedule`, `kube-el7-install doctor --install-timer`.';
 
 /** Restores the cluster from one of the sources; nothing if that was not confirmed. */
 export async function restoreWork(

@@ -146,5 +146,5 @@ async function differing(host: HostReader, files: readonly LostFile[]): Promise<
   );
   return found
     .flat()
-    .flatMap(path => one(path, 'a file', 'exists already, with another content', 'a new host'));
+    .flatMap(path => one(path, 'a file', 'already exists, with different content', 'a new host'));
 }

@@ -89,7 +89,10 @@ export async function mastersIn(
   const masters = [...values].map(([key, value]) => storedFrom(secretData(value), key.slice(SECRETS.length)));
   return masters.length > 0
     ? masters
-    : { unusable: 'it has no files of masters: the cluster had a single one, or was not finished' };
+    : {
+        unusable:
+          "it contains no master's files: the cluster had only one master, or was not fully installed",
+      };
 }
 
 /** The `data` of a Secret as the apiserver stores it: runtime.Unknown.raw, which is a Secret, whose second field is a map. */

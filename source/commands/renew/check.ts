@@ -76,9 +76,9 @@ export function clock({ others, certificateMinutes }: Settings): Check {
     const [first] = known;
     const limit = clockSkewMs(certificateMinutes);
     if (first === undefined || known.some(({ aheadMs }) => Math.abs(aheadMs) <= limit))
-      return ok('no other master contradicts it');
+      return ok('no conflict with other masters');
     return fatal(
-      `this host's clock is ${skewText(first.aheadMs / 1000)} that of ${namesOf(known.map(({ master }) => master))}, where certificates that are made here would not be valid`,
+      `this host's clock is ${skewText(first.aheadMs / 1000)} that of ${namesOf(known.map(({ master }) => master))}, where certificates issued here would not be valid`,
       'Correct the clock that is wrong: chronyc makestep, or date --set. Then run this again.',
     );
   });
@@ -92,7 +92,7 @@ export const secretKeys = check('secret-keys', 'Keys of the Secrets', async host
   const texts = await Promise.all(others.map(one => keysOf(host, record?.here ?? one, one)));
   // A master that was away while the key was replaced has only the old one, and would take the new one away from all.
   const differing = others.filter((_, at) => !canDecrypt(own, texts[at] ?? ''));
-  if (differing.length === 0) return ok('this host has those of all masters');
+  if (differing.length === 0) return ok("this host has every master's keys");
   return warning(
     `${ENCRYPTION_CONFIG} here lacks the key with which ${namesOf(differing)} encrypts Secrets, so it is not copied there`,
     'Copy that key from there to the end of `keys` here, and run kube-el7-install certs renew apiserver.',

@@ -80,7 +80,7 @@ export async function readRecording(
 export function leftOut({ skipped, newer }: JournalText): string {
   if (skipped === 0) return '';
   const are = skipped === 1 ? 'is' : 'are';
-  const late = newer === 0 ? '' : `; ${newer} of them ${newer === 1 ? 'is' : 'are'} of a later version`;
+  const late = newer === 0 ? '' : `; ${newer} of them ${newer === 1 ? 'is' : 'are'} from a later version`;
   return `${lineCount(skipped)} ${are} skipped: truncated, or altered${late}.`;
 }
 

@@ -61,11 +61,11 @@ export function departure(flags: ResetFlags): Check {
   });
 }
 
-const PLAN = 'Check the plan first (reset --plan): everything of Kubernetes on this host is removed.';
+const PLAN = 'Check the plan first (reset --plan): Kubernetes is completely removed from this host.';
 
 function otherData({ own: { hostname } }: Membership): Finding {
   return warning(
-    `etcd on ${hostname} has the data of another cluster than the other masters`,
+    `etcd on ${hostname} has data from a different cluster than the other masters`,
     `Nothing, if that cluster is not needed. ${hostname} is removed from the cluster of the other masters, and its data is kept, unless you use --keep-nothing.`,
   );
 }

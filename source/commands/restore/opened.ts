@@ -124,7 +124,7 @@ function refusal(code: number, stdout: string, stderr: string): string {
     return `etcd did not start with a copy of it within ${Math.round(WITHIN_S / 60)} min`;
   const lines = stderr.split('\n').filter(line => line.trim() !== '');
   const why = lines.find(line => runtime.complaint.test(line)) ?? lines.at(-1);
-  return `it is not known whether etcd can open it: ${why?.slice(0, 200).replace(/\.$/, '') ?? `${runtime.name} says nothing`}`;
+  return `it is not known whether etcd can open it: ${why?.slice(0, 200).replace(/\.$/, '') ?? `${runtime.name} gave no output`}`;
 }
 
 /** Evidence that the supposedly lost cluster still runs. */

@@ -81,7 +81,7 @@ function memberSource(own: OwnData, { here, masters }: ClusterRecord): readonly 
   const others = masters.flatMap(({ hostname }) => (hostname === here.hostname ? [] : [hostname]));
   const what = unread === undefined ? 'everything that' : 'what';
   const kept = `Kept: ${what} etcd on ${here.hostname} ever received, up to revision ${revision} of ${time}.`;
-  const without = `Lost: what ${listed(others)} committed without it, for example just before the failure; that cannot be counted from here.`;
+  const without = `Lost: what ${listed(others)} committed without it, for example just before the failure; how much is not known here.`;
   const nothing = unread === undefined ? ['Nothing that had reached its disk is lost.'] : [];
   const damaged =
     unread === undefined
@@ -102,13 +102,13 @@ export function snapshotSource(
   const lost = `Lost: everything after revision ${revision} (${time})`;
   const copied =
     unsigned === true
-      ? " It is a copy of etcd's database file, without a checksum: its pages are whole, but if etcd was running, its latest changes may be lost, too."
+      ? " It is a copy of etcd's database file, without a checksum: its pages are intact, but if etcd was running, its latest changes may be lost, too."
       : '';
   return { id: path, revision, time, bytes, loss: `${lost}${since(own, revision)}.${copied}` };
 }
 
 const FOREIGN =
-  "It does not contain this cluster's CA: it is probably of another cluster, or from before the CA was replaced. All data of this cluster would be lost. It is used only if you choose it.";
+  "It does not contain this cluster's CA: it is probably from another cluster, or from before the CA was replaced. All data of this cluster would be lost. It is used only if you choose it.";
 
 function since(own: Revision, revision: number): string {
   if (own.revision === undefined)

@@ -45,7 +45,7 @@ export async function fitOf(host: HostReader, record: ClusterRecord, path: strin
       ? []
       : [`the snapshot has the masters ${mastersOf(then)}, but the cluster has ${mastersOf(record)}`],
     [CLUSTER_CA, ETCD_CA].some(({ certPath }) => certificates.includes(certPath))
-      ? ['the snapshot has other CAs than the cluster']
+      ? ['the snapshot has different CAs than the cluster']
       : [],
   ].flat();
   if (differences.length > 0) return differences.map(message => fatal(message, LATER));

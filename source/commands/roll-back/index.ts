@@ -122,7 +122,7 @@ export async function rollBackWork(host: HostReader, target: Target): Promise<Wo
   };
 }
 
-const PAUSE = 'The API does not answer for one or two minutes. Pods that the snapshot has keep running.';
+const PAUSE = 'The API does not answer for one or two minutes. Pods that are in the snapshot keep running.';
 
 /** Whether an interrupted restore has already begun to stop etcd and the control plane here. */
 async function hasStopped(host: HostReader): Promise<boolean> {
@@ -179,7 +179,7 @@ async function sourceFor(
       ? { path, revision: stopped.revision, time: await timeOf(host, path), bytes: 0 }
       : await snapshot(host, record, path);
   if ('rejected' in found) return unusable(path, found.rejected);
-  if (found.foreign === true) return unusable(path, 'it is of another cluster');
+  if (found.foreign === true) return unusable(path, 'it is from another cluster');
   const known = stopped?.known ?? (await memberStatus(host, record.settings, record.here))?.revision;
   return known === undefined ? SILENT : { ...snapshotSource(found, { revision: known }), known };
 }

@@ -47,9 +47,9 @@ export const clients = check('clients', 'Pods with the old CA', async host => {
   const signsNext = commonPhase(await authoritiesOn(host)) === 'trust';
   const behind = record !== undefined && signsNext ? await namespacesBehind(host, record.here) : [];
   return behind.length === 0
-    ? ok('none loses the API in this run')
+    ? ok('none loses API access in this run')
     : warning(
-        `pods in ${listed(behind)} started before the new CA was published: they lose the API in this run, until they restart`,
+        `pods in ${listed(behind)} started before the new CA was published: they lose API access in this run, until they restart`,
         restartText(behind),
       );
 });

@@ -142,7 +142,7 @@ const RERUN_HINT = 'kube-el7-install certs rotate-ca';
 const BEFORE: Readonly<Record<Phase, readonly string[]>> = {
   trust: [
     'Run 1 of 3: new CAs are trusted beside the old ones, which still sign.',
-    'It replaces the CAs of the cluster, of etcd and of the front proxy. Those of tiller, and those that you have made yourself, stay.',
+    "It replaces the CAs of the cluster, of etcd and of the front proxy. Tiller's CAs and those that you created yourself are not changed.",
   ],
   sign: ['Run 2 of 3: the new CAs sign all certificates again. The old ones are still trusted.'],
   end: [
@@ -157,12 +157,12 @@ const AFTER: Readonly<Record<Phase, readonly string[]>> = {
     'Before that, give clients outside the cluster the new certificate-authority-data of /etc/kubernetes/admin.conf.',
   ],
   sign: [
-    `The new CAs sign. To remove the old ones, run "${RERUN_HINT}" again (run 3 of 3).`,
+    `The new CAs are in use. To remove the old ones, run "${RERUN_HINT}" again (run 3 of 3).`,
     'Before that, replace kubeconfigs and client certificates that the old CA has signed, such as copies of /etc/kubernetes/admin.conf.',
   ],
   end: [
     'The old CAs are removed. For new workers, print the join command again: kube-el7-install join-command.',
-    'Earlier snapshots cannot be rolled back to. Save a new one: kube-el7-install snapshot save.',
+    'You cannot roll back to earlier snapshots. Save a new one: kube-el7-install snapshot save.',
   ],
 };
 
@@ -188,7 +188,7 @@ const FOREIGN: FailureReport = {
 function masterAway(hostname: string, reason: string): FailureReport {
   return {
     code: 'rotation-waits',
-    message: `${hostname} cannot be given other CAs: ${reason}.`,
+    message: `${hostname} cannot receive the new CAs: ${reason}.`,
     hint: `Nothing was changed. Repair ${hostname}, or replace it (kube-el7-install readd-member), and run the same command again.`,
   };
 }
@@ -196,7 +196,7 @@ function masterAway(hostname: string, reason: string): FailureReport {
 function nodesAway(names: readonly string[]): FailureReport {
   return {
     code: 'rotation-waits',
-    message: `${listed(names)}: not Ready. Each node must be given the CAs, or it loses the cluster.`,
+    message: `${listed(names)}: not Ready. Each node must receive the CAs, or it loses access to the cluster.`,
     hint: 'Nothing was changed. Start these nodes, or delete them (kubectl delete node) and join them again later. Then run the same command again.',
   };
 }

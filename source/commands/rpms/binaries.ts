@@ -154,7 +154,7 @@ async function examined(
   const [, version] =
     /(?:\bv|version )(\d+\.\d+\.\d+[\w.+-]*)/.exec(`${stdout}\n${stderr}\n${archive}`) ?? [];
   if (version === undefined) {
-    const message = `${what} does not say its version: ${lines(stderr)[0] ?? 'it prints nothing'}`;
+    const message = `${what} does not report its version: ${lines(stderr)[0] ?? 'it prints nothing'}`;
     return { message, fix: 'Download it again, as a release archive if there is one.' };
   }
   if (version.includes('-')) {

@@ -52,7 +52,7 @@ export async function indexPackages(
   if (!DATA.every(name => made.includes(`${name}.xml.gz`))) {
     throw new Failure({
       code: 'packages-not-bundled',
-      message: `${program} did not make a repository of the packages: ${stderr.trim().slice(-500) || made.join(', ')}`,
+      message: `${program} did not create a repository of the packages: ${stderr.trim().slice(-500) || made.join(', ')}`,
       hint: 'Fix that, then run the same command again: it continues.',
     });
   }

@@ -250,7 +250,7 @@ function notRoot(unreadable: readonly string[]): string {
     unreadable.length === 0
       ? 'all files were readable'
       : `these files could not be read, and the plan assumes that they do not exist: ${unreadable.join(', ')}`;
-  return `This plan was not made by root: ${seen}. Commands that need root may have returned less.`;
+  return `This plan was not made by root: ${seen}. Commands that need root may have returned incomplete results.`;
 }
 
 /** The step id under which events about the previous run are reported. */

@@ -123,7 +123,7 @@ function everyMaster(others: readonly Master[], reached: boolean): Check {
       reached || others.length === 0
         ? ok('every master gets this schedule')
         : warning(
-            `only the master that leads etcd saves snapshots, and that may become another one: ${names}`,
+            `only the master that leads etcd saves snapshots, and the leader can change to: ${names}`,
             `Run the same command on ${names}, or add --ssh here.`,
           ),
     ),

@@ -36,7 +36,7 @@ export async function meantSnapshots(
   throw new Failure({
     code: 'no-snapshot',
     message: 'There are no snapshots on this host.',
-    hint: 'Save one with `kube-el7-install snapshot save`, or name the file of one.',
+    hint: 'Save one with `kube-el7-install snapshot save`, or name a snapshot file.',
   });
 }
 

@@ -95,7 +95,7 @@ export function undoNotes(
 ): readonly string[] {
   const { runs, targets } = undoing;
   const what = runs.map(({ run, command, time }) => `${run} (${command}, started ${time.slice(0, 16)}Z)`);
-  const several = runs.length > 1 ? ', which created the cluster together' : '';
+  const several = runs.length > 1 ? ', which together created the cluster' : '';
   const stays = targets.flatMap(({ host, inverse }) =>
     inverse.kind === 'stays' && host === undefined && (resetState === undefined || inverse.implied !== true)
       ? [inverse.what]

@@ -96,11 +96,11 @@ export async function summaryOf(host: HostReader, upgrade: Upgrade): Promise<Sum
     ...summary,
     notes: [
       ...lost.map(one => `${one.hostname} was not upgraded from here. ${leftFix(one, settings.kubeVersion)}`),
-      ...(addons ? [] : [`CoreDNS and kube-proxy still have the version before. ${again}`]),
+      ...(addons ? [] : [`CoreDNS and kube-proxy still have the previous version. ${again}`]),
       ...(lost.length === 0
         ? await nodesLeft(host, upgrade)
         : [`The kubelets were not upgraded, because their restart could cost etcd its quorum. ${again}`]),
-      `Set KUBE_VERSION=${settings.kubeVersion} in your variables file, and remove images of the version before from it, such as COREDNS_IMAGE.`,
+      `Set KUBE_VERSION=${settings.kubeVersion} in your variables file, and remove the previous version's images from it, such as COREDNS_IMAGE.`,
     ],
   };
 }
@@ -113,7 +113,7 @@ async function nodesLeft(host: HostReader, upgrade: Upgrade): Promise<readonly s
   const names = old.map(({ metadata }) => metadata.name);
   const drained = names.filter(name => workers.some(({ hostname }) => hostname === name));
   return [
-    `${listed(names)}: still an older kubelet. On one after the other, run this as root, or run \`kube-el7-install upgrade ${kubeVersion} --ssh\` here:`,
+    `${listed(names)}: still an older kubelet. Run this as root on one node at a time, or run \`kube-el7-install upgrade ${kubeVersion} --ssh\` here:`,
     nodeCommand(upgrade.settings),
     ...(drained.length === names.length
       ? []

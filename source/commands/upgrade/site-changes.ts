@@ -82,7 +82,7 @@ export function lostPlugins({ kubeVersion }: Settings): Check {
     if (lost.length === 0) return ok(`${kubeVersion} has all of them`);
     return fatal(
       `the apiserver of ${kubeVersion} does not start with ${listed(lost)}, which it does not have any more`,
-      "Replace what it does for your site, and remove it from the apiserver's extraArgs: kubectl --namespace kube-system edit configmap kubeadm-config. Then run this again.",
+      "Set up a replacement if your site needs one, and remove the plugin from the apiserver's extraArgs: kubectl --namespace kube-system edit configmap kubeadm-config. Then run this again.",
     );
   });
 }
@@ -103,10 +103,10 @@ export const ownSettings = check('own-settings', "The kubelet's settings", async
   const changed = Object.entries(own ?? {})
     .filter(([key, value]) => JSON.stringify(value) !== JSON.stringify(shared?.[key]))
     .map(([key]) => key);
-  if (inCluster === '' || changed.length === 0) return ok('this node has those of the cluster');
+  if (inCluster === '' || changed.length === 0) return ok('they match those of the cluster');
   return warning(
-    `the upgrade would set ${listed(changed)} in ${KUBELET_CONFIG} to what the cluster has`,
-    `For all nodes, change it there, too: kubectl --namespace kube-system edit configmap ${name}. For this node alone, use flags in /etc/sysconfig/kubelet, such as --max-pods.`,
+    `the upgrade would set ${listed(changed)} in ${KUBELET_CONFIG} to the cluster's values`,
+    `To keep them on all nodes, set them in the cluster: kubectl --namespace kube-system edit configmap ${name}. For this node alone, use flags in /etc/sysconfig/kubelet, such as --max-pods.`,
   );
 });
 
@@ -154,8 +154,8 @@ export function masterNames({ facts, kubeVersion }: Settings): Check {
     if (left.length === 0) return none;
     const [label = ''] = facts.masterLabels;
     return warning(
-      `${listed(left)} will not run on masters any more: ${kubeVersion} has other labels and taints there`,
-      `Before the upgrade, let them select and tolerate ${label}, which masters already have as a label.`,
+      `${listed(left)} will not run on masters any more: ${kubeVersion} uses different labels and taints there`,
+      `Before the upgrade, change them to select and tolerate ${label}, which masters already have as a label.`,
     );
   });
 }

@@ -49,7 +49,7 @@ export async function upgradedSettings(host: HostReader, args: Arguments): Promi
   const left = nodes.filter(({ status }) => status.nodeInfo?.containerRuntimeVersion?.startsWith('docker:'));
   if (!settings.facts.dockershim && (left.length > 0 || settings.runtime === 'docker')) {
     const names = left.length > 0 ? listed(left.map(({ metadata }) => metadata.name)) : record.here.hostname;
-    const wrong = `needs containerd on all nodes, and docker is used by ${names}`;
+    const wrong = `needs containerd on all nodes, but docker is used by ${names}`;
     const right = 'a version up to 1.23; or first run "kube-el7-install runtime migrate" on each of them';
     return { problems: [{ field: 'version', value: target, where: 'command line', wrong, right }] };
   }

@@ -19,7 +19,7 @@ const POLICIES: Readonly<Record<string, readonly Item[]>> = {
     judge("Which pods get their account's token", 'Set automountServiceAccountToken: false elsewhere.'),
     judge(
       'Who is in system:masters',
-      'Its members pass all authorization. admin.conf has it up to 1.28.',
+      'Its members pass all authorization. admin.conf is a member up to 1.28.',
       FROM_19,
     ),
     judge(
@@ -30,7 +30,7 @@ const POLICIES: Readonly<Record<string, readonly Item[]>> = {
     judge('Who can create PersistentVolumes', 'They can be of type hostPath.', FROM_25),
     judge('Who can use nodes/proxy', "It reaches the kubelets' API without admission or audit.", FROM_25),
     judge('Who can approve certificates', 'That creates users.', FROM_25),
-    judge('Who can change webhooks of admission', 'They see and change every object.', FROM_25),
+    judge('Who can change admission webhooks', 'They see and change every object.', FROM_25),
     judge('Who can create tokens of accounts', 'A token gives the rights of its account.', FROM_25),
   ],
   '5.2': [

@@ -107,11 +107,7 @@ export const PROGRAMS: Readonly<Record<string, readonly Item[]>> = {
     ),
     judge('SecurityContextDeny', 'It refuses pods that set a user or SELinux options.', { until: 26 }),
     api('Service accounts are on', 'disable-admission-plugins', lacks('ServiceAccount')),
-    api(
-      'Nothing is created in namespaces that end',
-      'disable-admission-plugins',
-      lacks('NamespaceLifecycle'),
-    ),
+    api('No new objects in terminating namespaces', 'disable-admission-plugins', lacks('NamespaceLifecycle')),
     api('Pods are subject to PodSecurityPolicies', 'enable-admission-plugins', has('PodSecurityPolicy'), {
       until: 21,
       left: 'Without policies for all workloads, no pod starts; and 1.25 removes them.',
@@ -140,14 +136,14 @@ export const PROGRAMS: Readonly<Record<string, readonly Item[]>> = {
       holds: value => /^(?:secretbox|aescbc|kms)$/.test(value),
     }),
     api('Strong ciphers for clients', 'tls-cipher-suites', STRONG, { hardened: SUITES.join(',') }),
-    api("Pods' tokens end after an hour", 'service-account-extend-token-expiration', is('false'), {
+    api('Pod tokens expire in an hour', 'service-account-extend-token-expiration', is('false'), {
       since: 29,
       left: 'Clients that do not read their token again would lose access after an hour.',
     }),
   ],
   '1.3': [
     judge(
-      'How many ended pods are kept',
+      'Limit on terminated pods',
       '--terminated-pod-gc-threshold is 12500 by default, which may fill etcd if many Jobs run.',
     ),
     manager('No profiling of the controller manager', 'profiling', is('false'), { hardened: 'false' }),
@@ -164,10 +160,10 @@ export const PROGRAMS: Readonly<Record<string, readonly Item[]>> = {
   '2': [
     etcd("etcd's certificate", 'cert-file key-file', SET),
     etcd('etcd requires certificates from clients', 'client-cert-auth', is('true')),
-    etcd('etcd makes no certificate for itself', 'auto-tls', lacks('true')),
+    etcd('No self-signed etcd certificate', 'auto-tls', lacks('true')),
     etcd('A certificate for members', 'peer-cert-file peer-key-file', SET),
     etcd('etcd requires certificates from members', 'peer-client-cert-auth', is('true')),
-    etcd('etcd makes no certificate for members', 'peer-auto-tls', lacks('true')),
+    etcd('No self-signed peer certificates', 'peer-auto-tls', lacks('true')),
     etcd('A CA only for etcd', 'trusted-ca-file', {
       fix: name => `Use another CA than the cluster's for ${name}`,
       holds: value => value !== '' && value !== CLUSTER_CA.certPath,
@@ -176,7 +172,7 @@ export const PROGRAMS: Readonly<Record<string, readonly Item[]>> = {
   '3.1': [
     judge('No client certificates for people', 'They cannot be revoked: use OIDC, or short validities.'),
     judge('No tokens of service accounts for people', 'Use OIDC instead.', { since: 25 }),
-    judge('No bootstrap tokens for people', 'They are for joining nodes, and end after a day.', {
+    judge('No bootstrap tokens for people', 'They are for joining nodes, and expire after a day.', {
       since: 25,
     }),
   ],

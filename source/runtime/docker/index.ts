@@ -149,7 +149,7 @@ function running(info: DockerInfo): Findings {
     findings.push(
       warning(
         `docker sends the logs of containers to ${logDriver}, so \`kubectl logs\` shows none, and a failed installation cannot show its cause`,
-        `Nothing, if that is intended. Otherwise, set "log-driver": "json-file" in ${DAEMON_JSON}, and restart docker.`,
+        `No action is needed if that is intended. Otherwise, set "log-driver": "json-file" in ${DAEMON_JSON}, and restart docker.`,
       ),
     );
   }
@@ -233,7 +233,7 @@ function tooOld(version: string | undefined, coredns: string): Findings {
   if (version === undefined || tag === undefined) return [];
   if (compareVersions(tag, '1.11.0') < 0 || compareVersions(version, '23.0.7') >= 0) return [];
   return warning(
-    `CoreDNS ${tag} does not start with docker ${version} on EL7's kernel: it may not listen at port 53`,
+    `CoreDNS ${tag} does not start with docker ${version} on EL7's kernel: it is not allowed to listen on port 53`,
     'Set COREDNS_IMAGE to CoreDNS 1.10.1 or earlier, or update docker to 23.0.7 or later.',
   );
 }
@@ -242,7 +242,7 @@ function tooOld(version: string | undefined, coredns: string): Findings {
 async function withoutExec(host: HostReader): Promise<Findings> {
   if (!/^docker-1\.13\.1-84\./.test((await ask(host, 'rpm', ['-q', 'docker'])).stdout)) return [];
   return warning(
-    'docker 1.13.1-84 cannot run programs in running containers: kubectl exec fails, and pods whose probes do that restart for ever',
+    'docker 1.13.1-84 cannot run programs in running containers: kubectl exec fails, and pods with exec probes keep restarting',
     'yum update docker',
   );
 }
@@ -252,7 +252,7 @@ function restarts(host: HostReader, registry: Registry, { insecureRegistries, la
   if (labels) {
     return interruption(
       host,
-      'docker will be restarted without SELinux labels, with which CoreDNS does not start',
+      'docker will be restarted without SELinux labels, because CoreDNS does not start with them',
     );
   }
   return registry.plainHttp && !isInsecure(insecureRegistries, name)
@@ -270,7 +270,7 @@ async function laterCas(host: HostReader, registry: Registry): Promise<Findings>
   const { stdout } = await ask(host, 'find', [bundle, '-newer', '/run/docker.pid']);
   if (files.length > 0 || stdout.trim() === '') return [];
   return warning(
-    `the CAs that this host trusts have changed since docker started, and docker does not know the new ones: it cannot pull images if that of ${name} is one of them`,
+    `the CAs that this host trusts have changed since docker started, and docker does not know the new ones: it cannot pull images if the CA of ${name} is one of them`,
     'systemctl restart docker; or set DOCKER_REGISTRY_CA to the file of that CA, which needs no restart.',
   );
 }

@@ -48,7 +48,7 @@ function nodeRows(nodes: Summary['nodes'], columns: number): readonly Row[] {
 const NEXT = [
   ['kube-el7-install prepare', 'first, on each new worker'],
   ['kube-el7-install join-command', 'prints what to run there'],
-  ['kube-el7-install snapshot schedule', 'tells how to back up etcd'],
+  ['kube-el7-install snapshot schedule', 'shows how to back up etcd'],
   ['kube-el7-install doctor', 'checks the cluster'],
 ] as const;
 

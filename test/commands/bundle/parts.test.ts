@@ -44,7 +44,7 @@ it('a package is bundled if a key of this host or of its repository has signed i
 it.each([NO_KEY, 'sha1 md5 OK', 'digests OK', 'digests SIGNATURES NOT OK', 'rsa sha1 (md5) pgp MD5 NOT OK'])(
   'a package is refused if rpm says: %s',
   async verdict => {
-    await expect(verify(verdict, verdict)).rejects.toThrow('has signed a.rpm');
+    await expect(verify(verdict, verdict)).rejects.toThrow('keys signed a.rpm');
   },
 );
 

@@ -83,7 +83,7 @@ it('is verified by openssl and by this program, with each kind of key', async ()
   }
   expect(await verified('rsa.tar', 'ec.pub')).toEqual([
     1,
-    expect.stringMatching(/does not fit the key in ec\.pub\./),
+    expect.stringMatching(/does not match the key in ec\.pub\./),
   ]);
   expect(await verified('rsa.tar', 'rsa.key')).toEqual([
     1,

@@ -62,7 +62,7 @@ describe('what makes masters', () => {
     expect((await changes()).length).toBeGreaterThan(0);
     // The other one's etcd has a CA of its own.
     bare.respond(/10\.0\.0\.2:2379/, { error: 'unable to verify the first certificate' });
-    await expect(changes()).rejects.toThrow('Another installation creates a cluster on master2');
+    await expect(changes()).rejects.toThrow('Another installation is creating a cluster on master2');
   });
 
   it('is as it should be once it is stored, and stays so when more is stored at the end', async () => {

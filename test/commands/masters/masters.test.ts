@@ -171,7 +171,7 @@ describe('masters of a running cluster', () => {
     const host = three();
     host.broken.add('master3');
     await expect(remove(host, ['master2'])).rejects.toThrow(
-      /1 healthy of 2 voters would be left, and the quorum is 2/,
+      /1 of 2 remaining voters would be healthy, and the quorum is 2/,
     );
     expect(host.changes).toEqual([]);
     await remove(host, ['master3']);
@@ -199,7 +199,9 @@ describe('masters of a running cluster', () => {
     const host = three();
     await remove(host, ['master3']);
     host.broken.add('master2');
-    await expect(add(host, ['master3'])).rejects.toThrow(/No master is added while another one is unhealthy/);
+    await expect(add(host, ['master3'])).rejects.toThrow(
+      /No master can be added while another one is unhealthy/,
+    );
   });
 
   it.each([

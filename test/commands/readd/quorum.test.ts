@@ -43,13 +43,15 @@ describe("etcd's quorum before a member is taken out", () => {
     const view = (await step.probe(host)) as EtcdView;
     const plan = () => step.plan(learner ? ofLearner(view, due.outgoing) : view);
     if (healthy) expect(plan()).not.toEqual([]);
-    else expect(plan).toThrow(/1 healthy of 2 voters would be left, and the quorum is 2/);
+    else expect(plan).toThrow(/1 of 2 remaining voters would be healthy, and the quorum is 2/);
   });
 
   it('is kept before its etcd is stopped, because it counts until it is removed', async () => {
     const { host, due, readd } = await outgoing(false);
     const step = readdOut(readd, due);
     const observed = await step.probe(host);
-    expect(() => step.plan(observed)).toThrow(/1 healthy of 3 voters would be left, and the quorum is 2/);
+    expect(() => step.plan(observed)).toThrow(
+      /1 of 3 remaining voters would be healthy, and the quorum is 2/,
+    );
   });
 });

@@ -250,7 +250,7 @@ describe('a member is not taken out', () => {
     const steps = await stepsFor(host);
     host.broken.add('master2');
     await expect(apply([of(steps, 'readd-remove-master3')], host)).rejects.toThrow(
-      /0 healthy of 2 voters would be left, and the quorum is 2/,
+      /0 of 2 remaining voters would be healthy, and the quorum is 2/,
     );
     expect(host.changes).toEqual([]);
   });
@@ -260,7 +260,7 @@ describe('a member is not taken out', () => {
     host.heads.set('master3', { 'x-etcd-cluster-id': 'ff' }).set('master1', { 'x-etcd-cluster-id': 'c1' });
     const steps = await stepsFor(host);
     host.broken.add('master2');
-    await expect(apply([of(steps, 'readd-out-master3')], host)).rejects.toThrow(/1 healthy of 3 voters/);
+    await expect(apply([of(steps, 'readd-out-master3')], host)).rejects.toThrow(/1 of 3 remaining voters/);
     expect(host.turns.get('master3')).toBe('cluster');
   });
 

@@ -55,7 +55,7 @@ describe('one of three masters', () => {
     });
     const findings = await departure({ unasked: true, acceptsLoss: false }).run(host);
     expect(findings.map(({ level }) => level)).toEqual(['ok', 'warning', 'warning']);
-    expect(findings.at(-1)?.message).toContain('has the data of another cluster');
+    expect(findings.at(-1)?.message).toContain('has data from a different cluster');
     await reset(host);
     expect(end(host)).toMatchObject({ ...LEFT, members: ['master2', 'master3'] });
     expect(host.executed.filter(one => one.includes('move-leader'))).toEqual([]);

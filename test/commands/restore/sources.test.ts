@@ -27,7 +27,7 @@ describe('what a lost cluster can be made again from', () => {
       [SNAPSHOT, 500, '2026-11-25T17:52:23Z'],
     ]);
     expect(sources.map(({ loss }) => loss)).toEqual([
-      'Kept: everything that etcd on master1 ever received, up to revision 900 of 2026-11-25T17:59:37Z. Lost: what master2 and master3 committed without it, for example just before the failure; that cannot be counted from here.',
+      'Kept: everything that etcd on master1 ever received, up to revision 900 of 2026-11-25T17:59:37Z. Lost: what master2 and master3 committed without it, for example just before the failure; how much is not known here.',
       "Lost: everything after revision 500 (2026-11-25T17:52:23Z): at least 400 changes, because this host's own etcd has revision 900.",
     ]);
     expect([rejected, known]).toEqual([[], 900]);

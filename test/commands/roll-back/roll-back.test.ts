@@ -76,7 +76,7 @@ describe('the check before a rollback', () => {
     ['Kubernetes 1.20.1', KEPT_KUBEADM_CONFIG, (text: string) => text.replaceAll('v1.20.2', 'v1.20.1')],
     ['Kubernetes 1.21.2', APISERVER_MANIFEST, () => '    image: site/kube-apiserver:v1.21.2\n'],
     ['the masters', KEPT_KUBEADM_CONFIG, (text: string) => text.replaceAll('10.0.0.3', '10.0.0.33')],
-    ['other CAs', CLUSTER_CA.certPath, (text: string) => `${text}another one\n`],
+    ['different CAs', CLUSTER_CA.certPath, (text: string) => `${text}another one\n`],
   ])('refuses a snapshot that has %s', async (what, path, change) => {
     const found = await findings(three({ [path]: change }));
     expect(fatalOf(found)).toEqual([expect.stringContaining(`the snapshot has ${what}`)]);
@@ -89,7 +89,7 @@ describe('the check before a rollback', () => {
 
   it.each([
     ['is damaged', `${'c'.repeat(64)}\n${'d'.repeat(64)}`],
-    ['is of another cluster', `${WHOLE}\n0000\nforeign`],
+    ['is from another cluster', `${WHOLE}\n0000\nforeign`],
   ])('refuses a snapshot that %s', async (why, sums) => {
     expect(await findings(three().answer(SUMS, sums))).toEqual([expect.stringContaining(why)]);
   });

@@ -103,7 +103,7 @@ const own: RestoreSource = {
   revision: 5123,
   time: '2026-03-02T02:41:07Z',
   bytes: 20_971_520,
-  loss: 'Kept: everything that etcd on master1 ever received, up to revision 5123 of 2026-03-02T02:41:07Z. Lost: what master2 and master3 committed without it, for example just before the failure; that cannot be counted from here.',
+  loss: 'Kept: everything that etcd on master1 ever received, up to revision 5123 of 2026-03-02T02:41:07Z. Lost: what master2 and master3 committed without it, for example just before the failure; how much is not known here.',
 };
 
 export const snapshot: RestoreSource = {

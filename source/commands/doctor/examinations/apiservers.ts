@@ -62,8 +62,8 @@ export const apiservers = examination<Read>({
       if (!joined) {
         return problem(
           'apiserver-down',
-          `${name} is a master of this cluster, and its node is not in the cluster.`,
-          `Run there what \`kube-el7-install join-command\` prints here, then \`kube-el7-install readd-member\` here.`,
+          `${name} is a master of this cluster, but its node is not in the cluster.`,
+          `Run \`kube-el7-install join-command\` here, and the command that it prints on that host. Then run \`kube-el7-install readd-member\` here.`,
         );
       }
       const what = apiserver === 'absent' ? 'does not answer' : 'is not healthy';
@@ -178,7 +178,7 @@ function ownership({ here, vip: { endpoint, routerId }, holder, states }: ReadVi
   return problem(
     'vip-owner',
     `The masters do not agree on who has ${endpoint}: ${listed(all)}. keepalived says ${seen}.${reached} Connections to the API fail at times.`,
-    `Let IP protocol 112 (VRRP) pass between the masters, and make sure that no other router uses the virtual router ID ${routerId}. If it stays so, restart keepalived's container on all but one of them.`,
+    `Let IP protocol 112 (VRRP) pass between the masters, and make sure that no other router uses the virtual router ID ${routerId}. If this persists, restart keepalived's container on all but one of them.`,
   );
 }
 
@@ -260,7 +260,7 @@ export function kubeletProblems({
   return [
     problem(
       'kubelet-version',
-      `The control plane runs v${newest.version}, and these nodes have a kubelet that does not fit it: ${text(misfits)}. A kubelet may be ${kubeletSkew} minor versions older, and never newer.`,
+      `The control plane runs v${newest.version}, and these nodes have an incompatible kubelet: ${text(misfits)}. A kubelet may be up to ${kubeletSkew} minor versions older, but never newer.`,
       [
         ...(misfits.some(isNewer) ? [`Where it is newer: \`${older} && systemctl restart kubelet\`.`] : []),
         ...(misfits.every(isNewer)
@@ -291,7 +291,7 @@ function members({ etcd, etcdImage }: ReadVersions): Nested<Found> {
 }
 
 const CHANGE_IMAGE =
-  'Change the image in /etc/kubernetes/manifests/etcd-cluster.yaml on one master after the other, each time once etcd on the last one is healthy.';
+  'Change the image in /etc/kubernetes/manifests/etcd-cluster.yaml on one master at a time. Wait until its etcd is healthy before you change the next.';
 
 function text(all: readonly Running[]): string {
   return all.map(({ where, version }) => `${where} v${version}`).join(', ');

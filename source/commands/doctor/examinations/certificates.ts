@@ -28,13 +28,17 @@ export const certificates = examination<Certificates & { readonly now: Date }>({
     const found = orWell(
       [
         report('certificate-expired', 'have expired, and connections that need them fail', of('expired')),
-        report('certificate-expiring', 'expire soon; connections that need them fail then', of('expiring')),
+        report(
+          'certificate-expiring',
+          'expire soon; connections that need them will then fail',
+          of('expiring'),
+        ),
         of('not-valid-yet').length === 0
           ? []
           : problem(
               'certificate-expired',
               'Some certificates are not valid yet, and connections that need them fail.',
-              'Check the clock. If it is right now, run `kube-el7-install certs renew --all`.',
+              'Check the clock. If it is correct, run `kube-el7-install certs renew --all`.',
             ),
         renewals.map(one => renewalProblem(one, now)),
         rotation === undefined

@@ -89,7 +89,7 @@ function behind({ members }: Read): Nested<Found> {
   const names = listed(late.map(([name, { applied = 0 }]) => `${name} by ${newest - applied} entries`));
   return problem(
     'etcd-behind',
-    `etcd is behind the leader on ${names}. Clients there read old data, and from 5000 entries on it refuses requests.`,
+    `etcd is behind the leader on ${names}. Clients there read old data, and at 5000 entries behind, it refuses requests.`,
     'Check the load and the disk there: `top`, `vmstat 1` (wa: the share of time that it waits for the disk). If it does not catch up, restart its etcd container.',
   );
 }

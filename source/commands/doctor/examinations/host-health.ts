@@ -72,7 +72,7 @@ function byProxy(paths: readonly string[]): readonly Found[] {
     problem(
       'host-changed',
       `A proxy is set in ${listed(paths)}, from the shell in which kubeadm ran: the control plane connects through it to webhooks and to other masters, except those in NO_PROXY.`,
-      'Remove the variables of the proxy from `env` there, and run kubeadm without them: `env --unset=HTTPS_PROXY …`',
+      'Remove the proxy variables from `env` there, and run kubeadm without them: `env --unset=HTTPS_PROXY …`',
     ),
   ];
 }
@@ -127,7 +127,7 @@ function down(): Found {
 function kubeletDown(): Found {
   return problem(
     'kubelet-down',
-    'The kubelet does not run on this host: nothing restarts a container that ends, the control plane among them.',
+    'The kubelet does not run on this host: containers that exit are not restarted, including those of the control plane.',
     '`systemctl restart kubelet`; if it does not stay up: `journalctl -u kubelet`.',
   );
 }
@@ -201,7 +201,7 @@ export const files = examination<readonly Drift[]>({
   judge: all => {
     const differ = all.filter(one => one.missing.length + one.changed.length > 0 || one.outdated);
     if (differ.length === 0) {
-      return all.length === 0 ? [] : well('all masters have those that the cluster keeps for them');
+      return all.length === 0 ? [] : well('all masters match their stored files');
     }
     return differ.map(({ name, missing, changed }) => {
       const what = [

@@ -140,7 +140,7 @@ function restarts(
     return [
       problem(
         crashing ? 'pod-crashing' : 'pod-restarts',
-        crashing ? `${message} It does not run now.` : message,
+        crashing ? `${message} It is not running now.` : message,
         `See its last output: \`kubectl --namespace ${namespace} logs ${name} --container ${one.name} --previous\`.`,
       ),
     ];
@@ -164,7 +164,7 @@ export const objects = examination<ReadObjects>({
   judge: ({ first, lost }) => {
     // The examination of the API servers reports a missing node.
     const names = lost.flatMap(one => ('remedy' in one && one.remedy !== 'node' ? [one.what] : []));
-    if (names.length === 0) return well('all that the cluster needs exist');
+    if (names.length === 0) return well('all required objects exist');
     return problem(
       'object-missing',
       `The cluster lacks ${listed(names)}. Running pods and nodes may work without that for a while, but not after a restart, and new nodes may not be able to join.`,
@@ -185,7 +185,7 @@ export const dns = examination({
   },
   judge: ({ placement, hosts, other }) => {
     const [first] = hosts;
-    if (other) return well("pods use another DNS than kubeadm's CoreDNS");
+    if (other) return well("pods use a DNS other than kubeadm's CoreDNS");
     if (first === undefined) {
       return problem(
         'dns-down',
@@ -230,7 +230,7 @@ export const images = examination({
       return problem(
         'registry-silent',
         `No image can be pulled from the registry ${silent.registry}: ${silent.reason}. No master can be replaced and no node can join until this works.`,
-        'See that the registry runs, and that this host reaches it and trusts its certificate.',
+        'Check that the registry runs, and that this host reaches it and trusts its certificate.',
       );
     }
     return missing.map(({ image, reason }) =>

@@ -60,7 +60,7 @@ function lacks(who: string, what: string, rest: string): string {
 const FIXES: readonly (readonly [RegExp, string])[] = [
   [
     /packages\.cloud\.google\.com/,
-    "Google has removed its repository of Kubernetes. Disable it (enabled=0 in /etc/yum.repos.d/kubernetes.repo), and name the site's own in YUM_REPOSITORY; `kube-el7-install rpms build` makes one.",
+    "Google has removed its repository of Kubernetes. Disable it (enabled=0 in /etc/yum.repos.d/kubernetes.repo), and name the site's own in YUM_REPOSITORY; `kube-el7-install rpms build` creates one.",
   ],
   [
     /(?:not registered with|run rhn_register|not receiving updates)[^]*no enabled repos/i,
@@ -74,11 +74,11 @@ const FIXES: readonly (readonly [RegExp, string])[] = [
   [
     // EL7 has glibc 2.17, and an rpm that does not know newer features.
     /Requires: (?:glibc >=|libc\.so\.6\(GLIBC_2\.(?:1[89]|[2-9]\d)|rpmlib\()/,
-    'This package is built for a later system than EL7. Use the one for EL7 in the repository; for Kubernetes, `kube-el7-install rpms build` makes it.',
+    'This package is built for a later system than EL7. Use the one for EL7 in the repository; for Kubernetes, `kube-el7-install rpms build` creates it.',
   ],
   [
     /Requires: (?:container-selinux|docker)\b/,
-    "It is in EL7's extras. On RHEL: subscription-manager repos --enable=rhel-7-server-extras-rpms. On Oracle Linux: yum-config-manager --enable ol7_addons. Elsewhere, enable extras, or name a repository that has it in YUM_REPOSITORY.",
+    "It is in EL7's extras. On RHEL: subscription-manager repos --enable=rhel-7-server-extras-rpms. On Oracle Linux: yum-config-manager --enable ol7_addons. On other systems, enable extras, or name a repository that has it in YUM_REPOSITORY.",
   ],
   [
     /(?:Updated|Downgraded|Obsoleted) By: /,
@@ -88,10 +88,10 @@ const FIXES: readonly (readonly [RegExp, string])[] = [
     /Requires: |nothing provides/,
     'Add what is missing to a repository that this host has enabled, or name one that has it in YUM_REPOSITORY.',
   ],
-  [/conflicts with/, 'Remove the one of the two that is installed (yum remove), or use another host.'],
+  [/conflicts with/, 'Remove whichever of the two is installed (yum remove), or use another host.'],
   [
     /No module named|SyntaxError/,
-    'yum needs Python 2, but /usr/bin/python is another one: ls -l /usr/bin/python; ln -sf python2 /usr/bin/python',
+    'yum needs Python 2, but /usr/bin/python is another version: ls -l /usr/bin/python; ln -sf python2 /usr/bin/python',
   ],
   [
     /importing one of the Python modules/,
@@ -119,7 +119,7 @@ const FIXES: readonly (readonly [RegExp, string])[] = [
   ],
   [
     /pkgs\.k8s\.io\S* \[Errno 14\] HTTPS Error 40[34]/,
-    "This repository has Kubernetes from 1.24 on, each minor version at a URL of its own. For earlier ones, name the site's own repository in YUM_REPOSITORY; `kube-el7-install rpms build` makes one.",
+    "This repository has Kubernetes from 1.24 on, each minor version at a URL of its own. For earlier ones, name the site's own repository in YUM_REPOSITORY; `kube-el7-install rpms build` creates one.",
   ],
   [
     /Public key for \S+ is not installed|GPG key retrieval failed|Gpg Keys not imported|open\/read file:\S*gpg|not correct for this package/i,
@@ -128,7 +128,7 @@ const FIXES: readonly (readonly [RegExp, string])[] = [
   [
     // The STIG for EL7 sets repo_gpgcheck=1 for all repositories in yum.conf.
     /repomd\.xml signature could not be verified|repomd\.xml\.asc/,
-    "This repository's metadata is not signed, or with another key. Set repo_gpgcheck=0 in its configuration, or sign its repomd.xml.",
+    "This repository's metadata is not signed, or is signed with another key. Set repo_gpgcheck=0 in its configuration, or sign its repomd.xml.",
   ],
   [
     /Package \S+ is not signed/,
@@ -165,7 +165,7 @@ const FIXES: readonly (readonly [RegExp, string])[] = [
   ],
   [
     /(?:\.rpm|repodata\/(?!repomd)\S+): \[Errno 14\] HTTPS? Error 40[04]/,
-    "The repository has changed since this host last looked, or is an incomplete copy: yum clean expire-cache, then run again. If that does not help, run createrepo on the repository's server.",
+    "The repository has changed since this host last read it, or is an incomplete copy: yum clean expire-cache, then run again. If that does not help, run createrepo on the repository's server.",
   ],
   [
     /No space left on device|Insufficient space|needs \d+\w+ (?:inodes )?on the|cpio: write/,
@@ -177,7 +177,7 @@ const FIXES: readonly (readonly [RegExp, string])[] = [
   ],
   [
     /Protected multilib versions/,
-    'Bring the package that is installed for two architectures to one version (yum update), or remove its .i686 one.',
+    'A package is installed for two architectures. Update both to the same version (yum update), or remove the .i686 package.',
   ],
   [
     /certificate has expired/i,
@@ -215,7 +215,7 @@ const FIXES: readonly (readonly [RegExp, string])[] = [
   [
     // Nexus and Artifactory answer like this, for example.
     /HTTPS? Error 40[13]/,
-    'The repository requires a login, or refuses that of this host. Set username= and password= in its configuration in /etc/yum.repos.d, or allow this host to read it without.',
+    'The repository requires a login, or refuses that of this host. Set username= and password= in its configuration in /etc/yum.repos.d, or allow this host to read it without a login.',
   ],
   [
     /rpmdb: |rpmdb open|Packages (?:database|index)|DB_RUNRECOVERY|BDB\d/,
@@ -229,7 +229,7 @@ const FIXES: readonly (readonly [RegExp, string])[] = [
     /curl#(?:6|7|18|28|52|56)\b|\[Errno 12\] Timeout|Cannot retrieve metalink/,
     'Fix or disable the repository that yum names. If this host reaches it only through a proxy, set proxy= in /etc/yum.conf: the installer does not use http_proxy of your shell.',
   ],
-  [/which is protected/, 'Remove the package from the protected ones, or use another host.'],
+  [/which is protected/, "Remove the package from yum's protected packages, or use another host."],
   [
     /no enabled repo/i,
     'Configure a repository that has these packages in /etc/yum.repos.d, or name one in YUM_REPOSITORY.',

@@ -37,7 +37,7 @@ function olderImages({ values }: Settings): Findings {
     return line === undefined
       ? []
       : warning(
-          `${name} is older than the image that the cluster has, which stays: ${value}`,
+          `${name} is older than the cluster's current image, which is kept: ${value}`,
           `Remove ${name} from the variables (${line}).${back}`,
         );
   });

@@ -37,7 +37,7 @@ export const diskLatency = check('disk-latency', 'Disk latency', async host => {
   }
   if (NETWORK.test(type)) {
     return warning(
-      `${ETCD_DATA} is on ${type}: etcd stops whenever that does not answer, and its locks may not hold`,
+      `${ETCD_DATA} is on ${type}: etcd stops whenever that storage does not answer, and file locks may not work there`,
       `Put ${ETCD_DATA} on a local disk.`,
     );
   }

@@ -115,7 +115,7 @@ async function judge(host: HostReader, need: Need): Promise<Finding> {
     const why = `Delete files there (df -i), or mount a file system with more inodes at ${need.path}.`;
     if (inodesFree < LEAST_INODES) return fatal(many, why);
     if ((100 * inodesFree) / inodes < INODES_PERCENT) {
-      return warning(`${many}: below ${INODES_PERCENT} % of all, the kubelet evicts pods`, why);
+      return warning(`${many}: below ${INODES_PERCENT} % free inodes, the kubelet evicts pods`, why);
     }
   }
   if (need.evictionPercent !== undefined && percent < need.evictionPercent) {

@@ -35,7 +35,7 @@ async function faults(host: HostReader, settings: Settings): Promise<Findings> {
       ? []
       : warning(
           `etcd runs here with ${faultText(running, runs)}`,
-          `Change the image in ${ETCD_CLUSTER_MANIFEST} on one master after the other to ${settings.images.etcd}, each time once etcd on the last one is healthy. A single master's etcd is changed by this run.`,
+          `Change the image in ${ETCD_CLUSTER_MANIFEST} to ${settings.images.etcd}, one master at a time. Wait until etcd is healthy before you change the next. A single master's etcd is changed by this run.`,
         ),
   ];
 }

@@ -77,7 +77,7 @@ export function firewall(settings: Settings): Check {
 
 /** As where another Python takes the place of EL7's, or D-Bus was restarted (firewalld#232). */
 function silent(stderr: string): Findings {
-  const reason = lines(stderr).at(-1)?.trim() ?? 'it says nothing';
+  const reason = lines(stderr).at(-1)?.trim() ?? 'it printed no message';
   return fatal(
     `firewalld is active, but firewall-cmd fails, so the cluster's ports cannot be opened: ${reason}`,
     /\b(?:Import|ModuleNotFound|Syntax)Error\b/.test(reason)

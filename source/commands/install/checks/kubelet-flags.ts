@@ -146,7 +146,7 @@ export function judge(flags: readonly Flag[], surroundings: KubeletContext): rea
       return [
         fatal(
           `${SYSCONFIG} has "${word}", which is not a flag: the kubelet does not start with it`,
-          'Remove it, or write the flag again: systemd runs no commands in this file, and a dash from a document is another character.',
+          'Remove it, or write the flag again: systemd runs no commands in this file, and a dash copied from a document may not be a hyphen.',
         ),
       ];
     }
@@ -169,7 +169,7 @@ export function judge(flags: readonly Flag[], surroundings: KubeletContext): rea
       : [
           warning(
             `${SYSCONFIG} has ${flag}, which is kept; ${beside}`,
-            `Nothing, if that is intended. Otherwise, remove it from ${SYSCONFIG}.`,
+            `No action is needed if that is intended. Otherwise, remove it from ${SYSCONFIG}.`,
           ),
         ];
   });

@@ -224,7 +224,7 @@ function replaced(flags: readonly Flag[], wanted: readonly string[]): Findings {
     return warning(
       `${SYSCONFIG} has --${name}=${value}; it will be replaced by ${ours}`,
       name === 'cgroup-driver'
-        ? `Nothing: the kubelet must use the same as ${runtime.name}. To change it, configure ${runtime.name}.`
+        ? `No action is needed: the kubelet must use the same value as ${runtime.name}. To change it, configure ${runtime.name}.`
         : 'No action is needed if that is intended; otherwise set it in the variables file.',
     );
   });

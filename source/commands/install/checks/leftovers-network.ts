@@ -73,7 +73,7 @@ export async function networkOfBefore(host: HostReader, settings: Settings): Pro
       ? []
       : fatal(
           `${CNI_NETWORKS} has ${others.join(', ')} of podman or another program: until flannel runs, the kubelet uses that, too, and other hosts cannot reach pods with its addresses`,
-          `Move it away until this node is Ready, then back: mv ${pathsOf(others)} /root/`,
+          `Move it elsewhere until this node is Ready, then move it back: mv ${pathsOf(others)} /root/`,
         ),
     what.length === 0 ? [] : warning(`an earlier cluster left ${what.join(', ')}`, fixes.join('; ')),
   ];

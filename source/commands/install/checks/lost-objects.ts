@@ -18,8 +18,8 @@ export function lostObjects(settings: Settings): Check {
 function finding(lost: Lost): Finding {
   const { what } = lost;
   if ('remedy' in lost) return warning(`${what} is missing`, 'It is restored, and nothing else is changed.');
-  const left = `${what} is missing and stays so: ${lost.because}`;
+  const left = `${what} is missing and will not be restored: ${lost.because}`;
   return lost.otherwise === undefined
     ? ok(left)
-    : warning(left, `Nothing, if that is intended. To restore it: ${lost.otherwise}`);
+    : warning(left, `No action is needed if that is intended. To restore it: ${lost.otherwise}`);
 }

@@ -129,7 +129,7 @@ async function outOfOrder(host: HostReader, { own, others }: Settings): Promise<
   if (names.length === 0) return [];
   return fatal(
     `${names.join(', ')} ${names.length === 1 ? 'is not a member' : 'are not members'} of etcd any more: ${names.length === 1 ? 'it was' : 'they were'} reset, lost or removed`,
-    `Replace a master that was a member before, once it has joined: kube-el7-install readd-member ${names.join(' ')}`,
+    `To replace a former member, join it to the cluster, then run: kube-el7-install readd-member ${names.join(' ')}`,
   );
 }
 

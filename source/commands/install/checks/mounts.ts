@@ -5,7 +5,7 @@ import { ETCDCTL } from '../../../hosts/paths';
 
 /** Mount options with which an installation cannot succeed, by directory. */
 const HARMFUL: readonly (readonly [path: string, option: 'ro' | 'noexec', why: string])[] = [
-  ['/usr', 'ro', 'packages cannot be installed, and the kubelet keeps the plugins of volumes there'],
+  ['/usr', 'ro', 'packages cannot be installed, and the kubelet keeps its volume plugins there'],
   ['/opt/cni/bin', 'ro', 'the programs for the pod network are installed there'],
   ['/opt/cni/bin', 'noexec', 'the kubelet runs the programs for the pod network there'],
   [ETCDCTL, 'noexec', 'the installer runs etcdctl there'],

@@ -67,7 +67,7 @@ async function automaticUpdates(host: HostReader): Promise<Findings> {
     const open = names.filter(name => !new RegExp(`^[^#\n]*${name}`, 'm').test(excluded));
     if (open.length === 0) continue;
     return warning(
-      `yum-cron installs updates by itself: one of ${open.join(' or ')} stops all containers of this host, perhaps on several masters at the same time`,
+      `yum-cron installs updates automatically: an update of ${open.join(' or ')} stops all containers of this host, perhaps on several masters at the same time`,
       `Exclude it in the section [main] of /etc/yum.conf (exclude=${names.map(name => `${name}*`).join(' ')}), or set apply_updates = no in ${path}.`,
     );
   }
@@ -166,7 +166,7 @@ async function nextUpdate(host: HostReader, { kubeVersion }: Settings): Promise<
   const latest = [kubeVersion, ...versions].sort(compareVersions).pop();
   if (latest === undefined || latest === kubeVersion) return [];
   return warning(
-    `the next yum update would install kubelet ${latest}, which does not fit the cluster`,
+    `the next yum update would install kubelet ${latest}, which is not compatible with the cluster`,
     `Add this line to the repository's section in /etc/yum.repos.d, on every host; the installer ignores it: ${EXCLUDES}`,
   );
 }
@@ -221,7 +221,7 @@ function absent(specification: string, offer: ReadonlyMap<string, readonly strin
       ? 'Copy a bundle that has it to this host, and run here: kube-el7-install bundle unpack FILE'
       : specification === runtime.package
         ? "It is in EL7's extras (on RHEL: subscription-manager repos --enable=rhel-7-server-extras-rpms; on Oracle Linux: yum-config-manager --enable ol7_addons). Enable them, add it to the repository, or install docker-ce first."
-        : 'Add it to the repository, or configure one that has it in /etc/yum.repos.d. If one has it, check includepkgs= there. If none has it any more, kube-el7-install rpms build makes it from the official binaries.',
+        : 'Add it to the repository, or configure one that has it in /etc/yum.repos.d. If one has it, check includepkgs= there. If none has it any more, kube-el7-install rpms build creates it from the official binaries.',
   );
 }
 

@@ -82,7 +82,7 @@ async function unreserved(host: HostReader, needed: readonly number[]): Promise<
   if (open.length === 0) return [];
   const all = [reserved, ...open].filter(one => one !== '').join(',');
   return warning(
-    `outgoing connections can use the ports from ${first} on, and so take ${open.join(', ')} while its program restarts`,
+    `outgoing connections can use the ports from ${first} on, so they can take ${open.join(', ')} while the program that listens there restarts`,
     `Reserve them: echo "net.ipv4.ip_local_reserved_ports = ${all}" >/etc/sysctl.d/99-reserved-ports.conf; sysctl --system`,
   );
 }

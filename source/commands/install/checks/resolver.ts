@@ -105,7 +105,7 @@ function servers(found: Resolver, purpose: Purpose): Findings {
           ? `${path} has "nameserver ${wrong}", which this host ignores: each line may name only one address`
           : unreachable.length > 0
             ? `${path} names ${unreachable.join(', ')}, which pods cannot reach`
-            : `${path} names no DNS server, so CoreDNS would exit, or use 8.8.8.8, which docker uses instead`;
+            : `${path} names no DNS server, so CoreDNS would exit, or use docker's fallback, 8.8.8.8`;
   const fix = `Name the site's DNS servers in ${path}, as "nameserver ADDRESS", so that pods can resolve names outside of the cluster. If NetworkManager writes that file, also set ipv4.dns with nmcli.`;
   if (purpose === 'prepare') {
     return warning(
@@ -180,12 +180,12 @@ function limits({ path, file }: Resolver, { clusterDomain }: Settings): Findings
     searches.length > room
       ? warning(
           `${path} has ${searches.length} search domains; pods get only the first ${room} (${searches.slice(0, room).join(', ')}) in addition to the cluster's ${own.length}`,
-          `Name ${room} search domains at most, those that pods need first.`,
+          `Name ${room} search domains at most, and list first those that pods need.`,
         )
       : characters > MOST.characters
         ? warning(
             `the search domains of ${path} are ${characters} characters long with the cluster's; pods get only those that fit into ${MOST.characters}`,
-            'Name fewer search domains, those that pods need first.',
+            'Name fewer search domains, and list first those that pods need.',
           )
         : [],
   ];

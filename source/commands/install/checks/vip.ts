@@ -210,7 +210,7 @@ async function filtered(host: HostReader, address: string): Promise<Findings> {
   const firmware = await Promise.all(files.map(name => readText(host, `/sys/class/dmi/id/${name}`)));
   const name = CLOUDS.find(([sign]) => sign.test(firmware.join('\n')))?.[1];
   if (name === undefined) return [];
-  const what = `this host runs in ${name}, which drops packets to ${address} unless the machine's port may have that address`;
+  const what = `this host runs in ${name}, which drops packets to ${address} unless that address is allowed on the machine's port`;
   return warning(
     what,
     name === 'OpenStack'

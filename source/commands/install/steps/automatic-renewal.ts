@@ -45,7 +45,7 @@ export async function takeOverRenewal(
   const marks = nodes?.flatMap(({ metadata }) => metadata.annotations?.[RENEWAL_ANNOTATION] ?? []);
   if (marks === undefined || marks.includes(RENEWAL_OFF)) return { steps: [], notes: [] };
   if (marks.length === 0) {
-    const note = `${here.hostname} does not renew certificates automatically. If the cluster was installed today with that, remove its first master tomorrow: the others get the renewal from it in the night.`;
+    const note = `${here.hostname} does not renew certificates automatically. If the cluster was installed today with automatic renewal, wait until tomorrow to remove its first master: it sets up the renewal on the others overnight.`;
     return { steps: [], notes: [note] };
   }
   // The timer comes last, because a resumed run skips these steps once the timer exists.

@@ -260,7 +260,7 @@ function otherTimings({ heartbeatMs, electionMs }: EtcdTimings): FailureReport {
     code: 'other-settings',
     message:
       'The etcd members of this cluster run with other timings than those given now. All members must have the same timings, and the installer does not change a running cluster.',
-    hint: `Set ${had.join(' and ')}. To change them, put --heartbeat-interval and --election-timeout into ${ETCD_CLUSTER_MANIFEST} on one master after the other, each once etcd is healthy again; then run the installer with the new values.`,
+    hint: `Set ${had.join(' and ')}. To change them, put --heartbeat-interval and --election-timeout into ${ETCD_CLUSTER_MANIFEST} on one master at a time, and wait until etcd is healthy after each. Then run the installer with the new values.`,
     seen: had.map(line => `created with: ${line}`),
   };
 }

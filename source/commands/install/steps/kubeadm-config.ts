@@ -91,7 +91,7 @@ function refusal(other: readonly OtherSetting[]): FailureReport {
     code: 'other-settings',
     message:
       'This cluster was created with other settings than those given now, and the installer does not change a running cluster.',
-    hint: 'Use the settings that it was created with, as the lines below name them.',
+    hint: 'Use the settings that it was created with, as listed below.',
     seen: other.map(({ name, requested, created }) => `${name}: now ${requested}, created with ${created}`),
   };
 }

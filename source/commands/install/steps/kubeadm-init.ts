@@ -117,8 +117,8 @@ function plan(observed: Observed, master: Master, settings: Settings): readonly 
   if (rival !== undefined) {
     throw new Failure({
       code: 'renewal-elsewhere',
-      message: `Another installation creates a cluster on ${rival}. It was started at the same time as this one.`,
-      hint: `Only one master creates the cluster, and the others join it. Run \`kube-el7-install undo\` on the others, then the installation again on that one.`,
+      message: `Another installation is creating a cluster on ${rival}. It was started at the same time as this one.`,
+      hint: `Only one master creates the cluster, and the others join it. Run \`kube-el7-install undo\` on the others, then run the installation again on that master.`,
     });
   }
   const timeoutMs = timings.controlPlaneSeconds * 1000 + BESIDE_MS;

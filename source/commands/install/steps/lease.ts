@@ -56,7 +56,9 @@ function hasEnded(lease: Lease, leased: Leased, access: ApiAccess, clock: Clock)
     const time = clock.elapsed();
     if (time - last > SILENCE_MS) since = time;
     last = time;
-    return time - since < LASTS_MS ? `it may still run: that shows within ${LASTS_MS / 1000} s` : undefined;
+    return time - since < LASTS_MS
+      ? `it may still be running; this will be known within ${LASTS_MS / 1000} s`
+      : undefined;
   });
 }
 

@@ -118,5 +118,5 @@ const RESTORED = [
   'create a cluster of one member from the source, with a new identity',
   'make the apiserver here use only that member',
   'start the control plane, and verify that it works',
-  'afterwards, replace each lost master: a new disk, join it, then this again',
+  'afterwards, replace each lost master: new disk, join, then run this again',
 ];

@@ -193,7 +193,7 @@ function readd(due: readonly ExaminedMember[], ill: readonly ExaminedMember[], e
 }
 
 function mountText(name: string): string {
-  return `If the disk of /var/lib/etcd on ${name} is only not mounted, mount it instead: etcd then starts by itself.`;
+  return `If the disk of /var/lib/etcd on ${name} is just unmounted, mount it instead: etcd then starts by itself.`;
 }
 
 function startText(well: number, voters: number): string {

@@ -143,7 +143,7 @@ function refuseWell(due: Due, view: EtcdView): void {
 function tooFew(due: Due, well: number, left: number): FailureReport {
   return {
     code: 'quorum-at-risk',
-    message: `${due.master.hostname}'s old member is not removed from etcd: ${well} healthy of ${left} voters would be left, and the quorum is ${quorumOf(left)}, so etcd would accept no more writes.`,
+    message: `${due.master.hostname}'s old member is not removed from etcd: ${well} of ${left} remaining voters would be healthy, and the quorum is ${quorumOf(left)}, so etcd would accept no more writes.`,
     hint: 'This is possible as soon as another member is healthy again. See `kube-el7-install readd-member --plan`, then run this again.',
   };
 }

@@ -96,7 +96,7 @@ function etcdRuns({ here }: ClusterRecord, { hostname }: Master, what: string, {
     const all = pods as readonly Pod[];
     if (all.some(has)) return undefined;
     const images = all.flatMap(({ spec }) => spec?.containers.map(({ image }) => image) ?? []);
-    return images.length === 0 ? 'it does not run' : `the pod before it still runs (${images.join(', ')})`;
+    return images.length === 0 ? 'it does not run' : `the previous pod still runs (${images.join(', ')})`;
   });
 }
 

@@ -37,7 +37,7 @@ interface Observed {
 export function nodeFiles(): Step {
   return step({
     id: 'node-files',
-    title: 'Remove everything of the node',
+    title: "Remove the node's files",
     probe: async host => {
       const [service, left, full, kubeconfigs] = await Promise.all([
         readUnit(host, runtime.unit),
@@ -58,7 +58,7 @@ function ofBusyVolumes(failure: FailureReport): FailureReport {
   if (paths === undefined) return failure;
   return {
     ...failure,
-    hint: `Find the programs that use them, and stop these: fuser --verbose --mount ${paths}. Then run the same command again: it continues.`,
+    hint: `Find and stop the programs that use these volumes: fuser --verbose --mount ${paths}. Then run the same command again: it continues.`,
   };
 }
 

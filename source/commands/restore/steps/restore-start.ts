@@ -158,7 +158,7 @@ function raise({ settings, here }: ClusterRecord, goal: number, count: number): 
   const key = Buffer.from('kube-el7-install/restored').toString('base64');
   const url = `https://${here.address}:2379/${etcdFacts(settings).gateway}/kv/put?n=[1-${Math.ceil(count / AT_ONCE)}]`;
   return run(
-    `Write a meaningless key ${count} times, until revision ${goal}`,
+    `Write a dummy key ${count} times, until revision ${goal}`,
     [
       ...['sh', '-c', RAISE, 'sh', url, `{"key":"${key}","value":""}`, ETCD_CA.certPath],
       ...[ETCD_HEALTH_CHECK.certPath, ETCD_HEALTH_CHECK.keyPath],

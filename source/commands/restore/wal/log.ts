@@ -101,7 +101,7 @@ export class LogReader {
 
   result(): LogState | LogDamage {
     if (this.#damage !== undefined) return { damage: this.#damage };
-    if (this.#state === undefined) return { damage: 'it contains no data of the cluster' };
+    if (this.#state === undefined) return { damage: 'it contains no cluster data' };
     const [term, vote, committed] = this.#state;
     const start = this.#start(committed);
     const last = this.#last > start ? this.#last : start;

@@ -232,6 +232,6 @@ export function restoreObjects({ here, settings }: Upgrade): Step {
       return 'unknown' in observed || observed.differing.length > 0;
     },
     plan: differ =>
-      differ ? runKubectl('kubectl replace them', ['replace', '--filename', KEPT_OBJECTS]) : [],
+      differ ? runKubectl('Replace the objects', ['replace', '--filename', KEPT_OBJECTS]) : [],
   });
 }
