@@ -112,23 +112,22 @@ function changeFix(
   return `To change a running cluster, run \`${commands.join('`, then `')}\`. With --plan, it only shows what it would do.`;
 }
 
-/** A master that was a member already must be replaced, not added: it is missing before later ones, or its member was removed. */
+/** A master that was a member already must be replaced, not added: it is missing before later ones, or its removal has started. */
 async function outOfOrder(host: HostReader, { own, others }: Settings): Promise<Findings> {
   const members = await listMembers(host, own === undefined ? others : [...others, own]);
   if (members === undefined) return [];
   const last = others.reduce((found, one, index) => (memberOf(members, one) ? index : found), -1);
   const wereMembers = await Promise.all(
     others.map(async (one, index) => {
-      if (memberOf(members, one) !== undefined) return false;
-      const stored =
-        index < last || own === undefined ? undefined : await readStored(host, apiAccess(own), one.hostname);
-      return index < last || stored?.turn.kind === 'out';
+      if (index < last && memberOf(members, one) === undefined) return true;
+      const stored = own && (await readStored(host, apiAccess(own), one.hostname));
+      return stored?.turn.kind === 'out';
     }),
   );
   const names = others.filter((_, index) => wereMembers[index]).map(({ hostname }) => hostname);
   if (names.length === 0) return [];
   return fatal(
-    `${names.join(', ')} ${names.length === 1 ? 'is not a member' : 'are not members'} of etcd any more: ${names.length === 1 ? 'it was' : 'they were'} reset, lost or removed`,
+    `${names.join(', ')} ${names.length === 1 ? 'does' : 'do'} not take part in etcd any more: ${names.length === 1 ? 'it was' : 'they were'} reset, lost or removed`,
     `To replace a former member, join it to the cluster, then run: kube-el7-install readd-member ${names.join(' ')}`,
   );
 }

@@ -131,7 +131,7 @@ describe('masters', () => {
   });
 
   it.each([
-    ['the second of three', [1, 3], 'master2 is not a member of etcd any more'],
+    ['the second of three', [1, 3], 'master2 does not take part in etcd any more'],
     ['the last', [1, 2], undefined],
     ['both others, as while they are awaited', [1], undefined],
     ['none', [1, 2, 3], undefined],
@@ -145,16 +145,20 @@ describe('masters', () => {
   });
 
   it.each([
-    ['out', 'fatal'],
-    ['wait', 'ok'],
-  ])('send to readd-member for the last one only if its member was removed: %s', async (turn, level) => {
-    const config = made(WITH_VIP, '10.0.0.1', '10.0.0.2', '10.0.0.3');
-    const data = { 'etcd-turn': Buffer.from(turn).toString('base64') };
-    const host = quiet({ [CONFIG]: config, [JOIN]: 'x\n' })
-      .respond(/:2380\/members$/, listed(1, 2))
-      .respond(/master-master3$/, { ...listed(), body: JSON.stringify({ data }) });
-    expect(await levels(masters(three), host)).toEqual([level]);
-  });
+    ['out', [1, 2], 'fatal'],
+    ['out', [1, 2, 3], 'fatal'],
+    ['wait', [1, 2], 'ok'],
+  ])(
+    'send to readd-member for the last one only if its removal has started: %s, %j',
+    async (turn, members, level) => {
+      const config = made(WITH_VIP, '10.0.0.1', '10.0.0.2', '10.0.0.3');
+      const data = { 'etcd-turn': Buffer.from(turn).toString('base64') };
+      const host = quiet({ [CONFIG]: config, [JOIN]: 'x\n' })
+        .respond(/:2380\/members$/, listed(...members))
+        .respond(/master-master3$/, { ...listed(), body: JSON.stringify({ data }) });
+      expect(await levels(masters(three), host)).toEqual([level]);
+    },
+  );
 
   const manifest = (state: string) =>
     `kind: Pod\n    - --initial-cluster=master1=https://10.0.0.1:2380,master2=https://10.0.0.2:2380\n    - --initial-cluster-state=${state}\n`;
