@@ -10,12 +10,12 @@ export async function packageVersions(
   host: HostReader,
   specifications: readonly string[],
   repositoryText: string | undefined,
-  { withExcludes = false } = {},
+  { withExcludes = false, fromCache = true } = {},
 ): Promise<ReadonlyMap<string, readonly string[]>> {
   const names = specifications.map(nameOf);
   const args = [
     '-q',
-    '-C',
+    ...(fromCache ? ['-C'] : []),
     ...(withExcludes ? [] : [PASS_EXCLUDES]),
     '--showduplicates',
     'list',

@@ -111,7 +111,9 @@ async function transaction(host: HostReader, settings: Settings, asked: Asked): 
     ok(whatComes(asked, found)),
     removed(found),
     await withoutIpv6(host, found.packages?.find(({ name }) => name === 'kubernetes-cni')?.version),
-    isWhole(excluded, asked.names) ? await nextUpdate(host, settings) : passesOver(asked.names, excluded),
+    isWhole(excluded, asked.names)
+      ? await nextUpdate(host, settings, found)
+      : passesOver(asked.names, excluded),
     await signatures(host, settings, found.packages ?? [], asked.repositoryText),
     await undelivered(host, found.packages ?? [], asked.repositoryText),
   ];
@@ -160,9 +162,13 @@ function passesOver(names: readonly string[], excluded: Transaction): Findings {
 }
 
 /** What `yum update` would do to the node, if a repository has later versions and no excludes. Ours has them, but the host may have others. */
-async function nextUpdate(host: HostReader, { kubeVersion }: Settings): Promise<Findings> {
-  const versions =
-    (await packageVersions(host, ['kubelet'], undefined, { withExcludes: true })).get('kubelet') ?? [];
+async function nextUpdate(
+  host: HostReader,
+  { kubeVersion }: Settings,
+  { unverified }: Transaction,
+): Promise<Findings> {
+  const options = { withExcludes: true, fromCache: !unverified };
+  const versions = (await packageVersions(host, ['kubelet'], undefined, options)).get('kubelet') ?? [];
   const latest = [kubeVersion, ...versions].sort(compareVersions).pop();
   if (latest === undefined || latest === kubeVersion) return [];
   return warning(
@@ -200,7 +206,10 @@ async function refused(
   const missing = lacking(names, found);
   const messages = complaints(found.output);
   const fromBundle = (await onlyBundleOn(host)).length > 0;
-  const versions = missing.length === 0 ? new Map() : await packageVersions(host, missing, repositoryText);
+  const versions =
+    missing.length === 0
+      ? new Map()
+      : await packageVersions(host, missing, repositoryText, { fromCache: !found.unverified });
   return [
     missing.map(one => absent(one, versions, fromBundle)),
     messages.length > 0 || missing.length === 0

@@ -61,7 +61,7 @@ const KEY_NOT_IMPORTED = /Gpg Keys not imported/;
 /** In a cache of its own: yum trusts what its cache has, so the installation would use metadata that nobody has verified (yumRepo.py, _commonLoadRepoXML). */
 const UNVERIFIED = [
   '--setopt=*.repo_gpgcheck=0',
-  '--setopt=*.metadata_expire=0',
+  ...['--setopt=*.metadata_expire=0', '--setopt=*.metadata_expire_filter=never'],
   '--setopt=cachedir=/var/cache/yum/kube-el7-install-unverified',
 ];
 

@@ -89,14 +89,9 @@ describe('signed metadata', () => {
     const host = saying(output);
     expect(await levels(check, host)).toEqual(['ok']);
     // The installation would trust what is in yum's own cache.
-    const unverified = host.calls
-      .map(call => JSON.stringify(call))
-      .filter(call => call.includes('repo_gpgcheck=0'));
-    expect(unverified).toHaveLength(2);
-    expect(
-      unverified.filter(
-        call => !call.includes('--setopt=cachedir=') || call.includes(' -C ') || call.includes('"-C"'),
-      ),
-    ).toEqual([]);
+    const commands = host.calls.map(({ what }) => what);
+    const unverified = commands.filter(command => command.includes('repo_gpgcheck=0'));
+    expect(unverified.map(command => command.includes('--setopt=cachedir='))).toEqual([true, true]);
+    expect(commands.filter(command => command.includes(' -C '))).toEqual([]);
   });
 });
