@@ -1,6 +1,6 @@
 import type { Random } from '../support/random';
 
-/** Texts that programs have stumbled over. */
+/** Strings that are known to break programs. */
 export const ODD: readonly string[] = [
   '',
   ' ',
@@ -45,7 +45,7 @@ export const ODD: readonly string[] = [
   'x'.repeat(20_000),
 ];
 
-/** Values of other kinds than the one that belongs somewhere. */
+/** Values of unexpected types. */
 export const ODD_VALUES: readonly unknown[] = [
   null,
   true,
@@ -61,7 +61,7 @@ export const ODD_VALUES: readonly unknown[] = [
   ...ODD.slice(0, -1),
 ];
 
-/** The bytes with one to three of them changed, left out, doubled, or all cut off from there. */
+/** The bytes with one to three random edits: changed, removed, inserted, duplicated or truncated. */
 export function damaged(bytes: Buffer, random: Random): Buffer {
   let made = bytes;
   for (let times = 1 + random.below(3); times > 0; times -= 1) {
@@ -91,7 +91,7 @@ export function damaged(bytes: Buffer, random: Random): Buffer {
   return made;
 }
 
-/** A copy of a value of JSON in which one part, chosen at random, is another thing or gone. */
+/** A copy of a JSON value in which one random part is replaced or removed. */
 export function misshapen(value: unknown, random: Random): unknown {
   if (random.chance(15) || typeof value !== 'object' || value === null) return random.pick(ODD_VALUES);
   if (Array.isArray(value)) {
@@ -108,11 +108,11 @@ export function misshapen(value: unknown, random: Random): unknown {
   return Object.fromEntries(copy);
 }
 
-/** Cases between two moments in which the test's own process may do something else. */
+/** The number of cases to run before yielding to the event loop. */
 const AT_ONCE = 50;
 let cases = 0;
 
-/** Runs a case, and where it fails says which one it was. */
+/** Runs a case, and names it in the error if it fails. */
 export async function tried(what: () => unknown, where: () => string): Promise<void> {
   cases += 1;
   if (cases % AT_ONCE === 0) await new Promise(resolve => setImmediate(resolve));

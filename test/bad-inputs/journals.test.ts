@@ -32,7 +32,7 @@ const blank = openingState('kube-el7-install 0.1.0', size, 0, {
   masters: '',
 });
 
-/** The rows of every screen that this state of a run could be looked at on. */
+/** The rows of every screen that can show this state of a run. */
 function allRows(state: ScreensState): readonly Row[] {
   const { run, now } = state;
   const stage = currentStage(run);
@@ -53,7 +53,7 @@ function allRows(state: ScreensState): readonly Row[] {
   ];
 }
 
-/** Does everything with events that this program does with the events of a journal. */
+/** Passes events through everything that consumes the events of a journal. */
 function used(found: readonly Event[]): void {
   const printed: string[] = [];
   const safe = found.map(drawable);
@@ -84,7 +84,7 @@ describe('a journal', () => {
           const whole = bytes.subarray(0, at).toString('utf8').split('\n').length - 1;
           expect(found.length - whole === 0 || found.length - whole === 1).toBe(true);
           expect(found.length + skipped - whole).toBeLessThanOrEqual(1);
-          // What was read of it is one of a few things: the last event alone is new.
+          // Most cuts give the same events as the previous one, so only some are rendered.
           if (at % 10 === 0 || bytes[at] === 0x0a) used(found);
         },
         () => `cut at byte ${at}`,
@@ -92,7 +92,7 @@ describe('a journal', () => {
     }
   });
 
-  it('altered at any byte is played, but for the line that was hit', { timeout: 300_000 }, async () => {
+  it('altered at any byte is replayed without the damaged line', { timeout: 300_000 }, async () => {
     const random = new Random(SEED);
     for (let at = 0; at < bytes.length; at += 1) {
       const altered = Buffer.from(bytes);
@@ -101,7 +101,7 @@ describe('a journal', () => {
         () => {
           const { events: found } = parseJournal(altered.toString('utf8'));
           expect(found.length).toBeGreaterThanOrEqual(all.length - 2);
-          // The one that was hit, and those that it is shown with.
+          // Rendering is checked for every tenth byte only.
           if (at % 10 === 0) used(found);
         },
         () => `byte ${at} made ${String(altered[at])}, seed ${SEED}`,
@@ -109,7 +109,7 @@ describe('a journal', () => {
     }
   });
 
-  it('with events of other shapes is played without those', { timeout: 300_000 }, async () => {
+  it('with malformed events is replayed without them', { timeout: 300_000 }, async () => {
     const random = new Random(SEED + 1);
     let left = 0;
     for (let round = 0; round < 1500; round += 1) {
@@ -129,7 +129,7 @@ describe('a journal', () => {
     expect(left).toBeGreaterThan(700);
   });
 
-  it('nested deeper than any is refused, not printed', () => {
+  it('skips a line that is nested too deeply', () => {
     const deep = `${'['.repeat(100_000)}${']'.repeat(100_000)}`;
     const line = JSON.stringify(all[4]).replace(/}$/, `,"more":${deep}}`);
     expect(parseJournal(line)).toEqual({ events: [], skipped: 1, newer: 0 });
@@ -147,7 +147,7 @@ describe('a state folder with a damaged journal', () => {
     rmSync(directory, { recursive: true });
   });
 
-  it('begins a new run all the same, and keeps what was there', { timeout: 300_000 }, async () => {
+  it('still allows a new run, and keeps the old journal', { timeout: 300_000 }, async () => {
     const random = new Random(SEED + 2);
     const recorded = readFileSync('test/fixtures/runs/failed.jsonl');
     for (let round = 0; round < 150; round += 1) {
@@ -170,7 +170,7 @@ describe('a state folder with a damaged journal', () => {
     }
   });
 
-  it('also where a folder, or something without an end, has its name', async () => {
+  it('allows a new run if the journal is a folder, or has an overlong run ID', async () => {
     for (const [name, make] of [
       [
         'folder',
@@ -195,7 +195,7 @@ describe('a state folder with a damaged journal', () => {
     }
   });
 
-  it('and where the folder itself is none, it is a failure that says so', async () => {
+  it('fails with journal-not-written if the state folder is a file', async () => {
     const path = join(directory, 'file');
     writeFileSync(path, '');
     await expect(openJournal(path)).rejects.toMatchObject({ report: { code: 'journal-not-written' } });

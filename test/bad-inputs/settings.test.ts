@@ -39,7 +39,7 @@ const NETWORKS = [
 ];
 const TOKENS = ['abcdef.0123456789abcdef', 'ABCDEF.0123456789abcdef', 'abcdef0123456789abcdef', 'a.b', '.'];
 
-/** One of the values of its kind, as it is or spoilt. */
+/** A value of this kind or an odd string, sometimes damaged. */
 function value(random: Random, kind: readonly string[]): string {
   const chosen = random.chance(40) ? random.pick(ODD) : random.pick(kind);
   return random.chance(30) ? damaged(Buffer.from(chosen), random).toString('utf8') : chosen;
@@ -51,7 +51,7 @@ interface Inputs {
   readonly values: readonly string[];
 }
 
-/** Right in every part, with the mark wherever a site's own words go. */
+/** Valid inputs, with the mark in every value that a site chooses. */
 function right(random: Random): Inputs {
   const several = random.chance(60);
   const tag = random.below(100);
@@ -86,7 +86,7 @@ function right(random: Random): Inputs {
   };
 }
 
-/** Right, but for at most three parts of it. */
+/** Valid inputs, with at most three parts damaged. */
 function generated(random: Random): Inputs {
   const values: string[] = [];
   const one = (kind: readonly string[]): string => {
@@ -143,7 +143,7 @@ async function loaded(rawInputs: Inputs, host: WatchedHost): Promise<Settings | 
   return problems.length > 0 ? problems : result.settings;
 }
 
-/** What an installation with these settings would run on this host, as far as it can be told beforehand. */
+/** Records the commands that an installation with these settings plans to run on this host. */
 async function commandsOfPlan(settings: Settings, host: WatchedHost): Promise<void> {
   for (const stage of stages(settings, await findMaster(host))) {
     for (const step of stage.steps) {
@@ -159,7 +159,7 @@ async function commandsOfPlan(settings: Settings, host: WatchedHost): Promise<vo
 
 describe('variables, names, addresses and tokens', () => {
   it(
-    'are complete settings or problems that say all, and no shell sees them',
+    'give valid settings or fully described problems, and never reach a shell script',
     { timeout: 300_000 },
     async () => {
       const random = new Random(SEED);
@@ -191,7 +191,7 @@ describe('variables, names, addresses and tokens', () => {
             `round ${round}, seed ${SEED}: ${JSON.stringify({ ...rawInputs, files: undefined }).slice(0, 3000)}`,
         );
       }
-      // Both ends must be seen, or the generator tests nothing.
+      // Both outcomes must occur, or the generator tests nothing.
       expect(count.settings).toBeGreaterThan(200);
       expect(count.planned).toBeGreaterThan(50);
       expect(count.problems).toBeGreaterThan(1000);

@@ -4,11 +4,11 @@ import type { Command, CommandResult } from '../../source/engine/host';
 import { fromYaml } from '../../source/kubernetes/yaml';
 import { FakeHost } from '../support/fake-host';
 
-/** Stands in every value of a site whose way is followed: in names, paths, images. */
+/** A marker in every site value that is traced: in names, paths and images. */
 export const MARK = 'zqx7';
 const SHELLS = ['sh', 'bash', 'dash', 'ash'];
 
-/** A host on which little is there and nothing works, which keeps every command whole. */
+/** A nearly empty host on which most commands fail, and which records every query. */
 export class WatchedHost extends FakeHost {
   readonly commands: Command[] = [];
 

@@ -14,8 +14,8 @@ import { commandsOf, faultOf, MARK, WatchedHost } from './watched-host';
 
 const SEED = 20_261_127;
 
-describe('the words of a command line', () => {
-  it('are arguments, or problems that say all', async () => {
+describe('random command lines', () => {
+  it('give valid arguments or fully described problems', async () => {
     const random = new Random(SEED);
     const flags = FLAG_NAMES.map(name => `--${name}`);
     const plain = [...Object.keys(COMMANDS), 'a', 'master1', 'plain', 'json', '1.20.2', '10', '-y', '--'];
@@ -50,7 +50,7 @@ describe('the words of a command line', () => {
   });
 });
 
-describe('what a damaged host has or answers', () => {
+describe('damaged data from a host', () => {
   const report = {
     digest: 'a'.repeat(64),
     complete: true,
@@ -69,7 +69,7 @@ describe('what a damaged host has or answers', () => {
     status: { addresses: [], conditions: [{ type: 'Ready', status: 'True' }] },
   });
 
-  it('is read as what it is, or not at all: the annotation of a node', async () => {
+  it('is parsed to the right types or rejected: the annotation of a node', async () => {
     const random = new Random(SEED + 1);
     const site = await settings({ vip: '10.0.0.100', masters: 'master1,master2,master3' });
     const observer = masters(site, { hostname: 'master1', address: '10.0.0.1' });
@@ -104,7 +104,7 @@ describe('what a damaged host has or answers', () => {
     }
   });
 
-  it('is read as what it is, or not at all: etcd and the join command', async () => {
+  it('is parsed to the right types or rejected: etcd responses and the join command', async () => {
     const random = new Random(SEED + 2);
     const line = `kubeadm join 10.0.0.1:6443 --token abcdef.0123456789abcdef --discovery-token-ca-cert-hash sha256:${'0f'.repeat(32)}\n`;
     const metrics = 'etcd_server_is_leader 1\netcd_mvcc_db_total_size_in_bytes 1.3e+06\n';
@@ -134,7 +134,7 @@ describe('what a damaged host has or answers', () => {
   });
 });
 
-it('a shell that reads a value, and a value that is an option, would be seen', () => {
+it('faultOf detects a value in a shell script, and a value that is read as an option', () => {
   const seen = (file: string, ...args: string[]) =>
     faultOf({ file, args }, ['-rf', 'evil name']) !== undefined;
   expect(seen('sh', '-c', `ping ${MARK}`)).toBe(true);

@@ -48,7 +48,7 @@ function pkiHost(): FakeHost {
 describe('files', () => {
   const file: Desired = { kind: 'write', path: '/etc/a', content: 'text\n', mode: 0o644 };
 
-  it('are written where absent, different or of another mode, and left alone where they hold', async () => {
+  it('are written if they are absent or differ in content or mode, and not otherwise', async () => {
     const write = [{ kind: 'write', path: '/etc/a', content: 'text\n', mode: 0o644 }];
     expect(await difference(new FakeHost(), [file])).toEqual(write);
     expect(await difference(new FakeHost({ '/etc/a': 'other\n' }), [file])).toEqual(write);
@@ -58,7 +58,7 @@ describe('files', () => {
     expect(await difference(new FakeHost({ '/etc/a': 'text\n' }), [file])).toEqual([]);
   });
 
-  it('with a secret are compared without showing it', async () => {
+  it('with a secret are compared without revealing it', async () => {
     const desired: Desired[] = [{ kind: 'write', path: '/s', content: new Secret('canary-1'), mode: 0o600 }];
     const host = new FakeHost({ '/s': { content: 'canary-1', mode: 0o600 } });
     expect(await difference(host, desired)).toEqual([]);
@@ -66,7 +66,7 @@ describe('files', () => {
     expect(JSON.stringify(changed)).toContain('[secret]');
   });
 
-  it('composed of others are written anew where one of those is', async () => {
+  it('composed from other files are rewritten if one of those changes', async () => {
     const composed: Desired = {
       kind: 'write',
       path: '/kubeconfig',
@@ -88,7 +88,7 @@ describe('files', () => {
     expect((await difference(new FakeHost(), [composed])).map(change => change.kind)).toEqual(['write']);
   });
 
-  it('composed with a place that no file fills are a fault', async () => {
+  it('composed from a template throw if a placeholder has no file', async () => {
     const content = {
       template: '{{a}}{{b}}',
       files: { a: { path: '/a', encoding: 'text', secret: false } },
@@ -100,8 +100,8 @@ describe('files', () => {
   });
 });
 
-describe('directories, links and absence', () => {
-  it('are brought about once', async () => {
+describe('directories, links and removals', () => {
+  it('are planned only if the host differs', async () => {
     const desired: Desired[] = [
       { kind: 'directory', path: '/d', mode: 0o700 },
       { kind: 'link', path: '/l', target: '/d' },
@@ -123,7 +123,7 @@ describe('directories, links and absence', () => {
 });
 
 describe('a directory that is a link to another disk', () => {
-  it('counts as the one behind it', async () => {
+  it('is compared by the mode of its target', async () => {
     const root = temporaryDirectory();
     await mkdir(join(root, 'disk'), { mode: 0o700 });
     await symlink(join(root, 'disk'), join(root, 'etcd'));
@@ -141,7 +141,7 @@ describe('certificates', () => {
     { kind: 'certificate', certificate: client },
   ];
 
-  it('are made in order where absent, and hold once made', async () => {
+  it('are created in order if they are absent, and are unchanged afterwards', async () => {
     expect(await difference(new FakeHost(), desired)).toEqual([
       { kind: 'certificate', certificate: ca },
       { kind: 'certificate', certificate: client },
@@ -149,14 +149,14 @@ describe('certificates', () => {
     expect(await difference(pkiHost(), desired)).toEqual([]);
   });
 
-  it('get their key closed to others', async () => {
+  it('get mode 0600 for a key that others can read', async () => {
     const host = pkiHost().put(client.keyPath, madeClient.key.reveal(), 0o644);
     expect(await difference(host, desired)).toMatchObject([
       { kind: 'run', command: { file: 'chmod', args: ['600', client.keyPath] } },
     ]);
   });
 
-  it('of a new CA are made anew', async () => {
+  it('are reissued if their CA is recreated', async () => {
     const host = pkiHost().drop(ca.certPath).drop(ca.keyPath);
     expect((await difference(host, desired)).map(change => change.kind)).toEqual([
       'certificate',
@@ -164,7 +164,7 @@ describe('certificates', () => {
     ]);
   });
 
-  it('never replace a CA whose key is lost or foreign', async () => {
+  it('never replace a CA whose key is missing or does not match', async () => {
     await expect(difference(pkiHost().drop(ca.keyPath), desired)).rejects.toMatchObject({
       report: { code: 'ca-unusable' },
     });

@@ -25,7 +25,7 @@ async function perform(host: FakeHost) {
   return { told: messages, secrets };
 }
 
-it('sends what the files have, which is shown nowhere', async () => {
+it('a merge sends the content of secret files, and never shows it', async () => {
   const taken: object[] = [];
   const host = new FakeHost({ '/key': 'a key' }).accept((_, patch) => void taken.push(patch));
   const { told, secrets } = await perform(host);
@@ -35,7 +35,7 @@ it('sends what the files have, which is shown nowhere', async () => {
   expect(describe(change).detail).toEqual([`PATCH ${url}`, '{"data":{"key":"[secret]"}}']);
 });
 
-it('fails with the reason of the API', async () => {
+it('a merge fails with the error message of the API', async () => {
   const body = '{"kind":"Status","message":"etcdserver: request timed out"}';
   const refusal = { status: 500, headers: {}, body, roundTripMs: 1 };
   const host = new FakeHost({ '/key': 'a key' }).accept(() => refusal);

@@ -45,8 +45,8 @@ function describeChange(change: Change) {
   return changesOn(new FakeHost()).describe(change);
 }
 
-describe('performing', () => {
-  it('what is desired makes it hold, and again changes nothing', async () => {
+describe('performing changes', () => {
+  it('reaches the desired state, so that no difference remains', async () => {
     const desired: Desired[] = [
       { kind: 'certificate', certificate: ca },
       { kind: 'certificate', certificate: server },
@@ -78,7 +78,7 @@ describe('performing', () => {
     expect(order.indexOf(server.keyPath)).toBeLessThan(order.indexOf(server.certPath));
   });
 
-  it('takes up a CA key whose certificate was not yet written', async () => {
+  it('reuses a CA key whose certificate was not yet written', async () => {
     const host = new FakeHost();
     await perform(host, { kind: 'certificate', certificate: ca });
     const key = host.text(ca.keyPath);
@@ -89,7 +89,7 @@ describe('performing', () => {
     expect(await difference(host, desired)).toEqual([]);
   });
 
-  it('says which file is missing to make another', async () => {
+  it('names the missing file that another file is created from', async () => {
     await expect(perform(new FakeHost(), { kind: 'certificate', certificate: server })).rejects.toThrow(
       ca.certPath,
     );
@@ -104,7 +104,7 @@ describe('performing', () => {
     });
   });
 
-  it('runs commands with their output told and the command line noted', async () => {
+  it('streams the output of a command, and logs its command line', async () => {
     const host = new FakeHost().answer('modprobe br_netfilter', { stdout: 'a\n', stderr: 'b\n' });
     const { lines, notes } = await perform(host, {
       kind: 'run',
@@ -116,7 +116,7 @@ describe('performing', () => {
     expect(notes).toEqual(['$ modprobe br_netfilter', 'exit code 0']);
   });
 
-  it('takes a command for done that fails since what it is for has come about', async () => {
+  it('treats a failed command as done if its output matches "already"', async () => {
     const change = {
       kind: 'run',
       title: 'Give the lead away',
@@ -132,7 +132,7 @@ describe('performing', () => {
     await expect(perform(host, change)).rejects.toThrow('with code 1');
   });
 
-  it('keeps what a command printed in a file, once it has ended well', async () => {
+  it('saves the output of a command to a file only if it succeeds', async () => {
     const change = {
       kind: 'run',
       title: 'Look at the snapshot',
@@ -156,7 +156,7 @@ describe('performing', () => {
     [127, 'Load it: the program modprobe does not exist on this host.'],
     [143, 'Load it: modprobe was terminated by SIGTERM from outside of the installer.', 'command-killed'],
   ])(
-    'tells exit code %i in words, with the last lines',
+    'explains exit code %i, with the last lines of output',
     async (code, message, failure = 'command-failed') => {
       const stdout = Array.from({ length: 40 }, (_, index) => `line ${index}\n`).join('');
       const host = new FakeHost().answer(/modprobe/, { code, stdout });
@@ -171,7 +171,7 @@ describe('performing', () => {
     },
   );
 
-  it('believes rpm rather than yum', async () => {
+  it('verifies installed packages with rpm, even if yum succeeds', async () => {
     const host = new FakeHost()
       .answer('yum -y --disableexcludes=all install kubelet-1.20.2 iptables', 'Nothing to do\n')
       .answer(/^rpm -q/, { code: 1 })
@@ -188,7 +188,7 @@ describe('performing', () => {
     await perform(host, { kind: 'install', packages: ['kubelet-1.20.2', 'iptables'] });
   });
 
-  it('speaks to systemd', async () => {
+  it('runs systemctl for service changes', async () => {
     const host = new FakeHost().answer(/^systemctl /);
     const service = (action: 'enable' | 'restart' | 'reload-units') =>
       ({ kind: 'service', unit: 'kubelet.service', action }) as const;
@@ -200,7 +200,7 @@ describe('performing', () => {
     ]);
   });
 
-  it('explains what a file system refuses, and lets faults through', async () => {
+  it('explains file system errors, and rethrows other errors', async () => {
     const full = new FakeHost();
     full.write = () =>
       Promise.reject(
@@ -225,7 +225,7 @@ describe('performing', () => {
   });
 });
 
-describe('describing', () => {
+describe('describing changes', () => {
   it('shows contents, and masks what is secret', () => {
     expect(describeChange({ kind: 'write', path: '/a', content: new Secret('canary'), mode: 0o600 })).toEqual(
       {
@@ -259,7 +259,7 @@ describe('describing', () => {
     ]);
   });
 
-  it('names certificates by what they are for and when they end', () => {
+  it('shows the purpose and the expiry of a certificate', () => {
     const summary = describeChange({ kind: 'certificate', certificate: server });
     expect(summary.title).toMatch(/^\/pki\/server\.crt, server\.key: server, expires 20\d\d$/);
     expect(summary.detail).toEqual([
@@ -270,7 +270,7 @@ describe('describing', () => {
     ]);
   });
 
-  it('says for how long a command is tried again', () => {
+  it('says how long a command is retried', () => {
     const command = { file: 'promote', args: [] };
     const retry = { while: 'in sync', withinMs: 60_000 };
     expect(describeChange({ kind: 'run', title: 'Promote', command, timeoutMs: 1, retry }).detail).toEqual([

@@ -30,8 +30,8 @@ async function inverses(host: FakeHost, change: PerformableChange) {
   return (await inversesOf(host, change)).map(({ inverse }) => inverse);
 }
 
-describe('what takes a change back', () => {
-  it('of a write: the directories and the file are absent, or the file has its former bytes and mode', async () => {
+describe('the inverse of a change', () => {
+  it('for a write is the absence of new paths, or the former content and mode of the file', async () => {
     const host = new FakeHost();
     expect(await inverses(host, write)).toMatchObject([
       { kind: 'path', path: '/etc', former: { was: 'absent' } },
@@ -44,7 +44,7 @@ describe('what takes a change back', () => {
     expect(found?.bytes?.toString()).toBe('old\n');
   });
 
-  it('of a service: what it did and whether it starts at boot', async () => {
+  it('for a service is whether it was active and enabled', async () => {
     const host = new FakeHost().answer(
       /^systemctl show /,
       'LoadState=loaded\nActiveState=activating\nUnitFileState=disabled\nMainPID=0\n',
@@ -54,14 +54,14 @@ describe('what takes a change back', () => {
     ]);
   });
 
-  it('of a command that says nothing about it: it stays, and is named', async () => {
+  it('for a command without an undo is a note that its effect stays', async () => {
     const command = { file: 'true', args: [] };
     const run = { kind: 'run', title: 'Do it', command, timeoutMs: 1 } as const;
     expect(await inverses(new FakeHost(), run)).toEqual([{ kind: 'stays', what: 'Do it', implied: true }]);
     expect(await inverses(new FakeHost(), { ...run, undo: [] })).toEqual([]);
   });
 
-  it("of a new cluster: all of it goes, and the site's own files come back", async () => {
+  it("for a new cluster removes the cluster and restores the site's own files", async () => {
     const files = { '/etc/kubernetes/pki/ca.crt': "the site's", '/var/lib/kubelet/config.json': '{}' };
     const host = new FakeHost(files);
     const manifest = { ...write, path: '/etc/kubernetes/manifests/etcd-init.yaml' };
@@ -75,8 +75,8 @@ describe('what takes a change back', () => {
   });
 });
 
-describe('a record', () => {
-  it('is written before the change is made, and once about the same thing', async () => {
+describe('an undo record', () => {
+  it('is written before the change is made, and only once per target', async () => {
     const host = new FakeHost({ '/etc/x/a': 'old\n' });
     const record = recordOn(host, 'run1');
     const fails = new FakeHost();
@@ -91,7 +91,7 @@ describe('a record', () => {
     expect((await readUndoRuns(host))[0]?.entries).toHaveLength(1);
   });
 
-  it("of a cluster has the site's files as they were before it was begun, and not those that kubeadm has made since", async () => {
+  it('of a cluster saves the files that existed before, not those that kubeadm created', async () => {
     const host = new FakeHost({ '/etc/kubernetes/pki/ca.crt': "the site's" });
     const changes = changesOn(host, { record: recordOn(host, 'run1') });
     host.answer('kubeadm init phase certs all', () => (host.put('/etc/kubernetes/pki/ca.key', 'made'), {}));
@@ -108,7 +108,7 @@ describe('a record', () => {
     ]);
   });
 
-  it('that cannot be written keeps the change from being made', async () => {
+  it('that cannot be written prevents the change', async () => {
     const host = new FakeHost();
     const full = () => Promise.reject(new Error('ENOSPC'));
     const record = new UndoRecord({ append: full, keep: full, copy: full }, header);
@@ -118,7 +118,7 @@ describe('a record', () => {
     expect(host.changes).toEqual([]);
   });
 
-  it('of a reset says only that it was', async () => {
+  it('of a reset has only its header, and saves no files', async () => {
     const host = new FakeHost({ '/etc/x/a': 'canary\n' });
     await changesOn(host, { record: recordOn(host, 'run1', 'reset') }).perform(write, silent);
     const [run] = await readUndoRuns(host);
@@ -126,7 +126,7 @@ describe('a record', () => {
     expect(host.modes().map(([path]) => path)).not.toContain(`${UNDO}/run1/1`);
   });
 
-  it('keeps a large file without reading it, and puts it back to the byte', async () => {
+  it('saves a large file without reading it into memory, and restores it exactly', async () => {
     const directory = temporaryDirectory();
     const path = join(directory, 'large');
     const size = 40 * 2 ** 20;
@@ -156,7 +156,7 @@ describe('a record', () => {
     expect(read.mock.calls.flat()).not.toContain(kept);
   });
 
-  it("does not take a large file of another host through this one's memory", async () => {
+  it('refuses to save a large file of another host, and prevents the change', async () => {
     const host = new FakeHost({ '/etc/x/a': Buffer.alloc(2 ** 20 + 1) });
     await expect(
       changesOn(host, { record: recordOn(host, 'run1'), place: 'worker1' }).perform(write, silent),
@@ -169,7 +169,7 @@ describe('a record', () => {
     expect(host.changes).toEqual([]);
   });
 
-  it('is for root only, and a line that was cut short is passed over', async () => {
+  it('is readable only by its owner, and a truncated line is skipped', async () => {
     const directory = temporaryDirectory();
     const files = new UndoFiles(join(directory, 'undo'), 'run1');
     const host = new FakeHost({ '/etc/x/a': 'secret\n' });
@@ -200,7 +200,7 @@ describe('a record', () => {
       { ...entry, inverse: { kind: 'path', path: '/x', former: { was: 'file', mode: 1 } } },
     ],
     ['"n" is not', { ...entry, n: -1 }],
-  ])('with a whole line of another kind takes nothing back, and says where: %s', async (wrong, line) => {
+  ])('with a complete but invalid line is rejected with the line number: %s', async (wrong, line) => {
     const refused = await readUndoRuns(recordOf(entry, line)).catch((error: unknown) => error);
     expect(refused).toMatchObject({
       report: {
@@ -211,17 +211,17 @@ describe('a record', () => {
     expect(JSON.stringify(refused)).not.toContain('hunter2');
   });
 
-  it('whose first line was written again, because the disk was full the first time, is read', async () => {
+  it('with a repeated header, as after a full disk, is still read', async () => {
     const [{ entries } = { entries: [] }] = await readUndoRuns(recordOf(entry, header, { ...entry, n: 2 }));
     expect(entries.map(({ n }) => n)).toEqual([1, 2]);
   });
 
-  it("of another version that was taken back already is in nobody's way", async () => {
+  it('of another version is ignored if it is already undone', async () => {
     const host = recordOf({ ...entry, inverse: { kind: 'snapshot' } }).put(`${UNDO}/run1.undone`, '');
     expect(nextToUndo(await readUndoRuns(host))).toBeUndefined();
   });
 
-  it('of a later version that only says more is read', async () => {
+  it('of a later version is read if it only adds fields', async () => {
     const runs = await readUndoRuns(
       recordOf({ ...entry, why: 'x', inverse: { ...entry.inverse, since: 1 } }),
     );

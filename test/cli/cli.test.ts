@@ -27,7 +27,7 @@ function run(...args: string[]) {
 }
 
 describe('the program', { timeout: 60_000 }, () => {
-  it('tells its version and how to use it', () => {
+  it('prints its version and its help', () => {
     const version = run('--version');
     expect(version).toMatchObject({ status: 0, stderr: '' });
     expect(version.stdout).toMatch(/^kube-el7-install \d+\.\d+\.\d+\n$/);
@@ -46,7 +46,7 @@ describe('the program', { timeout: 60_000 }, () => {
     }
   });
 
-  // A limit ends a file in the middle of a text, as a full disk does.
+  // A file size limit truncates the output, as a full disk does.
   it.each(['>/dev/full', 'ulimit -f 4; >help'])('fails if its output is lost: %s', where => {
     const [limit = '', to = ''] = where.split(/(?=>)/);
     const { status, stderr } = spawnSync('bash', ['-c', `${limit} ${TSX} ${CLI} --help ${to}`], {
@@ -56,14 +56,14 @@ describe('the program', { timeout: 60_000 }, () => {
     expect(status).toBe(1);
   });
 
-  it('refuses to ask where there is no terminal, with 3', () => {
+  it('exits with 3 if it needs to prompt and there is no terminal', () => {
     const { status, stdout, stderr } = run();
     expect(status).toBe(3);
     expect(stdout).toBe('');
     expect(stderr).toContain('this is not a terminal');
   });
 
-  it('reports every problem of a file on stderr, with 3, and nothing on stdout', () => {
+  it('reports every problem of a variables file on stderr only, and exits with 3', () => {
     writeFileSync(join(directory, 'mine'), 'KUBE_VERSION=9.9.9\nreboot\nTILLER=$(touch ran)\n');
     const { status, stdout, stderr } = run(
       '--yes',

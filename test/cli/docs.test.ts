@@ -18,7 +18,7 @@ function sources(folder: string): string[] {
   });
 }
 
-/** The fields that schemas name at any depth, and the words that they list. */
+/** The field names and enum values of schemas, at any depth. */
 function namesIn(schemas: unknown): ReadonlySet<string> {
   if (typeof schemas !== 'object' || schemas === null) return new Set();
   const { entries, options } = schemas as {
@@ -49,13 +49,13 @@ describe('docs/events.md', () => {
     for (const name of Object.keys(entries)) expect(described).toContain(`\`${name}\``);
   });
 
-  it('has every name and every word that stands in a part of an event', () => {
+  it('mentions every nested field name and enum value of the events', () => {
     const names = namesIn(Object.values(EVENTS));
     expect(names.size).toBeGreaterThan(60);
     expect([...names].filter(name => !eventsPage.includes(`\`${name}\``))).toEqual([]);
   });
 
-  it('has the failure codes of the program, neither more nor less', () => {
+  it('lists exactly the failure codes of the program', () => {
     const written = sources('source').flatMap(text =>
       [...text.matchAll(/\bcode: '([a-z][a-z-]+)'/g)].map(match => match[1] ?? ''),
     );
@@ -73,7 +73,7 @@ describe('docs/variables.md', () => {
   });
 
   // `vitest -u` writes them there.
-  it('has the range and the tags that the table of versions has', async () => {
+  it('matches the supported range and the image tags of the version table', async () => {
     const rows = MINORS.flatMap(tagRows).join('');
     const written = variablesPage
       .replace(/1\.\d+\.x to 1\.\d+\.x/, SUPPORTED_RANGE)

@@ -154,6 +154,6 @@ it.each([
     `error parsing HTTP 404 response body: invalid character 'p' after top-level value: "404 page not found\\n"`,
     /NO_PROXY/,
   ],
-])('is told what to do about: %s', (line, hint) => {
+])('gives a hint for the log line: %s', (line, hint) => {
   expect(explain(['something else', line])?.hint).toMatch(hint);
 });

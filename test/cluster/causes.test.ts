@@ -227,11 +227,11 @@ it.each([
     /enable_unprivileged_ports/,
   ],
   ['no program for pods', 'failed to find plugin "bridge" in path [/opt/cni/bin]', /kubernetes-cni/],
-])('what real sites log is told from what looks like it: %s', (_, line, hint) => {
+])('gives the right hint for a log line from a real site: %s', (_, line, hint) => {
   expect(explain(['something else', line])?.hint).toMatch(hint);
 });
 
-it("is found in a value of several lines, as a kubelet of 1.28 writes it, and as EL7's journal keeps it", async () => {
+it("finds the cause in a multi-line value of kubelet 1.28, also as EL7's journal stores it", async () => {
   const value = [
     "failed to validate kubelet flags: unknown 'kubernetes.io' or 'k8s.io' labels specified with --node-labels: [kubernetes.io/role]",
     "--node-labels in the 'kubernetes.io' namespace must begin with an allowed prefix",
@@ -248,7 +248,7 @@ it("is found in a value of several lines, as a kubelet of 1.28 writes it, and as
   }
 });
 
-it('does not take a container without privileges for a broken disk', () => {
+it('does not mistake an unprivileged container for a broken disk', () => {
   const line = "can't set sysctl: open /proc/sys/net/ipv4/conf/all/route_localnet: read-only file system";
   expect(explain([line])).toBeUndefined();
   expect(explain(['mkdir /var/lib/docker/x: read-only file system'])?.hint).toMatch(/dmesg/);

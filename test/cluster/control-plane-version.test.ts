@@ -19,7 +19,7 @@ interface Versions {
   readonly recorded?: string;
 }
 
-/** A master of a finished cluster, on which these versions can be seen. */
+/** A master of an installed cluster that reports these versions. */
 function host({ apiservers = [], manifest, recorded }: Versions): FakeHost {
   const answer = (body: object | undefined) =>
     body === undefined
@@ -53,7 +53,7 @@ async function refused(wanted: string, versions: Versions) {
   return versionRefusal(wanted, await runningVersions(host(versions), MASTERS));
 }
 
-describe('a control plane is not made older', () => {
+describe('the check of the control plane version', () => {
   const newer: readonly (readonly [string, Versions])[] = [
     ['the apiserver here', { apiservers: ['v1.20.10'] }],
     ['one of two apiservers, the other one not being upgraded yet', { apiservers: ['v1.20.2', 'v1.21.0'] }],
@@ -63,7 +63,7 @@ describe('a control plane is not made older', () => {
     ['kubeadm’s record in quotes', { recorded: '"v1.21.0"' }],
   ];
 
-  it.each(newer)('than %s', async (_, versions) => {
+  it.each(newer)('refuses a KUBE_VERSION older than %s', async (_, versions) => {
     const report = await refused('1.20.2', versions);
     expect(report?.code).toBe('older-than-running');
     expect(report?.message).toMatch(/The control plane runs v1\.2\S+ \(.+\), but KUBE_VERSION is 1\.20\.2/);
@@ -75,13 +75,13 @@ describe('a control plane is not made older', () => {
     expect(() => step.plan(observed)).toThrow(/never replaced by an older one/);
   });
 
-  it('and an upgrade that has not come to its end is named', async () => {
+  it('names the master on which an upgrade is unfinished', async () => {
     const report = await refused('1.20.2', { apiservers: ['v1.21.0', 'v1.20.2'] });
     expect(report?.hint).toContain('(the apiserver on master2): finish it');
     expect(report?.seen).toEqual(['the apiserver on master1: v1.21.0', 'the apiserver on master2: v1.20.2']);
   });
 
-  it('nor newer: installing again is no upgrade', async () => {
+  it('refuses a newer KUBE_VERSION, because installing again is not an upgrade', async () => {
     const versions = { apiservers: ['v1.20.2'], manifest: 'v1.20.2' };
     const report = await refused('1.21.0', versions);
     expect(report).toMatchObject({
@@ -92,7 +92,7 @@ describe('a control plane is not made older', () => {
     expect((await controlPlaneVersion(given).run(host(versions)))[0]?.level).toBe('fatal');
   });
 
-  it('but is gone on with where all is of the version that is told, or nothing runs yet', async () => {
+  it('accepts the running version or a new host, and flags releases with known faults', async () => {
     expect(
       await refused('1.20.2', {
         apiservers: ['v1.20.2', 'v1.20.2'],
@@ -113,7 +113,7 @@ describe('a control plane is not made older', () => {
     }
   });
 
-  it('and an older image in the variables is named, with its line', async () => {
+  it('warns about an older image in the variables file, and names its line', async () => {
     const text = 'DOCKER_REGISTRY=10.0.0.5:5000\nCOREDNS_IMAGE=10.0.0.5:5000/coredns:1.6.7\n';
     const given = await settingsOf({ text, cluster: single });
     expect(await controlPlaneVersion(given).run(host({ apiservers: ['v1.20.2'] }))).toEqual([

@@ -3,12 +3,12 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { etcdCause, etcdLogCause } from '../../source/cluster/etcd-log';
 
-/** As real etcd said it, with the traces behind it. */
+/** The log of a real etcd, including stack traces. */
 function logOf(name: string): string {
   return readFileSync(join(__dirname, '../fixtures/etcd-logs', `${name}.log`), 'utf8');
 }
 
-describe('why etcd does not run', () => {
+describe('the cause of an etcd failure', () => {
   it.each([
     ['nosnap-3.4', 'etcd-database-missing', /snapshot file doesn't exist/],
     ['walzero-3.4', 'etcd-log-damaged', /^etcdmain: walpb: crc mismatch$/],
@@ -188,7 +188,7 @@ describe('why etcd does not run', () => {
       false,
     ],
     ['panic: something that nobody knows yet', 'etcd-ended', false],
-  ])('is told by %s', (log, code, damaged) => {
+  ])('is recognized from %s', (log, code, damaged) => {
     expect(etcdLogCause(log)).toMatchObject({ code, damaged });
   });
 
@@ -209,7 +209,7 @@ describe('why etcd does not run', () => {
       'etcd-log-damaged',
     ],
     ['index out of range', 'go.etcd.io/etcd/embed.(*Etcd).serve(0xc0)', 'etcd-ended'],
-  ])("is told by the place of an error of Go's runtime: %s in %s", (error, frame, code) => {
+  ])('is recognized from the stack frame of a Go runtime error: %s in %s', (error, frame, code) => {
     const trace = [
       '',
       'goroutine 1 [running]:',
@@ -229,7 +229,7 @@ describe('why etcd does not run', () => {
     ['with the time in front', (line: string) => `2026-11-30T12:57:50.471298Z ${line}`],
     ['with a name in front', (line: string) => `etcd-1  | ${line}`],
     ['in colours', (line: string) => `\u001b[31m${line}\u001b[0m`],
-  ])('is found in a log as %s has it', (_, wrap) => {
+  ])('is found in each log format: %s', (_, wrap) => {
     for (const name of ['walzero-3.4', 'walcrc-3.5', 'zero-3.4']) {
       const whole = logOf(name);
       expect(etcdLogCause(whole.split('\n').map(wrap).join('\n'))?.code).toBe(etcdLogCause(whole)?.code);
@@ -241,7 +241,7 @@ describe('why etcd does not run', () => {
     '2026-11-30 12:57:50.47 I | etcdserver: repaired WAL error (unexpected EOF)',
     '2026-11-30 12:57:50.47 W | snap: cannot rename broken snapshot file x.snap to x.snap.broken: crc mismatch',
     '{"level":"warn","msg":"failed to read a snap file","error":"snap: empty snapshot"}',
-  ])('is no damage where etcd goes on: %s', line => {
+  ])('is not reported for a line that etcd recovers from: %s', line => {
     expect(etcdLogCause(line)).toBeUndefined();
   });
 
@@ -249,14 +249,14 @@ describe('why etcd does not run', () => {
     ['cannot open database at /x/db (open /x/db: operation not permitted)', 'etcd-no-permission'],
     ['open wal error: open /x/wal: permission denied', 'etcd-no-permission'],
     ['cannot open database at /x/db (open /x/db: is a directory)', 'etcd-place-taken'],
-  ])('is no damage where its data cannot be reached: %s', (message, code) => {
+  ])('is not reported as damage if the data is only inaccessible: %s', (message, code) => {
     expect(etcdLogCause(`2026-11-30 12:57:50.47 C | etcdserver: ${message}`)).toMatchObject({
       code,
       damaged: false,
     });
   });
 
-  it('is nothing where etcd runs, and nothing of what other programs say', () => {
+  it('is not reported for a running etcd, or for a panic of another program', () => {
     expect(etcdLogCause('2026-11-30 12:57:50.47 I | embed: ready to serve client requests')).toBeUndefined();
     expect(
       etcdLogCause(
@@ -266,7 +266,7 @@ describe('why etcd does not run', () => {
     expect(etcdCause('panic: open /x: permission denied')).toBeUndefined();
   });
 
-  it('is the same wherever the line stands before its trace, and whatever is cut off behind it', () => {
+  it('stays the same wherever the stack trace after the line is cut off', () => {
     const lines = logOf('zero-3.4').split('\n');
     const at = lines.findIndex(line => line.includes('freepages: failed'));
     for (let end = at + 1; end < lines.length; end += 9)

@@ -11,8 +11,8 @@ const FAILURE = {
   seen: ['ECONNREFUSED'],
 };
 
-describe('what programs say', () => {
-  it('does not explain a command that somebody has killed', async () => {
+describe('the explanation of log lines', () => {
+  it('is not applied to a killed command or to a bug in the installer', async () => {
     const host = new FakeHost().answer(
       /^journalctl/,
       'E1219 dial tcp 10.0.0.1:6443: connect: connection refused',
@@ -51,7 +51,7 @@ describe('what programs say', () => {
       /nokmem/,
     ],
     ['member 8e9e05c52164694d has already been bootstrapped', /move an old \/var\/lib\/etcd elsewhere/],
-  ])('is put into plain words: %s', (line, hint) => {
+  ])('gives a hint for: %s', (line, hint) => {
     expect(explain(['something else', line])?.hint).toMatch(hint);
   });
 
@@ -78,7 +78,7 @@ describe('what programs say', () => {
       'a driver in quotes of its own',
       `F0207 12:25:38.6 1 server.go:1] ${driver.replace('"systemd"', `"'systemd'"`)}`,
     ],
-  ])("knows the cgroup driver's line of every version: %s", (_, line) => {
+  ])('recognizes a cgroup driver mismatch in each log format: %s', (_, line) => {
     expect(explain([line])?.message).toMatch(/same cgroup driver/);
   });
 
@@ -162,7 +162,7 @@ describe('what programs say', () => {
       'oci runtime error: container_linux.go:247: starting container process caused "exec: \\"etcd\\": executable file not found in $PATH"',
       /wrong image/,
     ],
-  ])('knows how each version says it: %s', (_, line, hint) => {
+  ])('recognizes the wording of each program version: %s', (_, line, hint) => {
     expect(explain(['something else', line])?.hint).toMatch(hint);
   });
 
@@ -180,12 +180,12 @@ describe('what programs say', () => {
     expect(explain([line])?.message).toBe(message);
   });
 
-  it('is left as it is where nobody knows better', () => {
+  it('is absent for an unknown line', () => {
     expect(explain(['all is well'])).toBeUndefined();
   });
 });
 
-describe('evidence', () => {
+describe('the evidence for a failure', () => {
   const kubelet = [
     'I1123 06:08:26 server.go:1176] Started kubelet',
     'E1123 06:08:27 pod_workers.go:191] Error syncing pod: ErrImagePull: manifest for r:5000/etcd:9 not found',
@@ -200,7 +200,7 @@ describe('evidence', () => {
       .answer(/^docker inspect /, '\n')
       .answer('docker logs --tail 12 aaa', { stdout: 'starting\n', stderr: 'fatal: no such member\n' });
 
-  it("adds the container's last lines and the kubelet's errors, newest last, and tells the cause", async () => {
+  it("adds the container's last lines and the kubelet's errors, and names the cause", async () => {
     const report = await withEvidence(host(), FAILURE, ['etcd-init']);
     expect(report.seen).toEqual([
       'ECONNREFUSED',
@@ -220,7 +220,7 @@ describe('evidence', () => {
     expect(report.seen?.[1]).toMatch(/^kubelet: Error syncing pod, skipping: x x/);
   });
 
-  it('tells why docker could not start a container, and leaves out what a kubelet says anyway', async () => {
+  it('explains why docker could not start a container, and omits routine kubelet errors', async () => {
     const report = await withEvidence(
       host()
         .answer(
@@ -246,7 +246,7 @@ describe('evidence', () => {
     );
   });
 
-  it("finds why etcd ended before its trace, and shows that instead of the trace's end", async () => {
+  it("shows the fatal line before etcd's stack trace instead of the end of the trace", async () => {
     const log = readFileSync(join(__dirname, '../fixtures/etcd-logs/zero-3.4.log'), 'utf8');
     const tail = (count: number): string => log.split('\n').slice(-count).join('\n');
     const report = await withEvidence(
@@ -266,7 +266,7 @@ describe('evidence', () => {
     expect(report.seen?.some(line => line.includes('goroutine') || line.includes('.go:'))).toBe(false);
   });
 
-  it('does not take for the cause what an etcd says that runs', async () => {
+  it('does not take the cause from the log of an etcd that is still running', async () => {
     const report = await withEvidence(
       host()
         .answer(/^journalctl /, '')
@@ -278,7 +278,7 @@ describe('evidence', () => {
     expect(report.message).toBe(FAILURE.message);
   });
 
-  it('says what it was told where the host says nothing', async () => {
+  it('leaves the failure unchanged if the host returns no logs', async () => {
     const mute = new FakeHost().answer(/^journalctl /, { code: 127 }).answer(/^docker ps /, { code: 127 });
     expect(await withEvidence(mute, FAILURE, ['etcd-init'])).toEqual(FAILURE);
   });

@@ -93,7 +93,7 @@ export const KUBEADM_FILES: Readonly<Record<string, string>> = {
   '/usr/bin/kubeadm': '',
 };
 
-/** A stand-in for the first of so many masters that plain kubeadm made, each with its etcd; `files` in the place of, or beside, kubeadm's. */
+/** A fake first master of a plain kubeadm cluster with stacked etcd; `files` replace or add to kubeadm's. */
 export function kubeadmMaster(
   masters: 1 | 2 | 3 = 1,
   files: Readonly<Record<string, string | undefined>> = {},
@@ -104,7 +104,7 @@ export function kubeadmMaster(
     if (content !== undefined) host.put(path, content);
   }
   host.vip = false;
-  // Only the loopback has kubeadm's port for metrics.
+  // kubeadm's metrics port listens only on the loopback address.
   host.respond(/:2381\//, { error: 'connect ECONNREFUSED' });
   host
     .answer(/^docker (create|rm) /)

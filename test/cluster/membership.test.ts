@@ -9,7 +9,7 @@ const CONFIG = '/var/lib/kube-el7-install/kubeadm-init.yaml';
 const SANS = ['master1', '10.0.0.1', 'master2', '10.0.0.2', 'master3', '10.0.0.3', '10.0.0.100', 'localhost'];
 const CONFIGURATION = `kind: ClusterConfiguration\napiServer:\n  certSANs:\n${SANS.map(one => `  - ${one}\n`).join('')}  - 127.0.0.1\n`;
 
-/** A master whose apiserver and kubeadm name the etcd beside it alone. */
+/** A master whose apiserver and kubeadm configuration name only the local etcd. */
 function host(): ResetHost {
   const made = new ResetHost();
   made.put(APISERVER, `- --etcd-servers=${OWN_ETCD}\n`);
@@ -25,7 +25,7 @@ describe('the other masters of a cluster', () => {
     expect(await addresses(host())).toEqual(['10.0.0.2', '10.0.0.3']);
   });
 
-  it('are asked where they serve clients if their peers know them by a name', async () => {
+  it('are reached at their client URLs if their peer URLs use host names', async () => {
     const list = [1, 2, 3].map(id => ({
       ...{ id, name: `master${id}`, peerURLs: [`https://master${id}.example.com:2380`] },
       clientURLs: [`https://10.0.0.${id}:2379`],
@@ -37,7 +37,7 @@ describe('the other masters of a cluster', () => {
     expect(departureOf(place).kind).toBe('leaves');
   });
 
-  it('cannot remove this one while etcd has no quorum, even if they would have one without it', async () => {
+  it('cannot remove this master while etcd has no quorum, even if that would restore it', async () => {
     const place = await readMembership(host());
     const two = { ...place, members: place.members?.slice(0, 2), others: place.others.slice(0, 1) };
     const learner = { id: '9', name: 'master3', peerUrls: ['https://10.0.0.3:2380'], learner: true };
@@ -50,7 +50,7 @@ describe('the other masters of a cluster', () => {
     });
   });
 
-  it('are told by another member where the one here does not run', async () => {
+  it('are listed by another member if the local etcd is down', async () => {
     const made = host();
     made.broken.add('master1');
     const place = await readMembership(made);
@@ -58,7 +58,7 @@ describe('the other masters of a cluster', () => {
     expect(place.external).toEqual([]);
   });
 
-  it('are those of the record where nobody answers', async () => {
+  it('are taken from the cluster record if no member answers', async () => {
     const made = host();
     for (const name of ['master1', 'master2', 'master3']) made.broken.add(name);
     expect((await readMembership(made)).members).toBeUndefined();
@@ -66,7 +66,7 @@ describe('the other masters of a cluster', () => {
   });
 });
 
-/** kubeadm's etcd of so many masters, each at its URLs for peers and for clients; nothing answers anywhere else. */
+/** A kubeadm etcd cluster whose members answer only at the given peer and client URLs. */
 function etcdAt(manifest: string, urls: readonly (readonly [peers: readonly string[], clients: string])[]) {
   const list = urls.map(([peerURLs, client], at) => ({
     ...{ id: at + 1, name: `master${at + 1}`, peerURLs, clientURLs: [client] },
@@ -85,7 +85,7 @@ function etcdAt(manifest: string, urls: readonly (readonly [peers: readonly stri
   });
 }
 
-describe("another tool's etcd is found where it serves", () => {
+describe('an etcd that another tool installed is reached at its advertised URLs', () => {
   const without = (flags: RegExp): string =>
     kubeadmEtcd()
       .split('\n')
@@ -120,7 +120,7 @@ describe("another tool's etcd is found where it serves", () => {
     expect([place.beyond, departureOf(place).kind]).toEqual([undefined, kind]);
   });
 
-  it("a member that names its own loopback for clients is not taken for this host's", async () => {
+  it('a remote member with a loopback client URL is not mistaken for the local one', async () => {
     const urls = each(at => [
       [`https://10.0.0.${at}:2380`],
       `https://${at === 1 ? '10.0.0.1' : '127.0.0.1'}:2379`,

@@ -111,7 +111,7 @@ it.each([
     'Error response from daemon: Conflict. The container name "/k8s_POD_a" is already in use by container "ab". You have to remove it',
     /docker rm --force ab\./,
   ],
-])('an operator is told what to do about: %s', (line, hint) => {
+])('gives a hint for the node error: %s', (line, hint) => {
   expect(explain(['something else', line])?.hint).toMatch(hint);
 });
 
@@ -120,11 +120,11 @@ it.each([
     'kubelet.go:2218] "Skipping pod synchronization" err="PLEG is not healthy: pleg has yet to be successful"',
   ),
   '[kubelet-check] Waiting for a healthy kubelet at http://127.0.0.1:10248/healthz. This can take up to 4m0s',
-])('takes no message for the cause that is also printed when all is well: %s', line => {
+])('ignores a message that a healthy node also prints: %s', line => {
   expect(explain([line])).toBeUndefined();
 });
 
-it('prefers the cause to what follows from it', () => {
+it('prefers the root cause to its symptoms', () => {
   const lines = [
     '[kubelet-check] dial tcp 127.0.0.1:10248: connect: connection refused',
     journal(
@@ -134,7 +134,7 @@ it('prefers the cause to what follows from it', () => {
   expect(explain(lines)?.hint).toMatch(/swapoff/);
 });
 
-it('leaves out what a kubelet also prints when all is well', async () => {
+it('omits errors that a healthy kubelet also prints', async () => {
   const log = [
     'E1123 06:41:50.225841    1031 kubelet.go:2243] node "m1" not found',
     'E1123 06:41:50.225841    1031 kubelet.go:2412] "Error getting node" err="node \\"m1\\" not found"',

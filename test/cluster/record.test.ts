@@ -38,7 +38,7 @@ async function carried(vrrp: 2 | 3): Promise<Readonly<Record<string, string>>> {
   return Object.fromEntries(files.map(({ path, content }) => [path, text(content)]));
 }
 
-describe('what a cluster has recorded', () => {
+describe('the cluster record', () => {
   it("has the quota that an operator has put into etcd's manifest", async () => {
     const manifest = {
       [`${MANIFESTS}/etcd-cluster.yaml`]:
@@ -53,7 +53,7 @@ describe('what a cluster has recorded', () => {
     ['master3', '1.20.2', TEXT],
     // One document, with other names.
     ['master1', '1.11.10', TEXT.replace('HARDENING=yes', '')],
-  ])('is told on %s as it was installed, with %s', async (name, version, others) => {
+  ])('is read on %s with the installed settings, for Kubernetes %s', async (name, version, others) => {
     const text = `KUBE_VERSION=${version}\n${others}`;
     const configured = await settingsOf({ ...THREE, text });
     const kept = await configurationOf({ ...THREE, text });
@@ -71,7 +71,7 @@ describe('what a cluster has recorded', () => {
       expect(record?.settings[field], field).toEqual(configured[field]);
   });
 
-  it("has the image of the masters' programs, whose name may be the site's own", async () => {
+  it('takes a custom image name from the DaemonSet of the masters', async () => {
     const settings = `KUBE_VERSION=1.28.15\n${TEXT}`;
     const newer = new FakeHost({ [KEPT]: await configurationOf({ ...THREE, text: settings }) })
       .answer('hostname', 'master1\n')
@@ -82,7 +82,7 @@ describe('what a cluster has recorded', () => {
     expect((await readRecord(newer))?.settings.images.flannel).toBe('r:5000/own:1');
   });
 
-  it('has the VRRP version and the number of the router that keepalived runs with', async () => {
+  it('has the VRRP version and the router ID that keepalived runs with', async () => {
     const { vip } = (await readRecord(master('master1', await carried(2))))?.settings ?? {};
     expect(vip).toEqual({
       ...{ endpoint: '10.0.0.100', addresses: ['10.0.0.100'], carrier: 'keepalived' },
@@ -90,7 +90,7 @@ describe('what a cluster has recorded', () => {
     });
   });
 
-  it('knows a load balancer by keepalived’s absence, and no VIP by that of an endpoint', async () => {
+  it('assumes a load balancer without keepalived, and no VIP without an endpoint', async () => {
     expect((await readRecord(master()))?.settings.vip).toMatchObject({
       carrier: 'load-balancer',
       addresses: [],
@@ -101,7 +101,7 @@ describe('what a cluster has recorded', () => {
     expect(alone?.settings.others).toEqual([]);
   });
 
-  it('follows the one that all masters keep, and takes the first one’s own where there is none', async () => {
+  it("prefers the shared kubeadm configuration, and falls back to the first master's", async () => {
     const old = configuration.replace(/10\.0\.0\.2\b/g, '10.0.0.22');
     expect((await readRecord(master('master1', { [OWN]: old })))?.masters[1]?.address).toBe('10.0.0.2');
     const early = master('master1', { [OWN]: old }).drop(KEPT);
@@ -122,7 +122,7 @@ describe('what a cluster has recorded', () => {
   });
 
   it.each(['etcd-init', 'etcd-cluster', '.etcd-init'])(
-    'has the times that the control plane was made with, and those that etcd runs with in %s.yaml',
+    'has the timings of the control plane from the installation, and those of etcd from %s.yaml',
     async name => {
       const slow = [
         ...['DOCKER_REGISTRY=10.0.0.5:5000', 'ETCD_HEARTBEAT_INTERVAL=500', 'ETCD_ELECTION_TIMEOUT=2500'],
@@ -137,35 +137,35 @@ describe('what a cluster has recorded', () => {
     },
   );
 
-  it.each(['worker1', 'master4', ''])('is none for %j, which it does not name', async name => {
+  it.each(['worker1', 'master4', ''])('is not returned on the unlisted host %j', async name => {
     expect(await readRecord(master(name))).toBeUndefined();
   });
 
-  it('is asked of nobody where there is none', async () => {
+  it('is absent on a new host, and no query is run to find that out', async () => {
     const bare = new FakeHost();
     expect(await readRecord(bare)).toBeUndefined();
     expect(bare.calls.filter(({ kind }) => kind === 'query')).toEqual([]);
   });
 });
 
-describe('the masters that are recorded', () => {
+describe('the recorded masters', () => {
   const addresses = async (text: string): Promise<readonly string[]> =>
     ((await readRecord(master('master1', { [KEPT]: text })))?.masters ?? []).map(
       ({ hostname, address }) => `${hostname} ${address}`,
     );
   const all = ['master1 10.0.0.1', 'master2 10.0.0.2', 'master3 10.0.0.3'];
 
-  it.each(['10.0.0.100', 'vip.lab'])('are those before the VIP %s', async vip => {
+  it.each(['10.0.0.100', 'vip.lab'])('are the certificate names that precede the VIP %s', async vip => {
     const text = await configurationOf({ ...THREE, vip });
     expect(text).toMatch(/- vip\.lab\n\s+- 10\.0\.0\.100\n|- 10\.0\.0\.100\n\s+- localhost\n/);
     expect(await addresses(text)).toEqual(all);
   });
 
-  it('are a single one where there is no VIP', async () => {
+  it('are a single master if there is no VIP', async () => {
     expect(await addresses(await configurationOf({}))).toEqual(['master1 10.0.0.1']);
   });
 
-  it('are the same where kubeadm was given the list of etcd’s members, as by an earlier version', async () => {
+  it('are the same if an earlier version gave kubeadm the list of etcd members', async () => {
     const list = [1, 2, 3].map(at => `      - https://10.0.0.${at}:2379\n`).join('');
     const text = configuration.replace(/ +- https:\/\/127\.0\.0\.1:2379\n/, list);
     expect(text).not.toBe(configuration);
@@ -173,8 +173,8 @@ describe('the masters that are recorded', () => {
   });
 });
 
-describe('a master that was renamed', () => {
-  it('is told its name before, also where a domain was added', async () => {
+describe('a renamed master', () => {
+  it('is refused with its previous hostname, even if only a domain was added', async () => {
     const manifest = '    - --advertise-address=10.0.0.2\n';
     const host = master('master2.example.com', { [`${MANIFESTS}/kube-apiserver.yaml`]: manifest });
     await expect(readRecordOf(host)).rejects.toThrow(
@@ -187,7 +187,7 @@ describe('a master that was renamed', () => {
 });
 
 describe('a damaged record', () => {
-  /** A record with its texts whole, or a refusal that says so. */
+  /** Expects either a record with valid fields or a refusal. */
   async function comesToAnEnd(text: string | Buffer): Promise<'read' | 'refused'> {
     const host = master().put(KEPT, text);
     const record = await readRecord(host);
@@ -214,7 +214,7 @@ describe('a damaged record', () => {
     return 'read';
   }
 
-  it('that is cut off anywhere is read or refused', async () => {
+  it('that is truncated anywhere is read or refused', async () => {
     const ends = new Set<string>();
     for (let length = 0; length < configuration.length; length += 3)
       ends.add(await comesToAnEnd(configuration.slice(0, length)));
@@ -236,7 +236,7 @@ describe('a damaged record', () => {
     'clusterDNS',
     'systemReserved',
     'kubernetesVersion',
-  ])('whose %s is something else is read or refused', async field => {
+  ])('whose %s has the wrong type is read or refused', async field => {
     for (const value of ['null', '7', 'a word', '[1, {}]', '{a: [b]}', '[]', 'true'])
       await comesToAnEnd(
         configuration.replace(new RegExp(`^${field}:.*\\n(?:[ -].*\\n)*`, 'm'), `${field}: ${value}\n`),

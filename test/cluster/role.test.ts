@@ -17,7 +17,7 @@ const without = (...paths: readonly string[]): Files =>
   Object.fromEntries(Object.entries(KUBEADM_FILES).filter(([path]) => !paths.includes(path)));
 const role = (files: Files) => readRole(new FakeHost(files));
 
-describe('a host of this product', () => {
+describe('the role of a host that this installer manages', () => {
   it.each<[string, Files, string, string]>([
     ['a new one', {}, 'nothing', 'unknown'],
     ['one that was prepared', { [`${STATE}/journal.jsonl`]: '' }, 'prepared', 'unknown'],
@@ -84,7 +84,7 @@ describe('a host of this product', () => {
     expect(await role(files)).toMatchObject({ kind, maker, strays: [] });
   });
 
-  it('counts a copy of its own manifest for what it is', async () => {
+  it('does not treat a backup of its own etcd manifest as another etcd', async () => {
     const copies = {
       [`${MANIFESTS}/etcd-init.yaml`]: ourEtcd(),
       [`${MANIFESTS}/etcd-init.yaml.bak`]: ourEtcd(),
@@ -93,7 +93,7 @@ describe('a host of this product', () => {
     expect([found.maker, found.beyond]).toEqual(['ours', undefined]);
   });
 
-  it('is not taken apart while another etcd lies beside its own', async () => {
+  it('rules out a reset if the host also has the manifest of another etcd', async () => {
     const found = await role({
       ...CONFIG,
       ...FINISHED,
@@ -104,7 +104,7 @@ describe('a host of this product', () => {
   });
 });
 
-describe('what kubeadm made', () => {
+describe('a host that kubeadm set up', () => {
   it.each<[string, Files]>([
     ['as it leaves it', KUBEADM_FILES],
     [
@@ -137,19 +137,19 @@ describe('what kubeadm made', () => {
     ['after prepare', { ...KUBEADM_FILES, [`${STATE}/journal.jsonl`]: '' }],
     ['with its etcd elsewhere', { ...without(ETCD, '/var/lib/etcd/member/snap/db') }],
     ['an etcd host alone', { [ETCD]: kubeadmEtcd(), ...DATA }],
-  ])('is a master, and not ours: %s', async (_, files) => {
+  ])('is recognized as a master of another tool: %s', async (_, files) => {
     const found = await role(files);
     expect(found).toMatchObject({ kind: 'master', maker: 'other', strays: [] });
     expect(found.beyond).toBeUndefined();
     expect(found.evidence[0]).toMatch(/^\/(etc\/kubernetes|var\/lib\/etcd)/);
   });
 
-  it('has its data where the pod has it on the host, not in its container', async () => {
+  it("has etcd's data directory at the host path, not at the container path", async () => {
     const found = await role({ ...KUBEADM_FILES, [ETCD]: kubeadmEtcd({ host: '/data/etcd' }) });
     expect(found.etcd).toMatchObject({ dataDirectory: '/data/etcd', access: { scheme: 'https' } });
   });
 
-  it('is asked at the ports that its flags name, without TLS too', async () => {
+  it('has etcd reached at the ports in its flags, also without TLS', async () => {
     const flags = [
       '--advertise-client-urls=http://127.0.0.1:4001',
       '--initial-advertise-peer-urls=http://127.0.0.1:7001',
@@ -188,17 +188,17 @@ describe('what kubeadm made', () => {
       { [`${MANIFESTS}/etcd-events.yaml`]: kubeadmEtcd({ data: '/var/lib/events' }) },
       /several etcds/,
     ],
-  ])('is not taken apart where %s', async (_, files, why) => {
+  ])('cannot be reset if %s', async (_, files, why) => {
     expect((await role({ ...KUBEADM_FILES, ...files })).beyond).toMatch(why);
   });
 
-  it('has one etcd, also with a copy of its manifest, which the kubelet reads, too', async () => {
+  it('has only one etcd even if a backup of the manifest is in the same directory', async () => {
     const found = await role({ ...KUBEADM_FILES, [`${ETCD}.bak`]: kubeadmEtcd() });
     expect(found).toMatchObject({ kind: 'master', etcd: { manifest: ETCD } });
     expect(found.beyond).toBeUndefined();
   });
 
-  it('is not taken apart where systemd runs its etcd', async () => {
+  it('cannot be reset if systemd runs its etcd', async () => {
     const unit = {
       '/usr/lib/systemd/system/etcd.service':
         'EnvironmentFile=-/etc/etcd/etcd.conf\nExecStart=/usr/bin/etcd\n',
@@ -212,7 +212,7 @@ describe('what kubeadm made', () => {
   });
 });
 
-describe('what other tools made', () => {
+describe('a host that another tool set up', () => {
   it.each<[string, Files, 'master' | 'worker']>([
     ['k3s', { '/var/lib/rancher/k3s/server/db/state.db': 'x' }, 'master'],
     ['k3s', { '/var/lib/rancher/k3s/agent/kubelet.kubeconfig': 'x' }, 'worker'],
@@ -248,22 +248,22 @@ describe('what other tools made', () => {
     ['Mirantis Kubernetes Engine', { '/var/lib/docker/volumes/ucp-node-certs/_data/ca.pem': 'x' }, 'worker'],
     ['k3s', { '/etc/rancher/k3s/k3s.yaml': 'data-dir is elsewhere' }, 'master'],
     ['minikube', { ...KUBEADM_FILES, '/var/lib/minikube/certs/ca.crt': 'x' }, 'master'],
-  ])('%s', async (name, files, kind) => {
+  ])('is recognized as %s', async (name, files, kind) => {
     const found = await role(files);
     expect(found).toMatchObject({ kind, maker: 'other', tool: { name } });
     expect(found.beyond).toContain(name);
-    // What an uninstallation leaves behind would refuse this host for ever.
+    // Without this hint, leftovers of an uninstallation would block this host forever.
     expect(otherFix(found)).toContain(`If ${found.tool?.found ?? name} is still there`);
   });
 
-  it('counts nothing that an uninstallation has left empty', async () => {
+  it('is not recognized from empty directories that an uninstallation left', async () => {
     const host = new FakeHost();
     await host.makeDirectory('/var/lib/rancher/k3s/agent', 0o700);
     expect((await readRole(host)).kind).toBe('nothing');
   });
 });
 
-describe("somebody else's etcd", () => {
+describe('the detection of an unrelated etcd', () => {
   const unit = {
     '/etc/systemd/system/etcd.service':
       'ExecStart=/bin/podman run \\\n  quay.io/etcd etcd --data-dir=/srv/etcd\n',

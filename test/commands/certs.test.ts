@@ -13,7 +13,7 @@ beforeAll(async () => {
   made = await certified({ age: 100 });
 }, 60_000);
 
-/** The masters and a worker, whose kubelets tell how long their certificates last. */
+/** The masters and a worker, whose kubelets report how long their certificates are valid. */
 function host({ silent = 'nobody' } = {}): ReaddHost {
   const all = new ReaddHost(made);
   all.nodes.set('worker1', '10.0.0.9');
@@ -30,7 +30,7 @@ kubelet_certificate_manager_client_ttl_seconds ${String(300 * 24 * 60 * 60)}
 const later = (days: number): Date => new Date(Date.now() + days * DAY);
 
 describe('the certificates of all masters', () => {
-  it('are those of this host and what is kept for the others, the nearest end first', async () => {
+  it('include those of this host and those stored for the others, sorted by expiry', async () => {
     const { certificates, unknown } = await allCertificates(host(), later(0));
     expect(unknown).toEqual([]);
     const on = (use: string) => certificates.filter(row => row.use === use).map(({ hosts }) => hosts);
@@ -50,7 +50,7 @@ describe('the certificates of all masters', () => {
     [234, 'valid'],
     [236, 'expiring'],
     [266, 'expired'],
-  ])('are in %i days %s', async (days, status) => {
+  ])('after %i days have the status %s', async (days, status) => {
     const { certificates } = await allCertificates(host(), later(days));
     const leaves = certificates.filter(({ ca, use }) => !ca && use !== 'kubelet');
     expect(leaves.length).toBeGreaterThan(10);
@@ -58,7 +58,7 @@ describe('the certificates of all masters', () => {
     expect(new Set(certificates.filter(({ ca }) => ca).map(row => row.status))).toEqual(new Set(['valid']));
   });
 
-  it('are those of this host alone where the API is silent, and it is said whose are missing', async () => {
+  it('are listed only for this host if the API is down, and the other hosts are named', async () => {
     const master = host();
     master.respond(/:6443/, { error: 'connect ECONNREFUSED' });
     const found = await allCertificates(master, later(0));
@@ -71,7 +71,7 @@ describe('the certificates of all masters', () => {
     ]);
   });
 
-  it("have the kubelet's of each other node among them, as the API tells of it", async () => {
+  it('include the kubelet certificates of other nodes, read from their metrics', async () => {
     const { certificates, unknown } = await allCertificates(host({ silent: 'master3' }), later(0));
     const kubelets = certificates.filter(({ use }) => use === 'kubelet');
     expect(kubelets.map(({ hosts }) => hosts).sort()).toEqual([['master2'], ['worker1']]);
@@ -80,7 +80,7 @@ describe('the certificates of all masters', () => {
     expect(unknown).toEqual(['master3']);
   });
 
-  it('are told from those that a CA of somebody else has signed', async () => {
+  it('are marked if another CA signed them', async () => {
     const master = host();
     const path = '/etc/kubernetes/pki/apiserver.crt';
     master.put(path, master.text('/etc/kubernetes/pki/etcd/server.crt') ?? '');
@@ -89,7 +89,7 @@ describe('the certificates of all masters', () => {
     expect(certificateLines(found, later(0)).join('\n')).toContain(`${path} was signed by`);
   });
 
-  it('shows hosts without the domain that all of them have', () => {
+  it('are shown with host names that omit a common domain', () => {
     const row = (hosts: readonly string[]): Certificates['certificates'][number] => ({
       ...{ hosts, path: 'p', use: 'apiserver', name: 'n', issuer: 'kubernetes', ca: false },
       ...{ matchesCa: true, status: 'valid', expires: later(300).toISOString() },
@@ -107,7 +107,7 @@ describe('the certificates of all masters', () => {
     expect(shown('one.a', 'one.b')).toMatch(/ one\.a\n.* one\.b\n/);
   });
 
-  it('are a table that fits 80 columns, and name the command that renews them once they end soon', async () => {
+  it('are shown in 80 columns, with the renewal command once they have expired', async () => {
     const master = host();
     const well = certificateLines(await allCertificates(master, later(0)), later(0));
     expect(well.join('\n')).toMatch(/apiserver, to etcd .* all masters\n/);

@@ -29,47 +29,47 @@ async function join(host: FakeHost, registry = 'registry.invalid', run?: Install
   return { code, printed, complaint };
 }
 
-it('prints the command whole, and nothing else', async () => {
+it('join-command prints the complete command and nothing else', async () => {
   const host = new FakeHost({ '/etc/kubernetes/admin.conf': 'x' });
   expect(await join(host)).toEqual({ code: 0, printed: `${JOIN}\n`, complaint: '' });
 });
 
-it('makes no run while the command is valid, so that the last run stays the last one', async () => {
+it('join-command starts no run while the stored command is valid', async () => {
   const host = new FakeHost({ '/etc/kubernetes/admin.conf': 'x', [JOIN_WORKER]: `${JOIN}\n` });
   const run = () => Promise.reject(new Error('a run'));
   expect(await join(host, 'registry.invalid', run)).toEqual({ code: 0, printed: `${JOIN}\n`, complaint: '' });
 });
 
-it('says so where there is no cluster, and changes nothing', async () => {
+it('join-command fails and changes nothing if there is no cluster', async () => {
   const host = new FakeHost();
   await expect(join(host)).rejects.toMatchObject({ report: { code: 'no-cluster' } });
   expect(host.changes).toEqual([]);
 });
 
-it('is 3 where a variable is wrong', async () => {
+it('join-command exits with 3 if a variable is invalid', async () => {
   const { code, complaint } = await join(new FakeHost(), 'http://x');
   expect(code).toBe(3);
   expect(complaint).toContain('DOCKER_REGISTRY');
 });
 
-describe('while an installation is at work', () => {
+describe('join-command during an installation', () => {
   const locked = () => Promise.reject(new Failure({ code: 'locked', message: 'Another run is at work.' }));
 
-  it('prints the command that is there already, for it is then that nodes are to join', async () => {
+  it('prints the stored command, because nodes must join at that time', async () => {
     const host = new FakeHost({ '/etc/kubernetes/admin.conf': 'x', [JOIN_WORKER]: `${JOIN}\n\n` });
     const { code, printed, complaint } = await join(host, 'registry.invalid', locked);
     expect({ code, printed }).toEqual({ code: 0, printed: `${JOIN}\n` });
     expect(complaint).toContain(JOIN_WORKER);
   });
 
-  it('says that it is running where there is no command yet', async () => {
+  it('fails with the lock error if no command is stored yet', async () => {
     const host = new FakeHost({ '/etc/kubernetes/admin.conf': 'x' });
     await expect(join(host, 'registry.invalid', locked)).rejects.toMatchObject({
       report: { code: 'locked' },
     });
   });
 
-  it('does not take another failure for that', async () => {
+  it('does not fall back to the stored command after another kind of failure', async () => {
     const host = new FakeHost({ '/etc/kubernetes/admin.conf': 'x', [JOIN_WORKER]: `${JOIN}\n\n` });
     const notRoot = () => Promise.reject(new Failure({ code: 'not-root', message: 'Only root.' }));
     await expect(join(host, 'registry.invalid', notRoot)).rejects.toMatchObject({

@@ -12,7 +12,7 @@ beforeAll(async () => {
   made = await installed();
 });
 
-/** Three masters and two workers; the days that their kubelets' certificates last, by name. */
+/** Three masters and two workers. `days` has the validity of their kubelet certificates, by name. */
 function host(days: Readonly<Record<string, number>> = {}): DoctorHost {
   const all = new DoctorHost(made);
   all.nodes.set('worker10', '10.0.0.30').set('worker9', '10.0.0.29');
@@ -38,7 +38,7 @@ function host(days: Readonly<Record<string, number>> = {}): DoctorHost {
 const now = new Date('2026-12-19T12:00:00Z');
 
 describe('the nodes of a cluster', () => {
-  it('are listed with the masters first, and nothing is wrong where all is well', async () => {
+  it('are listed with the masters first, and without problems if they are healthy', async () => {
     const all = await allNodes(host(), now);
     expect(all.map(({ name, role }) => `${role} ${name}`)).toEqual([
       ...['master master1', 'master master2', 'master master3', 'worker worker9', 'worker worker10'],
@@ -50,7 +50,7 @@ describe('the nodes of a cluster', () => {
     ]);
   });
 
-  it('have their problems below, each with its fix', async () => {
+  it('are listed with their problems, each with a fix', async () => {
     const master = host({ worker9: 5, worker10: -1 });
     master.nodes.delete('master3');
     const all = await allNodes(master, now);
@@ -65,7 +65,7 @@ describe('the nodes of a cluster', () => {
     expect(nodeLines(await allNodes(master, now)).join('\n')).toContain('readd-member master3');
   });
 
-  it('are not called none where the apiserver does not answer', async () => {
+  it('cause an error, not an empty list, if the apiserver does not answer', async () => {
     const silent = host().respond(/:6443\//, { error: 'connect ECONNREFUSED' });
     await expect(allNodes(silent, now)).rejects.toMatchObject({ report: { code: 'cluster-silent' } });
   });

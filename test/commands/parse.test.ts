@@ -19,7 +19,7 @@ function given(argv: readonly string[], context = terminal) {
 }
 
 describe('commands', () => {
-  it('are install with screens where nothing is said', () => {
+  it('default to install with the interactive screens', () => {
     expect(given([])).toEqual({
       command: 'install',
       yes: false,
@@ -36,7 +36,7 @@ describe('commands', () => {
     },
   );
 
-  it('take every flag, before and after the command', () => {
+  it('accept flags before and after the command name', () => {
     expect(
       given([
         '--variables',
@@ -74,7 +74,7 @@ describe('commands', () => {
     });
   });
 
-  it('give way to --help and --version', () => {
+  it('are not run if --help or --version is given', () => {
     expect(parseArguments(['plan', '--help'], pipe)).toEqual({ kind: 'help', words: ['plan'] });
     expect(parseArguments(['--version'], pipe)).toEqual({ kind: 'version' });
     expect(parseArguments(['-h'], pipe)).toEqual({ kind: 'help', words: [] });
@@ -82,7 +82,7 @@ describe('commands', () => {
 });
 
 describe('output', () => {
-  it('is plain with --yes, and json only where nothing is asked', () => {
+  it('is plain with --yes, and can be json only if there are no prompts', () => {
     expect(given(['--yes'], pipe).output).toBe('plain');
     expect(given(['--yes', '--output', 'json'], pipe).output).toBe('json');
     expect(given(['prepare', '--output', 'json'], pipe).output).toBe('json');
@@ -91,16 +91,16 @@ describe('output', () => {
     expect(fields(['join-command', '--output', 'json'])[0]).toContain('cannot be used with join-command');
   });
 
-  it('is refused clearly without a terminal and without --yes', () => {
+  it('needs --yes if there is no terminal', () => {
     expect(fields([], pipe)).toEqual([
       '--yes is required: this is not a terminal, so the installer cannot prompt',
     ]);
   });
 });
 
-describe('problems', () => {
+describe('command-line problems', () => {
   it.each([['foo'], ['snapshot'], ['snapshot', 'svae']])(
-    'are only the command where it is unknown: %s',
+    'name only the command if it is unknown: %s',
     (...words) => {
       const parsed = parseArguments(words.filter(Boolean), { terminal: false });
       expect(parsed).toMatchObject({ problems: [{ field: 'command' }] });
@@ -108,7 +108,7 @@ describe('problems', () => {
     },
   );
 
-  it('come all at once', () => {
+  it('are all reported at once', () => {
     expect(
       fields([
         'instal',
@@ -130,7 +130,7 @@ describe('problems', () => {
     ]);
   });
 
-  it('are one for a flag with a dash of a document, which names it', () => {
+  it('name the typographic dash in a flag that was copied from a document', () => {
     const parsed = parseArguments(['—vip', '10.0.0.9'], terminal);
     expect(parsed).toMatchObject({
       problems: [
@@ -142,7 +142,7 @@ describe('problems', () => {
     });
   });
 
-  it('are none where a list has blanks after its commas', () => {
+  it('do not include spaces after the commas of a list', () => {
     const parsed = parseArguments(['--masters', 'a,', 'b,', 'c', '--vip', 'd'], terminal);
     expect(parsed).toMatchObject({ arguments: { answers: { masters: 'a,b,c', vip: 'd' } } });
   });
@@ -153,7 +153,7 @@ describe('problems', () => {
     ['-p', 'hunter2'],
     ['DOCKER_REGISTRY_PASS=hunter2'],
     ['install', 'DOCKER_REGISTRY_PASS=hunter2'],
-  ])('do not repeat a password in the wrong place: %s %s', (...argv) => {
+  ])('do not print a misplaced password: %s %s', (...argv) => {
     const parsed = parseArguments(argv, terminal);
     expect(parsed.kind).toBe('problems');
     expect(JSON.stringify(parsed)).not.toContain('hunter2');
@@ -175,14 +175,14 @@ describe('problems', () => {
     expect(right(['status', 'now'])).toBe('status');
   });
 
-  it('do not take a flag for a value', () => {
+  it('include a missing, an unexpected and a conflicting flag value', () => {
     expect(fields(['--vip', '--yes'])).toEqual(['--vip needs a value']);
     expect(fields(['--vip='])).toEqual(['--vip needs a value']);
     expect(fields(['--yes=no'])).toEqual(['--yes takes no value']);
     expect(fields(['--vip', 'a', '--vip', 'b'])).toEqual(['--vip is given twice with different values']);
   });
 
-  it('want other masters for --ssh, unless the wizard asks for them', () => {
+  it('include --ssh without --masters (except in the wizard), and ssh flags without --ssh', () => {
     expect(given(['--ssh']).ssh).toEqual({});
     expect(given(['--yes', '--ssh', '--masters', 'a,b']).ssh).toEqual({});
     expect(fields(['--yes', '--ssh'])).toEqual([
@@ -198,7 +198,7 @@ describe('problems', () => {
     ]);
   });
 
-  it('never repeat a token', () => {
+  it('never print a token', () => {
     const wrong = parseArguments(['--token', 'hunter2', '--token', 'hunter3', '--tokn=hunter4'], pipe);
     expect(wrong.kind).toBe('problems');
     expect(JSON.stringify(wrong)).not.toMatch(/hunter/);
@@ -208,7 +208,7 @@ describe('problems', () => {
   });
 });
 
-it('makes problems or arguments of whatever is typed, never an exception', { timeout: 120_000 }, () => {
+it('the parser never throws on random input, and explains each problem', { timeout: 120_000 }, () => {
   const random = new Random(16_202);
   const words = [
     '--yes',

@@ -24,7 +24,7 @@ const context: ProcessContext = {
   complain: () => undefined,
 };
 
-/** A command as one would add it: a line of the table, and what runs it. */
+/** A new command as a contributor would add it: a table entry with its run function. */
 const survey: Command = {
   summary: 'say what is the matter with this host, and what can be done about that',
   usage: 'PART ...',
@@ -42,7 +42,7 @@ function wrong(argv: readonly string[]): readonly string[] {
   return parsed.kind === 'problems' ? parsed.problems.map(({ wrong: what }) => what) : [];
 }
 
-/** What bash makes of a word that is being typed. */
+/** The completions that bash offers for these words. */
 async function completed(all: Commands, words: readonly string[]): Promise<readonly string[]> {
   const typed = ['kube-el7-install', ...words].map(word => `'${word}'`).join(' ');
   const ask = `COMP_WORDS=(${typed}); COMP_CWORD=${words.length}; _kube_el7_install; echo "\${COMPREPLY[@]}"`;
@@ -50,8 +50,8 @@ async function completed(all: Commands, words: readonly string[]): Promise<reado
   return stdout.split(' ').filter(Boolean).sort();
 }
 
-describe('a command that is put into the table', () => {
-  it('is read, with its words and flags, by each of its spellings', () => {
+describe('a command that is added to the table', () => {
+  it('is parsed with its operands and flags under each of its names', () => {
     for (const name of ['survey', 'look-at']) {
       const parsed = parseArguments([name, 'disk', '--step'], { terminal: true }, commands);
       expect(parsed).toMatchObject({
@@ -61,7 +61,7 @@ describe('a command that is put into the table', () => {
     expect(parseArguments(['survey', 'disk'], { terminal: true }).kind).toBe('problems');
   });
 
-  it('refuses what it does not take, and is suggested', () => {
+  it('refuses invalid operands and flags, and is suggested for a typo', () => {
     expect(wrong(['survey', 'a', 'b', 'c'])).toEqual(['is more than survey accepts']);
     expect(wrong(['survey'])).toEqual(['is not complete']);
     expect(wrong(['survey', 'a', '--vip', 'x', '--snapshot', '/y'])).toEqual([
@@ -81,7 +81,7 @@ describe('a command that is put into the table', () => {
     expect(helpText()).not.toContain('survey');
   });
 
-  it('has a help of its own, with the commands below it and no flag of others', () => {
+  it('has its own help, with its subcommands and only its own flags', () => {
     const named = (...words: readonly string[]) =>
       [
         ...helpText(commands, words).matchAll(/^ {2}(?:-\w, )?(--[a-z-]+|kube-el7-install [a-z -]*[a-z])/gm),
@@ -94,7 +94,7 @@ describe('a command that is put into the table', () => {
     expect(named('nothing')).toEqual(named());
   });
 
-  it('is in the page for man, as is every other that is for people', () => {
+  it('is in the man page, like every command that is not hidden', () => {
     const page = manPage('0', commands);
     expect(page).toContain(`.B survey PART ...\n${survey.summary}. Flags: \\-\\-output, \\-\\-step.\n`);
     const named = [...page.matchAll(/^\.B ([a-z\\-]+)(?: \[|$)/gm)].map(([, name = '']) =>
@@ -123,13 +123,13 @@ describe('a command that is put into the table', () => {
     expect(await completed(commands, words)).toEqual([...expected].sort());
   });
 
-  it('is run with what was said, and gives the exit code', async () => {
+  it('is run with its arguments, and returns its exit code', async () => {
     const parsed = parseArguments(['survey', 'disk', 'etcd'], { terminal: true }, commands);
     if (parsed.kind !== 'arguments') throw new Error(JSON.stringify(parsed));
     expect(await runCommand(parsed.arguments, context, commands)).toBe(2);
   });
 
-  it('has the recipe of its line, which is loaded only when it is asked for', async () => {
+  it('has its recipe loaded only on demand', async () => {
     const made = recipe();
     let loaded = 0;
     const load = () => {
@@ -145,7 +145,7 @@ describe('a command that is put into the table', () => {
   });
 });
 
-it('a snapshot that a link names is restored from the file itself, as latest.db may lead to another one later', async () => {
+it('a link such as latest.db is resolved before a restore, as its target may change', async () => {
   const directory = temporaryDirectory();
   writeFileSync(`${directory}/old.db`, 'x');
   symlinkSync('old.db', `${directory}/latest.db`);
@@ -175,7 +175,7 @@ it('a snapshot that a link names is restored from the file itself, as latest.db 
   expect(new Set(named)).toEqual(new Set([`${directory}/old.db`]));
 });
 
-describe('a subcommand that is put into the table', () => {
+describe('a subcommand that is added to the table', () => {
   const save: Command = {
     ...survey,
     summary: 'save it',
@@ -190,7 +190,7 @@ describe('a subcommand that is put into the table', () => {
     return parsed.kind === 'problems' ? parsed.problems.map(problem => problem.right) : [];
   };
 
-  it('is read with the words behind it, beside the command that it belongs to', () => {
+  it('is parsed with its operands, and its parent command still works', () => {
     expect(read('archive', 'save', 'file')).toMatchObject({
       arguments: { command: 'archive save', words: ['file'] },
     });
@@ -203,7 +203,7 @@ describe('a subcommand that is put into the table', () => {
     });
   });
 
-  it('is suggested where another one is named, or none', () => {
+  it('is suggested if the subcommand is misspelled or missing', () => {
     expect(right('archive', 'lst')).toEqual(['archive list, if you meant that']);
     expect(right('archive')).toEqual(['one of archive save, archive list']);
     expect(right('certs', 'renw')).toEqual(['certs renew, if you meant that']);
@@ -224,13 +224,13 @@ describe('a subcommand that is put into the table', () => {
     expect(await completed(more, words)).toEqual([...expected].sort());
   });
 
-  it('has its line in the help, and in the page for man', () => {
+  it('is listed in the help and in the man page', () => {
     expect(helpText(more)).toContain('\n  kube-el7-install archive save PART ...');
     expect(manPage('0', more)).toContain('.B certs renew [CERTIFICATE ...]\n');
   });
 });
 
-it('a command that the screens bring about is a line of their menu, and opens with its checks and its plan', async () => {
+it('a command with screens is in the menu, and opens with its preflight checks', async () => {
   const row: Command = {
     ...{ summary: 'renew the certificates', menu: 'Renew the certificates', manner: 'asks', flags: ['yes'] },
     screens: { command: 'renew' as string as ScreensCommand, opens: 'plan' },
@@ -252,7 +252,7 @@ it('a command that the screens bring about is a line of their menu, and opens wi
 
 describe('every command', () => {
   it.each(Object.entries(COMMANDS))(
-    '%s has flags that there are, and a recipe or what it runs',
+    '%s has only known flags, and a recipe or a run function',
     async (name, command) => {
       expect(command.flags.filter(flag => !FLAG_NAMES.includes(flag))).toEqual([]);
       if (command.recipe === undefined) expect(command.run).toBeDefined();
@@ -263,7 +263,7 @@ describe('every command', () => {
   );
 });
 
-it('unpacks a bundle before a run, and only plans that before a plan', async () => {
+it('--bundle unpacks the bundle before a run, and only plans that before a plan', async () => {
   const asked: unknown[] = [];
   const noted = (name: string): Command => ({
     ...survey,

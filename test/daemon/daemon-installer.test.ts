@@ -20,12 +20,12 @@ interface Options {
   readonly host?: FakeHost;
   readonly given?: Partial<Arguments>;
   readonly recipe?: Recipe;
-  /** In the place of starting an engine. */
+  /** Replaces the start of the engine. */
   readonly start?: DaemonOptions['start'];
   readonly product?: string;
 }
 
-/** An installer whose engine is started as in real life, but in this process. */
+/** An installer whose engine is started as in production, but in this process. */
 async function installing(options: Options = {}) {
   const { host = new FakeHost(FILES), recipe = recipeOf() } = options;
   const commandLine = { ...given, ...options.given };
@@ -78,8 +78,8 @@ async function installing(options: Options = {}) {
   };
 }
 
-describe('a run of its own process', () => {
-  it('goes on in the event stream of its preflight, and leaves nothing behind', async () => {
+describe('a run in a separate engine process', () => {
+  it('continues the event stream of its preflight, and leaves no temporary files', async () => {
     const { host, seen, run, preflight, directory, code, ports } = await installing();
     await preflight();
     expect(await run()).toBe('succeeded');
@@ -94,7 +94,7 @@ describe('a run of its own process', () => {
     expect(readdirSync(log)).not.toContain('engine.log');
   });
 
-  it('is another one each time, with another preflight or none', async () => {
+  it('gets a new ID each time, with or without a new preflight', async () => {
     const { seen, run, preflight } = await installing();
     await preflight();
     await run();
@@ -104,7 +104,7 @@ describe('a run of its own process', () => {
     expect(new Set(seen.map(event => event.run)).size).toBe(3);
   });
 
-  it('is told a token by a file for root alone, which it removes; never by its arguments or environment', async () => {
+  it('gets a token from a private file that it removes, not from arguments or environment', async () => {
     const { host, run, started, seen } = await installing({
       given: { token: TOKEN },
       recipe: recipeOf([fine], [fileStep('/etc/made', `token ${TOKEN}\n`)]),
@@ -119,7 +119,7 @@ describe('a run of its own process', () => {
     expect(existsSync(program?.words[3] ?? '')).toBe(false);
   });
 
-  it('asks about a failed step where somebody can answer, and goes on in the same run', async () => {
+  it('asks about a failed step if it is interactive, and retries in the same run', async () => {
     const host = new FakeHost(FILES);
     const write = host.write.bind(host);
     host.write = () => Promise.reject(new Failure({ code: 'disk-full', message: 'Full.' }));
@@ -140,7 +140,7 @@ describe('a run of its own process', () => {
     expect(await run(() => Promise.reject(new Error('asked')))).toBe('failed');
   });
 
-  it('is refused for what any run is, in the same words', async () => {
+  it('is refused with "locked" while the lock is held', async () => {
     const first = await installing();
     const { run, ports } = first;
     const { takeLock } = await import('../../source/engine/lock');
@@ -150,7 +150,7 @@ describe('a run of its own process', () => {
     expect(await run()).toBe('succeeded');
   });
 
-  it('changes nothing where the values are no longer those that were agreed to, or another program is there', async () => {
+  it('changes nothing if the values or the program version differ from the confirmed ones', async () => {
     const { host, run } = await installing();
     await host.write('/site/variables', Buffer.from('DOCKER_REGISTRY=other.example\n'), 0o644);
     const changed = host.changes.length;
@@ -161,7 +161,7 @@ describe('a run of its own process', () => {
     expect(other.host.changes).toEqual([]);
   });
 
-  it('changes nothing where it would have other steps than the plan that was shown', async () => {
+  it('changes nothing if its steps differ from the plan that was shown', async () => {
     const steps = [fileStep('/etc/made', 'x\n')];
     const { host, plan, run } = await installing({ recipe: recipeOf([], steps) });
     await plan();
@@ -174,20 +174,20 @@ describe('a run of its own process', () => {
     expect(await run()).toBe('succeeded');
   });
 
-  it('does not depend on the directory of its logs', async () => {
+  it('succeeds even if the log directory cannot be created', async () => {
     const { run, ports, directory } = await installing();
     writeFileSync(ports.directories.logDirectory, 'a file in its place');
     expect(await run()).toBe('succeeded');
     expect(readdirSync(directory)).toEqual([]);
   });
 
-  it('reports a full disk as that, not as a bug', async () => {
+  it('reports a full disk as disk-full, not as a bug', async () => {
     const full = Object.assign(new Error('ENOSPC'), { code: 'ENOSPC', syscall: 'write' });
     const { run } = await installing({ recipe: { ...recipeOf(), work: () => Promise.reject(full) } });
     await expect(run()).rejects.toMatchObject({ report: { code: 'disk-full' } });
   });
 
-  it('that breaks by a bug is that bug here, with its stack from there', async () => {
+  it("that hits a bug rethrows it in the client, with the engine's stack", async () => {
     const recipe = { ...recipeOf(), work: () => Promise.reject(new TypeError('a bug')) };
     const { run, code } = await installing({ recipe });
     const error: unknown = await run().catch((reason: unknown) => reason);
@@ -196,7 +196,7 @@ describe('a run of its own process', () => {
     expect(await code()).toBe(1);
   });
 
-  it('whose process ends before it began is told with what it said, and no request stays', async () => {
+  it('whose process exits early fails with its output, and the request file is removed', async () => {
     const { run, directory } = await installing({
       start: async program => {
         const { writeFile } = await import('node:fs/promises');
@@ -211,7 +211,7 @@ describe('a run of its own process', () => {
   });
 });
 
-describe('what an engine is to do', () => {
+describe('the request file of an engine', () => {
   const request = {
     ...{ v: 1, product: PRODUCT, run: 'a-run', seq: 3, args: given, answers: {}, values: [] },
     ...{ workingDirectory: '/', environment: { TOKEN }, asks: false },
@@ -227,9 +227,9 @@ describe('what an engine is to do', () => {
     ['"v" is missing', [TOKEN]],
     ['it is not Object', TOKEN],
     ['it is not Object', undefined],
-  ])('is refused where it is none, and stays: %s', async (wrong, value) => {
+  ])('is rejected and kept if it is invalid: %s', async (wrong, value) => {
     const path = join(folder(), 'a-run.request');
-    // What is no JSON at all is undefined here.
+    // undefined stands for a file that is not JSON.
     writeFileSync(path, value === undefined ? `{${TOKEN}` : JSON.stringify(value));
     const refused = await takeRequest(path).catch((error: unknown) => error);
     expect(refused).toMatchObject({
@@ -239,7 +239,7 @@ describe('what an engine is to do', () => {
     expect(existsSync(path)).toBe(true);
   });
 
-  it('is taken away as it is read, with what it says beside', async () => {
+  it('is removed when it is read, and unknown fields are kept', async () => {
     const path = join(folder(), 'a-run.request');
     writeFileSync(path, JSON.stringify({ ...request, later: true }));
     expect(await takeRequest(path)).toEqual({ ...request, later: true });

@@ -25,7 +25,7 @@ export function eventsOf(bodies: readonly EventBody[]): readonly Event[] {
   }));
 }
 
-/** Somebody who is connected; fails where there is no engine. */
+/** A client connection; throws if no engine is listening. */
 export async function connected(path: string): Promise<EngineConnection> {
   const connection = await EngineConnection.to(path);
   if (connection === undefined) throw new Error('no engine is met');

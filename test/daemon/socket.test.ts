@@ -23,7 +23,7 @@ async function engine(asks = true) {
   return { server, directory, own: join(directory, 'a-run.sock'), onStop, onStopNow };
 }
 
-/** Takes part as screens would; what it heard and was asked. */
+/** Follows the run as the screens do, and records the events and questions. */
 function taking(connection: EngineConnection, more: Partial<RunOptions> = {}) {
   const heard: Event[] = [];
   const ask = vi.fn((): Promise<string> => new Promise(() => undefined));
@@ -38,7 +38,7 @@ function taking(connection: EngineConnection, more: Partial<RunOptions> = {}) {
 }
 
 describe('the socket of an engine', () => {
-  it('is for root alone, and is the one at work only once its run is', async () => {
+  it('is private, and is published as engine.sock only after the first event', async () => {
     const { server, directory, own } = await engine();
     expect(statSync(own).mode & 0o777).toBe(0o600);
     expect(statSync(directory).mode & 0o777).toBe(0o700);
@@ -50,7 +50,7 @@ describe('the socket of an engine', () => {
     expect(readdirSync(directory)).toEqual([]);
   });
 
-  it('tells everybody the run from its start, however late they come, and how it ended', async () => {
+  it('sends all events and the outcome to every client, even one that connects late', async () => {
     const { server, own } = await engine();
     const events = eventsOf(['1', '2', '3', '4'].map(output));
     const first = taking(await connected(own));
@@ -64,7 +64,7 @@ describe('the socket of an engine', () => {
     expect(late.heard).toEqual(events);
   });
 
-  it('waits for nobody who is slow or gone', async () => {
+  it('is not blocked by a slow or disconnected client', async () => {
     const { server, own } = await engine();
     const stalled = createConnection(own);
     stalled.pause();
@@ -80,7 +80,7 @@ describe('the socket of an engine', () => {
     stalled.destroy();
   });
 
-  it('takes the first answer, and only to the question that is open', async () => {
+  it('accepts the first valid answer, and only to the open question', async () => {
     const { server, own } = await engine();
     const [one, other] = [await connected(own), await connected(own)];
     const asked = server.ask(QUESTION);
@@ -94,7 +94,7 @@ describe('the socket of an engine', () => {
     expect(await again).toBe('quit');
   });
 
-  it('is not disturbed by nonsense', async () => {
+  it('ignores malformed messages', async () => {
     const { own, onStop, onStopNow } = await engine();
     const rude = createConnection(own);
     rude.write(`\0\n[]\nnull\n{"kind":7}\n{"kind":"answer"}\n${'x'.repeat(200_000)}\n`);
@@ -105,7 +105,7 @@ describe('the socket of an engine', () => {
     rude.destroy();
   });
 
-  it('asks those who take part what is open, and nothing that was answered before', async () => {
+  it('asks a new client the open question, but not those already answered', async () => {
     const { server, own } = await engine();
     const before = { ...QUESTION, id: 'failed-zero-1' };
     const past = eventsOf([
@@ -123,7 +123,7 @@ describe('the socket of an engine', () => {
     expect(ask.mock.calls).toEqual([[QUESTION]]);
   });
 
-  it('asks nobody where the run answers itself', async () => {
+  it('asks no client if the run is not interactive', async () => {
     const { server, own } = await engine(false);
     const one = taking(await connected(own));
     for (const event of eventsOf([{ type: 'question', question: QUESTION }])) server.listener(event);
@@ -131,7 +131,7 @@ describe('the socket of an engine', () => {
     expect(one.ask).not.toHaveBeenCalled();
   });
 
-  it('passes stopping on, and lets one leave without a word', async () => {
+  it('forwards stop requests, and a client can detach without stopping the run', async () => {
     const { own, onStop, onStopNow } = await engine();
     const [stop, now, leave] = [new AbortController(), new AbortController(), new AbortController()];
     const leaving = taking(await connected(own), { leave: leave.signal });
@@ -145,7 +145,7 @@ describe('the socket of an engine', () => {
     await vi.waitUntil(() => onStopNow.mock.calls.length === 1);
   });
 
-  it('that is gone without a word is told as such, with what its process said last', async () => {
+  it("that closes unexpectedly is reported as engine-gone, with the engine's last output", async () => {
     const { own } = await engine();
     const connection = await connected(own);
     const end = follow(
@@ -163,14 +163,14 @@ describe('the socket of an engine', () => {
     });
   });
 
-  it('of an engine that was killed is no engine', async () => {
+  it('that does not exist gives no connection', async () => {
     const directory = folder();
     expect(await EngineConnection.to(join(directory, 'none.sock'))).toBeUndefined();
   });
 });
 
 describe('an engine of another version', () => {
-  it('is told apart from none', async () => {
+  it('is reported as engine-other-version, not as absent', async () => {
     const directory = folder();
     const other = createServer(socket => socket.end('{"kind":"hello","v":99,"past":0}\n'));
     await new Promise<void>(resolve => other.listen(join(directory, 'engine.sock'), resolve));
@@ -184,9 +184,9 @@ describe('an engine of another version', () => {
     expect(await engineAtWork(folder())).toBeUndefined();
   });
 
-  it('that was killed leaves a socket which the next one clears away', async () => {
+  it('that was killed leaves a socket that the next engine removes', async () => {
     const directory = folder();
-    // A socket that nobody listens at: bound, and its program killed.
+    // A socket without a listener: it was bound, and then its program was killed.
     const killed = join(directory, 'killed.sock');
     const program = `require('net').createServer().listen('${killed}', () => process.kill(process.pid, 'SIGKILL'))`;
     spawnSync(process.execPath, ['-e', program]);
@@ -202,7 +202,7 @@ describe('an engine of another version', () => {
   });
 });
 
-describe('what is read from the socket', () => {
+describe('a message from the socket', () => {
   const hello = { kind: 'hello', v: 1, run: 'a-run', pid: 1, since: 'now', asks: true, past: 1 };
 
   it.each([
@@ -215,11 +215,11 @@ describe('what is read from the socket', () => {
     { kind: 'news' },
     null,
     [],
-  ])('is no message of an engine: %j', value => {
+  ])('is rejected if it is invalid: %j', value => {
     expect(readToClient(JSON.stringify(value))).toBeUndefined();
   });
 
-  it('may say more than this program knows', () => {
+  it('may have unknown fields or a newer version', () => {
     for (const more of [
       { ...hello, load: 1 },
       { kind: 'hello', v: 2 },
@@ -228,7 +228,7 @@ describe('what is read from the socket', () => {
   });
 
   it.each([{ v: 2 }, { line: 5 }, { stream: 'stdlog' }])(
-    'is an event among those that have been, also where it is not known: %j',
+    'that is an unknown event is skipped, but counts as a past event: %j',
     async odd => {
       const { server, own, directory } = await engine();
       const [first, second] = eventsOf([output('1'), output('2')]) as [Event, Event];

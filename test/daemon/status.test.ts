@@ -29,7 +29,7 @@ async function lines({ directory, state }: ReturnType<typeof stateWith>): Promis
   return statusLines(await statusOf(directory, state)).join('\n');
 }
 
-/** An engine that has told these events, with a question open or not. */
+/** An engine that has sent these events. */
 async function engineAfter(events: readonly Event[], directory: string): Promise<EngineServer> {
   const server = await EngineServer.open({
     directory,
@@ -44,15 +44,15 @@ async function engineAfter(events: readonly Event[], directory: string): Promise
   return server;
 }
 
-describe('the status without a run under way', () => {
-  it('is that there is none', async () => {
+describe('the status with no run in progress', () => {
+  it('says so if there is no earlier run either', async () => {
     expect(await lines(stateWith())).toBe(
       'No run is in progress, and this host has no record of an earlier one.',
     );
     expect(await statusOf('/nowhere', '/nowhere')).toMatchObject({ v: 1, state: 'none' });
   });
 
-  it('is how the last one ended', async () => {
+  it('shows how the last run ended', async () => {
     const output = await lines(stateWith(recorded('failed')));
     expect(output).toMatch(
       /^No run is in progress\.\nThe last one, install on master1, run failed, failed at /,
@@ -65,14 +65,14 @@ describe('the status without a run under way', () => {
     expect(fine.process).toBeUndefined();
   });
 
-  it('is that it was cut off where it did not end, and how to go on', async () => {
+  it('shows an unfinished run as interrupted, and how to resume it', async () => {
     const output = await lines(stateWith(recorded('succeeded').slice(0, 60)));
     expect(output).toContain('was interrupted at 2026-03-02 03:00:');
     expect(output).toContain('Run the same command again: it continues from there.');
     expect(output).not.toContain('Awaited');
   });
 
-  it('is for a script that attaches too late the exit code of the run', async () => {
+  it('gives the exit code of the last run to a script that attaches too late', async () => {
     const after = async (events?: readonly Event[]): Promise<number> =>
       exitCodeOf(await statusOf('/nowhere', stateWith(events).state));
     expect(await after()).toBe(0);
@@ -81,7 +81,7 @@ describe('the status without a run under way', () => {
     expect(await after(recorded('succeeded').slice(0, 60))).toBe(130);
   });
 
-  it('says how much of the journal cannot be read, torn or altered, and tells the rest', async () => {
+  it('counts truncated or altered lines of the journal as unreadable', async () => {
     const place = stateWith(recorded('succeeded').slice(0, 60));
     const journal = join(place.state, 'journal.jsonl');
     appendFileSync(journal, 'x\0y\n{"v":1,"seq":99,"ti');
@@ -91,7 +91,7 @@ describe('the status without a run under way', () => {
     expect([state, said.unreadableLines]).toEqual(['none', 1]);
   });
 
-  it('is that of the run before where the last journal tells of none yet', async () => {
+  it('shows the previous run if the latest journal is empty', async () => {
     const place = stateWith();
     const text = recorded('succeeded')
       .map(event => JSON.stringify(event))
@@ -101,7 +101,7 @@ describe('the status without a run under way', () => {
     expect((await statusOf(place.directory, place.state)).run?.outcome).toBe('succeeded');
   });
 
-  it('names the process that holds the lock all the same', async () => {
+  it('names a process that still holds the lock', async () => {
     const place = stateWith();
     const lock = await takeLock(join(place.state, 'lock'));
     expect(await lines(place)).toContain(`Process ${process.pid} of the installer has been running since`);
@@ -109,8 +109,8 @@ describe('the status without a run under way', () => {
   });
 });
 
-describe('the status of a run under way', () => {
-  it('has its process, stages, what is awaited with its last error, and how to watch', async () => {
+describe('the status of a run in progress', () => {
+  it('shows its process, stages, current wait with its last error, and how to attach', async () => {
     const { directory, state } = stateWith();
     const events = recorded('succeeded');
     const until = events.findIndex(event => event.type === 'wait-progress' && event.step === 'etcd-manifest');
@@ -138,7 +138,7 @@ describe('the status of a run under way', () => {
   });
 });
 
-describe('attach, while an engine holds the lock and still plans', () => {
+describe('attach, while an engine holds the lock and is still planning', () => {
   async function attaching() {
     const { directory, state } = stateWith(recorded('succeeded'));
     const lock = await takeLock(join(state, 'lock'));
@@ -152,7 +152,7 @@ describe('attach, while an engine holds the lock and still plans', () => {
     return { directory, lock, found };
   }
 
-  it('waits until it can be followed', async () => {
+  it('waits until the engine accepts connections', async () => {
     const { directory, found } = await attaching();
     await engineAfter(recorded('succeeded').slice(0, 60), directory);
     const connection = await found;
@@ -160,7 +160,7 @@ describe('attach, while an engine holds the lock and still plans', () => {
     if (typeof connection !== 'number') connection.close();
   });
 
-  it('does not take the success of the run before for that of one that is refused', async () => {
+  it('exits with 1 if the run is refused, even though the previous run succeeded', async () => {
     const { lock, found } = await attaching();
     await lock.release();
     expect(await found).toBe(1);

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { reasonIn, sentenceOf } from '../../source/engine/answer';
 
-describe('an answer', () => {
+describe('the one-line summary of a response', () => {
   it.each([
     ['', undefined],
     ['  \n', undefined],
@@ -51,18 +51,18 @@ describe('an answer', () => {
       'Unhandled Error: no "x"',
     ],
     ['{"cut off', '{"cut off'],
-  ])('%j', (text, expected) => {
+  ])('is extracted from %j', (text, expected) => {
     if (expected instanceof RegExp) expect(sentenceOf(text)).toMatch(expected);
     else expect(sentenceOf(text)).toBe(expected);
   });
 
-  it('is one line, however long', () => {
+  it('is one line, and is truncated if it is long', () => {
     expect(sentenceOf(`{"message":"a\\nb${'x'.repeat(500)}"}`)).toMatch(/^a bx{397}…$/);
   });
 });
 
-describe('why a program failed', () => {
-  it('is its last line that tells of a failure, wherever that stands', () => {
+describe("the reason for a program's failure", () => {
+  it('is the last line that reports an error, even if other lines follow', () => {
     expect(
       reasonIn(['Error response from daemon: manifest unknown', 'usage: docker pull NAME', 'see --help']),
     ).toBe('Error response from daemon: manifest unknown');
@@ -111,7 +111,7 @@ describe('why a program failed', () => {
       'error: unpacking of archive failed on file /usr/bin/a;5f: cpio: rename\nwarning: %post(b-1) scriptlet failed, exit status 1\nNon-fatal POSTIN scriptlet failure in rpm package b-1',
       'error: unpacking of archive failed on file /usr/bin/a;5f: cpio: rename',
     ],
-  ])('is the reason that yum gives, and not the heading over it: %#', (output, reason) => {
+  ])('is the reason that yum gives, not the heading above it: %#', (output, reason) => {
     expect(reasonIn(output.split('\n'))).toBe(reason);
   });
 
@@ -141,7 +141,7 @@ describe('why a program failed', () => {
       'tar: Exiting with failure status due to previous errors',
       'tar: Exiting with failure status due to previous errors',
     ],
-  ])('is the reason that another program gives, and not the advice under it: %#', (output, reason) => {
+  ])('is the reason that other programs give, not the advice below it: %#', (output, reason) => {
     expect(reasonIn(output.split('\n'))).toBe(reason);
   });
 });

@@ -8,7 +8,7 @@ import { FakeHost } from '../support/fake-host';
 import { command, fileStep, markedStep, RunFixture, stage } from './run-fixture';
 
 describe('observers', () => {
-  it('tell what is new while the run goes on, and cannot fail it', async () => {
+  it('report only changes during the run, and cannot make it fail', async () => {
     const fixture = new RunFixture();
     let up = 0;
     fixture.host.answer('up', (_, host) => {
@@ -42,7 +42,7 @@ describe('observers', () => {
     expect(fixture.events.at(-1)?.type).toBe('run-finished');
   });
 
-  it('look at every fourth interval once the run has only waited for 30 s, and at each when it goes on', async () => {
+  it('poll at every fourth interval after 30 s of waiting, and at every one after progress', async () => {
     const [clock, over] = [new FakeClock(), new AbortController()];
     const seconds: number[] = [];
     const observe = () => {
@@ -58,7 +58,7 @@ describe('observers', () => {
 });
 
 describe('secrets', () => {
-  it('of changes, outputs and made keys appear in no event, note or plan', async () => {
+  it('in changes, output and generated keys appear in no event, note or plan', async () => {
     const fixture = new RunFixture();
     const canary = 'canary-5f2b7d1e';
     fixture.host.answer('echo', (_, host) => {

@@ -6,7 +6,7 @@ import { FakeHost } from '../support/fake-host';
 import { command, file, fileStep, gate, markedStep, RunFixture, stage } from './run-fixture';
 
 describe('a run', () => {
-  it('brings about what is wanted, with the intent on disk before each change', async () => {
+  it('reaches the desired state, and syncs the journal before each change', async () => {
     const fixture = new RunFixture();
     expect(await fixture.run([stage(fileStep('files', [file('/a'), file('/b')]))])).toBe('succeeded');
     expect(fixture.order).toEqual([
@@ -43,7 +43,7 @@ describe('a run', () => {
     expect(await new RunFixture().run([])).toBe('succeeded');
   });
 
-  it('refuses a list of steps that cannot be, before anything is done', async () => {
+  it('rejects unknown dependencies, cycles and duplicate steps before it starts', async () => {
     const fixture = new RunFixture();
     const refused = (...steps: Parameters<typeof stage>) => expect(fixture.run([stage(...steps)])).rejects;
     await refused(fileStep('a', [], ['ghost'])).toThrow('comes after ghost');
@@ -52,7 +52,7 @@ describe('a run', () => {
     expect(fixture.events).toEqual([]);
   });
 
-  it('runs independent steps at the same time, and others after those they need', async () => {
+  it('runs independent steps concurrently, and other steps after their dependencies', async () => {
     const fixture = new RunFixture();
     const pull = gate();
     fixture.host
@@ -77,12 +77,12 @@ describe('a run', () => {
         markedStep('init', [command('init')], { after: ['images', 'certificates'] }),
       ),
     ]);
-    // The pull ends only after the signing has begun: in sequence this would never end.
+    // The pull ends only after the signing has started, so a sequential run would hang.
     expect(outcome).toBe('succeeded');
     expect(fixture.host.executed).toEqual(['pull', 'sign', 'init']);
   });
 
-  it('does not begin more steps at once than it may', async () => {
+  it('does not run more steps at once than the concurrency limit', async () => {
     const fixture = new RunFixture();
     const steps = ['a', 'b', 'c'].map(id => fileStep(id, [file(`/${id}`)]));
     await fixture.run([stage(...steps)], { concurrency: 1 });
@@ -95,7 +95,7 @@ describe('a run on several hosts', () => {
   const other = () => new FakeHost({}, 'master2');
   const on = (host: string, one: Step): Step => ({ ...one, host });
 
-  it('does each step on its host, and says in its outline which', async () => {
+  it('runs each step on its host, and names the host in the outline', async () => {
     const fixture = new RunFixture();
     const master2 = other();
     const hosts = new Map([['master2', { host: master2, changes: changesOn(master2) }]]);
@@ -126,7 +126,7 @@ describe('a run on several hosts', () => {
     );
   });
 
-  it('refuses a host that it does not know, before anything is done', async () => {
+  it('rejects an unknown host before it starts', async () => {
     const fixture = new RunFixture();
     const stages = [stage(fileStep('here', [file('/a')]), on('master3', fileStep('there', [file('/b')])))];
     const { host, redactor } = fixture;
@@ -158,7 +158,7 @@ describe('verification', () => {
     },
   );
 
-  it('fails a step whose end was not reached, and names what is left', async () => {
+  it('fails a step that did not reach its desired state, and lists the remaining changes', async () => {
     const fixture = new RunFixture();
     fixture.host.answer('init', {});
     expect(await fixture.run([stage(markedStep('init', [command('init')]))])).toBe('failed');
@@ -169,7 +169,7 @@ describe('verification', () => {
     expect(fixture.of('step-failed')[0]?.changed).toHaveLength(1);
   });
 
-  it('looks again for a moment where the end is not to be seen at once, and makes nothing twice', async () => {
+  it('probes again briefly if the result is not visible yet, and repeats no change', async () => {
     const fixture = new RunFixture();
     let looks = 0;
     fixture.host.answer('init', {}).answer('look', () => {
@@ -189,7 +189,7 @@ describe('verification', () => {
 });
 
 describe('a plan', () => {
-  it('shows every change in order and makes none', async () => {
+  it('lists every change in order and applies none', async () => {
     const fixture = new RunFixture();
     const { host } = fixture;
     const stages = [

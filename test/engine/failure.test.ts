@@ -6,7 +6,7 @@ import { LocalHost } from '../../source/hosts/local';
 import { command, file, fileStep, gate, markedStep, RunFixture, stage } from './run-fixture';
 
 describe('a failure', () => {
-  it('stops what has not begun, lets what runs finish its change, and asks once', async () => {
+  it('starts no more steps, lets a running change finish, and asks the user once', async () => {
     const fixture = new RunFixture();
     const slow = gate();
     fixture.host
@@ -35,7 +35,7 @@ describe('a failure', () => {
     });
   });
 
-  it('is retried where the answer says so, from the step that failed', async () => {
+  it('is retried from the failed step if the answer is "retry"', async () => {
     const fixture = new RunFixture();
     fixture.answers = ['retry'];
     let tries = 0;
@@ -52,7 +52,7 @@ describe('a failure', () => {
     expect(fixture.of('answer')[0]).toMatchObject({ choice: 'retry' });
   });
 
-  it('can go back to an earlier step and all that follows from it', async () => {
+  it('can be retried from an earlier step, including the steps that depend on it', async () => {
     const fixture = new RunFixture();
     let tries = 0;
     fixture.host.answer('init', (_, host) => {
@@ -82,7 +82,7 @@ describe('a failure', () => {
     ]);
   });
 
-  it('tells what diagnosis found, and survives a diagnosis that fails', async () => {
+  it("is replaced by the step's diagnosis, and is kept if the diagnosis throws", async () => {
     for (const diagnosed of [true, false]) {
       const fixture = new RunFixture();
       fixture.host.answer('init', { code: 1 });
@@ -98,7 +98,7 @@ describe('a failure', () => {
     }
   });
 
-  it('of another kind is a bug with its stack, also in a probe', async () => {
+  it('from an unexpected exception in a probe is reported as a bug with its stack', async () => {
     const fixture = new RunFixture();
     const broken = step({
       id: 'b',
@@ -112,7 +112,7 @@ describe('a failure', () => {
     expect(failure?.seen?.join('\n')).toContain('failure.test.ts');
   });
 
-  it('of a file that cannot be read is a problem of the host, and no bug', async () => {
+  it('to read a file is reported as a problem of the host, not as a bug', async () => {
     const fixture = new RunFixture();
     const probe = () => new LocalHost().read('/proc');
     await fixture.run([stage(step({ id: 'b', title: 'B', probe, plan: () => [] }))]);
@@ -122,14 +122,14 @@ describe('a failure', () => {
     });
   });
 
-  it('of the journal stops the change that it could not record', async () => {
+  it('to write the journal prevents the change that could not be recorded', async () => {
     const fixture = new RunFixture();
     const journal = {
       resumed: false,
       sync: () => Promise.reject(new Failure({ code: 'journal-not-written', message: 'full' })),
     };
     const files = { log: '', journal, note: () => undefined };
-    // What a step makes of its programs' failures is no word on this one.
+    // The step's diagnosis is for failures of its programs, and must not replace this failure.
     const one = {
       ...fileStep('a', [file('/a')]),
       diagnose: () => Promise.resolve({ code: 'image-pull-failed', message: 'A disk is full.' }),
@@ -139,7 +139,7 @@ describe('a failure', () => {
     expect(fixture.of('step-failed')[0]?.failure).toEqual({ code: 'journal-not-written', message: 'full' });
   });
 
-  it('of the one who is asked counts as the answer that is safe', async () => {
+  it('of the prompt itself counts as the safe answer, "quit"', async () => {
     const fixture = new RunFixture();
     fixture.host.answer('init', { code: 1 });
     fixture.ask = () => Promise.reject(new Error('screen is gone'));
@@ -148,8 +148,8 @@ describe('a failure', () => {
   });
 });
 
-describe('interruption', () => {
-  it('finishes the change that runs, begins no other, and says so', async () => {
+describe('an interrupted run', () => {
+  it('finishes the current change, starts no other, and ends as "interrupted"', async () => {
     const fixture = new RunFixture();
     fixture.host.answer('init', () => {
       fixture.abort.abort();
@@ -163,7 +163,7 @@ describe('interruption', () => {
     expect(fixture.of('run-finished')[0]?.outcome).toBe('interrupted');
   });
 
-  it('goes on where it was when run again', async () => {
+  it('continues where it stopped when it is run again', async () => {
     const fixture = new RunFixture();
     const stages = [stage(fileStep('files', [file('/a'), file('/b')]))];
     fixture.stream.add(event => {
@@ -175,7 +175,7 @@ describe('interruption', () => {
     expect(fixture.host.changes.map(call => call.what)).toEqual(['/a', '/b']);
   });
 
-  it('stops a wait at once, and ends an open question', async () => {
+  it('stops a wait immediately, and cancels an open question', async () => {
     const fixture = new RunFixture();
     const wait = {
       kind: 'await',
@@ -198,7 +198,7 @@ describe('interruption', () => {
     expect(await asking.run([stage(markedStep('init', [command('init')]))])).toBe('interrupted');
   });
 
-  it('at any change leaves what a second run completes', async () => {
+  it('is completed by a second run, whichever change it stopped at', async () => {
     const wanted = ['/a', '/b', '/c', '/d'];
     const stages = [
       stage(fileStep('one', [file('/a'), file('/b')]), fileStep('two', [file('/c'), file('/d')], ['one'])),

@@ -49,7 +49,7 @@ async function journalOf(run: string, ...bodies: EventBody[]): Promise<boolean> 
 }
 
 describe('the journal', () => {
-  it('is closed to others and holds every event but waits that only go on', async () => {
+  it('is readable only by its owner, and omits repeated progress events of a wait', async () => {
     const journal = await openJournal(join(directory, 'state'));
     const progress: EventBody = {
       type: 'wait-progress',
@@ -73,7 +73,7 @@ describe('the journal', () => {
     ]);
   });
 
-  it('tells what a run that did not end was writing, and on which host', async () => {
+  it('lists the files that an unfinished run was writing, and their hosts', async () => {
     const steps = [
       { id: 'here', title: 'Here', after: [] },
       { id: 'there', title: 'There', host: 'master2', after: [] },
@@ -96,7 +96,7 @@ describe('the journal', () => {
       changeStarted('third', 0, 'run', 'yum install /etc/cut'),
     ];
     await journalOf('run1', ...bodies);
-    // One that did not come as far as its beginning says nothing of the one before.
+    // A run without a run-started event does not hide the unfinished run before it.
     await journalOf('run2');
     const journal = await openJournal(directory);
     expect(journal.unfinished).toEqual([{ path: '/etc/cut' }, { path: '/etc/link', host: 'master2' }]);
@@ -108,7 +108,7 @@ describe('the journal', () => {
     await next.close();
   });
 
-  it('cut at any byte can be read up to there, and tells that the run did not end', async () => {
+  it('truncated at any byte is readable up to there, and shows an unfinished run', async () => {
     await journalOf('run1', started, { type: 'step-started', step: 'a' }, finished);
     const path = join(directory, 'journal.jsonl');
     const whole = readFileSync(path);
@@ -131,7 +131,7 @@ describe('the journal', () => {
     expect(await journalOf('run4')).toBe(true);
   });
 
-  it('with altered lines gives the others and counts those', async () => {
+  it('skips and counts corrupt lines, and returns the other events', async () => {
     const path = join(directory, 'journal.jsonl');
     const good = JSON.stringify(event(started));
     writeFileSync(path, ['\0\0\0', good, 'null', '[]', '{"type":1}', good.slice(3), good, ''].join('\n'));
@@ -143,7 +143,7 @@ describe('the journal', () => {
     });
   });
 
-  it('of earlier runs is kept ten times', async () => {
+  it('keeps the files of the last ten earlier runs', async () => {
     for (let run = 10; run < 25; run += 1) await journalOf(`2026${run}`, started, finished);
     const names = readdirSync(directory).sort();
     expect(names).toHaveLength(11);
@@ -151,7 +151,7 @@ describe('the journal', () => {
     expect(names.at(-1)).toBe('journal.jsonl');
   });
 
-  it("of somebody's own making is never removed, whatever it is called", async () => {
+  it("never removes a user's own files, even if they are named like a journal", async () => {
     mkdirSync(join(directory, 'journal-2020.jsonl'));
     writeFileSync(join(directory, 'journal-2019-kept.jsonl'), 'notes of mine\n');
     await journalOf('202010', started, finished);
@@ -166,7 +166,7 @@ describe('the journal', () => {
     expect(names).toHaveLength(14);
   });
 
-  it('remembers a run that was killed between moving its journal aside and the next one', async () => {
+  it('still detects an unfinished run if the next run was killed before its first event', async () => {
     await journalOf('run1', started);
     await journalOf('run2');
     expect(await journalOf('run3')).toBe(true);
@@ -176,7 +176,7 @@ describe('the journal', () => {
 describe('the lock', () => {
   const locks = () => join(directory, 'lock');
 
-  /** A process of its own that takes the lock, says so, and stays. */
+  /** A separate process that takes the lock, prints the result, and keeps running. */
   async function holder() {
     const module = fileURLToPath(new URL('../../source/engine/lock.ts', import.meta.url));
     const script = `import(${JSON.stringify(module)}).then(m => m.takeLock(${JSON.stringify(locks())}))
@@ -188,7 +188,7 @@ describe('the lock', () => {
     return { child, said: said.toString().trim(), gone: once(child, 'exit') };
   }
 
-  it('is held by one process at a time, and says which', async () => {
+  it('is held by one process at a time, and the error names that process', async () => {
     const { child, said, gone } = await holder();
     expect(said).toBe('held');
     await expect(takeLock(locks())).rejects.toMatchObject({
@@ -205,7 +205,7 @@ describe('the lock', () => {
     expect(readdirSync(locks())).toEqual([]);
   });
 
-  it('is not held by a later process with the number of a dead one, nor by one of an earlier boot', async () => {
+  it('ignores stale entries: a reused process ID, or a process of an earlier boot', async () => {
     const boot = readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').replace(/[^0-9a-f]/g, '');
     mkdirSync(locks());
     writeFileSync(join(locks(), `${boot}-1-99999999999`), '');
@@ -215,7 +215,7 @@ describe('the lock', () => {
     await lock.release();
   });
 
-  it('goes to at most one of several that begin together', async () => {
+  it('goes to at most one of several processes that start together', async () => {
     const all = await Promise.all([holder(), holder(), holder()]);
     const held = all.filter(one => one.said === 'held');
     expect(held.length).toBeLessThanOrEqual(1);
@@ -232,7 +232,7 @@ describe('the lock', () => {
 });
 
 describe('the files of a run', () => {
-  it('are closed to others, masked, and one log per step beside all of it', async () => {
+  it('are private and masked, with one log per step and a combined log', async () => {
     const redactor = new Redactor();
     redactor.add(new Secret('canary-77'));
     const stream = new EventStream({ redactor });
@@ -259,7 +259,7 @@ describe('the files of a run', () => {
     expect(readFileSync(join(options.stateDirectory, 'journal.jsonl'), 'utf8')).not.toContain('canary-77');
   });
 
-  it('can be opened once at a time, and again afterwards', async () => {
+  it('are locked while they are open, and can be opened again after closing', async () => {
     const options = { stateDirectory: directory, logDirectory: join(directory, 'logs') };
     const stream = () => new EventStream({ redactor: new Redactor() });
     const files = await openRun(stream(), options);
@@ -270,7 +270,7 @@ describe('the files of a run', () => {
 });
 
 describe('the event stream', () => {
-  it('gives everyone the same frozen copy, and goes on without a listener that breaks', () => {
+  it('gives listeners frozen events, and drops a listener that throws', () => {
     const stream = new EventStream({ redactor: new Redactor() });
     const seen: Event[] = [];
     const warnings = vi.spyOn(process, 'emitWarning').mockReturnValue();

@@ -11,7 +11,7 @@ const keys = [
 ].map(String);
 const tokens = [randomBytes(32).toString('hex'), randomBytes(60).toString('base64url')];
 
-/** Broken into lines of so many characters, indented. */
+/** The text wrapped into indented lines of the given width. */
 function folded(text: string, width: number): string {
   return (text.replace(/\n/g, '').match(new RegExp(`.{1,${width}}`, 'g')) ?? []).join('\n    ');
 }
@@ -33,7 +33,7 @@ const SPELLINGS: readonly (readonly [string, (secret: string) => string])[] = [
   ['folded anew', secret => folded(secret.replace(/-----[^-]+-----/g, ''), 33)],
 ];
 
-/** Whether a run of so many letters and digits of the secret stands in a text, whatever lies between them. */
+/** Whether a text contains `length` consecutive letters and digits of the secret, ignoring separators. */
 function shows(text: string, secret: string, length: number): boolean {
   const bare = text.replaceAll(MASK, '|').replace(/[^A-Za-z0-9|]/g, '');
   const body = secret.replace(/-----[^-]+-----/g, '').replace(/[^A-Za-z0-9]/g, '');
@@ -55,27 +55,27 @@ describe('a long secret', () => {
       expect(text.endsWith('after, and what is no secret')).toBe(true);
       expect(text).toContain(MASK);
       expect(shows(text, secret, 12)).toBe(false);
-      // What was left of it, in base64 too, is only its frame: the lines that every key begins and ends with.
+      // Only the BEGIN and END lines of a key may remain, also in base64.
       const left = text.replaceAll(MASK, '').length - 'before\n\nafter, and what is no secret'.length;
       expect(left, text).toBeLessThan(150);
     }
   });
 
-  it('is masked where only a piece of it is there', () => {
+  it('is masked even if only a part of it appears', () => {
     for (const key of keys) {
       const lines = key.trim().split('\n').slice(1, -1);
       for (const line of lines) {
         if (line.length < 30) continue;
         const piece = line.slice(4, -3);
         for (const masked of [redactor.text(`cut: ${piece}`), redactor.lines()(`cut: ${line}`)]) {
-          // The letters before it may happen to be those before it in the key.
+          // The letters before the part may match the preceding letters of the key by chance.
           expect(masked).toMatch(/^c?u?t?:? ?[+/]*\[secret\]$/);
         }
       }
     }
   });
 
-  it('leaves everything else, certificates of other keys too', () => {
+  it('does not cause unrelated text, such as another public key, to be masked', () => {
     const other = generateKeyPairSync('rsa', { modulusLength: 2048 });
     const text = [
       String(other.publicKey.export({ type: 'spki', format: 'pem' })),

@@ -25,6 +25,6 @@ it.each([
     '{"ts":1643034060386.4,"caller":"app/server.go:1","msg":"Failed to run kubelet","err":"no \\"x\\""}',
     'Failed to run kubelet: no "x"',
   ],
-])('a log line without when and where: %s', (line, expected) => {
+])('a log line is reduced to its message, without time and source: %s', (line, expected) => {
   expect(logMessage(line)).toBe(expected);
 });

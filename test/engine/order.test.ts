@@ -16,23 +16,23 @@ function drawn(steps: readonly Step[]): readonly string[] {
 }
 
 describe('the order of steps', () => {
-  it('in a sequence: what a part begins with waits for all that the one before ends with, and for nothing else of it', () => {
+  it('in a sequence, the first steps of a part depend only on the last steps of the previous part', () => {
     expect(drawn(sequence(a, parallel(b, sequence(c, d)), e))).toEqual([
       ...['a <- ', 'b <- a', 'c <- a', 'd <- c', 'e <- b, d'],
     ]);
   });
 
-  it('is passed on by a part without a step', () => {
+  it('is kept across an empty part of a sequence', () => {
     expect(drawn(sequence(a, [], parallel(), b))).toEqual(['a <- ', 'b <- a']);
   });
 
-  it('has other steps before a part: before what it begins with, beside what that waits for already, and once each', () => {
+  it('after() adds dependencies to the first steps of a part, keeps existing ones, and repeats none', () => {
     expect(drawn(after([a, [b], a], sequence(c, d)))).toEqual(['c <- a, b', 'd <- c']);
     expect(after([a, b], after([b], c)).after).toEqual(['b', 'a']);
     expect(drawn(sequence(a, after([b], c), d))).toEqual(['a <- ', 'c <- b, a', 'd <- c']);
   });
 
-  it('goes on from one stage to the next, past one without a step, which is left out', () => {
+  it('continues from one stage to the next, and empty stages are omitted', () => {
     const stages = stageSequence(stage(...parallel(a, b)), stage(), stage(...sequence(c, d)));
     expect(stages.map(({ steps }) => drawn(steps))).toEqual([
       ['a <- ', 'b <- '],

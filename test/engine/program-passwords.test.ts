@@ -3,7 +3,7 @@ import { isSecretName, replaceSecrets } from '../../source/engine/secret-shapes'
 
 const masked = (text: string): string => replaceSecrets(text, () => '#');
 
-/** Each with the password "hunter", a word that only its place shows. */
+/** Each is tested with the password "hunter", which can be recognized only by its position. */
 const COMMANDS = [
   'ldappasswd -x -D cn=a -s # uid=bob',
   'ldappasswd -a # -s # -D cn=a -w #',
@@ -56,7 +56,7 @@ it.each([...COMMANDS, ...OTHERS])('masks the password in: %s', text => {
   expect(masked(text.replaceAll('#', 'hunter'))).toBe(text);
 });
 
-it.each(HOOKS)('masks all that calls a webhook: %s', text => {
+it.each(HOOKS)('masks the whole secret path of a webhook URL: %s', text => {
   expect(masked(text.replace('#', HOOK))).toBe(text);
 });
 
@@ -67,11 +67,11 @@ it.each([
   'kubectl -n a logs x -c b; docker run -p 80:80 -a stdout x; tar -C /x -s',
   'the user root has no password set, and user bob is disabled',
   'opinion: 123456, spin=123456, totalKey=abcdef, pinned: yes',
-])('leaves alone: %s', text => {
+])('does not mask: %s', text => {
   expect(masked(text)).toBe(text);
 });
 
-it('sees a PIN in a name of several words', () => {
+it('recognizes PIN and OTP as words of a name, but not inside other words', () => {
   expect(['userPin', 'pin', 'user_pin', 'loginOTP', 'spin', 'Pinned'].map(isSecretName)).toEqual([
     true,
     true,

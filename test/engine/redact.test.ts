@@ -8,7 +8,7 @@ const pem = (body: readonly string[], kind = 'RSA PRIVATE KEY') =>
 const body = () => Array.from({ length: 25 }, () => randomBytes(48).toString('base64'));
 
 describe('known secrets', () => {
-  it('are masked wherever they stand and in whatever spelling', () => {
+  it('are masked in plain, JSON, base64 and URL encoding', () => {
     for (let round = 0; round < 200; round += 1) {
       const redactor = new Redactor();
       const value =
@@ -31,14 +31,14 @@ describe('known secrets', () => {
     }
   });
 
-  it('that are short are masked as words only', () => {
+  it('that are short are masked only as separate words', () => {
     const redactor = new Redactor();
     redactor.add(new Secret('lab'));
     redactor.add(new Secret('x'));
     expect(redactor.text('password lab; the label says x')).toBe(`password ${MASK}; the label says x`);
   });
 
-  it('inside each other are masked to the longest', () => {
+  it('that contain each other are masked by the longest match', () => {
     const redactor = new Redactor();
     for (const value of ['password', 'password-and-more']) redactor.add(new Secret(value));
     expect(redactor.text('it is password-and-more')).toBe(`it is ${MASK}`);
@@ -51,10 +51,10 @@ describe('known secrets', () => {
   });
 });
 
-describe('shapes of secrets', () => {
+describe('secret patterns', () => {
   const redactor = new Redactor();
 
-  it('are masked although nobody told of them', () => {
+  it('are masked even if the secret was never registered', () => {
     const shapes = [
       'token: abcdef.0123456789abcdef',
       'kubeadm join 10.0.0.1:6443 --token abcdef.0123456789abcdef --discovery',
@@ -76,7 +76,7 @@ describe('shapes of secrets', () => {
     }
   });
 
-  it('leave look-alikes as they are', () => {
+  it('do not match similar text such as digests, image names and certificates', () => {
     const cert = pem(['MIIC'], 'CERTIFICATE');
     const lookAlikes = [
       `sha256:${'0f'.repeat(32)}`,
@@ -101,7 +101,7 @@ describe('shapes of secrets', () => {
   });
 });
 
-describe('keys that come line by line', () => {
+describe('private keys in streamed lines', () => {
   it('are masked from their beginning to their end, indented or not', () => {
     const redactor = new Redactor();
     for (const indent of ['', '    ', 'log: ']) {
@@ -115,7 +115,7 @@ describe('keys that come line by line', () => {
     }
   });
 
-  it('whose end is never seen do not mask a stream for ever', () => {
+  it('without an END line do not mask the rest of the stream forever', () => {
     const line = new Redactor().lines();
     line('-----BEGIN PRIVATE KEY-----');
     const rest = Array.from({ length: 200 }, (_, index) => line(`line ${index}`));

@@ -10,7 +10,7 @@ const promote: Change = {
   retry: { while: 'in sync with leader', withinMs: 30_000 },
 };
 
-/** A run of one step whose command is refused so many times with these words. */
+/** A run of one step whose command fails `times` times with this stderr. */
 function refusedRun(times: number, stderr: string) {
   const fixture = new RunFixture();
   let tries = 0;
@@ -23,8 +23,8 @@ function refusedRun(times: number, stderr: string) {
   return fixture;
 }
 
-describe('a command that is run again', () => {
-  it('is tried every second until it is accepted, and says what it was refused with once', async () => {
+describe('a command with retries', () => {
+  it('is retried every second until it succeeds, and its error is shown once', async () => {
     const fixture = refusedRun(7, 'Error: can only promote a learner in sync with leader\n');
     expect(await fixture.run([stage(markedStep('promote', [promote]))])).toBe('succeeded');
     expect(fixture.host.executed).toHaveLength(8);
@@ -37,7 +37,7 @@ describe('a command that is run again', () => {
     expect(fixture.notes.filter(note => note.includes('in sync with leader'))).toHaveLength(6);
   });
 
-  it('fails with the last refusal when its time is over', async () => {
+  it('fails with the last error when the retry time runs out', async () => {
     const fixture = refusedRun(1000, 'not in sync with leader\n');
     expect(await fixture.run([stage(markedStep('promote', [promote]))])).toBe('failed');
     expect(fixture.host.executed).toHaveLength(31);
@@ -47,13 +47,13 @@ describe('a command that is run again', () => {
     });
   });
 
-  it('is not tried again after another error', async () => {
+  it('is not retried after a different error', async () => {
     const fixture = refusedRun(1, 'member not found\n');
     expect(await fixture.run([stage(markedStep('promote', [promote]))])).toBe('failed');
     expect(fixture.host.executed).toHaveLength(1);
   });
 
-  it('ends when the run is interrupted', async () => {
+  it('is not retried after the run is interrupted', async () => {
     const fixture = refusedRun(1000, 'not in sync with leader\n');
     fixture.stream.add(event => {
       if (event.type === 'output') fixture.abort.abort();

@@ -17,8 +17,8 @@ function growStep(): Step {
   });
 }
 
-describe('withdrawing', () => {
-  it('puts back what the step says, after the cause is known, and tells it with the failure', async () => {
+describe('the rollback of a failed step', () => {
+  it("reverts the step's changes after the diagnosis, and is reported with the failure", async () => {
     const fixture = new RunFixture();
     fixture.host.answer('start', { code: 1, stderr: 'no space' }).answer('member-remove');
     expect(await fixture.run([stage(growStep())])).toBe('failed');
@@ -43,14 +43,14 @@ describe('withdrawing', () => {
     expect(fixture.of('change-started').map(one => one.index)).toEqual([0, 1, 3, 4]);
     const [failed] = fixture.of('step-failed');
     expect(failed?.failure).toMatchObject({ message: 'the disk is full', seen: ['no space'] });
-    // The turn that was given and taken back stands there once, as it was left.
+    // /turn was written and then reverted. It is listed once, with its final content.
     expect(failed?.changed.map(one => [one.title, ...one.detail])).toEqual([
       ['Run member-remove', 'member-remove'],
       ['/turn', 'mode 0644', 'wait'],
     ]);
   });
 
-  it('does nothing where there is nothing to put back', async () => {
+  it('does nothing if there is nothing to revert', async () => {
     const fixture = new RunFixture();
     const { host } = fixture;
     host.answer('start', () => {
@@ -73,7 +73,7 @@ describe('withdrawing', () => {
     expect(fixture.host.text('/turn')).toBe('start');
   });
 
-  it('waits as long as it needs, although the run is being halted', async () => {
+  it('completes its waits even though the run is stopping', async () => {
     const fixture = new RunFixture();
     let asked = 0;
     fixture.host.answer('start', { code: 1 }).answer('gone', () => ({ code: (asked += 1) > 3 ? 0 : 1 }));
@@ -87,7 +87,7 @@ describe('withdrawing', () => {
     expect(asked).toBe(4);
   });
 
-  it('that fails is told beside the cause, which stays the failure', async () => {
+  it('that fails is reported in addition to the original failure', async () => {
     const fixture = new RunFixture();
     fixture.host.answer('start', { code: 1 }).answer('member-remove', { code: 1, stderr: 'no quorum' });
     expect(await fixture.run([stage(growStep())])).toBe('failed');

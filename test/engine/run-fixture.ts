@@ -9,7 +9,7 @@ import { step, type Stage, type Step } from '../../source/engine/step';
 import { FakeClock } from '../support/fake-clock';
 import { FakeHost } from '../support/fake-host';
 
-/** A step whose end is a list of files. */
+/** A step whose desired state is a list of files. */
 export function fileStep(id: string, desired: readonly Desired[], after: readonly string[] = []): Step {
   const write = step({
     id,
@@ -52,7 +52,7 @@ export class RunFixture {
   readonly events: Event[] = [];
   readonly notes: string[] = [];
   readonly questions: Question[] = [];
-  /** Events and syncs in order: what was on disk before what. */
+  /** Events and syncs in order, to check what was on disk before each event. */
   readonly order: string[] = [];
   readonly abort = new AbortController();
   answers: string[] = [];
@@ -102,7 +102,7 @@ export class RunFixture {
 export const file = (path: string, content = 'text') =>
   ({ kind: 'write', path, content, mode: 0o644 }) as const;
 
-/** A gate that opens by hand. */
+/** A promise that the test resolves by calling `open`. */
 export function gate() {
   let open = () => {
     // Replaced at once.

@@ -154,7 +154,7 @@ describe('secrets in a text', () => {
       'parse "http://u:hun": invalid port ":hun" after host',
       'parse "http://u:[secret]": invalid port ":[secret]" after host',
     ],
-    // Settings in which only its place shows a secret.
+    // Settings in which a secret can be recognized only by its position.
     [
       'rocommunity monitoring 10.0.0.0/8\ncom2sec ro default monitoring',
       'rocommunity [secret] 10.0.0.0/8\ncom2sec ro default [secret]',
@@ -188,7 +188,7 @@ describe('secrets in a text', () => {
     ],
     ['https://0123abcd:x-oauth-basic@repo/x', 'https://[secret]@repo/x'],
     ['rbd map x --key=AQDx1YZfAAAAABAAzq0WabcdefgHIJKLMNOP0Q==', 'rbd map x --key=[secret]'],
-    // Commands of containers that do not start, in the kubelet's log, and of all programs, in the kernel's.
+    // Command lines in the kubelet's log (containers that do not start) and in the kernel's log.
     ['Command:[smbclient //nas/a hunter -U bob]', 'Command:[smbclient //nas/a [secret] -U bob]'],
     ["smbclient '\\\\nas\\a' 'hun ter' -U bob", "smbclient '\\\\nas\\a' '[secret]' -U bob"],
     ['a0="smbclient" a1="//nas/a" a2="hunter"', 'a0="smbclient" a1="//nas/a" a2="[secret]"'],
@@ -230,7 +230,7 @@ describe('secrets in a text', () => {
     // Values that another program has cut off.
     ['{"user":"bob","password":"hunter', '{"user":"bob","password":"[secret]'],
     ['"{\\"password\\":\\"hun ter', '"{\\"password\\":\\"[secret]'],
-  ])('%s', (text, expected) => {
+  ])('are masked in: %s', (text, expected) => {
     expect(masked(text)).toBe(expected);
     expect(masked(masked(text))).toBe(expected);
   });
@@ -274,16 +274,16 @@ describe('secrets in a text', () => {
     'journalctl -u docker -p warning -f; apic1=0 pin1=2 pin2=-1, ping: unknown host; cat <<EOF\nx\nEOF',
     '{"name":"TOKEN_FILE","value":"/x"}, kubectl get secret -n kube-system -v 6',
     'kube-proxy: 10.0.0.1:5000/kube-proxy:v1.20.2@sha256:0123 and kube-proxy: level:info a@b',
-  ])('leaves alone: %s', text => {
+  ])('are not found in: %s', text => {
     expect(masked(text)).toBe(text);
   });
 
-  it('are masked before a text is cut in the middle of one', () => {
+  it('are masked before the text is truncated in the middle of a secret', () => {
     expect(shortened('Get "http://bob:hunter2@proxy:3128/"', 20)).toBe('Get "http://bob:[sec…');
     expect(shortened('http_proxy=http://bob:hunter2@h', 31)).toContain('hunter2');
   });
 
-  it('are told one by one, so that they can be masked elsewhere too', () => {
+  it('are returned as a list, so that they can be masked elsewhere too', () => {
     expect(secretValuesIn('a password=abc1 b\nhttp://u:x@yz@h/ token: true')).toEqual(['x@yz', 'abc1']);
   });
 });

@@ -36,13 +36,13 @@ function wait(
 }
 
 describe('a wait', () => {
-  it('asks at once, and is over at once where the condition is met', async () => {
+  it('checks immediately, and ends without delay if the condition is met', async () => {
     const { met, progress } = wait(new FakeHost().answer('up', 'ready'), up);
     expect(await met).toBe(0);
     expect(progress).toEqual([]);
   });
 
-  it('of several things goes on until all are so at once, and says of the first that is not which it is', async () => {
+  it('for several conditions lasts until all hold together, and reports the first unmet one', async () => {
     const answers = ['booting', 'ready', 'ready', 'ready'];
     const healths = [503, 200];
     const host = new FakeHost()
@@ -63,7 +63,7 @@ describe('a wait', () => {
     await expect(late.met).rejects.toThrow('Timed out after 5 s, waiting until all is well.');
   });
 
-  it('says in its own words what an answer lacks, and ends at once where it can never come', async () => {
+  it('reports the "unmet" text, and fails early if the response matches "never"', async () => {
     const bodies = ['not yet', 'not yet', 'lost'];
     const host = new FakeHost().respond(/health/, () => ({
       ...{ status: 404, headers: {}, roundTripMs: 1 },
@@ -75,7 +75,7 @@ describe('a wait', () => {
     expect(clock.elapsed()).toBeLessThan(5000);
   });
 
-  it('tells each new reason when it comes, and the same one again every five seconds', async () => {
+  it('reports each new error immediately, and repeats the same one every five seconds', async () => {
     let asked = 0;
     const host = new FakeHost().respond(/health/, () => {
       asked += 1;
@@ -95,7 +95,7 @@ describe('a wait', () => {
     });
   });
 
-  it('whose time runs out says what it waited for, and how often which error was seen', async () => {
+  it('that times out reports what it waited for, and how often each error occurred', async () => {
     const host = new FakeHost().answer('up', { code: 1, stderr: 'x509: unknown authority\n' });
     const { met, clock } = wait(host, up, 20_000);
     await expect(met).rejects.toMatchObject({
@@ -108,14 +108,14 @@ describe('a wait', () => {
     expect(clock.elapsed()).toBe(20_000);
   });
 
-  it('needs the pattern beside the exit code', async () => {
+  it('requires the output to match the pattern, not only exit code 0', async () => {
     const host = new FakeHost().answer('up', 'starting\n');
     await expect(wait(host, up, 3000).met).rejects.toMatchObject({
       report: { seen: [expect.stringContaining('starting')] },
     });
   });
 
-  it('stops at once where it is told to, also while a question is open', async () => {
+  it('stops immediately on abort, even while a check is pending', async () => {
     const stop = new AbortController();
     const host = new FakeHost().answer('up', () => {
       stop.abort();
@@ -124,7 +124,7 @@ describe('a wait', () => {
     await expect(wait(host, up, 60_000, stop.signal).met).rejects.toBeInstanceOf(Stopped);
   });
 
-  it('goes on telling of itself while an answer does not come', async () => {
+  it('keeps reporting progress while a check does not return', async () => {
     const stop = new AbortController();
     const host = new FakeHost().answer('up', () => new Promise(() => undefined));
     const { met, progress, clock } = wait(host, up, 60_000, stop.signal);
@@ -135,7 +135,7 @@ describe('a wait', () => {
     expect(progress.map(([, error]) => error)).toEqual(['no answer yet', 'no answer yet', 'no answer yet']);
   });
 
-  it('judges an answer in JSON by what it lacks, and takes none that is something else', async () => {
+  it('reports what a JSON response lacks, and rejects a response that is not JSON', async () => {
     const bodies = ['<html>', '{"items":[]}', '{"items":[1]}'];
     const host = new FakeHost().respond(/health/, () => ({
       ...{ status: 200, headers: {}, roundTripMs: 1 },
@@ -153,8 +153,8 @@ describe('a wait', () => {
   });
 });
 
-describe('a wait that is told of changes', () => {
-  /** The revision counts up with each change; the news of revision N come at the time that is given for it. */
+describe('a wait that watches for changes', () => {
+  /** The revision increases with each change; `news` answers the watch request for a revision. */
   function watchedHost(news: (revision: string, clock: FakeClock) => Promise<string | { error: string }>) {
     const state = { revision: 1, asked: [] as number[], news: [] as number[] };
     const clock = new FakeClock();
@@ -182,7 +182,7 @@ describe('a wait that is told of changes', () => {
     return { state, clock, waited };
   }
 
-  it('asks again when something has changed, and not before', async () => {
+  it('checks again only after a change', async () => {
     const { state, waited } = watchedHost(async (since, clock) => {
       await clock.sleep(20_000);
       state.revision = Number(since) + 1;
@@ -193,7 +193,7 @@ describe('a wait that is told of changes', () => {
     expect(state.news).toHaveLength(2);
   });
 
-  it('asks again after the usual pause where the server does not answer, or reports no change', async () => {
+  it('checks again after the usual pause if the watch fails or reports no change', async () => {
     for (const reply of [{ error: 'connect ECONNREFUSED' }, '', 'expired']) {
       const { state, clock, waited } = watchedHost(() => {
         if (clock.elapsed() > 10_000) state.revision = 3;
@@ -205,7 +205,7 @@ describe('a wait that is told of changes', () => {
     }
   });
 
-  it('does not ask at the pace of a server that tells of one change after the other', async () => {
+  it('limits its request rate if the server reports changes continuously', async () => {
     const { state, clock, waited } = watchedHost(() => {
       if (clock.elapsed() > 10_000) state.revision = 3;
       return Promise.resolve('changed');
@@ -214,7 +214,7 @@ describe('a wait that is told of changes', () => {
     expect(state.asked.length).toBeLessThan(50);
   });
 
-  it('stops at once where it is told to, and ends when its time is over, whatever it hears', async () => {
+  it('stops immediately on abort, and times out even if changes keep arriving', async () => {
     const stop = new AbortController();
     const never = watchedHost(() => {
       stop.abort();

@@ -45,7 +45,7 @@ async function writePair(name: string, spec: Partial<CertificateSpec>, issuer?: 
   return made;
 }
 
-/** Whom the other side says to be; an absent certificate is an empty object. */
+/** The common name in the peer's certificate; an absent certificate is an empty object. */
 function shownName(socket: Socket): string {
   const { subject }: { subject?: { CN: string } } =
     socket instanceof TLSSocket ? socket.getPeerCertificate() : {};
@@ -91,12 +91,12 @@ async function ask(url = '/', files: Record<string, string> = {}): Promise<strin
 }
 
 describe('connections', () => {
-  it('are used again', async () => {
+  it('are reused', async () => {
     expect([await ask(), await ask(), await ask()]).toEqual(['nobody 1', 'nobody 2', 'nobody 3']);
     expect(connections).toBe(1);
   });
 
-  it('are not shared by those who show another certificate, or one that has changed', async () => {
+  it('are not reused with a different or changed client certificate', async () => {
     const client = { certFile: path('client.crt'), keyFile: path('client.key') };
     await writePair('client', { usage: 'client', commonName: 'one' }, 'ca');
     expect(await ask()).toBe('nobody 1');
@@ -106,19 +106,19 @@ describe('connections', () => {
     expect(await ask('/', client)).toBe('two 1');
   });
 
-  it('are not used for who trusts another CA', async () => {
+  it('are not reused after the trusted CA has changed', async () => {
     expect(await ask()).toBe('nobody 1');
     await writePair('ca', {});
     expect(await ask()).toMatch(/signature|self[- ]signed|unable to verify/);
   });
 
-  it('that the other side has closed are opened anew', async () => {
+  it('that the server has closed are reopened', async () => {
     expect(await ask('/once')).toBe('nobody 1');
     expect(await ask('/once')).toBe('nobody 1');
     expect(connections).toBe(2);
   });
 
-  it('on which a server goes on telling end with its first line, and leave the kept one alone', async () => {
+  it('for a watch are closed after the first line, and the pooled one stays open', async () => {
     expect(await ask()).toBe('nobody 1');
     const watch = { url: `https://127.0.0.1:${port}/news`, caFile: path('ca.crt'), firstLine: true } as const;
     expect(await host.request(watch)).toMatchObject({ status: 200, body: 'the first' });
@@ -129,7 +129,7 @@ describe('connections', () => {
     });
   });
 
-  it('that are cut at their first use are an answer', async () => {
+  it('that are reset on first use return the error without a retry', async () => {
     expect(await ask('/never')).toMatch(/hang up|ECONNRESET/);
     expect(connections).toBe(1);
   });
@@ -137,7 +137,7 @@ describe('connections', () => {
   it.each([
     ['that are kept', '/', 'nobody 1'],
     ['on which news are awaited', '/silence', 'undefined'],
-  ])('%s keep no process from ending', async (_, at, output) => {
+  ])('%s do not keep the process from exiting', async (_, at, output) => {
     const module = JSON.stringify(new URL('../../source/hosts/local.ts', import.meta.url).pathname);
     const request = JSON.stringify({
       ...{ url: `https://127.0.0.1:${port}${at}`, caFile: path('ca.crt') },

@@ -10,7 +10,7 @@ const host = () => new FakeHost().answer(/./);
 const command = (line: string) => ({ file: 'sh', args: ['-c', line] });
 const unit = (text: string) => host().write('/etc/systemd/system/a.timer', Buffer.from(text), 0o644);
 
-describe('a host of the tests has the programs of EL7', () => {
+describe('EL7 compatibility', () => {
   it.each([
     'systemctl show --property=MainPID --value kubelet',
     'cd /; systemctl revert kubelet',
@@ -21,7 +21,7 @@ describe('a host of the tests has the programs of EL7', () => {
     'docker pull --quiet a',
     'curl --silent --retry-connrefused a',
     'openssl x509 -noout -ext subjectAltName -in a',
-  ])('and refuses %s', async line => {
+  ])('the fake host rejects %s', async line => {
     await expect(host().query(command(line))).rejects.toThrow("EL7's programs do not have: ");
   });
 
@@ -30,16 +30,16 @@ describe('a host of the tests has the programs of EL7', () => {
     'iptables --wait --table nat --flush A',
     'docker image inspect --format {{.Id}} a',
     'firewall-cmd --direct --add-rule ipv4 filter FORWARD 0 -s 10.0.0.0/8 -j ACCEPT',
-  ])('and accepts %s', async line => {
+  ])('the fake host accepts %s', async line => {
     expect(await host().query(command(line))).toMatchObject({ code: 0 });
   });
 
-  it('and its systemd', async () => {
+  it("the fake host rejects unit settings that EL7's systemd does not know", async () => {
     await unit('[Timer]\nOnCalendar=hourly\n');
     await expect(unit('[Timer]\nRandomizedDelaySec=60\n')).rejects.toThrow('RandomizedDelaySec=60');
   });
 
-  it('for which commands, scripts and hints are written', async () => {
+  it("source, templates and docs use no option that EL7's programs lack", async () => {
     const found: string[] = [];
     for (const file of await filesBelow(ROOT, ['source', 'templates', 'docs'])) {
       for (const line of readFileSync(join(ROOT, file), 'utf8').split('\n')) {

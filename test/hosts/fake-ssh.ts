@@ -4,8 +4,8 @@ import { join } from 'node:path';
 
 /**
  * A stand-in for the program ssh: it hands the command line to a shell on this machine, as sshd does on another, and
- * keeps what it was called with. A login makes the socket that later commands look for; what stands in `refusal` is
- * said instead of logging in.
+ * records its arguments. A login creates the socket that later commands look for; if the file `refusal` exists, it is
+ * printed and the login fails.
  */
 export class FakeSsh {
   readonly directory = mkdtempSync(join(tmpdir(), 'fake-ssh-'));
@@ -43,7 +43,7 @@ ${login}
       .map(call => call.split('\n').slice(0, -1));
   }
 
-  /** Puts a program of that name first on the other host. */
+  /** Puts a program of that name first in the PATH of the other host. */
   provide(name: string, text: string): void {
     mkdirSync(join(this.directory, 'bin'), { recursive: true });
     writeFileSync(join(this.directory, 'bin', name), `#!/bin/sh\n${text}\n`, { mode: 0o755 });

@@ -27,7 +27,7 @@ afterAll(() => {
   rmSync(directory, { recursive: true });
 });
 
-/** A shell is only what these tests run; the host itself uses none. */
+/** Only these tests run a shell; LocalHost itself uses none. */
 function shell(script: string) {
   return { file: 'sh', args: ['-c', script] };
 }
@@ -46,7 +46,7 @@ function running(pid: number): boolean {
 }
 
 describe('files', () => {
-  it('are written with their mode whatever the umask, parents included, and nothing is left beside them', async () => {
+  it('are written with their parents and mode, whatever the umask, and leave no temporary file', async () => {
     const path = join(directory, 'a/b/config');
     const before = process.umask(0o077);
     await host.write(path, Buffer.from('one'), 0o644);
@@ -58,7 +58,7 @@ describe('files', () => {
     expect(readdirSync(join(directory, 'a/b'))).toEqual(['config']);
   });
 
-  it('sweep away what a killed run left of the same file, and nothing else', async () => {
+  it('are written after removing only their own temporary files from a killed run', async () => {
     writeFileSync(join(directory, '.swept.0123456789ab.new'), 'half');
     writeFileSync(join(directory, '.swept.notours.new'), 'other');
     await host.write(join(directory, 'swept'), Buffer.from('x'), 0o600);
@@ -66,7 +66,7 @@ describe('files', () => {
     expect(existsSync(join(directory, '.swept.notours.new'))).toBe(true);
   });
 
-  it('replace a link rather than what it points at', async () => {
+  it('replace a symbolic link, not its target', async () => {
     const target = join(directory, 'target');
     writeFileSync(target, 'kept');
     symlinkSync(target, join(directory, 'link'));
@@ -75,7 +75,7 @@ describe('files', () => {
     expect((await host.stat(join(directory, 'link')))?.kind).toBe('file');
   });
 
-  it('that are absent are undefined, also below a file', async () => {
+  it('that are absent are undefined, even if a parent is a regular file', async () => {
     const file = join(directory, 'plain');
     writeFileSync(file, '');
     for (const path of [join(directory, 'none'), join(file, 'below')]) {
@@ -86,7 +86,7 @@ describe('files', () => {
     }
   });
 
-  it('fail to be written over a directory without harm to it', async () => {
+  it('cannot be written over a directory, which stays intact', async () => {
     const path = join(directory, 'full');
     await host.makeDirectory(path, 0o700);
     await host.write(join(path, 'inside'), Buffer.from('x'), 0o644);
@@ -95,7 +95,7 @@ describe('files', () => {
     expect(readdirSync(directory).filter(name => name.startsWith('.full'))).toEqual([]);
   });
 
-  it('links and directories are made, replaced and removed', async () => {
+  it('links are created, replaced and removed, and directories get their mode', async () => {
     const link = join(directory, 'l');
     await host.link(link, '/one');
     await host.link(link, '/two');
@@ -109,7 +109,7 @@ describe('files', () => {
 });
 
 describe('programs', () => {
-  it('give their output and exit code, and get their arguments as they are', async () => {
+  it('return their output and exit code, and get their arguments unchanged', async () => {
     expect(await host.query({ file: 'printf', args: ['%s', '$(id) ; `id` "'] })).toEqual({
       code: 0,
       stdout: '$(id) ; `id` "',
@@ -122,7 +122,7 @@ describe('programs', () => {
     });
   });
 
-  it('that do not exist are 127, that cannot be run 126, that a signal ends 128 and more', async () => {
+  it('exit with 127 if missing, 126 if not executable, and 128+N after signal N', async () => {
     expect((await host.query({ file: 'no-such-program-here', args: [] })).code).toBe(127);
     writeFileSync(join(directory, 'text'), 'x', { mode: 0o600 });
     expect((await host.query({ file: join(directory, 'text'), args: [] })).code).toBe(126);
@@ -142,7 +142,7 @@ describe('programs', () => {
     expect(stdout).not.toMatch(/proxy|CANARY/);
   });
 
-  it('read a secret on their input, which their arguments do not show', async () => {
+  it('read a secret from stdin, and it does not appear in their arguments', async () => {
     const input = new Secret('canary-input');
     const { stdout } = await host.query({
       ...shell('tr a-z A-Z; tr "\\0" " " < /proc/$$/cmdline'),
@@ -152,11 +152,11 @@ describe('programs', () => {
     expect(stdout).not.toContain('canary-input');
   });
 
-  it('that ignore a long input do not fail by it', async () => {
+  it('that ignore a long input do not fail', async () => {
     expect((await host.query({ file: 'true', args: [], input: 'x'.repeat(1 << 20) })).code).toBe(0);
   });
 
-  it('tell their lines as they come, carriage returns and torn characters included', async () => {
+  it('stream their output by line, handling carriage returns and split UTF-8 characters', async () => {
     const lines: string[] = [];
     const result = await host.execute(
       shell("printf 'one\\ntw'; printf 'o\\r\\n50%%\\r100%%\\n'; printf '\\303'; printf '\\244\\nlast'"),
@@ -166,7 +166,7 @@ describe('programs', () => {
     expect(result.code).toBe(0);
   });
 
-  it('are ended with all that they started where the time runs out', async () => {
+  it('are killed with their child processes on timeout', async () => {
     const pids: number[] = [];
     const { code } = await host.execute(shell('sleep 1000 & echo $!; echo $$; wait'), {
       timeoutMs: 300,
@@ -177,7 +177,7 @@ describe('programs', () => {
     await until(() => pids.every(pid => !running(pid)));
   });
 
-  it('are ended where the signal comes, and not begun where it came before', async () => {
+  it('are stopped on abort, and are not started after an abort', async () => {
     const stop = new AbortController();
     const result = host.execute(shell('echo up; exec sleep 1000'), {
       timeoutMs: 600_000,
@@ -192,7 +192,7 @@ describe('programs', () => {
     expect(existsSync(path)).toBe(false);
   });
 
-  it('of a killed run are found again, waited for, and ended only when they take too long', async () => {
+  it('left by a killed run are found, waited for, and stopped only if they take too long', async () => {
     const marked = new LocalHost({ run: '20260101T000000Z-test' });
     let pid = 0;
     const result = marked.execute(shell('echo $$; exec sleep 1000'), {
@@ -214,7 +214,7 @@ describe('programs', () => {
     expect((await result).code).toBe(143);
   });
 
-  it('go on to their end when whoever started them is killed', async () => {
+  it('run to completion if their parent process is killed', async () => {
     const path = join(directory, 'done');
     const program = `
       import { LocalHost } from ${JSON.stringify(new URL('../../source/hosts/local.ts', import.meta.url).pathname)};

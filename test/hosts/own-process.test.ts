@@ -11,8 +11,8 @@ const program = {
   environment: { HOME: '/root' },
 };
 
-describe('a program with a life of its own', () => {
-  it('is a unit that nothing is killed with, and that removes itself', () => {
+describe('a detached program', () => {
+  it('gets a systemd unit that kills only its main process and removes itself', () => {
     const words = ['/opt/a b/node', '--flag=1', '/opt/50%/"x"/$HOME\\start.cjs', 'engine', 'request\nfile'];
     expect(unitText({ ...program, words }).split('\n')).toEqual([
       '[Unit]',

@@ -88,7 +88,7 @@ afterAll(() => {
 });
 
 describe('requests', () => {
-  it('bring status, headers and body', async () => {
+  it('return status, headers and body', async () => {
     const outcome = await host.request({
       url: `http://127.0.0.1:${plain}/missing`,
       headers: { Authorization: new Secret('Basic Y2FuYXJ5') },
@@ -107,7 +107,7 @@ describe('requests', () => {
     expect(await host.request({ url, method: 'POST', body: '{"a":1}' })).toMatchObject({ body: '{"a":1}' });
   });
 
-  it('do not go through proxies of the environment', async () => {
+  it('ignore proxies set in the environment', async () => {
     process.env['http_proxy'] = 'http://127.0.0.1:1';
     const outcome = await host.request({ url: `http://127.0.0.1:${plain}/` });
     delete process.env['http_proxy'];
@@ -133,10 +133,10 @@ describe('requests', () => {
     expect(outcome).toMatchObject({ error: expect.stringContaining('127.0.0.1') as string });
   });
 
-  it('are answered only by a server that shows the certificate that it has to show', async () => {
+  it('fail unless the server presents the pinned certificate', async () => {
     const asked = { url: `https://127.0.0.1:${right}/`, caFile: path('ca.crt') };
     const print = (name: string) => new X509Certificate(readFileSync(path(name))).fingerprint256;
-    // A connection that is kept from before says nothing of what the server shows now.
+    // A pooled connection does not prove which certificate the server presents now.
     expect(await host.request(asked)).toMatchObject({ status: 200 });
     expect(await host.request({ ...asked, shows: print('client.crt') })).toMatchObject({ status: 200 });
     expect(await host.request({ ...asked, shows: print('ca.crt') })).toMatchObject({
@@ -144,14 +144,14 @@ describe('requests', () => {
     });
   });
 
-  it('show a client certificate, and are refused without one', async () => {
+  it('present a client certificate, and are refused without one', async () => {
     const url = `https://127.0.0.1:${mutual}/`;
     const files = { caFile: path('ca.crt'), certFile: path('client.crt'), keyFile: path('client.key') };
     expect(await host.request({ url, ...files })).toMatchObject({ status: 200 });
     expect(await host.request({ url, caFile: path('ca.crt') })).toHaveProperty('error');
   });
 
-  describe('verified as docker does it', () => {
+  describe("with docker's rules for TLS verification", () => {
     const rules = { commonName: false, sha1: false, tls: {} };
     const ask = (port: number, trust: HttpRequest['trust'], more: Partial<HttpRequest> = {}) =>
       host.request({
@@ -161,7 +161,7 @@ describe('requests', () => {
         ...more,
       });
 
-    it('take a CA, an issuing CA, and the certificate itself', async () => {
+    it("trust the CA or the server's own certificate, and check the address", async () => {
       for (const file of ['ca.crt', 'client.crt']) {
         expect(await ask(right, { files: [path(file)], ...rules })).toMatchObject({ body: 'x at 127.0.0.1' });
       }
@@ -178,7 +178,7 @@ describe('requests', () => {
       expect(asked).toBe(before);
     });
 
-    it('take any server where docker takes any', async () => {
+    it('accept any certificate if the trust is "anyone"', async () => {
       expect(await ask(wrongName, 'anyone')).toMatchObject({ status: 200 });
     });
 
@@ -201,14 +201,14 @@ describe('requests', () => {
       expect(outcome).toHaveProperty(common ? 'status' : 'error');
     });
 
-    it('show a client certificate', async () => {
+    it('present a client certificate', async () => {
       const trust = { files: [path('ca.crt')], ...rules };
       const pair = { certFile: path('client.crt'), keyFile: path('client.key') };
       expect(await ask(mutual, trust, pair)).toMatchObject({ status: 200 });
       expect(await ask(mutual, trust)).toHaveProperty('error');
     });
 
-    it('say why there is no answer', async () => {
+    it('report why they failed', async () => {
       const trust = { files: [], ...rules };
       expect(await ask(1, trust)).toEqual({ error: 'connect ECONNREFUSED 127.0.0.1:1' });
       const odd = await ask(plain, trust);
@@ -237,7 +237,7 @@ describe('requests', () => {
     expect(outcome).toContain(expected);
   });
 
-  it('bring each line of a header that comes several times', async () => {
+  it('keep every value of a repeated header', async () => {
     const outcome = await host.request({
       url: `http://127.0.0.1:${plain}/`,
       headers: { accept: ['a/b', 'c/d'] },
@@ -245,7 +245,7 @@ describe('requests', () => {
     expect(outcome).toMatchObject({ headers: { 'www-authenticate': 'Basic\nBearer', 'x-accepted': '2' } });
   });
 
-  it('say in one line why there is no answer', async () => {
+  it('report in one line why they failed', async () => {
     const closed = await host.request({ url: 'http://127.0.0.1:1/' });
     expect(closed).toEqual({ error: 'connect ECONNREFUSED 127.0.0.1:1' });
     const silent = await host.request({ url: `http://127.0.0.1:${plain}/never`, timeoutMs: 100 });

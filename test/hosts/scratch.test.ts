@@ -13,14 +13,14 @@ beforeEach(() => {
 });
 
 describe('a directory for temporary files', () => {
-  it('is in the first place that takes them, for its owner alone', async () => {
+  it('is created in the first writable location, accessible only to its owner', async () => {
     const made = await scratchDirectory([join(directory, 'none'), join(directory, 'file'), directory]);
     expect(dirname(made)).toBe(directory);
     expect(statSync(made).mode & 0o777).toBe(0o700);
     expect(readdirSync(made)).toEqual([]);
   });
 
-  it('that nothing takes is a failure with each reason', async () => {
+  it('fails with the error of each location if none is writable', async () => {
     const places = [join(directory, 'none'), join(directory, 'file'), '/proc'];
     await expect(scratchDirectory(places)).rejects.toMatchObject({
       report: {
@@ -51,7 +51,7 @@ describe('the home directory', () => {
     [{ HOME: '' }, '/root'],
     [{ HOME: 'home' }, '/root'],
     [{ HOME: '/home/admin' }, '/home/admin'],
-  ])('%j', (environment, home) => {
+  ])('is derived from the environment %j', (environment, home) => {
     expect(homeOf(environment)).toBe(home);
   });
 });

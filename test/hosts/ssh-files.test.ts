@@ -39,7 +39,7 @@ function path(name: string): string {
 }
 
 describe('files on another host', () => {
-  it('are read as they are, whatever is in them', async () => {
+  it('are read unchanged, including binary and empty files', async () => {
     const bytes = Buffer.from(Array.from({ length: 70_000 }, (_, at) => (at * 7) % 256));
     writeFileSync(path("it's"), bytes);
     expect(await host.read(path("it's"))).toEqual(bytes);
@@ -48,7 +48,7 @@ describe('files on another host', () => {
     expect((await host.read('/proc/filesystems'))?.toString()).toContain('proc');
   });
 
-  it('that are absent are undefined, also below a file', async () => {
+  it('that are absent are undefined, even if a parent is a regular file', async () => {
     writeFileSync(path('plain'), '');
     for (const one of [path('none'), path('plain/below')]) {
       expect(await host.read(one)).toBeUndefined();
@@ -59,7 +59,7 @@ describe('files on another host', () => {
     expect(await host.list(path('plain'))).toBeUndefined();
   });
 
-  it('have kind, mode and size, and are not followed', async () => {
+  it('report kind, mode and size, without following links', async () => {
     writeFileSync(path('file'), 'four');
     chmodSync(path('file'), 0o4750);
     mkdirSync(path('directory'));
@@ -74,7 +74,7 @@ describe('files on another host', () => {
     expect(await host.list(path('no/names'))).toEqual([]);
   });
 
-  it('are written whole with their mode, parents included, and nothing is left beside them', async () => {
+  it('are written completely with their parents and mode, and leave no temporary file', async () => {
     const bytes = Buffer.from(Array.from({ length: 300_000 }, (_, at) => (at * 11) % 256));
     await host.write(path('a/b/config'), bytes, 0o640);
     expect(readFileSync(path('a/b/config'))).toEqual(bytes);
@@ -88,7 +88,7 @@ describe('files on another host', () => {
     expect(ssh.calls.flat().join('\n')).not.toContain(bytes.toString('base64').slice(0, 20));
   });
 
-  it('replace a link rather than what it points at, and never a directory', async () => {
+  it('replace a symbolic link, not its target, and never a directory', async () => {
     writeFileSync(path('target'), 'kept');
     symlinkSync(path('target'), path('link'));
     await host.write(path('link'), Buffer.from('new'), 0o644);
@@ -112,7 +112,7 @@ describe('files on another host', () => {
     expect(lstatSync(path('x')).mode & 0o7777).toBe(0o755);
   });
 
-  it('that are named as files of this host are read here', async () => {
+  it('that are mapped to local files are read locally, without ssh', async () => {
     const here = new FakeHost({ '/ca.crt': 'the CA' });
     const other = new SshHost(connection, {
       here: { host: here, files: new Map([['/lent/ca.crt', '/ca.crt']]) },
@@ -120,12 +120,12 @@ describe('files on another host', () => {
     expect((await other.read('/lent/ca.crt'))?.toString()).toBe('the CA');
     expect(await other.stat('/lent/ca.crt')).toMatchObject({ kind: 'file', size: 6 });
     expect(ssh.calls).toEqual([]);
-    // At its own path it is the other host's, where nothing may be there.
+    // The unmapped path refers to the other host, where the file does not exist.
     expect(await other.stat('/ca.crt')).toBeUndefined();
     expect(ssh.calls).not.toEqual([]);
   });
 
-  it('are not asked for over HTTP', async () => {
+  it('cannot be requested over HTTP: the error names the host', async () => {
     expect(await host.request({ url: 'https://a/' })).toMatchObject({
       error: expect.stringContaining('master2') as string,
     });

@@ -26,7 +26,7 @@ function hostWith(login: string): { readonly host: SshHost; readonly close: () =
   return { host: new SshHost(connection), close: () => connection.close() };
 }
 
-/** What shells of users do before and after a command, and the shells of this machine. */
+/** What login shells do before and after a command, and the shells installed on this machine. */
 const SHELLS: readonly (readonly [string, string])[] = [
   ['a quiet one', 'exec /bin/sh -c "$1"'],
   ['one that greets', 'echo Welcome; /bin/sh -c "$1"'],
@@ -46,7 +46,7 @@ const SHELLS: readonly (readonly [string, string])[] = [
 ];
 
 describe.each(SHELLS)('a login shell: %s', (_, login) => {
-  it('changes nothing in what is read, written, printed and told', async () => {
+  it('does not alter file contents, arguments, output or exit codes', async () => {
     const { host, close } = hostWith(login);
     const path = join(directory, "it's a file");
     const bytes = Buffer.from(Array.from({ length: 70_000 }, (_one, at) => (at * 7) % 256));
@@ -79,7 +79,7 @@ describe('a login shell that runs nothing', () => {
     ['nologin', 'echo "This account is currently not available."; exit 1'],
     ['a forced command', 'echo "backup server"; exit 0'],
     ['a restricted one without programs', 'echo "rbash: sh: command not found" >&2; exit 127'],
-  ])('is named: %s', async (_, login) => {
+  ])('is reported as ssh-shell: %s', async (_, login) => {
     const { host, close } = hostWith(login);
     await expect(host.read('/etc/hosts')).rejects.toMatchObject({
       report: {
@@ -95,7 +95,7 @@ describe('a login shell that runs nothing', () => {
   });
 });
 
-it('is told apart from a password that has expired', async () => {
+it('an expired password is reported as such, not as a login shell that runs nothing', async () => {
   const words = 'WARNING: Your password has expired.\\nPassword change required but no TTY available.';
   const { host, close } = hostWith(`printf '${words}\\n' >&2; exit 1`);
   await expect(host.read('/etc/hosts')).rejects.toMatchObject({
@@ -104,14 +104,14 @@ it('is told apart from a password that has expired', async () => {
   await close();
 });
 
-describe('the line that a login shell gets', () => {
-  it('means the same to every shell', () => {
+describe('the command line for a login shell', () => {
+  it('has only characters and word lengths that are safe in every shell', () => {
     const line = new Frame().line(`echo '!$HOME\`\\' "a" ${'é\n'.repeat(900)}`);
     expect(line).toMatch(/^sh -c '[^'!\\\n]*' sh( [A-Za-z0-9+/]{2,400}={0,2})+$/);
     for (const word of line.split(' ').slice(-6)) expect(word.length).toBeLessThanOrEqual(400);
   });
 
-  it('is never mistaken, because its marks are others each time', () => {
+  it('differs on every call, so that output cannot be mistaken for its markers', () => {
     writeFileSync(join(directory, 'x'), '');
     expect(new Frame().line('true')).not.toBe(new Frame().line('true'));
   });

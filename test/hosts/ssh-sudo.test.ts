@@ -11,7 +11,7 @@ import { FakeSsh } from './fake-ssh';
 
 const PASSWORD = ` a \\ "$b" `;
 const RUNS = 'until [ "$1" = -- ]; do shift; done; shift; exec "$@"';
-/** As sudo does, it takes one line after the other for a password. */
+/** Like sudo, it tries each input line as the password. */
 const ASKS = `while :; do
   IFS= read -r line || exit 1
   [ "$line" != '${PASSWORD}' ] || break

@@ -62,13 +62,13 @@ async function until(holds: () => boolean): Promise<void> {
   while (!holds()) await new Promise(resolve => setImmediate(resolve));
 }
 
-describe('words', () => {
-  it('reach the program as they are', async () => {
+describe('commands over ssh', () => {
+  it('get their arguments unchanged', async () => {
     const { stdout } = await host.query({ file: 'printf', args: ['%s\\0', ...HOSTILE] });
     expect(stdout.split('\0').slice(0, -1)).toEqual(HOSTILE);
   });
 
-  it('of the environment do, too, and there is nothing beside them', async () => {
+  it('get their environment variables unchanged, and inherit no others', async () => {
     const env = Object.fromEntries(HOSTILE.map((value, at) => [`HOSTILE_${at}`, value]));
     for (const [name, value] of Object.entries(env)) {
       const { stdout } = await host.query({ file: 'printenv', args: [name], env });
@@ -79,7 +79,7 @@ describe('words', () => {
     expect(stdout).toMatch(/^PATH=.*\nHOME=\/root\nLC_ALL=C\nKUBE_EL7_INSTALL_RUN=run-1\n$/);
   });
 
-  it('go through sudo where the user is not root', () => {
+  it('run through sudo if the user is not root', () => {
     expect(remoteLine({ file: 'id', args: ['-u'] }, { user: 'admin' })).toMatch(
       /^'env' 'LC_ALL=C' 'sudo' '-n' '--' 'env' '-i' 'PATH=[^']+' 'HOME=\/root' 'LC_ALL=C' 'id' '-u'$/,
     );
@@ -88,7 +88,7 @@ describe('words', () => {
 });
 
 describe('the connection', () => {
-  it('is opened once, checks host keys, asks for nothing and goes by the given key', async () => {
+  it('is opened once, checks host keys, never prompts, and uses the given key', async () => {
     const keyed = new SshConnection(
       { name: 'm2', address: '10.0.0.2', user: 'admin', keyFile: '/root/key' },
       ssh.program,
@@ -130,7 +130,7 @@ describe('the connection', () => {
     ['ssh-unreachable', 'Unable to negotiate with 10.0.0.2: no matching cipher found.\n', /in common/],
     ['ssh-unreachable', 'ssh_exchange_identification: Connection closed by remote host\n', /closes ssh co/],
     ['ssh-unreachable', 'ssh: connect to host 10.0.0.2 port 22: Connection refused\n', /cannot be reached/],
-  ])('that cannot be made is the failure %s', async (code, logLine, message) => {
+  ])('that cannot be opened fails with %s', async (code, logLine, message) => {
     ssh.refuse(logLine);
     await expect(host.read('/etc/hosts')).rejects.toMatchObject({
       report: {
@@ -143,7 +143,7 @@ describe('the connection', () => {
     expect(await host.read(path('none'))).toBeUndefined();
   });
 
-  it('without the program says so, and not where a program is missing over there', async () => {
+  it('distinguishes a missing local ssh from a missing remote sudo', async () => {
     const target = { name: 'm2', address: '10.0.0.2', user: 'admin' };
     const programless = new SshConnection(target, join(ssh.directory, 'none'));
     const ask = (one: SshConnection) => one.run({ file: 'true', args: [] }, { timeoutMs: 1000 });
@@ -154,7 +154,7 @@ describe('the connection', () => {
     await Promise.all([programless.close(), sudoless.close()]);
   });
 
-  it('without sudo says so', async () => {
+  it('fails with ssh-sudo if sudo requires a password', async () => {
     const admin = new SshConnection({ name: 'm2', address: '10.0.0.2', user: 'admin' }, ssh.program);
     ssh.provide('sudo', 'echo "sudo: a password is required" >&2; exit 1');
     await expect(admin.run({ file: 'true', args: [] }, { timeoutMs: 1000 })).rejects.toMatchObject({
@@ -163,7 +163,7 @@ describe('the connection', () => {
     await admin.close();
   });
 
-  it('that breaks in the middle is told apart from a program that ends with 255', async () => {
+  it('that is lost is distinguished from a program that exits with 255', async () => {
     expect((await host.query({ file: 'sh', args: ['-c', 'exit 255'] })).code).toBe(255);
     const logLine = 'echo "client_loop: send disconnect: Broken pipe" >&2; exit 255';
     expect((await host.query({ file: 'sh', args: ['-c', logLine] })).code).toBe(255);
@@ -183,7 +183,7 @@ describe('the connection', () => {
 });
 
 describe('programs on another host', () => {
-  it('tell exit code, output and input, and that they do not exist or took too long', async () => {
+  it('get their input, and return output and exit code: 127 if missing, 124 on timeout', async () => {
     const command = { ...script('cat; echo b >&2; exit 7'), input: new Secret("in'put\n") };
     expect(await host.query(command)).toEqual({ code: 7, stdout: "in'put\n", stderr: 'b\n' });
     expect(ssh.calls.flat().join('\n')).not.toContain("in'put");
@@ -191,7 +191,7 @@ describe('programs on another host', () => {
     expect((await host.query({ file: 'sleep', args: ['1000'] }, { timeoutMs: 1000 })).code).toBe(124);
   });
 
-  it('are told line by line while they are executed', async () => {
+  it('stream their output line by line', async () => {
     const seen: string[] = [];
     const command = { ...script('cat; echo b >&2; exit 3'), input: 'a\n', env: { X: "it's" } };
     const result = await host.execute(command, {
@@ -204,7 +204,7 @@ describe('programs on another host', () => {
     expect((await host.execute({ file: 'no-such-program', args: [] }, { timeoutMs: 1000 })).code).toBe(127);
   });
 
-  it.each(['sh', 'dash', 'bash'])('go on to their end when the connection breaks (%s)', async shell => {
+  it.each(['sh', 'dash', 'bash'])('run to completion if the connection is lost (%s)', async shell => {
     const go = path('go');
     const done = path('done');
     const text = `echo begun; until [ -e "$1" ]; do sleep 0.05; done; for i in 1 2 3; do echo $i || exit 9; echo $i >&2 || exit 9; done; touch "$2"`;
@@ -213,7 +213,7 @@ describe('programs on another host', () => {
     let seen = '';
     child.stdout.on('data', (chunk: Buffer) => (seen += String(chunk)));
     await until(() => seen === 'begun\n');
-    // As sshd does when the other side is gone: the pipes close, and nobody is told.
+    // Like sshd when the client is gone: the pipes close, and no signal is sent.
     child.stdout.destroy();
     child.stderr.destroy();
     child.stdin.destroy();
@@ -224,11 +224,11 @@ describe('programs on another host', () => {
   });
 });
 
-describe('what an interrupted run had begun on another host', () => {
+describe('programs that an interrupted run left on another host', () => {
   const variable = `KUBE_EL7_TEST_${process.pid}`;
   const settle = (run: string, seconds: string) => host.query(script(SETTLE, variable, run, seconds));
 
-  it('is waited for, but not what this run has begun', async () => {
+  it('are waited for, unlike the programs of the current run', async () => {
     expect((await settle('new', '0')).code).toBe(0);
     const child = spawn('sh', ['-c', 'echo up; read line', 'begun'], {
       env: { PATH: '/bin', [variable]: 'old' },
@@ -243,7 +243,7 @@ describe('what an interrupted run had begun on another host', () => {
     expect(child.exitCode).toBe(0);
   });
 
-  it('that does not end is a failure, and is looked for again', async () => {
+  it('cause ssh-busy if they keep running, and are checked again on the next call', async () => {
     let busy = true;
     const connectionOf = {
       target: connection.target,

@@ -82,7 +82,7 @@ function check(settings: Settings): void {
 }
 
 it(
-  'makes problems or right settings of whatever stands in a file, never an exception',
+  'loading returns problems or valid settings for any variables file, and never throws',
   { timeout: 120_000 },
   async () => {
     const random = new Random(7_041_776);
@@ -114,7 +114,7 @@ it(
         }
       }
     }
-    // Both ends must be seen, or the generator tests nothing.
+    // Both outcomes must occur, or the generator tests nothing.
     expect(count.settings).toBeGreaterThan(50);
     expect(count.problems).toBeGreaterThan(1000);
   },

@@ -32,7 +32,7 @@ describe('CERTIFICATE_VALIDITY', () => {
   it.each([
     ['1.18.20', 'experimental-cluster-signing-duration'],
     ['1.19.0', ' cluster-signing-duration'],
-  ])('is what kube-controller-manager %s signs for, by %s', async (version, flag) => {
+  ])('sets the signing duration of kube-controller-manager %s with %s', async (version, flag) => {
     const host = { hostname: 'master1', address: '10.0.0.1', cgroupDriver: 'systemd' };
     const short = await settingsWith(`KUBE_VERSION=${version}\nCERTIFICATE_VALIDITY=20m`);
     expect(kubeadmConfig(short, host)).toContain(`${flag}: 20m0s\n`);
@@ -45,7 +45,7 @@ describe('CERTIFICATE_VALIDITY', () => {
     [{ 'experimental-cluster-signing-duration': '14400m0s', 'leader-elect': 'x' }, 14400],
     [{ 'cluster-signing-duration': 7 }, YEAR],
     [undefined, YEAR],
-  ])('is read again from %j', (args, minutes) => {
+  ])('is read back from %j', (args, minutes) => {
     expect(signingMinutesIn(args)).toBe(minutes);
   });
 });

@@ -1,4 +1,4 @@
-/** A host as its programs tell of it. */
+/** A host's network, as `ip` and `getent` report it. */
 export interface Case {
   readonly name: string;
   /** INTERFACE ADDRESS[>PEER]/LENGTH [secondary] */
@@ -7,7 +7,7 @@ export interface Case {
   readonly named?: readonly string[];
   /** The address that packets to another one leave from; 192.0.2.1 stands for the default route. */
   readonly routes?: Readonly<Record<string, string>>;
-  /** The address of the apiservers: the VIP here, what a kubelet's kubeconfig names there. */
+  /** The address of the apiservers: the VIP in the installer, the kubeconfig's server in the script. */
   readonly server?: string;
   readonly subnet?: string;
   readonly expected: string | undefined;

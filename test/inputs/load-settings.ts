@@ -27,7 +27,7 @@ const NAMES: Readonly<Record<string, readonly string[]>> = {
   localhost: ['127.0.0.1'],
 };
 
-/** Addresses and the lines that getent has for them; others have none. */
+/** The output of `getent hosts` by address; other addresses do not resolve. */
 const ADDRESSES: Readonly<Record<string, string>> = {
   '10.0.0.2': '10.0.0.2        master2 m2\n',
   '10.0.0.3': '10.0.0.3        Master3.example.com\n',

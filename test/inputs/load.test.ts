@@ -4,7 +4,7 @@ import { problems, settings } from './load-settings';
 
 const R = 'DOCKER_REGISTRY=10.0.0.5:5000\n';
 
-describe('defaults', () => {
+describe('loading the default settings', () => {
   it('needs nothing but a registry', async () => {
     const made = await settings({});
     expect(made).toMatchObject({
@@ -23,18 +23,18 @@ describe('defaults', () => {
     expect(made.images.coredns).toBe('10.0.0.5:5000/coredns:1.7.0');
   });
 
-  it('takes the tenth address of another service subnet for the DNS', async () => {
+  it('uses the tenth address of a custom service subnet for DNS', async () => {
     expect((await settings({ text: `${R}SERVICE_SUBNET=172.20.0.0/16` })).clusterDns).toBe('172.20.0.10');
   });
 
-  it('says plainly that the registry is missing, and nothing that only follows from it', async () => {
+  it('reports a missing registry once, without follow-up problems', async () => {
     const found = await problems({ text: readFileSync('variables', 'utf8') });
     expect(found).toHaveLength(1);
     expect(found[0]).toMatchObject({ field: 'DOCKER_REGISTRY', wrong: 'is not set' });
     expect(found[0]?.right).toContain('host[:port]');
   });
 
-  it('needs no registry for a command that pulls nothing, though its images are named with it', async () => {
+  it('needs no registry for a command that pulls nothing, but still checks image names', async () => {
     const made = await settings({ text: readFileSync('variables', 'utf8'), registry: 'optional' });
     expect(JSON.stringify(made.values)).not.toMatch(/_IMAGE|registry\.invalid/);
     const broken = { text: `${R}ETCD_IMAGE=/etcd:3.4.13-0\n`, registry: 'optional' } as const;
@@ -42,7 +42,7 @@ describe('defaults', () => {
   });
 });
 
-describe('the shipped files', () => {
+describe('the shipped variables files', () => {
   it('have every image from DOCKER_REGISTRY', async () => {
     const made = await settings({
       text: readFileSync('variables', 'utf8'),
@@ -53,7 +53,7 @@ describe('the shipped files', () => {
     expect(made.tiller).toBe(true);
   });
 
-  it('follow another version and registry that flags give', async () => {
+  it('follow the version and the registry that flags set', async () => {
     const made = await settings({
       text: readFileSync('variables', 'utf8'),
       flags: { DOCKER_REGISTRY: 'reg.example', KUBE_VERSION: '1.21.14' },
@@ -63,18 +63,18 @@ describe('the shipped files', () => {
     expect(made.images.pause).toBe('reg.example/pause:3.4.1');
   });
 
-  it('name the public images where they are external', async () => {
+  it('name the public images in variables.external', async () => {
     const made = await settings({ text: readFileSync('variables.external', 'utf8') });
     expect(made.imageRepository).toBe('registry.k8s.io');
     expect(made.images.tiller).toBe('ghcr.io/helm/tiller:v2.17.0');
   });
 });
 
-describe('where a value comes from', () => {
+describe('the source of a value', () => {
   const shown = async (short: Parameters<typeof settings>[0], name: string) =>
     (await settings(short)).values.find(value => value.name === name);
 
-  it('is a flag before the environment before the file before the default', async () => {
+  it('has the precedence answer, flag, environment, file, default', async () => {
     const text = `${R}HELM_REPO=http://file/\n`;
     const environment = { HELM_REPO: 'http://environment/' };
     expect(await shown({ text, environment, flags: { HELM_REPO: 'http://flag/' } }, 'HELM_REPO')).toEqual({
@@ -90,7 +90,7 @@ describe('where a value comes from', () => {
     ).toMatchObject({ value: '1.19.0', source: 'answer' });
   });
 
-  it('points out and does not use another variable of the environment', async () => {
+  it('notes that POD_SUBNET from the environment is ignored', async () => {
     const made = { text: `${R}POD_SUBNET=10.32.0.0/16\n`, environment: { POD_SUBNET: '10.64.0.0/16' } };
     expect(await shown(made, 'POD_SUBNET')).toEqual({
       name: 'POD_SUBNET',
@@ -106,7 +106,7 @@ describe('where a value comes from', () => {
   });
 });
 
-describe('one thing wrong', () => {
+describe('loading refuses a single invalid input', () => {
   const cases: readonly (readonly [string, string, RegExp])[] = [
     ['KUBE_VERSION=v1.20.2', 'KUBE_VERSION', /more than a version/],
     ['KUBE_VERSION=1.20.2-0', 'KUBE_VERSION', /more than a version/],
@@ -171,7 +171,7 @@ describe('one thing wrong', () => {
     expect(problem).toMatchObject({ field: 'HARDENING', value: 'yes' });
   });
 
-  it('several masters of 1.10, whose API cannot choose nodes by name', async () => {
+  it('several masters with 1.10, whose API cannot select nodes by name', async () => {
     const text = `${R}KUBE_VERSION=1.10.13\n`;
     const several = { text, vip: '10.0.0.100', masters: 'master1,master2,master3' };
     expect(await problems(several)).toMatchObject([{ field: '--masters', right: /^Kubernetes 1\.11/ }]);
@@ -213,13 +213,13 @@ describe('one thing wrong', () => {
       '[fd00::5]:5000/kube',
       'a host name for it, such as registry.example:5000; without DNS, with the line "fd00::5 registry.example" in /etc/hosts of every host',
     ],
-  ])('a registry %s, with the address that was meant', async (value, right) => {
+  ])('a registry %s, suggesting the intended address', async (value, right) => {
     const [found] = await problems({ flags: { DOCKER_REGISTRY: value } });
     expect(found?.right).toBe(right);
   });
 
   it.each(['10.244.0.0/255.255.0.0', '10.244.0.0 / 16', '10.244.0.0/16,fd00::/64'])(
-    'a network %s, with the one that was meant',
+    'a network %s, suggesting the intended network',
     async POD_SUBNET => {
       const [found] = await problems({ flags: { POD_SUBNET } });
       expect(found?.right).toBe('10.244.0.0/16');
@@ -229,12 +229,12 @@ describe('one thing wrong', () => {
   it.each([
     ['rеg.example', /it has "е" \(U\+0435\)$/],
     ['reg.example\u200b', /it has U\+200B$/],
-  ])('a registry %s, with what cannot be seen', async (value, wrong) => {
+  ])('a registry %s, naming the invisible or lookalike character', async (value, wrong) => {
     expect((await problems({ flags: { DOCKER_REGISTRY: value } }))[0]?.wrong).toMatch(wrong);
   });
 
   it.each(['abc.def', 'ABCDEF.0123456789abcdef', 'abcdef.0123456789abcde', 'abcdef.0123456789abcdef\n'])(
-    'a token, without repeating it',
+    'an invalid token, without printing it',
     async token => {
       const found = await problems({ token });
       expect(found.map(problem => [problem.field, problem.value])).toEqual([['--token', '[secret]']]);
@@ -242,7 +242,7 @@ describe('one thing wrong', () => {
     },
   );
 
-  it('suggests the nearest known name', async () => {
+  it('an unknown variable, suggesting the nearest known name', async () => {
     const found = await problems({
       text: `${R}CLUSTER_DNSS=1\nDOCKER_REGISTRY_PASSWORD=hunter2\nWHATEVER_ELSE=1\n`,
     });
@@ -252,7 +252,7 @@ describe('one thing wrong', () => {
   });
 });
 
-it('says how a dollar sign is written that belongs to the value', async () => {
+it('explains how to escape a literal dollar sign in a value', async () => {
   const [found] = await problems({ text: `${R}DOCKER_REGISTRY_USER=robot$kube+puller\n` });
   expect(found?.right).toContain('\\$kube if the dollar sign belongs to the value');
 });
@@ -269,7 +269,7 @@ describe('a password in the wrong place', () => {
     ['DOCKER_REGISTRY_USER=puller:', /only the user name|both or neither/],
     ['DOCKER_REGISTRY_PASS = ', /without blanks/],
     ['MY_PROXY=http://a:b@c:', /./],
-  ])('is not repeated, and what would be right is named: %s', async (before, right) => {
+  ])('is not printed, and the problem names the fix: %s', async (before, right) => {
     for (const secret of ['Gx7kQ9p2', 'P@ss/w0rd@x', 'a;b']) {
       const found = await problems({ text: `${R}${before}${secret}\n` });
       expect(JSON.stringify(found)).not.toMatch(/Gx7kQ9p2|w0rd|a;b/);
@@ -278,7 +278,7 @@ describe('a password in the wrong place', () => {
   });
 });
 
-it('a login in a URL ends at its last @', async () => {
+it('hides the login in a URL up to its last @', async () => {
   const found = await problems({ text: `${R}YUM_REPOSITORY=ftp://svc:P@ss/w0rd@mirror.example/el7\n` });
   expect(found[0]).toMatchObject({ field: 'YUM_REPOSITORY', value: 'ftp://[secret]@mirror.example/el7' });
 });

@@ -6,7 +6,7 @@ import { problems, settings } from './load-settings';
 
 const parse = (...argv: readonly string[]) => parseArguments(argv, { terminal: true });
 
-it('a command after the last comma of --masters is no master', () => {
+it('a command after a trailing comma in --masters is not read as a master', () => {
   expect(parse('--masters', 'a,b,c,', 'plan')).toMatchObject({
     arguments: { command: 'plan', answers: { masters: 'a,b,c,' } },
   });
@@ -15,7 +15,7 @@ it('a command after the last comma of --masters is no master', () => {
 it.each([
   [['upgrade', '--version', '1.21.0', '-y'], 'upgrade VERSION'],
   [['-y', '--version', 'v1.21.0'], '--kube-version VERSION'],
-])('%j does not succeed by printing the version', (argv, right) => {
+])('%j is refused instead of printing the version', (argv, right) => {
   expect(parse(...argv)).toMatchObject({ problems: [{ field: '--version', right }] });
 });
 
@@ -25,7 +25,7 @@ it.each([
   [['--password', 'my S3cret']],
   [['--token abcdef.0123456789s3cret']],
   [['--docker-registry', 'a', '--docker-registry', 'u:S3cret@b']],
-])('%j is refused without the secret', argv => {
+])('%j is refused without printing the secret', argv => {
   const parsed = parse(...argv);
   expect(parsed.kind).toBe('problems');
   expect(JSON.stringify(parsed)).not.toMatch(/s3cret/i);
@@ -36,7 +36,7 @@ it.each([
   { vip: '10.0.0.100', masters: 'root:S3cret@master1,master2,master3' },
   { text: 'DOCKER_REGISTRY_PASSWORD=Pa$S3cret\n' },
   { text: 'HELM_REPO=https://u:pa$S3cret@h.example/x\n' },
-])('a value with a password is refused without it (%#)', async input => {
+])('a value with a password is refused without printing it (%#)', async input => {
   const found = await problems(input);
   expect(found).not.toEqual([]);
   expect(JSON.stringify(found)).not.toMatch(/s3cret/i);
@@ -47,7 +47,7 @@ it('lines that end with a carriage return are read, also if the last one has a l
 });
 
 it.each([`A=${'${A:-'.repeat(20_000)}`, `A=xxxxxxxx\n${'A=$A$A\n'.repeat(30)}`])(
-  'a value without bounds is a problem (%#)',
+  'a value that nests or expands without limit is refused (%#)',
   text => {
     expect(parseVariables(text, 'f').problems[0]?.wrong).toBe('is too long');
   },
@@ -62,7 +62,7 @@ it('names may have capitals and a final dot, as consoles and dig print them', as
   ]);
 });
 
-it("the package's variables file fits the versions whose images have other names", async () => {
+it('the shipped variables file works for versions whose images have other names', async () => {
   const flags = { KUBE_VERSION: '1.11.10', DOCKER_REGISTRY: 'r.example' };
   const { images } = await settings({ text: readFileSync('variables', 'utf8'), flags });
   expect(images['kube-proxy']).toBe('r.example/kube-proxy-amd64:v1.11.10');

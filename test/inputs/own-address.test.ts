@@ -65,14 +65,14 @@ describe("a host's own address", () => {
     ['/etc/kubernetes/manifests/kube-apiserver.yaml', '    - --advertise-address=10.2.0.5\n'],
     ['/etc/kubernetes/manifests/etcd-cluster.yaml', '    - --advertise-client-urls=https://10.2.0.5:2379\n'],
     ['/var/lib/kube-el7-install/kubeadm-init.yaml', 'localAPIEndpoint:\n  advertiseAddress: 10.2.0.5\n'],
-  ])('stays the one that a cluster was made with, by %s', async (path, text) => {
+  ])('stays the address that the cluster was installed with, according to %s', async (path, text) => {
     const one: Case = { name: '', addresses: TWO, named: ['10.1.0.5'], routes: DEFAULT, expected: '' };
     expect(await findMaster(hostOf(one).put(path, text))).toEqual({ hostname: 'node1', address: '10.2.0.5' });
     const moved = hostOf(one).put(path, text.replace('10.2.0.5', '10.3.0.5'));
     expect(await findMaster(moved)).toEqual({ hostname: 'node1', address: '10.1.0.5' });
   });
 
-  it("is not the one that all of VirtualBox's machines have", async () => {
+  it('is not the NAT address that all VirtualBox machines share', async () => {
     const addresses = ['eth0 10.0.2.15/24', 'eth1 192.168.56.11/24'];
     const named = ['10.0.2.15', '192.168.56.11'];
     const one: Case = { name: '', addresses, named, routes: { '192.0.2.1': '10.0.2.15' }, expected: '' };
@@ -81,13 +81,13 @@ describe("a host's own address", () => {
     expect(await findMaster(host)).toMatchObject({ address: '192.168.56.11' });
   });
 
-  // Routed hosts: an address for each link, and the one that all others know on lo.
+  // Routed hosts: one address for each link, and the node's address on lo.
   const ROUTED = ['lo 10.9.0.1/32', 'eth0 10.1.0.5/31', 'eth1 10.2.0.5/31'];
   it.each<[string, Partial<Case>, string, string]>([
     ['by the name', { named: ['10.9.0.1'] }, '10.9.0.1 on lo', 'addresses 10.9.0.1/32; ip addr del 10.9'],
     ['by NODE_SUBNET', { subnet: '10.9.0.0/24' }, '10.9.0.1 on lo', 'type dummy ifname dummy0'],
     ['not at all', {}, 'not clear which one', 'Set NODE_SUBNET in the variables file'],
-  ])('is not the one on lo; it is named where that one is meant: %s', async (_, more, message, hint) => {
+  ])('is never on lo, and the error has a fix (lo is selected %s)', async (_, more, message, hint) => {
     const one: Case = { name: '', addresses: ROUTED, expected: undefined, ...more };
     const clues = one.subnet === undefined ? {} : { subnet: one.subnet };
     await expect(findMaster(hostOf(one), clues)).rejects.toMatchObject({
@@ -98,7 +98,7 @@ describe("a host's own address", () => {
     });
   });
 
-  it('is asked for where nothing tells, with what there is', async () => {
+  it('is refused if ambiguous, with the candidates and a hint to set NODE_SUBNET', async () => {
     await expect(findMaster(hostOf({ name: '', addresses: TWO, expected: '' }))).rejects.toMatchObject({
       report: {
         message: expect.stringContaining('10.1.0.5 on eth0 and 10.2.0.5 on eth1') as string,
@@ -108,7 +108,7 @@ describe("a host's own address", () => {
   });
 });
 
-it('is given to the kubelet that runs etcd before there is a cluster, which has no other way without a default route', async () => {
+it('is passed as --node-ip to the standalone kubelet that runs etcd before there is a cluster', async () => {
   const files = kubeletAlone(await load({}), { hostname: 'node1', address: '10.2.0.5' }, 'systemd');
   const texts = files.map(file =>
     file.kind === 'write' && typeof file.content === 'string' ? file.content : '',
@@ -116,7 +116,7 @@ it('is given to the kubelet that runs etcd before there is a cluster, which has 
   expect(texts.join('')).toMatch(/^ExecStart=\/usr\/bin\/kubelet .*--node-ip=10\.2\.0\.5 /m);
 });
 
-it('is looked for at each start of the kubelet on a prepared host', async () => {
+it('is detected at each start of the kubelet on a prepared host', async () => {
   const host = new El7({ '/etc/sysconfig/kubelet': '' }).unit('kubelet.service', 'inactive', 'enabled');
   await apply(kubelet(await load({ text: 'DOCKER_REGISTRY=r:5000\nNODE_SUBNET=10.2.0.0/16\n' })), host);
   const dropIn = host.text('/etc/systemd/system/kubelet.service.d/10-kube-el7-install-address.conf');
@@ -129,10 +129,10 @@ it('is looked for at each start of the kubelet on a prepared host', async () => 
   );
 });
 
-describe("the kubelet's start on a node", () => {
+describe('kubelet-address.sh', () => {
   let root: string;
 
-  /** Runs the script with programs that tell of the host, and returns what it wrote and which commands changed something. */
+  /** Runs the script with fake network tools; returns the file that it wrote and the routes it added. */
   async function start(
     one: Case,
   ): Promise<{ readonly written: string | undefined; readonly routed: string }> {
@@ -171,7 +171,7 @@ describe("the kubelet's start on a node", () => {
     return { written: read(output), routed: read(join(root, 'added')) ?? '' };
   }
 
-  it.each(CASES)('finds the same address with $name', async one => {
+  it.each(CASES)('finds the same address as the installer with $name', async one => {
     const { written } = await start(one);
     expect(/--node-ip=(\S+)$/m.exec(written ?? '')?.[1]).toBe(one.expected);
     if (written !== undefined) {
@@ -181,7 +181,7 @@ describe("the kubelet's start on a node", () => {
     }
   });
 
-  it('gives packets to Services a way where there is no default route, and only there', async () => {
+  it('adds a route to the Service network only if there is no default route', async () => {
     const lone: Case = { name: '', addresses: ['eth1 10.2.0.5/24'], expected: '10.2.0.5' };
     expect((await start(lone)).routed).toBe('-4 route add 10.96.0.0/12 dev eth1 src 10.2.0.5\n');
     expect((await start({ ...lone, routes: { '192.0.2.1': '10.2.0.5' } })).routed).toBe('');

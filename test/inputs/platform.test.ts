@@ -22,13 +22,13 @@ describe('the platform', () => {
     [uuid, 'aws', '/sys/hypervisor/uuid begins with ec2'],
     [dmi({ sys_vendor: 'QEMU', product_uuid: 'ec2e1916-9099' }), 'other', 'sys_vendor is "QEMU"'],
     [{}, 'other', 'this host has no sys_vendor'],
-  ])('%j', async (files, name, from) => {
+  ])('is detected from %j', async (files, name, from) => {
     expect((await settings({ host: lookedUpHost(files) })).platform).toEqual({ name, from });
     const made = await settings({ vip: VIP, host: lookedUpHost(files) });
     expect(made.values).toContainEqual({ name: '--platform', value: name, source: from });
   });
 
-  it('is what the flag says before what the firmware says', async () => {
+  it('is taken from --platform rather than from the firmware', async () => {
     const made = await settings({
       vip: VIP,
       platform: 'other',
@@ -40,13 +40,13 @@ describe('the platform', () => {
     });
   });
 
-  it('is recognized by somebody who may not read everything', async () => {
+  it('is "other" if the firmware files cannot be read', async () => {
     const refusing = lookedUpHost();
     refusing.read = () => Promise.reject(Object.assign(new Error('EACCES'), { code: 'EACCES' }));
     expect((await settings({ host: refusing })).platform.name).toBe('other');
   });
 
-  it('is refused by a name that is unknown', async () => {
+  it('is refused if its name is unknown', async () => {
     expect(await problems({ platform: 'azure' })).toMatchObject([
       { field: '--platform', value: 'azure', where: 'flag' },
     ]);

@@ -43,7 +43,7 @@ describe('the CA of a registry', () => {
     expect(more).toEqual([]);
   });
 
-  it.each(['docker.io/acme', 'index.docker.io/acme'])('is not for %s', async address => {
+  it.each(['docker.io/acme', 'index.docker.io/acme'])('is refused for %s', async address => {
     expect(await wrong(pem, `DOCKER_REGISTRY=${address}\n`)).toEqual([
       'is set for docker.io, where docker does not use it',
     ]);
@@ -52,7 +52,7 @@ describe('the CA of a registry', () => {
   });
 });
 
-it('is not asked for its files by commands that pull nothing, once they are gone', async () => {
+it("commands that pull nothing do not need the registry's CA and password files", async () => {
   const text = `${R}DOCKER_REGISTRY_CA=/ca.pem\nDOCKER_REGISTRY_USER=a\nDOCKER_REGISTRY_PASSWORD_FILE=/password\n`;
   expect((await problems({ text })).map(({ wrong }) => wrong)).toEqual([
     'does not exist on master1',
@@ -72,7 +72,7 @@ it.each<[string, Buffer, string | undefined]>([
   ['a key in base64, on several lines', Buffer.from(`${'k'.repeat(76)}\nAA==\n`), `${'k'.repeat(76)}AA==`],
   ['the characters of ISO 8859-1', Buffer.from('Grüße\n', 'latin1'), undefined],
   ['UTF-16, as PowerShell writes it', Buffer.from('\ufeffhunter2\r\n', 'utf16le'), undefined],
-])('has a password with %s, or says why not', async (_, content, password) => {
+])('a password file with %s is read if it is UTF-8, and refused otherwise', async (_, content, password) => {
   const text = `${R}DOCKER_REGISTRY_USER=a\nDOCKER_REGISTRY_PASSWORD_FILE=/password\n`;
   const loaded = await load({ text, host: lookedUpHost().put('/password', content, 0o600) });
   if (password === undefined) {
@@ -82,7 +82,7 @@ it.each<[string, Buffer, string | undefined]>([
   } else expect('settings' in loaded && loaded.settings.registry.login?.password.reveal()).toBe(password);
 });
 
-it("has no password in docker's config.json, though that is JSON like Google's key file", async () => {
+it("docker's config.json is refused as a password file, unlike Google's JSON key file", async () => {
   const text = `${R}DOCKER_REGISTRY_USER=a\nDOCKER_REGISTRY_PASSWORD_FILE=/password\n`;
   const host = lookedUpHost().put('/password', '{"auths": {"r:5000": {"auth": "YTpi"}}}', 0o600);
   expect((await problems({ text, host })).map(({ wrong }) => wrong)).toEqual([
@@ -90,7 +90,7 @@ it("has no password in docker's config.json, though that is JSON like Google's k
   ]);
 });
 
-it('is asked for one thing, not two, if a dollar sign of Harbor is not quoted', async () => {
+it('an unquoted dollar sign in a Harbor user name causes one problem, not two', async () => {
   const text = `${R}DOCKER_REGISTRY_USER=robot$puller\nDOCKER_REGISTRY_PASSWORD_FILE=/password\n`;
   const host = lookedUpHost().put('/password', 'hunter2', 0o600);
   expect((await problems({ text, host })).map(({ field }) => field)).toEqual(['DOCKER_REGISTRY_USER']);
@@ -104,7 +104,7 @@ it.each([
     'none: write a .repo file with username= and password= to /etc/yum.repos.d of each host',
   ],
   ['http://mirror/kubernetes.repo', 'the URL after baseurl= in that file'],
-])('the yum repository %s was meant otherwise', async (value, right) => {
+])('the yum repository %s is refused with a suggested fix', async (value, right) => {
   const found = await problems({ text: `${R}YUM_REPOSITORY=${value}\n` });
   expect(found.map(problem => problem.right)).toEqual([right]);
 });

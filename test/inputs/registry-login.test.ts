@@ -7,7 +7,7 @@ describe('the registry’s login', () => {
   const text = `${R}DOCKER_REGISTRY_USER=puller\nDOCKER_REGISTRY_PASSWORD_FILE=/etc/pw\n`;
   const withMode = (mode: number, content = 'hunter2\n') => lookedUpHost({ '/etc/pw': { content, mode } });
 
-  it.each(['hunter2\n', '\ufeffhunter2\r\n'])('becomes a secret at once: %j', async content => {
+  it.each(['hunter2\n', '\ufeffhunter2\r\n'])('has its password loaded as a secret: %j', async content => {
     const made = await settings({ text, host: withMode(0o600, content) });
     expect(made.registry.login?.password.reveal()).toBe('hunter2');
     expect(JSON.stringify(made)).not.toContain('hunter2');
@@ -23,7 +23,7 @@ describe('the registry’s login', () => {
     expect(found[0]?.wrong).toMatch(wrong);
   });
 
-  it('is refused with a reason where the file cannot be read', async () => {
+  it('is refused with the reason if the password file cannot be read', async () => {
     const host = withMode(0o600);
     host.read = () => Promise.reject(new Error('EACCES: permission denied'));
     const found = await problems({ text, host });

@@ -10,7 +10,7 @@ export interface ShellFile {
   readonly names: readonly string[];
 }
 
-/** Makes files of lines that are meant to be valid, with every form of quoting that is. */
+/** Generates files of valid lines, with every valid form of quoting. */
 class Writer {
   readonly #set: string[] = [];
 

@@ -10,7 +10,7 @@ import { temporaryDirectory } from '../support/temporary-directory';
 
 const FILES = 1500;
 
-/** What a shell has in the names of each file after sourcing it, all files in one process. */
+/** The values that a shell has after sourcing each file; one process reads all files. */
 function sourced(shell: readonly string[], files: readonly ShellFile[]): string[][] {
   const directory = temporaryDirectory();
   const script = files.map(({ text, names }, index) => {
@@ -46,7 +46,7 @@ describe('a variables file', { timeout: 120_000 }, () => {
   ];
   for (const shell of shells) {
     const there = spawnSync(shell[0] ?? '', ['-c', 'exit 0']).status === 0;
-    it.skipIf(!there)(`means what ${shell.join(' ')} makes of it`, () => {
+    it.skipIf(!there)(`is parsed as ${shell.join(' ')} reads it`, () => {
       const expected = sourced(shell, files);
       for (const [index, file] of files.entries()) {
         expect(parsed(file), file.text).toEqual(expected[index]);

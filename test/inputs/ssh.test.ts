@@ -7,7 +7,7 @@ describe('ssh', () => {
     lookedUpHost({ '/root/key': { content, mode }, '/root/key.pub': 'ssh-ed25519 AAAA root\n' });
   const keyFile = { argument: 'key', path: '/root/key' };
 
-  it('goes as root with a key of its own choice, unless told otherwise', async () => {
+  it('logs in as root with the default key, unless a user or a key is given', async () => {
     expect((await settings({ ssh: {} })).ssh).toEqual({ user: 'root' });
     const made = await settings({ ssh: { user: 'admin', keyFile }, host: withKey(key, 0o600) });
     expect(made.ssh).toEqual({ user: 'admin', keyFile: '/root/key' });
@@ -34,7 +34,7 @@ describe('ssh', () => {
     [key.trimEnd(), /no final newline/],
     ['PuTTY-User-Key-File-2: ssh-rsa\r\nEncryption: none\r\n', /PuTTY/],
     [key.replace(/OPENSSH/g, 'RSA').trimEnd(), undefined],
-  ])('refuses a key that ssh does not read: %j', async (content, wrong) => {
+  ])('refuses a key only if ssh cannot read its format: %j', async (content, wrong) => {
     const [found] = await problems({ ssh: { keyFile }, host: withKey(content, 0o600) });
     if (wrong === undefined) expect(found).toBeUndefined();
     else expect(found?.wrong).toMatch(wrong);

@@ -12,14 +12,14 @@ const NAMES = [
 const settingsWith = (...lines: readonly string[]) => settings({ text: `${REGISTRY}${lines.join('\n')}\n` });
 const wrong = (...lines: readonly string[]) => problems({ text: `${REGISTRY}${lines.join('\n')}\n` });
 
-describe('the times', () => {
-  it('are the programs’ own where none is given, and nothing to show', async () => {
+describe('the timings', () => {
+  it('default to those of the programs, and are then not listed', async () => {
     const made = await settingsWith();
     expect(made.timings).toEqual(OWN_TIMINGS);
     expect(made.values.filter(({ name }) => NAMES.includes(name))).toEqual([]);
   });
 
-  it('are those that are given, and shown with where they come from', async () => {
+  it('take the given values, and are listed with their source', async () => {
     const made = await settingsWith(
       ...['ETCD_HEARTBEAT_INTERVAL=500', 'ETCD_ELECTION_TIMEOUT=2500'],
       ...['LEADER_ELECTION_LEASE=60', 'CONTROL_PLANE_TIMEOUT=600'],
@@ -71,7 +71,7 @@ describe('the times', () => {
     ['ETCD_HEARTBEAT_INTERVAL=201', 'ETCD_ELECTION_TIMEOUT=2010 as well, ten times as long'],
     ['ETCD_HEARTBEAT_INTERVAL=9000', 'ETCD_ELECTION_TIMEOUT=50000 as well, ten times as long'],
     ['ETCD_ELECTION_TIMEOUT=300', 'at least 500, better 1000'],
-  ])('say what would be right: %s', async (line, right) => {
+  ])('are refused with a suggested value: %s', async (line, right) => {
     expect((await wrong(line))[0]?.right).toBe(right);
   });
 
@@ -79,13 +79,13 @@ describe('the times', () => {
     ['ETCD_HEARTBEAT_INTERVAL=200'],
     ['ETCD_HEARTBEAT_INTERVAL=10000', 'ETCD_ELECTION_TIMEOUT=50000'],
     ['ETCD_ELECTION_TIMEOUT=500'],
-  ])('may be at the edge of what etcd starts with: %s %s', async (...lines) => {
+  ])('may be at the limit that etcd accepts: %s %s', async (...lines) => {
     const { heartbeatMs, electionMs } = (await settingsWith(...lines)).timings.etcd;
     expect(electionMs).toBe(5 * heartbeatMs);
     expect(etcdTimingFlags({ heartbeatMs, electionMs })).toHaveLength(2);
   });
 
-  it('of a lease leave time to renew it, whatever they are', () => {
+  it('leave time to renew the lease, for every lease duration', () => {
     for (let leaseSeconds = 16; leaseSeconds <= 300; leaseSeconds += 1) {
       const args = leaderElectionArgs({ ...OWN_TIMINGS, leaseSeconds });
       const [lease = 0, renew = 0, retry = 0] = Object.values(args).map(text => Number.parseInt(text, 10));

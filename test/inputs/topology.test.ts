@@ -12,7 +12,7 @@ const shown = async (short: Shortened) =>
     (await settings(short)).values.map(({ name, value, source }) => [name, [value, source]]),
   );
 
-/** Host 1 of the site by the names and addresses given. */
+/** A host with the given hostname and address. */
 function host(hostname: string, address: string): FakeHost {
   return lookedUpHost()
     .answer('hostname', `${hostname}\n`)
@@ -21,7 +21,7 @@ function host(hostname: string, address: string): FakeHost {
 }
 
 describe('without --vip and --masters', () => {
-  it('is a single master, on a host without any address too', async () => {
+  it('there is a single master, even on a host without an address', async () => {
     const lost = new FakeHost();
     const made = await settings({ host: lost });
     expect(made).toMatchObject({ others: [], platform: { name: 'other' } });
@@ -31,13 +31,13 @@ describe('without --vip and --masters', () => {
     expect(made.values.map(({ name }) => name)).not.toContain('VIP_ROUTER_ID');
   });
 
-  it.each(['master1', '10.0.0.1'])('takes %s, which is this host', async masters => {
+  it.each(['master1', '10.0.0.1'])('no other master is added by %s, which is this host', async masters => {
     expect((await settings({ masters })).others).toEqual([]);
   });
 });
 
 describe('the masters', () => {
-  it('are resolved, in their order, with this host first wherever it stands', async () => {
+  it('are resolved in the given order, with this host moved to the front', async () => {
     const made = await settings({ vip: VIP, masters: 'master3, 10.0.0.2,master1' });
     expect(made.others).toEqual([
       { hostname: 'master3', address: '10.0.0.3' },
@@ -51,18 +51,18 @@ describe('the masters', () => {
     });
   });
 
-  it('know this host by its address under another name too, and call it by its own', async () => {
+  it('match this host by its address if it is listed under another name', async () => {
     const here = host('master2.example.com', '10.0.0.2');
     const made = await settings({ vip: VIP, masters: 'master1,of-master2.lab,master3', host: here });
     expect(made.others.map(({ hostname }) => hostname)).toEqual(['master1', 'master3']);
   });
 
-  it('know this host by a name that resolves to loopback only', async () => {
+  it('match this host by a name that resolves only to loopback', async () => {
     const here = host('master1', '10.0.0.1').answer('getent ahostsv4 master1', '127.0.1.1 STREAM master1\n');
     expect(await load({ vip: VIP, masters: 'master1,master2', host: here })).toHaveProperty('settings');
   });
 
-  it('are this host at the address that they name, whatever its name resolves to', async () => {
+  it('select the address of this host, unless it is outside NODE_SUBNET', async () => {
     const two = lookedUpHost().answer(
       'ip -4 -o addr show scope global',
       '2: eth0    inet 10.0.0.1/24 brd 10.0.0.255\n3: eth1    inet 10.0.0.9/24 brd 10.0.0.255\n',
@@ -89,7 +89,7 @@ describe('the masters', () => {
     ...['master[1-3]', 'master{1..3}', '“master1，master2、master3”', '[master1, master2, master3]'],
     ...['master1:6443,https://master2/,root@master3', 'master1\nmaster2\nmaster3\n'],
     'master1=10.0.0.1,master2=10.0.0.2,master3:10.0.0.3',
-  ])('are told as they were probably meant: %j', async masters => {
+  ])('are refused with a corrected list of names: %j', async masters => {
     const found = await problems({ vip: VIP, masters });
     expect(found).toMatchObject([{ field: '--masters', right: 'master1,master2,master3' }]);
   });
@@ -102,7 +102,7 @@ describe('the masters', () => {
     ['10.0.0.1-3', '10.0.0.1,10.0.0.2,10.0.0.3'],
     ['10.0.0.1-10.0.0.3', '10.0.0.1,10.0.0.2,10.0.0.3'],
     ['10.0.0.1/24,10.0.0.2/24', '10.0.0.1,10.0.0.2'],
-  ])('are told as they were probably meant: %s', async (masters, right) => {
+  ])('are refused with a corrected list of addresses: %s', async (masters, right) => {
     expect(await problems({ vip: VIP, masters })).toMatchObject([{ field: '--masters', right }]);
   });
 
@@ -122,19 +122,19 @@ describe('the masters', () => {
     ['master1,localhost', VIP, '--masters', /resolves to 127\.0\.0\.1, which is in 127\.0\.0\.0\/8/],
     ['master2,master3', VIP, '--masters', /does not name this host \(master1, 10\.0\.0\.1\)/],
     ['master1,master2,master3,master4,master5,master6,master7,master8', VIP, '--masters', /names 8 masters/],
-  ])('%s with the VIP "%s"', async (masters, vip, field, wrong) => {
+  ])('are refused as %s with the VIP "%s"', async (masters, vip, field, wrong) => {
     const found = await problems({ masters, vip });
     expect(found.map(problem => problem.field)).toEqual([field]);
     expect(found[0]?.wrong).toMatch(wrong);
     expect(found[0]?.right).not.toBe('');
   });
 
-  it('need a VIP even if they do not resolve, so that both are said at once', async () => {
+  it('need a VIP even if they do not resolve, so both problems are reported together', async () => {
     const found = await problems({ masters: 'master1,nowhere' });
     expect(found.map(({ field }) => field)).toEqual(['--masters', '--vip']);
   });
 
-  it('are taken in lower case, as the kubelet takes what `hostname` prints', async () => {
+  it('are converted to lower case, as the kubelet does with the hostname', async () => {
     const { own, others } = await settings({ masters: 'MASTER1,Master2,master3', vip: '10.0.0.100' });
     expect([own, ...others].map(one => one?.hostname)).toEqual(['master1', 'master2', 'master3']);
   });
@@ -148,7 +148,7 @@ describe('the masters', () => {
     ]);
   });
 
-  it('lie in neither of the cluster’s networks', async () => {
+  it('must be outside the pod and Service networks, as must the VIP', async () => {
     const text = 'DOCKER_REGISTRY=10.0.0.5:5000\nPOD_SUBNET=10.0.0.0/16\n';
     const found = await problems({ masters: 'master1,master2', vip: '10.99.0.1', text });
     expect(found.map(({ field, wrong }) => `${field} ${wrong}`)).toEqual([
@@ -157,7 +157,7 @@ describe('the masters', () => {
     ]);
   });
 
-  it('report everything at once', async () => {
+  it('have all their problems reported at once', async () => {
     const found = await problems({ masters: 'nowhere,master_2,master1,master1', vip: '127.0.0.1' });
     expect(found.map(({ field, value }) => [field, value])).toEqual([
       ['--masters', 'nowhere'],
@@ -167,7 +167,7 @@ describe('the masters', () => {
     ]);
   });
 
-  it('cannot be told on a host without an address, which is said', async () => {
+  it('are refused with the reason on a host without an address', async () => {
     const lost = lookedUpHost()
       .answer('ip -4 -o addr show scope global', '')
       .answer('ip -4 -o route get 192.0.2.1', { code: 2 });
@@ -178,7 +178,7 @@ describe('the masters', () => {
 });
 
 describe('the VIP', () => {
-  it('is an address, with a router id of its last two octets', async () => {
+  it('may be an address, whose last two octets give the router ID', async () => {
     expect((await settings({ vip: VIP })).vip).toEqual({
       endpoint: VIP,
       addresses: [VIP],
@@ -193,7 +193,7 @@ describe('the VIP', () => {
     });
   });
 
-  it('is a name with one address', async () => {
+  it('may be a name with one address', async () => {
     expect((await settings({ vip: 'vip.lab' })).vip).toMatchObject({
       endpoint: 'vip.lab',
       addresses: [VIP],
@@ -214,7 +214,7 @@ describe('the VIP', () => {
     expect((await settings({ vip: VIP, platform: 'aws' })).vip?.carrier).toBe('load-balancer');
   });
 
-  it('takes its VRRP from variables', async () => {
+  it('takes its VRRP settings from variables', async () => {
     const text = 'DOCKER_REGISTRY=10.0.0.5:5000\nVIP_ROUTER_ID=255\nVRRP_VERSION=2\n';
     expect((await settings({ vip: VIP, text })).vip).toMatchObject({ routerId: 255, vrrpVersion: 2 });
   });
@@ -225,7 +225,7 @@ describe('the VIP', () => {
     ['VIP_ROUTER_ID=1.5', /not a VRRP router id/],
     ['VIP_ROUTER_ID=01', /not a VRRP router id/],
     ['VRRP_VERSION=1', /not a VRRP version/],
-  ])('refuses %s, even where there is no VIP', async (line, wrong) => {
+  ])('refuses %s, even if there is no VIP', async (line, wrong) => {
     const text = `DOCKER_REGISTRY=10.0.0.5:5000\n${line}\n`;
     for (const vip of ['', VIP]) {
       const found = await problems({ text, vip });
@@ -256,12 +256,12 @@ describe('the VIP', () => {
     expect(found[0]?.wrong).toMatch(wrong);
   });
 
-  it('is no address of this host where no masters are named', async () => {
+  it("must not be this host's address, even without --masters", async () => {
     const found = await problems({ vip: '10.0.0.1' });
     expect(found[0]?.wrong).toContain('address of the master master1');
   });
 
-  it('may be on this host already, as on every second run', async () => {
+  it('may already be on this host, as it is on a repeated run', async () => {
     const again = lookedUpHost().answer(
       'ip -4 -o addr show scope global',
       '2: eth0    inet 10.0.0.1/24 brd 10.0.0.255\n2: eth0    inet 10.0.0.100/32 scope global eth0\n',
@@ -285,7 +285,7 @@ describe('the router id', () => {
     expect(routerIdOf(address)).toBe(id);
   });
 
-  it('is never outside of 1 to 255, and differs within a /24', () => {
+  it('is between 1 and 255, and unique within a /24', () => {
     for (const third of [0, 1, 128, 254, 255]) {
       const ids = Array.from({ length: 254 }, (_, at) => routerIdOf(`10.0.${third}.${at + 1}`));
       expect(Math.min(...ids)).toBeGreaterThanOrEqual(1);

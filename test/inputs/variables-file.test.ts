@@ -52,7 +52,7 @@ const REFUSED: readonly (readonly [string, RegExp])[] = [
   ['A=\u0007', /control character/],
 ];
 
-describe('what would run something or that shells disagree on', () => {
+describe('the parser of the variables file', () => {
   it.each(REFUSED)('refuses %j', (line, wrong) => {
     const { problems, assignments } = parseVariables(`# first\n${line}\nZ=9\n`, 'variables');
     expect(problems).toHaveLength(1);
@@ -67,12 +67,12 @@ describe('what would run something or that shells disagree on', () => {
     expect(problems.map(problem => problem.where)).toEqual(['f:2']);
   });
 
-  it('does not follow up on a name whose line was a problem', () => {
+  it('reports no follow-up problem for a reference to a refused variable', () => {
     const { problems } = parseVariables('A=$(x)\nB=$A/y\n', 'f');
     expect(problems.map(problem => problem.where)).toEqual(['f:1']);
   });
 
-  it('repeats no secret of a line that it refuses', () => {
+  it('does not print the secret in a refused line', () => {
     const { problems } = parseVariables('DOCKER_REGISTRY_PASSWORD=hunter2;\ncurl -H "token: hunter2"\n', 'f');
     expect(problems).toHaveLength(2);
     expect(JSON.stringify(problems)).not.toContain('hunter2');
@@ -85,13 +85,13 @@ describe('what would run something or that shells disagree on', () => {
     ['the same in quotes', 'DOCKER_REGISTRY_USER="bob hunter2\n', /="bob \[secret\]$/],
     ['the same with another sign', 'DOCKER_REGISTRY_USER=bob&hunter2\n', /=bob&\[secret\]$/],
     ['a password behind its path', 'DOCKER_REGISTRY_PASSWORD_FILE=/root/a hunter2\n', /=\/root\/a …$/],
-  ])('repeats nothing of %s', (_, text, shown) => {
+  ])('does not print the secret in %s', (_, text, shown) => {
     const { problems } = parseVariables(text, 'f');
     expect(problems.map(({ value }) => value).join('')).toMatch(shown);
     expect(JSON.stringify(problems)).not.toContain('hunter2');
   });
 
-  it('tells once of a certificate in place of its path, and reads on', () => {
+  it('reports a certificate given instead of its path once, and continues', () => {
     const pem = '"-----BEGIN CERTIFICATE-----\nMIIB/x+\nhunter2==\n-----END CERTIFICATE-----"';
     const comment = pem.replace(/^/gm, '# ');
     const { problems, assignments } = parseVariables(`${comment}\nCA=${pem}\nB=2\n`, 'f');
@@ -104,7 +104,7 @@ describe('what would run something or that shells disagree on', () => {
     ['PowerShell', (text: string) => Buffer.from(text, 'utf16le').toString(), /not UTF-8/],
     ['a chat', (text: string) => text.replace(/=(\d)/g, '=“$1”'), /typographic quotes/],
     ['an input method', (text: string) => text.replaceAll('=', '＝'), /full-width/],
-  ])('tells once that a file comes from %s, and reads on', (_, made, wrong) => {
+  ])('reports characters from %s once, and continues', (_, made, wrong) => {
     const { problems, assignments } = parseVariables(made('A=1\n# é\n\nB=2\nC=$(x)\n'), 'f');
     expect(problems.map(problem => problem.wrong)).toEqual([
       expect.stringMatching(wrong),
@@ -122,26 +122,26 @@ describe('what would run something or that shells disagree on', () => {
     [Buffer.from('d0cf11e0a1b11ae1', 'hex').toString(), /word processor/],
     ['\n<!DOCTYPE html>\n<title>Login</title>\n', /web page/],
     ['{\n  "A": "1"\n}\n', /JSON/],
-  ])('tells once that %j is no text with variables', (text, wrong) => {
+  ])('reports once that %j is not a variables file', (text, wrong) => {
     const { problems, assignments } = parseVariables(text, 'f');
     expect(problems.map(problem => problem.wrong)).toEqual([expect.stringMatching(wrong)]);
     expect(assignments).toEqual([]);
   });
 
-  it('passes over such characters in comments', () => {
+  it('ignores typographic and invisible characters in comments', () => {
     const text = 'A=1 # l’été\u00a0: “x”\n# – é\nB="a # b" # — c\nC=\'d\' #\u00a0e\n';
     const { problems, assignments } = parseVariables(text, 'f');
     expect(problems).toEqual([]);
     expect(assignments.map(({ value }) => value)).toEqual(['1', 'a # b', 'd']);
   });
 
-  it.each(['\r\n', '\r'])('reads a file with the line ends of another system: %j', end => {
+  it.each(['\r\n', '\r'])('reads a file with the line endings %j', end => {
     const { problems, assignments } = parseVariables(`\ufeff# é${end}A=1${end}${end}B="2"${end}C=3`, 'f');
     expect(problems).toEqual([]);
     expect(assignments.map(({ value }) => value)).toEqual(['1', '2', '3']);
   });
 
-  it('lets what a flag sets stand wherever the file refers to it', () => {
+  it('uses the value of a flag wherever the file refers to that variable', () => {
     const text = 'R=${R:-a}\nI=$R/etcd\n';
     expect(parseVariables(text, 'f').assignments[1]?.value).toBe('a/etcd');
     expect(parseVariables(text, 'f', new Map([['R', 'b']])).assignments[1]?.value).toBe('b/etcd');

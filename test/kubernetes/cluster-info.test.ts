@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { clusterInfoSignature } from '../../source/kubernetes/kubeconfig';
 
-it("signs cluster-info as kube-controller-manager's own test wants it", () => {
+it('signs cluster-info with the signature that the Kubernetes JWS test expects', () => {
   // staging/src/k8s.io/cluster-bootstrap/token/jws/jws_test.go
   const token = { id: 'joshua', secret: 'my voice is my passcode' };
   expect(clusterInfoSignature('Hello from the other side. I must have called a thousand times.', token)).toBe(

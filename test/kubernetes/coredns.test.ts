@@ -13,7 +13,7 @@ type PodSpec = NonNullable<NonNullable<Spec['template']>['spec']>;
 
 const MASTER = 'node-role.kubernetes.io/master';
 
-/** kubeadm's own (1.20), but for what is named. */
+/** The Deployment of kubeadm 1.20, with the given overrides. */
 function deployment(spec: Spec = {}, pod: PodSpec = {}): Deployment {
   return {
     spec: {
@@ -88,7 +88,7 @@ describe('the replicas of CoreDNS', () => {
     expect(hasRoom(together(placementOf(deployment(), [...two.slice(0, 1), other])).room)).toBe(false);
   });
 
-  it('are moved to a node that would rather not have them, and anywhere where they tolerate all', () => {
+  it('are moved to a node whose taint is PreferNoSchedule or is tolerated', () => {
     const rather = node('worker1', { taints: [tainted('dedicated', 'PreferNoSchedule')] });
     const kept = node('worker1', { taints: [tainted('dedicated')] });
     const tolerant = deployment({}, { tolerations: [{ operator: 'Exists' }] });
@@ -96,7 +96,7 @@ describe('the replicas of CoreDNS', () => {
     expect(hasRoom(together(placementOf(tolerant, [...two.slice(0, 1), kept])).room)).toBe(true);
   });
 
-  it('are moved only where a rolling update comes to its end: with a node for each, and one more where none gives way', () => {
+  it('are moved only if a rolling update can finish: one node each, plus one if none may be unavailable', () => {
     const three = deployment({ replicas: 3 });
     expect(hasRoom(together(placementOf(three, two)).room)).toBe(false);
     expect(hasRoom(together(placementOf(three, [...two, node('worker2')])).room)).toBe(true);
@@ -109,7 +109,7 @@ describe('the replicas of CoreDNS', () => {
     expect(hasRoom(together(placementOf(half, two)).room)).toBe(true);
   });
 
-  it('keep what an operator has set beside it', () => {
+  it("keep an operator's minReadySeconds and preferred anti-affinity", () => {
     const preferred = { podAntiAffinity: { preferredDuringSchedulingIgnoredDuringExecution: [{}] } };
     const pod = { affinity: preferred as object };
     const placement = together(placementOf(deployment({ minReadySeconds: 30 }, pod), two));
@@ -127,11 +127,11 @@ describe('the replicas of CoreDNS', () => {
     ['a spread over hosts', deployment({}, { topologySpreadConstraints: [{}] })],
     ['a strategy that stops all first', deployment({ strategy: { type: 'Recreate' } })],
     ['other labels', deployment({ template: { metadata: { labels: { 'k8s-app': 'coredns' } } } })],
-  ])('are left alone where an operator gave them %s', (_, given) => {
+  ])('are left alone if an operator gave them %s', (_, given) => {
     expect(placementOf(given, two)).toEqual({ kind: 'left' });
   });
 
-  it('are apart with our rule, whoever else has set it', () => {
+  it('count as spread if they have the same anti-affinity rule, whoever set it', () => {
     const given = deployment({}, { affinity: rule('kubernetes.io/hostname', 'kube-dns') });
     expect(placementOf(given, two).kind).toBe('spread');
   });
@@ -144,8 +144,8 @@ function lackOf(question: ReturnType<typeof runsSpread>, items: readonly object[
   return question.lacks({ items });
 }
 
-describe('that CoreDNS can run on different hosts', () => {
-  it('is so once as many nodes can hold a replica as are needed', () => {
+describe('the condition that CoreDNS can run on different hosts', () => {
+  it('is met once enough nodes can run a replica', () => {
     const { room } = together(placementOf(deployment(), []));
     const comes = roomComes(access, room);
     expect(lackOf(comes, two.slice(0, 1))).toBe('1 of 2 nodes can run a replica');
@@ -153,7 +153,7 @@ describe('that CoreDNS can run on different hosts', () => {
   });
 });
 
-describe('that CoreDNS runs on different hosts', () => {
+describe('the condition that CoreDNS runs on different hosts', () => {
   const pod = (
     nodeName: string,
     more: { ready?: boolean; leaving?: boolean; lost?: boolean } = {},
@@ -169,13 +169,13 @@ describe('that CoreDNS runs on different hosts', () => {
   });
   const holds = (pods: readonly object[]): boolean => lackOf(runsSpread(access), pods) === undefined;
 
-  it('is so with two that are ready on two', () => {
+  it('is met with ready pods on two hosts', () => {
     expect(holds([pod('master1'), pod('worker1')])).toBe(true);
     expect(holds([pod('master1'), pod('master1'), pod('master10')])).toBe(true);
     expect(holds([pod('master10'), pod('master1')])).toBe(true);
   });
 
-  it('is so with one that is ready, and one whose host is lost for the moment', () => {
+  it('is met with one ready pod and one whose host is temporarily unreachable', () => {
     expect(holds([pod('master1'), pod('master2', { lost: true })])).toBe(true);
   });
 
@@ -186,12 +186,12 @@ describe('that CoreDNS runs on different hosts', () => {
     ['none', []],
     ['a second one that is not ready', [pod('master1'), pod('worker1', { ready: false })]],
     ['a second one that is leaving', [pod('master1'), pod('worker1', { leaving: true })]],
-  ])('is not so with %s', (_, pods) => {
+  ])('is not met with these pods: %s', (_, pods) => {
     expect(holds(pods)).toBe(false);
   });
 });
 
-describe('another CoreDNS than the default one', () => {
+describe('a non-default CoreDNS image', () => {
   const MASTER_1 = { hostname: 'master1', address: '10.0.0.1' };
   const IMAGE = '10.0.0.5:5000/coredns';
   const planned = async (steps: readonly Step[], running = ''): Promise<string> => {
@@ -207,7 +207,7 @@ describe('another CoreDNS than the default one', () => {
   it.each([
     ['1.7.0', false],
     ['1.8.6', true],
-  ])('may read EndpointSlices where it is newer: %s', async (tag, may) => {
+  ])('may read EndpointSlices only if its version needs them: %s', async (tag, may) => {
     const text = `DOCKER_REGISTRY=10.0.0.5:5000\nCOREDNS_IMAGE=${IMAGE}:${tag}\n`;
     expect((await planned(clusterDns(await settingsOf({ text }), MASTER_1))).includes('endpointslices')).toBe(
       may,
@@ -217,9 +217,9 @@ describe('another CoreDNS than the default one', () => {
   it.each([
     [`${IMAGE}/coredns:1.7.0`, true],
     [`${IMAGE}:1.7.0`, false],
-    // An operator's.
+    // Set by an operator.
     [`${IMAGE}:1.8.6`, false],
-  ])('gets the image of the site where kubeadm has named it %s', async (running, changes) => {
+  ])("is set only if the running image has kubeadm's wrong name: %s", async (running, changes) => {
     const plan = await planned([corefile(await settingsOf({}), MASTER_1)], running);
     expect(plan.includes(`coredns=${IMAGE}:1.7.0`)).toBe(changes);
   });

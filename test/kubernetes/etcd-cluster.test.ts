@@ -8,16 +8,16 @@ import {
 } from '../../source/kubernetes/etcd-cluster';
 
 describe("etcd's list of members", () => {
-  // As etcd 3.4.23 answers GET /members; `etcdctl member list` says 5f306230e18445e0 and 64dfc7f482960527 of them.
+  // The answer of etcd 3.4.23 to GET /members; `etcdctl member list` shows 5f306230e18445e0 and 64dfc7f482960527.
   const body =
     '[{"id":6859090194566759904,"peerURLs":["https://10.77.7.11:2380"],"name":"m1","clientURLs":["https://10.77.7.11:2379"]},' +
     '{"id":7268748176576087335,"peerURLs":["https://10.77.7.12:2380"],"isLearner":true}]\n';
 
-  it('has ids that are larger than a number holds, as etcdctl writes them', () => {
+  it('has 64-bit IDs without loss of precision, in the format of etcdctl', () => {
     expect(parseMembers(body)?.map(({ id }) => id)).toEqual(['5f306230e18445e0', '64dfc7f482960527']);
   });
 
-  it('knows a member that never ran by where it is spoken to', () => {
+  it('identifies a member that has never started by its peer URL', () => {
     const members = parseMembers(body) ?? [];
     expect(memberOf(members, { hostname: 'm2', address: '10.77.7.12' })).toMatchObject({
       name: '',
@@ -26,18 +26,18 @@ describe("etcd's list of members", () => {
     expect(memberOf(members, { hostname: 'm3', address: '10.77.7.13' })).toBeUndefined();
   });
 
-  it('knows a member whose peer address was changed by its address for clients', () => {
+  it('identifies a member by its client URL if its peer URL was changed', () => {
     const members =
       parseMembers(body.replace('https://10.77.7.11:2380', 'https://m1.example.com:2380')) ?? [];
     expect(memberOf(members, { hostname: 'm1', address: '10.77.7.11' })?.name).toBe('m1');
   });
 
-  it.each(['', 'not found', '{"message":"no"}', '[{"id":1,'])('is none in %j', text => {
+  it.each(['', 'not found', '{"message":"no"}', '[{"id":1,'])('is not parsed from %j', text => {
     expect(parseMembers(text)).toBeUndefined();
   });
 });
 
-it('counts quorums', () => {
+it('calculates the quorum and the number of members that may fail', () => {
   expect([1, 2, 3, 4, 5].map(quorumText)).toEqual(['1 of 1', '2 of 2', '2 of 3', '3 of 4', '3 of 5']);
   expect([1, 2, 3, 4, 5].map(spare)).toEqual([0, 0, 1, 1, 2]);
 });

@@ -46,7 +46,7 @@ function settingsWith(image: string, version = '1.20.2'): Promise<Settings> {
 }
 
 describe("etcd's manifests", () => {
-  it('wait for their turn, but the one of the first member', async () => {
+  it('are inactive (kind PodERROR) until their turn, except for the first member', async () => {
     const settings = await settingsOf({});
     expect(podOf(firstEtcdManifest(settings, MASTER)).kind).toBe('Pod');
     for (const index of [0, 1, 2]) {
@@ -57,7 +57,7 @@ describe("etcd's manifests", () => {
     }
   });
 
-  it('name their own member and all before it, and begin nothing new but the first', async () => {
+  it('list their own member and all earlier ones; only the first starts a new cluster', async () => {
     const settings = await settingsOf({});
     expect(commandOf(firstEtcdManifest(settings, MASTER))).toEqual(
       expect.arrayContaining([
@@ -76,7 +76,7 @@ describe("etcd's manifests", () => {
     }
   });
 
-  it('let nobody but the host itself in at a member that has no vote yet', async () => {
+  it('accept only local clients while the member has no vote', async () => {
     const { init, cluster } = etcdManifests(await settingsOf({}), MASTERS, 2);
     expect(commandOf(init)).toContain('--listen-client-urls=https://127.0.0.1:2379');
     expect(commandOf(init)).toContain('--advertise-client-urls=https://10.0.0.3:2379');
@@ -96,14 +96,14 @@ describe("etcd's manifests", () => {
     }
   });
 
-  it('start no cluster pod where its data is gone', async () => {
+  it('do not start the cluster pod if its data is missing', async () => {
     const { init, cluster } = etcdManifests(await settingsOf({}), MASTERS, 1);
     const member = { path: '/var/lib/etcd/member/wal', type: 'Directory' };
     expect(podOf(cluster).spec.volumes.map(({ hostPath }) => hostPath)).toContainEqual(member);
     expect(podOf(init).spec.volumes.map(({ hostPath }) => hostPath)).not.toContainEqual(member);
   });
 
-  it('start no first member either where its data are gone, though a mount point is there', async () => {
+  it('do not start the first member if its data is missing, even if a mount point exists', async () => {
     const { volumes, containers } = podOf(firstEtcdManifest(await settingsOf({}), MASTER)).spec;
     expect(volumes.map(({ hostPath }) => hostPath)).toEqual(
       expect.arrayContaining([
@@ -117,7 +117,7 @@ describe("etcd's manifests", () => {
   });
 
   it.each(['1.16.15', '1.17.17', '1.18.20', '1.20.2', '1.23.17'])(
-    'of Kubernetes %s let no probe end a member for an alarm, a lost quorum, or while it is defragmented',
+    'of Kubernetes %s have no probe that restarts a member for an alarm, a lost quorum or defragmentation',
     async version => {
       const settings = await settingsWith('10.0.0.5:5000/etcd:ours', version);
       for (const text of [firstEtcdManifest(settings, MASTER), etcdManifests(settings, MASTERS, 1).cluster]) {
@@ -125,7 +125,7 @@ describe("etcd's manifests", () => {
         const { livenessProbe, startupProbe } = container as unknown as Record<string, Probe | undefined>;
         const probes = [livenessProbe, startupProbe].flatMap(probe => probe ?? []);
         expect(probes.map(({ httpGet }) => httpGet.path)).toEqual(probes.map(() => '/metrics'));
-        // The kubelet knows startup probes from 1.18; before, the first look comes as late as they would end.
+        // The kubelet has startup probes since 1.18; before, the liveness probe waits just as long.
         const knows = !/^1\.1[67]\./.test(version);
         expect(startupProbe !== undefined).toBe(knows);
         const patience = startupProbe ?? livenessProbe;
@@ -143,13 +143,13 @@ describe("etcd's manifests", () => {
     ['3.4.13-0', true],
     ['3.5.6-0', true],
     ['3.7.0', false],
-  ])('of etcd %s compare their data with the others as they start: %s', async (tag, compares) => {
+  ])('of etcd %s enable the initial corruption check: %s', async (tag, compares) => {
     const command = commandOf(firstEtcdManifest(await settingsWith(`10.0.0.5:5000/etcd:${tag}`), MASTER));
     expect(command.includes('--experimental-initial-corrupt-check=true')).toBe(compares);
   });
 });
 
-describe('learners', () => {
+describe('support for etcd learners', () => {
   it.each([
     ['10.0.0.5:5000/etcd:3.3.15-0', '1.20.2', false],
     ['10.0.0.5:5000/etcd:v3.3.10', '1.20.2', false],
@@ -158,14 +158,14 @@ describe('learners', () => {
     ['10.0.0.5:5000/etcd:3.10.0', '1.20.2', true],
     ['10.0.0.5:5000/etcd:ours', '1.20.2', true],
     ['10.0.0.5:5000/etcd:ours', '1.16.15', false],
-  ])('of %s with Kubernetes %s: %s', async (image, version, expected) => {
+  ])('in %s with Kubernetes %s: %s', async (image, version, expected) => {
     expect(hasLearners(await settingsWith(image, version))).toBe(expected);
   });
 });
 
-describe('the container of a member without a learner’s time', () => {
+describe('the container of a new member of an etcd without learners', () => {
   it.each(['dash', 'busybox'])(
-    'waits in %s until the first member lists it, then becomes etcd',
+    'waits in %s until the first member lists it, then executes etcd',
     async shell => {
       const directory = temporaryDirectory();
       const path = (name: string): string => join(directory, name);
@@ -176,7 +176,7 @@ describe('the container of a member without a learner’s time', () => {
       const found = spawnSync('sh', ['-c', `command -v ${shell}`], { encoding: 'utf8' }).stdout.trim();
       if (found === '') return;
       symlinkSync(found, path('sh'));
-      // Lists it at the third time. Nothing else is in the image: no sleep, no grep.
+      // Lists the member on the third call. The image has nothing else: no sleep, no grep.
       program(
         'etcdctl',
         `echo "$ETCDCTL_API $*" >>${path('asked')}\ncase $(/usr/bin/wc -l <${path('asked')}) in 1) exit 1;; 2) echo '1, started, master1, https://10.0.0.1:2380, https://10.0.0.1:2379';; *) echo '2, unstarted, , https://10.0.0.2:2380, ';; esac`,
@@ -197,7 +197,7 @@ describe('the container of a member without a learner’s time', () => {
     },
   );
 
-  it('has no probe that would end it while it waits', async () => {
+  it('has no liveness probe that would stop it while it waits', async () => {
     const { init, cluster } = etcdManifests(await settingsWith('10.0.0.5:5000/etcd:3.3.15-0'), MASTERS, 1);
     expect(podOf(init).spec.containers[0]?.livenessProbe).toBeUndefined();
     expect(podOf(cluster).spec.containers[0]?.livenessProbe).toBeDefined();

@@ -19,7 +19,7 @@ it.each([
   else expect(what).toMatch(fault);
 });
 
-it('no version of Kubernetes has such an etcd by default, whatever its patch', () => {
+it('the default etcd of Kubernetes 1.16 to 1.23 has no known fault', () => {
   for (let minor = 16; minor <= 23; minor += 1) {
     for (const patch of [0, 1, 14, 17]) {
       const tag = factsFor(`1.${minor}.${patch}`)?.tags.etcd ?? '';

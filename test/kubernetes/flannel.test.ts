@@ -30,7 +30,7 @@ describe('flannel', () => {
     });
   });
 
-  it('asks an address that a host without a default route has a way to', async () => {
+  it('reaches the API server at an address that needs no default route', async () => {
     const alone = containerOf(await load({}));
     expect(valueOf(alone, 'KUBERNETES_SERVICE_HOST')).toBe('10.0.0.1');
     expect(valueOf(alone, 'KUBERNETES_SERVICE_PORT')).toBe('6443');

@@ -30,7 +30,7 @@ const table = new Map(
     }),
 );
 
-/** In whose container each script runs, or that it runs on the host; of snapshot.sh what `there` is given. */
+/** The image that runs each script, or the host; for snapshot.sh, only what is passed to `there`. */
 const scripts: Readonly<Record<string, string>> = {
   'create-etcd.sh': 'the host',
   'hand-vip-over.sh': 'kube-proxy',
@@ -78,7 +78,7 @@ const used = (image: string): readonly string[] => {
   return programs;
 };
 
-describe('the programs of an image that are used', () => {
+describe('the programs that images must contain', () => {
   it('are documented, for every script that runs in a container', () => {
     const templates = readdirSync(join(__dirname, '../../templates')).filter(name => name.endsWith('.sh'));
     expect(Object.keys(scripts)).toEqual(templates.sort());
@@ -98,7 +98,7 @@ describe('the programs of an image that are used', () => {
     }
   });
 
-  it('are what is read out of a script', () => {
+  it('are extracted correctly from a shell script', () => {
     const script = `
 # cat is a word here
 say() { date -u; }
@@ -121,7 +121,7 @@ END
     ]);
   });
 
-  it('are documented, for every container that is told what to start', () => {
+  it('are documented, for every container that has a command', () => {
     const masters = [MASTER, { hostname: 'master2', address: '10.0.0.2' }];
     const pods = (loaded: Settings): readonly unknown[] => [
       ...(fromYaml(firstEtcdManifest(loaded, MASTER)) ?? []),

@@ -22,8 +22,8 @@ COMMIT
 COMMIT
 `;
 
-describe("a cluster's rules", () => {
-  it("are taken out of the tables that have some, and nobody else's are", () => {
+describe("a cluster's iptables rules and routes", () => {
+  it('are removed from the tables that have them, and other rules stay', () => {
     expect(withoutCluster(SAVED, '10.244.0.0/16')).toBe(`*filter
 :KUBE-FORWARD - [0:0]
 :KUBE-EL7-INSTALL-ETCD - [0:0]
@@ -43,12 +43,12 @@ COMMIT
     );
   });
 
-  it('are none where there is nothing of them', () => {
+  it('need no removal if the host has none', () => {
     expect(withoutCluster('*nat\n:POSTROUTING ACCEPT [0:0]\nCOMMIT\n', '10.244.0.0/16')).toBeUndefined();
     expect(withoutCluster('', '10.244.0.0/16')).toBeUndefined();
   });
 
-  it("routes over other hosts are those into the pods' network only", () => {
+  it('include only routes into the pod network through other hosts', () => {
     const routes = [
       'default via 10.0.0.254 dev eth0',
       '10.244.0.0/24 dev cni0 proto kernel scope link',

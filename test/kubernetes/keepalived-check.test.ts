@@ -5,10 +5,10 @@ import { beforeEach, describe, expect, it } from 'vitest';
 import { temporaryDirectory } from '../support/temporary-directory';
 
 const CHECK = resolve('templates/keepalived-check.sh');
-/** What this machine lacks is left out. Not busybox's: its shell would run a `sleep` of its own in place of the one that is given here. */
+/** Missing shells are skipped. So is busybox: it would run its built-in `sleep` instead of the fake. */
 const SHELLS = ['sh', 'dash', 'bash'].filter(shell => spawnSync(shell, ['-c', 'exit 0']).status === 0);
 const OTHERS = ['10.0.0.2', '10.0.0.3'];
-/** curl's own codes: nobody listens, it answers that it is not well, no answer in time. */
+/** curl's exit codes: connection refused, HTTP error, timeout. */
 const [REFUSED, ILL, SLOW] = [7, 22, 28];
 
 let folder: string;
@@ -16,7 +16,7 @@ let folder: string;
 beforeEach(() => {
   folder = temporaryDirectory();
   for (const name of ['bin', 'work', 'answers']) mkdirSync(join(folder, name));
-  // The answers of an apiserver, one a line, of which the last one stays.
+  // The answers of an apiserver, one per line; the last one repeats.
   program(
     'curl',
     `for word; do url=$word; done
@@ -46,7 +46,7 @@ const own = (...codes: readonly number[]): void => {
   answers('10.0.0.1', ...codes);
 };
 
-/** What was run since the last time: each of curl's calls, and each sleep. */
+/** The curl and sleep commands that ran since the last call. */
 function ran(): readonly string[] {
   const path = join(folder, 'asked');
   const lines = existsSync(path) ? readFileSync(path, 'utf8').trim().split('\n') : [];
@@ -54,7 +54,7 @@ function ran(): readonly string[] {
   return lines;
 }
 
-/** Whether this master may have the VIP, as keepalived is told. */
+/** Whether the check tells keepalived that this master may hold the VIP. */
 function check(shell: string, others = OTHERS): boolean {
   const { status, stderr } = spawnSync(shell, [CHECK, ...others], {
     env: { PATH: `${join(folder, 'bin')}:/usr/bin:/bin`, WORK: join(folder, 'work') },
@@ -66,14 +66,14 @@ function check(shell: string, others = OTHERS): boolean {
 
 describe.each(SHELLS)("keepalived's check, in %s", shell => {
   const may = (): boolean => check(shell);
-  /** One that is well, and was so before. */
+  /** Runs one successful check of the local apiserver. */
   const wasWell = (): void => {
     own(0);
     expect(may()).toBe(true);
     ran();
   };
 
-  it('asks once where all is well, with the certificate verified', () => {
+  it('sends one request to a healthy apiserver, and verifies its certificate', () => {
     wasWell();
     expect(may()).toBe(true);
     expect(ran()).toEqual([
@@ -81,7 +81,7 @@ describe.each(SHELLS)("keepalived's check, in %s", shell => {
     ]);
   });
 
-  it('gives the VIP up where nobody listens in three tries and another one is well', () => {
+  it('releases the VIP after three refused connections if another master is healthy', () => {
     wasWell();
     own(REFUSED);
     answers('10.0.0.2', REFUSED);
@@ -93,7 +93,7 @@ describe.each(SHELLS)("keepalived's check, in %s", shell => {
     );
   });
 
-  it('keeps it where one of the tries is answered', () => {
+  it('keeps the VIP if one of the three tries succeeds', () => {
     wasWell();
     own(REFUSED, REFUSED, 0);
     expect(may()).toBe(true);
@@ -102,7 +102,7 @@ describe.each(SHELLS)("keepalived's check, in %s", shell => {
   it.each([
     ['does not answer in time', SLOW],
     ['says that it is not well', ILL],
-  ])('gives it up only in the third check in a row where it %s', (_name, code) => {
+  ])('releases the VIP only after three checks in a row in which the apiserver %s', (_name, code) => {
     wasWell();
     own(code);
     expect([may(), may(), may()]).toEqual([true, true, false]);
@@ -116,7 +116,7 @@ describe.each(SHELLS)("keepalived's check, in %s", shell => {
     expect([may(), may(), may()]).toEqual([true, true, false]);
   });
 
-  it('leaves it where it is where all are sick, however long, and where there is no other', () => {
+  it('keeps the VIP while all masters are unhealthy, or if there is no other master', () => {
     wasWell();
     for (const one of OTHERS) answers(one, SLOW);
     for (const code of [SLOW, ILL, REFUSED]) {
@@ -126,7 +126,7 @@ describe.each(SHELLS)("keepalived's check, in %s", shell => {
     }
   });
 
-  it('gives it up at once on a host that has lost its address, and so reaches no other one', () => {
+  it('releases the VIP at once if the host has lost its address and reaches no other master', () => {
     wasWell();
     for (const one of ['10.0.0.1', ...OTHERS]) answers(one, SLOW);
     program('ip', 'exit 1');
@@ -136,13 +136,13 @@ describe.each(SHELLS)("keepalived's check, in %s", shell => {
     expect(check(shell, [])).toBe(true);
   });
 
-  it('keeps it where all come back in the same moment', () => {
+  it('keeps the VIP if all apiservers recover at the same time', () => {
     wasWell();
     own(SLOW, SLOW, SLOW, 0);
     expect([may(), may(), may()]).toEqual([true, true, true]);
   });
 
-  it('is no candidate before it is well for the first time, but where all are sick', () => {
+  it('fails until the apiserver is healthy for the first time, unless all are unhealthy', () => {
     own(ILL);
     expect(may()).toBe(false);
     own(REFUSED);
@@ -154,7 +154,7 @@ describe.each(SHELLS)("keepalived's check, in %s", shell => {
     expect(may()).toBe(true);
   });
 
-  it('is a candidate again after three good answers in a row', () => {
+  it('passes again after three healthy answers in a row', () => {
     wasWell();
     own(REFUSED);
     expect(may()).toBe(false);

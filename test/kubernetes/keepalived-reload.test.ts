@@ -31,7 +31,7 @@ const script = (...words: readonly string[]) =>
 const reloads = (): number => textOf('reloads').length;
 const eventually = (read: () => unknown) => expect.poll(read, { timeout: 60_000, interval: 20 });
 
-/** With a time of its own, as the shells may compare only seconds. */
+/** Sets the modification time explicitly, because shells may compare only seconds. */
 function store(template: string, time: number): void {
   writeFileSync(path('keepalived.conf.template'), template);
   utimesSync(path('keepalived.conf.template'), time, time);
@@ -96,12 +96,12 @@ describe('a changed list of masters', () => {
 });
 
 describe('nothing is reloaded', () => {
-  it('by a check while the template stays', () => {
+  it('by a check while the template is unchanged', () => {
     writeFileSync(path('start.sh'), 'echo started');
     expect(script(path('check-apiserver.sh'))).toMatchObject({ status: 0, stdout: '' });
   });
 
-  it('if more has changed, which restarts the pod, or if the file is cut off', async () => {
+  it('if more than the masters changed, which restarts the pod, or the file is truncated', async () => {
     const running = textOf('work/keepalived.conf');
     const [before, other] = [
       await filesFor(masters(1, 2, 3)),

@@ -5,7 +5,7 @@ import { beforeEach, describe, expect, it } from 'vitest';
 import { temporaryDirectory } from '../support/temporary-directory';
 
 const START = resolve('templates/keepalived-start.sh');
-/** What this machine lacks is left out. Not busybox's: its shell would run an `ip` of its own in place of the one that is given here. */
+/** Missing shells are skipped. So is busybox: it would run its built-in `ip` instead of the fake. */
 const SHELLS = ['sh', 'dash', 'bash'].filter(
   shell => spawnSync('sh', ['-c', `command -v ${shell}`]).status === 0,
 );
@@ -84,7 +84,7 @@ describe.each(SHELLS)('the start of keepalived, in %s', shell => {
     program('curl', '');
   });
 
-  it('finds the interface, and starts keepalived with what it completed', () => {
+  it('finds the interface, and starts keepalived with the completed configuration', () => {
     const run = start(shell, ETH0, ON_LINK);
     expect(run.status).toBe(0);
     expect(run.configuration).toBe('interface eth0\n10.0.0.100/32 dev eth0\n');
@@ -93,7 +93,7 @@ describe.each(SHELLS)('the start of keepalived, in %s', shell => {
     expect(readFileSync(join(folder, 'own'), 'utf8')).toBe('10.0.0.1\n');
   });
 
-  it('takes off a VIP that a killed keepalived left, and no other address', () => {
+  it('removes a VIP that a killed keepalived left, and no other address', () => {
     const left =
       '3: eth1    inet 10.0.0.100/32 scope global eth1\\       valid_lft forever\n3: eth1    inet 10.0.0.10/32 scope global eth1\\       x\n';
     const run = start(shell, ETH0 + left, ON_LINK);
@@ -101,7 +101,7 @@ describe.each(SHELLS)('the start of keepalived, in %s', shell => {
     expect(run.status).toBe(0);
   });
 
-  it('speaks to the others on one interface and has the VIP on another, which it then watches too', () => {
+  it('tracks the interface of the VIP if VRRP uses a different interface', () => {
     const two = `${ETH0}3: eth1@if7    inet 10.1.0.1/24 scope global eth1\\       valid_lft forever\n`;
     const run = start(shell, two, '10.0.0.100 dev eth1  src 10.1.0.1 \n');
     expect(run.configuration).toBe(
@@ -109,14 +109,14 @@ describe.each(SHELLS)('the start of keepalived, in %s', shell => {
     );
   });
 
-  it('does not start where the VIP is an address of the host itself', () => {
+  it('fails if the VIP is an address of the host itself', () => {
     const run = start(shell, ETH0, 'local 10.0.0.100 dev lo src 10.0.0.100 uid 0 \n');
     expect(run.status).toBe(1);
     expect(run.stderr).toMatch(/10\.0\.0\.100 is an address of lo that was not set by keepalived/);
     expect(run.started).toBe('');
   });
 
-  it('warns where the VIP is in another network', () => {
+  it('warns if the VIP is in another network', () => {
     const run = start(shell, ETH0, '10.0.0.100 via 10.0.0.254 dev eth0 src 10.0.0.1 \n');
     expect(run.stderr).toMatch(/uses a router/);
     expect(run.status).toBe(0);
@@ -128,14 +128,14 @@ describe.each(SHELLS)('the start of keepalived, in %s', shell => {
     expect(run.configuration).toContain('10.0.0.100/32 dev eth1\n');
   });
 
-  it('ends keepalived if that interface comes even later, so that the next start finds it', () => {
-    // A route through a router is there from the start, and is no reason to end it.
+  it("stops keepalived if the VIP's interface appears after the start, so a restart finds it", () => {
+    // A route through a router exists from the start, and is no reason to stop keepalived.
     const looked = `touch "${folder}/looks"; until [ "$(wc -l <"${folder}/looks")" -ge 2 ]; do sleep 0.1; done`;
     const comes = `${looked}; trap 'exit 3' TERM; echo '10.0.0.0/24 dev eth1' >"${folder}/late-route"; while :; do sleep 0.1; done`;
     expect(start(shell, ETH0, '10.0.0.100 via 10.0.0.254 dev eth0 src 10.0.0.1 \n', comes).status).toBe(3);
   });
 
-  it('says what the image lacks', () => {
+  it('names a program that the image lacks', () => {
     rmSync(join(folder, 'bin', 'curl'));
     const bare = join(folder, 'bare');
     mkdirSync(bare);

@@ -38,7 +38,7 @@ describe("keepalived's files", () => {
     await expect(single).toMatchFileSnapshot(`${folder}/single.conf`);
   });
 
-  it('give every master a priority of its own, and all the others as neighbours', async () => {
+  it('give every master a unique priority, and all other masters as peers', async () => {
     const settings = await withVip({ masters: 'master1,master2,master3' });
     const all = MASTERS.map((_, index) => configuration(settings, MASTERS, index));
     const priorities = all.map(text => Number(/priority (\d+)/.exec(text)?.[1]));
@@ -52,7 +52,7 @@ describe("keepalived's files", () => {
     }
   });
 
-  it('hold the password only by its place, and nothing in the manifest that tells of it', async () => {
+  it('refer to the password only by its file, and keep it out of the manifest', async () => {
     const settings = await withVip({ ...version2, masters: 'master1,master2' });
     const [first] = keepalivedFiles(settings, MASTERS.slice(0, 2), 0);
     expect(first?.content).toMatchObject({
@@ -62,20 +62,20 @@ describe("keepalived's files", () => {
     expect(manifest(settings)).not.toContain('password');
   });
 
-  it('let the kubelet start the pod anew when the configuration is another one', async () => {
+  it('change the manifest, which restarts the pod, if the configuration changes', async () => {
     const before = manifest(await withVip({}));
     const after = manifest(await withVip({ text: 'DOCKER_REGISTRY=10.0.0.5:5000\nVIP_ROUTER_ID=7\n' }));
     expect(after).not.toBe(before);
     expect(manifest(await withVip({}))).toBe(before);
   });
 
-  it('are none where a load balancer carries the VIP, or where there is none', async () => {
+  it('are not written if a load balancer carries the VIP, or if there is no VIP', async () => {
     expect(keepalivedFiles(await withVip({ platform: 'aws' }), MASTERS, 0)).toEqual([]);
     expect(keepalivedFiles(await settingsOf({}), MASTERS, 0)).toEqual([]);
   });
 });
 
-it('a new master is no reason to restart a keepalived of an earlier version', async () => {
+it('adding a master does not restart a keepalived that an earlier version configured', async () => {
   const settings = await withVip({});
   const start = files(settings).get('/etc/kubernetes/keepalived/start.sh') ?? '';
   const before = MASTERS.slice(0, 1);

@@ -8,17 +8,17 @@ import { settings as settingsOf } from '../inputs/load-settings';
 const MASTER = { hostname: 'master1', address: '10.0.0.1' };
 const SECOND = { hostname: 'master2', address: '10.0.0.2' };
 
-/** 1.11 has all in one document, with other names. */
+/** 1.11 has everything in one document, with other field names. */
 describe.each(['1.11.10', '1.20.2'])("kubeadm's configuration for %s", version => {
   const text = `KUBE_VERSION=${version}\nDOCKER_REGISTRY=10.0.0.5:5000\n`;
 
-  it('gets a VIP later as it has it from the start', async () => {
+  it('is the same whether a VIP is added later or set from the start', async () => {
     const settings = await settingsOf({ text, vip: '10.0.0.100' });
     const changed = withVip(await configurationOf({ text }), settings, MASTER);
     expect(fromYaml(changed)).toEqual(fromYaml(await configurationOf({ text, vip: '10.0.0.100' })));
   });
 
-  it('gets another master as it has it from the start', async () => {
+  it('is the same whether a master is added later or listed from the start', async () => {
     const two = { text, vip: '10.0.0.100', masters: 'master1,master2' };
     const settings = await settingsOf(two);
     const lineup = { settings, before: [MASTER], after: [MASTER, SECOND] };
@@ -28,7 +28,7 @@ describe.each(['1.11.10', '1.20.2'])("kubeadm's configuration for %s", version =
 });
 
 // cmd/kubeadm/app/cmd/phases of 1.11, cmd/kubeadm/app/cmd/phases/init of later versions.
-it('runs a phase under the name that it has in each kubeadm', async () => {
+it('uses the phase commands of each kubeadm version', async () => {
   const commands = async (version: string): Promise<readonly string[]> => {
     const text = `KUBE_VERSION=${version}\nDOCKER_REGISTRY=10.0.0.5:5000\n`;
     const { facts } = await settingsOf({ text });

@@ -31,7 +31,7 @@ it.each([
   expect(renewed).toBe(form(written('both', 'another one', 'its key')));
 });
 
-it('leaves the clusters alone that somebody has added', () => {
+it('leaves clusters and users that somebody added to a kubeconfig unchanged', () => {
   const other = { 'certificate-authority-data': 'b3RoZXI=', server: 'https://dev' };
   const user = { 'client-certificate-data': 'b3RoZXI=', 'client-key-data': 'b3RoZXI=' };
   const own = kubeconfigTemplate('administrator', 'https://10.0.0.1:6443') as Record<string, object[]>;

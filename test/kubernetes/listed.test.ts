@@ -14,7 +14,7 @@ function answering(body: object, status = 200): FakeHost {
   });
 }
 
-describe('what is awaited of a list', () => {
+describe('a condition on an API list', () => {
   const anything = listCondition(
     'there is one',
     ACCESS,
@@ -22,7 +22,7 @@ describe('what is awaited of a list', () => {
     items => (items.length === 0 ? 'there is none' : undefined),
   );
 
-  it('is asked with the pair of the access, and so is the watch from its revision on', async () => {
+  it('lists the objects, then watches from that revision with the client certificate', async () => {
     const host = answering({ metadata: { resourceVersion: '42' }, items: [] });
     const unmet = await ask(host, anything, 1000);
     const base = 'https://10.0.0.1:6443/apis/x/things?fieldSelector=a%3Db%2Cc!%3Dd';
@@ -38,7 +38,7 @@ describe('what is awaited of a list', () => {
     });
   });
 
-  it('counts as changed by an event about an object, and not by an error or nothing', async () => {
+  it('is checked again after an object event, but not after an error or an empty line', async () => {
     const unmet = await ask(answering({ metadata: { resourceVersion: '1' }, items: [] }), anything, 1000);
     const pattern = new RegExp(unmet?.next?.matches ?? '^$');
     const events = [
@@ -52,7 +52,7 @@ describe('what is awaited of a list', () => {
     expect(events.map(event => pattern.test(event))).toEqual([true, true, true, false, false, false]);
   });
 
-  it('is not watched where the list tells no revision, and is over where nothing is lacking', async () => {
+  it('is not watched without a revision, is met if nothing is missing, and reports errors', async () => {
     expect(await ask(answering({ items: [] }), anything, 1000)).toEqual({ error: 'there is none' });
     expect(
       await ask(answering({ metadata: { resourceVersion: '1' }, items: [1] }), anything, 1000),
@@ -62,7 +62,7 @@ describe('what is awaited of a list', () => {
   });
 });
 
-describe('a node is Ready', () => {
+describe('the condition that a node is Ready is met', () => {
   const node = (name: string, status?: string) => ({
     metadata: { name },
     status: status === undefined ? {} : { conditions: [{ type: 'Ready', status, message: 'no network' }] },
@@ -86,7 +86,7 @@ describe('a node is Ready', () => {
   });
 });
 
-describe('the cluster pod of etcd runs', () => {
+describe("the condition that etcd's cluster pod runs is met", () => {
   const pod = (name: string, phase = 'Running') => ({ metadata: { name }, status: { phase } });
   const own = 'etcd-cluster-a';
 
@@ -102,7 +102,7 @@ describe('the cluster pod of etcd runs', () => {
     expect((await ask(answering({ items }), question, 1000)) === undefined).toBe(runs);
   });
 
-  it('says what is listed meanwhile, of that master alone', async () => {
+  it('or else lists the etcd pods of that master with their phases', async () => {
     const host = answering({ items: [pod('etcd-init-a'), pod(own, 'Pending')] });
     const unmet = await ask(host, clusterPodRuns(ACCESS, { hostname: 'a', address: '10.0.0.2' }), 1000);
     expect(unmet?.error).toBe('etcd-init-a Running, etcd-cluster-a Pending');

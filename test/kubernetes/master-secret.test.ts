@@ -15,11 +15,11 @@ describe('the turn of etcd on a master', () => {
     expect(parseTurn(text)).toEqual(turn);
   });
 
-  it.each(['', 'start', 'vote', 'vote ', 'promote 1'])('waits where "%s" is not understood', text => {
+  it.each(['', 'start', 'vote', 'vote ', 'promote 1'])('is "wait" for the invalid text "%s"', text => {
     expect(parseTurn(text).kind).toBe('wait');
   });
 
-  it('has the attempt that its init pod was told to start with', () => {
+  it('has an attempt ID only for "start" and "vote"', () => {
     expect(TURNS.map(([, turn]) => attemptOf(turn))).toEqual([
       ...[undefined, '8e9e05c52164694d', '8e9e05c52164694d', undefined, undefined],
     ]);

@@ -3,11 +3,11 @@ import { swapJob, swapName } from '../../source/kubernetes/etcd-swap';
 import { masterSecret } from '../../source/kubernetes/master-secret';
 import { jobOf, labelOf, objectOf } from '../../source/kubernetes/names';
 
-/** What the API takes for the name of an object (IsDNS1123Subdomain of k8s.io/apimachinery) and for the value of a label (IsValidLabelValue). */
+/** Valid object names (IsDNS1123Subdomain of k8s.io/apimachinery) and label values (IsValidLabelValue). */
 const SUBDOMAIN = /^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$/;
 const LABEL = /^[a-z0-9]([-a-z0-9_.]*[a-z0-9])?$/;
 
-/** As AWS calls its hosts (private DNS names of the regions), and other long ones. */
+/** Host names on AWS (private DNS names of the regions), and other long ones. */
 const LONG = [
   'ip-172-31-100-200.eu-central-1.compute.internal',
   'ip-172-31-100-200.ap-southeast-1.compute.internal',
@@ -20,8 +20,8 @@ const LONG = [
   'm'.repeat(63),
 ];
 
-describe('the names of what belongs to a host', () => {
-  it.each(LONG)('are taken by the API for %s', hostname => {
+describe("the names of a host's API objects", () => {
+  it.each(LONG)('are valid for %s', hostname => {
     expect(hostname.length).toBeLessThanOrEqual(63);
     const job = swapName({ hostname, address: '10.0.0.1' });
     expect(job.length).toBeLessThanOrEqual(63);
@@ -31,9 +31,9 @@ describe('the names of what belongs to a host', () => {
     expect(labelOf(hostname)).toBe(hostname);
   });
 
-  it('stay what they were in clusters that were made before', () => {
+  it('are the same as in existing clusters', () => {
     expect(swapName({ hostname: 'master1', address: '10.0.0.1' })).toBe('kube-el7-install-etcd-swap-master1');
-    // 36 characters: the longest whose Job was ever made.
+    // 36 characters: the longest hostname for which earlier versions could create the Job.
     const longest = 'ip-172-31-100-200.ec2.internal.examp';
     expect(swapName({ hostname: longest, address: '10.0.0.1' })).toBe(
       `kube-el7-install-etcd-swap-${longest}`,
@@ -48,13 +48,13 @@ describe('the names of what belongs to a host', () => {
     ).flatMap(name => [name, name.replace('internal', 'example')]);
     expect(new Set(hosts.map(name => jobOf('etcd-swap', name))).size).toBe(hosts.length);
     expect(jobOf('etcd-swap', hosts[0] ?? '')).toBe(jobOf('etcd-swap', hosts[0] ?? ''));
-    // Named in clusters from now on: another name would leave the Job of an interrupted run behind.
+    // Clusters use this name: changing it would leave the Job of an interrupted run behind.
     expect(jobOf('etcd-swap', 'ip-172-31-100-200.eu-central-1.compute.internal')).toMatchInlineSnapshot(
       `"kube-el7-install-etcd-swap-ip-172-31-100-200.eu-cent-098980dfff"`,
     );
   });
 
-  it('are bounded for any name, as an object and as a label', () => {
+  it('stay within the length limits of objects and labels for any hostname', () => {
     for (const length of [64, 100, 200, 253]) {
       const hostname = 'a.b-c'.repeat(60).slice(0, length - 1) + 'd';
       expect(objectOf('master', hostname).length).toBeLessThanOrEqual(253);
@@ -64,7 +64,7 @@ describe('the names of what belongs to a host', () => {
     }
   });
 
-  it('leave the node itself with its own name', () => {
+  it('are shortened without shortening the nodeName of the Job', () => {
     const hostname = LONG[0] ?? '';
     const { spec } = swapJob({ hostname, address: '10.0.0.1' }, 'image', 'true') as unknown as {
       readonly spec: { readonly template: { readonly spec: { readonly nodeName: string } } };

@@ -61,7 +61,7 @@ async function look(
 const proxy = { name: 'kube-proxy-abcde', of: 'kube-proxy-' };
 const dns = { name: 'coredns-5644d7b6d9-aaaaa', of: 'coredns-5644d7b6d9-' };
 
-describe('what was deployed runs', () => {
+describe('the condition that workloads run', () => {
   const leftovers: readonly (readonly [string, Pod])[] = [
     ['an evicted pod of its own', { ...proxy, name: 'kube-proxy-old', phase: 'Failed', reason: 'Evicted' }],
     [
@@ -91,13 +91,13 @@ describe('what was deployed runs', () => {
     ],
   ];
 
-  it.each(leftovers)('beside %s, on either side of it', async (_, left) => {
+  it.each(leftovers)('ignores %s, before or after the ready pod', async (_, left) => {
     expect((await look([PROXY], [proxy, left])).met).toBe(true);
     expect((await look([PROXY], [left, proxy])).met).toBe(true);
     expect((await look([PROXY], [left])).met).toBe(false);
   });
 
-  it('only where all of it does, each by a pod of its own', async () => {
+  it('is met only if each workload has a ready pod of its own', async () => {
     expect((await look([PROXY, DNS, KEEPALIVED], [proxy, dns, { name: 'keepalived-master1' }])).met).toBe(
       true,
     );
@@ -109,7 +109,7 @@ describe('what was deployed runs', () => {
     expect((await look([KEEPALIVED], [{ name: 'keepalived-master1', ready: false }])).met).toBe(false);
   });
 
-  it('and says what a pod waits for', async () => {
+  it('reports what a pod waits for', async () => {
     const { met, said } = await look(
       [PROXY],
       [{ ...proxy, ready: false, phase: 'Pending', waits: 'ErrImagePull' }],

@@ -39,9 +39,9 @@ function allManifests(settings: Settings): readonly string[] {
 }
 
 describe.each(['1.16.15', '1.18.20', '1.20.2', '1.23.17'])(
-  'a slow site’s times in Kubernetes %s',
+  'the timings of a slow site in Kubernetes %s',
   version => {
-    it('are the same for every member of etcd, as it begins and later', async () => {
+    it('are the same in the init and cluster manifests of every etcd member', async () => {
       const manifests = allManifests(await settingsWith(SLOW, version));
       expect(manifests).toHaveLength(6);
       for (const text of manifests) {
@@ -63,7 +63,7 @@ describe.each(['1.16.15', '1.18.20', '1.20.2', '1.23.17'])(
       });
     });
 
-    it('leave no trace where they are the programs’ own: what earlier versions wrote is compared with it', async () => {
+    it('add no flags if they are the defaults, so files still match those of earlier versions', async () => {
       const own = [
         ...['DOCKER_REGISTRY=10.0.0.5:5000', 'ETCD_HEARTBEAT_INTERVAL=100', 'ETCD_ELECTION_TIMEOUT=1000'],
         ...['LEADER_ELECTION_LEASE=15', 'CONTROL_PLANE_TIMEOUT=240', ''],
@@ -81,11 +81,11 @@ describe.each(['1.16.15', '1.18.20', '1.20.2', '1.23.17'])(
   },
 );
 
-describe('a manifest that is given other times', () => {
+describe('an etcd manifest with new tuning', () => {
   const withEtcdTimings = (text: string, etcd: EtcdTimings, etcdQuotaBytes?: number) =>
     withEtcdTuning(text, { timings: { ...OWN_TIMINGS, etcd }, etcdQuotaBytes });
 
-  it('gets the quota of the other members, once', async () => {
+  it('gets the given quota, which replaces an earlier one', async () => {
     const settings = await settingsOf({});
     const larger = allManifests({ ...settings, etcdQuotaBytes: 2 ** 33 });
     allManifests(settings).forEach((text, at) => {
@@ -95,7 +95,7 @@ describe('a manifest that is given other times', () => {
     });
   });
 
-  it('differs in those alone', async () => {
+  it('changes only in its timing flags', async () => {
     const slow = allManifests(await settingsWith(SLOW, '1.20.2'));
     const own = allManifests(await settingsOf({}));
     slow.forEach((text, at) => {
@@ -105,12 +105,12 @@ describe('a manifest that is given other times', () => {
     });
   });
 
-  it('is left alone where it is not a member’s', () => {
+  it('is unchanged if it has no etcd container', () => {
     const text = 'kind: Pod\nspec:\n  containers: []\n';
     expect(withEtcdTimings(text, { heartbeatMs: 500, electionMs: 2500 })).toBe(text);
   });
 
-  it('has them read also where somebody has written them with quotes', () => {
+  it('has its timings read even if the flags are quoted', () => {
     const text = '    - \'--heartbeat-interval=300\'\n    - "--election-timeout=3000"\n';
     expect(etcdTimingsIn(text)).toEqual({ heartbeatMs: 300, electionMs: 3000 });
   });

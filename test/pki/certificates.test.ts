@@ -57,14 +57,14 @@ beforeAll(async () => {
   client = await makeCertificate(clientSpec, { issuer: ca });
 });
 
-describe('made certificates', () => {
+describe('generated certificates', () => {
   it('satisfy their own specifications', () => {
     expect(shortcomings(caSpec, files(ca), now)).toEqual([]);
     expect(shortcomings(serverSpec, files(server), now)).toEqual([]);
     expect(shortcomings(clientSpec, files(client), now)).toEqual([]);
   });
 
-  it('say what they are for', () => {
+  it('have the requested subject, names and key usages', () => {
     const facts = certificateFacts(new X509Certificate(client.cert));
     expect(facts).toMatchObject({
       commonName: 'kubernetes-admin',
@@ -82,7 +82,7 @@ describe('made certificates', () => {
     expect(certificateFacts(new X509Certificate(ca.cert)).isCa).toBe(true);
   });
 
-  it('are valid already for hosts whose clock is a little behind, and no longer than their CA', async () => {
+  it('are backdated for clocks that are behind, and expire no later than their CA', async () => {
     const facts = certificateFacts(new X509Certificate(server.cert));
     expect(facts.notBefore.getTime()).toBeLessThan(now.getTime() - 60_000);
     const long = await makeCertificate({ ...serverSpec, minutes: 99_999 * 1440 }, { issuer: ca });
@@ -91,7 +91,7 @@ describe('made certificates', () => {
     );
   });
 
-  it('have serial numbers of their own', () => {
+  it('have unique serial numbers', () => {
     const serials = [ca, server, client].map(made => new X509Certificate(made.cert).serialNumber);
     expect(new Set(serials).size).toBe(3);
     for (const serial of serials) expect(serial).toMatch(/^[4-7][0-9A-F]{31}$/);
@@ -102,7 +102,7 @@ describe('made certificates', () => {
     expect(certificateFacts(new X509Certificate(made.cert)).commonName).toBe('ädmin@site_1*');
   });
 
-  it('refuse to be signed by what is no RSA key', async () => {
+  it("are not created if the issuer's key is unreadable", async () => {
     const broken = { cert: ca.cert, key: new Secret('no key') };
     await expect(makeCertificate(serverSpec, { issuer: broken })).rejects.toMatchObject({
       report: { code: 'key-unreadable' },
@@ -141,8 +141,8 @@ describe('made certificates', () => {
   });
 });
 
-describe('shortcomings', () => {
-  it('tell absence, a foreign key and rubbish apart', () => {
+describe('the checks of a certificate', () => {
+  it('distinguish missing files, a mismatched key and an unreadable certificate', () => {
     expect(shortcomings(serverSpec, {}, now)).toEqual(['absent']);
     expect(shortcomings(serverSpec, { ...files(server), key: undefined }, now)).toEqual([
       'the key is absent',
@@ -164,7 +164,7 @@ describe('shortcomings', () => {
     expect(shortcomings({ ...serverSpec, dnsNames: [], addresses: [] }, files(server), now)).toEqual([]);
   });
 
-  it('notice another subject, usage and issuer', async () => {
+  it('report a wrong subject, usage or issuer', async () => {
     const reasons = shortcomings(clientSpec, files(server), now);
     expect(reasons).toEqual(['its name is master1', 'its organization is none']);
     expect(shortcomings({ ...clientSpec, usage: 'peer' }, files(client), now)).toEqual([
@@ -183,7 +183,7 @@ describe('shortcomings', () => {
     expect(shortcomings(serverSpec, files(server), new Date(expires - 29 * day))).toHaveLength(1);
   });
 
-  it('renew a short certificate late, and one that ends with its CA not at all', async () => {
+  it('renew a short-lived certificate late, and one that ends with its CA only once expired', async () => {
     const day = 24 * 60 * 60 * 1000;
     const later = (days: number) => new Date(now.getTime() + days * day);
     const short = await makeCertificate({ ...serverSpec, minutes: 9 * 1440 }, { issuer: ca });
@@ -196,7 +196,7 @@ describe('shortcomings', () => {
     expect(shortcomings(caSpec, files(oldCa), later(21))).toEqual([expect.stringContaining('it expired')]);
   });
 
-  it('do not take a self-signed leaf for one of the CA', () => {
+  it('accept the CA as the signer of a leaf, but not the reverse', () => {
     const parsed = parseCertificate(ca.cert);
     const leaf = parseCertificate(server.cert);
     expect(parsed && leaf && isSignedBy(leaf, parsed)).toBe(true);

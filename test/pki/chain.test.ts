@@ -13,13 +13,13 @@ function fault({ sent, anchors, server = 'reg.example' }: CertificateCase, old: 
   );
 }
 
-describe("a server's certificates are judged as Go's crypto/x509 does", () => {
-  it.each(Object.entries(CERTIFICATE_CASES))('by Go 1.18 and later: %s', (_, one) => {
+describe("a server's certificates are verified as by Go's crypto/x509", () => {
+  it.each(Object.entries(CERTIFICATE_CASES))('in Go 1.18 and later: %s', (_, one) => {
     if (one.refused === undefined) expect(fault(one, false)).toBeUndefined();
     else expect(fault(one, false)).toMatch(one.refused);
   });
 
-  it.each(Object.entries(CERTIFICATE_CASES))('by Go before 1.15: %s', (_, one) => {
+  it.each(Object.entries(CERTIFICATE_CASES))('in Go before 1.15: %s', (_, one) => {
     if (one.refused === undefined || one.old === 'takes it') expect(fault(one, true)).toBeUndefined();
     else expect(fault(one, true)).toMatch(one.refused);
   });

@@ -36,7 +36,7 @@ describe('docker.io', () => {
     ['index.docker.io/osixia/keepalived:2.0.20', 'osixia/keepalived'],
     ['docker.io/keepalived:2.0.20', 'library/keepalived'],
     ['keepalived:2.0.20', 'library/keepalived'],
-  ])('is asked for %s at its own address', async (image, path) => {
+  ])('is queried for %s at registry-1.docker.io', async (image, path) => {
     const host = hub();
     expect(await reason(host, SITE, image)).toBeUndefined();
     const what = `GET https://registry-1.docker.io/v2/${path}/manifests/2.0.20`;
@@ -44,7 +44,7 @@ describe('docker.io', () => {
   });
 
   it.each(['docker.io/acme', 'index.docker.io/acme'])(
-    'has a login where DOCKER_REGISTRY is %s',
+    'is sent the login if DOCKER_REGISTRY is %s',
     async address => {
       const site = { address, plainHttp: false, login: LOGIN };
       expect(await reason(hub(), site, `${address}/etcd:1`)).toBeUndefined();
@@ -64,7 +64,7 @@ describe('docker.io', () => {
     expect(trusts[0]).toMatchObject({ files: [] });
   });
 
-  it('is asked after its mirrors, whose own are the certificates', async () => {
+  it('is queried only after its mirrors, whose failures are reported too', async () => {
     const docker = { ...DOCKER, mirrors: ['https://mirror.example/', 'http://plain.example:5000/'] };
     const files = { '/etc/docker/certs.d/mirror.example/ca.crt': '' };
     const host = hub(new FakeHost(files).respond(/mirror\.example|plain\.example/, there));
@@ -111,7 +111,7 @@ describe('redirects', () => {
     expect(await reason(host, site)).toBeUndefined();
   });
 
-  it("of /v2/ lead to a challenge that is that address's alone", async () => {
+  it('of /v2/ do not apply the challenge of the target to the registry', async () => {
     const host = registry({
       [`https://${ADDRESS}/v2/`]: answer(302, { location: 'https://new.example/v2/' }),
       'https://new.example/v2/': asks,

@@ -37,7 +37,7 @@ export async function reason(
   return missing[0]?.reason;
 }
 
-/** A registry that answers requests as told, and everything else with 404. */
+/** A registry that returns the given answers, and 404 for everything else. */
 export function registry(
   answers: Readonly<Record<string, HttpOutcome | ((request: HttpRequest) => HttpOutcome)>>,
 ) {

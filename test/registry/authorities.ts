@@ -1,17 +1,17 @@
 import { make } from '../support/certificates';
 import type { Made } from '../support/certificates';
 
-/** One way in which a site has its certificates, and what Go makes of it. */
+/** One certificate setup of a site, and how Go verifies it. */
 export interface CertificateCase {
   /** What the server sends. */
   readonly sent: readonly Made[];
-  /** What stands in DOCKER_REGISTRY_CA. */
+  /** The content of DOCKER_REGISTRY_CA. */
   readonly anchors: readonly Made[];
-  /** "reg.example" where left out. */
+  /** Defaults to "reg.example". */
   readonly server?: string;
-  /** Why a Go of today refuses it; undefined where it does not. */
+  /** Why current Go refuses it; undefined if Go accepts it. */
   readonly refused?: RegExp;
-  /** Where a Go before 1.15 answers otherwise. */
+  /** Set if Go before 1.15 accepts it anyway. */
   readonly old?: 'takes it';
 }
 

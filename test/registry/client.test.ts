@@ -19,7 +19,7 @@ import {
 } from './asking';
 
 describe('a registry without a login', () => {
-  it('has an image where its manifest is there', async () => {
+  it('has an image if it returns the manifest', async () => {
     const host = open(there);
     expect(await reason(host)).toBeUndefined();
     expect(host.requests.map(({ method, url }) => [method ?? 'GET', url])).toEqual([
@@ -28,7 +28,7 @@ describe('a registry without a login', () => {
     ]);
   });
 
-  it('has not where it says 404', async () => {
+  it('lacks an image if it answers 404', async () => {
     expect(await reason(open(answer(404)))).toBe('is not in the registry');
   });
 
@@ -54,7 +54,7 @@ describe('a registry without a login', () => {
     [{ error: 'timed out' }, /in time/],
     [{ error: 'socket hang up' }, /may use TLS/],
     [{ error: 'something new' }, /something new/],
-  ])('names the reason for %j', async (outcome, wrong) => {
+  ])('is reported with the reason for %j', async (outcome, wrong) => {
     const host = registry({ [`https://${ADDRESS}/v2/`]: outcome });
     expect(await reason(host)).toMatch(wrong);
     expect(host.requests).toHaveLength(1);
@@ -80,22 +80,22 @@ describe('a registry without a login', () => {
       answer(200),
       /this file is missing, .*ca/,
     ],
-  ])('is judged by its manifest, with /v2/ %j', async (ping, manifest, wrong) => {
+  ])('has a failed manifest request explained, with /v2/ %j', async (ping, manifest, wrong) => {
     expect(await reason(registry({ [`https://${ADDRESS}/v2/`]: ping, [MANIFEST]: manifest }))).toMatch(wrong);
   });
 
   it.each([answer(403), answer(404), answer(500), answer(401)])(
-    'passes where the manifest is there, whatever /v2/ says: %j',
+    'passes if the manifest exists, whatever /v2/ answers: %j',
     async ping => {
       expect(await reason(registry({ [`https://${ADDRESS}/v2/`]: ping, [MANIFEST]: there }))).toBeUndefined();
     },
   );
 });
 
-describe('over plain HTTP', () => {
+describe('plain HTTP', () => {
   const plain = { ...SITE, plainHttp: true };
 
-  it('a registry is asked only where the site says so, and over TLS first, as docker does', async () => {
+  it('is used only if the site allows it, and only after TLS fails, as docker does', async () => {
     const host = registry({
       [`https://${ADDRESS}/v2/`]: { error: 'wrong version number' },
       [`http://${ADDRESS}/v2/`]: answer(200),
@@ -106,7 +106,7 @@ describe('over plain HTTP', () => {
     expect(host.requests.map(request => request.trust)).toContain('anyone');
   });
 
-  it('it is not asked where it speaks TLS, which then need not be verified', async () => {
+  it('is not used if the registry has TLS, whose certificate is then not verified', async () => {
     const host = open(there);
     expect(await reason(host, plain)).toBeUndefined();
     expect(host.calls.every(call => call.what.startsWith('GET https://'))).toBe(true);
@@ -118,7 +118,7 @@ describe('a login', () => {
   const basic = (request: HttpRequest) =>
     authorization(request) === BASIC ? there : answer(401, { 'www-authenticate': 'Basic realm="x"' });
 
-  it('is sent when asked for', async () => {
+  it('is sent if the registry asks for it', async () => {
     const host = registry({ [`https://${ADDRESS}/v2/`]: basic, [MANIFEST]: basic });
     expect(await reason(host, { ...SITE, login: LOGIN })).toBeUndefined();
   });
@@ -145,7 +145,7 @@ describe('the certificates of a registry', () => {
     return { reason: found, request: host.requests[0] };
   };
 
-  it('are those in certs.d, with DOCKER_REGISTRY_CA where ca.crt will be', async () => {
+  it('are those in certs.d, with DOCKER_REGISTRY_CA in place of ca.crt', async () => {
     const files = {
       [`${DIRECTORY}/ca.crt`]: '',
       [`${DIRECTORY}/more.crt`]: '',
@@ -157,7 +157,7 @@ describe('the certificates of a registry', () => {
     expect(request?.trust).toMatchObject({ files: [`${DIRECTORY}/more.crt`, '/ca.pem'] });
   });
 
-  it("are docker's own, where it has a pair", async () => {
+  it("include docker's client certificate and key, if it has both", async () => {
     const pair = { [`${DIRECTORY}/client.cert`]: '', [`${DIRECTORY}/client.key`]: '' };
     expect((await seen(pair)).request).toMatchObject({
       certFile: `${DIRECTORY}/client.cert`,
@@ -168,7 +168,7 @@ describe('the certificates of a registry', () => {
   it.each([
     ['client.cert', /client\.cert has no client\.key/],
     ['ca.key', /ca\.key has no ca\.cert/],
-  ])('are none where docker would stop at half a pair: %s', async (name, wrong) => {
+  ])('are refused, as by docker, if half of a client pair is missing: %s', async (name, wrong) => {
     expect((await seen({ [`${DIRECTORY}/${name}`]: '' })).reason).toMatch(wrong);
   });
 
@@ -183,20 +183,20 @@ describe('the certificates of a registry', () => {
     ['26.1.4', false, false, 'TLSv1.2', 'TLSv1.3'],
     [undefined, false, false, 'TLSv1.2', 'TLSv1.3'],
   ])(
-    "are judged by the rules of docker %s's Go",
+    'are verified by the rules of the Go version of docker %s',
     async (version, commonName, sha1, minVersion, maxVersion) => {
       const { request } = await seen({}, SITE, { ...DOCKER, version });
       expect(request?.trust).toMatchObject({ files: [], commonName, sha1, tls: { minVersion, maxVersion } });
     },
   );
 
-  it("are judged by the Go that docker says to be built with, where it is the distribution's own", async () => {
+  it("are verified by the Go version that a distribution's docker reports", async () => {
     const { request } = await seen({}, SITE, { ...DOCKER, version: '20.10.5+dfsg1', go: 15 });
     expect(request?.trust).toMatchObject({ commonName: false, sha1: true });
   });
 });
 
-it('asks a registry that cannot be reached only once for all of its images', async () => {
+it('contacts an unreachable registry only once for all of its images', async () => {
   const host = new FakeHost().respond(/./, { error: 'connect ECONNREFUSED 1.2.3.4:5000' });
   const images = Array.from({ length: 20 }, (_, index) => `${ADDRESS}/i${index}:1`);
   expect(await imagesMissing(host, SITE, [...images, ...images], DOCKER)).toHaveLength(20);

@@ -12,7 +12,7 @@ afterEach(() => {
   useRuntime('docker');
 });
 
-describe('of the forms of a manifest', () => {
+describe('manifest formats', () => {
   const holding = (...stored: readonly Stored[]) =>
     start({ make: MAKES.distribution, images: { [ETCD]: stored } });
   const ociIndex = () => list(['linux/amd64'], { type: TYPES.ociIndex, of: image(TYPES.ociImage) });
@@ -27,7 +27,7 @@ describe('of the forms of a manifest', () => {
     expect(await reason(await holding(...stored), false, OLD)).toBe('');
   });
 
-  it('a server that does not know its type has to send it, instead of another image', () => {
+  it('a manifest with the wrong Content-Type is reported with a hint about its mediaType', () => {
     const answer = { headers: { 'content-type': 'text/plain' }, body: image().body };
     expect(JSON.stringify(readManifest(answer, abilities(NEW)))).toContain('that is its mediaType');
   });
@@ -49,7 +49,7 @@ describe('of the forms of a manifest', () => {
     expect(await reason(registry, false, NEW)).toBe('');
   });
 
-  it('a registry that hides what was not asked for is seen through', async () => {
+  it('an OCI image is recognized even if the registry answers 404 to older Accept types', async () => {
     const make: Make = {
       answers: ({ accepted, path }, respond) => {
         const hidden = path.includes('/manifests/') && !accepted.includes(TYPES.ociImage);
@@ -75,7 +75,7 @@ describe('of the forms of a manifest', () => {
     ['with half of it', [{ ...image(), body: '{"schemaVersion":2,' }], /not a manifest/],
     ['that is a chart', [chart()], /another type.*helm/],
     ['that is a chart in an OCI manifest', [chart(TYPES.ociImage)], /another type.*helm/],
-  ])('docker pulls none that comes %s', async (_, stored, wrong) => {
+  ])('docker does not pull a manifest %s', async (_, stored, wrong) => {
     expect(await reason(await holding(...stored), false)).toMatch(wrong);
   });
 
@@ -84,7 +84,7 @@ describe('of the forms of a manifest', () => {
     ['{"architecture":"amd64","os":"windows"}', 'is for Windows, and these hosts are Linux'],
     ['{"architecture":"x86_64","os":""}', ''],
     ['{"architecture":""}', ''],
-  ])('an image with the configuration %s is refused if its programs do not run here', async (body, wrong) => {
+  ])('an image with the configuration %s is refused only for another platform', async (body, wrong) => {
     const make: Make = {
       answers: ({ path }, respond) => {
         if (path.includes('/blobs/')) respond(200, {}, body);
@@ -101,13 +101,13 @@ describe('of the forms of a manifest', () => {
       [outer(list(['linux/amd64'])[0]), ...list(['linux/amd64'])],
       /list of manifest lists/,
     ],
-  ])('docker before 23.0 follows no list that %s', async (_, stored, wrong) => {
+  ])('docker before 23.0 does not pull a manifest list that %s', async (_, stored, wrong) => {
     const registry = await holding(...stored);
     expect(await reason(registry, false)).toMatch(wrong);
     expect(await reason(registry, false, { ...NEW, version: '23.0.6' })).toBe('');
   });
 
-  it('docker before 23 unpacks no layers that zstd has compressed', async () => {
+  it('docker before 23 does not unpack zstd layers', async () => {
     const type = 'application/vnd.oci.image.layer.v1.tar+zstd';
     const { body } = image(TYPES.ociImage);
     const layers = `[{"mediaType":"${type}","size":1,"digest":"${digestOf(CONFIGURATION)}"}]`;
@@ -116,11 +116,11 @@ describe('of the forms of a manifest', () => {
     expect(await reason(registry, false, { ...NEW, version: '23.0.6' })).toBe('');
   });
 
-  it('an image without one of its layers is refused, but not one whose layers a cache still has to fetch', async () => {
+  it('an image with a missing layer is refused, unless a cache can still fetch the layer', async () => {
     const { type, body } = image();
     const stored = { type, body: body.replace('[]', `[{"digest":"${digestOf('layer')}"}]`) };
     expect(await reason(await holding(stored), false)).toMatch(/layers cannot be pulled: .* 404 to blobs\//);
-    // The second one is a proxy that answers no HEAD.
+    // The second case is a proxy that does not answer HEAD.
     for (const [status, headers] of [[404], [307, { Location: 'http://127.0.0.1:1/' }]] as const) {
       const answers: Make['answers'] = ({ method, path }, respond) => {
         const isLayer = path.endsWith(digestOf('layer'));
@@ -132,11 +132,11 @@ describe('of the forms of a manifest', () => {
     }
   });
 
-  it('docker 26 pulls schema 1 no more', async () => {
+  it('docker 26 does not pull schema 1', async () => {
     expect(await reason(await holding(SIGNED), false, { ...NEW, version: '26.1.4' })).toMatch(/schema 1/);
   });
 
-  it('the types are asked for one a line, as registries up to 2.5 want them', async () => {
+  it('each type is sent in its own Accept header, as registries up to 2.5 require', async () => {
     const seen: string[] = [];
     const make: Make = {
       answers: ({ accepted, path }) => {
@@ -149,7 +149,7 @@ describe('of the forms of a manifest', () => {
   });
 });
 
-describe('docker from 20.10 on, which asks for the digest of a tag at first', () => {
+describe("the HEAD request for a tag's digest, sent by docker 20.10 and later", () => {
   const answering = (method: string, path: RegExp, ...answer: Parameters<Respond>): Make => ({
     answers: (asked, respond) => {
       const fits = asked.method === method && path.test(asked.path);
@@ -158,7 +158,7 @@ describe('docker from 20.10 on, which asks for the digest of a tag at first', ()
     },
   });
 
-  it.each([400, 403, 404, 405, 500, 501])('passes over a HEAD that is answered with %i', async status => {
+  it.each([400, 403, 404, 405, 500, 501])('is ignored if it is answered with %i', async status => {
     const registry = await start({ make: answering('HEAD', /manifests/, status) });
     expect(await reason(registry, false)).toBe('');
   });
@@ -166,13 +166,13 @@ describe('docker from 20.10 on, which asks for the digest of a tag at first', ()
   it.each([
     [404, /answers 404 to HEAD/],
     [405, /^$/],
-  ])('containerd needs an answer to HEAD: %i', async (status, expected) => {
+  ])('must not get 404 with containerd, but may get 405: %i', async (status, expected) => {
     useRuntime('containerd');
     const registry = await start({ make: answering('HEAD', /manifests/, status) });
     expect(await reason(registry, false, { ...NEW, version: '1.6.33' })).toMatch(expected);
   });
 
-  it('pulls nothing where a proxy takes the length away, and an older one does', async () => {
+  it('fails the pull if a proxy removes Content-Length, unlike with an older docker', async () => {
     const headers = {
       'Docker-Content-Digest': digestOf('x'),
       'Content-Type': TYPES.image,
@@ -183,7 +183,7 @@ describe('docker from 20.10 on, which asks for the digest of a tag at first', ()
     expect(await reason(registry, false, { ...NEW, version: '19.03.15' })).toBe('');
   });
 
-  it('pulls by the tag what the registry does not know by its digest', async () => {
+  it('falls back to the tag only if the error for the digest names a tag', async () => {
     const unknown = (detail: string) => `{"errors":[{"code":"MANIFEST_UNKNOWN","detail":${detail}}]}`;
     const seen = async (body: string) =>
       reason(await start({ make: answering('GET', /manifests\/sha256/, 404, {}, body) }), false);

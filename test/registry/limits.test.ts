@@ -5,7 +5,7 @@ import { proxiesIn } from '../../source/runtime/puller';
 import { TYPES } from './stored';
 import { ADDRESS, answer, authorization, DOCKER, IMAGE, MANIFEST, registry, SITE, there } from './asking';
 
-/** The answers one after the other; the last one stays. */
+/** Returns the answers in order; the last one repeats. */
 function inTurn(...answers: readonly HttpOutcome[]): () => HttpOutcome {
   const left = [...answers];
   return () => (left.length > 1 ? left.shift() : left[0]) ?? answer(500);
@@ -17,19 +17,19 @@ it.each([
   ['no time', {}],
   ['seconds', { 'retry-after': '1' }],
   ['a date', { 'retry-after': new Date().toUTCString() }],
-])('a registry that limits requests, with %s, is asked again', async (_, headers) => {
+])('a rate-limited request is retried (Retry-After: %s)', async (_, headers) => {
   const host = registry({ [PING]: answer(200), [MANIFEST]: inTurn(answer(429, headers), there) });
   expect(await imagesMissing(host, SITE, [IMAGE], DOCKER)).toEqual([]);
 });
 
-it('a registry that wants a long pause is not waited for, and says when to try again', async () => {
+it('a long Retry-After is not waited for, and the reason says when to try again', async () => {
   const host = registry({ [PING]: answer(200), [MANIFEST]: answer(429, { 'retry-after': '7200' }) });
   const [missing] = await imagesMissing(host, SITE, [IMAGE], DOCKER);
   expect(missing?.reason).toMatch(/answers 429: too many requests; try again in 120 min/);
   expect(host.requests).toHaveLength(2);
 });
 
-it('a token that the registry ends before its time is asked for again, once', async () => {
+it('a token that the registry revokes early is requested again, once', async () => {
   const asked = 'Bearer realm="https://auth.example/token"';
   let token = 0;
   let valid = 1;
@@ -51,7 +51,7 @@ it('a token that the registry ends before its time is asked for again, once', as
   expect(token).toBe(2);
 });
 
-it('a storage behind the registry whose CA is another one is named, with where its CA goes', async () => {
+it("an unknown CA of the registry's storage is reported, with where to add it", async () => {
   const host = registry({
     [PING]: answer(200),
     [MANIFEST]: answer(307, { location: 'https://s3.example/bucket?X-Amz-Signature=canary' }),
@@ -73,7 +73,7 @@ it.each<[string, HttpOutcome, boolean, RegExp | undefined]>([
   ['refuses parts of layers', answer(403), false, undefined],
   ['has no address', { error: 'getaddrinfo ENOTFOUND s3.example' }, false, /s3\.example: its name does not/],
   ['takes long', { error: 'no answer within 60 s' }, false, undefined],
-])('a storage behind the registry that %s is blamed', async (_, storage, configurationToo, wrong) => {
+])('storage that %s is blamed if a pull fails', async (_, storage, configurationToo, wrong) => {
   const blob = (digit: string) => `https://${ADDRESS}/v2/k8s/etcd/blobs/sha256:${digit.repeat(64)}`;
   const [config, layer] = ['0', '1'].map(digit => `{"digest":"sha256:${digit.repeat(64)}"}`);
   const image = `{"schemaVersion":2,"mediaType":"${TYPES.image}","config":${config ?? ''},"layers":[${layer ?? ''}]}`;
@@ -95,7 +95,7 @@ it.each<[string, HttpOutcome, boolean, RegExp | undefined]>([
   expect(missing?.fix ?? 'redirects to').toContain('redirects to');
 });
 
-it('the path of the web pages of Artifactory and Nexus is recognized', async () => {
+it('a web UI path of Artifactory or Nexus in the registry address gets a specific hint', async () => {
   const wrong = async (path: string, ping: HttpOutcome) => {
     const host = registry({ [PING]: ping });
     const site = { ...SITE, address: `${ADDRESS}/${path}` };
@@ -105,7 +105,7 @@ it('the path of the web pages of Artifactory and Nexus is recognized', async () 
   expect(await wrong('repository/docker', answer(404))).toContain('the port or name that it has for docker');
 });
 
-it('a cache that gets the manifest from elsewhere has more time for it than for its first answer', async () => {
+it('a manifest request has a longer timeout than /v2/, since a cache may have to fetch it', async () => {
   const host = registry({ [PING]: answer(200), [MANIFEST]: there });
   expect(await imagesMissing(host, SITE, [IMAGE], DOCKER)).toEqual([]);
   expect(host.requests.map(({ timeoutMs }) => timeoutMs)).toEqual([15_000, 60_000]);
@@ -118,7 +118,7 @@ it.each([
   ['http', 404, false],
   ['https', 502, false],
 ])(
-  "docker's proxy is blamed for a page that only it can have sent: %s %i %s",
+  "docker's proxy is blamed only for an error page that it must have sent: %s %i %s",
   async (scheme, status, blamed) => {
     const plainHttp = scheme === 'http';
     const page = answer(status, { 'content-type': 'text/html;charset=utf-8' }, '<html>ERR_DNS_FAIL');

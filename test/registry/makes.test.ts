@@ -9,10 +9,10 @@ afterEach(() => {
   useRuntime('docker');
 });
 
-describe('what docker can pull passes, and nothing else', () => {
+describe('the image check passes only if docker can pull', () => {
   const all = ['distribution', 'harbor', 'harbor1', 'gitlab', 'nexus', 'artifactory', 'quay'] as const;
 
-  it.each(all)('%s, open to everybody', async make => {
+  it.each(all)('%s passes with anonymous access', async make => {
     const registry = await start({ make: MAKES[make] });
     expect(await reason(registry, false, OLD)).toBe('');
     expect(registry.seen.filter(line => line.startsWith('HEAD'))).toEqual([]);
@@ -20,7 +20,7 @@ describe('what docker can pull passes, and nothing else', () => {
     expect(await reason(registry, false, UNKNOWN)).toBe('');
   });
 
-  it.each([...all, 'htpasswd', 'nexusBasic', 'ecr', 'zot'] as const)('%s, with a login', async make => {
+  it.each([...all, 'htpasswd', 'nexusBasic', 'ecr', 'zot'] as const)('%s passes with a login', async make => {
     const registry = await start({ make: MAKES[make], open: [], login: 'puller:hunter2' });
     expect(await reason(registry, true)).toBe('');
   });
@@ -33,14 +33,14 @@ describe('what docker can pull passes, and nothing else', () => {
     ['nexusBasic', /requires a login; set DOCKER_REGISTRY_USER/],
     ['ecr', /requires a login; set DOCKER_REGISTRY_USER/],
     ['zot', /requires a login; set DOCKER_REGISTRY_USER/],
-  ] as const)('%s, not open, without a login', async (make, wrong) => {
+  ] as const)('a private %s fails without a login', async (make, wrong) => {
     expect(await reason(await start({ make: MAKES[make], open: [] }), false)).toMatch(wrong);
   });
 
-  it.each([...all, 'zot', 'both'] as const)('%s, for containerd', async make => {
+  it.each([...all, 'zot', 'both'] as const)('%s passes with containerd', async make => {
     useRuntime('containerd');
     const containerd = { ...NEW, version: '1.6.33' };
-    // Docker would obey Basic, too; containerd takes the better one.
+    // Docker would also follow the Basic challenge; containerd picks the stronger one.
     const both: Make = {
       ...MAKES.harbor1,
       challenges: asked => [...MAKES.harbor1.challenges(asked), 'Basic realm="x"'],
@@ -51,7 +51,7 @@ describe('what docker can pull passes, and nothing else', () => {
     expect(await reason(closed, true, containerd)).toBe('');
   });
 
-  it('GitLab, of whose repository nobody else may know', async () => {
+  it('a private GitLab repository fails without a login', async () => {
     const registry = await start({ make: MAKES.gitlab });
     expect(await reason(registry, false, NEW, 'other/etcd:1')).toMatch(
       /token service .* answers 403 \(access forbidden\).*requires a login/,
@@ -59,7 +59,7 @@ describe('what docker can pull passes, and nothing else', () => {
   });
 
   it.each(['harbor', 'gitlab', 'nexus', 'htpasswd', 'ecr'] as const)(
-    '%s, with a wrong password, which is not sent for each image',
+    '%s fails with a wrong password, which is not sent again for each image',
     async make => {
       const registry = await start({ make: MAKES[make], open: [], login: 'puller:other' });
       const host = new RequestingHost();
@@ -74,23 +74,23 @@ describe('what docker can pull passes, and nothing else', () => {
     },
   );
 
-  it('docker.io beyond its limit', async () => {
+  it('docker.io fails over its rate limit', async () => {
     expect(await reason(await start({ make: MAKES.limited }), false)).toMatch(
       /answers 429: too many requests \(You have reached your pull rate limit\.\)/,
     );
   });
 
-  it('a plain web server', async () => {
+  it('a plain web server fails', async () => {
     expect(await reason(await start({ make: MAKES.webServer }), false)).toMatch(
       /not a docker registry: \/v2\/ does not exist/,
     );
   });
 
-  it('a page to log in on', async () => {
+  it('a login page fails', async () => {
     expect(await reason(await start({ make: MAKES.portal }), false)).toMatch(/the answer is a web page/);
   });
 
-  it('a registry whose /v2/ is hidden, and asks for nothing', async () => {
+  it('a registry that hides /v2/ and needs no login passes', async () => {
     const make: Make = {
       answers: ({ path }, respond) => {
         if (path === '/v2/') respond(404, {}, 'not found');
@@ -100,7 +100,7 @@ describe('what docker can pull passes, and nothing else', () => {
     expect(await reason(await start({ make }), false)).toBe('');
   });
 
-  it("an image that the policy of Harbor's project keeps back", async () => {
+  it('an image that a Harbor project policy blocks fails', async () => {
     const body =
       '{"errors":[{"code":"PROJECTPOLICYVIOLATION","message":"current image with 12 vulnerabilities"}]}';
     const make: Make = {
@@ -118,7 +118,7 @@ describe('what docker can pull passes, and nothing else', () => {
     [1, 500, '', /token service \S+ answers 500, as that of Harbor/],
     [2, 400, 'bad request: invalid repository name: etcd', /answers 400 \(bad request: inv/],
     [2, 404, 'project k8s not found', /answers 404 \(project k8s not found\)/],
-  ])('Harbor %i without the project: it answers %i %s', async (version, status, message, wrong) => {
+  ])('Harbor %i fails without the project, answering %i %s', async (version, status, message, wrong) => {
     const answers: Make['answers'] = ({ path }, respond) => {
       if (path.includes('/manifests/')) respond(status, {}, error('UNKNOWN', message));
       return path.includes('/manifests/');
@@ -131,7 +131,7 @@ describe('what docker can pull passes, and nothing else', () => {
     expect(missing?.fix).toMatch(/in projects: name the right one in DOCKER_REGISTRY/);
   });
 
-  it('a proxy that drops HEAD, with which later versions of docker begin', async () => {
+  it('a proxy that mishandles HEAD fails only for docker versions that send it', async () => {
     const answers: Make['answers'] = ({ method }, respond) => {
       if (method === 'HEAD') respond(302, { Location: '/v2/' });
       return method === 'HEAD';
@@ -141,37 +141,37 @@ describe('what docker can pull passes, and nothing else', () => {
     expect(await reason(registry, false, NEW)).toMatch(/^it answers GET, but not HEAD, .*docker 20\.10\.24/);
   });
 
-  it('an image that is not there', async () => {
+  it('a missing image fails', async () => {
     expect(await reason(await start({ make: MAKES.distribution }), false, NEW, 'k8s/etcd:9')).toBe(
       'is not in the registry',
     );
   });
 });
 
-describe('of several challenges', () => {
+describe('with several authentication challenges', () => {
   const asking = (...challenges: readonly string[]): Make => ({
     ...MAKES.harbor,
     challenges: ({ base }) => challenges.map(one => one.replace('BASE', base)),
   });
   const bearer = 'Bearer realm="BASE/service/token",service="a,b \\"c\\""';
 
-  it('docker obeys Basic as well as Bearer, so that nobody pulls without a login', async () => {
+  it('docker follows Basic as well as Bearer, so a pull needs a login', async () => {
     const registry = await start({ make: asking(bearer, 'Basic realm="x"') });
     expect(await reason(registry, false)).toMatch(/requires a login/);
   });
 
-  it('docker reads the first one of a header only', async () => {
+  it('docker reads only the first challenge of a header', async () => {
     const registry = await start({ make: asking(`${bearer}, Basic realm="x"`) });
     expect(await reason(registry, false)).toBe('');
   });
 
-  it('docker passes over what it does not know', async () => {
+  it('docker ignores an unknown scheme', async () => {
     const registry = await start({ make: asking('Negotiate', bearer) });
     expect(await reason(registry, false)).toBe('');
   });
 
   it.each(['Bearer service="x"', 'Bearer realm="/service/token"', 'Bearer realm="",service="x"'])(
-    'docker gives up where there is no address: %s',
+    'docker fails if the realm is not a usable URL: %s',
     async challenge => {
       expect(await reason(await start({ make: asking(challenge) }), false)).toMatch(
         /no usable token service/,
@@ -180,7 +180,7 @@ describe('of several challenges', () => {
   );
 });
 
-describe("an image's data", () => {
+describe("an image's blob", () => {
   const blobs = (status: number, headers: Record<string, string> = {}, body = ''): Make => ({
     answers: ({ path }, respond) => {
       if (path.includes('/blobs/')) respond(status, headers, body);
@@ -192,11 +192,11 @@ describe("an image's data", () => {
     [404, '', /answers 404 to blobs\/sha256/],
     [500, '', /answers 500/],
     [200, '<html>', /returns other content/],
-  ])('that cannot be had (%i %s) fails, as the pull would', async (status, body, wrong) => {
+  ])('that cannot be fetched (%i %s) fails the check', async (status, body, wrong) => {
     expect(await reason(await start({ make: blobs(status, {}, body) }), false)).toMatch(wrong);
   });
 
-  it('is followed to other hosts, without the login', async () => {
+  it('is fetched through a redirect to another host, without the login', async () => {
     const store = await start({
       make: {
         answers: ({ authorization }, respond) => {

@@ -4,7 +4,7 @@ import type { Make } from './standins';
 const bearer = (realm: string, service: string, scope = ''): string =>
   `Bearer realm="${realm}",service="${service}"${scope === '' ? '' : `,scope="${scope}"`}`;
 
-/** What registries of several makes do, each by its public source. */
+/** The behaviour of several registry products, each based on its public source. */
 export const MAKES = {
   /** docker/distribution without access control: /v2/ answers {}. */
   distribution: {},
@@ -29,7 +29,7 @@ export const MAKES = {
     challenges: ({ base, scope }) => [bearer(`${base}/service/token`, 'harbor-registry', scope)],
   },
 
-  /** gitlab-org/gitlab: JwtController and ContainerRegistryAuthenticationService: 403 "access forbidden" where nothing is asked for or nothing may be had. */
+  /** gitlab-org/gitlab: JwtController and ContainerRegistryAuthenticationService: 403 "access forbidden" if no scope is requested or none is allowed. */
   gitlab: {
     tokens: '/jwt/auth',
     anonymous: scope => (scope.includes(':k8s/') ? 'token' : 403),
@@ -72,16 +72,16 @@ export const MAKES = {
     challenges: ({ base, scope }) => [bearer(`${base}/v2/auth`, base.replace(/^https?:\/\//, ''), scope)],
   },
 
-  /** project-zot/zot 2.1.16 pkg/api/authn.go, with a repository for everybody beside others: only docker is asked for a login at /v2/. */
+  /** project-zot/zot 2.1.16 pkg/api/authn.go, with public and private repositories: only docker is asked for a login at /v2/. */
   zot: {
     challenges: ({ path, agent }) =>
       path === '/v2/' && !agent.startsWith('docker/') ? [] : ['Basic realm="zot"'],
   },
 
-  /** Amazon ECR: Basic with a service, which docker passes over (mayflower/docker-ls#28). */
+  /** Amazon ECR: Basic with a service, which docker ignores (mayflower/docker-ls#28). */
   ecr: { challenges: ({ base }) => [`Basic realm="${base}/",service="ecr.amazonaws.com"`] },
 
-  /** docker.io beyond its limit (docker docs, "Docker Hub usage and limits"). */
+  /** docker.io over its rate limit (docker docs, "Docker Hub usage and limits"). */
   limited: {
     tokens: '/token',
     anonymous: () => 'token',
@@ -93,7 +93,7 @@ export const MAKES = {
     },
   },
 
-  /** nginx with nothing in it. */
+  /** nginx without content. */
   webServer: {
     answers: ({ path }, respond) => {
       const found = path === '/';
@@ -102,7 +102,7 @@ export const MAKES = {
     },
   },
 
-  /** What shows its own page for whatever is asked. */
+  /** A portal that redirects every request to its login page. */
   portal: {
     answers: ({ path }, respond) => {
       if (path === '/login')

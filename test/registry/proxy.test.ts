@@ -27,12 +27,12 @@ async function listening(server: Server): Promise<number> {
 const environment = (given: Record<string, string>) => proxiesIn(new Map(Object.entries(given)));
 const PROXY = 'http://proxy.example:3128';
 
-/** A registry that shows this certificate. */
+/** A registry that presents this certificate. */
 function overTls({ pem, key }: ReturnType<typeof make>): ReturnType<typeof standIn> {
   return standIn({ make: MAKES.distribution, images: {}, tls: { cert: pem, key: key.pem } });
 }
 
-describe('the proxy that docker goes by', () => {
+describe("docker's proxy", () => {
   it.each([
     ['https://reg.example/', '', 19, true],
     ['https://reg.example:5000/', 'reg.example', 19, false],
@@ -59,12 +59,12 @@ describe('the proxy that docker goes by', () => {
     ['https://myreg.example/', 'reg.example', 10, true],
     ['https://reg.example/', '*', 10, false],
     ['https://reg.example/', '', 10, true],
-  ])('leads to %s with NO_PROXY=%s (Go 1.%i): %s', (url, none, go, by) => {
+  ])('is used for %s with NO_PROXY=%s (Go 1.%i): %s', (url, none, go, by) => {
     const proxies = environment({ HTTPS_PROXY: PROXY, NO_PROXY: none });
     expect(proxyFor(new URL(url), proxies, go)?.reveal()).toBe(by ? PROXY : undefined);
   });
 
-  it('is HTTP_PROXY for HTTPS, too, up to Go 1.15', () => {
+  it('falls back to HTTP_PROXY for HTTPS, up to Go 1.15', () => {
     const proxies = environment({ http_proxy: 'proxy.example:3128' });
     expect(proxyFor(new URL('https://reg.example/'), proxies, 10)?.reveal()).toBe(PROXY);
     expect(proxyFor(new URL('https://reg.example/'), proxies, 16)).toBeUndefined();
@@ -79,12 +79,12 @@ describe('the proxy that docker goes by', () => {
     ['http://svc:50%@proxy:3128', false],
     ['http://svc:a#b@proxy:3128', false],
     ['http://svc:a/b@proxy:3128', false],
-  ])('is %s, as far as Go can read it: %s', (url, usable) => {
+  ])('%s is a URL that Go can parse: %s', (url, usable) => {
     const { https, invalid } = environment({ HTTPS_PROXY: url });
     expect([https !== undefined, invalid]).toEqual([usable, usable ? [] : ['HTTPS_PROXY']]);
   });
 
-  it('is asked for everything, and named where it does not answer', async () => {
+  it('is used for every request, and named if it does not answer', async () => {
     const host = registry({ [`https://${ADDRESS}/v2/`]: answer(200), [MANIFEST]: there });
     const docker = { ...DOCKER, proxies: environment({ HTTPS_PROXY: PROXY }) };
     expect(await imagesMissing(host, SITE, [IMAGE], docker)).toEqual([]);
@@ -139,13 +139,13 @@ describe('the proxy that docker goes by', () => {
       "EL7's file",
       { '/etc/sysconfig/docker': `OPTIONS='--log-driver=journald'\nHTTPS_PROXY="${PROXY}"\nNO_PROXY=a,b\n` },
     ],
-  ])('is read from %s where docker does not run', async (_, files) => {
+  ])('is read from %s if docker is not running', async (_, files) => {
     const host = new FakeHost(files).answer(/^(docker|rpm|systemctl) /, { code: 1 });
     const { proxies } = await runtime.images.puller(host);
     expect([proxies?.http, proxies?.https?.reveal(), proxies?.none]).toEqual([undefined, PROXY, 'a,b']);
   });
 
-  it("has the quotes that EL7's systemd leaves in it, and then leads nowhere", async () => {
+  it("is reported as invalid if EL7's systemd leaves quotes in its address", async () => {
     const file = `[Service]\nEnvironment=HTTPS_PROXY="${PROXY}" "NO_PROXY=a,b"\n`;
     const host = new FakeHost({ '/etc/systemd/system/docker.service.d/proxy.conf': file });
     const docker = await runtime.images.puller(host.answer(/^(docker|rpm|systemctl) /, { code: 1 }));
@@ -172,7 +172,7 @@ describe('the proxy that docker goes by', () => {
     expect(proxyFor(new URL('https://a/'), proxies, 13)).toBeUndefined();
   });
 
-  it('is read with its login where docker hides that', async () => {
+  it('is read with its login from the unit if `docker info` masks the login', async () => {
     const file = {
       '/etc/systemd/system/docker.service.d/proxy.conf':
         'Environment=HTTPS_PROXY=http://me:canary%%40@proxy.example:3128\n',
@@ -190,7 +190,7 @@ describe('the proxy that docker goes by', () => {
   });
 });
 
-describe('requests by a proxy', () => {
+describe('requests through a proxy', () => {
   const seen: string[] = [];
   const server = createServer((asked, response) => {
     seen.push(`${asked.method ?? ''} ${asked.url ?? ''} ${asked.headers['proxy-authorization'] ?? '-'}`);
@@ -217,7 +217,7 @@ describe('requests by a proxy', () => {
   });
   afterAll(() => server.close());
 
-  it('are tunnelled for HTTPS, and the server is verified behind it', async () => {
+  it("are tunnelled for HTTPS, and the server's certificate is still verified", async () => {
     const own = make({ name: 'proxied', for: ['127.0.0.1'] });
     const there = await overTls(own);
     const url = `https://${there.address}/v2/`;
@@ -230,7 +230,7 @@ describe('requests by a proxy', () => {
     expect(seen).toContain(`CONNECT ${there.address}`);
   });
 
-  it('are asked of it whole for plain HTTP, with its login', async () => {
+  it("send the absolute URL and the proxy's login for plain HTTP", async () => {
     const there = await standIn({ make: MAKES.distribution, images: {} });
     const url = `http://${there.address}/v2/`;
     expect(await localRequest({ url, proxy })).toMatchObject({ status: 200 });
@@ -262,7 +262,7 @@ describe('requests by a proxy', () => {
     for (const one of [secured, there, plain]) one.close();
   });
 
-  it('go through a SOCKS proxy, with its login, encrypted or not', async () => {
+  it('go through a SOCKS proxy with its login, for HTTP and HTTPS', async () => {
     const own = make({ name: 'proxied', for: ['127.0.0.1'] });
     const there = await overTls(own);
     const plain = await standIn({ make: MAKES.distribution, images: {} });
@@ -286,7 +286,7 @@ describe('requests by a proxy', () => {
     for (const one of [socks.server, there, plain]) one.close();
   });
 
-  it('say what it answers, and not its login', async () => {
+  it("report the proxy's status code without its login", async () => {
     const outcome = await localRequest({ url: 'https://127.0.0.1:1/', proxy, trust: 'anyone' });
     expect(outcome).toEqual({ error: 'the proxy answers 403 to CONNECT 127.0.0.1:1' });
   });

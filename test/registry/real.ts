@@ -34,7 +34,7 @@ export async function start(options: Partial<StandInOptions> & { make: Make }): 
   return started;
 }
 
-/** Why docker could not pull the image; '' where it could. */
+/** Why docker could not pull the image; '' if it could. */
 export async function reason(registry: StandIn, login: boolean, docker = NEW, name = ETCD): Promise<string> {
   const [missing] = await imagesMissing(
     new RequestingHost(),

@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
 
-/** A SOCKS 5 proxy that wants a login (RFC 1928, 1929). */
+/** A SOCKS 5 proxy that requires a login (RFC 1928, 1929). */
 export function socksProxy(user: string, password: string) {
   const targets: string[] = [];
   const server = createServer(socket => {

@@ -5,15 +5,15 @@ import type { AddressInfo } from 'node:net';
 import { CONFIGURATION, digestOf } from './stored';
 import type { Stored } from './stored';
 
-/** How a registry of some make asks for logins, and what else is its own. */
+/** How a registry product asks for logins, and its other special behaviour. */
 export interface Make {
-  /** WWW-Authenticate of an answer, by path, scope and what was sent; none where it asks for nothing. */
+  /** The WWW-Authenticate headers for a request; empty if it needs no login. */
   challenges?(asked: Asked): readonly string[];
   /** Path of its token service. */
   readonly tokens?: string;
   /** What the token service answers without a login: a token, or a status. */
   anonymous?(scope: string): 'token' | number;
-  /** What it does with an answer that it has. */
+  /** Answers a request in a special way; returns true if it did. */
   answers?(asked: Asked, respond: Respond): boolean;
   /** Headers of every answer. */
   readonly headers?: Readonly<Record<string, string>>;
@@ -48,7 +48,7 @@ export interface StandInOptions {
   /** "puller:hunter2" */
   readonly login?: string;
   readonly tls?: ServerOptions;
-  /** The address to listen on; 127.0.0.1 where left out, whose servers docker does not verify. */
+  /** The address to listen on; defaults to 127.0.0.1, whose servers docker does not verify. */
   readonly listen?: string;
 }
 
@@ -62,7 +62,7 @@ export interface StandIn {
 
 const VERSION = { 'Docker-Distribution-Api-Version': 'registry/2.0' };
 
-/** A registry that keeps images in memory, and asks for logins as one of a make does. */
+/** A registry that keeps images in memory, and asks for logins like the given product. */
 export async function standIn(options: StandInOptions): Promise<StandIn> {
   const seen: string[] = [];
   let base = '';

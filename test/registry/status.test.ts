@@ -10,11 +10,11 @@ const ok = {
   body: '{"schemaVersion":2}',
   roundTripMs: 1,
 };
-/** A host without a docker. */
+/** A host without docker. */
 const bare = () => new FakeHost().answer(/^(docker|rpm|systemctl) /, { code: 127 });
 
-describe('what the wizard is told', () => {
-  it('counts the images that are there, and names the others', async () => {
+describe('the registry status for the wizard', () => {
+  it('counts the images that exist, and names the missing ones', async () => {
     const host = bare()
       .respond(/./, ok)
       .respond(/coredns/, { ...ok, status: 404 });
@@ -26,7 +26,7 @@ describe('what the wizard is told', () => {
     });
   });
 
-  it('counts tiller only where it is wanted', async () => {
+  it('counts tiller if it is enabled', async () => {
     const host = bare().respond(/./, ok);
     const made = await settings({ text: 'DOCKER_REGISTRY=10.0.0.5:5000\nTILLER=yes' });
     expect(await registryStatus(host, made)).toMatchObject({ found: 9, total: 9 });
@@ -68,20 +68,20 @@ kubelet.x86_64                        0:1.20.15-0.el7                  lab
 kubelet.x86_64                        1.20.2-0                         other
 `;
 
-describe('versions on offer', () => {
-  it('are read out of yum 3, newest first, of those that this product installs', () => {
+describe('the available Kubernetes versions', () => {
+  it('are parsed from yum 3, newest first, and only if they are supported', () => {
     expect(parseOffer(YUM3)).toEqual(['1.20.2', '1.19.0']);
   });
 
-  it('are read out of dnf', () => {
+  it('are parsed from dnf', () => {
     expect(parseOffer(DNF)).toEqual(['1.20.15', '1.20.2']);
   });
 
-  it('are what is installed where no repository answers', () => {
+  it('are the installed version if no repository lists any', () => {
     expect(parseOffer('Installed Packages\nkubelet.x86_64 1.18.1-0 @System\n')).toEqual(['1.18.1']);
   });
 
-  it('are none where yum fails', async () => {
+  it('are empty if yum fails', async () => {
     const host = new FakeHost().answer(/^yum /, { code: 1, stderr: 'Error: No matching Packages to list' });
     expect(await versionsOnOffer(host)).toEqual([]);
   });

@@ -18,7 +18,7 @@ export function digestOf(body: string): string {
   return `sha256:${createHash('sha256').update(body).digest('hex')}`;
 }
 
-/** A configuration that an image has. */
+/** An image configuration. */
 export const CONFIGURATION = JSON.stringify({
   architecture: 'amd64',
   os: 'linux',
@@ -60,7 +60,7 @@ export function list(
   return [{ type, body: JSON.stringify({ schemaVersion: 2, mediaType: type, manifests }) }, of];
 }
 
-/** In the form of before 2016. */
+/** A schema 1 manifest, the format before 2016. */
 export const SIGNED: Stored = {
   type: TYPES.signed,
   body: JSON.stringify({ schemaVersion: 1, name: 'k8s/etcd', fsLayers: [], signatures: [{}] }),

@@ -18,7 +18,7 @@ import {
   registry,
 } from './asking';
 
-describe('tokens', () => {
+describe('registry tokens', () => {
   const challenge = (realm: string) => ({
     'www-authenticate': `Bearer realm="${realm}",service="reg,1",scope="a:b:c"`,
   });
@@ -35,7 +35,7 @@ describe('tokens', () => {
     });
   }
 
-  it('are asked for with the scope that docker wants, at the address as it is given', async () => {
+  it("are requested with docker's scope, keeping the query of the realm", async () => {
     const host = withTokens();
     expect(await reason(host, { ...SITE, login: LOGIN })).toBeUndefined();
     const asked = host.requests.find(({ url }) => url.includes('auth.example'));
@@ -51,7 +51,7 @@ describe('tokens', () => {
   it.each([
     [400, 2],
     [401, 1],
-  ])('that were refused with %d are asked for %d times by two requests', async (status, times) => {
+  ])('that are refused with %d are requested %d times for two uses', async (status, times) => {
     const host = withTokens(undefined, answer(status));
     const parameters = new Map([['realm', 'https://auth.example/token']]);
     const asked = {
@@ -64,14 +64,14 @@ describe('tokens', () => {
     expect(host.requests).toHaveLength(times);
   });
 
-  it('are asked for once for each repository', async () => {
+  it('are requested once for each repository', async () => {
     const host = withTokens();
     const names = [`${ADDRESS}/k8s/etcd:3.4.13-0`, `${ADDRESS}/k8s/etcd:3.5`, `${ADDRESS}/k8s/pause:3.2`];
     await imagesMissing(host, SITE, names, DOCKER);
     expect(host.requests.filter(({ url }) => url.includes('auth.example'))).toHaveLength(2);
   });
 
-  it('need no service', async () => {
+  it('do not need a service in the challenge', async () => {
     const host = withTokens();
     host.respond(
       `https://${ADDRESS}/v2/`,
@@ -80,7 +80,7 @@ describe('tokens', () => {
     expect(await reason(host)).toBeUndefined();
   });
 
-  it('are not fetched with the login over plain HTTP, and may be without one', async () => {
+  it('are requested over plain HTTP only without a login', async () => {
     const host = withTokens('http://auth.example/token');
     expect(await reason(host, { ...SITE, login: LOGIN })).toMatch(/unencrypted login at auth\.example/);
     expect(host.calls.some(call => call.what.includes('auth.example'))).toBe(false);
@@ -91,7 +91,7 @@ describe('tokens', () => {
     ...['', '{', '[]', '{}', '{"token":1}', '{"token":"a\\nb"}', 'null'],
     ...['{"token":"t","expires_in":"60"}', '{"token":"t","issued_at":1}'],
     ...['{"token":"t","expires_in":60.0}', '{"token":"t","issued_at":"1457510670"}'],
-  ])('that are no token are refused: %j', async body => {
+  ])('are refused if the response is invalid: %j', async body => {
     expect(await reason(withTokens(undefined, answer(200, {}, body)))).toMatch(/returns no token/);
   });
 
@@ -105,7 +105,7 @@ describe('tokens', () => {
   it.each([
     ['certificate signed by unknown authority "site"', /Add the CA of auth\.example to/],
     ['the proxy answers 503 to CONNECT auth.example:443', /NO_PROXY/],
-  ])('of a service that docker does not reach need something else: %s', async (error, fix) => {
+  ])('from an unreachable token service fail with a specific fix: %s', async (error, fix) => {
     const proxies = proxiesIn(new Map([['HTTPS_PROXY', 'proxy:3128']]));
     const [missing] = await imagesMissing(withTokens(undefined, { error }), SITE, [IMAGE], {
       ...DOCKER,
@@ -122,7 +122,7 @@ describe('tokens', () => {
       { error: 'connect ECONNREFUSED 1.2.3.4:443' },
       /token service auth\.example: nothing listens on its port/,
     ],
-  ])('that are refused are told of: %j', async (outcome, wrong) => {
+  ])('that cannot be obtained are reported with the reason: %j', async (outcome, wrong) => {
     expect(await reason(withTokens(undefined, outcome))).toMatch(wrong);
   });
 });

@@ -3,7 +3,7 @@ import { createServer, type IncomingMessage, type ServerResponse } from 'node:ht
 import type { AddressInfo } from 'node:net';
 import { digestOf, list, TYPES, type Stored } from './stored';
 
-/** An image whose layers are bytes that differ by its name. */
+/** An image whose layer content depends on its name. */
 export function layered(name: string, sizes: readonly number[] = [70_000, 5000]) {
   const configuration = Buffer.from(JSON.stringify({ architecture: 'amd64', os: 'linux', name }));
   const layers = sizes.map((size, at) => Buffer.alloc(size, `${name} ${at} `));
@@ -28,16 +28,16 @@ function digestIn(body: Buffer): string {
   return digestOf(body.toString('latin1'));
 }
 
-/** A registry in this process that images can be pushed to. Where it has a login, a push needs a token for pushing. */
+/** An in-process registry that accepts pushes. If it has a login, a push needs a token with push scope. */
 export class WritableRegistry {
   readonly blobs = new Map<string, Buffer>();
   /** By "kube/etcd:3.4.13-0", and by digest. */
   readonly manifests = new Map<string, Stored>();
   /** "GET /v2/kube/etcd/blobs/sha256:… bytes=0-", in order. */
   readonly seen: string[] = [];
-  /** Answers with layers end after so many bytes, this many times. */
+  /** Truncates layer responses after `after` bytes, `times` times. */
   cut = { after: 0, times: 0 };
-  /** What happens to the next uploads, at their begin, in their middle, or at their end. */
+  /** Failures to inject into the next uploads, at their start, middle or end. */
   readonly mishaps: { readonly at: string; readonly answers: number | 'nothing' }[] = [];
   /** The status for a layer's content: ECR has 201, Pulp 204. */
   patched = 202;

@@ -23,7 +23,7 @@ describe('a diagnosis as lines', () => {
     ]);
   });
 
-  it('of a lost quorum names what it can be made again from, what that loses, and how it is asked for', () => {
+  it('of a lost quorum lists the sources for a restore, the data each loses, and the flags to use', () => {
     const text = diagnosisLines(lost).join('\n');
     expect(text).toContain("this host's own etcd data (member): revision 5123, 2026-03-02T02:41:07Z");
     for (const { loss } of lost.sources ?? []) expect(text).toContain(loss);
@@ -36,7 +36,7 @@ describe('a diagnosis as lines', () => {
     expect(last(lost.members.slice(0, 1))).toMatch(/snapshots, and check again\.$/);
   });
 
-  it('of a whole cluster has nothing to do', () => {
+  it('of a healthy cluster lists no actions', () => {
     expect(diagnosisLines(whole).join('\n')).not.toMatch(/^(?:will|to) do|--accept/m);
   });
 });

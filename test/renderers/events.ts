@@ -1,6 +1,6 @@
 import type { Event, EventBody } from '../../source/engine/event';
 
-/** Gives bodies what the stream adds; each a second after the one before. */
+/** Adds the fields that the stream adds; each event is one second after the previous one. */
 export function events(bodies: readonly EventBody[], from = Date.UTC(2026, 10, 23, 5, 24)): Event[] {
   return bodies.map((body, index) => ({
     v: 1,

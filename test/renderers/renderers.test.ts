@@ -13,8 +13,8 @@ function plain(bodies: readonly EventBody[]): string {
   return text;
 }
 
-describe('json', () => {
-  it('writes every event as it is, one a line', () => {
+describe('JSON output', () => {
+  it('writes every event unchanged, one per line', () => {
     const lines: string[] = [];
     const listener = jsonListener(text => lines.push(text));
     const all = events(everything);
@@ -28,10 +28,10 @@ describe('json', () => {
   });
 });
 
-describe('plain', () => {
+describe('plain output', () => {
   const text = plain(everything);
 
-  it('says everything that happens', () => {
+  it('reports checks, steps, waits, failures and the summary', () => {
     for (const part of [
       'check Swap: ok swap is off',
       'check Swap: WARNING swap is on',
@@ -72,7 +72,7 @@ describe('plain', () => {
     expect(text).not.toContain('last error: early');
   });
 
-  it('tells of a member and of a master only what has become of them', () => {
+  it('reports a member or a master only when its state changes significantly', () => {
     const member = { name: 'm', address: '10.0.0.2', role: 'learner', healthy: true } as const;
     const lines = plain([
       ...[1284, 1100, 1042, 128, 0, 0].map(lag => ({ type: 'member' as const, member: { ...member, lag } })),
@@ -101,7 +101,7 @@ describe('plain', () => {
     for (const line of stamped) expect(line).toMatch(/^05:24:\d\dZ +\d:\d\d/);
   });
 
-  it('shows a plan whole, without stamps, with contents, sources and notes', () => {
+  it('shows the full plan without timestamps, with contents, sources and notes', () => {
     const shown = plain(everything.slice(-1));
     expect(shown).toMatch(/^Values\n {2}KUBE_VERSION {2}1\.20\.2 {2}\(variables:3\)/);
     expect(shown).toContain('| # no swap');
@@ -109,7 +109,7 @@ describe('plain', () => {
     expect(shown).toMatch(/1 change in 1 step of 1\. Nothing was changed\.\n$/);
   });
 
-  it('has a line for every type of event but those that only open or close another', () => {
+  it('has a line for every type of event, except minor start, progress and finish events', () => {
     const silent = everything.filter(body => plain([body]) === '').map(body => body.type);
     expect([...new Set(silent)].sort()).toEqual([
       'change-finished',

@@ -42,7 +42,7 @@ describe('config.toml', () => {
     expect(await planOf(runtimeConfiguration(plain), host)).toEqual([]);
   });
 
-  it("keeps the operator's settings except for SELinux labels, floats as floats", async () => {
+  it("keeps the operator's settings and float values, but turns off SELinux labels", async () => {
     const own = [
       'version = 2',
       'root = "/data/containerd"',
@@ -67,13 +67,13 @@ describe('config.toml', () => {
     expect(text).toContain('enable_selinux = false');
   });
 
-  it('of the first version of the format stays one', async () => {
+  it('in version 1 of the format stays in version 1', async () => {
     const text = (await configured('[plugins.cri]\nstream_server_port = "1"\n')).text(CONFIG);
     expect(text).toMatch(/^\[plugins\.cri\]$/m);
     expect(text).not.toMatch(/version|io\.containerd\.grpc/);
   });
 
-  it('of `containerd config default` of 1.4 loses Docker Hub as its own mirror', async () => {
+  it('from `containerd config default` of 1.4 loses its redundant Docker Hub mirror', async () => {
     const hub = '"docker.io" = {endpoint = ["https://registry-1.docker.io"]}';
     const text = `version = 2\n[plugins."io.containerd.grpc.v1.cri".registry]\nmirrors = {${hub}}\n`;
     expect((await configured(text)).text(CONFIG)).not.toContain('mirrors');
@@ -89,11 +89,11 @@ describe('config.toml', () => {
       '[plugins.cri.registry]\nmirrors = { "a:1" = { endpoint = ["http://a:1"] } }',
       /registry mirrors, which containerd/,
     ],
-  ])('is refused where containerd could not start with it: %s', async (text, message) => {
+  ])('is refused if containerd could not start with it: %s', async (text, message) => {
     await expect(planOf(runtimeConfiguration(plain), new El7({ [CONFIG]: text }))).rejects.toThrow(message);
   });
 
-  it('has the login for the pause image, for root alone, and the plan does not show it', async () => {
+  it('has the login for the pause image, readable only by root and hidden in the plan', async () => {
     const [change] = (await planOf(runtimeConfiguration(tls), new El7({ [CONFIG]: OF_PACKAGE }))).filter(
       one => 'path' in one && one.path === CONFIG,
     );
@@ -113,14 +113,14 @@ describe('config.toml', () => {
 });
 
 describe('hosts.toml', () => {
-  it('says that the registry has no TLS, and goes when it has', async () => {
+  it('is written for a registry without TLS, and removed once it has TLS', async () => {
     const host = await configured(OF_PACKAGE);
     expect(host.text(HOSTS)).toContain('server = "http://10.0.0.5:5000"\n\n[host."http://10.0.0.5:5000"]\n');
     await apply(runtimeConfiguration({ ...plain, registry: { ...plain.registry, plainHttp: false } }), host);
     expect(host.text(HOSTS)).toBeUndefined();
   });
 
-  it("is not overwritten where it is the operator's", async () => {
+  it('is not overwritten if an operator wrote it', async () => {
     const host = new El7({ [HOSTS]: 'server = "https://mirror"\n' });
     await expect(planOf(runtimeConfiguration(plain), host)).rejects.toThrow(/exists, and does not use "http/);
     const own = "# theirs\n[host.'http://10.0.0.5:5000/']\n";
@@ -129,7 +129,7 @@ describe('hosts.toml', () => {
   });
 });
 
-it('runs programs as root, for which ctr 1.6 must not know the name of their image', () => {
+it('runs a program from a mounted rootfs, not by image name, so that ctr 1.6 runs it as root', () => {
   const etcd = {
     name: 'n',
     image: 'r:5000/etcd:3',
@@ -143,7 +143,7 @@ it('runs programs as root, for which ctr 1.6 must not know the name of their ima
   );
 });
 
-it('is restarted where it does not answer, its configuration is newer, or the directory that it watches is gone', async () => {
+it('restarts containerd if it does not answer, its configuration is newer, or its CNI directory is gone', async () => {
   const host = new El7({ [SOCKET]: '' }).unit('containerd.service', 'active', 'enabled');
   await host.makeDirectory('/etc/cni/net.d', 0o755);
   const actions = async () =>
@@ -162,13 +162,13 @@ it('is restarted where it does not answer, its configuration is newer, or the di
   expect(await actions()).toEqual(['restart', 'await']);
 });
 
-it('is not asked while it has no socket, for which crictl would wait', async () => {
+it('does not run crictl, which would wait, while containerd has no socket', async () => {
   const host = new El7();
   expect(await runtime.info(host)).toBeUndefined();
   expect(host.calls.filter(({ what }) => what.startsWith('crictl'))).toEqual([]);
 });
 
-it('warns where docker-ce stops with it, and other containers with that', async () => {
+it('warns if restarting containerd would stop docker-ce and its containers', async () => {
   const host = new El7()
     .unit('containerd.service', 'active', 'enabled')
     .answer(`${CRICTL} info --output json`, { code: 1 })
@@ -189,7 +189,7 @@ it('sets fs.may_detach_mounts on kernels that have it', async () => {
   expect(host.text('/etc/sysctl.d/99-zz-kube-el7-install.conf')).toContain('fs.may_detach_mounts = 1\n');
 });
 
-it('finds the containers of pods, and why one has ended', async () => {
+it('finds the containers of pods, and why a container exited', async () => {
   const one = (id: string, name: string, createdAt: string, state: string) => ({
     ...{ id, createdAt, state, metadata: { name, attempt: 2 } },
     labels: { 'io.kubernetes.pod.name': 'etcd-init-m1', 'io.kubernetes.pod.namespace': 'kube-system' },
@@ -212,7 +212,7 @@ it('finds the containers of pods, and why one has ended', async () => {
   expect(await startError(host, 'b')).toBe('runc: no');
 });
 
-it('is what kubeadm and a kubelet without a cluster are told', () => {
+it("passes containerd's socket to kubeadm and to the standalone kubelet", () => {
   const text = kubeadmConfig(plain, { hostname: 'm1', address: '10.0.0.1', cgroupDriver: 'systemd' });
   expect(text).toContain('criSocket: unix:///run/containerd/containerd.sock\n');
   const endpoint = '--container-runtime-endpoint=unix:///run/containerd/containerd.sock';
@@ -227,7 +227,7 @@ describe('CONTAINER_RUNTIME', () => {
     return 'settings' in loaded ? loaded.settings.runtime : loaded.problems.map(({ wrong }) => wrong);
   };
 
-  it('is what the node here has, else docker', async () => {
+  it('defaults to the runtime of the node on this host, or else to docker', async () => {
     expect(await chosen('')).toBe('docker');
     expect(await chosen('CONTAINER_RUNTIME=containerd')).toBe('containerd');
     const flags =
@@ -236,7 +236,7 @@ describe('CONTAINER_RUNTIME', () => {
     expect(await chosen('', { [FLAGS]: 'A="--network-plugin=cni"' })).toBe('docker');
   });
 
-  it('is refused where it is unknown, or another than that of the node here', async () => {
+  it('is refused if it is unknown, or differs from the runtime of the node on this host', async () => {
     expect(await chosen('CONTAINER_RUNTIME=podman')).toEqual(['is not a supported container runtime']);
     expect(await chosen('CONTAINER_RUNTIME=containerd', { [FLAGS]: 'A="--network-plugin=cni"' })).toEqual([
       expect.stringMatching(/^is not what the node on this host uses/),

@@ -12,7 +12,7 @@ const JSON_FILE = '/etc/docker/daemon.json';
 const etcd = { image: 'r/etcd:3', environment: 'ETCDCTL_API=3', directory: '/d' } as const;
 
 describe('docker as the runtime', () => {
-  it('is told what to run, to stop and to remove', () => {
+  it('has the expected commands to run, stop and remove containers, and to copy files', () => {
     const commands = [
       containers.run({ ...etcd, program: 'etcdctl', network: 'host', readOnly: true }, 'get'),
       containers.run({ ...etcd, name: 'n', program: 'etcd', network: 'none', readOnly: false }, '--x'),
@@ -41,14 +41,14 @@ describe('docker as the runtime', () => {
       'docker-1.13.1-84.git07f3374.el7',
       'run --rm --user 0 --network container:n --volumes-from n --security-opt label=disable --env ETCDCTL_API=3 --entrypoint etcdctl inspect --format {{.Image}} n get',
     ],
-  ])('runs a program in a container, or beside it where %s cannot', (version, expected) => {
+  ])('runs a program with exec, or in a second container if exec is broken: %s', (version, expected) => {
     const { args } = containers.exec('n', 'etcdctl', 'get');
     const fakes = `rpm() { echo ${version}; }\ndocker() { echo "$*"; }\n`;
     const run = spawnSync('sh', ['-c', fakes + String(args[1]), ...args.slice(2)], { encoding: 'utf8' });
     expect(run.stdout).toBe(`${expected}\n`);
   });
 
-  it('finds containers by the whole of their name, and those of pods by dockershim', async () => {
+  it('finds containers by their full name, and pod containers by the dockershim prefix', async () => {
     const host = new FakeHost()
       .answer('docker ps --all --quiet --filter name=^/?n$', { stdout: 'id\n' })
       .answer('docker ps --quiet --filter name=^/?k8s_keepalived_', { stdout: 'a\nb\n' })
@@ -78,7 +78,7 @@ describe('docker as the runtime', () => {
     ],
     ['for another bridge', { [JSON_FILE]: '{"bridge": "none"}' }, undefined, undefined],
     ['for another bridge, by a flag', { '/etc/sysconfig/docker': "OPTIONS='-b none'" }, undefined, undefined],
-  ])('has the networks to come %s', async (_, files, first, second) => {
+  ])('predicts the networks that docker will create %s', async (_, files, first, second) => {
     const found = await runtime.ownNetwork(new El7(files), ['eth0']);
     expect(found?.networks.slice(0, 2)).toEqual(found && [first, second].filter(Boolean));
     expect(found === undefined).toBe(first === undefined);
@@ -98,7 +98,7 @@ describe("SELinux labels, with which CoreDNS does not start on EL7's kernel", ()
     });
   };
 
-  it('are turned off, and docker is restarted for that only before there is a node', async () => {
+  it('are turned off, and docker is restarted only if the host is not a node yet', async () => {
     const settings = await settingsWith({ registry: { address: 'r.example/kube', plainHttp: false } });
     const host = labelling();
     expect(await planOf(runtimeService(settings), host)).toEqual([]);

@@ -17,7 +17,7 @@ const QUESTION: Question = {
   otherwise: 'quit',
 };
 
-/** Screens whose run has failed and waits for an answer, and what is answered on them. */
+/** Screens whose run has failed and waits for an answer, and the answers that they give. */
 async function atQuestion(options: { attached?: boolean; columns?: number; rows?: number } = {}) {
   const installer = new FakeInstaller();
   installer.runs = ['failed'];
@@ -49,7 +49,7 @@ describe.each([
 ])('a failure that the engine asks about, at %i by %i', (columns, rows) => {
   const file = (name: string) => `frames/${name}-${columns}x${rows}.txt`;
 
-  it('is shown on its card, with what can be answered, here and where one is attached', async () => {
+  it('is shown on the failure card with its choices, also on attached screens', async () => {
     const { screens } = await atQuestion({ columns, rows });
     await expect(screens.frame).toMatchFileSnapshot(file('failure-asked'));
     screens.press('ctrl-c');
@@ -64,7 +64,7 @@ describe.each([
 });
 
 describe('a failure that the engine asks about', () => {
-  it('is tried again by r, in the same run', async () => {
+  it('is retried in the same run with r', async () => {
     const { screens, answers, tell } = await atQuestion();
     screens.press('r');
     await screens.until(() => answers.length > 0);
@@ -77,7 +77,7 @@ describe('a failure that the engine asks about', () => {
     expect(screens.frame).not.toContain('Cause');
   });
 
-  it('begins again at an earlier step once its plan was seen, or at once where there are no settings', async () => {
+  it('restarts at an earlier step after showing its plan, or immediately when attached', async () => {
     const { screens, answers } = await atQuestion();
     const step = async (one: Opened, title: string) => {
       one.press('b');
@@ -105,7 +105,7 @@ describe('a failure that the engine asks about', () => {
     expect(attached.answers).toEqual(['back:etcd-manifest']);
   });
 
-  it('ends the run by q, and the screens with it', async () => {
+  it('ends the run and closes the screens with q', async () => {
     const { screens, answers, tell } = await atQuestion();
     screens.press('q');
     await screens.until(() => answers.length > 0);
@@ -116,7 +116,7 @@ describe('a failure that the engine asks about', () => {
     expect(screens.terminal.scrollback).toContain('Cause');
   });
 
-  it('goes on waiting when the screens are left by d', async () => {
+  it('keeps waiting for an answer after detaching with d', async () => {
     const { screens, answers } = await atQuestion();
     screens.press('d');
     expect(await screens.exit).toBe(0);
@@ -124,7 +124,7 @@ describe('a failure that the engine asks about', () => {
     expect(screens.terminal.scrollback).toContain('keeps waiting for an answer');
   });
 
-  it('is gone from the screen once somebody else has answered', async () => {
+  it('disappears from the screen when another client has answered', async () => {
     const { screens, tell } = await atQuestion();
     tell({ type: 'question', question: QUESTION });
     tell({ type: 'answer', id: QUESTION.id, choice: 'retry' });
@@ -134,7 +134,7 @@ describe('a failure that the engine asks about', () => {
 });
 
 describe('screens that are attached to a run', () => {
-  it('show it as those that began it do', async () => {
+  it('show the same as the screens that started it', async () => {
     const installer = new FakeInstaller();
     const attached = new Opened({ attached: true, installer });
     await attached.until(() => installer.ask !== undefined);
@@ -152,7 +152,7 @@ describe('screens that are attached to a run', () => {
     expect(await attached.exit).toBe(0);
   });
 
-  it('tell plainly that the engine is gone, offer no retry, and end with 1', async () => {
+  it('report that the engine is gone, offer no retry, and exit with 1', async () => {
     const installer = new FakeInstaller();
     installer.replay = () =>
       Promise.reject(new Failure({ code: 'engine-gone', message: 'It is gone.', hint: 'Run it again.' }));

@@ -25,7 +25,7 @@ const progress = event(2, 52, {
 const finished = event(3, 55, { type: 'wait-finished', step: STEP, title: TITLE, ms: 45_000 });
 
 describe('programs of an interrupted run', () => {
-  it('are what is waited for until they have ended or the run begins', () => {
+  it('are shown as a wait until they end or the run starts', () => {
     const waiting = [started, progress].reduce(applyEvent, EMPTY_RUN);
     expect(waits(waiting)[0]).toEqual({
       title: TITLE,
@@ -41,7 +41,7 @@ describe('programs of an interrupted run', () => {
   it.each([
     [80, 24],
     [120, 40],
-  ])('are named on the run screen with how long they may take, at %i by %i', async (columns, rows) => {
+  ])('are named on the run screen with their timeout, at %i by %i', async (columns, rows) => {
     const installer = new FakeInstaller();
     const screens = await atPlan({ installer, columns, rows });
     let listen: (event: Event) => void = () => undefined;

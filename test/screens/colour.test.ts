@@ -17,7 +17,7 @@ function styles(screens: Opened): string[] {
   return screens.terminal.lines.flatMap((_, row) => screens.terminal.styled(row).map(({ style }) => style));
 }
 
-it('colour adds nothing to the words, and NO_COLOR takes it away', async () => {
+it('the text is the same with and without colour, and NO_COLOR turns colour off', async () => {
   const coloured = await fatal({ NO_COLOR: '' });
   const plain = await fatal({ NO_COLOR: '1' });
   expect(plain.frame).toBe(coloured.frame);
@@ -25,7 +25,7 @@ it('colour adds nothing to the words, and NO_COLOR takes it away', async () => {
   expect(styles(plain).filter(style => COLOUR.test(style))).toEqual([]);
 });
 
-it('the marked line of the plan is bold, whatever the colours', async () => {
+it('the selected line of the plan is bold, even without colour', async () => {
   const screens = await atPlan();
   const marked = screens.terminal.lines.findIndex(line => line.startsWith('›'));
   expect(screens.terminal.styled(marked).map(({ style }) => style)).toContain('1');

@@ -9,14 +9,14 @@ import { ends } from '../../source/screens/terminal/width';
 
 afterEach(cleanup);
 
-/** Its frames as text alone. */
+/** Renders an element; frames are returned without escape codes. */
 function render(...element: Parameters<typeof rendered>) {
   const instance = rendered(...element);
   return { ...instance, lastFrame: () => stripVTControlCharacters(instance.lastFrame() ?? '') };
 }
 
 describe('a line', () => {
-  it('that is too long is cut, and never takes a second one', () => {
+  it('that is too long is truncated, not wrapped', () => {
     const { lastFrame } = render(
       <Box width={12}>
         <Line row={[{ text: 'write ' }, { text: '/etc/sysconfig', bold: true }]} colour />
@@ -30,7 +30,7 @@ describe('a line', () => {
     expect(render(<Line row={row} colour />).lastFrame()).toBe('one two three');
   });
 
-  it('that fills its room by our count does so by that of Ink, whatever the characters', () => {
+  it('that exactly fills its width is not truncated by Ink, even with wide characters', () => {
     const text = ends('⌚ ⚡ ✅ 日本 é', 'right', 24);
     const { lastFrame } = render(
       <Box width={24}>
@@ -42,7 +42,7 @@ describe('a line', () => {
 });
 
 describe('lines', () => {
-  it('begin where they are scrolled to, end with the room, and keep the empty ones between', () => {
+  it('start at the scroll position, fill the height, and keep empty lines', () => {
     const rows = [plain('one'), [], plain('three'), plain('four')];
     const shown = (height: number, top?: number) => lines(rows, height, top).map(rowText);
     expect(shown(3)).toEqual(['one', '', 'three']);
@@ -58,7 +58,7 @@ describe('a frame', () => {
     return frameRows({ left: 'left', right: '0:14', keys, rows }, size, false).map(rowText);
   };
 
-  it('leaves the last row of the terminal free, however much is in it', () => {
+  it('leaves the last row of the terminal free, however long the content is', () => {
     const lines = shown([['q', 'quit']]);
     expect(lines).toHaveLength(size.rows - 1);
     expect(lines[0]?.trimEnd()).toBe(` left${' '.repeat(30)}0:14`);
@@ -79,19 +79,19 @@ describe('a list', () => {
   const items = ['kubeadm init', 'etcd', 'certificates', 'images', 'packages'].map(text => ({ text }));
   const shown = (marked: number, height: number) => listRows(items, marked, height).map(rowText);
 
-  it('marks by the arrows, past an end at the other, and chooses by enter', () => {
+  it('moves the selection with the arrows, wraps around, and chooses with enter', () => {
     expect([pressedList(4, 5, 'down'), pressedList(0, 5, 'up')]).toEqual([{ marked: 0 }, { marked: 4 }]);
     expect([pressedList(2, 5, 'enter'), pressedList(2, 5, 'x')]).toEqual([{ chosen: 2 }, undefined]);
   });
 
-  it('stops at its ends inside a screen, and scrolls only where it is told its page', () => {
+  it('inside a screen stops at its ends, and pages only if it is given a page size', () => {
     expect([movedMark(0, 5, 'up'), movedMark(3, 5, 'pagedown', 3), movedMark(1, 5, 'end', 3)]).toEqual([
       0, 4, 4,
     ]);
     expect(movedMark(3, 5, 'pagedown')).toBeUndefined();
   });
 
-  it('that is longer than the room shows the marked item with what is around it', () => {
+  it('that is longer than its height scrolls to the selected item', () => {
     expect(shown(0, 3)).toEqual([' ▸ kubeadm init', '   etcd', '   certificates']);
     expect(shown(3, 3)).toEqual(['   certificates', ' ▸ images', '   packages']);
     expect(shown(4, 3)).toEqual(['   certificates', '   images', ' ▸ packages']);

@@ -41,7 +41,7 @@ installer.replay = async (events, listener) => {
       return;
     }
     previous = event.time;
-    // As of now, so that elapsed times are those of this replay.
+    // Use the current time, so that elapsed times are those of this replay.
     const now: Event = { ...event, time: new Date().toISOString() };
     listener(now);
   }

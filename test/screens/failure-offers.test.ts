@@ -20,14 +20,14 @@ describe('the failure card', () => {
     return screens.sees('Cause');
   }
 
-  it('has no key for what is not there', async () => {
+  it('has no keys for undo and support bundle if they are not available', async () => {
     const screens = await failed();
     expect(screens.frame).not.toMatch(/undo|support bundle/);
     screens.press('u', 's');
     expect(screens.installer.calls.filter(call => call.startsWith('open'))).toEqual([]);
   });
 
-  it('leads to the undoing of the run, and writes a support bundle', async () => {
+  it('writes a support bundle with s, and opens undo with u', async () => {
     const screens = await failed({ supportBundle: () => Promise.resolve('/root/bundle.tar.gz') });
     expect(screens.frame).toContain('u undo this run');
     screens.press('s');
@@ -38,7 +38,7 @@ describe('the failure card', () => {
     expect(screens.installer.calls).toContain('open {"command":"undo"}');
   });
 
-  it('ends a run that waits for an answer before it is undone', async () => {
+  it('ends a run that waits for an answer before it opens undo', async () => {
     const screens = await failed({});
     screens.installer.runs = ['failed'];
     screens.press('r');

@@ -15,11 +15,11 @@ function recovery(found: typeof back): ScreensState {
   return update(opened, { type: 'examined', now: 1000, found })[0];
 }
 
-describe('a restore that was begun and can be given up', () => {
+describe('aborting an unfinished restore', () => {
   it.each([
     [80, 24],
     [120, 40],
-  ])('is offered so at %i by %i once the others are back', async (columns, rows) => {
+  ])('is offered at %i by %i when the other members are back', async (columns, rows) => {
     const installer = new FakeInstaller();
     installer.diagnoses = [back];
     const screens = new Opened({ columns, rows, installer, opening: { kind: 'recovery' } });
@@ -27,7 +27,7 @@ describe('a restore that was begun and can be given up', () => {
     await expect(screens.frame).toMatchFileSnapshot(`frames/recovery-give-up-${columns}x${rows}.txt`);
   });
 
-  it('is given up by y, and its plan is shown by c', () => {
+  it('starts with y, and c shows its plan', () => {
     for (const [key, nextAction] of [
       ['y', 'run'],
       ['c', 'plan'],
@@ -37,7 +37,7 @@ describe('a restore that was begun and can be given up', () => {
     }
   });
 
-  it('is given up by g where nobody is back, which shows the plan first; not where it has replaced the data', () => {
+  it('shows its plan with g if no member is back, unless the data was already replaced', () => {
     const [next, effect] = update(recovery({ ...lost, mayGiveUp: true }), { type: 'key', key: 'g' });
     expect(next.screen).toEqual({ kind: 'loading', nextAction: 'plan' });
     expect(effect).toEqual({ kind: 'open', changes: { command: 'readd-member', giveUpRestore: true } });
@@ -45,7 +45,7 @@ describe('a restore that was begun and can be given up', () => {
     expect([same.screen.kind, none]).toEqual(['restore', []]);
   });
 
-  it('is what the menu says, before everything else', () => {
+  it('is the first entry of the menu', () => {
     const state = openingState('p', { columns: 80, rows: 24 }, 0, ANSWERS);
     const menu = openedWith(state, { kind: 'menu', hostState: MASTER }, ['readd-member']);
     const [found] = update(menu, { type: 'examined', now: 1000, found: back });

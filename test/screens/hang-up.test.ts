@@ -7,12 +7,12 @@ import { temporaryDirectory } from '../support/temporary-directory';
 
 const PROGRAM = fileURLToPath(new URL('support/hang-up.ts', import.meta.url));
 
-/** The program on a terminal of its own, which hangs up as when a connection drops; what it noted and how it ended. */
+/** Runs the program on its own terminal, which can hang up as when a connection drops. */
 function onTerminal() {
   const directory = temporaryDirectory();
   const notes = join(directory, 'notes');
   const status = join(directory, 'status');
-  // The shell outlives the terminal, to tell how the program ended; an abort by Node would be 134.
+  // The shell outlives the terminal to record the exit code; an abort by Node would be 134.
   const shell = [
     "trap '' HUP",
     'ulimit -c 0',
@@ -36,7 +36,7 @@ function onTerminal() {
     notes: () => read(notes),
     press: (keys: string) => script.stdin.write(keys),
     sees: (text: string) => vi.waitUntil(() => shown.includes(text), { timeout: 30_000 }),
-    /** Ends the terminal's other side, and waits for the program's exit code. */
+    /** Closes the other side of the terminal, and waits for the program's exit code. */
     hangUp: async () => {
       script.kill('SIGKILL');
       await vi.waitUntil(() => read(status) !== '', { timeout: 30_000 });
@@ -45,7 +45,7 @@ function onTerminal() {
   };
 }
 
-it('a terminal that hangs up during a run leaves it alone: nothing is stopped, and the program ends quietly', async () => {
+it('a terminal hang-up during a run does not stop the run, and the screens exit with 129', async () => {
   const terminal = onTerminal();
   await terminal.sees('1.19.16');
   terminal.press('\r\r\r\r');
@@ -58,7 +58,7 @@ it('a terminal that hangs up during a run leaves it alone: nothing is stopped, a
   expect(terminal.notes()).toBe('waiting\nleft\n');
 });
 
-it('a terminal that hangs up before anything is begun ends the program', async () => {
+it('a terminal hang-up before a run starts exits the program with 130', async () => {
   const terminal = onTerminal();
   await terminal.sees('1.19.16');
   expect(await terminal.hangUp()).toBe('130');

@@ -58,7 +58,7 @@ describe.each([
 ])("the cluster's health at %i by %i", (columns, rows) => {
   const file = (name: string) => `frames/health-${name}-${columns}x${rows}.txt`;
 
-  it('is on the menu with the most urgent findings, and one key away with what to do', async () => {
+  it('is in the menu with the most urgent findings, and one key shows all with their fixes', async () => {
     const { screens } = opened({ columns, rows }, ILL);
     await screens.sees('needs attention');
     await expect(screens.frame).toMatchFileSnapshot(file('menu'));

@@ -16,8 +16,8 @@ function resetting(installer: FakeInstaller, more: Partial<Pick<FakeInstaller, '
   });
 }
 
-describe('a result that comes late', () => {
-  it('does not replace that of the checks that were started after it', async () => {
+describe('a late result', () => {
+  it('does not replace the result of checks that were started later', async () => {
     const installer = new FakeInstaller();
     const listeners: Listener[] = [];
     const replay: FakeInstaller['replay'] = (events, listener) => {
@@ -34,7 +34,7 @@ describe('a result that comes late', () => {
     expect(screens.frame).not.toContain('Enter shows the plan');
   });
 
-  it('does not replace the plan that was asked for after it', async () => {
+  it('does not replace a plan that was requested later', async () => {
     const installer = new FakeInstaller();
     let late: (plan: Plan) => void = () => undefined;
     installer.plans = [() => new Promise(resolve => (late = resolve)), ...installer.plans];

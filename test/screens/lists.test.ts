@@ -23,7 +23,7 @@ async function atFailure(): Promise<Opened> {
 }
 
 describe('keys for a list', () => {
-  it('that come in one piece, as over a slow line, all count, each once', async () => {
+  it('that arrive in one chunk, as over a slow connection, are each handled once', async () => {
     const screens = await atFailure();
     screens.press('b');
     await screens.sees('▸ ✘ Control plane');
@@ -31,13 +31,13 @@ describe('keys for a list', () => {
     await screens.sees(/›\s+▾ Pull the images/);
   });
 
-  it('are not forgotten when they come before it is drawn', async () => {
+  it('are not lost if they arrive before the list is drawn', async () => {
     const screens = await atFailure();
     screens.press('b\x1b[B\x1b[B\r');
     await screens.sees(/›\s+▾ Create the certificates of etcd/);
   });
 
-  it('that are left when a question is answered do not answer the next one', async () => {
+  it('that are left over from one question do not answer the next one', async () => {
     const screens = await atRun();
     const first = asked(screens, question('one', 'yes', 'no'));
     await screens.sees('Question one?');
@@ -53,7 +53,7 @@ describe('keys for a list', () => {
 });
 
 describe('a question', () => {
-  it('is answered by its number, and by no number that it has not', async () => {
+  it('is answered by the number of a choice, and ignores other numbers', async () => {
     const screens = await atRun();
     const answer = asked(screens, question('one', 'yes', 'no'));
     await screens.sees('Question one?');
@@ -61,7 +61,7 @@ describe('a question', () => {
     expect(await answer).toBe('no');
   });
 
-  it('keeps its mark while it is asked whether to stop', async () => {
+  it('keeps its selection while the stop prompt is shown', async () => {
     const screens = await atRun();
     const answer = asked(screens, question('one', 'yes', 'no', 'later'));
     await screens.sees('Question one?');
@@ -75,7 +75,7 @@ describe('a question', () => {
     expect(await answer).toBe('later');
   });
 
-  it('takes no key while the terminal is too small to show it', async () => {
+  it('ignores keys while the terminal is too small to show it', async () => {
     const screens = await atRun();
     const answer = asked(screens, question('one', 'yes', 'no'));
     await screens.sees('Question one?');

@@ -6,7 +6,7 @@ import { EMPTY_RUN, type RunState } from '../../source/engine/view/run-types';
 import { textWidth } from '../../source/screens/terminal/width';
 import { events } from '../renderers/events';
 
-/** The end of a run whose hosts have a name, and with a stage for one of them. */
+/** A finished run with this host name in its summary and in the title of a stage. */
 function ended(name: string): RunState {
   const node = { name, address: '10.160.100.211', roles: 'control-plane,master', status: 'Ready' };
   return events([
@@ -56,7 +56,7 @@ const NAMES = [
 ];
 
 describe.each([80, 100, 120])('the end of a run on %i columns', columns => {
-  it.each(NAMES)('is drawn within them where a host is called %s', name => {
+  it.each(NAMES)('fits the width if a host is named %s', name => {
     const run = ended(name);
     for (const rows of [
       barRows(run, columns),
@@ -82,7 +82,7 @@ describe.each([80, 120])('the pane of etcd on %i columns', columns => {
       ['172-31-100-211 ', '172-31-100-212 ', '172-31-100-213 '],
     ],
     [['a', 'b'].map(end => `${'x'.repeat(60)}${end}`), ['xa ', 'xb ']],
-  ])('tells members apart whatever they are called: %j', (names, shown) => {
+  ])('keeps shortened member names distinguishable: %j', (names, shown) => {
     const members = names.map((name, at) => ({
       ...{ name, address: `10.0.0.${at}`, healthy: true, roundTripMs: 1, databaseBytes: 1000 },
       role: 'voter' as const,

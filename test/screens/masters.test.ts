@@ -55,7 +55,7 @@ describe('a master', () => {
     expect(masters.map(masterWords)).toEqual([words]);
   });
 
-  it('is in sight beside the stage at work, also when there are five at 80 by 24', () => {
+  it('stays visible with the running stage, even with five masters at 80 by 24', () => {
     const names = ['master1', 'master2', 'master3', 'master4', 'master5'];
     const run = after(
       names.map(name => master(name)),
@@ -78,8 +78,8 @@ describe('a master', () => {
   });
 });
 
-describe('masters that somebody has to join', () => {
-  it('are those that are not in the cluster, once there is a command for it', () => {
+describe('masters that the user has to join', () => {
+  it('are those that are not in the cluster, once the join command exists', () => {
     const made = (event: Event) => event.type === 'step-finished' && event.step === 'join-command';
     const names = (run: RunState) => awaitedMasters(run).map(({ name }) => name);
     expect(
@@ -91,7 +91,7 @@ describe('masters that somebody has to join', () => {
     expect(names(after([master('master3', { apiserver: 'healthy' })], run))).toEqual(['master2']);
   });
 
-  it('are none where the run reaches the hosts itself', () => {
+  it('exclude the hosts that the run joins itself', () => {
     const run = after(
       [
         { type: 'step-finished', step: 'join-command', outcome: 'unchanged', ms: 1 },
@@ -103,7 +103,7 @@ describe('masters that somebody has to join', () => {
     expect(awaitedMasters(run).map(({ name }) => name)).toEqual(['master4']);
   });
 
-  it('are told the command as it was written, its token masked, and where nothing was written how to have it printed', () => {
+  it('get the join command with its token masked, or a hint how to print it if it was not written', () => {
     const written = upTo(
       'several-masters',
       event => event.type === 'step-finished' && event.step === 'join-command',
@@ -128,14 +128,14 @@ describe('masters that somebody has to join', () => {
   });
 });
 
-describe('a command', () => {
+describe('a wrapped command', () => {
   const words = `kubeadm join 10.0.0.1:6443 --token [secret] --discovery-token-ca-cert-hash sha256:${'a'.repeat(64)}`;
 
   it.each([
     [80, '   '],
     [71, ''],
     [200, '   '],
-  ])('in %i columns stays the same to a shell', (columns, indent) => {
+  ])('fits %i columns and is the same command to a shell', (columns, indent) => {
     const lines = texts([...commandRows(words, columns, indent)]);
     expect(lines.every(line => line.length <= columns)).toBe(true);
     expect(
@@ -160,7 +160,7 @@ describe('a command', () => {
   });
 });
 
-describe('several hosts at work', () => {
+describe('several hosts with running steps', () => {
   const output = (step: string, line: string): EventBody => ({
     type: 'output',
     step,
@@ -177,7 +177,7 @@ describe('several hosts at work', () => {
     reachingOthers(),
   );
 
-  it('have each a part of the pane while nobody chose a stage', () => {
+  it('each get a part of the pane until the user selects a stage', () => {
     const [stage] = run.stages;
     const pane = texts([...paneRows(run, stage, true, 43, 10)]);
     expect(pane).toEqual([
@@ -195,15 +195,15 @@ describe('several hosts at work', () => {
     expect(texts([...paneRows(run, stage, false, 43, 10)])[0]).toBe('Install packages');
   });
 
-  it('are named with their steps where the title does not', () => {
+  it("are added to a step's title unless it already names the host", () => {
     expect(stepTitle({ title: 'Install packages', host: 'master2' })).toBe('Install packages on master2');
     expect(stepTitle({ title: 'Join master2', host: 'master2' })).toBe('Join master2');
     expect(stepTitle({ title: 'Install packages' })).toBe('Install packages');
   });
 });
 
-describe('what a failed step puts back', () => {
-  it('is not among what was changed, and is on the card', () => {
+describe('the rollback of a failed step', () => {
+  it('is shown on the failure card, and reverted changes are not listed as changed', () => {
     const run = upTo('several-masters-failed', ({ type }) => type === 'run-finished');
     expect(run.changed.filter(({ step }) => step === 'etcd-start-master2')).toEqual([]);
     expect(run.changed.filter(({ step }) => step === 'etcd-add-master2')).toHaveLength(1);
@@ -212,7 +212,7 @@ describe('what a failed step puts back', () => {
     expect(card).not.toContain('Not done');
   });
 
-  it('and could not, is left half done and said to be', () => {
+  it('that fails is shown as "Not done", and the changes stay listed', () => {
     const before = upTo('several-masters-failed', ({ type }) => type === 'step-withdrawn');
     const run = after(
       [
@@ -233,14 +233,14 @@ describe('what a failed step puts back', () => {
   });
 });
 
-describe('the rows in sight', () => {
+describe('the scroll position', () => {
   it.each([
     [0, 0, 0],
     [4, 6, 2],
     [2, 8, 2],
     [12, 14, 8],
     [1, 14, 1],
-  ])('from %i to %i of 15 begin at %i of 7', (first, last, top) => {
+  ])('for rows %i to %i of 15 is row %i, at a height of 7', (first, last, top) => {
     expect(blockTop(first, last, 15, 7)).toBe(top);
   });
 });

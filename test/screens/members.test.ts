@@ -25,7 +25,7 @@ describe('the quorum line', () => {
     expect(quorumText(members)).toBe(line);
   });
 
-  it('says what the next member changes, until all are voters', () => {
+  it('shows the quorum after the next member is promoted', () => {
     const [two] = memberRows(
       { ...EMPTY_RUN, members: [member('a', 'leader'), member('b', 'voter'), member('c', 'learner')] },
       80,
@@ -37,7 +37,7 @@ describe('the quorum line', () => {
 });
 
 describe('a member', () => {
-  it('is drawn with its last ten answers, of which slow ones stand out', () => {
+  it('is drawn with its last ten response times, slow ones as taller bars', () => {
     const run = after(
       [900, 1, 3, 7, 30, 60, 110, 250, 600, 1, 2].map(roundTripMs => ({
         type: 'member',
@@ -49,7 +49,7 @@ describe('a member', () => {
     expect(row).toHaveLength(79);
   });
 
-  it('that learns says how far it is behind, also while it is not healthy', () => {
+  it('that is a learner shows its lag, even while it is unhealthy', () => {
     const learner = { healthy: false, lag: 12, lastError: 'RAFT NO LEADER' };
     const row = (more: Partial<MemberStatus>) =>
       texts([
@@ -59,7 +59,7 @@ describe('a member', () => {
     expect(row({ lag: 0 })).toContain('in sync');
   });
 
-  it('that does not answer says why, with both ends of the reason', () => {
+  it('that does not answer shows the start and the end of a long error', () => {
     const lastError = `connect ECONNREFUSED of ${'a long way '.repeat(12)}to 10.0.0.1:2381`;
     const members = [member('m', 'voter', { healthy: false, lastError })];
     const [, row = ''] = texts([...memberRows({ ...EMPTY_RUN, members }, 80)]);

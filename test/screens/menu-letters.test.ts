@@ -4,7 +4,7 @@ import { menu } from './support/menu';
 import { MASTER } from './support/opened';
 
 describe("a master's menu", () => {
-  it('has a second page, and saves a snapshot after it has closed', async () => {
+  it('has a second page, and closes before it saves a snapshot', async () => {
     const printed: string[] = [];
     const print = (command: string) => Promise.resolve(printed.push(command));
     const screens = await menu({ offers: { print } }, whole).sees(
@@ -25,7 +25,7 @@ describe("a master's menu", () => {
 
   const print = () => Promise.resolve(0);
 
-  it('shows a list by its letter, scrolls it, reads it again, and leaves it in the terminal', async () => {
+  it('opens a list by its letter, scrolls and reloads it, and prints it on exit', async () => {
     let times = 0;
     const list = (command: string) => {
       times += 1;
@@ -41,7 +41,7 @@ describe("a master's menu", () => {
     expect(screens.terminal.scrollback).toContain('certs   2');
   });
 
-  it('says why there is no list, and does not show a late one in its place', async () => {
+  it('shows why a list is unavailable, and ignores a late result of another list', async () => {
     const { Failure } = await import('../../source/engine/failure');
     let late: (text: string) => void = () => undefined;
     const nodes = new Promise<string>(resolve => (late = resolve));
@@ -59,7 +59,7 @@ describe("a master's menu", () => {
     ['a', 'qa-4, qa-5', { command: 'masters add', words: ['qa-4', 'qa-5'] }],
     ['d', '\x1b[200~master3\x1b[201~', { command: 'masters remove', words: ['master3'] }],
     ['u', '1.21.14', { command: 'upgrade', words: ['1.21.14'] }],
-  ])('asks for operands after %s, and opens the checks only with some', async (key, text, opened) => {
+  ])('asks for operands after %s, and opens the checks once they are given', async (key, text, opened) => {
     const screens = await menu({ offers: { print } }, whole).sees('all are healthy');
     await screens.press(key, 'enter', text, 'enter').sees('Enter shows the plan');
     const calls = screens.installer.calls.filter(call => /^(open|run)/.test(call));
@@ -72,7 +72,7 @@ describe("a master's menu", () => {
   };
   const noVip = { field: '--vip', value: '', where: 'command line', wrong: 'is missing', right: 'a VIP' };
 
-  it('keeps a wrong name for its correction, and then asks for the VIP that the cluster lacks', async () => {
+  it('keeps an invalid name for editing, and then asks for the missing VIP', async () => {
     const screens = await menu({ offers: { print } }, whole).sees('all are healthy');
     const { installer } = screens;
     installer.otherProblems = [wrongName, noVip];
@@ -96,7 +96,7 @@ describe("a master's menu", () => {
     );
   });
 
-  it('goes back from the VIP to the names, and says where a value is from that was not typed', async () => {
+  it('goes back from the VIP to the names, and shows the source of a value from a file', async () => {
     const screens = await menu({ offers: { print } }, whole).sees('all are healthy');
     screens.installer.otherProblems = [noVip];
     await screens.press('a', 'master2', 'enter').sees('Several masters need a VIP');
@@ -112,7 +112,7 @@ describe("a master's menu", () => {
     await expect(screens.frame).toMatchFileSnapshot('frames/menu-names.txt');
   });
 
-  it('opens nothing by its letter during a run, or on a worker', async () => {
+  it('ignores the letter of a command during a run, or on a worker', async () => {
     const busy = await menu({ offers: { print }, hostState: { ...MASTER, underWay: true } }, whole).sees(
       'all are healthy',
     );

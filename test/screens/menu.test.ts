@@ -41,7 +41,7 @@ describe.each([
 ])('the menu at %i by %i', (columns, rows) => {
   const file = (name: string) => `frames/menu-${name}-${columns}x${rows}.txt`;
 
-  it('says at once what the host is, then how etcd is, and puts recovery first where a member is gone', async () => {
+  it("shows the host's role first, then etcd's state, and lists recovery first if a member is gone", async () => {
     let answer: () => void = () => undefined;
     const asked = new Promise<typeof replaced>(resolve => {
       answer = () => {
@@ -60,7 +60,7 @@ describe.each([
     await screens.sees('▸ 1 Replace master2');
   });
 
-  it('says in few words what is the matter with each member where more would not fit', async () => {
+  it('shortens the problem of each member if the details do not fit', async () => {
     const more = { detail: `dial tcp 10.0.0.12:2380: connect: no route to host${', and again'.repeat(5)}` };
     const members = lost.members.map((one, at) => ({ ...one, ...(at > 0 && more) }));
     const screens = await menu({ columns, rows }, { ...lost, members }).sees('etcd accepts no writes');
@@ -68,7 +68,7 @@ describe.each([
     expect(/no route to host.*master3/s.test(screens.frame)).toBe(columns > 80);
   });
 
-  it('counts the members that are left where not even their names fit', async () => {
+  it('shows the number of remaining members if their names do not fit', async () => {
     const members = lost.members.map((one, at) => ({
       ...one,
       condition: 'unreachable' as const,
@@ -78,7 +78,7 @@ describe.each([
     expect(screens.frame).not.toContain('…');
   });
 
-  it('shows what cannot be done with the reason, and says it again when it is chosen', async () => {
+  it('shows why an entry is unavailable, and repeats the reason when it is chosen', async () => {
     const hostState: HostState = { host: 'node7', kind: 'worker', underWay: false, undoable: false };
     const screens = await menu({ columns, rows, hostState }).sees('a worker of a cluster');
     screens.press('4');
@@ -90,7 +90,7 @@ describe.each([
     await expect(screens.frame).toMatchFileSnapshot(file('worker'));
   });
 
-  it('undoes and resets without questions: checks, plan, run, and an end that says what was done', async () => {
+  it('runs undo and reset without the wizard: checks, plan, run and summary', async () => {
     const screens = await menu({ columns, rows }, whole).sees('all are healthy');
     for (const [key, command] of [
       ['3', 'undo'],
@@ -120,7 +120,7 @@ describe.each([
 });
 
 describe('the menu', () => {
-  it('leads to the questions and back', async () => {
+  it('opens the wizard, and escape returns to the menu', async () => {
     const screens = await menu({}, whole).sees('all are healthy');
     screens.press('enter');
     await screens.sees('question 1 of 4');
@@ -129,7 +129,7 @@ describe('the menu', () => {
     await screens.sees('what to do');
   });
 
-  it('leaves the mark where somebody has moved it, whatever comes to be known', async () => {
+  it("keeps the user's selection when a late diagnosis changes the entries", async () => {
     let answer: () => void = () => undefined;
     const asked = new Promise<typeof gone>(resolve => {
       answer = () => {
@@ -146,14 +146,14 @@ describe('the menu', () => {
     await screens.sees('▸ 4 Reset this host');
   });
 
-  it('says of a lost quorum that nothing can be written', async () => {
+  it('says that etcd accepts no writes if the quorum is lost', async () => {
     const screens = await menu({}, lost).sees('etcd accepts no writes');
     await expect(screens.frame).toMatchFileSnapshot('frames/menu-lost.txt');
     screens.press('1');
     await screens.sees('newest first');
   });
 
-  it('offers a run under way first, and leaves for it', async () => {
+  it('lists a run in progress first, and closes to attach to it', async () => {
     let attached = 0;
     const screens = await menu(
       {
@@ -175,7 +175,7 @@ describe('the menu', () => {
     expect(screens.terminal.alternate).toBe(false);
   });
 
-  it('writes a support bundle and says where it is, also when it is left', async () => {
+  it('writes a support bundle and shows its path, also after exit', async () => {
     const screens = await menu({}, whole).sees('all are healthy');
     screens.press('5');
     await screens.sees('/root/kube-el7-install-support.tar.gz');
@@ -184,7 +184,7 @@ describe('the menu', () => {
     expect(screens.terminal.scrollback).toContain('Support bundle: /root/kube-el7-install-support.tar.gz');
   });
 
-  it.each(['installer', 'settings'])('does not go on where another command has no %s', async missing => {
+  it.each(['installer', 'settings'])('shows the error if a command cannot load its %s', async missing => {
     const { Failure } = await import('../../source/engine/failure');
     const message = 'The record cannot be read.';
     const refuse = () => Promise.reject(new Failure({ code: 'file-missing', message, hint: 'Restore it.' }));
@@ -198,7 +198,7 @@ describe('the menu', () => {
     await screens.sees('what to do');
   });
 
-  it('shows what is wrong with what was given, and reads it again', async () => {
+  it('shows invalid settings, and reloads them with r', async () => {
     const screens = await menu({}, whole).sees('all are healthy');
     screens.installer.otherProblems = [
       {
@@ -216,7 +216,7 @@ describe('the menu', () => {
     await screens.sees('Enter shows the plan');
   });
 
-  it('is shown in ASCII where nothing else can be', async () => {
+  it('is drawn in ASCII with LANG=C', async () => {
     const screens = await menu({ env: { LANG: 'C' } }, replaced).sees('> 1 Replace master2');
     expect(screens.frame).toMatch(/^[\x20-\x7e\n]*$/);
     await expect(screens.frame).toMatchFileSnapshot('frames/menu-ascii.txt');

@@ -12,7 +12,7 @@ it.each([
   [120, 40, true, false],
   [60, 10, true, false],
 ])(
-  'the frame before Ink is there is the one that Ink draws: %i by %i, colour %s, ASCII %s',
+  'the frame drawn before Ink loads equals the first frame of Ink: %i by %i, colour %s, ASCII %s',
   (columns, rows, colour, ascii) => {
     const size = { columns, rows };
     const session = new Session({
@@ -32,7 +32,7 @@ it.each([
   },
 );
 
-it('later frames are complete, though Ink draws only their new rows, also in another width', async () => {
+it('later frames are complete although Ink draws only changed rows, also after a resize', async () => {
   const session = new Session({
     installer: new FakeInstaller(),
     product: 'kube-el7-install 0.1.0',

@@ -12,8 +12,8 @@ const hostState: HostState = {
   undoable: true,
 };
 
-describe('the menu on a master that another tool made', () => {
-  it('says whose it is, asks its etcd nothing, and offers reset alone', async () => {
+describe('the menu on a master that another tool created', () => {
+  it('names that tool, and offers only reset', async () => {
     const screens = new Opened({
       installer: new FakeInstaller(),
       opening: { kind: 'menu', hostState },

@@ -78,7 +78,7 @@ describe('the painter', () => {
     expect(draw('one\ntwo')).toBe('');
   });
 
-  it('writes only the figure that moved on', () => {
+  it('writes only the character that changed', () => {
     const { draw } = shown();
     draw('Prepare host          0:04\netcd');
     expect(draw('Prepare host          0:05\netcd')).toBe('\x1b[1;26H5');
@@ -90,12 +90,12 @@ describe('the painter', () => {
     expect(draw('a')).toBe('\x1b[1;3H\x1b[K');
   });
 
-  it('paints everything anew after a change of size', () => {
+  it('repaints everything after a resize', () => {
     const { painted } = paint(undefined, 'one', SIZE);
     expect(paint(painted, 'one', { columns: 31, rows: 6 }).codes).toBe('\x1b[m\x1b[H\x1b[2J\x1b[1;1Hone');
   });
 });
 
-it('gives no cell to what takes no column, so that what stands behind it keeps its place', () => {
+it('a zero-width character gets no cell, so the following text keeps its position', () => {
   expect(cells('a\u200bb', 3).map(({ character }) => character)).toEqual(['a', 'b', ' ']);
 });

@@ -29,7 +29,7 @@ describe.each([
   [80, 24],
   [120, 40],
 ])('a recorded installation at %i by %i', (columns, rows) => {
-  it('shows at each moment what is done and what is awaited, and at the end what is there', async () => {
+  it('shows the progress and the current wait at each moment, and then the summary', async () => {
     const installer = new FakeInstaller();
     installer.defaults = { ...installer.defaults, DOCKER_REGISTRY: '10.160.3.1:5000' };
     installer.runs = ['install-recorded'];

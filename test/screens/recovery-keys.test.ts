@@ -55,7 +55,7 @@ const examined = (found?: Diagnosis): Action => ({
 const SHOWN: Screen = { kind: 'recovery', top: 0 };
 const recovery = (found: Diagnosis) => after(opened({ kind: 'recovery' }), examined(found))[0];
 
-describe('what is opened', () => {
+describe('the first screen', () => {
   it.each([
     [{ kind: 'recovery' }, 'recovery', ['examine']],
     [{ kind: 'plan', command: 'undo' }, 'loading', ['load']],
@@ -89,18 +89,18 @@ describe('a key of the recovery screen', () => {
     expect([next.screen, asked]).toEqual([screen, effects]);
   });
 
-  it('says why it does nothing, until the next one', () => {
+  it('that has no effect shows the reason until the next key', () => {
     const [said] = after(recovery(refused), key('y'));
     expect(said.examination?.notice).toContain('too few members would be left');
     expect(after(said, key('r'))[0].examination?.notice).toBeUndefined();
   });
 
-  it('asks once, however often it is pressed', () => {
+  it('r starts no second examination while one is running', () => {
     const [asking] = after(recovery(gone), key('r'));
     expect(after(asking, key('r'))[1]).toEqual([]);
   });
 
-  it('asks for one support bundle at a time, and for none where there is none to be had', () => {
+  it('s writes one support bundle at a time, and none if bundles are not offered', () => {
     const [writing] = after(recovery(gone), key('s'));
     expect(after(writing, key('s'))[1]).toEqual([]);
     const [written] = after(writing, { type: 'bundled', note: '/root/x.tar.gz' });
@@ -110,14 +110,14 @@ describe('a key of the recovery screen', () => {
   });
 });
 
-describe('what was agreed to', () => {
+describe('a confirmed repair', () => {
   const agreed = after(recovery(replaced), key('y'), { type: 'loaded', settings: SETTINGS })[0];
   const checked = (fatal: number): ScreensState => ({
     ...agreed,
     run: { ...agreed.run, preflight: { fatal, warnings: 1 } },
   });
 
-  it('begins after the checks, and not where one is fatal', () => {
+  it('starts after the checks, unless one is fatal', () => {
     expect(agreed.screen).toEqual({ kind: 'preflight', top: 0, nextAction: 'run' });
     expect(after(agreed, { type: 'checked' })[1]).toEqual([]);
     expect(after(checked(1), { type: 'checked' })[1]).toEqual([]);
@@ -125,19 +125,19 @@ describe('what was agreed to', () => {
     expect([running.screen, running.phase, effects]).toEqual([RUN_SCREEN, 'running', ['run']]);
   });
 
-  it('in a plan is checked with the settings of that plan, to which the run is bound', () => {
+  it('from a plan is checked with the settings of that plan, without reloading them', () => {
     const planned: Action = { type: 'planned', plan: { values: [], stages: [], steps: [] } };
     const [shown] = after(recovery(replaced), key('c'), { type: 'loaded', settings: SETTINGS }, planned);
     const [checking, effects] = after(shown, key('y'));
     expect([checking.screen, effects]).toEqual([agreed.screen, ['preflight']]);
   });
 
-  it('is not done by the installer that has aborted a restore', () => {
+  it('opens a new installer if the current one has aborted a restore', () => {
     expect(after(recovery(replaced), key('y'))[1]).toEqual(['load']);
     expect(after({ ...recovery(replaced), givesUp: true }, key('y'))[1]).toEqual(['open readd-member']);
   });
 
-  it('does not begin once somebody has gone back, whatever still comes', () => {
+  it('does not start after the user has gone back, even if late results arrive', () => {
     const [back] = after(checked(0), key('b'));
     expect(back.screen).toEqual(SHOWN);
     expect(after(back, { type: 'checked' })[1]).toEqual([]);
@@ -146,7 +146,7 @@ describe('what was agreed to', () => {
   });
 });
 
-describe('a plan to begin again from', () => {
+describe('the plan for restarting at a step', () => {
   const plan = (notes?: readonly string[]): Action => ({
     type: 'planned',
     at: 'files',
@@ -160,21 +160,21 @@ describe('a plan to begin again from', () => {
     notes: ['as it was planned at first'],
   };
 
-  it.each(['b', 'escape'])('is left for the failure card by %s where nothing else came before', name => {
+  it.each(['b', 'escape'])('returns with %s to the failure card, or to the menu if there is one', name => {
     expect(after(failed, plan(), key(name))[0].screen).toEqual({ kind: 'failure', top: 0 });
     const [menu] = after({ ...failed, hostState: MASTER }, plan(), key(name));
     expect(menu.screen).toEqual({ kind: 'menu' });
   });
 
-  it('has its own notes told at the end, and not those of the plan before', () => {
+  it('replaces the notes of the previous plan with its own', () => {
     expect(after(failed, plan(['x']), key('y'))[0].notes).toEqual(['x']);
     const [next, effects] = after(failed, plan(), key('y'));
     expect([next.notes, effects]).toEqual([undefined, ['run']]);
   });
 });
 
-describe('members that are looked at', () => {
-  it('are asked again five seconds after the last answer, and not while they are asked', () => {
+describe('etcd members on the recovery screen', () => {
+  it('are examined again five seconds after the last result, but not during an examination', () => {
     const state = recovery(gone);
     expect(after(state, { type: 'tick', now: 5999 })[1]).toEqual([]);
     const [asking, effects] = after(state, { type: 'tick', now: 6000 });
@@ -182,19 +182,19 @@ describe('members that are looked at', () => {
     expect(after(asking, { type: 'tick', now: 60_000 })[1]).toEqual([]);
   });
 
-  it('are not asked behind a run', () => {
+  it('are not examined during a run', () => {
     const state: ScreensState = { ...recovery(gone), screen: RUN_SCREEN, phase: 'running' };
     expect(after(state, { type: 'tick', now: 60_000 })[1]).toEqual([]);
   });
 });
 
-describe('a key of the screen of a lost quorum', () => {
+describe('on the screen for a lost quorum', () => {
   const state = recovery(lost);
   const typing = after(state, ...keys('down', 'enter'))[0];
   const choiceOf = ({ screen }: ScreensState) => (screen.kind === 'restore' ? screen.choice : undefined);
   const named = after(typing, ...keys(...Array.from(lost.cluster)))[0];
 
-  it('chooses among the sources, and stays inside', () => {
+  it('the arrows select a source, and stop at the ends of the list', () => {
     const source = (...names: readonly string[]) => choiceOf(after(state, ...keys(...names))[0])?.source;
     expect([source(), source('up'), source('down'), source('down', 'down')]).toEqual([
       'member',
@@ -204,12 +204,12 @@ describe('a key of the screen of a lost quorum', () => {
     ]);
   });
 
-  it('is a letter of the name while that is typed, also q, y and c', () => {
+  it("all letters, including q, y and c, are input while the cluster's name is typed", () => {
     const [next, effects] = after(typing, ...keys('q', 'y', 'c', 'b', 'r', 's'));
     expect([choiceOf(next)?.name.value, effects]).toEqual(['qycbrs', []]);
   });
 
-  it('begins nothing, but enter behind the exact name', () => {
+  it('only enter after the exact name of the cluster starts the restore', () => {
     for (const one of ['y', 'c', 'r', 'q', 'b', 's', 'up', 'escape', 'tab', ' ', 'end', 'pageup']) {
       expect(after(named, key(one))[1]).toEqual([]);
     }
@@ -226,25 +226,25 @@ describe('a key of the screen of a lost quorum', () => {
     ]);
   });
 
-  it('leaves the name by escape, and what was typed of it', () => {
+  it('escape leaves the name field and clears it', () => {
     const [back] = after(named, key('escape'));
     expect(choiceOf(back)).toMatchObject({ typing: false, name: { value: '' } });
     expect(after(back, key('q'))[1]).toEqual(['exit 130']);
   });
 
-  it('keeps what is typed while the same is found again, and not what was typed for a source that has gone', () => {
+  it('the typed name survives a refresh, unless its source has disappeared', () => {
     expect(choiceOf(after(named, examined(lost))[0])?.name.value).toBe(lost.cluster);
     const without = { ...lost, sources: lost.sources?.slice(0, 1) ?? [] };
     const [next, effects] = after(named, examined(without), key('enter'));
     expect([choiceOf(next), effects]).toMatchObject([{ source: 'member', typing: true }, []]);
   });
 
-  it('is chosen still where one comes back from its commands', () => {
+  it('the source stays selected after returning from its plan', () => {
     const shown = after(state, ...keys('down', 'c'))[0];
     expect(choiceOf(after(shown, key('b'))[0])).toMatchObject({ source: snapshot.id, typing: false });
   });
 
-  it('has nothing to choose where there is nothing to restore from', () => {
+  it('enter does nothing if there is no source to restore from', () => {
     const [none] = after(opened({ kind: 'recovery' }), examined({ ...lost, sources: [] }));
     expect(none.screen).toEqual({ kind: 'restore', top: 0 });
     expect(after(none, key('enter'))[1]).toEqual([]);
@@ -268,17 +268,17 @@ describe('a key of the menu', () => {
     ['down', 'menu', []],
     ['enter', 'loading', ['open install']],
     ['ctrl-c', 'menu', ['exit 130']],
-  ])('%s', (name, screen, effects) => {
+  ])('%s leads to the expected screen and effects', (name, screen, effects) => {
     const [next, asked] = after(menu, key(name));
     expect([next.screen.kind, asked]).toEqual([screen, effects]);
   });
 
-  it('marks by the arrows, chooses what is marked by enter, and moves no mark by a number', () => {
+  it('arrows move the selection, enter chooses it, and a number does not move it', () => {
     expect(after(menu, ...keys('down', 'down', 'enter'))[1]).toEqual(['open undo']);
     expect(after(menu, ...keys('up', '5', 'enter'))[1]).toEqual(['exit 0']);
   });
 
-  it('begins nothing beside a run that is under way', () => {
+  it('starts no command while a run is in progress', () => {
     const [busy] = after(menu, { type: 'stands', hostState: { ...MASTER, underWay: true } });
     for (const name of ['2', '4', '5']) expect(after(busy, key(name))[1]).toEqual([]);
     expect(after(busy, key('1'))[1]).toEqual(['exit 0']);
@@ -286,13 +286,13 @@ describe('a key of the menu', () => {
   });
 });
 
-describe('the entry of the menu for recovery', () => {
+describe('the menu entry for recovery', () => {
   const reason = (hostState: typeof MASTER): string | undefined => {
     const [state] = after(opened({ kind: 'menu', hostState }), examined());
     return entries(state, { kind: 'menu' }).find(({ id }) => id === 'recovery')?.reason;
   };
 
-  it('says of a master without a record something else than of a host that is none', () => {
+  it('gives different reasons on a master without a record and on a worker', () => {
     expect(reason(MASTER)).toBe('this host has no record of its cluster');
     expect(reason({ ...MASTER, kind: 'worker' })).toBe('this host is not a master');
   });

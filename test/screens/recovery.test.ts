@@ -25,7 +25,7 @@ describe.each([
 ])('recovery at %i by %i', (columns, rows) => {
   const file = (name: string) => `frames/recovery-${name}-${columns}x${rows}.txt`;
 
-  it('follows a member from gone to back: its host is off, a new one joins, the run, the end', async () => {
+  it('shows each phase of replacing a member: host down, new host joined, run, summary', async () => {
     let answer: (found: Diagnosis) => void = () => undefined;
     const first = new Promise<Diagnosis>(resolve => {
       answer = resolve;
@@ -59,7 +59,7 @@ describe.each([
     expect(await screens.exit).toBe(0);
   });
 
-  it('says what would make it possible where it must not be done', async () => {
+  it('explains a refused repair and how to make it possible, and does not run it', async () => {
     const screens = await examining({ columns, rows }, refused).sees('Not now');
     await expect(screens.frame).toMatchFileSnapshot(file('refused'));
     screens.press('y');
@@ -89,7 +89,7 @@ describe.each([
     await expect(screens.frame).toMatchFileSnapshot(file('long'));
   });
 
-  it('of a lost quorum is a screen of its own, and begins only after the name of the cluster', async () => {
+  it("of a lost quorum has its own screen, and starts only after the cluster's name is typed", async () => {
     const screens = await examining({ columns, rows }, lost).sees('etcd has no quorum');
     await expect(screens.frame).toMatchFileSnapshot(file('lost'));
     screens.press('down');
@@ -114,14 +114,14 @@ describe.each([
 });
 
 describe('recovery', () => {
-  it('looks again by itself, and says how old what it shows is', async () => {
+  it('refreshes automatically, and shows the age of the result', async () => {
     const screens = await examining({}, gone, replaced).sees('master2 is unavailable');
     expect(screens.frame).toContain('checked 0 s ago');
     screens.pass(6000);
     await screens.sees('master2 can be replaced now');
   });
 
-  it('names every master that can be put back, however long their names are', async () => {
+  it('names every master that can be replaced, even with long names', async () => {
     const names = [212, 213].map(last => `ip-172-31-100-${last}.eu-central-1.compute.internal`);
     const screens = examining({ columns: 80 }, { ...replaced, readd: names });
     await screens.sees('can be replaced now');
@@ -129,7 +129,7 @@ describe('recovery', () => {
     expect(text).toContain(`▲ ${names.join(' and ')} can be replaced now`);
   });
 
-  it('keeps what it knows where it cannot ask again, and says so', async () => {
+  it('keeps the last result if a refresh fails, and shows the error', async () => {
     const screens = await examining({}, gone, () => Promise.reject(new Error('no more'))).sees(
       'master2 is unavailable',
     );
@@ -138,7 +138,7 @@ describe('recovery', () => {
     expect(screens.frame).toContain('EHOSTUNREACH');
   });
 
-  it('shows the exact commands, and does them only after the checks', async () => {
+  it('shows the exact commands, and runs them only after the checks', async () => {
     const screens = await examining({}, replaced).sees('master2 can be replaced now');
     screens.press('c');
     await screens.sees(/\d+ stages, \d+ changes/);
@@ -153,7 +153,7 @@ describe('recovery', () => {
     expect(screens.installer.calls).toContain('preflight');
   });
 
-  it('does nothing where a check is fatal, and shows it', async () => {
+  it('shows fatal findings of the checks, and does not run', async () => {
     const screens = await examining({}, replaced).sees('master2 can be replaced now');
     screens.installer.preflights = ['preflight-fatal'];
     screens.press('y');
@@ -164,7 +164,7 @@ describe('recovery', () => {
     await screens.sees('master2 can be replaced now');
   });
 
-  it('says where it has to be run on a host that is no master', async () => {
+  it('reports that the host is not a master', async () => {
     await examining({}, undefined).sees('This host is not a master');
   });
 
@@ -178,7 +178,7 @@ describe('recovery', () => {
     expect(screens.installer.calls).not.toContain('preflight');
   });
 
-  it('shows the plan of a restore without a key in it that begins', async () => {
+  it('does not start a restore from its plan: y asks for the name of the cluster', async () => {
     const screens = await examining({}, lost).sees('etcd has no quorum');
     screens.press('c');
     await screens.sees(/\d+ stages, \d+ changes/);
@@ -189,7 +189,7 @@ describe('recovery', () => {
     await screens.sees('newest first');
   });
 
-  it('does not use an installer that may lose data for putting a member back', async () => {
+  it('does not reuse an installer that accepts data loss to replace a member', async () => {
     const screens = await examining({}, lost, replaced).sees('etcd has no quorum');
     screens.press('c');
     await screens.sees(/\d+ stages, \d+ changes/);
@@ -201,7 +201,7 @@ describe('recovery', () => {
     expect(opened[opened.length - 1]).toBe('open {"command":"readd-member"}');
   });
 
-  it('is shown in ASCII where nothing else can be', async () => {
+  it('is drawn in ASCII with LANG=C', async () => {
     const screens = await examining({ env: { LANG: 'C' } }, replaced).sees('master2 can be replaced now');
     expect(screens.frame).toMatch(/^[\x20-\x7e\n]*$/);
     await expect(screens.frame).toMatchFileSnapshot('frames/recovery-replaced-ascii.txt');

@@ -5,7 +5,7 @@ import { openReplay } from '../../source/screens/replay/open';
 import { stream } from './support/fake-installer';
 import { Driven } from './support/opened';
 
-/** A replay on a virtual terminal, with a clock that moves when the test says so. */
+/** A replay on a virtual terminal, with a clock that the test advances. */
 class Replayed extends Driven {
   readonly ended: Promise<number>;
   now = 0;
@@ -48,10 +48,10 @@ const [started = event(0, {})] = stream('succeeded');
 describe.each([
   [80, 24],
   [120, 40],
-])('at %i by %i', (columns, rows) => {
+])('a replay at %i by %i', (columns, rows) => {
   const file = (name: string) => `frames/replay-${name}-${columns}x${rows}.txt`;
 
-  it('a recorded run goes on event by event, to its summary', async () => {
+  it('steps through a recorded run event by event, up to its summary', async () => {
     const replayed = await new Replayed(stream('several-masters'), { columns, rows }).sees('paused');
     replayed.press(...Array.from({ length: 80 }, () => 'right'));
     await replayed.sees(/\d\d\d\/\d+/);
@@ -67,7 +67,7 @@ describe.each([
     expect(replayed.terminal.alternate).toBe(false);
   });
 
-  it('a failed run ends on its failure, from which nothing can be retried', async () => {
+  it('of a failed run ends on the failure card, where retry keys do nothing', async () => {
     const replayed = await new Replayed(stream('failed'), { columns, rows, leftOut: 3 }).sees('paused');
     replayed.press('end');
     await replayed.sees('Cause');
@@ -81,10 +81,10 @@ describe.each([
   });
 });
 
-describe('playing', () => {
+describe('playback', () => {
   const two = [started, event(10, { type: 'step-started', step: 'a' }), event(100, { type: 'hello' })];
 
-  it('takes the time that it took, and shows a long pause as shortened', async () => {
+  it('follows the recorded timing, and shortens and labels long pauses', async () => {
     const replayed = await new Replayed(two, { playing: true }).sees('1/3');
     await replayed.sees('pause of 0:10 shortened');
     replayed.now = 2900;
@@ -98,7 +98,7 @@ describe('playing', () => {
     expect(replayed.frame).toContain('3/3');
   });
 
-  it('goes as fast as was asked for, and pauses', async () => {
+  it('runs at the requested speed, and can be paused and stepped', async () => {
     const replayed = await new Replayed(two, { playing: true, speed: 5 }).sees('×5');
     expect(replayed.frame).not.toContain('shortened');
     replayed.now = 1000;

@@ -12,7 +12,7 @@ describe.each([
 ])('at %i by %i', (columns, rows) => {
   const file = (name: string) => `frames/${name}-${columns}x${rows}.txt`;
 
-  it('preflight groups what it found with what to do, and does not go on with fatal ones', async () => {
+  it('preflight groups findings with their fixes, and blocks the plan if one is fatal', async () => {
     const installer = new FakeInstaller();
     installer.defaults = { ...installer.defaults, DOCKER_REGISTRY: '10.160.24.5:5000' };
     installer.preflights = ['preflight-fatal', 'preflight-warning'];
@@ -29,7 +29,7 @@ describe.each([
     expect(await screens.exit).toBe(130);
   });
 
-  it('the plan opens down to the content of a file', async () => {
+  it('the plan expands down to the content of a file', async () => {
     const screens = await atPlan({ columns, rows });
     await expect(screens.frame).toMatchFileSnapshot(file('plan'));
     screens.press('down', 'down', 'enter', 'down', 'enter', 'down', 'enter');
@@ -40,7 +40,7 @@ describe.each([
     await expect(screens.frame).toMatchFileSnapshot(file('plan-values'));
   });
 
-  it('a run shows what happens, what is awaited and why, the log and help', async () => {
+  it('a run shows its progress, the current wait with its error, the log and help', async () => {
     const screens = await atRun({ columns, rows });
     screens.play(event => event.type === 'step-finished' && event.step === 'etcd-certificates');
     await screens.sees('Pull the images');
@@ -63,7 +63,7 @@ describe.each([
     await screens.sees('Kubernetes is up');
   });
 
-  it('the summary has all that is needed next, and stays in the scrollback', async () => {
+  it('the summary shows the next steps, and stays in the scrollback', async () => {
     const screens = await atRun({ columns, rows });
     screens.play();
     await screens.sees('Kubernetes is up');
@@ -73,7 +73,7 @@ describe.each([
     await expect(screens.terminal.scrollback).toMatchFileSnapshot(file('summary-scrollback'));
   });
 
-  it('a failure shows cause, what was seen, the fix, what was changed; and is retried', async () => {
+  it('a failure shows cause, output, fix and changes, and can be retried', async () => {
     const installer = new FakeInstaller();
     installer.runs = ['failed', 'succeeded'];
     const screens = await atRun({ installer, columns, rows });
@@ -101,7 +101,7 @@ describe('a run', () => {
     await screens.sees('Everything is up to date on master1   0 steps changed, 13 unchanged');
   });
 
-  it('is stopped after its change by Ctrl-C and s, and says how to go on', async () => {
+  it('stops after the current change on Ctrl-C and s, and says how to resume', async () => {
     const screens = await atRun();
     screens.play(waits('etcd-manifest'));
     await screens.sees('connection refused');
@@ -113,14 +113,14 @@ describe('a run', () => {
     expect(screens.terminal.scrollback).toContain('Start kube-el7-install again');
   });
 
-  it('is left at once by a second Ctrl-C', async () => {
+  it('exits immediately on a second Ctrl-C', async () => {
     const screens = await atRun();
     screens.press('ctrl-c', 'ctrl-c');
     expect(await screens.exit).toBe(130);
     expect(screens.terminal.scrollback).toContain('may be incomplete');
   });
 
-  it('is stopped after its change by a signal', async () => {
+  it('stops after the current change on a signal', async () => {
     const screens = await atRun();
     screens.abort();
     expect(screens.installer.signal?.aborted).toBe(true);
@@ -128,14 +128,14 @@ describe('a run', () => {
     expect(await screens.exit).toBe(130);
   });
 
-  it('is left alone when the terminal is gone', async () => {
+  it('is not stopped when the terminal hangs up', async () => {
     const screens = await atRun();
     screens.program.emit('SIGHUP');
     expect(await screens.exit).toBe(129);
     expect(screens.installer.signal?.aborted).toBe(false);
   });
 
-  it('is left alone by d, which says how to come back', async () => {
+  it('continues after detaching with d, which prints how to attach again', async () => {
     const screens = await atRun();
     screens.play(waits('etcd-manifest'));
     await screens.sees('connection refused');
@@ -146,7 +146,7 @@ describe('a run', () => {
     expect(screens.terminal.scrollback).toContain('kube-el7-install attach');
   });
 
-  it('goes on where Ctrl-C was answered by g, and is stopped at once by n', async () => {
+  it('continues on Ctrl-C and g, and stops immediately on Ctrl-C and n', async () => {
     const screens = await atRun();
     screens.press('ctrl-c');
     await screens.sees('Detach from the run, or stop it?');
@@ -175,7 +175,7 @@ describe('a run', () => {
     expect(await screens.exit).toBe(1);
   });
 
-  it('that breaks by a bug gives the terminal back and the error on', async () => {
+  it('that hits a bug restores the terminal and rethrows the error', async () => {
     const installer = new FakeInstaller();
     installer.run = () => Promise.reject(new TypeError('a bug'));
     const screens = await atPlan({ installer });
@@ -204,7 +204,7 @@ describe('a run', () => {
     await screens.sees('Install packages');
   });
 
-  it('follows what happens until a stage is chosen, and again on f', async () => {
+  it('follows the running stage until the user selects one, and again after f', async () => {
     const screens = await atRun();
     screens.play(waits('etcd-manifest'));
     await screens.sees('▸● etcd');
@@ -219,14 +219,14 @@ describe('a run', () => {
 });
 
 describe('the plan', () => {
-  it('is written to a file as a whole', async () => {
+  it('is written to a file in full', async () => {
     const screens = await atPlan();
     screens.press('w');
     await screens.sees('The plan was written to /root/kube-el7-install-plan.txt.');
     await expect(screens.saved).toMatchFileSnapshot('frames/plan-file.txt');
   });
 
-  it('that cannot be made says why, and is tried again', async () => {
+  it('that cannot be created shows the error, and r retries', async () => {
     const installer = new FakeInstaller();
     const { plans } = installer;
     installer.plans = [() => Promise.reject(new Error('docker does not answer')), ...plans];
@@ -242,7 +242,7 @@ describe('the plan', () => {
 });
 
 describe('preflight', () => {
-  it('is left with 2 where something is fatal', async () => {
+  it('exits with 2 on q after a fatal finding', async () => {
     const installer = new FakeInstaller();
     installer.preflights = ['preflight-fatal'];
     installer.defaults = { ...installer.defaults, DOCKER_REGISTRY: 'r' };
@@ -265,7 +265,7 @@ it('says when a wait takes longer than usual', async () => {
 });
 
 describe('a pasted text', () => {
-  it('goes into a field, and confirms nothing', async () => {
+  it('is inserted into a field, and never acts as a confirmation', async () => {
     const screens = await atPlan();
     screens.press('\x1b[200~yum install y\r\n\x1b[201~', 'b', 'b');
     await screens.sees('question 4 of 4');
@@ -275,8 +275,8 @@ describe('a pasted text', () => {
   });
 });
 
-describe('the streams', () => {
-  it('are events of one version, counted from 1', () => {
+describe('the fixture of a successful run', () => {
+  it('has events of version 1, numbered from 1', () => {
     const events = stream('succeeded');
     expect(events.map(({ seq }) => seq)).toEqual(events.map((_, index) => index + 1));
     expect(new Set(events.map(({ v }) => v))).toEqual(new Set([1]));

@@ -29,13 +29,13 @@ describe.each([
 ])('several masters at %i by %i', (columns, rows) => {
   const file = (name: string) => `frames/masters-${name}-${columns}x${rows}.txt`;
 
-  it('the plan says who becomes a master and how the VIP is brought', async () => {
+  it('the plan names the masters and what provides the VIP', async () => {
     const screens = await atPlan({ installer: several(), columns, rows });
     await screens.sees('VIP 10.160.24.100 by keepalived · masters that join later: master2, master3');
     await expect(screens.frame).toMatchFileSnapshot(file('plan'));
   });
 
-  it('a run says who is to join and how, then shows etcd growing, and at the end what there is', async () => {
+  it('a run shows which masters have to join and how, then etcd growing, then the summary', async () => {
     const screens = await atRun({ installer: several(), columns, rows });
     screens.play(progress('flannel', 'PodInitializing'));
     await screens.sees('Waiting for master2 and master3 to join');
@@ -61,7 +61,7 @@ describe.each([
     await expect(screens.frame).toMatchFileSnapshot(file('summary'));
   });
 
-  it('a failure says what was put back', async () => {
+  it('a failure shows what was rolled back', async () => {
     const screens = await atRun({ installer: several('several-masters-failed'), columns, rows });
     screens.play(({ type }) => type === 'step-withdrawn').play(({ type }) => type === 'change-started');
     await screens.sees('reverting incomplete changes');
@@ -72,7 +72,7 @@ describe.each([
 });
 
 describe('several masters', () => {
-  it('are shown in ASCII where nothing else can be', async () => {
+  it('are drawn in ASCII with LANG=C', async () => {
     const screens = await atRun({ installer: several(), env: { LANG: 'C' } });
     screens.play(promoting);
     await screens.sees('can only promote');

@@ -41,7 +41,7 @@ describe('the state of a run', () => {
     expect(run.question).toBeUndefined();
   });
 
-  it('knows what is awaited while it is, and no longer', () => {
+  it('lists a wait only until it has finished', () => {
     const waiting = upTo('succeeded', ({ type }) => type === 'wait-progress');
     expect(waits(waiting)[0]).toMatchObject({
       title: 'etcd answers with a client certificate',
@@ -51,7 +51,7 @@ describe('the state of a run', () => {
     expect(waits(upTo('succeeded', ({ type }) => type === 'wait-finished'))).toEqual([]);
   });
 
-  it('counts a stage from its first step to its last, and lets it run on while it runs', () => {
+  it('keeps counting the time of a stage while one of its steps runs', () => {
     const run = upTo('succeeded', body => body.type === 'step-finished' && body.step === 'etcd-certificates');
     const images = run.stages[1];
     expect(images && stageStatus(images)).toBe('running');
@@ -59,7 +59,7 @@ describe('the state of a run', () => {
     expect(currentStage(run)).toBe(1);
   });
 
-  it('follows the stage that is at work, and does not count the time in which another only waited for it', () => {
+  it("follows the running stage, and excludes idle time between steps from a stage's time", () => {
     const stage = (id: string, ...statuses: readonly StepStatus[]) => ({
       id,
       title: id,
@@ -88,14 +88,14 @@ describe('the state of a run', () => {
     expect(run.stages[currentStage(run)]?.id).toBe('control-plane');
   });
 
-  it('begins anew with a new run', () => {
+  it('is reset by a new run', () => {
     const [first] = stream('succeeded');
     const again = applyEvent(after(stream('failed')), first as Event);
     expect(again.failures).toEqual([]);
     expect(again.end).toBeUndefined();
   });
 
-  it('is not moved by an event that it does not know', () => {
+  it('ignores an unknown type of event', () => {
     const run = after(stream('succeeded'));
     const unknown = { ...event({ type: 'step-started', step: 'x' }), type: 'from-the-future' };
     expect(applyEvent(run, unknown as unknown as Event)).toBe(run);
@@ -150,7 +150,7 @@ describe('typing', () => {
 describe("the plan's tree", () => {
   const plan = stream('plan')[0] as unknown as Plan;
 
-  it('opens and closes by the arrows, and closing inside goes to what holds it', () => {
+  it('expands and collapses with the arrows, and left on a child moves to its parent', () => {
     const keys = ['right', 'down', 'right', 'down', 'left', 'left', 'left'];
     const seen = keys.reduce<{ state: ReturnType<typeof openPlan>; cursors: string[] }>(
       ({ state, cursors }, key) => {
@@ -171,7 +171,7 @@ describe("the plan's tree", () => {
     expect(planRows(seen.state).some(({ key }) => key === 'step packages 0')).toBe(false);
   });
 
-  it('stays inside when moving past its ends', () => {
+  it('keeps the cursor within the first and the last row', () => {
     const state = openPlan(plan);
     expect(pressed(state, 'up', 10).cursor).toBe('stage prepare');
     expect(pressed(state, 'end', 10).cursor).toBe('stage verify');
@@ -183,8 +183,8 @@ describe("the plan's tree", () => {
   });
 });
 
-describe('units', () => {
-  it('are those of a sentence', () => {
+describe('formatting', () => {
+  it('of clock times, durations, sizes and repeated lines is readable', () => {
     expect([clock(0), clock(74_999), clock(3_723_000)]).toEqual(['0:00', '1:14', '1:02:03']);
     expect([durationText(4200), durationText(119_999), durationText(240_000), durationText(125_000)]).toEqual(
       ['4 s', '119 s', '4 min', '2 min 5 s'],

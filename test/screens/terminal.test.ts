@@ -27,7 +27,7 @@ function entered() {
 }
 
 describe('the terminal', () => {
-  it('is given back when the program exits without leaving it, as after a throw', () => {
+  it('is restored if the program exits without leave(), as after an exception', () => {
     const { input, output, program } = entered();
     expect(output).toMatchObject({ alternate: true, cursorShown: false });
     program.emit('exit');
@@ -35,7 +35,7 @@ describe('the terminal', () => {
     expect(input.setRawMode).toHaveBeenLastCalledWith(false);
   });
 
-  it('is given back once only', () => {
+  it('is restored only once', () => {
     const { output, terminal } = entered();
     terminal.leave();
     const { written } = output;
@@ -43,7 +43,7 @@ describe('the terminal', () => {
     expect(output.written).toBe(written);
   });
 
-  it.each(['end', 'error'])('says that its line is lost, on %s, but not after it was given back', event => {
+  it.each(['end', 'error'])('reports a lost connection on %s, but not after it was restored', event => {
     const { input, terminal, onGone } = entered();
     input.emit(event, new Error('read EIO'));
     expect(onGone).toHaveBeenCalledTimes(1);
@@ -52,7 +52,7 @@ describe('the terminal', () => {
     expect(onGone).toHaveBeenCalledTimes(1);
   });
 
-  it('waits with the next frame while a slow line has not taken the last one', () => {
+  it('holds back frames until a slow connection has drained', () => {
     const { output, terminal } = entered();
     const write = vi.spyOn(output, 'write').mockReturnValueOnce(false);
     terminal.draw('one');
@@ -63,7 +63,7 @@ describe('the terminal', () => {
     expect(output.lines[0]).toContain('three');
   });
 
-  it('takes a lone escape for the key when nothing follows, and a torn sequence for what it is', async () => {
+  it('reads a lone ESC as the escape key, and joins an escape sequence split across chunks', async () => {
     const { input, keys } = entered();
     input.emit('data', '\x1b');
     input.emit('data', '[A');
@@ -87,7 +87,7 @@ describe('keys', () => {
     expect(readKeys(chunk)).toEqual({ keys, rest: '' });
   });
 
-  it('keeps a beginning for the next chunk', () => {
+  it('keeps an incomplete sequence for the next chunk', () => {
     expect(readKeys('a\x1b[')).toEqual({ keys: ['a'], rest: '\x1b[' });
     expect(readKeys('a\x1b[200~y')).toEqual({ keys: ['a'], rest: '\x1b[200~y' });
     expect(readKeys('\x1b[200~y', true)).toEqual({ keys: ['pasted y'], rest: '' });
@@ -95,11 +95,11 @@ describe('keys', () => {
 });
 
 describe('widths', () => {
-  it('are one column for each character of the screens, as Ink has it', () => {
+  it('are one column for every symbol of the screens, as Ink measures them', () => {
     expect(Object.keys(ASCII_TWINS).filter(glyph => stringWidth(glyph) !== 1)).toEqual([]);
   });
 
-  it('cut, fit and break by columns', () => {
+  it('are measured in columns when text is truncated, aligned and wrapped', () => {
     expect(textWidth('日本 é✔')).toBe(7);
     expect(cut('日本日本', 5)).toBe('日本…');
     expect(ends('left', 'right', 12)).toBe('left   right');
@@ -110,7 +110,7 @@ describe('widths', () => {
     ]);
   });
 
-  it('keep a command whole where it fits into a line', () => {
+  it('do not split a command that fits on one line when wrapping', () => {
     expect(wrap('run `yum update systemd`, then `reboot`', 21)).toEqual([
       'run',
       '`yum update systemd`,',
@@ -119,7 +119,7 @@ describe('widths', () => {
     expect(wrap('run `yum update systemd`', 12)).toEqual(['run `yum', 'update', 'systemd`']);
   });
 
-  it('never exceed the width when breaking', () => {
+  it('are never exceeded by wrapped lines', () => {
     for (let width = 3; width < 40; width++) {
       const lines = wrap('pull 10.160.24.5:5000/some/long/path:v1.20.2, 日本語日本語 and more words', width);
       expect(Math.max(...lines.map(textWidth))).toBeLessThanOrEqual(width);
@@ -143,7 +143,7 @@ describe('ASCII and colour', () => {
     expect(needsAscii(env)).toBe(ascii);
   });
 
-  it('keeps columns when it replaces', () => {
+  it('keeps the width of characters that are replaced with ASCII', () => {
     expect(toAscii('✔ a…日\x1b[1mb\n')).toBe('+ a~??\x1b[1mb\n');
   });
 
@@ -174,7 +174,7 @@ describe('sizes', () => {
     [80, 21],
     [20, 5],
     [1, 1],
-  ])('%i by %i asks for more room, and nothing is lost', async (columns, rows) => {
+  ])('%i by %i asks for a larger terminal, and keeps the state', async (columns, rows) => {
     const screens = await new Opened({}).sees('1.21.14');
     screens.terminal.resize(columns, rows);
     const asked = 'Please make it at least 80 by 22.'.slice(0, Math.max(0, columns - 8));

@@ -2,7 +2,7 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import { Session } from '../../source/screens/session/session';
 import { stream } from './support/fake-installer';
 
-it('a run that only waits is drawn every five seconds after thirty, and every second again after a key or a step', () => {
+it('an idle run is redrawn every 5 s after 30 s, and every second again after a key or a step', () => {
   vi.useFakeTimers({ now: 0 });
   const session = new Session({
     follow: () => new Promise(() => undefined),
@@ -14,7 +14,7 @@ it('a run that only waits is drawn every five seconds after thirty, and every se
     session.close();
     vi.useRealTimers();
   });
-  /** How many of the next seconds change the clock on the screen. */
+  /** In how many of the next seconds the clock on the screen is updated. */
   const drawnIn = (seconds: number): number =>
     Array.from({ length: seconds }).filter(() => {
       vi.advanceTimersByTime(1000);

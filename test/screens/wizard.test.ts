@@ -13,7 +13,7 @@ it.each(['a b c', 'a, b, c', 'a; b;c', 'a，b、c', 'a,b,c'])(
 );
 
 describe('the wizard', () => {
-  it('opens with the preset version marked among those that yum offers', async () => {
+  it('opens with the preset version selected among those that yum offers', async () => {
     const screens = await new Opened({}).sees('1.21.14');
     await expect(screens.frame).toMatchFileSnapshot('frames/wizard-open.txt');
   });
@@ -25,7 +25,7 @@ describe('the wizard', () => {
     expect(screens.frame).toContain('KUBE_VERSION     1.20.2');
   });
 
-  it('lets the version be typed where yum offers none, and says what is wrong with it', async () => {
+  it('accepts a typed version if yum offers none, and explains an invalid one', async () => {
     const installer = new FakeInstaller();
     installer.versions = Promise.reject(new Error('yum: no repositories'));
     const screens = await new Opened({ installer }).sees('yum offers none');
@@ -48,7 +48,7 @@ describe('the wizard', () => {
     expect(screens.frame).toContain('KUBE_VERSION     1.20.9');
   });
 
-  it('chooses a version with the arrows and gives it on', async () => {
+  it('selects a version with the arrows and passes it to the installer', async () => {
     const screens = await new Opened({}).sees('1.21.14');
     screens.press('up', 'enter');
     await screens.sees('question 2 of 4');
@@ -74,7 +74,7 @@ describe('the wizard', () => {
     expect(screens.frame).toMatch(/coredns:1\.7\.0,\s+flannel:v0\.13\.0/);
   });
 
-  it('explains a registry that answers over plain HTTP, whole', async () => {
+  it('shows the full explanation for a registry that answers over plain HTTP', async () => {
     const installer = new FakeInstaller();
     const problem =
       'answers over plain HTTP: nothing would prove that the images are the registry’s own; set DOCKER_REGISTRY_PLAIN_HTTP=yes in the variables file to accept that, or give it TLS';
@@ -86,7 +86,7 @@ describe('the wizard', () => {
     await expect(screens.frame).toMatchFileSnapshot('frames/wizard-plain-http.txt');
   });
 
-  it('drops an answer about an address that was typed over meanwhile', async () => {
+  it('ignores a late result for a registry address that has since been changed', async () => {
     const installer = new FakeInstaller();
     let answerFirst: () => void = () => undefined;
     installer.registry = address =>
@@ -108,7 +108,7 @@ describe('the wizard', () => {
     expect(screens.frame).toContain('9 of 9');
   });
 
-  it('says in place what is wrong with a VIP, keeps the answers when going back, and goes on without it', async () => {
+  it('shows the problem of a VIP inline, keeps answers on going back, and accepts no VIP', async () => {
     const screens = await new Opened({}).sees('1.21.14');
     screens.press('enter', 'registry.example.org', 'enter', '10.0.0.9');
     await screens.sees('is the address of the master master2');
@@ -124,7 +124,7 @@ describe('the wizard', () => {
     });
   });
 
-  it('has a VIP looked up once typing pauses, and not every beginning of it', async () => {
+  it('looks up a VIP once typing pauses, not after every character', async () => {
     const screens = await new Opened({}).sees('1.21.14');
     screens.press('enter', 'r', 'enter', '10.160.24.100', 'enter', 'master1,master2');
     await screens.until(() => screens.installer.asked.some(({ masters }) => masters === 'master1,master2'));
@@ -140,7 +140,7 @@ describe('the wizard', () => {
     await screens.sees('✘ nobody does not resolve to an IPv4 address');
   });
 
-  it('leads back to the first answer with a problem when all are given at once, as by pasting', async () => {
+  it('returns to the first invalid answer if all answers arrive at once', async () => {
     const screens = await new Opened({}).sees('1.21.14');
     screens.press('\rregistry.example.org\r10.0.0.9\r\r');
     await screens.sees('question 3 of 4');
@@ -148,7 +148,7 @@ describe('the wizard', () => {
     expect(screens.installer.calls).not.toContain('preflight');
   });
 
-  it('shows problems that it cannot ask about, and does not go on', async () => {
+  it('shows problems with values that it does not ask for, and does not continue', async () => {
     const installer = new FakeInstaller();
     installer.defaults = { ...installer.defaults, DOCKER_REGISTRY: 'r' };
     installer.otherProblems = [
@@ -166,7 +166,7 @@ describe('the wizard', () => {
     expect(installer.calls).not.toContain('preflight');
   });
 
-  it('is left by Ctrl-C with 130', async () => {
+  it('exits with 130 on Ctrl-C', async () => {
     const screens = await new Opened({}).sees('1.21.14');
     screens.press('ctrl-c');
     expect(await screens.exit).toBe(130);

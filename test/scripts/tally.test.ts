@@ -67,7 +67,7 @@ describe('the closing line and the exit code', () => {
     expect(exitCodeOf(sum)).toBe(1);
   });
 
-  it('are a success only where something ran', () => {
+  it('report success only if a test ran', () => {
     expect(closingLine({ passed: 3, failed: 0, skipped: 0 })).toBe('3 passed, 0 failed');
     expect(exitCodeOf({ passed: 3, failed: 0, skipped: 0 })).toBe(0);
     expect(exitCodeOf(total([]))).toBe(1);
@@ -75,7 +75,7 @@ describe('the closing line and the exit code', () => {
 });
 
 describe('fits', () => {
-  it('asks for the time that a part takes on this machine', () => {
+  it('allows a part more time on a slow machine, but not less on a fast one', () => {
     expect(fits(100, 1, 100)).toBe(true);
     expect(fits(100, 2, 150)).toBe(false);
     expect(fits(100, 0.5, 90)).toBe(false);

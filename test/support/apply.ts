@@ -6,7 +6,7 @@ import { Failure } from '../../source/engine/failure';
 import type { Stage, Step } from '../../source/engine/step';
 import type { FakeHost } from './fake-host';
 
-/** Called before each change; throws to cut the run off. */
+/** Called before each change; throws to interrupt the run. */
 export type Before = (change: Change, step: Step) => void;
 
 export const silent = { output: () => undefined, note: () => undefined, secret: () => undefined };
@@ -27,8 +27,8 @@ export function ordered(stages: readonly Stage[]): readonly Step[] {
 }
 
 /**
- * Applies steps as the engine does, one after the other, and returns the ids of those that changed something: what a change is asked to
- * repeat is repeated, what is waited for must hold, and afterwards nothing may be left to do.
+ * Applies steps as the engine does, one after the other, and returns the ids of those that changed something. Commands with a retry
+ * are retried, awaited conditions must hold, and afterwards nothing may be left to do.
  */
 export async function apply(
   steps: readonly Step[],

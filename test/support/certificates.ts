@@ -1,10 +1,10 @@
 import { generateKeyPairSync, X509Certificate } from 'node:crypto';
 import forge from 'node-forge';
 
-/** What a certificate of a test says; whatever is left out, it has not. */
+/** The fields of a test certificate; omitted extensions are not added. */
 export interface Form {
   readonly name: string;
-  /** Itself where left out. */
+  /** Self-signed if omitted. */
   readonly issuer?: Made;
   /** Basic constraints. */
   readonly ca?: boolean;
@@ -18,7 +18,7 @@ export interface Form {
   readonly until?: string;
   /** Name constraints: DNS names that are allowed. */
   readonly allows?: readonly string[];
-  /** A critical extension that nobody knows. */
+  /** Adds an unknown critical extension. */
   readonly strange?: boolean;
   /** Version 1 has no extensions at all. */
   readonly version?: 1 | 3;

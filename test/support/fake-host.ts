@@ -10,12 +10,12 @@ import type {
 } from '../../source/engine/host';
 import { headingOnEl7, newerThanEl7, unknownSettings } from './el7';
 
-/** What a scripted command answers; what is left out is 0 and empty. */
+/** The result of a scripted command; omitted fields are 0 or empty. */
 export type Answer = Partial<CommandResult> | string;
 
 type Matches<Asked> = string | RegExp | ((asked: Asked) => boolean);
 
-/** One thing that was asked of the host, in order. Commands are spelled as "file arg arg". */
+/** One call to the host. Commands are written as "file arg arg". */
 export interface Call {
   readonly kind:
     | 'read'
@@ -74,13 +74,13 @@ export class FakeHost implements Host {
     return this;
   }
 
-  /** Takes a path away without recording a call. */
+  /** Removes a path without recording a call. */
   drop(path: string): this {
     this.#entries.delete(path);
     return this;
   }
 
-  /** Takes over the files of another stand-in, without recording a call. */
+  /** Copies the files of another fake host, without recording a call. */
   adopt(other: FakeHost): this {
     for (const [path, entry] of other.#entries) this.#entries.set(path, entry);
     return this;
@@ -93,12 +93,12 @@ export class FakeHost implements Host {
       .sort(([a], [b]) => (a < b ? -1 : 1));
   }
 
-  /** A file's text, undefined where there is none. */
+  /** A file's text, or undefined if it does not exist. */
   text(path: string): string | undefined {
     return this.#entries.get(path)?.content.toString('utf8');
   }
 
-  /** Scripts queries and executed commands: the whole spelling, a pattern over it, or a predicate. */
+  /** Scripts queries and executed commands: the full command line, a pattern over it, or a predicate. */
   answer(
     matches: Matches<Command>,
     answer: Answer | ((command: Command, host: FakeHost) => Answer | Promise<Answer>) = {},
@@ -127,7 +127,7 @@ export class FakeHost implements Host {
     return this.calls.filter(call => CHANGING.includes(call.kind));
   }
 
-  /** The spellings of all executed commands. */
+  /** The command lines of all executed commands. */
   get executed(): readonly string[] {
     return this.calls.filter(call => call.kind === 'execute').map(call => call.what);
   }

@@ -1,10 +1,10 @@
 import type * as crypto from 'node:crypto';
 import { promisify } from 'node:util';
 
-/** How many different keys a test gets before they come again. */
+/** How many different keys a test gets before they repeat. */
 const KEYS = 16;
 
-/** node:crypto with a generateKeyPair that deals out the same few keys again and again: making an RSA key takes long, and tests that make hundreds look at other things. */
+/** node:crypto with a generateKeyPair that reuses a few keys: generating an RSA key is slow, and tests that need hundreds check other things. */
 export function withPooledKeys(real: typeof crypto): typeof crypto {
   const pool: { publicKey: string; privateKey: string }[] = [];
   let dealt = 0;

@@ -3,10 +3,10 @@ const builtIn = new Set(
     ' ',
   ),
 );
-/** After these a command stands. */
+/** Words that are followed by a command. */
 const leading = new Set(['if', 'then', 'elif', 'else', 'while', 'until', 'do', 'exec', 'command', '!', '{']);
 
-/** What is passed over at one go, from where the reader stands. */
+/** Text that is skipped in one step, from the current position. */
 const REST_OF_LINE = /[^\n]*/y;
 const HERE_DOCUMENT = /<<'?\w+'?[^\n]*/y;
 const CASE_PATTERN = /(?:"[^"]*"|[^)])*\)/y;
@@ -16,7 +16,7 @@ const SINGLE_QUOTED = /'[^']*'/y;
 const ARITHMETIC = /\$\(\([^]*?\)\)/y;
 const PARAMETER = /\$\{(?:"[^"]*"|[^}])*\}/y;
 
-/** Reads enough of a shell's grammar to tell where a command's name stands. */
+/** Parses enough shell grammar to find the names of commands. */
 class Reader {
   readonly found: string[] = [];
   private at = 0;
@@ -134,7 +134,7 @@ class Reader {
   }
 }
 
-/** What a script runs that is neither the shell's nor its own; not what may fail for want of the program. */
+/** The external programs that a script runs, except those that it allows to be missing. */
 export function programsOf(script: string): ReadonlySet<string> {
   const own = [...script.matchAll(/^ *(\w+)\(\)/gm)].map(([, name]) => name);
   const reader = new Reader(

@@ -29,7 +29,7 @@ export function yumTable(sections: Readonly<Record<string, readonly (Row | strin
   ].join('\n');
 }
 
-/** yum's answer where all that was asked for can be had. */
+/** yum's output if all requested packages are available. */
 export function yumResolves(specifications: readonly string[]): string {
   return yumTable({
     Installing: specifications.map(offered),

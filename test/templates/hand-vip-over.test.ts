@@ -7,7 +7,7 @@ import { temporaryDirectory } from '../support/temporary-directory';
 const SCRIPT = readFileSync(join(__dirname, '../../templates/hand-vip-over.sh'), 'utf8');
 const VIP = '10.0.0.100';
 const MANIFEST = 'kind: Pod\nmetadata: {name: keepalived}\n';
-/** What nodes have: dash in Debian's images, busybox in small ones. */
+/** The shells on nodes: dash in Debian images, busybox in small ones. */
 const SHELLS = [['sh'], ['dash'], ['busybox', 'sh']].filter(
   ([program = '', ...args]) => spawnSync(program, [...args, '-c', 'exit 0']).status === 0,
 );
@@ -33,13 +33,13 @@ function sleeps(shell = 0): string {
   return spawnSync('ps', ['-o', 'args=', '--ppid', String(shell)], { encoding: 'utf8' }).stdout.trim();
 }
 
-describe.each(SHELLS.map(shell => [shell.join(' '), shell] as const))('with %s', (_, shell) => {
+describe.each(SHELLS.map(shell => [shell.join(' '), shell] as const))('VIP handover in %s', (_, shell) => {
   const begin = (more: NodeJS.ProcessEnv = {}) => {
     const [program = '', ...args] = shell;
     const paths = { MANIFESTS: join(directory, 'manifests'), NET: join(directory, 'net'), VIP };
     const child = spawn(program, [...args, '-c', SCRIPT], {
       env: { ...process.env, ...paths, SETTLE: '0', ...more },
-      // A group of its own, which is ended as a whole, like a container.
+      // Its own process group, which is killed as a unit, like a container.
       detached: true,
     });
     const ended = new Promise<number | null>(resolve => child.on('close', resolve));
@@ -50,7 +50,7 @@ describe.each(SHELLS.map(shell => [shell.join(' '), shell] as const))('with %s',
     expect(readFileSync(at('keepalived.yaml'), 'utf8')).toBe(MANIFEST);
   };
 
-  it('takes keepalived away until the VIP has left, and puts it back', async () => {
+  it("moves keepalived's manifest aside until the VIP has left, then restores it", async () => {
     addresses('10.0.0.1', VIP);
     const { ended } = begin();
     await expect.poll(aside, { timeout: 20_000 }).toBe(true);
@@ -59,7 +59,7 @@ describe.each(SHELLS.map(shell => [shell.join(' '), shell] as const))('with %s',
     expectBack();
   });
 
-  it('puts it back where nobody takes the VIP, and where it was cut off', async () => {
+  it('restores the manifest if no master takes the VIP, or on a run after being killed', async () => {
     addresses('10.0.0.1', VIP);
     expect(await begin({ LEAVING: '1' }).ended).toBe(0);
     expectBack();
@@ -73,7 +73,7 @@ describe.each(SHELLS.map(shell => [shell.join(' '), shell] as const))('with %s',
     expectBack();
   });
 
-  it('leaves the kubelet some seconds to end the pod, and puts keepalived back if it is ended then', async () => {
+  it('gives the kubelet time to stop the pod, and restores the manifest on SIGTERM', async () => {
     addresses('10.0.0.1', VIP);
     const { child, ended } = begin({ SETTLE: '300' });
     await expect.poll(aside, { timeout: 20_000 }).toBe(true);
@@ -85,7 +85,7 @@ describe.each(SHELLS.map(shell => [shell.join(' '), shell] as const))('with %s',
     expectBack();
   });
 
-  it('does nothing where the VIP is elsewhere', async () => {
+  it('does nothing if the VIP is on another host', async () => {
     addresses('10.0.0.1', '10.0.0.10');
     const running = begin({ SETTLE: '60' });
     expect(await running.ended).toBe(0);

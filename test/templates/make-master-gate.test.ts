@@ -24,7 +24,7 @@ async function started(shell: string, environment: Readonly<Record<string, strin
 
 const gone = "refused: etcd's data is gone; run kube-el7-install readd-member";
 
-describe.each(shells)('the control plane of a master that etcd grows to, in %s', shell => {
+describe.each(shells)('the control plane of a master that joins etcd, in %s', shell => {
   it('is written once the member has its vote, the apiserver first, and is complete only then', async () => {
     await started(shell);
     await trial.until(() => trial.has('one'));
@@ -40,7 +40,7 @@ describe.each(shells)('the control plane of a master that etcd grows to, in %s',
     await trial.until(() => trial.text(APISERVER) === trial.content(APISERVER, 'one'));
   });
 
-  it('starts the rest once the apiserver beside it answers, and puts it back without waiting for that', async () => {
+  it('starts its other pods once the local apiserver answers, but repairs them without waiting', async () => {
     await started(shell, { HOLDING: '10000' });
     trial.starting = true;
     trial.turn('vote a1');
@@ -55,7 +55,7 @@ describe.each(shells)('the control plane of a master that etcd grows to, in %s',
     await trial.until(() => trial.text(SCHEDULER) !== undefined);
   });
 
-  it('leaves the CPU to the apiserver beside it while that starts', async () => {
+  it('rarely requests /version while the local apiserver starts, to save CPU', async () => {
     await started(shell, { HOLDING: '10000' });
     trial.starting = true;
     trial.turn('vote a1');
@@ -66,14 +66,14 @@ describe.each(shells)('the control plane of a master that etcd grows to, in %s',
     expect(asked('/version')).toBeLessThan(versions + 4);
   });
 
-  it('starts the rest after a while in any case', async () => {
+  it('starts its other pods after a timeout even if the apiserver does not answer', async () => {
     await started(shell, { HOLDING: '1' });
     trial.starting = true;
     trial.turn('vote a1');
     await trial.until(() => controlPlane().length === 2);
   });
 
-  it('is as it is while its turn has not come: neither written anew nor missed, and still ours', async () => {
+  it('is not updated, reported as missing or reported as changed while its turn is "wait"', async () => {
     await started(shell);
     trial.turn('vote a1');
     await trial.until(() => controlPlane().length === 2);
@@ -90,7 +90,7 @@ describe.each(shells)('the control plane of a master that etcd grows to, in %s',
     await trial.until(() => controlPlane().length === 2 && trial.report.complete === true);
   });
 
-  it('is not complete with its turn where it cannot be written', async () => {
+  it('is reported as incomplete if its turn has come but it cannot be written', async () => {
     await started(shell);
     trial.runs('v1.21.0');
     trial.store('    image: r:5000/kube-apiserver:v1.20.10');
@@ -101,7 +101,7 @@ describe.each(shells)('the control plane of a master that etcd grows to, in %s',
     expect(controlPlane()).toEqual([]);
   });
 
-  it('never comes with an etcd that begins anew: what has a vote has data', async () => {
+  it('refuses to start etcd without data for a vote, or for an attempt that had data', async () => {
     await started(shell);
     await trial.until(() => trial.text('/etc/kubernetes/kube-el7-install/etcd-had-data') === 'a1\n');
     trial.turn('wait');

@@ -12,8 +12,8 @@ function startTrial(shell: string): MasterTrial {
   return trial;
 }
 
-describe.each(shells)('what the script that makes masters does to its node, in %s', shell => {
-  it('taints a node until the taint is seen to stay, and then leaves it to whoever takes it away', async () => {
+describe.each(shells)('make-master.sh and its node, in %s', shell => {
+  it('taints the node until the taint persists, and does not restore it after that', async () => {
     const node = (...lines: string[]): void => {
       trial.write('/cluster/node', ['label role/master', 'label role/control-plane', ...lines, ''].join('\n'));
     };
@@ -22,7 +22,7 @@ describe.each(shells)('what the script that makes masters does to its node, in %
     trial.write('/cluster/node', 'label kubernetes.io/hostname\ntaint node.kubernetes.io/not-ready\n');
     trial.start();
     await trial.until(() => trial.report.complete === true && taints() === 1);
-    // The cluster takes its own taint away, and writes over ours.
+    // The cluster removes its own taint, and overwrites ours in doing so.
     node();
     await trial.until(() => trial.output.includes('tainted the node again'));
     expect(taints()).toBe(2);
@@ -34,7 +34,7 @@ describe.each(shells)('what the script that makes masters does to its node, in %
     expect(taints()).toBe(2);
   });
 
-  it('says how the kubelet reaches its containers, where a join was cut off before it did, and else leaves that alone', async () => {
+  it('adds the CRI socket annotation if an interrupted join left none, and keeps an existing one', async () => {
     startTrial(shell);
     await trial.until(() => trial.report.complete === true);
     expect(trial.patch?.socket).toBe('/run/cri.sock');
@@ -57,7 +57,7 @@ describe.each(shells)('what the script that makes masters does to its node, in %
     expect(trial.done.join('').includes('"node/exclude-from-')).toBe(excluded);
   });
 
-  it('says nothing new of a node that has not changed', async () => {
+  it('does not repeat the report or the taint of an unchanged node after a restart', async () => {
     startTrial(shell);
     await trial.until(() => trial.report.tainted === true);
     const annotation = JSON.stringify(trial.report).replace(/"did".*/, '');
@@ -70,7 +70,7 @@ describe.each(shells)('what the script that makes masters does to its node, in %
     await trial.until(() => trial.output.includes('wrote'));
     trial.turn('out');
     await trial.until(() => trial.report.etcd === 'out');
-    // Only what is new, and no second taint: whoever took it away meant to.
+    // Only the new report, and no second taint: its removal was deliberate.
     expect(trial.done.slice(before)).toHaveLength(1);
   });
 });

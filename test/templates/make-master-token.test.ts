@@ -8,8 +8,8 @@ const ADMIN = '/etc/kubernetes/admin.conf';
 let trial: MasterTrial;
 afterEach(() => trial.remove());
 
-describe.each(shells)('the token of a join, in %s', shell => {
-  it('is taken away once the kubelet has a certificate of its own, of a join that was cut off and not of one at work', async () => {
+describe.each(shells)('the bootstrap token of a join, in %s', shell => {
+  it('is removed once the kubelet has its own certificate, but not while a join may still be running', async () => {
     const left = '/etc/kubernetes/bootstrap-kubelet.conf';
     trial = new MasterTrial(shell, true);
     trial.write(left, 'token: abcdef.0123456789abcdef\n');
@@ -17,7 +17,7 @@ describe.each(shells)('the token of a join, in %s', shell => {
     await trial.until(() => trial.report.complete === true);
     expect(trial.text(left)).toContain('token');
     trial.write('/etc/kubernetes/kubelet.conf', 'kind: Config\n');
-    // A join that is at work has written it within the last minutes.
+    // A running join has written the file within the last minutes.
     await trial.until(() => trial.report.complete === true);
     trial.drop(ADMIN);
     await trial.until(() => trial.text(ADMIN) !== undefined);
@@ -28,7 +28,7 @@ describe.each(shells)('the token of a join, in %s', shell => {
     await trial.until(() => trial.text(left) === undefined);
   });
 
-  it('may be removed by the join while its age is asked for', async () => {
+  it('does not crash the script if the join removes it while its age is read', async () => {
     trial = new MasterTrial(shell, true);
     trial.write('/etc/kubernetes/bootstrap-kubelet.conf', 'token: abcdef.0123456789abcdef\n');
     trial.write('/etc/kubernetes/kubelet.conf', 'kind: Config\n');

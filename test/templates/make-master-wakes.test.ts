@@ -18,7 +18,7 @@ async function settled(shell: string): Promise<void> {
   await trial.until(() => trial.report.tainted === true);
 }
 
-/** Until no more programs are started: nothing is pending any more. */
+/** Waits until the script starts no more programs, which means that nothing is pending. */
 async function quiet(): Promise<number> {
   for (let before = -1; before !== trial.started; ) {
     before = trial.started;
@@ -27,27 +27,27 @@ async function quiet(): Promise<number> {
   return trial.started;
 }
 
-/** Those whose tail is the machine's, which has inotify, and not their own. */
+/** The shells that use the machine's tail, which has inotify, rather than a built-in one. */
 const waking = shells.filter(shell => !shell.includes('busybox'));
 
-describe.each(waking)('the script that makes masters, in %s', shell => {
-  it('starts nothing while nothing happens', async () => {
+describe.each(waking)('make-master.sh with inotify, in %s', shell => {
+  it('starts no programs while nothing changes', async () => {
     await settled(shell);
     expect(trial.output).toContain('files: watched by tail (inotify)');
     const before = await quiet();
     expect(before).toBeGreaterThan(20);
-    // Forty times as long as it waits between looks while something is pending.
+    // Forty times the interval between checks while something is pending.
     await setTimeout(2_000);
     expect(trial.started).toBe(before);
   });
 
-  it('is woken by each way in which a file is lost, and is quiet again afterwards', async () => {
+  it('wakes up if a file is deleted or emptied, and is idle again afterwards', async () => {
     await settled(shell);
     const lose: readonly (() => void)[] = [
       () => { trial.drop(ADMIN); },
       () => { trial.write(ADMIN, ''); },
       () => { trial.drop(APISERVER); },
-      // The directory may be another one with the same number afterwards.
+      // The new directory may get the same inode number.
       () => { trial.removeFolder(PKI); },
       () => { trial.drop(`${PKI}/etcd/peer.key`); },
     ];
@@ -60,7 +60,7 @@ describe.each(waking)('the script that makes masters, in %s', shell => {
     expect(trial.output).not.toContain('tail cannot use inotify');
   });
 
-  it('puts back at once what is lost again as soon as it was put back', async () => {
+  it('restores a file that is deleted again right after it was restored', async () => {
     await settled(shell);
     for (let times = 0; times < 3; times += 1) {
       trial.drop(ADMIN);
@@ -68,7 +68,7 @@ describe.each(waking)('the script that makes masters, in %s', shell => {
     }
   });
 
-  it('says that somebody else changed a file, once it is replaced', async () => {
+  it('reports a file that somebody else replaced, until its content is restored', async () => {
     await settled(shell);
     await quiet();
     trial.write(ADMIN, 'mine\n');
@@ -78,15 +78,15 @@ describe.each(waking)('the script that makes masters, in %s', shell => {
     await trial.until(() => trial.report.changed?.length === 0);
   });
 
-  it('looks at all in any case when it begins to watch anew, and watches what is there then', async () => {
+  it('checks all files when its watch restarts, and then watches the current directories', async () => {
     await settled(shell);
     await quiet();
-    // Nobody tells of a directory that is moved away.
+    // No event reports a directory that is moved away.
     renameSync(join(trial.root, PKI), join(trial.root, 'moved'));
     trial.endWatch();
     await trial.until(() => trial.has('one'));
     await quiet();
-    // Nor of another one in its place that looks the same.
+    // Nor does one report that an identical copy has replaced it.
     renameSync(join(trial.root, PKI), join(trial.root, 'moved too'));
     cpSync(join(trial.root, 'moved too'), join(trial.root, PKI), { recursive: true });
     trial.endWatch();
@@ -95,7 +95,7 @@ describe.each(waking)('the script that makes masters, in %s', shell => {
     await trial.until(() => trial.has('one'));
   });
 
-  it('remembers soon that etcd has data', async () => {
+  it('records that etcd has data once its member directory appears', async () => {
     trial = new MasterTrial(shell);
     trial.start();
     trial.turn('start a1');
@@ -105,7 +105,7 @@ describe.each(waking)('the script that makes masters, in %s', shell => {
     await trial.until(() => trial.text('/etc/kubernetes/kube-el7-install/etcd-had-data') === 'a1\n');
   });
 
-  it('looks again while etcd of before is still ending, until it has ended', async () => {
+  it('keeps polling while the previous etcd is stopping, and is idle afterwards', async () => {
     trial = new MasterTrial(shell);
     trial.write('/proc/net/tcp', ' 0: 0200000A:094C 00000000:0000 0A 0\n');
     trial.turn('out');
@@ -129,13 +129,13 @@ describe.each(shells)("keepalived's manifest, in %s", shell => {
     utimesSync(join(trial.root, ASIDE), at, at);
   };
 
-  it('is left where a swap has it aside, but not for good', async () => {
+  it('is not restored while a swap has moved it aside, unless the swap is stale', async () => {
     trial = new MasterTrial(shell, true);
     trial.start();
     await trial.until(() => trial.report.complete === true);
     trial.write(ASIDE, 'aside\n');
     trial.drop(KEEPALIVED);
-    // Something else that is put back shows that there was a look.
+    // The repair of another file shows that a check has run.
     trial.drop(ADMIN);
     await trial.until(() => trial.text(ADMIN) === trial.content(ADMIN, 'one'));
     trial.drop(APISERVER);
@@ -153,12 +153,12 @@ describe.each(shells)("keepalived's manifest, in %s", shell => {
 describe.each(shells)('the watch of the Secret, in %s', shell => {
   const MANIFESTS = '/etc/kubernetes/manifests';
 
-  it('begins anew once the VIP was handed over from here, since its connection went to the VIP', async () => {
+  it('restarts after this master hands over the VIP, because it was connected to the VIP', async () => {
     await settled(shell);
     trial.deafen();
     await trial.until(() => trial.text('cluster/deaf') === undefined);
     trial.store('two');
-    // In one go, as the Job does: a look in between would find it missing, and put it back.
+    // In one rename, as the Job does: a check in between would find it missing and restore it.
     const here = join(trial.root, MANIFESTS, 'keepalived.yaml');
     const aside = join(trial.root, MANIFESTS, '.keepalived.yaml');
     renameSync(here, aside);
@@ -172,7 +172,7 @@ describe.each(shells)('the watch of the Secret, in %s', shell => {
 });
 
 describe.each(shells.filter(shell => shell.includes('busybox')))('without inotify, in %s', shell => {
-  it('looks every few seconds, and says so', async () => {
+  it('make-master.sh polls the files, and logs that it does', async () => {
     await settled(shell);
     expect(trial.output).toContain("this image's tail has no inotify");
     trial.drop(ADMIN);

@@ -18,16 +18,16 @@ function startTrial(shell: string, first = false): MasterTrial {
 
 const kind = (path: string): string | undefined => /^kind: (.*)$/m.exec(trial.text(path) ?? '')?.[1];
 
-describe.each(shells)('the script that makes masters, in %s', shell => {
+describe.each(shells)('make-master.sh, in %s', shell => {
 
-  it('writes all files with their modes, and says that the node is a master', async () => {
+  it('writes all files with their modes, and labels and taints the node as a master', async () => {
     startTrial(shell, true);
     await trial.until(() => trial.report.complete === true);
     expect(trial.has('one')).toBe(true);
     expect(trial.paths.map(path => trial.mode(path).toString(8))).toEqual(
       ['644', '600', '600', '600', '700', '600', '600', '600'],
     );
-    // What it says comes by another way than its files, and may come later.
+    // The output arrives through a pipe, and may come later than the files.
     await trial.until(() => trial.output.includes(`wrote 7 files, the last ${APISERVER}`));
     expect(trial.done[0]).toBe('taint role/master=:NoSchedule');
     expect(trial.done[1]).toContain('"labels":{"role/master":"","role/control-plane":""}');
@@ -35,7 +35,7 @@ describe.each(shells)('the script that makes masters, in %s', shell => {
     expect(trial.list('/etc/kubernetes/manifests').filter(name => name.startsWith('.'))).toEqual([]);
   });
 
-  it('puts back files that are lost or were cut short', async () => {
+  it('restores files that were deleted or emptied', async () => {
     startTrial(shell, true);
     await trial.until(() => trial.report.complete === true);
     trial.drop('/etc/kubernetes/pki');
@@ -43,7 +43,7 @@ describe.each(shells)('the script that makes masters, in %s', shell => {
     await trial.until(() => trial.has('one'));
   });
 
-  it('does not put back a control plane that is older than the one that runs, also while no apiserver answers', async () => {
+  it('does not restore a control plane older than the running one, even while no apiserver answers', async () => {
     trial = new MasterTrial(shell, true);
     trial.runs('v1.20.10');
     const stored = '    image: r:5000/kube-apiserver:v1.20.10';
@@ -68,7 +68,7 @@ describe.each(shells)('the script that makes masters, in %s', shell => {
     expect(trial.text(APISERVER)).toContain('v1.21.0');
   });
 
-  it('puts an older control plane in the place of that of an upgrade that was taken back', async () => {
+  it('writes an older control plane if the upgrade was reverted', async () => {
     trial = new MasterTrial(shell, true);
     trial.runs('v1.20.15');
     trial.store('    image: r:5000/kube-apiserver:v1.20.15');
@@ -78,7 +78,7 @@ describe.each(shells)('the script that makes masters, in %s', shell => {
     await trial.until(() => trial.report.complete === true && trial.text(APISERVER)?.includes('v1.20.2') === true);
   });
 
-  it('writes what the Secret has anew, but over nothing that somebody else changed', async () => {
+  it('writes updates from the Secret, except over files that somebody else changed', async () => {
     startTrial(shell, true);
     await trial.until(() => trial.report.complete === true);
     trial.write(ADMIN, 'mine\n');
@@ -92,7 +92,7 @@ describe.each(shells)('the script that makes masters, in %s', shell => {
     await trial.until(() => trial.has('two'));
   });
 
-  it('comes to the same end when it is killed in the midst of its work', async () => {
+  it('reaches the same result if it is killed midway and restarted', async () => {
     startTrial(shell, true);
     await trial.until(() => trial.text(trial.paths[1] ?? '') !== undefined);
     await trial.kill();
@@ -105,7 +105,7 @@ describe.each(shells)('the script that makes masters, in %s', shell => {
   it.each([
     ['a new host', '10.0.0.9', 'refused: another address'],
     ['the same host, where only its kubelet reports', '10.0.0.2', 'refused: the kubelet reports another address'],
-  ])('refuses a node that has another address than the master has: %s', async (_, address, expected) => {
+  ])("refuses a node whose address differs from the master's: %s", async (_, address, expected) => {
     trial = new MasterTrial(shell, true);
     trial.write('/proc/net/fib_trie', `     |-- 10.0.0.2\n        /24 link UNICAST\n     |-- ${address}\n        /32 host LOCAL\n`);
     trial.start({ HOST_IP: '10.0.0.9' });
@@ -118,7 +118,7 @@ describe.each(shells)('the script that makes masters, in %s', shell => {
     expect(trial.list('/etc/kubernetes/manifests')).toEqual([]);
   });
 
-  it('goes on repairing while the apiserver is away, and sees what came meanwhile', async () => {
+  it('keeps repairing while the apiserver is down, and then applies missed updates', async () => {
     startTrial(shell, true);
     await trial.until(() => trial.report.complete === true);
     trial.away = true;
@@ -133,9 +133,9 @@ describe.each(shells)('the script that makes masters, in %s', shell => {
   });
 });
 
-describe.each(shells)("etcd's turn, in %s", shell => {
+describe.each(shells)("etcd's turn in make-master.sh, in %s", shell => {
 
-  it('comes when it is given: both manifests wait, one starts, waits again, and starts anew without the data of before', async () => {
+  it('starts the init pod on "start", stops it on "wait", and moves old data aside for a new attempt', async () => {
     startTrial(shell);
     await trial.until(() => kind(INIT) === 'PodERROR' && kind(CLUSTER) === 'PodERROR');
     trial.turn('start a1');
@@ -151,7 +151,7 @@ describe.each(shells)("etcd's turn, in %s", shell => {
     expect(trial.text(`${MEMBER}/of-a1`)).toBeUndefined();
   });
 
-  it('is not taken from an event that is older than what was read', async () => {
+  it('is not taken from a watch event that is older than the last read', async () => {
     startTrial(shell);
     trial.turn('start a1');
     await trial.until(() => trial.report.etcd === 'start a1');
@@ -162,7 +162,7 @@ describe.each(shells)("etcd's turn, in %s", shell => {
     expect(trial.output).not.toContain('stopped etcd');
   });
 
-  it('does not come while etcd of an earlier attempt still listens', async () => {
+  it('does not start etcd while that of an earlier attempt still listens', async () => {
     startTrial(shell);
     trial.turn('start a1');
     await trial.until(() => kind(INIT) === 'Pod');
@@ -177,7 +177,7 @@ describe.each(shells)("etcd's turn, in %s", shell => {
     expect(trial.text(`${MEMBER}.before-a2/of-a1`)).toBe('');
   });
 
-  it('does not start a member anew that has lost its data', async () => {
+  it('does not restart a member that has lost its data', async () => {
     startTrial(shell);
     trial.turn('start a1');
     await trial.until(() => kind(INIT) === 'Pod');
@@ -192,7 +192,7 @@ describe.each(shells)("etcd's turn, in %s", shell => {
     expect(trial.text(INIT)).toBeUndefined();
   });
 
-  it('lets what runs go on where the Secret has no word for it', async () => {
+  it('leaves a running etcd alone if the turn in the Secret is empty', async () => {
     startTrial(shell);
     trial.turn('start a1');
     await trial.until(() => trial.report.etcd === 'start a1');
@@ -201,7 +201,7 @@ describe.each(shells)("etcd's turn, in %s", shell => {
     expect(kind(INIT)).toBe('Pod');
   });
 
-  it('is never a reason to touch what a swap is at work with', async () => {
+  it('does not touch the manifests while a swap is in progress', async () => {
     startTrial(shell);
     trial.turn('start a1');
     await trial.until(() => trial.report.etcd === 'start a1');
@@ -211,13 +211,13 @@ describe.each(shells)("etcd's turn, in %s", shell => {
     trial.write('/etc/kubernetes/manifests/.etcd-init.yaml', trial.text(INIT) ?? '');
     trial.drop(INIT);
     trial.drop(CLUSTER);
-    // A later repair shows that it has looked.
+    // A later repair shows that a check has run.
     trial.drop(ADMIN);
     await trial.until(() => trial.has('one'));
     expect([kind(INIT), kind(CLUSTER)]).toEqual([undefined, undefined]);
   });
 
-  it('puts the cluster pod back where its manifest is lost and its data is not', async () => {
+  it('restores the manifest of the cluster pod only if its data still exists', async () => {
     startTrial(shell);
     await trial.until(() => kind(INIT) === 'PodERROR' && kind(CLUSTER) === 'PodERROR');
     trial.write(`${MEMBER}/wal/0.wal`, '');
@@ -239,7 +239,7 @@ describe.each(shells)("etcd's turn, in %s", shell => {
   it.each([
     ['the pod that it began as', INIT],
     ['the cluster pod', CLUSTER],
-  ])('ends %s once it is out, and says so only when nobody listens any more', async (_, path) => {
+  ])('stops %s on "out", and reports "out" only once its port is closed', async (_, path) => {
     startTrial(shell);
     await trial.until(() => kind(INIT) === 'PodERROR' && kind(CLUSTER) === 'PodERROR');
     trial.write(`${MEMBER}/data`, '');
@@ -251,7 +251,7 @@ describe.each(shells)("etcd's turn, in %s", shell => {
     expect(trial.list('/etc/kubernetes/manifests').filter(name => name.includes('etcd'))).toEqual([]);
     trial.write('/proc/net/tcp', '');
     await trial.until(() => trial.report.etcd === 'out');
-    // Nothing of it comes back while other files are repaired, and its data stays.
+    // The manifests are not restored while other files are repaired, and the data stays.
     trial.drop(ADMIN);
     await trial.until(() => trial.has('one'));
     expect([kind(INIT), kind(CLUSTER), trial.text(`${MEMBER}/data`)]).toEqual([undefined, undefined, '']);
@@ -264,7 +264,7 @@ describe.each(shells)("etcd's turn, in %s", shell => {
   it.each([
     ['', MEMBER],
     [', though the mount point of its disk is there', `${MEMBER}/wal/0.wal`],
-  ])('tells that the data of the cluster pod is gone%s', async (_, lost) => {
+  ])('reports that the data of the cluster pod is gone%s', async (_, lost) => {
     startTrial(shell);
     await trial.until(() => kind(CLUSTER) === 'PodERROR');
     trial.write(`${MEMBER}/wal/0.wal`, '');
@@ -280,7 +280,7 @@ describe.each(shells)("etcd's turn, in %s", shell => {
     expect(kind(CLUSTER)).toBeUndefined();
   });
 
-  it("leaves the first master's own pod alone", async () => {
+  it('leaves the init pod of the first master alone', async () => {
     trial = new MasterTrial(shell, true);
     trial.write(INIT, 'kind: Pod\n');
     trial.start();

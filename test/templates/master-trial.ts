@@ -22,7 +22,7 @@ import type { MasterReport } from '../../source/kubernetes/master-node';
 const script = new URL('../../templates/make-master.sh', import.meta.url).pathname;
 const fakeKubectl = new URL('fake-kubectl', import.meta.url).pathname;
 
-/** What it is tried in, of what this machine has: it is written for the last two. */
+/** The shells to test, if this machine has them; the script is written for the last two. */
 export const shells = ['/bin/sh', '/bin/dash', '/bin/busybox sh'].filter(
   (shell, index, all) =>
     existsSync(program(shell)) &&
@@ -46,15 +46,15 @@ const FILES: readonly (readonly [path: string, mode: number])[] = [
   ['/etc/kubernetes/manifests/kube-apiserver.yaml', 0o600],
 ];
 
-/** Programs whose starts are counted, where the shell does not have them itself. */
+/** Programs whose starts are counted, unless the shell has them built in. */
 const COUNTED =
   'base64 cat chmod date grep ls mkdir mkfifo mv rm sed sha256sum sleep sort sync tail'.split(' ');
 
-/** The script at work in a directory that stands for a host's root, with a stand-in for kubectl. */
+/** Runs the script in a directory that stands for a host's root, with a fake kubectl. */
 export class MasterTrial {
   readonly root = mkdtempSync(join(tmpdir(), 'make-master-'));
   readonly #cluster = join(this.root, 'cluster');
-  /** What is written without a turn: where etcd has to start first the control plane waits. */
+  /** The files written without a turn; the control plane waits if etcd has to start first. */
   readonly paths: readonly string[];
   output = '';
   #child: ChildProcess | undefined;
@@ -83,13 +83,13 @@ export class MasterTrial {
     this.write('/proc/net/tcp6', listens ? ' 0: 00000000:192B 00000000:0000 0A 00000000:00000000\n' : '');
   }
 
-  /** From now on `date` finds no file that it is asked about, as where one goes at that moment. */
+  /** Makes `date -r` fail from now on, as if the file were removed at that moment. */
   loseAges(): void {
     const date = `#!/bin/sh\n[ "$1" = -r ] && exit 1\nPATH=\${PATH#*:} exec date "$@"\n`;
     writeFileSync(join(this.root, 'bin/date'), date, { mode: 0o755 });
   }
 
-  /** Whether it listens and does not answer yet. */
+  /** Whether the apiserver listens but does not answer yet. */
   set starting(starting: boolean) {
     const path = join(this.#cluster, 'starting');
     if (starting) writeFileSync(path, '');
@@ -124,7 +124,7 @@ export class MasterTrial {
     return createHash('sha256').update(lines).digest('hex');
   }
 
-  /** What the apiserver says that it is. */
+  /** Sets the version that the apiserver reports. */
   runs(gitVersion: string): void {
     const path = join(this.#cluster, 'kubernetes');
     writeFileSync(`${path}.new`, JSON.stringify({ major: '1', gitVersion }, undefined, 2));
@@ -136,7 +136,7 @@ export class MasterTrial {
     this.#change();
   }
 
-  /** The watch tells of a turn that was replaced since. */
+  /** Makes the watch deliver an outdated turn. */
   late(turn: string): void {
     this.write('cluster/late', `secret 1 ${Buffer.from(turn).toString('base64')}\n`);
   }
@@ -148,12 +148,12 @@ export class MasterTrial {
     renameSync(`${path}.new`, path);
   }
 
-  /** Ends the watch of the Secret as an apiserver does that it lasts too long for. */
+  /** Ends the watch of the Secret, as an apiserver does after its timeout. */
   endWatch(): void {
     writeFileSync(join(this.#cluster, 'end'), '');
   }
 
-  /** The watch that there is hears nothing any more, and does not end, as one whose VIP has gone elsewhere. */
+  /** Makes the current watch hang without events, as when the VIP has moved to another host. */
   deafen(): void {
     writeFileSync(join(this.#cluster, 'deaf'), '');
   }
@@ -187,7 +187,7 @@ export class MasterTrial {
     this.#child = child;
   }
 
-  /** Ends it and all that it started, at once. */
+  /** Kills the script and all its child processes. */
   async kill(): Promise<void> {
     const child = this.#child;
     this.#child = undefined;
@@ -202,7 +202,7 @@ export class MasterTrial {
     rmSync(this.root, { recursive: true, force: true });
   }
 
-  /** Waits for a condition, and shows what the script said where it does not come. */
+  /** Waits for a condition, and shows the script's output on a timeout. */
   until(condition: () => boolean): Promise<void> {
     return vi.waitFor(
       () => {
@@ -225,7 +225,7 @@ export class MasterTrial {
     return readdirSync(join(this.root, path)).sort();
   }
 
-  /** All at once: a file that is still empty would be put back. */
+  /** Writes atomically: the script would restore a file that is still empty. */
   write(path: string, text: string): void {
     const file = join(this.root, path);
     mkdirSync(dirname(file), { recursive: true });
@@ -234,7 +234,7 @@ export class MasterTrial {
     renameSync(half, file);
   }
 
-  /** All at once: a directory is put back while it is being removed. */
+  /** Removes atomically: the script would restore a directory during its removal. */
   drop(path: string): void {
     const away = mkdtempSync(join(this.root, 'dropped-'));
     renameSync(join(this.root, path), join(away, 'it'));
@@ -246,7 +246,7 @@ export class MasterTrial {
     rmSync(join(this.root, path), { recursive: true });
   }
 
-  /** Whether all files are there as a version has them. */
+  /** Whether all files have the content of this version. */
   has(version: string): boolean {
     return this.paths.every(path => this.text(path) === this.content(path, version));
   }

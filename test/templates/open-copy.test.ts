@@ -6,7 +6,7 @@ import { containerdRuntime } from '../../source/runtime/containerd';
 import { templateText } from '../../source/kubernetes/yaml';
 import { temporaryDirectory } from '../support/temporary-directory';
 
-/** etcd answers at once; what its copy holds by then is printed. */
+/** A fake etcd that answers at once, and prints the WAL of the copy. */
 const FUNCTIONS = `run_behind() { cat "$3/member/wal/0.wal" >&2; }
 runs() { :; }
 run_in() { :; }
@@ -16,7 +16,7 @@ remove() { :; }
 it.each([
   ['in its directory', false],
   ['behind a link, on a faster disk', true],
-])('opens a copy of a log %s, and leaves the log itself as it is', (_, linked) => {
+])('opens a copy of a WAL %s, and leaves the original unchanged', (_, linked) => {
   const root = temporaryDirectory();
   const [data, other] = [join(root, 'member'), join(root, 'fast')];
   const log = join(linked ? other : data, linked ? '0.wal' : 'wal/0.wal');
@@ -34,7 +34,7 @@ it.each([
   expect(readFileSync(log, 'utf8')).toBe('all that was committed');
 });
 
-it('copies nothing to a disk that would be full then, and tells what it needs', () => {
+it('copies nothing if the disk would become full, and reports the space needed', () => {
   const root = temporaryDirectory();
   mkdirSync(join(root, 'member'));
   const full = `df() { printf 'Size Free\\n/dev/sda 300000 200000 100000 67%% /\\n'; }\nrun_behind() { exit 1; }\nremove() { :; }\n`;

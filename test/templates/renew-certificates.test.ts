@@ -67,7 +67,7 @@ describe.each(['dash', 'bash'])('the program that renews certificates automatica
       encoding: 'utf8',
     });
 
-  it('notes when it renewed them, and keeps that at a check that finds nothing to do', () => {
+  it('records the time of a renewal, and keeps it if a later check renews nothing', () => {
     write('due', '');
     expect(run().status).toBe(0);
     expect(read('started')).toBe(`${root}/${STATE}/program/dist/start.cjs certs renew --yes --output plain\n`);
@@ -78,7 +78,7 @@ describe.each(['dash', 'bash'])('the program that renews certificates automatica
     expect(read(`${STATE}/last-renewal`).split(' ')[2]).toBe(renewed);
   });
 
-  it('sends itself to a master with an older program, or on another machine, and to no other', () => {
+  it('copies itself only to a master with an older program or a different machine ID', () => {
     run();
     const sent = () => read('overrides').trim().split('\n').join('');
     const { spec } = JSON.parse(sent()) as { spec: { nodeName: string; containers: readonly object[] } };
@@ -86,7 +86,7 @@ describe.each(['dash', 'bash'])('the program that renews certificates automatica
     const files = spawnSync('tar', ['-tf', join(root, 'sent.tar')], { encoding: 'utf8' }).stdout;
     expect(files).toContain(`${STATE}/program/runtime/bin/node`);
     expect(files).toContain(`${UNITS}.timer`);
-    // A master that was cut off before that still has the older program, and gets this one again.
+    // If the copy is interrupted before this file, the master counts as outdated and gets it again.
     expect(files.trim().split('\n').at(-1)).toMatch(/program\/made$/);
     write('nodes/master3', read('nodes/master2').replace('machine-of-master2', 'machine-of-master3'));
     write('nodes/master2', read('nodes/master2').replace('machine-of-master2', 'another'));
@@ -95,7 +95,7 @@ describe.each(['dash', 'bash'])('the program that renews certificates automatica
     expect(JSON.parse(sent())).toMatchObject({ spec: { nodeName: 'master2' } });
   });
 
-  it('sends itself to a master that has stopped checking, such as a clone with the same machine ID, unless that had a newer program', () => {
+  it('copies itself to a master that has stopped checking, such as a clone, unless its program is newer', () => {
     write('nodes/master2', '2026-01-02T01:40:00Z 0 - 20261201T000000Z machine-of-master2\n');
     write('nodes/master3', '2026-01-02T01:40:00Z 0 - 20261202T000000Z machine-of-master3\n');
     run();
@@ -106,14 +106,14 @@ describe.each(['dash', 'bash'])('the program that renews certificates automatica
     ['whose host is off', 'away'],
     ['on which an operator has switched it off', 'nodes/master3'],
     ['while it fails itself', 'failing'],
-  ])('does not send itself to a master %s', (_, file) => {
+  ])('does not copy itself to a master %s', (_, file) => {
     write(file, 'off\n');
     run();
     expect(existsSync(join(root, 'started'))).toBe(true);
     expect(existsSync(join(root, 'overrides'))).toBe(false);
   });
 
-  it('notes why it could not renew them, or not be sent', () => {
+  it('records why a renewal or a copy failed', () => {
     write('failing', '');
     expect(run().status).toBe(1);
     expect(read('nodes/master1')).toMatch(/^\S+Z 1 - .*\netcd has no quorum\n/);
@@ -123,7 +123,7 @@ describe.each(['dash', 'bash'])('the program that renews certificates automatica
     expect(read('nodes/master1')).toMatch(/^\S+Z 1 - .*\n.*copied to master3: .*no privileged pods\n/);
   });
 
-  it('has not failed where another run changes the masters', () => {
+  it('does not report a failure if another run holds the lease', () => {
     const lease = {
       metadata: { resourceVersion: '1' },
       spec: { holderIdentity: 'master2', acquireTime: '2026-12-22T18:42:30Z' },
@@ -135,7 +135,7 @@ describe.each(['dash', 'bash'])('the program that renews certificates automatica
     }
   });
 
-  it('ends itself where an operator has switched it off', () => {
+  it('uninstalls itself if an operator has switched it off', () => {
     write('nodes/master1', 'off\n');
     write('usr/bin/kube-el7-install', '#!/bin/sh\n# ours\n');
     run();
@@ -145,7 +145,7 @@ describe.each(['dash', 'bash'])('the program that renews certificates automatica
     expect(read('units')).toBe('disable kube-el7-install-renewal.timer\nstop kube-el7-install-renewal.timer\n');
   });
 
-  it('leaves a program of the same name that somebody else has put there', () => {
+  it('keeps a program of the same name that somebody else installed', () => {
     write('usr/bin/kube-el7-install', '#!/bin/sh\n# of npm\n');
     run('received');
     write('nodes/master1', 'off\n');

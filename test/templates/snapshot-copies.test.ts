@@ -9,7 +9,7 @@ import { temporaryDirectory } from '../support/temporary-directory';
 const NAME = '20261125T175223Z-before-readd-master3-a3';
 const shells = ['/bin/sh', '/bin/dash', '/bin/bash'].filter(existsSync);
 
-/** Runs what is to run in the pod here, with that host's disk in a directory. bash without SHLVL takes itself for a remote shell, and reads files of its own. */
+/** Runs the pod's command locally, with the remote disk in a directory. Without SHLVL, bash assumes that it is a remote shell and reads its startup files. */
 const kubectl = `#!/bin/sh
 echo "$*" >>"$TRIAL/asked"
 while [ $# -gt 0 ]; do
@@ -49,7 +49,7 @@ describe.each(shells)('the script that copies a snapshot, in %s', shell => {
     return { status, stdout, stderr: stderr.trim() };
   }
 
-  it('has it there byte by byte, kept from others, and says where', () => {
+  it('makes an exact copy that only its owner can read, and prints its path', () => {
     expect(run('check')).toMatchObject({ status: 1, stderr: `${NAME}.db on master2 differs from the snapshot here` });
     expect(run('copy')).toEqual({ status: 0, stdout: `master2 has ${copies}/${NAME}.db\n`, stderr: '' });
     expect(readdirSync(copies).sort()).toEqual([`${NAME}.db`, `${NAME}.json`, `${NAME}.sha256`]);
@@ -62,14 +62,14 @@ describe.each(shells)('the script that copies a snapshot, in %s', shell => {
     expect(readFileSync(join(root, 'asked'), 'utf8')).toContain('spec.nodeName=master2');
   });
 
-  it('notices a copy that was cut off or altered, and copies it again', () => {
+  it('detects a truncated or altered copy, and copies it again', () => {
     run('copy');
     writeFileSync(join(copies, `${NAME}.db`), 'half');
     expect(run('check').status).toBe(1);
     expect(run('copy').status).toBe(0);
   });
 
-  /** As an earlier copy has left them. */
+  /** Creates the files of an earlier copy. */
   function copied(name: string): void {
     mkdirSync(copies, { recursive: true });
     writeFileSync(join(copies, `${name}.db`), name);
@@ -78,7 +78,7 @@ describe.each(shells)('the script that copies a snapshot, in %s', shell => {
     writeFileSync(join(copies, `${name}.sha256`), `${sum}  -\n`);
   }
 
-  it('keeps the newest three there', () => {
+  it('keeps the newest three earlier copies', () => {
     for (const day of [20, 21, 22, 23, 24]) copied(`202611${day}T000000Z-before-x`);
     expect(run('copy')).toMatchObject({ status: 0, stderr: '' });
     expect(readdirSync(copies).filter(name => name.endsWith('.db'))).toEqual([
@@ -90,14 +90,14 @@ describe.each(shells)('the script that copies a snapshot, in %s', shell => {
     expect(readdirSync(copies)).toHaveLength(12);
   });
 
-  it('keeps the one that is copied, though newer ones are there', () => {
+  it('keeps the snapshot that it copies, even if newer ones exist', () => {
     for (const day of [26, 27, 28, 29]) copied(`202611${day}T000000Z-before-x`);
     expect(run('copy')).toMatchObject({ status: 0, stderr: '' });
     expect(readdirSync(copies)).toContain(`${NAME}.db`);
     expect(readdirSync(copies)).toHaveLength(12);
   });
 
-  it("removes nothing that it has not made, or that is not what it has made: an operator's files, another content, links, directories", () => {
+  it("does not remove an operator's files, altered copies, links or directories", () => {
     for (const day of [20, 21, 22, 23]) copied(`202611${day}T000000Z-before-x`);
     writeFileSync(join(copies, '20261120T000000Z-before-x.db'), 'changed since');
     const own = ['nightly.db', 'nightly.sha256', 'README', '20250101T000000Z-before-y.db', '20250102T000000Z.sha256'];
@@ -124,7 +124,7 @@ describe.each(shells)('the script that copies a snapshot, in %s', shell => {
     ['nobody answers', () => { writeFileSync(join(root, 'code'), '1'); }, 'the pods on master2 cannot be listed'],
     ['there is no snapshot here', () => { rmSync(join(root, `${NAME}.db`)); }, `${NAME}.db is not there`],
     ['the disk there cannot be written', () => { writeFileSync(join(root, 'there'), ''); }, 'kube-el7-install-snapshots on master2 cannot be created'],
-  ])('fails in a line where %s', (_, damage, expected) => {
+  ])('fails with a one-line reason if %s', (_, damage, expected) => {
     damage();
     const { status, stdout, stderr } = run('copy');
     expect([status, stdout]).toEqual([1, '']);

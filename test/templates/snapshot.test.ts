@@ -10,7 +10,7 @@ const shells = [['dash'], ['bash'], ['busybox', 'sh']].filter(([name = '']) =>
   ['/bin', '/usr/bin'].some(folder => existsSync(join(folder, name))),
 );
 
-/** Answers as etcdctl does; `broken` says what fails. */
+/** A fake etcdctl; the file `broken` names the command that fails. */
 const etcdctl = `#!/bin/sh
 [ "$ETCDCTL_API" = 3 ] || exit 9
 case " $* " in *" $(cat "$TRIAL/broken" 2>/dev/null || echo none) "*) echo '{"level":"info"}' >&2; echo 'Error: context deadline exceeded' >&2; exit 1 ;; esac
@@ -27,7 +27,7 @@ const df = `#!/bin/sh
 echo 'Filesystem 1024-blocks Used Available Capacity Mounted on'
 echo "//nas/etcd backups   1000000     0    $(cat "$TRIAL/free")   1% /mnt/a share"
 `;
-/** Logs in nowhere: the other host's disk is this one, below $TRIAL/remote. A login shell reads the line. */
+/** A fake ssh that runs the command locally, in a shell, as sshd would. */
 const ssh = `#!/bin/sh
 while [ "$1" = -o ]; do shift 2; done
 echo "$1" >>"$TRIAL/logins"
@@ -42,7 +42,7 @@ let own: string;
 beforeEach(() => {
   root = temporaryDirectory();
   own = join(root, 'snapshots');
-  // The whole machine's disks would be waited for.
+  // A real sync would wait for all disks of the machine.
   const programs = { etcdctl, df, ssh, sync: '#!/bin/sh\n' };
   for (const [name, text] of Object.entries(programs)) {
     writeFileSync(join(root, name), text);
@@ -52,7 +52,7 @@ beforeEach(() => {
   for (const [name, text] of Object.entries(files)) writeFileSync(join(root, name), text);
 });
 
-/** As an earlier run has left it. */
+/** Creates the files of an earlier run. */
 function saved(directory: string, name: string): void {
   mkdirSync(directory, { recursive: true });
   writeFileSync(join(directory, `${name}.db`), name);
@@ -63,7 +63,7 @@ function saved(directory: string, name: string): void {
 const snapshotsIn = (directory: string): readonly string[] =>
   readdirSync(directory).filter(name => name.endsWith('.db'));
 
-describe.each(shells)('the program that saves etcd, in %s', (...shell) => {
+describe.each(shells)('the script that saves an etcd snapshot, in %s', (...shell) => {
   const [file = '', ...first] = shell;
   const run = (words: readonly string[], environment: Readonly<Record<string, string>> = {}) => {
     const env = { PATH: `${root}:${process.env['PATH'] ?? ''}`, TRIAL: root, SHLVL: '2', ...environment };
@@ -75,7 +75,7 @@ describe.each(shells)('the program that saves etcd, in %s', (...shell) => {
     run(['scheduled', own, 'vip.example', 'etcdctl', '--endpoints=e'], { KEEP: '2', ...environment });
   const last = () => readFileSync(join(own, 'last-scheduled'), 'utf8').split('\n');
 
-  it('keeps it from others, with what it was verified to be', () => {
+  it('saves the snapshot with its status and checksum, readable only by its owner', () => {
     expect(save()).toEqual({ status: 0, stdout: `saved ${own}/NAME.db\n`, stderr: '' });
     expect(readdirSync(own)).toEqual(['.lock', 'NAME.db', 'NAME.json', 'NAME.sha256']);
     expect(readFileSync(join(own, 'NAME.db'), 'utf8')).toBe('all of etcd');
@@ -87,7 +87,7 @@ describe.each(shells)('the program that saves etcd, in %s', (...shell) => {
   it.each([
     ['status', 'etcd on this host does not answer: Error: context deadline exceeded\n'],
     ['save', 'etcd could not be saved: Error: context deadline exceeded\n'],
-  ])('says what etcd says where %s fails, and leaves nothing half done', (broken, output) => {
+  ])("reports etcd's error if %s fails, and leaves no partial files", (broken, output) => {
     writeFileSync(join(root, 'broken'), broken);
     expect(save()).toEqual({ status: 1, stdout: '', stderr: output });
     expect(existsSync(own) ? readdirSync(own) : ['.lock']).toEqual(['.lock']);
@@ -101,7 +101,7 @@ describe.each(shells)('the program that saves etcd, in %s', (...shell) => {
     expect(readdirSync(own)).toEqual(['.lock']);
   });
 
-  it('clears up what an interrupted run has left, and nothing else', () => {
+  it('removes the leftovers of an interrupted run, and nothing else', () => {
     mkdirSync(join(own, '.saving'), { recursive: true });
     for (const name of ['.saving/CUT.db', 'CUT.json', 'CUT.sha256', 'mine.db', 'mine.json'])
       writeFileSync(join(own, name), name);
@@ -109,7 +109,7 @@ describe.each(shells)('the program that saves etcd, in %s', (...shell) => {
     expect(readdirSync(own)).toEqual(['.lock', 'NAME.db', 'NAME.json', 'NAME.sha256', 'mine.db', 'mine.json']);
   });
 
-  it('keeps as many of a schedule as it is told, here and where copies are, and all that is not of this schedule', () => {
+  it('keeps KEEP scheduled snapshots, locally and in COPY_TO, and all unrelated or altered ones', () => {
     const copies = join(root, 'copies');
     for (const directory of [own, copies]) {
       for (const day of [10, 11, 12]) saved(directory, `202601${day}T000000Z-scheduled-vip.example-7`);
@@ -131,7 +131,7 @@ describe.each(shells)('the program that saves etcd, in %s', (...shell) => {
     expect(last()[0]).toMatch(/^20\S+Z 0$/);
   });
 
-  it('counts those from before the cluster got another name, or from a version that wrote no ID, as its own', () => {
+  it("also prunes snapshots with the cluster's previous name, or without a cluster ID", () => {
     const copies = join(root, 'copies');
     for (const directory of [own, copies])
       for (const name of ['master1-7', 'vip.example', 'vip.example-8', 'master1'])
@@ -139,11 +139,11 @@ describe.each(shells)('the program that saves etcd, in %s', (...shell) => {
     expect(scheduled({ KEEP: '1', COPY_TO: copies }).status).toBe(0);
     const left = (directory: string) => snapshotsIn(directory).map(name => name.slice(27, -3));
     expect(left(own)).toEqual(['master1', 'vip.example-8', 'vip.example-7']);
-    // Of several clusters with the same name, nobody knows whose it is.
+    // Without an ID, a copy may belong to any cluster with the same name.
     expect(left(copies)).toEqual(['master1', 'vip.example-8', 'vip.example', 'vip.example-7']);
   });
 
-  it('keeps those with later data than etcd has now, which was started without its data or with an older copy', () => {
+  it('keeps snapshots with a higher revision than etcd has now, as after a data loss', () => {
     for (const day of [10, 11, 12]) saved(own, `202601${day}T000000Z-scheduled-vip.example-7`);
     for (const [day, revision] of [[10, 9000], [11, 41]] as const)
       writeFileSync(join(own, `202601${day}T000000Z-scheduled-vip.example-7.json`), `{"hash":7,"revision":${revision}}`);
@@ -152,21 +152,21 @@ describe.each(shells)('the program that saves etcd, in %s', (...shell) => {
     expect(stdout).toContain('it has revision 9000, and etcd has only 42 now');
   });
 
-  it('counts those from a time when the clock was ahead as the oldest', () => {
+  it('treats snapshots dated in the future as the oldest', () => {
     for (const day of ['26000101', '26000102', '20260112']) saved(own, `${day}T000000Z-scheduled-vip.example-7`);
     expect(scheduled().status).toBe(0);
     expect(snapshotsIn(own)).toHaveLength(2);
     expect(snapshotsIn(own)[0]).toBe('20260112T000000Z-scheduled-vip.example-7.db');
   });
 
-  it('lets those go that are too old, the oldest first, and not all at once: the clock may have jumped', () => {
+  it('removes expired snapshots oldest first, and not all at once, in case the clock jumped', () => {
     for (const day of [10, 11, 12]) saved(own, `202001${day}T000000Z-scheduled-vip.example-7`);
     expect(scheduled({ KEEP: '9', DAYS: '30' }).status).toBe(0);
     expect(snapshotsIn(own)).toHaveLength(2);
     expect(snapshotsIn(own)[0]).toBe('20200112T000000Z-scheduled-vip.example-7.db');
   });
 
-  it('saves nothing where another master leads, and keeps its newest', () => {
+  it('saves nothing if another master is the leader, and keeps its newest snapshot', () => {
     for (const day of [11, 12]) saved(own, `202001${day}T000000Z-scheduled-vip.example-7`);
     writeFileSync(join(root, 'leader'), ',"leader":32');
     expect(scheduled({ DAYS: '30' })).toMatchObject({ status: 0, stdout: 'not saved: another master leads etcd, and saves the snapshot\n' });
@@ -174,7 +174,7 @@ describe.each(shells)('the program that saves etcd, in %s', (...shell) => {
     expect(last()[1]).toBe('not saved: another master leads etcd, and saves the snapshot');
   });
 
-  it('saves one itself if the leader has saved none since its last run', () => {
+  it('saves a snapshot itself if the leader has saved none since the last run', () => {
     scheduled();
     expect(readFileSync(join(root, 'key'), 'utf8')).toMatch(/Z-scheduled-/);
     writeFileSync(join(root, 'leader'), ',"leader":32');
@@ -184,7 +184,7 @@ describe.each(shells)('the program that saves etcd, in %s', (...shell) => {
     expect(scheduled().stdout).toMatch(/^saved /m);
   });
 
-  it('notes that there is no quorum, and lets nothing go then', () => {
+  it('records that etcd has no quorum, and then removes no snapshot', () => {
     saved(own, '20200111T000000Z-scheduled-vip.example-7');
     writeFileSync(join(root, 'leader'), '');
     expect(scheduled({ DAYS: '30' }).status).toBe(1);
@@ -196,7 +196,7 @@ describe.each(shells)('the program that saves etcd, in %s', (...shell) => {
     expect(snapshotsIn(own)).toHaveLength(1);
   });
 
-  it('copies to another host over ssh, byte by byte', () => {
+  it('makes an exact copy on another host over ssh', () => {
     const there = join(root, "it's there");
     mkdirSync(there);
     expect(save({ COPY_TO: `backup@nas:${there}` })).toMatchObject({ status: 0, stderr: '' });
@@ -205,7 +205,7 @@ describe.each(shells)('the program that saves etcd, in %s', (...shell) => {
     expect(readFileSync(join(root, 'logins'), 'utf8')).toMatch(/^(backup@nas\n)+$/);
   });
 
-  it('makes no directory for copies: its disk may not be mounted', () => {
+  it('does not create the directory for copies, since its disk may not be mounted', () => {
     const place = join(root, 'unmounted');
     expect(run(['reach', place]).status).toBe(1);
     expect(save({ COPY_TO: place })).toMatchObject({ status: 1, stdout: `saved ${own}/NAME.db\n` });

@@ -10,7 +10,7 @@ const shells = ['/bin/sh', '/bin/dash', '/bin/busybox sh'].filter(shell =>
 );
 const PATCH = '{"spec":{"template":{}}}';
 
-/** Stands in for kubectl: what it is asked is noted, and what it says lies in files. A watch goes on until it is ended. */
+/** A fake kubectl that logs its calls and answers from files. A watch runs until it is stopped. */
 const KUBECTL = `#!/bin/sh
 printf '%s\\n' "$*" >>"$CLUSTER/asked"
 if [ -e "$CLUSTER/away" ]; then echo 'The connection to the server was refused' >&2; exit 1; fi
@@ -75,8 +75,8 @@ function start(shell: string, more: Readonly<Record<string, string>> = {}): Prom
 
 const until = (check: () => void): Promise<void> => vi.waitFor(check, { timeout: 20_000, interval: 20 });
 
-describe.each(shells)('keeping CoreDNS apart with %s', shell => {
-  it('sleeps in one watch until another node can hold a replica, sets the rule and ends, and its watch with it', async () => {
+describe.each(shells)('spread-dns.sh in %s', shell => {
+  it('waits in one watch until another node can run a replica, then sets the rule and stops the watch', async () => {
     const ended = start(shell);
     await until(() => {
       expect(existsSync(at('watcher'))).toBe(true);
@@ -100,7 +100,7 @@ describe.each(shells)('keeping CoreDNS apart with %s', shell => {
     expect(output).toContain('1 of 2 nodes can run a replica');
   });
 
-  it('looks again when the watch ends, and waits out an API that is away', async () => {
+  it('checks again when the watch ends, and retries while the API server is down', async () => {
     const ended = start(shell);
     await until(() => {
       expect(watches()).toBe(1);
@@ -132,13 +132,13 @@ describe.each(shells)('keeping CoreDNS apart with %s', shell => {
     expect(patches()).toBe(0);
   });
 
-  it('ends where there is no such Deployment', async () => {
+  it('exits successfully if the Deployment does not exist', async () => {
     rmSync(at('deployment'));
     expect(await start(shell)).toBe(0);
     expect(patches()).toBe(0);
   });
 
-  it('asks for a node for each replica, and for more where it is told so', async () => {
+  it('requires one node for each replica, plus SPARE more', async () => {
     set('nodes', 'master1 True role/master\nworker1 True\nworker2 True\n');
     set('deployment', '3');
     expect(await start(shell)).toBe(0);
@@ -150,7 +150,7 @@ describe.each(shells)('keeping CoreDNS apart with %s', shell => {
     expect(patches()).toBe(1);
   });
 
-  it('counts nodes with any taint where all are tolerated', async () => {
+  it('counts nodes with any taint if all taints are tolerated', async () => {
     set('nodes', 'master1 True role/master\nworker1 True dedicated other\n');
     expect(await start(shell, { TOLERATED: 'all' })).toBe(0);
     expect(patches()).toBe(1);

@@ -12,7 +12,7 @@ const MASTERS = [
   { hostname: 'master1', address: '10.0.0.1' },
   { hostname: 'master2', address: '10.0.0.2' },
 ];
-/** What nodes have: dash in Debian's images, busybox in small ones. */
+/** The shells on nodes: dash in Debian images, busybox in small ones. */
 const SHELLS = [['sh'], ['dash'], ['busybox', 'sh']].filter(
   ([program = '', ...args]) => spawnSync(program, [...args, '-c', 'exit 0']).status === 0,
 );
@@ -60,7 +60,7 @@ function swap(
   return { status, stdout };
 }
 
-/** Begins it in the background. The shell says each command before it runs it, so a look is known to have been made. */
+/** Starts the script in the background with -x, so that the trace shows which checks have run. */
 function startTrial([program = '', ...args]: readonly string[], env: NodeJS.ProcessEnv, heard: (text: string) => unknown) {
   const child = spawn(program, [...args, '-x', '-c', readFileSync(SCRIPT, 'utf8')], { env });
   child.stderr.on('data', (bytes: Buffer) => void heard(bytes.toString()));
@@ -73,13 +73,13 @@ function expectSwapped(): void {
   expect(statSync(at('etcd-cluster.yaml')).mode & 0o777).toBe(0o600);
 }
 
-describe.each(SHELLS.map(shell => [shell.join(' '), shell] as const))('swapping with %s', (_, shell) => {
-  it('puts the cluster pod in the place of the init pod', () => {
+describe.each(SHELLS.map(shell => [shell.join(' '), shell] as const))('swap-etcd.sh in %s', (_, shell) => {
+  it('replaces the init pod with the cluster pod', () => {
     expect(swap(shell).status).toBe(0);
     expectSwapped();
   });
 
-  it('changes nothing when it is done', () => {
+  it('changes nothing on a second run', () => {
     swap(shell);
     const before = statSync(at('etcd-cluster.yaml'));
     expect(swap(shell).status).toBe(0);
@@ -88,7 +88,7 @@ describe.each(SHELLS.map(shell => [shell.join(' '), shell] as const))('swapping 
     expect([after.ino, after.mtimeMs]).toEqual([before.ino, before.mtimeMs]);
   });
 
-  it('comes to the same end from wherever it was cut off', () => {
+  it('reaches the same result wherever it was interrupted', () => {
     const hidden = (): void => {
       rmSync(at('etcd-init.yaml'));
       writeFileSync(at('.etcd-init.yaml'), init);
@@ -117,7 +117,7 @@ describe.each(SHELLS.map(shell => [shell.join(' '), shell] as const))('swapping 
     }
   });
 
-  it('waits while the init pod listens, and shows its manifest once more to a kubelet that does not end it', async () => {
+  it('waits while the init pod listens, and briefly restores its manifest if the kubelet does not stop it', async () => {
     sockets(LISTENING);
     let traced = '';
     const env = { ...environment(), ENDING: '20', SETTLE: '10' };
@@ -125,7 +125,7 @@ describe.each(SHELLS.map(shell => [shell.join(' '), shell] as const))('swapping 
     const looks = (): number => traced.match(/^\+ grep -q '?:094/gm)?.length ?? 0;
     const shown = (): boolean => existsSync(at('etcd-init.yaml'));
     await expect.poll(looks, { timeout: 20_000 }).toBeGreaterThanOrEqual(4);
-    // As one of 1.22 to 1.26 that was started just before (kubernetes#112814).
+    // Like a kubelet of 1.22 to 1.26 that has only just started (kubernetes#112814).
     for (const there of [false, true, false]) await expect.poll(shown, { timeout: 20_000 }).toBe(there);
     expect(readFileSync(at('etcd-cluster.yaml'), 'utf8')).toBe(waiting);
     sockets(CONNECTED);
@@ -137,7 +137,7 @@ describe.each(SHELLS.map(shell => [shell.join(' '), shell] as const))('swapping 
     ['does not exist', undefined],
     ['is empty', ''],
     ['is something else', 'kind: ConfigMap\n'],
-  ])('touches nothing where the manifest that is to come %s', (_name, text) => {
+  ])('changes nothing if the manifest of the cluster pod %s', (_name, text) => {
     if (text === undefined) rmSync(at('etcd-cluster.yaml'));
     else writeFileSync(at('etcd-cluster.yaml'), text);
     const { status, stdout } = swap(shell);
@@ -147,7 +147,7 @@ describe.each(SHELLS.map(shell => [shell.join(' '), shell] as const))('swapping 
   });
 });
 
-describe.each(SHELLS.map(shell => [shell.join(' '), shell] as const))('handing the VIP over with %s', (_, shell) => {
+describe.each(SHELLS.map(shell => [shell.join(' '), shell] as const))('VIP handover of a swap in %s', (_, shell) => {
   const VIP = '10.0.0.100';
   const MANIFEST = 'kind: Pod\nmetadata: {name: keepalived}\n';
   let child: ReturnType<typeof spawn>;
@@ -166,11 +166,11 @@ describe.each(SHELLS.map(shell => [shell.join(' '), shell] as const))('handing t
   };
   const until = (condition: () => boolean): Promise<void> =>
     expect.poll(condition, { timeout: 20_000 }).toBe(true);
-  /** How often it has looked for the VIP here. */
+  /** How often the script has checked for the VIP on this host. */
   const looks = (): number => output.match(/^\+ grep -q -e '?-- 10\.0\.0\.100/gm)?.length ?? 0;
   const handed = (): boolean => existsSync(at('.keepalived.yaml')) && !existsSync(at('keepalived.yaml'));
 
-  it('ends keepalived first, then etcd, and puts keepalived back once etcd listens again', async () => {
+  it('stops keepalived, then etcd, and restores keepalived once etcd listens again', async () => {
     begin();
     for (const look of [2, 4]) {
       await until(() => looks() >= look);
@@ -193,7 +193,7 @@ describe.each(SHELLS.map(shell => [shell.join(' '), shell] as const))('handing t
     expectSwapped();
   }, 60_000);
 
-  it('puts keepalived back when it is ended in between, and when it is cut off and run again', async () => {
+  it('restores keepalived on SIGTERM, or on the next run after SIGKILL', async () => {
     begin();
     await until(handed);
     child.kill('SIGTERM');
@@ -214,7 +214,7 @@ describe.each(SHELLS.map(shell => [shell.join(' '), shell] as const))('handing t
     expectSwapped();
   }, 60_000);
 
-  it('leaves one that somebody else has put back', async () => {
+  it('keeps a keepalived manifest that somebody else has restored', async () => {
     writeFileSync(at('.keepalived.yaml'), 'older\n');
     addresses('10.0.0.1');
     sockets(CONNECTED);
@@ -226,7 +226,7 @@ describe.each(SHELLS.map(shell => [shell.join(' '), shell] as const))('handing t
     expect(existsSync(at('.keepalived.yaml'))).toBe(false);
   }, 60_000);
 
-  it('leaves keepalived alone where the VIP is elsewhere, is another address, or is not handed over', () => {
+  it('leaves keepalived alone if this host does not hold the VIP, or no VIP is given', () => {
     sockets(CONNECTED);
     const before = statSync(at('keepalived.yaml')).ino;
     for (const [vip, own] of [
@@ -246,6 +246,6 @@ describe.each(SHELLS.map(shell => [shell.join(' '), shell] as const))('handing t
   });
 });
 
-it('is tried with more than one shell', () => {
+it('the swap tests run in more than one shell', () => {
   expect(SHELLS.length).toBeGreaterThan(1);
 });

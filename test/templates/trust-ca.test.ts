@@ -32,8 +32,8 @@ beforeEach(() => {
   writeFileSync(at('etc/kubernetes/pki/ca.crt'), 'old');
 });
 
-describe.each(SHELLS.map(shell => [shell.join(' '), shell] as const))('with %s', (_, shell) => {
-  /** kubectl prints the kubeconfig that it was given, and answers with that exit code; systemd starts the kubelet anew. */
+describe.each(SHELLS.map(shell => [shell.join(' '), shell] as const))('trust-ca.sh in %s', (_, shell) => {
+  /** A fake kubectl prints its kubeconfig and succeeds if `accepted`; a fake systemd restarts the kubelet. */
   const run = async (accepted: boolean): Promise<{ code: number | null; output: string }> => {
     writeFileSync(
       at('bin/kubectl'),
@@ -74,7 +74,7 @@ describe.each(SHELLS.map(shell => [shell.join(' '), shell] as const))('with %s',
     expect(text('etc/kubernetes/pki/ca.crt')).toBe('new');
   });
 
-  it('gives it a certificate too, which kubectl has tried before', async () => {
+  it('also installs a client certificate for the kubelet, after testing it with kubectl', async () => {
     writeFileSync(at('secret/client.pem'), 'pair');
     const { code, output } = await run(true);
     expect([code, output]).toEqual([
@@ -86,14 +86,14 @@ describe.each(SHELLS.map(shell => [shell.join(' '), shell] as const))('with %s',
     expect(text('etc/kubernetes/kubelet.conf')).toBe(CONF.replace('b2xk', 'bmV3'));
   });
 
-  it('makes a kubelet up to 1.10 use that certificate instead of its first one', async () => {
+  it('makes a kubelet up to 1.10 use the new certificate instead of its first one', async () => {
     writeFileSync(at('secret/client.pem'), 'pair');
     writeFileSync(at('etc/kubernetes/kubelet.conf'), CONF.replaceAll(CURRENT, `${FOLDER}/kubelet-client.crt`));
     expect((await run(true)).code).toBe(0);
     expect(text('etc/kubernetes/kubelet.conf')).toBe(CONF.replace('b2xk', 'bmV3'));
   });
 
-  it('changes nothing where the apiserver refuses the new files', async () => {
+  it('changes nothing if the apiserver refuses the new files', async () => {
     writeFileSync(at('secret/client.pem'), 'pair');
     const { code, output } = await run(false);
     expect([code, output]).toEqual([1, expect.stringContaining('nothing is changed')]);

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { compareVersions, DEFAULT_KUBE_VERSION, factsFor, MINORS } from '../../source/versions/table';
 
 describe('the facts of a version', () => {
-  it('are there for every minor from the oldest to the newest, and for none beside them', () => {
+  it('exist for every minor version from the oldest to the newest, and not for a later one', () => {
     const numbers = MINORS.map(minor => Number(minor.slice(2)));
     expect(numbers).toEqual(numbers.map((_, index) => 7 + index));
     expect(MINORS.map(minor => factsFor(`${minor}.14`)?.minor)).toEqual(MINORS);
@@ -22,7 +22,7 @@ describe('the facts of a version', () => {
     ['1.28.5', '3.5.9-0'],
     ['1.28.15', '3.5.15-0'],
     ['1.29.0', '3.5.10-0'],
-  ])('know the etcd of kubeadm %s', (version, etcd) => {
+  ])('include the etcd version for kubeadm %s', (version, etcd) => {
     expect(factsFor(version)?.tags.etcd).toBe(etcd);
   });
 
@@ -33,13 +33,13 @@ describe('the facts of a version', () => {
     ['1.23.17', ['master', 'control-plane', 'exclude-from-external-load-balancers'], ['master']],
     ['1.24.0', ['control-plane', 'exclude-from-external-load-balancers'], ['control-plane', 'master']],
     ['1.25.0', ['control-plane', 'exclude-from-external-load-balancers'], ['control-plane']],
-  ])('know how kubeadm %s marks a master', (version, labels, taints) => {
+  ])('include the labels and taints that kubeadm %s gives a master', (version, labels, taints) => {
     const last = (names: readonly string[] = []) => names.map(name => name.split('/')[1]);
     expect(last(factsFor(version)?.masterLabels)).toEqual(labels);
     expect(last(factsFor(version)?.masterTaints)).toEqual(taints);
   });
 
-  it("know the kubelets' ConfigMap, which lost its version in 1.24 (UnversionedKubeletConfigMap)", () => {
+  it('include the kubelet ConfigMap, which lost its version in 1.24 (UnversionedKubeletConfigMap)', () => {
     expect(['1.16.1', '1.23.17', '1.24.0', '1.31.9'].map(one => factsFor(one)?.kubeletConfig)).toEqual([
       'kubelet-config-1.16',
       'kubelet-config-1.23',
@@ -49,7 +49,7 @@ describe('the facts of a version', () => {
   });
 
   // pkg/cmd/drain/drain.go of kubernetes/kubectl: 1.20 to 1.30 have both.
-  it('know a flag of kubectl drain that each version has', () => {
+  it('include the kubectl drain flag that each version supports', () => {
     expect(['1.19.16', '1.31.0'].map(version => factsFor(version)?.drainFlag)).toEqual([
       '--delete-local-data',
       '--delete-emptydir-data',
@@ -73,7 +73,7 @@ describe('the facts of a version', () => {
   });
 
   // The changelogs of 1.17.9 and 1.18.6 name kubernetes#92035.
-  it('know which patches delay connections over VXLAN', () => {
+  it('mark the patch releases that delay connections over VXLAN', () => {
     const delayed = ['1.16.9', '1.16.12', '1.16.13', '1.17.8', '1.17.9', '1.18.0', '1.18.6', '1.19.0'];
     expect(delayed.filter(version => factsFor(version)?.vxlanChecksums)).toEqual([
       '1.16.12',
@@ -83,13 +83,13 @@ describe('the facts of a version', () => {
   });
 
   it.each(['1.6.13', '2.20.2', 'v1.20.2', '1.20', '1.20.02', '1.20.2-rc.0', '', '1.20.2 ', '1.1e1.0'])(
-    'are not there for %j',
+    'do not exist for the version %j',
     version => {
       expect(factsFor(version)).toBeUndefined();
     },
   );
 
-  it('are there for the default', () => {
+  it('exist for the default version', () => {
     expect(factsFor(DEFAULT_KUBE_VERSION)).toBeDefined();
   });
 });

@@ -12,7 +12,7 @@ import {
 } from '../../../source/cluster/disclosure/files';
 import { shownText } from '../../../source/cluster/disclosure/allowlist';
 
-/** Each in a form that no program's documentation calls a secret's: only by being unknown are they kept back. */
+/** A value that matches no known secret format: it is hidden only because it is not on the allowlist. */
 const canary = (at: number): string => `Cn${at}q-Zx81`;
 
 function withoutCanaries(text: string): string {
@@ -20,8 +20,8 @@ function withoutCanaries(text: string): string {
   return text;
 }
 
-describe("an operator's files", () => {
-  it('fstab shows devices, places and known options; logins of every file system stay behind', () => {
+describe("the redacted view of an operator's files", () => {
+  it('fstab shows devices, mount points and known options, and hides all credentials', () => {
     const shown = fstabView(
       [
         '/dev/mapper/centos-root / xfs defaults,inode64 0 0',
@@ -54,7 +54,7 @@ describe("an operator's files", () => {
     ]);
   });
 
-  it('daemon.json shows what docker is known to take, whatever drivers and plugins want beside it', () => {
+  it('daemon.json shows known docker settings, and hides secrets and unknown values', () => {
     const shown = jsonView(
       JSON.stringify({
         'log-driver': 'splunk',
@@ -92,7 +92,7 @@ describe("an operator's files", () => {
     });
   });
 
-  it('variables of units show flags by their names, and values by their form', () => {
+  it('environment files of units show flag names, and hide secret or unknown values', () => {
     const shown = variablesView(
       [
         `KUBELET_EXTRA_ARGS="--node-ip=10.0.0.1 --node-labels=a=b --vault-token=${canary(1)} \\`,
@@ -114,7 +114,7 @@ describe("an operator's files", () => {
     ]);
   });
 
-  it('a manifest shows what a pod is made of; flags, variables, headers and annotations only where they are known', () => {
+  it('a manifest shows the structure of the pod, and hides unknown flag, variable, header and annotation values', () => {
     const shown = yamlView(
       `
 apiVersion: v1
@@ -160,7 +160,7 @@ spec:
     expect(yamlView(`a: [${canary(1)}`)).toBe('[1 line removed: not readable as YAML]\n');
   });
 
-  it("objects of the API show their state; a Secret's data, managed fields and embedded texts stay behind", () => {
+  it('API objects show their status, and hide Secret data, managed fields and unknown embedded text', () => {
     const shown = objectsView(
       JSON.stringify({
         items: [
@@ -199,7 +199,7 @@ spec:
     expect(shown).not.toContain('managedFields');
   });
 
-  it('keepalived.conf, hosts and resolv.conf show what they are for', () => {
+  it('keepalived.conf and hosts show known entries, and hide comments and other lines', () => {
     const conf = keepalivedView(
       [
         'vrrp_instance V {',
@@ -220,12 +220,12 @@ spec:
   });
 });
 
-describe('output of programs', () => {
-  it.each([...causes(), ...CAUSES].map(({ hint }) => hint))('shows commands as they are: %s', hint => {
+describe('the redacted output of programs', () => {
+  it.each([...causes(), ...CAUSES].map(({ hint }) => hint))('leaves a hint unchanged: %s', hint => {
     expect(shownText(hint)).toBe(hint);
   });
 
-  it('shows flags only where their values are known to be harmless', () => {
+  it('shows the value of a flag only if it is known to be harmless', () => {
     const shown = shownText(
       [
         `flags.go:33] FLAG: --oidc-client-secret="${canary(1)}"`,

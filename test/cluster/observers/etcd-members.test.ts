@@ -23,13 +23,13 @@ const metrics = (lines: Readonly<Record<string, string>>): string =>
   )
     .map(([name, value]) => `${name} ${value}\n`)
     .join('')}`;
-/** As etcd 3.4.23 answers it: ids are numbers too large for a number of JavaScript, what is false or empty is left out. */
+/** The format of etcd 3.4.23: IDs exceed JavaScript's safe integers; false or empty fields are omitted. */
 const listed = (name: string, number: number, learner = false): string =>
   `{"id":685909019456675990${number},"peerURLs":["https://10.0.0.${number}:2380"]${
     learner ? ',"isLearner":true' : ''
   }${name === '' ? '' : `,"name":"${name}","clientURLs":["https://10.0.0.${number}:2379"]`}}`;
 
-/** A host that etcd was begun on, and on which nothing answers but what is told. */
+/** A host with an etcd manifest, on which only the given endpoints answer. */
 function host(state: {
   readonly health?: Readonly<Record<number, HttpOutcome>>;
   readonly metrics?: Readonly<Record<number, Readonly<Record<string, string>>>>;
@@ -80,7 +80,7 @@ describe('a member of etcd', () => {
     });
   });
 
-  it('is not healthy when it says so itself', async () => {
+  it('is unhealthy if its health endpoint says so', async () => {
     const [status] = await observed(host({ health: { 1: answer('{"health":"false"}', 503) } }), [MASTERS[0]]);
     expect(status).toMatchObject({
       healthy: false,
@@ -88,7 +88,7 @@ describe('a member of etcd', () => {
     });
   });
 
-  it('is absent before its manifest is there, and starting after', async () => {
+  it('is absent before its manifest exists, and starting afterwards', async () => {
     expect(await observed(new FakeHost().respond(/./, { error: REFUSED }), [MASTERS[0]])).toEqual([
       { name: 'master1', address: '10.0.0.1', role: 'absent', healthy: false },
     ]);
@@ -108,7 +108,7 @@ describe('members on other masters', () => {
     ]);
   });
 
-  it('keep their part while they do not answer', async () => {
+  it('keep their role while they do not answer', async () => {
     const members = [listed('master1', 1), listed('master2', 2), listed('master3', 3, true)];
     expect(
       (await observed(host({ health: first, members }))).map(({ role, healthy }) => [role, healthy]),
@@ -119,13 +119,13 @@ describe('members on other masters', () => {
     ]);
   });
 
-  it('are listed by another one where this host is the one that fails', async () => {
+  it('are listed by another member if the local one is down', async () => {
     const members = [listed('master1', 1), listed('master2', 2)];
     const statuses = await observed(host({ health: { 2: HEALTHY }, members }));
     expect(statuses.map(({ role }) => role)).toEqual(['voter', 'voter', 'absent']);
   });
 
-  it('tell how far a learner is behind the leader', async () => {
+  it('show how far a learner is behind the leader', async () => {
     const statuses = await observed(
       host({
         health: { 1: HEALTHY, 2: HEALTHY },

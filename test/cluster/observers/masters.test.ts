@@ -30,13 +30,13 @@ const report = (more: object): object => ({
 
 const annotated = (more: object): object => ({ 'kube-el7-install/master': JSON.stringify(report(more)) });
 
-describe('the masters', () => {
-  it('are not spoken of before there is a cluster', async () => {
+describe('the observed masters', () => {
+  it('are not reported before there is a cluster', async () => {
     host.answering = false;
     expect(await seen()).toEqual([]);
   });
 
-  it('are seen as they come: first the one, then the other that is awaited', async () => {
+  it('include a master that has not joined yet', async () => {
     expect(await seen()).toEqual([
       {
         name: 'master1',
@@ -53,7 +53,7 @@ describe('the masters', () => {
     ]);
   });
 
-  it('are said to have lost their node where they serve the API without one', async () => {
+  it('report a deleted node if the apiserver answers but the node is missing', async () => {
     host.healthy.add('10.0.0.2');
     const [, other] = await seen();
     expect(other).toMatchObject({ joined: false, apiserver: 'healthy' });
@@ -81,20 +81,20 @@ describe('the masters', () => {
       "refused: etcd's data is gone",
     ],
     ['its apiserver', annotated({}), 'complete', 'its apiserver does not answer yet'],
-  ])('say what they wait for first: %s', async (_, annotations, files, lastError) => {
+  ])('report the first thing that they wait for: %s', async (_, annotations, files, lastError) => {
     host.setNode('master2', '10.0.0.2', { annotations, ready: false });
     const [, second] = await seen();
     expect(second).toMatchObject({ joined: true, files, apiserver: 'absent', lastError });
   });
 
-  it('are off rather than without an apiserver where the kubelet has stopped reporting', async () => {
+  it('report a silent kubelet rather than a missing apiserver', async () => {
     host.setNode('master2', '10.0.0.2', { annotations: annotated({}) });
     const node = host.objects.get('/api/v1/nodes/master2') as { status: { conditions: object[] } };
     node.status.conditions = [{ type: 'Ready', status: 'Unknown' }];
     expect((await seen())[1]?.lastError).toMatch(/^it does not report to the cluster any more/);
   });
 
-  it('are whole in the end, and say so when a node is not Ready or a file was changed', async () => {
+  it('have no error once complete, unless the node is not Ready or a file was changed', async () => {
     host.healthy.add('10.0.0.2');
     host.setNode('master2', '10.0.0.2', { annotations: annotated({}) });
     expect((await seen())[1]).toEqual({

@@ -39,7 +39,7 @@ const PACKAGES = [
   ['kubernetes-cni', '0.8.7'],
   ['glibc', '2.17'],
 ] as const;
-/** Kubernetes' own repository named its files so. */
+/** The former Kubernetes repository put a hash like this before each file name. */
 const PREFIX = `${'0a'.repeat(32)}-`;
 const fileOf = ([name, version]: (typeof PACKAGES)[number]): string =>
   `${name === 'kubelet' ? PREFIX : ''}${name}-${version}-0.el7.x86_64.rpm`;
@@ -48,7 +48,7 @@ let directory: string;
 let registry: WritableRegistry;
 let host: LocalHost;
 
-/** A host whose yum and createrepo_c are scripts. The latter describes the packages in any order, with the time. */
+/** A host whose yum and createrepo_c are scripts. createrepo_c's output varies in order and timestamps. */
 class HostWithPrograms extends LocalHost {
   override query(...[command, options]: Parameters<LocalHost['query']>) {
     const env = { ...command.env, PATH: `${directory}/bin:${process.env['PATH'] ?? ''}` };
@@ -130,13 +130,13 @@ async function run(...argv: readonly string[]) {
 const make = (file: string, ...more: readonly string[]) =>
   run('bundle', 'create', '--output', file, '--from', `http://${registry.address}/old`, ...more);
 
-it.each(['docker', 'containerd'])('has the container runtime of the settings: %s', async runtime => {
+it.each(['docker', 'containerd'])('a bundle contains the configured container runtime: %s', async runtime => {
   appendFileSync(join(directory, 'variables'), `CONTAINER_RUNTIME=${runtime}\n`);
   expect(await make('site.tar')).toMatchObject({ code: 0 });
   expect(readFileSync(join(directory, 'asked'), 'utf8')).toMatch(new RegExp(` ${runtime}(\\.io)? .*kubelet`));
 });
 
-it('has images, packages with their repository, and the program; tar and sha256sum agree', async () => {
+it('a bundle contains images, a yum repository and the installer, and passes sha256sum', async () => {
   expect(await make('site.tar')).toMatchObject({ code: 0 });
   expect(readFileSync(join(directory, 'asked'), 'utf8')).toMatch(
     /--installroot=\S+ .*install .*conntrack-tools .*kubelet-1\.20\.2 .*kubernetes-cni-0\.\*/,
@@ -167,7 +167,7 @@ it('has images, packages with their repository, and the program; tar and sha256s
   expect(shown.images).toHaveLength(IMAGES.length);
 });
 
-it('has the same bytes when it is made again, also after an interruption', async () => {
+it('a bundle has the same bytes when it is created again after an interruption', async () => {
   await make('whole.tar');
   const whole = readFileSync(join(directory, 'whole.tar'));
   for (const end of [5000, whole.indexOf('rpms/') + 700, whole.length - 3000]) {
@@ -180,7 +180,7 @@ it('has the same bytes when it is made again, also after an interruption', async
   }
 });
 
-it('verify names the files that are damaged', async () => {
+it('bundle verify names the damaged files', async () => {
   await make('site.tar');
   const bytes = readFileSync(join(directory, 'site.tar'));
   bytes.write('X', bytes.indexOf('glibc-2.17-0.el7.x86_64.rpm\n'));
@@ -189,7 +189,7 @@ it('verify names the files that are damaged', async () => {
   expect([code, printed]).toEqual([1, expect.stringMatching(/^DAMAGED {2}rpms\/glibc-2\.17\S+\n/)]);
 });
 
-it('says at once all that is missing, and writes nothing', async () => {
+it('bundle create reports everything that is missing at once, and writes nothing', async () => {
   for (const name of ['yum', 'createrepo', 'createrepo_c']) program(name, 'exit 1');
   rmSync(join(directory, 'runtime'), { recursive: true });
   registry.manifests.delete('old/pause:3.2');
@@ -201,7 +201,7 @@ it('says at once all that is missing, and writes nothing', async () => {
   expect(readdirSync(directory).filter(name => name.startsWith('site.tar'))).toEqual([]);
 });
 
-it('has the packages that are made from official binaries, which yum finds beside the others', async () => {
+it('bundle create --binaries adds packages built from the official binaries', async () => {
   const binaries = join(directory, 'binaries');
   mkdirSync(binaries);
   for (const name of ['kubelet', 'kubeadm', 'kubectl', 'loopback', 'crictl']) {
@@ -228,7 +228,7 @@ it('has the packages that are made from official binaries, which yum finds besid
   expect(readdirSync(directory).filter(name => name.startsWith('other.tar'))).toEqual([]);
 });
 
-it('refuses packages that yum did not download, and those of another system', async () => {
+it('bundle create refuses if yum skipped a package, or downloaded packages not for EL7', async () => {
   writeFileSync(join(directory, 'table'), yumTable({ Installing: [...PACKAGES, ['socat', '1.7']] }));
   await expect(make('site.tar')).rejects.toThrow(/did not download socat-1\.7-0\.el7\.x86_64/);
   const without = `No package ebtables available.\n${yumTable({ Installing: PACKAGES })}`;
@@ -239,7 +239,7 @@ it('refuses packages that yum did not download, and those of another system', as
   await expect(make('site.tar')).rejects.toThrow(/not those of EL7/);
 });
 
-it('is unpacked once on a host, which then has a registry with all images', async () => {
+it('bundle unpack is idempotent, and gives the host a registry with all images', async () => {
   await make('site.tar');
   const there = join(directory, 'there');
   const target = new FakeHost()
@@ -267,7 +267,7 @@ it('is unpacked once on a host, which then has a registry with all images', asyn
     expect(registry.manifests.get(`new/${name}`)).toEqual(layered(`old/${name}`).manifest);
 });
 
-it('does not replace the bundle of a node that cannot use its version', async () => {
+it('bundle unpack refuses a bundle whose version or images the node cannot use', async () => {
   await make('site.tar');
   const commandLine = { ...given, command: 'bundle unpack', words: [join(directory, 'site.tar')] };
   const findings = async (kubelet: string, files = {}) => {
@@ -288,7 +288,7 @@ it('does not replace the bundle of a node that cannot use its version', async ()
   expect((await findings('1.20.1', vip))?.fix).toContain('--vip');
 });
 
-it('is missed on a master that is reached over ssh, and pulls from itself', async () => {
+it('the bundle check is fatal on a master that has no unpacked bundle', async () => {
   const levelOf = async (files: object) => (await bundle.run(new FakeHost({ ...files })))[0]?.level;
   expect([await levelOf({}), await levelOf({ [`${BUNDLE}/index.json`]: '{}' })]).toEqual(['fatal', 'ok']);
 });

@@ -8,7 +8,7 @@ import { BUNDLE, REPOSITORY_FILE } from '../../../source/hosts/paths';
 import { FakeHost } from '../../support/fake-host';
 
 // With real timers: fake ones let a cleared timer be refreshed, which Node does not.
-it("the bundle's registry ends after its last request, and not during one", async () => {
+it("the bundle's registry stops when it is idle, and not during a request", async () => {
   const [server, response, ended] = [new EventEmitter(), new EventEmitter(), vi.fn()];
   void untilIdle(server, new AbortController().signal, 1).then(ended);
   server.emit('request', {}, response);
@@ -35,20 +35,20 @@ function verify(withOwnKeys: string, withImported: string, gpgcheck = '1') {
   );
 }
 
-it('a package is bundled if a key of this host or of its repository has signed it, or that has gpgcheck=0', async () => {
+it('a package is accepted if a host or repository key signed it, or if gpgcheck=0', async () => {
   await expect(verify('rsa sha1 (md5) pgp md5 OK', NO_KEY)).resolves.toBeUndefined();
   await expect(verify(NO_KEY, 'digests signatures OK')).resolves.toBeUndefined();
   await expect(verify(NO_KEY, NO_KEY, '0')).resolves.toBeUndefined();
 });
 
 it.each([NO_KEY, 'sha1 md5 OK', 'digests OK', 'digests SIGNATURES NOT OK', 'rsa sha1 (md5) pgp MD5 NOT OK'])(
-  'a package is refused if rpm says: %s',
+  'a package is refused if rpm --checksig prints: %s',
   async verdict => {
     await expect(verify(verdict, verdict)).rejects.toThrow('keys signed a.rpm');
   },
 );
 
-it("yum uses only the bundle's packages where they are the site's repository", async () => {
+it("yum disables other repositories only if the bundle is the site's repository", async () => {
   for (const [url, only] of [
     [`file://${BUNDLE}/rpms`, true],
     ['http://mirror.example/el7', false],

@@ -20,7 +20,7 @@ const openssl = (...args: readonly string[]): string =>
 
 beforeAll(() => {
   directory = mkdtempSync(join(tmpdir(), 'signature-'));
-  // As the guide makes them.
+  // The same commands as in the documentation.
   openssl('genpkey', '-algorithm', 'RSA', '-pkeyopt', 'rsa_keygen_bits:2048', '-out', 'rsa.key');
   openssl('genpkey', '-algorithm', 'EC', '-pkeyopt', 'ec_paramgen_curve:P-256', '-out', 'ec.key');
   openssl('genpkey', '-algorithm', 'ED25519', '-out', 'ed.key');
@@ -31,7 +31,7 @@ afterAll(() => {
   rmSync(directory, { recursive: true });
 });
 
-/** A bundle without images; the file that is added last is not in the list that is signed. */
+/** Writes a bundle without images. The file `added` is not in the signed list. */
 async function bundle(name: string, key?: string, added?: string): Promise<void> {
   const writer = await ArchiveWriter.open(at(name));
   await writer.content('index.json', '{"manifests":[]}');
@@ -57,7 +57,7 @@ async function verified(name: string, key: string): Promise<readonly unknown[]> 
   return [await verify({ ...given, words: [name], key }, context), printed.replaceAll(`${directory}/`, '')];
 }
 
-it('is verified by openssl and by this program, with each kind of key', async () => {
+it('openssl and bundle verify accept a signature made with an RSA, EC or Ed25519 key', async () => {
   for (const kind of ['rsa', 'ec', 'ed']) {
     await bundle(`${kind}.tar`, `${kind}.key`);
     execFileSync('tar', ['-xf', `${kind}.tar`, SUMS, SIGNATURE], { cwd: directory });
@@ -95,7 +95,7 @@ it('is verified by openssl and by this program, with each kind of key', async ()
   ]);
 });
 
-it('does not cover files that were added, also with the name of another', async () => {
+it('bundle verify rejects a file added after signing, even under an existing name', async () => {
   await bundle('more.tar', 'rsa.key', 'kube-el7-install/evil');
   const damaged = expect.stringMatching(/^DAMAGED {2}kube-el7-install\/evil\n/) as string;
   expect(await verified('more.tar', 'rsa.pub')).toEqual([1, damaged]);
@@ -103,7 +103,7 @@ it('does not cover files that were added, also with the name of another', async 
   expect(await verified('rsa.tar', 'rsa.pub')).toEqual([1, expect.stringMatching(/^DAMAGED {2}sbom\.json/)]);
 });
 
-it('needs a private key that only its owner can read', async () => {
+it('signing needs an unencrypted private key that only its owner can read', async () => {
   openssl('pkey', '-in', 'rsa.key', '-aes-128-cbc', '-passout', 'pass:secret', '-out', 'locked.key');
   openssl('pkey', '-in', 'rsa.key', '-out', 'wide.key');
   chmodSync(at('wide.key'), 0o640);
@@ -120,7 +120,7 @@ it('needs a private key that only its owner can read', async () => {
   expect(await problem('none.key')).toMatch(/^none\.key does not exist\. /);
 });
 
-it('is demanded by a host that has a key', async () => {
+it('a host that has a public key unpacks only bundles with a valid signature', async () => {
   const levels = async (name: string) => {
     const target = new FakeHost({ [BUNDLE_KEY]: readFileSync(at('rsa.pub'), 'utf8') });
     const commandLine = { ...given, command: 'bundle unpack', words: [at(name)] };

@@ -10,7 +10,7 @@ import { DoctorHost } from './doctor-host';
 const PKI = '/etc/kubernetes/pki';
 const ENCRYPTION = 'resources:\n- resources: [secrets]\n  providers:\n    - secretbox:\n        keys: []\n';
 
-/** What kubeadm gives each program anyway (cmd/kubeadm/app/phases/controlplane/manifests.go), as far as it is checked. */
+/** The default flags of kubeadm that are checked (cmd/kubeadm/app/phases/controlplane/manifests.go). */
 const USUAL = {
   apiServer: `kube-apiserver --authorization-mode=Node,RBAC --enable-admission-plugins=NodeRestriction --insecure-port=0 --secure-port=6443 --client-ca-file=${PKI}/ca.crt --kubelet-client-certificate=x --kubelet-client-key=x --service-account-key-file=x --etcd-cafile=x --etcd-certfile=x --etcd-keyfile=x --tls-cert-file=x --tls-private-key-file=x`,
   controllerManager:
@@ -62,7 +62,7 @@ describe('a master, compared with the benchmark', () => {
     made = await installed();
   }, 120_000);
 
-  it('lacks only what the installer leaves out, if it is hardened', async () => {
+  it('fails only the items that the installer leaves out, with HARDENING=yes', async () => {
     const host = await running(new DoctorHost(made), 'HARDENING=yes');
     const report = await examineCis(host);
     expect(report).toMatchObject({
@@ -77,7 +77,7 @@ describe('a master, compared with the benchmark', () => {
     for (const line of cisLines(report)) expect(line.length, line).toBeLessThanOrEqual(80);
   });
 
-  it('also lacks what HARDENING sets, if it is not, with a fix for each', async () => {
+  it('also fails the items that HARDENING sets if it is off, and gets a fix', async () => {
     const report = await examineCis(await running(new DoctorHost(made), ''));
     expect(withStatus(report, 'fails')).toEqual([
       ...['1.2.5', '1.2.15', '1.2.20', '1.2.21', '1.2.22', '1.2.23', '1.2.24', '1.2.32', '1.2.33', '1.2.34'],
@@ -88,7 +88,7 @@ describe('a master, compared with the benchmark', () => {
     );
   });
 
-  it('is told which files are open to others, or belong to others', async () => {
+  it('gets a fix for files with a wrong mode or owner', async () => {
     const host = await running(new DoctorHost(made), 'HARDENING=yes');
     host
       .put(`${PKI}/sa.key`, 'key', 0o640)
@@ -102,7 +102,7 @@ describe('a master, compared with the benchmark', () => {
   });
 });
 
-it('compares a worker only with what concerns its kubelet', async () => {
+it('a worker is compared only with the kubelet items of the benchmark', async () => {
   const worker = new FakeHost({ '/etc/kubernetes/kubelet.conf': { content: 'kind: Config', mode: 0o600 } });
   const host = await running(worker.answer('hostname', 'worker1\n'), 'HARDENING=yes');
   host.drop(`${PKI}/encryption.yaml`);

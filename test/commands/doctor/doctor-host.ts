@@ -9,12 +9,12 @@ import { image } from '../../registry/stored';
 const SYSTEM = '/api/v1/namespaces/kube-system';
 const UNIT = 'LoadState=loaded\nActiveState=active\nUnitFileState=enabled\nMainPID=7\n';
 
-/** What a member of that release told at /metrics, as far as it is read. */
+/** The metrics that doctor reads, as recorded from a member of that etcd release. */
 export function metricsOf(release: '3.3' | '3.4' | '3.5'): string {
   return readFileSync(`test/fixtures/etcd-metrics/${release}.txt`, 'utf8');
 }
 
-/** The same where 99 % of syncs take less than 8 ms. */
+/** The same metrics for a disk on which 99 % of syncs take less than 8 ms. */
 function onGoodDisk(body: string): string {
   return body.replace(/(fsync_duration_seconds_bucket\{le="0\.0(?:08|16|32)"\}) \d+/g, '$1 157');
 }
@@ -33,7 +33,7 @@ export function dnsPod(at: number, host: string): object {
   };
 }
 
-/** master1 of three, on which all is well. */
+/** master1 of a healthy cluster with three masters. */
 export class DoctorHost extends ReaddHost {
   /** By hostname. */
   readonly metrics = new Map<string, string>(

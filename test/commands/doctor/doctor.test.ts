@@ -24,7 +24,7 @@ beforeAll(async () => {
 const problems = ({ findings }: Report): readonly string[] =>
   findings.filter(({ level }) => level !== 'ok').map(({ code }) => code);
 
-/** What people read, which fits their terminal but for commands. */
+/** Compares the report with its file. Lines without a command must fit 80 columns. */
 async function expectFrame(report: Report, name: string): Promise<void> {
   const lines = reportLines(report).map(line =>
     line
@@ -37,7 +37,7 @@ async function expectFrame(report: Report, name: string): Promise<void> {
 }
 
 describe('a cluster of three masters', () => {
-  it('is healthy where all is well, and nothing was changed', async () => {
+  it('is reported as healthy if it has no problems, and is not changed', async () => {
     const host = new DoctorHost(made);
     const report = await examineCluster(host);
     expect(report).toMatchObject({ v: 1, host: 'master1', cluster: '10.0.0.100', verdict: 'ok' });
@@ -45,7 +45,7 @@ describe('a cluster of three masters', () => {
     await expectFrame(report, 'healthy');
   });
 
-  it('has no problem with its clock if chronyc was only too slow', async () => {
+  it('gets no clock finding if chronyc only timed out', async () => {
     const host = new DoctorHost(made)
       .answer('timedatectl', 'NTP synchronized: no\n')
       .answer(/^chronyc /, { code: 124, stdout: 'Leap status     : Normal\n' })
@@ -54,7 +54,7 @@ describe('a cluster of three masters', () => {
     expect([problems(report), report.notExamined.map(({ title }) => title)]).toEqual([[], ['Clock']]);
   });
 
-  it('is told of with the most urgent first, and a fix for each', async () => {
+  it('has its problems listed with the most urgent first, each with a fix', async () => {
     const host = new DoctorHost(made, new Date(Date.now() - 12 * 24 * HOUR_MS))
       .answer('timedatectl', 'NTP synchronized: no\n')
       .answer(/^(?:chronyc |ntpstat$|vmware-)/, { code: 127 })
@@ -85,7 +85,7 @@ describe('a cluster of three masters', () => {
     ['kube-scheduler.yaml~', 'namespace: kube-system\n  name: kube-scheduler', true],
     ['.kube-scheduler.yaml', 'name: kube-scheduler', false],
     ['nginx.yaml', 'name: nginx', false],
-  ])('names a copy of a manifest, because the kubelet would run it: %s', async (name, metadata, named) => {
+  ])('reports a manifest copy only if the kubelet would run it: %s', async (name, metadata, named) => {
     const folder = '/etc/kubernetes/manifests';
     const pod = `apiVersion: v1\nkind: Pod\nmetadata:\n  ${metadata}\nspec: {}\n`;
     const host = new DoctorHost(made).put(`${folder}/${name}`, pod).put(`${folder}/backup/a.yaml`, pod);
@@ -95,7 +95,7 @@ describe('a cluster of three masters', () => {
     expect(report.findings.some(({ fix = '' }) => fix.includes(`mv ${folder}/${name} `))).toBe(named);
   });
 
-  it('names a scheduler of another version on another master', async () => {
+  it('gets a finding if the scheduler on another master has another version', async () => {
     const host = new DoctorHost(made);
     const containers = [{ name: 'kube-scheduler', image: 'r:5000/kube-scheduler:v1.19.9' }];
     const pod = { metadata: { name: 'kube-scheduler-master3' }, spec: { nodeName: 'master3', containers } };
@@ -105,7 +105,7 @@ describe('a cluster of three masters', () => {
     expect(found?.message).toContain('kube-scheduler-master3 v1.19.9');
   });
 
-  it('knows a DNS that a site has put in the place of CoreDNS, as long as it has a pod that is ready', async () => {
+  it('may use its own DNS server instead of CoreDNS, if that has a ready pod', async () => {
     const host = new DoctorHost(made);
     host.dnsPods = [];
     const metadata = { name: 'bind', namespace: 'dns' };
@@ -119,7 +119,7 @@ describe('a cluster of three masters', () => {
     expect(await findingsFor([{ notReadyAddresses: pod }])).toEqual(['dns-down']);
   });
 
-  it('names objects of kubeadm that a run would restore', async () => {
+  it('gets a finding for missing kubeadm objects that a run would restore', async () => {
     const host = new DoctorHost(made);
     for (const path of [PATHS.rotation, PATHS.kubeletRole]) host.objects.delete(path);
     const found = (await examineCluster(host)).findings.find(({ code }) => code === 'object-missing');
@@ -128,7 +128,7 @@ describe('a cluster of three masters', () => {
     );
   });
 
-  it('names manifests with the proxy of the shell in which kubeadm ran', async () => {
+  it('gets a finding for a manifest that has the proxy of the shell that ran kubeadm', async () => {
     const path = '/etc/kubernetes/manifests/kube-scheduler.yaml';
     const env = (name: string) =>
       `spec:\n  containers:\n  - env:\n    - name: ${name}\n      value: http://proxy:3128\n`;
@@ -142,7 +142,7 @@ describe('a cluster of three masters', () => {
     expect(await findingsFor('NO_PROXY')).not.toContainEqual(expect.stringContaining('A proxy is set'));
   });
 
-  it('tells what it can from the host alone where its API is down', async () => {
+  it('is still checked from this host alone if its API is down', async () => {
     const host = new DoctorHost(made)
       .respond(/:6443\//, { error: 'connect ECONNREFUSED 10.0.0.1:6443' })
       .answer(/^kubectl /, { code: 1, stderr: 'The connection to the server was refused\n' });
@@ -161,7 +161,7 @@ describe('a cluster of three masters', () => {
     await expectFrame(report, 'api-down');
   });
 
-  it('is one object in JSON, without what is secret', async () => {
+  it('is reported in JSON with fixed fields and without secrets', async () => {
     const host = new DoctorHost(made);
     host.broken.add('master3');
     const text = JSON.stringify(await examineCluster(host));
@@ -174,7 +174,7 @@ describe('a cluster of three masters', () => {
   });
 });
 
-it('looks again before it tells of a problem, which may have been a moment only', async () => {
+it('doctor checks again before it reports a problem, and omits a transient one', async () => {
   const looks: string[] = [];
   const passing = (id: string, problems: number): Examination => ({
     ...{ id, title: id },
@@ -190,14 +190,14 @@ it('looks again before it tells of a problem, which may have been a moment only'
   expect(looks.filter(id => id === 'well')).toHaveLength(1);
 });
 
-describe('whoever is silent', () => {
+describe('a check that gets no answer', () => {
   const found = examination<string>({
     ...{ id: 'found', title: 'Found' },
     read: () => Promise.resolve('it'),
     judge: it => [problem('kernel', it, 'boot another one')],
   });
 
-  it('does not keep it from its end, nor from the rest', async () => {
+  it('does not block the report or the other checks', async () => {
     const silent = { id: 'silent', title: 'Silent', run: () => delay(60_000, [], { ref: false }) };
     const broken = { id: 'broken', title: 'Broken', run: () => Promise.reject(new Error('out of reach')) };
     const report = await examineCluster(new DoctorHost(made), {
@@ -225,16 +225,16 @@ describe('whoever is silent', () => {
         : { status: 200, headers: {}, body: '', roundTripMs: afterMs },
     );
 
-  it('has more time in the second look if it may need it, as a registry', async () => {
+  it('gets a longer timeout in the second attempt, as a slow registry needs', async () => {
     expect(problems(await examineCluster(answering(5000), { examinations: [asking] }))).toEqual([]);
   });
 
-  it('gets a second look also if the first one had no answer, and took all of its time', async () => {
+  it('is repeated even if the first attempt used up the time limit', async () => {
     const report = await examineCluster(answering(5000), { examinations: [asking], limitMs: 1000 });
     expect([problems(report), report.notExamined]).toEqual([[], []]);
   });
 
-  it('is not blamed if the time of the check was too short for its answer', async () => {
+  it('counts as not checked, not as a problem, if the time limit was too short', async () => {
     const host = answering(60_000);
     const short = await examineCluster(host, { examinations: [asking], limitMs: 1000, secondLookMs: 1000 });
     expect([problems(short), short.notExamined.length]).toEqual([[], 1]);
@@ -242,7 +242,7 @@ describe('whoever is silent', () => {
     expect([problems(long), long.notExamined.length]).toEqual([['registry-silent'], 0]);
   });
 
-  it('is given less and less time to answer', async () => {
+  it('has request timeouts that shrink with the remaining time', async () => {
     const times: number[] = [];
     const host = new FakeHost().respond(/./, ({ timeoutMs = 0 }) => {
       times.push(timeoutMs);
@@ -256,7 +256,7 @@ describe('whoever is silent', () => {
   });
 });
 
-describe('a host that is no master of ours', () => {
+describe('a host that is not a master of this installer', () => {
   const KUBELET = '/etc/kubernetes/kubelet.conf';
 
   it.each([
@@ -267,7 +267,7 @@ describe('a host that is no master of ours', () => {
       { [KUBELET]: '', '/etc/kubernetes/manifests/kube-apiserver.yaml': 'kind: Pod\n' },
       /is a master of a cluster that was created by another tool/,
     ],
-  ])('is refused where it %s', async (_, files, message) => {
+  ])('is refused if it %s', async (_, files, message) => {
     const host = new FakeHost(files)
       .answer('hostname', 'worker1\n')
       .answer(/^systemctl /, { code: 1 })
@@ -277,7 +277,7 @@ describe('a host that is no master of ours', () => {
     });
   });
 
-  it('is not looked at for anybody but root', async () => {
+  it('is not checked unless the user is root', async () => {
     const context = { root: false } as ProcessContext;
     await expect(doctor(given, context)).rejects.toMatchObject({ report: { code: 'not-root' } });
   });

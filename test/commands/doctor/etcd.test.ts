@@ -35,13 +35,13 @@ describe("etcd's members", () => {
     expect(members.judge({ examined, restoring: false }).map(one => one.code)).toEqual([code]);
   });
 
-  it('tell a wrong clock and a wrong address from a member that is ill', () => {
+  it('get separate codes for a wrong clock, a wrong address and a failed member', () => {
     expect(codeOf(['well', 'well', ['clock-off', ALIVE]])).toBe('clock-off');
     expect(codeOf(['well', 'well', ['node-address', ALIVE]])).toBe('node-address');
     expect(codeOf(['well', ['clock-off', ALIVE], 'unreachable'])).toBe('etcd-member');
   });
 
-  it('name a restore that was begun first', () => {
+  it('are reported after an unfinished restore, which comes first', () => {
     const found = members.judge({ examined: cluster(['well']), restoring: true });
     expect(found.map(({ code }) => code)).toEqual(['restore-unfinished', 'ok']);
   });
@@ -58,7 +58,7 @@ describe("etcd's database", () => {
       saved: saved.map(({ days, bytes }) => ({ path: '/x.db', time: before(days), bytes })),
     });
 
-  it('is told of as it nears its quota, grows towards it, or lags behind', () => {
+  it('is reported if it is near its quota, grows towards it, or lags behind', () => {
     expect(judge({})[0]).toMatchObject({ code: 'ok', message: '60.0 KiB of 2.0 GiB; no member is behind' });
     const [full] = judge({ databaseBytes: 1.7 * GIB });
     expect(full?.code).toBe('etcd-quota');
@@ -69,7 +69,7 @@ describe("etcd's database", () => {
     expect(grows?.message).toContain('grows by 51.2 MiB a day and reaches its quota in about 20 days');
   });
 
-  it('is told of where a single master has lost the end of its log, and ignores writes for that', () => {
+  it('is reported if a single master lost the end of its log and so ignores writes', () => {
     const shortened = (applied: number) =>
       database.judge({
         ...{ now: NOW, here: { hostname: 'master1', address: '10.0.0.1' }, saved: [], dropped: [103n, 204n] },
@@ -83,7 +83,7 @@ describe("etcd's database", () => {
     expect(shortened(300)?.message).not.toContain('ignores');
   });
 
-  it('does not reckon with a snapshot of the same day, or of long ago', () => {
+  it('has no growth estimate from a snapshot of the same day, or a very old one', () => {
     const sudden = [{ days: 0.1, bytes: 0 }];
     expect(judge({ databaseBytes: GIB }, sudden)[0]?.code).toBe('ok');
     expect(judge({ databaseBytes: GIB }, [{ days: 90, bytes: 0 }])[0]?.code).toBe('ok');
@@ -102,7 +102,7 @@ describe("etcd's latencies", () => {
       second: new Map([['master1', second]]),
     });
 
-  it.each(['3.3', '3.4', '3.5'] as const)('are read in what etcd %s tells', release => {
+  it.each(['3.3', '3.4', '3.5'] as const)('are parsed from the metrics of etcd %s', release => {
     const [fsync] = histogramsIn(bodies[release], 'etcd_disk_wal_fsync_duration_seconds').values();
     const peers = histogramsIn(bodies[release], 'etcd_network_peer_round_trip_time_seconds');
     expect([...peers.keys()]).toEqual([expect.stringMatching(/^To="[0-9a-f]+"$/)]);
@@ -113,7 +113,7 @@ describe("etcd's latencies", () => {
     }
   });
 
-  it('are reckoned as Prometheus does it', () => {
+  it('use the same quantile calculation as Prometheus', () => {
     const histogram = new Map([
       [0.001, 0],
       [0.002, 50],
@@ -133,14 +133,14 @@ describe("etcd's latencies", () => {
     ).toBe(0.5);
   });
 
-  it('are told of where the disk is slow, by what the heartbeat allows', () => {
+  it('are reported if the disk is too slow for the heartbeat interval', () => {
     const [found] = judge(bodies['3.4']);
     expect(found).toMatchObject({ code: 'etcd-slow-disk', level: 'warning' });
     expect(found?.message).toMatch(/up to \d+ ms \(master1\), and 10 ms or less is needed/);
     expect(judge(bodies['3.4'], undefined, 1000)[0]?.code).toBe('ok');
   });
 
-  it('go by the last seconds where enough was written in them', () => {
+  it('are judged by the last seconds if these had enough writes', () => {
     const busy = bodies['3.4'].replace(
       /(fsync_duration_seconds_bucket\{le="([^"]+)"\}) (\d+)/g,
       (_, name: string, bound: string, count: string) =>
@@ -149,10 +149,10 @@ describe("etcd's latencies", () => {
     expect(judge(bodies['3.4'], busy)[0]?.code).toBe('ok');
   });
 
-  it('are told of where the network is slow', () => {
+  it('are reported if the network is slow', () => {
     const slow = bodies['3.4'].replace(/(To="[^"]+",le="0\.(?:0|1024)\d*"\}) \d+/g, '$1 0');
     expect(judge(slow).map(({ code }) => code)).toContain('etcd-slow-network');
-    // 50.3 ms, which reads as the 50 ms that are good enough.
+    // 50.3 ms is shown as 50 ms, which is within the limit.
     const enough = bodies['3.4'].replace(
       /(To="[^"]+",le="([^"]+)"\}) \d+/g,
       (_, name: string, bound: string) => `${name} ${Number(bound) < 0.05 ? 700 : 1000}`,
@@ -169,7 +169,7 @@ describe('snapshots', () => {
   const judge = (read: Partial<Parameters<typeof snapshots.judge>[0]>) =>
     snapshots.judge({ ...nothing, ...read })[0];
 
-  it('are missing, old or recent', () => {
+  it('are reported if they are missing or old, but not if they are recent', () => {
     expect(judge({})).toMatchObject({ code: 'snapshot-missing' });
     for (const since of [before(2), undefined])
       expect(judge({ since })).toMatchObject({ code: 'ok', message: 'none yet on this host' });
@@ -178,7 +178,7 @@ describe('snapshots', () => {
     expect(judge({ saved: saved(30, 2) })?.message).toBe('the last verified one here is 2 days old');
   });
 
-  it('need nothing on this host while the schedule works, whichever master leads', () => {
+  it('are not needed on this host if the schedule works; a broken schedule is reported', () => {
     expect(judge({ schedule })).toMatchObject({ code: 'ok' });
     expect(judge({ schedule: { hours: 24, keep: 7 } })?.message).toContain(
       'the timer on this host is not active',
@@ -190,7 +190,7 @@ describe('snapshots', () => {
     expect(failed?.message).toContain('The disk is full.');
   });
 
-  it('are a problem while one runs for longer than an hour, as with a lost NFS server', () => {
+  it('are reported if one has run for over an hour, as with a lost NFS server', () => {
     const since = (minutes: number) => {
       const time = new Date(NOW.getTime() - minutes * 60_000).toISOString();
       return judge({ schedule: { ...schedule, last: { time, outcome: 'running', output: [] } } })?.code;

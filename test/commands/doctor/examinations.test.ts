@@ -17,7 +17,7 @@ describe('nodes', () => {
   const ready = node('worker1', '10.0.0.11') as Node;
   const lost = node('worker2', '10.0.0.12', { ready: false }) as Node;
 
-  it('are named where they are not Ready, with the reason', () => {
+  it('are reported with the reason if they are not Ready', () => {
     expect(codes(nodes.judge([ready]))).toEqual(['ok']);
     const [found] = nodes.judge([ready, lost]);
     expect(found).toMatchObject({ code: 'node-not-ready', level: 'fatal' });
@@ -29,7 +29,7 @@ describe('nodes', () => {
     expect(master?.fix).not.toContain('delete node');
   });
 
-  it('are named where they run out of something', () => {
+  it('are reported if they have a pressure condition', () => {
     const conditions = [
       ...(ready.status.conditions ?? []),
       { type: 'DiskPressure', status: 'True' },
@@ -40,7 +40,7 @@ describe('nodes', () => {
     expect(found?.message).toContain('worker1 reports DiskPressure:');
   });
 
-  it('are named while they are moved to another runtime', () => {
+  it('are reported if their runtime migration is not finished', () => {
     const annotations = { 'kube-el7-install/runtime-migration': 'drained' };
     const [found] = nodes.judge([{ ...ready, metadata: { name: 'worker1', annotations } }]);
     expect(found?.fix).toContain('`kube-el7-install runtime migrate` on worker1');
@@ -54,7 +54,7 @@ describe('API servers', () => {
   });
   const judge = (...masters: readonly MasterStatus[]) => apiservers.judge({ here: 'master1', masters });
 
-  it('are named where one does not answer, or its master is not there', () => {
+  it('are reported if they do not answer, or their master has no node', () => {
     expect(codes(judge(master('master1'), master('master2')))).toEqual(['ok']);
     const found = judge(
       master('master1'),
@@ -69,7 +69,7 @@ describe('API servers', () => {
     expect(deleted?.fix).toMatch(/^On master2, run `.*systemctl restart kubelet`/);
   });
 
-  it('say why this one does not answer, as far as that is known', () => {
+  it('are reported with the cause, if known, when the local one does not answer', () => {
     const failure = {
       code: 'api-silent',
       message: 'A disk is full.',
@@ -96,7 +96,7 @@ describe('VIP', () => {
       ...more,
     });
 
-  it('has one owner, as every master sees it', () => {
+  it('is ok if exactly one master has it', () => {
     const [found] = of({ master1: 'MASTER', master2: 'BACKUP' });
     expect(found).toMatchObject({ code: 'ok', message: 'the API answers at 10.0.0.100, which master1 has' });
   });
@@ -104,7 +104,7 @@ describe('VIP', () => {
   it.each([
     ['two masters say that they have it', { master1: 'MASTER', master2: 'MASTER' }, {}],
     ['packets reach another one', { master1: 'BACKUP', master2: 'MASTER' }, { holder: 'master3' }],
-  ])('is told of where %s', (_, states, more) => {
+  ])('is reported if %s', (_, states, more) => {
     const found = of(states, more);
     expect(codes(found)).toEqual(['vip-owner', 'ok']);
     expect(found[0]?.fix).toContain('virtual router ID 100');
@@ -117,7 +117,7 @@ describe('VIP', () => {
     ]);
   });
 
-  it('is told of where the API does not answer there', () => {
+  it('is reported if the API does not answer at it', () => {
     expect(codes(of({ master1: 'MASTER' }, { silence: 'connect EHOSTUNREACH' }))).toEqual(['vip-silent']);
     expect(vip.judge('none')).toEqual([]);
   });
@@ -142,7 +142,7 @@ describe('DNS', () => {
 });
 
 describe('stored files', () => {
-  it('are told of by master where they differ', () => {
+  it('are reported for each master on which they differ', () => {
     const same = { missing: [], changed: [], outdated: false };
     expect(files.judge([])).toEqual([]);
     expect(codes(files.judge([{ name: 'master1', ...same }]))).toEqual(['ok']);
@@ -213,7 +213,7 @@ describe('images', () => {
     reason: 'is not in the registry',
   };
 
-  it('are told of where a repair could not pull them', () => {
+  it('are reported if a repair could not pull them', () => {
     const needed = [gone.image];
     expect(codes(images.judge({ needed, missing: [], here: [] }))).toEqual(['ok']);
     const missing = [{ ...gone, whole: false }];

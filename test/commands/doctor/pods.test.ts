@@ -30,7 +30,7 @@ describe('system pods', () => {
       ],
     });
 
-  it('are told of where one ends again and again', () => {
+  it('are reported if a container restarts repeatedly', () => {
     const [found] = judge(crashed(12, 3));
     expect(found?.code).toBe('pod-restarts');
     expect(found?.message).toBe(
@@ -45,7 +45,7 @@ describe('system pods', () => {
     ['it ran for days before, as before a restart of its host', crashed(12, 5000), undefined],
     ['that was days ago', crashed(3000, 3), undefined],
     ["it is somebody else's", crashed(12, 3), 'metrics-server-1'],
-  ])('are well where %s', (_, container, name) => {
+  ])('are not reported for a restart if %s', (_, container, name) => {
     expect(codes(judge(container, name))).toEqual(['ok']);
   });
 
@@ -53,7 +53,7 @@ describe('system pods', () => {
     ['for ten minutes', 10, ['master2'], 'pod-waiting'],
     ['for a minute', 1, ['master2'], 'ok'],
     ['on a node that is not Ready', 10, [], 'ok'],
-  ])('that cannot be created %s: %s', (_, minutes, ready, code) => {
+  ])('are reported only after a long wait on a Ready node: %s (%s min)', (_, minutes, ready, code) => {
     const state = { waiting: { reason: 'CreateContainerConfigError' } };
     const status = {
       startTime: new Date(NOW.getTime() - minutes * 60_000).toISOString(),

@@ -8,7 +8,7 @@ import { given } from '../run/ports';
 
 const UNIT = '/etc/systemd/system/kube-el7-install-doctor';
 
-it('is run every hour by the kept copy of the program, until that is ended', async () => {
+it('the timer runs doctor hourly from the installed copy, and --off removes it', async () => {
   const host = new FakeHost()
     .answer(/^sh -c /)
     .answer(/^systemctl /)
@@ -28,7 +28,7 @@ it('is run every hour by the kept copy of the program, until that is ended', asy
   expect(host.text(`${UNIT}.service`)).toBeUndefined();
 });
 
-it('tells Prometheus how many problems there are, which, and when that was', () => {
+it('the Prometheus metrics have the problem counts, the codes and the time of the check', () => {
   const ill = { examination: 'x', title: 'X', message: 'It is ill.' };
   const report = reportOf(
     { time: '2026-12-19T00:00:00.000Z', host: 'a', cluster: 'b' },

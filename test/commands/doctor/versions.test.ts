@@ -32,7 +32,7 @@ describe('versions', () => {
     expect(versions.judge({ ...base, ...more }).map(({ code }) => code)).toEqual(expected);
   });
 
-  it('that do not fit are changed by commands that EL7 accepts, though yum excludes the packages', () => {
+  it('of kubelets are fixed by a command that works although yum excludes the packages', () => {
     const [found] = versions.judge({ ...base, kubelets: [at('w1', '1.21.0'), at('w2', '1.17.9')] });
     expect(found?.fix).toContain('`yum -y --disableexcludes=all downgrade kubelet-1.20.2 && ');
     expect(found?.fix).toContain('For the others, run `kube-el7-install upgrade 1.20.2` here');

@@ -51,7 +51,7 @@ const old = () => ['--from', `http://${from.address}/old`];
 const tags = () => [...to.manifests.keys()].filter(name => name.startsWith('site/'));
 const pushes = () => to.seen.filter(one => /^(POST|PATCH|PUT)/.test(one));
 
-it('mirror copies every image to its name at the site, for one architecture, and then nothing more', async () => {
+it('mirror copies each image for one architecture; a second run pushes nothing', async () => {
   expect(await run('images', 'mirror', ...old())).toMatchObject({ code: 0 });
   expect(tags().sort()).toEqual(NAMES.map(name => `site/${name}`).sort());
   for (const name of NAMES) {
@@ -64,28 +64,28 @@ it('mirror copies every image to its name at the site, for one architecture, and
   expect(pushes()).toEqual([]);
 });
 
-it('a layer whose connection is lost continues where it broke', async () => {
+it('an interrupted layer download resumes at the same offset', async () => {
   from.cut = { after: 30_000, times: 2 };
   expect(await run('images', 'mirror', ...old())).toMatchObject({ code: 0 });
   expect(from.seen.filter(one => /bytes=(30000|60000)-$/.test(one))).toHaveLength(2);
   expect(tags()).toHaveLength(NAMES.length);
 });
 
-it('an upload that breaks off is repeated: as the connection is lost, and as the registry restarts', async () => {
+it('an upload is retried after a lost connection and after a registry restart', async () => {
   to.mishaps.push({ at: 'PATCH', answers: 'nothing' }, { at: 'PUT', answers: 502 });
   expect(await run('images', 'mirror', ...old())).toMatchObject({ code: 0 });
   expect(to.mishaps).toEqual([]);
   expect(tags()).toHaveLength(NAMES.length);
 });
 
-it('a push that is not allowed is not repeated', async () => {
+it('a forbidden push is not retried', async () => {
   to.mishaps.push({ at: 'POST', answers: 403 });
   const { code, printed } = await run('images', 'mirror', ...old());
   expect([code, printed.match(/FAILED/g)]).toEqual([1, ['FAILED']]);
   expect(pushes().filter(one => one.startsWith('POST'))).toHaveLength(3 * NAMES.length - 2);
 });
 
-it('nothing is copied where images are missing, and all of them are named', async () => {
+it('nothing is copied if images are missing, and all of them are named', async () => {
   for (const name of ['old/pause:3.2', 'old/flannel:v0.14.0']) from.manifests.delete(name);
   const { code, printed } = await run('images', 'mirror', ...old());
   expect(code).toBe(1);
@@ -96,14 +96,14 @@ it('nothing is copied where images are missing, and all of them are named', asyn
   expect(pushes()).toEqual([]);
 });
 
-it('a registry without TLS is named with http:// to accept that', async () => {
+it('mirror suggests http:// for a source registry without TLS', async () => {
   const { code, printed } = await run('images', 'mirror', '--from', `${from.address}/old`);
   expect(code).toBe(1);
   expect(printed).toContain(`use --from http://${from.address}`);
   expect(printed).not.toContain('DOCKER_REGISTRY_PLAIN_HTTP');
 });
 
-it("a site's own image stays under its name", async () => {
+it("mirror does not overwrite a site's own image with the same name", async () => {
   to.put('site/etcd:3.4.13-0', layered("the site's own"));
   const before = to.manifests.get('site/etcd:3.4.13-0');
   expect((await run('images', 'mirror', ...old())).printed).toMatch(
@@ -112,7 +112,7 @@ it("a site's own image stays under its name", async () => {
   expect(to.manifests.get('site/etcd:3.4.13-0')).toBe(before);
 });
 
-it.each([201, 204])('a registry may answer a layer with %d', async status => {
+it.each([201, 204])('mirror succeeds if the registry answers a layer upload with %d', async status => {
   to.patched = status;
   expect(await run('images', 'mirror', ...old())).toMatchObject({ code: 0 });
 });
@@ -128,7 +128,7 @@ it.each([
   expect(to.manifests.get('site/etcd:3.4.13-0')).toEqual(layered(content).manifest);
 });
 
-it('a file that was written in parts is the same as one that was written at once, and loads', async () => {
+it('a resumed images save writes the same file as an uninterrupted one, and it loads', async () => {
   const [whole, parts] = [join(directory, 'whole.tar'), join(directory, 'parts.tar')];
   expect(await run('images', 'save', whole, ...old())).toMatchObject({ code: 0 });
   const bytes = readFileSync(whole);
@@ -147,7 +147,7 @@ it('a file that was written in parts is the same as one that was written at once
   expect(tags()).toHaveLength(NAMES.length);
 });
 
-it('of a damaged file, the images that are whole are loaded; of a part of one, or for another version, none', async () => {
+it('images load skips damaged images, and refuses a truncated file or another version', async () => {
   const file = join(directory, 'images.tar');
   await run('images', 'save', file, ...old());
   const bytes = readFileSync(file);
@@ -166,7 +166,7 @@ it('of a damaged file, the images that are whole are loaded; of a part of one, o
   await expect(run('images', 'load', file)).rejects.toThrow(/not a complete archive/);
 });
 
-it('a layer that is damaged in the registry gets into no file', async () => {
+it('images save writes no file if a layer is damaged in the registry', async () => {
   const [, layer] = layered('old/etcd:3.4.13-0').blobs;
   for (const [digest, blob] of from.blobs) {
     if (layer?.equals(blob)) from.blobs.set(digest, Buffer.alloc(blob.length, 'x'));
@@ -176,7 +176,7 @@ it('a layer that is damaged in the registry gets into no file', async () => {
   expect(existsSync(join(directory, 'images.tar'))).toBe(false);
 });
 
-it('a file that is no archive is not replaced', async () => {
+it('images save does not overwrite a file that is not an image archive', async () => {
   await expect(run('images', 'save', 'variables', ...old())).rejects.toThrow(/is not an archive of images/);
   expect(readFileSync(join(directory, 'variables'), 'utf8')).toContain('DOCKER_REGISTRY');
 });

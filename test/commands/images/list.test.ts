@@ -33,7 +33,7 @@ async function rendered(inputs: Parameters<typeof settingsOf>[0]): Promise<reado
   const all = [OWN, ...others];
   const kubeadm = kubeadmConfig(settings, HOST);
   const [, repository] = /^imageRepository: (\S+)$/m.exec(kubeadm) ?? [];
-  // kubeadm 1.11 takes its own.
+  // kubeadm 1.11 chooses the CoreDNS image itself.
   const [, dns = repository, tag = facts.tags.coredns] =
     /^dns:\n(?: {2}type: .*\n)? {2}imageRepository: (\S+)\n {2}imageTag: (\S+)$/m.exec(kubeadm) ?? [];
   const [, pause] = /pod-infra-container-image: (\S+)$/m.exec(kubeadm) ?? [];
@@ -54,7 +54,7 @@ async function rendered(inputs: Parameters<typeof settingsOf>[0]): Promise<reado
   ];
 }
 
-it.each(MINORS)('the images of Kubernetes %s are those in its files', async minor => {
+it.each(MINORS)('the image list for Kubernetes %s matches the generated files', async minor => {
   const text = (tiller: string): string =>
     `KUBE_VERSION=${minor}.14\nDOCKER_REGISTRY=10.0.0.5:5000/k8s\nTILLER=${tiller}\n`;
   for (const inputs of [
@@ -64,7 +64,7 @@ it.each(MINORS)('the images of Kubernetes %s are those in its files', async mino
     { text: text('no'), vip: '10.0.0.100', masters: ALL.join() },
     { text: text('no'), vip: 'elb.lab', masters: ALL.join(), platform: 'aws' },
   ]) {
-    // It can have only one master.
+    // This version supports only one master.
     if (!factsFor(`${minor}.14`)?.severalMasters && 'masters' in inputs) continue;
     const images = neededImages(await settingsOf(inputs));
     expect([...images].sort(), JSON.stringify(inputs)).toEqual([...new Set(await rendered(inputs))].sort());
@@ -75,7 +75,7 @@ it.each([
   ['v1.20.2', 0, ['r.example/pause:3.3']],
   ['v1.20.2', 1, undefined],
   ['v1.19.7', 0, undefined],
-])('kubeadm %s that exits with %i lists these in addition: %j', async (version, code, more) => {
+])('kubeadm %s with exit code %i adds these images to the list: %j', async (version, code, more) => {
   const stdout = '[config] WARNING: a note\nr.example/kube-proxy:v1.20.2\nr.example/pause:3.3\n';
   const host = new FakeHost()
     .answer(/^kubeadm version/, () => ({ stdout: `${version}\n` }))
@@ -103,7 +103,7 @@ it.each([
   expect(publicImage(role, tag)).toBe(image);
 });
 
-it("are listed on machines that neither resolve the names of the cluster nor have its registry's files", async () => {
+it("images list works without resolvable cluster names or the registry's credential files", async () => {
   const folder = mkdtempSync(join(tmpdir(), 'kube-el7-images-'));
   const access = ['CA=/none/ca.crt', 'USER=puller', 'PASSWORD_FILE=/none/password'];
   writeFileSync(join(folder, 'variables'), access.map(line => `DOCKER_REGISTRY_${line}\n`).join(''));

@@ -32,7 +32,7 @@ it('another master that finds the same images has no problem', async () => {
   expect(await problemsOn(hostWith(USUAL))).toEqual([]);
 });
 
-it('an image that another master does not find, or that is another one there, is named', async () => {
+it('an image is reported if another master cannot find it or gets another digest', async () => {
   const other = '{"schemaVersion":2,"layers":[]}';
   expect(await problemsOn(hostWith(undefined))).toEqual(['r.example/etcd:3.4.13-0: is not in the registry']);
   expect(await problemsOn(hostWith(other))).toEqual([
@@ -40,7 +40,7 @@ it('an image that another master does not find, or that is another one there, is
   ]);
 });
 
-it('a master that is another host, or that ssh does not reach, is not taken for verified', async () => {
+it('a master fails verification if it has another hostname or ssh cannot reach it', async () => {
   expect((await problemsOn(hostWith(USUAL, 'db7'))).join()).toContain('its own hostname is db7');
   const away = new FakeHost().answer('hostname', () => {
     throw new Failure({ code: 'ssh-program', message: 'No ssh.', hint: 'Install it.' });

@@ -24,7 +24,7 @@ function fail(): never {
   throw new Error('nothing is ready');
 }
 
-/** What is there at the end. */
+/** The final state of a host. */
 function end(host: ClusterHost): object {
   const etcd =
     host instanceof ThreeMastersHost ? [host.etcd.who, [...host.etcd.pods], [...host.etcd.turns].sort()] : [];
@@ -41,7 +41,7 @@ const installations = [
 ] as const;
 
 describe.each(installations)('an installation of %s', (_, graph, begin) => {
-  it('ends the same in any order that its graph allows', async () => {
+  it('reaches the same state in any order that its graph allows', async () => {
     const wanted = begin();
     await play(graph, wanted, first);
     for (const choose of [last, lottery(1), lottery(2)]) {
@@ -51,13 +51,13 @@ describe.each(installations)('an installation of %s', (_, graph, begin) => {
     }
   }, 240_000);
 
-  it('can do a step with nothing done before it but what it comes after', async () => {
+  it('can run a step when only its dependencies have run', async () => {
     for (const id of EARLY.filter(one => graph.some(({ steps }) => steps.some(step => step.id === one))))
       await expect(play(graph, begin(), early(graph, id), id), id).resolves.toBeUndefined();
   }, 240_000);
 });
 
-/** Steps that much is built upon. */
+/** Steps that many others depend on. */
 const EARLY = ['kubeadm-init', 'master-files', 'etcd-snapshot-master2', 'tiller'];
 
 const needed = [
@@ -69,9 +69,9 @@ const needed = [
   ['master-master2', 'etcd-promote-master2', three, () => new ThreeMastersHost()],
 ] as const;
 
-describe('an order that is needed', () => {
+describe('a required dependency between steps', () => {
   it.each(needed)(
-    'is noticed where it is gone: %s after %s',
+    'fails the installation if it is removed: %s after %s',
     async (id, before, graph, begin) => {
       const broken = without(graph, id, before);
       expect(broken).not.toEqual(graph);

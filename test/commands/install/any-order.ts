@@ -9,7 +9,7 @@ import { isMet } from '../../../source/engine/condition';
 /** Of the steps that may begin, the one that is done next. */
 export type Choose = (ready: readonly Step[]) => Step;
 
-/** All but the steps that prepare hosts, which the stand-in is past. */
+/** All steps except those that prepare hosts: the stand-in is already prepared. */
 export function unprepared(stages: readonly Stage[]): readonly Stage[] {
   const gone = new Set(
     stages.filter(({ id }) => id === 'prepare').flatMap(({ steps }) => steps.map(({ id }) => id)),
@@ -44,13 +44,13 @@ export async function play(
       continue;
     }
     schedule.finish(step.id);
-    // What has been done may be what others wait for.
+    // The finished step may have unblocked the waiting ones.
     waiting.clear();
     if (step.id === last) return;
   }
 }
 
-/** Does one step; says what is waited for where that has not come about. */
+/** Runs one step. Returns the title of the condition that it waits for, if that is not met. */
 async function done(step: Step, host: ClusterHost): Promise<string | undefined> {
   const changes = step.plan(await step.probe(host));
   const [, name] = /^(?:join|master)-(master\d)$/.exec(step.id) ?? [];
@@ -67,7 +67,7 @@ async function done(step: Step, host: ClusterHost): Promise<string | undefined> 
 
 const silent = { output: () => undefined, note: () => undefined, secret: () => undefined };
 
-/** A step as early as it may be done: only what it comes after is done before it. */
+/** Runs a step as early as possible: only its dependencies run before it. */
 export function early(stages: readonly Stage[], id: string): Choose {
   const steps = new Map(unprepared(stages).flatMap(stage => stage.steps.map(step => [step.id, step])));
   const needed = new Set<string>();

@@ -45,14 +45,14 @@ it.each([
   ['', true],
   ['#!/bin/sh\n# Written by kube-el7-install: an older one\n', true],
   ['#!/usr/bin/env node\n', false],
-])('puts a launcher into PATH, in place of %j: %s', async (before, written) => {
+])('writes the launcher over %j only if it is missing or ours: %s', async (before, written) => {
   const host = new FakeHost(before === '' ? {} : { [LAUNCHER]: before }).answer(/^sh -c /);
   await apply([keepProgram()], host);
   expect(host.text(LAUNCHER)?.includes('exec env') ?? false).toBe(written);
   expect(await apply([keepProgram()], host)).toEqual([]);
 });
 
-it('ends the automatic renewal on this host, and on the masters that have it', async () => {
+it('disables automatic renewal on this host and on the masters that have it', async () => {
   const settings = await settingsOf({ ...TOLD, text: 'DOCKER_REGISTRY=r:5000\nCERTIFICATE_RENEWAL=no\n' });
   const host = cluster({ master1: 'T 0 -', master2: 'T 0 -', master3: undefined });
   await apply([renewalTimer(settings), ...renewalProgram(settings, MASTERS[0])], host);
@@ -60,7 +60,7 @@ it('ends the automatic renewal on this host, and on the masters that have it', a
   expect(host.text(`${UNIT}.timer`)).toBeUndefined();
 });
 
-it('starts it again, also on masters where it was switched off', async () => {
+it('enables automatic renewal again, also on masters where it was disabled', async () => {
   const host = cluster({ master1: 'off', master2: 'off', master3: 'T 0 -' });
   const settings = await settingsOf(TOLD);
   await apply([renewalTimer(settings), ...renewalProgram(settings, MASTERS[0])], host);

@@ -91,7 +91,7 @@ export class ClusterHost extends FakeHost {
       );
   }
 
-  /** A host in the same state that goes its own way from here. */
+  /** An independent copy of this host. */
   copy(): ClusterHost {
     const copy = new ClusterHost();
     const { images, objects } = this.state;

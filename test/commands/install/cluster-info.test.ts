@@ -24,7 +24,7 @@ function host(data: Readonly<Record<string, string>>, takes = true): FakeHost {
     .respond(/\/kube-public\/configmaps\/cluster-info$/, answer(200, { data }));
 }
 
-/** What the step would merge into cluster-info; nothing where it has nothing to do. */
+/** What the step would merge into cluster-info; empty if it has nothing to do. */
 async function merged(on: FakeHost): Promise<readonly unknown[]> {
   const step = clusterInfo(MASTER);
   return step
@@ -41,15 +41,15 @@ describe('cluster-info', () => {
     expect(await merged(host({ kubeconfig: KUBECONFIG, [KEY]: SIGNATURE }))).toEqual([]);
   });
 
-  it('is signed again where what it says has changed', async () => {
+  it('is signed again if its kubeconfig has changed', async () => {
     expect(await merged(host({ kubeconfig: `${KUBECONFIG}users: []\n`, [KEY]: SIGNATURE }))).toHaveLength(1);
   });
 
-  it('is not signed with a token that has expired, since kube-controller-manager would take that back', async () => {
+  it('is not signed with an expired token, which kube-controller-manager would revert', async () => {
     expect(await merged(host({ kubeconfig: KUBECONFIG }, false))).toEqual([]);
   });
 
-  it('stands in the plan of a host that has no cluster yet, with no part of the secret', async () => {
+  it("is planned before a cluster exists, and the plan never shows the token's secret", async () => {
     const fresh = new FakeHost().respond(/:6443\//, { error: 'connect ECONNREFUSED' });
     const step = clusterInfo(MASTER);
     const planned = step.plan(await step.probe(fresh));

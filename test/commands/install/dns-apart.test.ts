@@ -54,13 +54,13 @@ describe('CoreDNS on a single master', () => {
     expect(await planned(alone)).toEqual([]);
   });
 
-  it('is moved by the Job that is there, also once there is another node', async () => {
+  it('is left to the existing Job, even after another node has joined', async () => {
     await apply([alone], host);
     joins('worker1');
     expect(await planned(alone)).toEqual([]);
   });
 
-  it('is moved at once where an earlier version has left it on the first of several nodes', async () => {
+  it('is spread at once if there are several nodes and no Job', async () => {
     joins('worker1');
     expect(await titles(alone)).toEqual([MOVE]);
     await apply([alone], host);
@@ -69,7 +69,7 @@ describe('CoreDNS on a single master', () => {
     expect(await planned(alone)).toEqual([]);
   });
 
-  it('gets another Job where kubeadm has made the Deployment anew since the first one ended, and there is no node for it', async () => {
+  it('gets a new Job, or is spread, if its Deployment was recreated after the Job ended', async () => {
     await apply([alone], host);
     jobEnds();
     expect(await titles(alone)).toEqual(['Delete the Job kube-el7-install-dns', APPLY]);
@@ -77,13 +77,13 @@ describe('CoreDNS on a single master', () => {
     expect(await titles(alone)).toEqual([MOVE]);
   });
 
-  it('is left to the Job, which looks before it changes anything, while the API does not say what there is', async () => {
+  it('is left to the Job while the API does not answer', async () => {
     host.state.apiserver = false;
     expect(await titles(alone)).toEqual(['write', APPLY]);
     expect(await titles(several)).toEqual(['write', APPLY]);
   });
 
-  it('is nothing to care for where there is none, or another DNS', async () => {
+  it('is skipped if its Deployment does not exist', async () => {
     host.state.objects.delete(COREDNS);
     expect(await planned(alone)).toEqual([]);
     expect(await planned(several)).toEqual([]);
@@ -91,7 +91,7 @@ describe('CoreDNS on a single master', () => {
 });
 
 describe('CoreDNS on several masters', () => {
-  it('is moved once the second one is Ready', async () => {
+  it('is spread once the second master is Ready', async () => {
     const [first, ...more] = await planned(several);
     expect(first?.kind === 'await' && first.condition.title).toBe('CoreDNS can run on different hosts');
     // The wait begins as soon as a host has joined, before it has pulled anything.
@@ -109,7 +109,7 @@ describe('CoreDNS on several masters', () => {
     ['is kept free by the site', { key: 'example.com/own', effect: 'NoSchedule' }, ['write', APPLY]],
     ['is just coming', { key: 'node.kubernetes.io/not-ready', effect: 'NoSchedule' }, ['await', MOVE]],
   ])(
-    'is awaited only where other masters will be able to hold a replica: one that %s',
+    'is waited for only if another master will be able to run a replica: a master that %s',
     async (_, taint, plan) => {
       for (const name of ['master2', 'master3']) {
         const object = { ...node(name, '10.0.0.9'), spec: { taints: [taint] } };
@@ -119,7 +119,7 @@ describe('CoreDNS on several masters', () => {
     },
   );
 
-  it('is planned so before there is a cluster', async () => {
+  it('is planned before the cluster exists', async () => {
     host.state.apiserver = false;
     host.drop('/etc/kubernetes/manifests/kube-apiserver.yaml');
     expect(await titles(several)).toEqual(['await', MOVE]);
@@ -127,8 +127,8 @@ describe('CoreDNS on several masters', () => {
   });
 });
 
-describe('the Job', () => {
-  it('runs on masters alone, may change that Deployment and nothing else', async () => {
+describe('the Job that spreads CoreDNS', () => {
+  it('runs only on masters, and may change only the CoreDNS Deployment', async () => {
     await apply([alone], host);
     const rules = [...host.state.objects.values()].flatMap(
       object => (object as { readonly rules?: readonly object[] }).rules ?? [],
@@ -150,7 +150,7 @@ describe('the notes at the end', () => {
   const adviceFor = (on: readonly string[], nodes: number): string =>
     notes(single, MASTER, { dns: { on, nodes } }).join('\n');
 
-  it('say where all replicas are, if one host has them all and is not the only one', () => {
+  it('name the host that runs all ready replicas, unless it is the only node', () => {
     expect(adviceFor(['master1', 'master1'], 3)).toMatch(
       /All replicas of CoreDNS run on master1: while that host/,
     );

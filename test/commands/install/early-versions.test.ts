@@ -40,7 +40,7 @@ async function rendered(minor: string): Promise<Files> {
 }
 
 describe('what is written for Kubernetes 1.7 to 1.9', () => {
-  it('is as it was looked at and approved', async () => {
+  it('matches the approved files', async () => {
     const folder = '../../fixtures/rendered';
     for (const [name, text] of Object.entries(await rendered('1.7')))
       await expect(text).toMatchFileSnapshot(`${folder}/1.7/${name}`);
@@ -60,7 +60,7 @@ describe('what is written for Kubernetes 1.7 to 1.9', () => {
     expect(unknownToApi(minor, objects.flat())).toEqual([]);
   });
 
-  it('has the token in no copy', async () => {
+  it("has no token in the copy of kubeadm's configuration", async () => {
     const text = kubeadmConfig(await settingsFor('1.9'), HOST);
     expect([text, withoutToken(text)].map(one => one.includes('{{token}}'))).toEqual([true, false]);
   });
@@ -104,7 +104,7 @@ describe('an installation of 1.7', () => {
     expect(lost.filter(path => !objects.has(path))).toEqual([]);
   });
 
-  it('restarts a tiller that has another certificate', async () => {
+  it('restarts tiller if its Secret has changed', async () => {
     const { host, run, objects } = await installed();
     const path = '/api/v1/namespaces/kube-system/secrets/tiller-secret';
     objects.set(path, { ...objects.get(path), data: {} });
@@ -120,7 +120,7 @@ describe('an installation of 1.7', () => {
     expect(await run()).toEqual([]);
   });
 
-  it('creates a new token without an argument, and names the VIP without --vip', async () => {
+  it('creates a join token without passing it as an argument, and finds the VIP itself', async () => {
     const { host, objects } = await installed({ vip: '10.0.0.100' });
     host.respond(/secrets\?fieldSelector/, () => {
       const items = [...objects].filter(([path]) => path.includes('/bootstrap-token-')).map(([, one]) => one);

@@ -62,8 +62,8 @@ function ready(name: string, status: string, tainted = true): string {
   return JSON.stringify({ items: [{ metadata: { name, annotations }, status: { conditions } }] });
 }
 
-describe('a VIP that leads nowhere', () => {
-  it('is told apart from an apiserver that does not run, with what keepalived says', async () => {
+describe('a VIP that does not answer', () => {
+  it('is reported with the log of keepalived if the apiserver is healthy', async () => {
     const step = kubeadmInit(three, MASTER);
     const log = 'start.sh: 10.0.0.100 is an address of eth0 that was not set by keepalived';
     const kubelet = 'E1123 06:08:27.0 1 reflector.go:1] dial tcp 10.0.0.100:6443: i/o timeout';
@@ -77,14 +77,14 @@ describe('a VIP that leads nowhere', () => {
     expect(report?.seen?.at(-1)).toBe('https://10.0.0.100:6443/healthz: connect EHOSTUNREACH');
   });
 
-  it('has the cause that is known, where keepalived does not even start', async () => {
+  it('is reported with the known cause if keepalived does not start', async () => {
     const kubelet =
       'E1123 06:08:27.0 1 pod_workers.go:1] ErrImagePull: manifest for r/keepalived:9 not found: manifest unknown';
     const report = await kubeadmInit(three, MASTER).diagnose?.(host({ kubelet }), FAILURE);
     expect(report).toMatchObject({ code: 'endpoint-silent', message: 'An image is not in the registry.' });
   });
 
-  it('is none where the apiserver itself is silent, or the VIP answers', async () => {
+  it('is not reported if the apiserver itself is down, or if the VIP answers', async () => {
     const down = host({}).respond(/^https:\/\/10\.0\.0\.1:6443\//, { error: 'connect ECONNREFUSED' });
     for (const one of [down, host({ vip: 'ok' })]) {
       expect(await kubeadmInit(three, MASTER).diagnose?.(one, FAILURE)).toMatchObject({
@@ -93,7 +93,7 @@ describe('a VIP that leads nowhere', () => {
     }
   });
 
-  it('is, with a load balancer, what that must be told', async () => {
+  it('is reported with the forwarding that a load balancer needs', async () => {
     const report = await loadBalancer(balanced, MASTER).diagnose?.(host({}), FAILURE);
     expect(report).toMatchObject({ code: 'endpoint-silent' });
     expect(report?.hint).toMatch(
@@ -108,7 +108,7 @@ describe('the load balancer', () => {
     return step.plan(await step.probe(one));
   };
 
-  it('is waited for until it leads to the apiserver, verified with the CA of the cluster', async () => {
+  it('is waited for until it reaches the apiserver, verified with the cluster CA', async () => {
     expect(await plan(host({ vip: 'ok' }))).toEqual([]);
     expect(await plan(host({}))).toMatchObject([
       {
@@ -130,7 +130,7 @@ describe('kubeadm init', () => {
   const runs = (changes: readonly Change[]): readonly string[] =>
     changes.flatMap(change => (change.kind === 'run' ? [change.command.args.join(' ')] : []));
 
-  it.each([1, 3])('checks the host as a part of itself, with %d masters', async count => {
+  it.each([1, 3])('runs its own preflight checks, with %d masters', async count => {
     const one = await settingsOf({ vip: '10.0.0.100' });
     expect(runs(await planned(count === 1 ? one : three))).toEqual([
       expect.stringMatching(
@@ -139,13 +139,13 @@ describe('kubeadm init', () => {
     ]);
   });
 
-  it('is told of the etcd beside the apiserver and of no other, so that its checks and its upgrade ask that one', () => {
+  it('is given only the local etcd, so that its checks and upgrades use that member', () => {
     const text = kubeadmConfig(three, { ...MASTER, cgroupDriver: 'systemd' });
     expect(text).toMatch(/endpoints:\n\s+- https:\/\/127\.0\.0\.1:2379\n\s+caFile/);
     for (const { address } of [MASTER, ...three.others]) expect(text).not.toContain(`${address}:2379`);
   });
 
-  it('finds there the certificate of etcd, which names it', () => {
+  it('can verify the local etcd, whose certificate names localhost and its address', () => {
     const specs = memberCertificates([MASTER, ...three.others], MASTER, '/etc/kubernetes/pki/etcd');
     const server = specs.find(({ usage }) => usage === 'server');
     expect(server?.dnsNames).toContain('localhost');
@@ -178,13 +178,13 @@ describe('keepalived of a finished cluster', () => {
     );
   });
 
-  it('may be given one while the cluster is not finished: nobody else has the VIP yet', async () => {
+  it('may get another router id until the installation has finished', async () => {
     expect(await planned(three, await with7({ masters }), false)).toContainEqual(
       expect.objectContaining({ path: '/etc/kubernetes/keepalived/keepalived.conf.template' }),
     );
   });
 
-  it('may be given one where there is a single master', async () => {
+  it('may get another router id if there is a single master', async () => {
     const changes = await planned(await settingsOf({ vip: '10.0.0.100' }), await with7({}));
     expect(changes).toContainEqual(
       expect.objectContaining({ kind: 'write', path: '/etc/kubernetes/keepalived/keepalived.conf.template' }),
@@ -200,7 +200,7 @@ describe('the verification of the cluster', () => {
       .map(change => (change.kind === 'await' ? change.condition.title : change.kind));
   };
 
-  it('asks for every master, its apiserver, the VIP and keepalived', async () => {
+  it('checks every master, its apiserver, the VIP and keepalived', async () => {
     expect(await awaited(three, host({ vip: 'ok' }))).toEqual([]);
     const sick = host({})
       .respond('https://10.0.0.3:6443/healthz', { error: 'connect ECONNREFUSED' })
@@ -215,7 +215,7 @@ describe('the verification of the cluster', () => {
     ]);
   });
 
-  it('does not look for keepalived where a load balancer is', async () => {
+  it('does not check keepalived if there is a load balancer', async () => {
     expect(await awaited(balanced, host({}))).toEqual(['the API answers at elb.lab']);
   });
 });

@@ -18,7 +18,7 @@ export function everything(of: Settings): readonly Step[] {
   return [...memberAdditions(of), ...swapSteps(of, MASTER)];
 }
 
-/** Lets a step fail, and puts back what it says. */
+/** Expects a step to fail, and applies its rollback. */
 export async function failing(step: Step, host: EtcdHost): Promise<void> {
   await expect(apply([step], host)).rejects.toThrow();
   for (const change of step.rollback?.(await step.probe(host)) ?? []) {

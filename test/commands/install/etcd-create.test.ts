@@ -15,7 +15,7 @@ import { ThreeMastersHost } from './three-masters-host';
 
 const STEPS = ['bootstrap-token', 'kubeadm-config', 'etcd-create', 'etcd'];
 
-it('an installation that was cut off while etcd began is continued, or reset without a question', async () => {
+it('an installation interrupted while etcd starts can be resumed, or reset without a prompt', async () => {
   const settings = await settingsOf({ vip: '10.0.0.100', masters: 'master1,master2,master3' });
   const steps = ordered(stages(settings, MASTER)).filter(({ id }) => STEPS.includes(id));
   const cut = new Error('cut off');
@@ -67,7 +67,7 @@ it.each([
   ['is healthy', true, PANIC],
   ['of 3.3 has started, where docker exec fails', false, 'published {Name:a} to cluster c1\\n'],
   ['of 3.5 has', false, '{"msg":"published local member to cluster through raft"}\\n'],
-])('the data is moved to its place as a whole once etcd %s', (_, healthy, log) => {
+])('the data directory is moved into place atomically once etcd %s', (_, healthy, log) => {
   const data = temporaryDirectory();
   mkdirSync(join(data, 'member'));
   expect(create(data, healthy, log).status).toBe(0);
@@ -75,7 +75,7 @@ it.each([
   expect(readdirSync(data)).toEqual(['member']);
 });
 
-it('the data goes to another disk where the site has its directory there', () => {
+it('the data is moved to another disk if the member directory links there', () => {
   const [data, disk] = [temporaryDirectory(), temporaryDirectory()];
   mkdirSync(join(disk, 'lost+found'));
   symlinkSync(disk, join(data, 'member'));
@@ -83,7 +83,7 @@ it('the data goes to another disk where the site has its directory there', () =>
   expect([readdirSync(data), readdirSync(disk).sort()]).toEqual([['member'], ['lost+found', 'snap', 'wal']]);
 });
 
-it('on another disk, the log is there only as a whole: a power cut may come while it is copied', () => {
+it('on another disk, an interrupted copy leaves no partial wal directory', () => {
   const [data, disk] = [temporaryDirectory(), temporaryDirectory()];
   symlinkSync(disk, join(data, 'member'));
   mkdirSync(join(disk, 'lost+found'));
@@ -93,12 +93,12 @@ it('on another disk, the log is there only as a whole: a power cut may come whil
   expect(existsSync(join(disk, 'wal'))).toBe(false);
 });
 
-it('data is left out of its place while etcd cannot be stopped', () => {
+it('the data is not moved into place if etcd cannot be stopped', () => {
   const data = temporaryDirectory();
   expect([create(data, true, PANIC, true).status, readdirSync(data)]).toEqual([1, []]);
 });
 
-it('an etcd that exits leaves nothing, and its last words are the cause', async () => {
+it('an etcd that exits leaves no data, and the end of its log is reported as the cause', async () => {
   const data = temporaryDirectory();
   const { status, stdout } = create(data, false);
   expect([status, stdout.trim(), readdirSync(data)]).toEqual([1, 'panic: no luck', []]);

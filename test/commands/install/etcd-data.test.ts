@@ -72,7 +72,7 @@ async function planned(host: EtcdHost): Promise<readonly string[]> {
     .map(change => ('path' in change ? `${change.kind} ${change.path}` : change.kind));
 }
 
-describe('on a master that is finished', () => {
+describe('an installed master', () => {
   it.each<readonly [string, Contents, string, RegExp]>([
     ['whose disk did not come up', {}, 'etcd-data-missing', /is the disk of .* mounted.*reset/s],
     ['whose disk belongs on member', { mountPoint: MEMBER }, 'etcd-data-missing', /mounted/],
@@ -95,7 +95,7 @@ describe('on a master that is finished', () => {
       'etcd-other-data',
       /mounted/,
     ],
-  ])('%s: nothing is begun over it, and it is said what to do', async (_, contents, code, hint) => {
+  ])('%s: etcd is not started, and a fix is suggested', async (_, contents, code, hint) => {
     const host = await finished(contents);
     await expect(planned(host)).rejects.toMatchObject({
       report: { code, hint: expect.stringMatching(hint) as string },
@@ -105,30 +105,30 @@ describe('on a master that is finished', () => {
     expect(host.changes.filter(({ what }) => !what.startsWith('/var/lib/etcd'))).toEqual([]);
   });
 
-  it('whose /var did not come up has no records either, and the same is said', async () => {
+  it('whose /var is not mounted is refused too, although it has no records', async () => {
     const host = await finished({});
     host.drop(JOIN).put(APISERVER, 'kind: Pod\n');
     await expect(planned(host)).rejects.toMatchObject({ report: { code: 'etcd-data-missing' } });
   });
 
-  it('with its data nothing of them is made anew, though much was deleted from them', async () => {
+  it('keeps its etcd data directory even if objects were deleted from it', async () => {
     const host = await finished({ objects: OBJECTS.slice(1) });
     expect((await planned(host)).filter(one => one.startsWith('directory'))).toEqual([]);
   });
 
-  it('whose disk went away under its running etcd no directory takes its place', async () => {
+  it('gets no new data directory if the disk disappears while etcd runs', async () => {
     const host = await finished({ objects: OBJECTS });
     host.drop(MEMBER);
     expect(await planned(host)).not.toContain(`directory ${MEMBER}`);
   });
 
-  it('that was restored from a snapshot by this program is no other cluster: that number goes with the old data', async () => {
+  it('is accepted if the id of its etcd cluster is the recorded one', async () => {
     const host = await finished({ objects: OBJECTS, recorded: 'c1' });
     await expect(planned(host)).resolves.toBeDefined();
   });
 });
 
-it('data is created only where an installation begins', async () => {
+it("etcd's data is created only on a host without traces of an installation", async () => {
   const create = etcdCreate(settings, MASTER);
   const begins = async (host: FakeHost): Promise<boolean> =>
     create.plan(await create.probe(host)).some(({ kind }) => kind === 'run');
@@ -141,7 +141,7 @@ it('data is created only where an installation begins', async () => {
   }
 });
 
-it("etcd's number is written down once etcd is seen to be whole", async () => {
+it("etcd's cluster id is recorded once etcd is verified", async () => {
   const host = await finished({ objects: OBJECTS });
   const verify = verifyEtcd(settings, MASTER, []);
   await apply([verify], host);

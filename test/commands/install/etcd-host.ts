@@ -10,7 +10,7 @@ export const MASTERS = [
   { hostname: 'master3', address: '10.0.0.3' },
 ] as const;
 
-/** Nothing where it was done. */
+/** Empty if the change succeeded. */
 type Refusal = Exclude<Answer, string>;
 
 const REFUSED: HttpOutcome = { error: 'connect ECONNREFUSED' };
@@ -28,14 +28,14 @@ export class EtcdHost extends FakeHost {
   /** By hostname: the turn, and which pod runs. */
   readonly turns = new Map<string, string>();
   readonly pods = new Map<string, string>([['master1', 'etcd-init']]);
-  /** Masters whose kubelet goes on listing the init pod when it has ended. */
+  /** Masters whose kubelet still lists the init pod after it has stopped. */
   readonly listed = new Set<string>();
   readonly jobs = new Map<string, 'Complete' | 'Failed' | 'at work'>();
-  /** How many questions for a Job that is there the API still does not answer. */
+  /** How many more requests for an existing Job the API fails. */
   silentJobs = 0;
   /** By hostname; a host that was replaced may have another one. */
   readonly addresses = new Map<string, string>(MASTERS.map(one => [one.hostname, one.address]));
-  /** By hostname: what stands in the head of the answers to its peers. */
+  /** By hostname: the headers of the responses to its peers. */
   readonly heads = new Map<string, Readonly<Record<string, string>>>();
   /** Hosts whose apiserver does not answer. */
   readonly silentApis = new Set<string>();
@@ -87,7 +87,7 @@ export class EtcdHost extends FakeHost {
       );
   }
 
-  /** A host in the same state that goes its own way from here. */
+  /** An independent copy of this host. */
   copy(): EtcdHost {
     return new EtcdHost().take(this);
   }

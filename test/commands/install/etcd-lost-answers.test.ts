@@ -24,7 +24,7 @@ describe('etcd that is slow to answer', () => {
   it.each([
     ['with learners', () => settings],
     ['without learners', () => old],
-  ])('grows all the same %s where each change is done and its answer lost', async (_, loadSettings) => {
+  ])('still grows %s if changes are applied but their answers lost', async (_, loadSettings) => {
     const whole = new EtcdHost();
     await apply(everything(loadSettings()), whole);
     const host = new EtcdHost();
@@ -35,7 +35,7 @@ describe('etcd that is slow to answer', () => {
     expect(host.who).toEqual(whole.who);
     expect([...host.turns]).toEqual([...whole.turns]);
     const adds = host.executed.filter(command => command.includes(' member add '));
-    // Of each: two that etcd has not done, one that it has, and one that is told so.
+    // Per member: two requests are dropped, one is applied, and one finds it already done.
     expect(adds).toHaveLength(2 * 4);
     expect(host.executed.filter(command => command.includes(' member promote ')).length).toBe(
       loadSettings() === old ? 0 : 2 * 4,
@@ -43,7 +43,7 @@ describe('etcd that is slow to answer', () => {
   });
 
   it.each(['etcd-add-master2', 'etcd-promote-master2'])(
-    'takes what %s has done for done on the next look, where no answer ever came',
+    'does not repeat %s on the next run if it was applied but never answered',
     async id => {
       const host = new EtcdHost();
       const steps = memberAdditions(settings);
@@ -63,7 +63,7 @@ describe('etcd that is slow to answer', () => {
     },
   );
 
-  it('is not given up before etcdctl, and no kubectl before the apiserver, say that it took too long', async () => {
+  it('is waited for longer than the timeouts of etcdctl and the apiserver', async () => {
     const runs: Extract<Change, { kind: 'run' }>[] = [];
     await apply(everything(settings), new EtcdHost(), change => {
       if (change.kind === 'run') runs.push(change);

@@ -26,7 +26,7 @@ describe('a snapshot', () => {
       .filter(path => path.startsWith(`${SNAPSHOTS}/`))
       .map(path => path.slice(SNAPSHOTS.length + 1));
 
-  it('is verified, kept from others, and has its hash and revision beside it', async () => {
+  it('is verified, readable only by root, and stored with its hash and revision', async () => {
     const host = new EtcdHost();
     await apply(memberAdditionSteps(settings, MASTER, SECOND).slice(0, 1), host);
     expect(names(host)).toEqual([
@@ -45,7 +45,7 @@ describe('a snapshot', () => {
   });
 
   it.each(['an installation', 'another command'])(
-    'of %s that was killed right after it was verified loses its mark',
+    'of %s that was killed right after the verification loses its start marker',
     async who => {
       const host = new EtcdHost();
       const [added] = memberAdditionSteps(settings, MASTER, SECOND);
@@ -68,7 +68,7 @@ describe('a snapshot', () => {
   const save = (host: EtcdHost): Promise<unknown> =>
     apply(memberAdditionSteps(settings, MASTER, SECOND).slice(0, 1), host);
 
-  it('is one of the five newest of those that were made here', async () => {
+  it('is deleted unless it is one of the five newest that the installer saved', async () => {
     const host = new EtcdHost();
     for (let day = 10; day < 17; day += 1) ours(host, day);
     await save(host);
@@ -79,7 +79,7 @@ describe('a snapshot', () => {
     ]);
   });
 
-  it("never removes what is somebody else's: other names, another hash, links, directories, what has no hash beside it", async () => {
+  it('is never deleted if it is not ours: other names, wrong or missing hashes, links, directories', async () => {
     const host = new EtcdHost();
     const theirs = [
       ...['nightly.db', 'nightly.json', 'README', '20260101T000000Z.db', '20260101T000000Z-mine.db'],
@@ -107,7 +107,7 @@ describe('a snapshot', () => {
     for (const name of [other, older, unread, linked]) expect(after).toContain(`${name}.db`);
   });
 
-  it('stays where all later ones have less: etcd has lost data since', async () => {
+  it('is kept if all later ones have a lower revision, because etcd has lost data', async () => {
     const status = '{"hash":1,"revision":9000}';
     const host = new EtcdHost().answer(/snapshot status \S+20260110T/, status);
     const full = ours(host, 10, status);
@@ -120,7 +120,7 @@ describe('a snapshot', () => {
     ]);
   });
 
-  it('is the oldest where it is from a time when the clock was ahead', async () => {
+  it('counts as the oldest if its timestamp is in the future', async () => {
     const host = new EtcdHost();
     const [ahead, before] = ['26000101T000000Z-before-master2', ours(host, 10)];
     host.put(`${SNAPSHOTS}/${ahead}.db`, 'etcd').put(`${SNAPSHOTS}/${ahead}.json`, STATUS);
@@ -130,7 +130,7 @@ describe('a snapshot', () => {
     expect(names(host)).not.toContain(`${ahead}.db`);
   });
 
-  it('goes where saving it was cut off, and only then', async () => {
+  it('is deleted if the installer was interrupted while saving it, and only then', async () => {
     const host = new EtcdHost();
     const cut = '20260101T000000Z-before-master2';
     const mark = `kube-el7-install is saving ${cut}.db\n`;
@@ -148,7 +148,7 @@ describe('a snapshot', () => {
     ]);
   });
 
-  it('is not kept for taking it back where it goes: a later one is made', async () => {
+  it('is not backed up for undo when it is deleted', async () => {
     const host = new EtcdHost();
     for (let day = 10; day < 17; day += 1) ours(host, day);
     const read: string[] = [];
@@ -161,7 +161,7 @@ describe('a snapshot', () => {
     expect(host.text(`${UNDO}/run1.jsonl`)).not.toContain('202601');
   });
 
-  it('is not taken again while one is fresh, and is when none was verified', async () => {
+  it('is not saved again while a recent one exists, unless that was not verified', async () => {
     const host = new EtcdHost();
     const [snapshot] = memberAdditionSteps(settings, MASTER, SECOND);
     if (!snapshot) throw new Error('no step');

@@ -28,7 +28,7 @@ describe('swapping the pods', () => {
     ]);
   });
 
-  it('of two masters waits until the other one can take the VIP, which it may have handed over itself just before', async () => {
+  it('of two masters waits until keepalived on the other master can take the VIP', async () => {
     const two = await settingsOf({ vip: '10.0.0.100', masters: 'master1,master2' });
     const host = new EtcdHost();
     let ready = 'True';
@@ -75,7 +75,7 @@ describe('swapping the pods', () => {
     }
   });
 
-  it('waits where no other apiserver answers, and asks one that does', async () => {
+  it('waits if no other apiserver answers, and uses one that does', async () => {
     const host = new EtcdHost();
     await apply(memberAdditions(settings), host);
     const [swap] = swaps().filter(({ id }) => id === 'etcd-swap-master2');
@@ -92,7 +92,7 @@ describe('swapping the pods', () => {
     expect(host.pods.get('master2')).toBe('etcd-init');
   });
 
-  it('asks for the Job on the first master at another one: its own apiserver does not answer meanwhile', async () => {
+  it("watches the first master's Job through another apiserver, as its own is down", async () => {
     const host = new EtcdHost();
     await apply(memberAdditions(settings), host);
     const asked = async (step: Step): Promise<string> => {
@@ -108,7 +108,7 @@ describe('swapping the pods', () => {
     ]);
   });
 
-  it('hands the VIP over where keepalived carries it and another master can take it', async () => {
+  it('hands the VIP over if keepalived holds it, but not with a load balancer', async () => {
     const jobOf = async (loaded: Settings): Promise<string> => {
       const host = new EtcdHost();
       const [swap] = swapSteps(loaded, MASTER);
@@ -126,7 +126,7 @@ describe('swapping the pods', () => {
     expect(await jobOf(balanced)).not.toContain('name: VIP');
   });
 
-  it('takes up a Job that is at work although its member has ended', async () => {
+  it('recovers if a Job is still running but its member has stopped', async () => {
     const host = new EtcdHost();
     await apply(memberAdditions(settings), host);
     await apply(swaps().slice(0, 1), host);
@@ -142,7 +142,7 @@ describe('swapping the pods', () => {
     expect(host.pods.get('master2')).toBe('etcd-cluster');
   });
 
-  it('lets a Job come to its end that has swapped and still has something to put back', async () => {
+  it('waits for a running Job to finish its cleanup before deleting it', async () => {
     const host = new EtcdHost();
     await apply(memberAdditions(settings), host);
     await apply(swaps().slice(0, 1), host);
@@ -156,7 +156,7 @@ describe('swapping the pods', () => {
     expect(await kinds()).toEqual([]);
   });
 
-  it('does not wait for a kubelet that goes on listing an init pod which has ended', async () => {
+  it('does not wait for a kubelet that still lists a stopped init pod', async () => {
     const host = new EtcdHost();
     await apply(memberAdditions(settings), host);
     host.listed.add('master2');
@@ -165,7 +165,7 @@ describe('swapping the pods', () => {
     expect(host.listed.size).toBe(0);
   });
 
-  it('begins anew after a Job that has given up', async () => {
+  it('starts again after a Job has failed', async () => {
     const host = new EtcdHost();
     await apply(memberAdditions(settings), host);
     host.turns.set('master2', 'cluster');
@@ -176,7 +176,7 @@ describe('swapping the pods', () => {
     expect(host.jobs.get('master2')).toBe('Complete');
   });
 
-  it('is not begun while another member is ill', async () => {
+  it('does not start while another member is unhealthy', async () => {
     const host = new EtcdHost();
     await apply(memberAdditions(settings), host);
     host.broken.add('master3');
@@ -184,7 +184,7 @@ describe('swapping the pods', () => {
     expect(host.pods.get('master2')).toBe('etcd-init');
   });
 
-  it('says that two masters stop writing meanwhile', async () => {
+  it('says in the step title that writes stop if there are two masters', async () => {
     const two = await settingsOf({ vip: '10.0.0.100', masters: 'master1,master2' });
     expect(swapSteps(two, MASTER)[0]?.title).toMatch(/quorum 2 of 2; writes stop until it is back/);
     expect(swaps()[0]?.title).toMatch(/\(quorum 2 of 3\)/);

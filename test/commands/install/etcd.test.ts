@@ -41,7 +41,7 @@ async function grown(): Promise<EtcdHost> {
   return host;
 }
 
-/** What of that which a step would wait for is not so. */
+/** The titles of a step's conditions that are not met. */
 async function unmet(step: Step, host: FakeHost): Promise<readonly string[]> {
   const titles: string[] = [];
   for (const change of step.plan(await step.probe(host))) {
@@ -59,7 +59,7 @@ async function plan(step: Step, host: FakeHost): Promise<readonly string[]> {
 }
 
 describe('etcd on the first master', () => {
-  it('is not begun again once the cluster pod has its place', async () => {
+  it('gets no init pod again once the cluster pod has replaced it', async () => {
     const host = await grown();
     const step = etcd(settings, MASTER);
     expect(host.text(INIT)).toBeUndefined();
@@ -70,7 +70,7 @@ describe('etcd on the first master', () => {
     expect(await plan(step, host)).toEqual(['service', 'await']);
   });
 
-  it('gets its final pod where an earlier version began, before there is a control plane', async () => {
+  it('gets its final pod if an earlier version left an init pod and no control plane', async () => {
     const host = new EtcdHost();
     host.put(INIT, 'kind: Pod\n');
     let startedAgain = true;
@@ -116,21 +116,21 @@ describe('etcd on the first master', () => {
     expect((await plan(etcd(slow, MASTER), host))[0]).toBe(`write ${path}`);
   });
 
-  it('is not begun again while a Job swaps its pods', async () => {
+  it('gets no new manifest while a Job swaps its pods', async () => {
     const host = await grown();
     host.put(HIDDEN, 'kind: Pod\n').put(CLUSTER, 'kind: PodERROR\n');
     host.pods.delete('master1');
     expect(await plan(etcd(settings, MASTER), host)).toEqual(['await']);
   });
 
-  it('is put back where its manifest was lost before', async () => {
+  it('gets its manifest back if no active one is left', async () => {
     const host = await grown();
     host.put(CLUSTER, 'kind: PodERROR\n');
     host.pods.delete('master1');
     expect(await plan(etcd(settings, MASTER), host)).toEqual([`write ${CLUSTER}`, 'await']);
   });
 
-  it('is not begun without its data while others count on it', async () => {
+  it('is not started without its data if there are other members', async () => {
     const host = await grown();
     host.drop('/var/lib/etcd/member/wal/0.wal').drop('/var/lib/etcd/member/wal').drop(CLUSTER);
     host.pods.delete('master1');
@@ -139,7 +139,7 @@ describe('etcd on the first master', () => {
   });
 });
 
-describe('etcd whose times are given otherwise on a later run', () => {
+describe("changing etcd's timings on a later run", () => {
   const SLOW = { etcd: { heartbeatMs: 500, electionMs: 2500 } };
   const slower = (): Settings => ({ ...settings, timings: { ...settings.timings, ...SLOW } });
   const fast = /Set ETCD_HEARTBEAT_INTERVAL=100 and ETCD_ELECTION_TIMEOUT=1000\./;
@@ -152,7 +152,7 @@ describe('etcd whose times are given otherwise on a later run', () => {
     return hint;
   }
 
-  it('is refused where it has several members, and leaves its manifests alone', async () => {
+  it('is refused if there are several members, and the manifest stays unchanged', async () => {
     const host = await grown();
     const before = host.text(CLUSTER);
     expect(await refusal(host, slower())).toMatch(fast);
@@ -161,7 +161,7 @@ describe('etcd whose times are given otherwise on a later run', () => {
 
   it('is refused while the first member still is the init pod, and while a Job swaps it', async () => {
     const host = await grown();
-    // The one that waits has the new times already, or not: it is not what runs.
+    // The inactive cluster manifest may already have the new timings: only the running pod counts.
     host.put(CLUSTER, etcdManifests(slower(), MASTERS, 0).cluster);
     host.put(INIT, firstEtcdManifest(settings, MASTER));
     expect(await refusal(host, slower())).toMatch(fast);
@@ -169,14 +169,14 @@ describe('etcd whose times are given otherwise on a later run', () => {
     expect(await refusal(host, slower())).toMatch(fast);
   });
 
-  it('is taken where the members have been given the same by hand', async () => {
+  it('is accepted if the members were already given the new timings by hand', async () => {
     const host = await grown();
     host.put(CLUSTER, etcdManifests(slower(), MASTERS, 0).cluster.replace('PodERROR', 'Pod'));
     expect(await plan(etcd(slower(), MASTER), host)).toEqual([]);
     expect(await refusal(host, settings)).toMatch(/HEARTBEAT_INTERVAL=500 and ETCD_ELECTION_TIMEOUT=2500\./);
   });
 
-  it('starts a single member anew with them', async () => {
+  it('restarts a single member with the new timings', async () => {
     const host = await grown();
     host.members = host.members.filter(({ name }) => name === 'master1');
     host.drop(CLUSTER).put(INIT, firstEtcdManifest(settings, MASTER));
@@ -185,11 +185,11 @@ describe('etcd whose times are given otherwise on a later run', () => {
 });
 
 describe('verifying etcd', () => {
-  it('finds nothing to do where every master is a voter that answers', async () => {
+  it('has nothing to do if every master is a voter that answers', async () => {
     expect(await plan(verifyEtcd(settings, MASTER, []), await grown())).toEqual([]);
   });
 
-  it('waits for one that has no vote, and for one that takes no clients', async () => {
+  it('waits for a member that is a learner, and for one that serves no clients', async () => {
     const host = await grown();
     const step = verifyEtcd(settings, MASTER, []);
     host.pods.set('master2', 'etcd-init');
@@ -200,7 +200,7 @@ describe('verifying etcd', () => {
     expect(await unmet(step, host)).toContain('etcd on master3 can vote, and has a leader');
   });
 
-  it('refuses what answers without a certificate, on any master and at any port', async () => {
+  it('refuses a member that answers clients without a certificate', async () => {
     const host = await grown();
     const answered = { status: 404, headers: {}, body: '', roundTripMs: 1 };
     host.respond(
@@ -212,7 +212,7 @@ describe('verifying etcd', () => {
     );
   });
 
-  it('refuses a member that is none of the masters', async () => {
+  it('refuses a member that is not one of the masters', async () => {
     const host = await grown();
     host.members.push({ id: '255', url: 'https://10.0.0.9:2380', name: 'gone', learner: false });
     await expect(plan(verifyEtcd(settings, MASTER, []), host)).rejects.toThrow(
@@ -248,7 +248,7 @@ describe('etcdctl', () => {
     for (const change of changes) if (change.kind !== 'await') await changesOn(host).perform(change, silent);
   }
 
-  it('is taken from the image once, wherever it was cut off', async () => {
+  it('is copied from the image even if an earlier run was interrupted at any point', async () => {
     const step = etcdctl(settings);
     for (let cut = 0; cut < 8; cut += 1) {
       const { host } = docker();
@@ -259,7 +259,7 @@ describe('etcdctl', () => {
     }
   });
 
-  it('is taken again where the image is another one', async () => {
+  it('is copied again if the image has changed', async () => {
     const step = etcdctl(settings);
     const site = docker();
     await run(step, site.host);

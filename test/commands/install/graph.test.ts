@@ -10,17 +10,17 @@ import { drawn, graphs } from './graph';
 
 beforeAll(recorded);
 
-describe('what comes after what', () => {
-  // Where it differs, read the difference, and take it over with `npx vitest run --project unit -u test/commands/install/graph.test.ts` only if all of it is meant.
-  it('is what was approved', async () => {
+describe('the order of steps', () => {
+  // If it differs, read the difference, and accept it with `npx vitest run --project unit -u test/commands/install/graph.test.ts` only if all of it is meant.
+  it('matches the approved graph', async () => {
     await expect(drawn(await graphs())).toMatchFileSnapshot('graph.approved.txt');
   });
 
-  it('can be done: no step waits for itself, or for one that is not there', async () => {
+  it('has no cycle, and no dependency on a missing step', async () => {
     for (const [name, stages] of await graphs()) expect(() => new Schedule(stages), name).not.toThrow();
   });
 
-  it('is the same in every version, also where a step in between does not exist', async () => {
+  it('is the same in every version, even if a step in between does not exist', async () => {
     const minors = MINORS.filter(minor => factsFor(`${minor}.0`)?.severalMasters);
     const orders = await Promise.all(minors.map(async minor => [minor, await orderFor(minor)] as const));
     const most = new Map(orders.map(([, order]) => [order.size, order])).get(

@@ -18,7 +18,7 @@ const plain = await settingsOf({ text: REGISTRY });
 const hardened = await settingsOf({ text: `${REGISTRY}HARDENING=yes\n` });
 
 describe("the apiserver's key and audit policy", () => {
-  it('are written once, for root alone, and the key is never shown', async () => {
+  it('are written once, readable only by root, and the key is never shown', async () => {
     const host = new FakeHost();
     const step = hardeningFiles();
     expect(await apply([step], host)).toEqual([step.id]);
@@ -43,7 +43,7 @@ describe("the apiserver's key and audit policy", () => {
     expect(await apply([step], host.put(POLICY, 'kind: Policy'))).toEqual([]);
   });
 
-  it('are not replaced by others where an apiserver has used the key', async () => {
+  it('are not created again if an apiserver has used a key that is now missing', async () => {
     const step = hardeningFiles();
     const host = new FakeHost({
       [MANIFEST]: `- --encryption-provider-config=${KEY}\n`,
@@ -84,7 +84,7 @@ it.each([
   expect(() => step.plan(observed)).toThrow(message);
 });
 
-it('a cluster is the same with what its kubelets reserve in another order', () => {
+it('reserved resources in another order do not count as other settings', () => {
   const [made = '', now = ''] = ['cpu=200m,memory=1Gi', 'memory=1Gi,cpu=200m'].map(systemReserved =>
     kubeadmConfig({ ...plain, systemReserved }, { ...MASTER, cgroupDriver: 'systemd' }),
   );

@@ -25,13 +25,13 @@ beforeAll(async () => {
 }, 60_000);
 
 describe('an installation', () => {
-  it('leaves nothing to do for a second one, which changes nothing', async () => {
+  it('changes nothing when it is run a second time', async () => {
     const host = finished.copy();
     expect(await apply(ordered(stages(settings, MASTER)), host)).toEqual([]);
     expect(host.changes).toEqual([]);
   });
 
-  it('keeps what is secret from everybody but root', () => {
+  it('makes files with secrets readable only by root', () => {
     for (const [path, mode] of finished.modes()) {
       const text = finished.text(path) ?? '';
       const secret = text.includes('PRIVATE KEY') || text.includes(CANARY) || /key-data|tls\.key/.test(text);
@@ -49,7 +49,7 @@ describe('an installation', () => {
     );
   });
 
-  it('ends no kubectl before the apiserver would say that a request took too long', () => {
+  it("gives kubectl a longer timeout than the apiserver's request timeout", () => {
     const runs = moments.flatMap(({ change }) =>
       change.kind === 'run' && change.command.file === 'kubectl' ? [change] : [],
     );
@@ -58,7 +58,7 @@ describe('an installation', () => {
     for (const { title, timeoutMs } of runs) expect(timeoutMs, title).toBeGreaterThan(60_000);
   });
 
-  it('keeps the network of flannel that a site has changed', async () => {
+  it('keeps a flannel network configuration that the site has changed', async () => {
     const host = finished.copy();
     const { objects } = host.state;
     const path = [...objects.keys()].find(one => one.endsWith('/kube-flannel-cfg')) ?? '';
@@ -78,7 +78,7 @@ describe('an installation', () => {
     expect(await apply(ordered(stages(settings, MASTER)), host)).toEqual([]);
   });
 
-  it('comes to the same end when it is killed before any change and run again', async () => {
+  it('reaches the same state if it is killed before any change and run again', async () => {
     // One pull is like the other.
     const writes = moments.filter(
       ({ step }, at) => !step.startsWith('pull-') || moments[at - 1]?.step !== step,
@@ -97,7 +97,7 @@ describe('an installation', () => {
 
 describe('kubeadm init', () => {
   it.each(initObjects.map((_, count) => count))(
-    'is gone on with when it was cut off after %i objects',
+    'is resumed after it was interrupted with %i objects created',
     async count => {
       const host = momentOf('kubeadm-init');
       host.initObjects = count;
@@ -155,7 +155,7 @@ describe('kubeadm init', () => {
 });
 
 describe('a finished cluster', () => {
-  it('is not made over with other settings', async () => {
+  it('is refused with other settings, and stays unchanged', async () => {
     const other = { ...settings, podSubnet: '10.99.0.0/16' };
     const host = finished.copy();
     await expect(apply(ordered(stages(other, MASTER)), host)).rejects.toMatchObject({
@@ -179,7 +179,7 @@ describe('a finished cluster', () => {
   });
 
   it.each([{ leaseSeconds: 60 }, { controlPlaneSeconds: 600 }])(
-    'is not made over with other times: %j',
+    'is refused with other timings, and stays unchanged: %j',
     async other => {
       const slow = { ...settings, timings: { ...settings.timings, ...other } };
       const host = finished.copy();
@@ -188,7 +188,7 @@ describe('a finished cluster', () => {
     },
   );
 
-  it('is not made over where it has times of its own and none are given any more', async () => {
+  it('is refused if it was created with custom timings and none are given now', async () => {
     const path = '/var/lib/kube-el7-install/kubeadm-init.yaml';
     const host = finished.copy();
     const args = 'controllerManager:\n  extraArgs:\n    leader-elect-lease-duration: 60s\ndns:\n';
@@ -198,7 +198,7 @@ describe('a finished cluster', () => {
     });
   });
 
-  it('gets back what was changed in it by hand', async () => {
+  it("has a manual change to flannel's DaemonSet reverted", async () => {
     const host = finished.copy();
     const path = '/apis/apps/v1/namespaces/kube-system/daemonsets/kube-flannel-ds';
     const daemon = host.state.objects.get(path) as { spec: { template: { spec: object } } };
@@ -216,7 +216,7 @@ describe('a finished cluster', () => {
   it.each([
     ['etcd', /etcd at 10\.0\.0\.1:2379 answers clients without a certificate/],
     ['tiller', /accepts clients without a certificate/],
-  ])('is not called good when %s lets in anybody', async (open, message) => {
+  ])('fails verification if %s accepts clients without a certificate', async (open, message) => {
     const host = finished.copy();
     if (open === 'etcd') {
       host.respond(/:2379\/health$/, { status: 200, headers: {}, body: '{"health":"true"}', roundTripMs: 1 });
@@ -246,7 +246,7 @@ describe('a master with a VIP', () => {
     expect(host.changes.length).toBe(changes);
   });
 
-  it('keeps the password of VRRP from everybody but root, and gets it back from where it is used', async () => {
+  it('makes the VRRP password readable only by root, and restores its file if it is lost', async () => {
     const given = await settingsOf({ text: VIP_TEXT, vip: '10.0.0.100', token: CANARY });
     const host = new ClusterHost();
     await apply(withVip(given), host);
@@ -262,7 +262,7 @@ describe('a master with a VIP', () => {
     expect(host.text(path)).toBe(password);
   });
 
-  it('makes the certificate anew that was made for another VIP, before anything runs with it', async () => {
+  it('recreates certificates if the VIP changes before kubeadm init has run', async () => {
     const host = new ClusterHost();
     const before = await settingsOf({ text: TEXT, vip: '10.0.0.100', token: CANARY });
     await expect(

@@ -73,7 +73,7 @@ async function joined(host: FakeHost): Promise<RunFixture> {
 }
 
 describe('joining another master', () => {
-  it('gives kubeadm a configuration that knows the cluster by its CA, and takes it away again', async () => {
+  it('gives kubeadm a configuration with the CA hash, and deletes it afterwards', async () => {
     const { host, cluster } = master2();
     const fixture = await joined(host);
     expect(cluster.given).toBe(
@@ -99,7 +99,7 @@ describe('joining another master', () => {
     expect(JSON.stringify([fixture.events, fixture.notes])).not.toContain(TOKEN);
   });
 
-  it('runs again a join that was cut short, without the files that it left', async () => {
+  it('repeats an interrupted join after removing the files that it left', async () => {
     const { host } = master2({
       [CONFIG]: 'half',
       [BOOTSTRAP_CONF]: kubeletConf('https://vip.lab:6443'),
@@ -110,7 +110,7 @@ describe('joining another master', () => {
     expect(host.executed).toEqual([JOIN]);
   });
 
-  it('lets the kubelet register where only that is missing', async () => {
+  it('restarts the kubelet if only the registration of the node is missing', async () => {
     const { host, cluster } = master2({ [KUBELET_CONF]: kubeletConf('https://vip.lab:6443'), [CONFIG]: 'x' });
     await joined(host);
     expect(host.executed.map(line => line.split(' ')[0])).toEqual(['sh', 'systemctl', 'kubectl']);
@@ -118,7 +118,7 @@ describe('joining another master', () => {
     expect(host.text(CONFIG)).toBeUndefined();
   });
 
-  it('does what kubeadm does last where only that is missing', async () => {
+  it('adds the CRI socket annotation if only that is missing', async () => {
     const { host, cluster } = master2({ [KUBELET_CONF]: kubeletConf('https://vip.lab:6443') });
     cluster.node = '';
     await joined(host);
@@ -128,7 +128,7 @@ describe('joining another master', () => {
     );
   });
 
-  it('leaves a node alone whose cluster is silent', async () => {
+  it('changes nothing on a joined node whose cluster does not answer', async () => {
     const { host, cluster } = master2({ [KUBELET_CONF]: kubeletConf('https://vip.lab:6443') });
     cluster.silent = true;
     await joined(host);
@@ -142,7 +142,7 @@ describe('joining another master', () => {
     expect(() => step.plan(observed)).toThrow('has the server https://10.9.9.9:6443');
   });
 
-  it('is planned before there is a command to join', async () => {
+  it('can be planned before the join command exists', async () => {
     const { host } = master2();
     host.drop(JOIN_WORKER);
     const changes = joinOther(settings, other).plan(await joinOther(settings, other).probe(host));
@@ -153,7 +153,7 @@ describe('joining another master', () => {
 });
 
 describe('preparing another master', () => {
-  it('does there what is done here, in the same order, and pulls the images of a master', () => {
+  it("runs this host's steps there in the same order, and pulls the images of a master", () => {
     const here = prepareSteps(settings);
     const there = prepareOther(settings, other);
     expect(there.map(one => one.id)).toEqual(
@@ -165,7 +165,7 @@ describe('preparing another master', () => {
     expect(idOn('join', other)).toBe('join@master2');
   });
 
-  it('stands beside the same for this host in one list', async () => {
+  it("can share a stage with this host's steps, and needs a connection to that master", async () => {
     const steps = [...prepareSteps(settings), ...prepareOther(settings, other)];
     const fixture = new RunFixture();
     // Only the list itself is looked at: the run is over before its first step.

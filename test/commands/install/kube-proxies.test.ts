@@ -31,8 +31,8 @@ async function planned(one: FakeHost): Promise<readonly string[]> {
   );
 }
 
-describe('kube-proxy that does not find the name of the cluster', () => {
-  it('is started anew, and no other one is', async () => {
+describe('kube-proxy that cannot resolve the name of the cluster', () => {
+  it('is restarted, and other kube-proxy pods are not', async () => {
     const one = host({
       'kube-proxy-a': answer('I1126 16:32:46 1 proxier.go:871] Syncing iptables rules\n'),
       'kube-proxy-b': answer(lookup),
@@ -44,12 +44,12 @@ describe('kube-proxy that does not find the name of the cluster', () => {
     expect(one.changes).toEqual([]);
   });
 
-  it('is waited for where the API does not answer, as on a host that has no cluster yet', async () => {
+  it('is waited for if the API does not answer, as on a host without a cluster', async () => {
     expect(await planned(new FakeHost().respond(/./, { error: 'connect ECONNREFUSED' }))).toEqual(['await']);
     expect(await planned(host({}))).toEqual([]);
   });
 
-  it('is one where the cluster has a name', () => {
+  it('is only possible if the endpoint is a name, not an address', () => {
     expect(['vip.lab', '10.0.0.100', '1.example'].map(isNamed)).toEqual([true, false, true]);
   });
 });

@@ -85,12 +85,12 @@ beforeAll(async () => {
 const take = async (cluster: Cluster) =>
   cluster.run([stage(...takeLease(leased, 'certs renew', cluster.clock))]);
 
-describe('only one master changes others', () => {
+describe('the lease that lets only one master change the others', () => {
   // coordination.k8s.io/v1 exists from 1.14 on (staging/src/k8s.io/api/coordination).
   it.each([
     ['1.13.12', '/api/v1/namespaces/kube-system/configmaps', 'data'],
     ['1.14.0', LEASES, 'spec'],
-  ] as const)('with an object that the API of %s has', async (version, kind, field) => {
+  ] as const)('is stored in an object that the API of %s supports', async (version, kind, field) => {
     const facts = factsFor(version) ?? leased.settings.facts;
     const own = { ...leased, settings: { ...leased.settings, facts } };
     const cluster = new Cluster();
@@ -100,7 +100,7 @@ describe('only one master changes others', () => {
     expect(await runElsewhere(cluster.host, own, cluster.clock)).toBeUndefined();
     await cluster.run([stage(...takeLease(own, 'upgrade'))]);
     expect(cluster.of('run-finished').map(({ changed }) => changed)).toEqual([1, 0]);
-    // A run of another command goes on at once on the same master.
+    // Another command on the same master does not have to wait.
     await cluster.run([stage(...takeLease(own, 'undo'))]);
     expect(cluster.lease?.metadata.annotations).toEqual({ 'kube-el7-install/command': 'undo' });
     expect(cluster.of('wait-started').map(({ title }) => title)).toEqual(
@@ -110,7 +110,7 @@ describe('only one master changes others', () => {
     expect(cluster.objects.size).toBe(0);
   });
 
-  it('and takes over from a run that does not renew its lease for a minute, whatever the clocks say', async () => {
+  it('is taken over if it is not renewed for a minute, regardless of its timestamps', async () => {
     const cluster = new Cluster().held('7');
     expect(await runElsewhere(cluster.host, leased, cluster.clock)).toEqual({
       interrupted: 'upgrade on master2, since 2026-12-21 10:02 UTC',
@@ -125,7 +125,7 @@ describe('only one master changes others', () => {
   it.each([
     [new Cluster().held('7'), 'Conflict'],
     [new Cluster(), 'AlreadyExists'],
-  ])('and knows its own lease if the answer to taking it was lost', async (cluster, code) => {
+  ])('is recognized by its holder if the answer to acquiring it was lost', async (cluster, code) => {
     const output = ['etcdserver: request timed out', `Error from server (${code}): error when doing it`];
     cluster.host.answer(/ (create|replace) --filename -$/, ({ input }) => {
       if (output.length > 1) cluster.held('8', JSON.parse(String(input)) as Lease);
@@ -143,7 +143,7 @@ describe('only one master changes others', () => {
       6 * MINUTE,
       (_: string, time: number) => time < 2000 || time > 5.9 * MINUTE,
     ],
-  ] as const)('and refuses while another run %s', async (_, renewed, answers) => {
+  ] as const)('is refused while another run %s', async (_, renewed, answers) => {
     const cluster = new Cluster().held('7');
     cluster.isUp = answers;
     cluster.meanwhile = time => time > renewed && cluster.held('8');
@@ -154,7 +154,7 @@ describe('only one master changes others', () => {
     expect(cluster.host.executed).toEqual([]);
   });
 
-  it('and says so before a run begins', async () => {
+  it('is reported before a run begins if another run holds it', async () => {
     const cluster = new Cluster().held('7');
     cluster.meanwhile = time => time > 9000 && cluster.held('8');
     const seen = await runElsewhere(cluster.host, leased, cluster.clock);
@@ -166,7 +166,7 @@ describe('only one master changes others', () => {
   it.each([
     ['has taken over', (cluster: Cluster) => cluster.held('9'), 'upgrade on master2'],
     ['has come and gone', (cluster: Cluster) => (cluster.objects.clear(), cluster), 'may have changed'],
-  ] as const)('and stops if another one %s while it was suspended', async (_, meanwhile, expected) => {
+  ] as const)('stops a run if another run %s while it was suspended', async (_, meanwhile, expected) => {
     const cluster = new Cluster();
     cluster.host.answer('first', () => {
       cluster.clock.pass(2 * MINUTE);
@@ -182,7 +182,7 @@ describe('only one master changes others', () => {
     expect(cluster.host.executed.filter(one => one.startsWith('second'))).toEqual([]);
   });
 
-  describe('and an installation', () => {
+  describe('in an installation', () => {
     /** Two parallel steps with one change each, on a finished cluster or before there is one. */
     const install = async (cluster: Cluster, { begun = true, done = false } = {}) => {
       const held: unknown[] = [];
@@ -201,21 +201,21 @@ describe('only one master changes others', () => {
     };
     const own = { 'kube-el7-install/command': 'install' };
 
-    it('takes it before its first change, once, and deletes it', async () => {
+    it('is acquired once before the first change, and deleted at the end', async () => {
       const cluster = new Cluster();
       expect(await install(cluster)).toEqual({ outcome: 'succeeded', held: [own, own] });
       expect(cluster.host.calls.filter(({ kind }) => kind === 'merge')).toHaveLength(1);
       expect(cluster.objects.size).toBe(0);
     });
 
-    it.each([{ done: true }, { begun: false }])('takes none if it needs none: %j', async state => {
+    it.each([{ done: true }, { begun: false }])('is not acquired if it is not needed: %j', async state => {
       const cluster = new Cluster();
       const { outcome, held } = await install(cluster, state);
       expect([outcome, ...held.filter(one => one !== undefined)]).toEqual(['succeeded']);
       expect(cluster.host.calls.filter(({ kind }) => kind === 'merge')).toEqual([]);
     });
 
-    it('knows its own if the answer to taking it was lost', async () => {
+    it('is recognized by its holder if the answer to acquiring it was lost', async () => {
       const cluster = new Cluster().held('7');
       let first = true;
       cluster.host.accept((path, patch) => {
@@ -228,7 +228,7 @@ describe('only one master changes others', () => {
     });
 
     it.each([new Cluster(), new Cluster().held('7')])(
-      'repairs this host without it where the API stores nothing',
+      'is skipped, so that this host can be repaired, if the API rejects writes',
       async cluster => {
         cluster.host.accept(() => answer({ message: 'etcdserver: no space' }, 500));
         const before = cluster.clock.elapsed();
@@ -237,7 +237,7 @@ describe('only one master changes others', () => {
       },
     );
 
-    it('changes nothing while another run has it, unless that was interrupted', async () => {
+    it('blocks all changes while another run holds it, unless that run was interrupted', async () => {
       const busy = new Cluster().held('7');
       busy.meanwhile = time => time > 9000 && busy.held('8');
       expect(await install(busy)).toEqual({ outcome: 'failed', held: [] });
@@ -246,7 +246,7 @@ describe('only one master changes others', () => {
     });
   });
 
-  it('and renews its lease while the run lives, through another master where its own apiserver is silent', async () => {
+  it('is renewed during the run, through another master if the local apiserver is down', async () => {
     const cluster = new Cluster();
     const times = new Set<string>();
     cluster.isUp = (address, time) => address !== leased.here.address || time < 1000;

@@ -31,7 +31,7 @@ describe('a finished master that has lost files', () => {
   });
 
   it.each(['/var/lib/kube-el7-install/', '/var/lib/kube-el7-install/kubeadm-init.yaml'])(
-    'writes its records again where somebody has emptied %s, and touches nothing else',
+    'writes its records again if %s was emptied, and changes nothing else',
     async place => {
       const host = finished.copy();
       for (const [path] of host.modes()) {

@@ -70,7 +70,7 @@ async function findings() {
 const kubeadm = (): readonly string[] => host.executed.filter(command => command.startsWith('kubeadm'));
 
 describe('a finished cluster', () => {
-  it('has nothing done to it where all is there, however it was changed', async () => {
+  it('is not changed if all its objects exist, even if they were edited', async () => {
     expect(await apply(steps, host)).toEqual([]);
     expect(await findings()).toEqual([{ level: 'ok', message: 'all exist' }]);
   });
@@ -88,7 +88,7 @@ describe('a finished cluster', () => {
     ['a right of joining nodes', [PATHS.configBinding], ['init phase upload-config kubeadm']],
     ['a right of CoreDNS', [PATHS.corednsRole], []],
     ['the renewal of the kubelets’ certificates', [PATHS.rotation], []],
-  ])('gets %s back, and nothing that was changed is written over', async (_, lost, phases) => {
+  ])('gets %s back, and edited objects are not overwritten', async (_, lost, phases) => {
     drop(...lost);
     const found = await findings();
     expect(found.map(({ level }) => level)).toEqual(['warning']);
@@ -107,7 +107,7 @@ describe('a finished cluster', () => {
     expect(await apply(steps, host)).toEqual([]);
   });
 
-  it('gets the label of its node back, but no taint that was taken away', async () => {
+  it('gets the label of its node back, but not a taint that was removed', async () => {
     unlabel();
     await apply(steps, host);
     expect(kubeadm()).toHaveLength(1);
@@ -119,7 +119,7 @@ describe('a finished cluster', () => {
     expect(node.spec).toEqual({ taints: [] });
   });
 
-  it('gets label and taint on a node that was made anew', async () => {
+  it('gets the taint back on a node that was recreated', async () => {
     edit(host, PATHS.node, { labels: {}, annotations: {} });
     await apply(steps, host);
     expect(host.state.objects.get(PATHS.node)).toMatchObject({
@@ -127,7 +127,7 @@ describe('a finished cluster', () => {
     });
   });
 
-  it('shows each of it in the plan as a change of its own', async () => {
+  it('has each restored object listed as a separate change in the plan', async () => {
     unlabel();
     drop(PATHS.kubeadmConfig, PATHS.dnsService);
     const step = steps.find(({ id }) => id === 'lost-objects');
@@ -160,14 +160,14 @@ describe('a finished cluster', () => {
     },
   );
 
-  it('is known as one where the join command is gone from this host', async () => {
+  it('is recognized as finished even if the join command is missing on this host', async () => {
     host.drop('/var/lib/kube-el7-install/join-worker');
     unlabel();
     await apply(steps, host);
     expect(kubeadm()).toEqual([expect.stringContaining('init phase mark-control-plane')]);
   });
 
-  it('comes to the same end when it is killed before any change', async () => {
+  it('reaches the same state if the repair is killed before any change and run again', async () => {
     drop(PATHS.proxyConfig, PATHS.corefile, PATHS.kubeadmConfig);
     const started = host;
     for (let cut = 0; ; cut += 1) {
@@ -192,7 +192,7 @@ describe('a finished cluster', () => {
   });
 });
 
-describe('what was taken away or replaced on purpose', () => {
+describe('an object that was removed or replaced on purpose', () => {
   const another = (clusterIP: string, name: string): void => {
     const metadata = { name, namespace: 'dns' };
     host.state.objects.set(`/api/v1/namespaces/dns/services/${name}`, { metadata, spec: { clusterIP } });
@@ -271,7 +271,7 @@ describe('what was taken away or replaced on purpose', () => {
     ],
   ];
 
-  it.each(cases)('stays so: %s', async (_, begin, because, level) => {
+  it.each(cases)('is not restored: %s', async (_, begin, because, level) => {
     begin();
     const before = new Map(host.state.objects);
     const found = await findings();
@@ -282,13 +282,13 @@ describe('what was taken away or replaced on purpose', () => {
     expect(host.state.objects).toEqual(before);
   });
 
-  it('stays so: cluster-info and the right to read it', async () => {
+  it('is not restored: cluster-info and the permission to read it', async () => {
     drop(PATHS.clusterInfoBinding, PATHS.clusterInfo);
     expect((await findings()).map(({ level }) => level)).toEqual(['warning', 'ok']);
     expect(await apply(steps, host)).toEqual([]);
   });
 
-  it('comes back where nothing does its work', async () => {
+  it('is restored if nothing replaces it: kube-proxy while Services are unreachable', async () => {
     drop(PATHS.proxy);
     host.services = false;
     await apply(steps, host);

@@ -27,7 +27,7 @@ beforeAll(async () => {
     host: lookedUpHost(),
   });
   made = await MastersHost.made(MASTER);
-  // Signing takes its time, and is tried elsewhere.
+  // Signing is slow, and is tested elsewhere.
   await apply(made, [masterCertificates(settings, MASTER), masterFiles(settings, MASTER)]);
 }, 60_000);
 
@@ -42,7 +42,7 @@ beforeEach(() => {
 });
 
 describe("a master's Secret", () => {
-  it('holds each file of its list with its sum, manifests after all that they read and the apiserver’s last', async () => {
+  it("holds each listed file with its checksum; manifests come last, the apiserver's at the end", async () => {
     await apply(host, [...begin, end]);
     const secret = host.secret(SECRET);
     const lines = (secret['files'] ?? '')
@@ -69,14 +69,14 @@ describe("a master's Secret", () => {
     expect(host.secret('kube-el7-install-master-master1')['etcd-init.yaml']).toBeUndefined();
   });
 
-  it('is no larger than a Secret may be', async () => {
+  it('fits within the size limit of a Secret', async () => {
     await apply(host, [...begin, end]);
     // Keys and certificates of the stand-in are short: real ones are 1.7 kB each at most, some thirty of them.
     const size = JSON.stringify(host.secret(SECRET)).length * 1.4;
     expect(size + 30 * 1700 * 1.4 + 3 * 5600 * 1.4).toBeLessThan(1024 * 1024);
   });
 
-  it('has its values in no annotation, and loses those that an earlier version left there', async () => {
+  it('has no copy in an annotation, and a copy from an earlier version is removed', async () => {
     const path = `/api/v1/namespaces/kube-system/secrets/${SECRET}`;
     const annotations = () => (host.objects.get(path) as KubeObject).metadata.annotations;
     await apply(host, begin);
@@ -89,7 +89,7 @@ describe("a master's Secret", () => {
     expect(await planned(host, storeMasters(settings, MASTER, 'begin'))).toEqual([]);
   });
 
-  it('is not stored again because etcd was given its turn', async () => {
+  it('is not stored again if only its etcd-turn has changed', async () => {
     await apply(host, begin);
     const path = `/api/v1/namespaces/kube-system/secrets/${SECRET}`;
     const object = host.objects.get(path) as { readonly data: object };
@@ -99,7 +99,7 @@ describe("a master's Secret", () => {
     expect(host.secret(SECRET)['etcd-turn']).toBe('start a');
   });
 
-  it.each(['pki.ca.key', 'files', 'address'])('is stored again where its %s was changed', async key => {
+  it.each(['pki.ca.key', 'files', 'address'])('is stored again if its %s was changed', async key => {
     await apply(host, begin);
     const path = `/api/v1/namespaces/kube-system/secrets/${SECRET}`;
     const object = host.objects.get(path) as { readonly data: object };
@@ -111,7 +111,7 @@ describe("a master's Secret", () => {
     expect(await planned(host, store)).toEqual([]);
   });
 
-  it('keeps the files of the end in its list when the beginning stores it again', async () => {
+  it('keeps the files of the last step when the first step stores it again', async () => {
     await apply(host, [...begin, end]);
     host.put('/etc/kubernetes/admin.conf', 'another one');
     await apply(host, begin);
@@ -120,7 +120,7 @@ describe("a master's Secret", () => {
     expect(await planned(host, storeMasters(settings, MASTER, 'begin'))).toEqual([]);
   });
 
-  it('is stored for one running master at a time if that restarts a pod, and not for a comment', async () => {
+  it('is stored for one master at a time if that restarts a pod, but not for a comment', async () => {
     await apply(host, [...begin, end]);
     for (const name of ['master1', 'master2', 'master3']) {
       const path = `/api/v1/namespaces/kube-system/secrets/kube-el7-install-master-${name}`;
@@ -154,7 +154,7 @@ describe("a master's Secret", () => {
     ]);
   });
 
-  it('is waited for at the end until each master has what is in it', async () => {
+  it('is waited for at the end until each master has applied its files', async () => {
     await apply(host, [...begin, end]);
     for (const name of ['master1', 'master2', 'master3']) host.report(name, settings.facts.masterLabels);
     host.report('master3', [], false);
@@ -174,7 +174,7 @@ describe("a master's Secret", () => {
   it.each([
     ['cluster', 0],
     ['wait', 1],
-  ])('is stored again for another init manifest only if its turn is to wait: %s', async (turn, changes) => {
+  ])('is stored again for a changed init manifest only if etcd-turn is "wait": %s', async (turn, changes) => {
     await apply(host, begin);
     const path = `/api/v1/namespaces/kube-system/secrets/${SECRET}`;
     const object = host.objects.get(path) as { readonly data: object };
@@ -183,7 +183,7 @@ describe("a master's Secret", () => {
     expect(await planned(host, storeMasters(settings, MASTER, 'begin'))).toHaveLength(changes);
   });
 
-  it('is awaited in the order in which it is stored, which differs once a master was replaced', async () => {
+  it('counts as applied if its files are listed in another order, as after a replacement', async () => {
     await apply(host, [...begin, end]);
     const path = `/api/v1/namespaces/kube-system/secrets/${SECRET}`;
     const object = host.objects.get(path) as { readonly data: Readonly<Record<string, string>> };

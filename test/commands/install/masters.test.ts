@@ -45,8 +45,8 @@ beforeEach(() => {
   end = storeMasters(settings, MASTER, 'end');
 });
 
-describe('what makes masters', () => {
-  it('is told in a plan before anything of it is there', async () => {
+describe('setting up the other masters', () => {
+  it('can be planned on a host without a cluster', async () => {
     const bare = new FakeHost().respond(/6443/, { error: 'connect ECONNREFUSED' });
     for (const one of [...begin, end]) {
       const changes = one.plan(await one.probe(bare));
@@ -54,7 +54,7 @@ describe('what makes masters', () => {
     }
   });
 
-  it('belongs to one cluster, even if installations were started on several masters', async () => {
+  it('is refused if another installation is creating a cluster on another master', async () => {
     const refused = { error: 'connect ECONNREFUSED' };
     const bare = new FakeHost().answer(/./, '').respond(/./, refused);
     const init = kubeadmInit(settings, MASTER);
@@ -65,7 +65,7 @@ describe('what makes masters', () => {
     await expect(changes()).rejects.toThrow('Another installation is creating a cluster on master2');
   });
 
-  it('is as it should be once it is stored, and stays so when more is stored at the end', async () => {
+  it('has nothing left to do once the files are stored, also after the last step', async () => {
     await apply(host, begin);
     for (const one of begin) expect(await planned(host, one), one.id).toEqual([]);
     const [taken, ...more] = (await planned(host, end)).flatMap(change =>
@@ -80,7 +80,7 @@ describe('what makes masters', () => {
     for (const one of [...begin, end]) expect(await planned(host, one), one.id).toEqual([]);
   });
 
-  it('comes to the same end when it is killed before any change', async () => {
+  it('reaches the same state if it is killed before any change and run again', async () => {
     const [other] = settings.others;
     const two = { ...settings, others: other === undefined ? [] : [other] };
     begin = [
@@ -102,7 +102,7 @@ describe('what makes masters', () => {
     }
   }, 240_000);
 
-  it('is kept from everybody but root', async () => {
+  it('makes keys readable only by root, and passes none as an argument', async () => {
     await apply(host, [...begin, end]);
     for (const [path, mode] of host.modes()) {
       if (/PRIVATE KEY|key of|\.key: /.test(host.text(path) ?? ''))
@@ -129,7 +129,7 @@ describe("another master's certificate", () => {
 });
 
 describe("another master's files", () => {
-  it('name it in the place of the first one, and the etcd beside it, also where the first one’s name all members', async () => {
+  it("have its own address instead of the first master's, and name only the local etcd", async () => {
     await apply(host, begin);
     const text = host.text(`${MASTERS}/master2/manifests/kube-apiserver.yaml`) ?? '';
     expect(text).toContain('--advertise-address=10.0.0.2\n');
@@ -140,13 +140,13 @@ describe("another master's files", () => {
     );
   });
 
-  it('take an address for itself only', () => {
+  it('have only exact matches of the address replaced', () => {
     expect(withOwnAddress('10.0.0.1 10.0.0.12 210.0.0.1 https://10.0.0.1:6443', '10.0.0.1', '10.0.0.7')).toBe(
       '10.0.0.7 10.0.0.12 210.0.0.1 https://10.0.0.7:6443',
     );
   });
 
-  it('have no token among them', async () => {
+  it('do not contain the bootstrap token', async () => {
     await apply(host, [...begin, end]);
     const text = host.text(`${MASTERS}/kubeadm-init.yaml`) ?? '';
     expect(text).toContain('kubernetesVersion: v1.20.2');
@@ -156,8 +156,8 @@ describe("another master's files", () => {
   });
 });
 
-describe('the program that makes masters', () => {
-  it('may read the Secrets of the masters by name, and touch no node but theirs', () => {
+describe('the DaemonSet that sets up masters', () => {
+  it('may read only the Secrets of the masters, and change only their nodes', () => {
     const objects = mastersObjects(settings, MASTER);
     const rules = objects.flatMap(one => (one.kind.endsWith('Role') ? [one['rules']] : []));
     expect(rules).toEqual([
@@ -180,7 +180,7 @@ describe('the program that makes masters', () => {
     ]);
   });
 
-  it('runs on nodes with the names of the masters alone, in whatever state they are', () => {
+  it('runs only on the nodes of the masters, and tolerates every taint', () => {
     const text = toYaml(...mastersObjects(settings, MASTER));
     const names = [...text.matchAll(/key: metadata\.name\n\s+operator: In\n\s+values:\n\s+- (\S+)/g)].map(
       one => one[1],
@@ -206,7 +206,7 @@ describe("kubeadm's list of masters", () => {
   const own =
     'apiEndpoints:\n  master1:\n    advertiseAddress: 10.0.0.1\n    bindPort: 6443\napiVersion: kubeadm.k8s.io/v1beta2\nkind: ClusterStatus\n';
 
-  it('gets those that have joined', async () => {
+  it('gets the masters that have joined', async () => {
     status({ ClusterStatus: own, ClusterConfiguration: 'kept' });
     host.setNode('master1', '10.0.0.1').setNode('master2', '10.0.0.2');
     await apply(host, [clusterStatus(settings, MASTER)]);
@@ -226,7 +226,7 @@ describe("kubeadm's list of masters", () => {
     expect(await planned(host, clusterStatus(settings, MASTER))).toEqual([]);
   });
 
-  it('is left alone where kubeadm keeps none, or all are in it', async () => {
+  it('is not changed if kubeadm keeps no list, or if it is complete', async () => {
     host.setNode('master1', '10.0.0.1');
     expect(await planned(host, clusterStatus(settings, MASTER))).toEqual([]);
     status({ ClusterConfiguration: 'only' });

@@ -43,7 +43,7 @@ describe('etcd', () => {
     ['with learners', 38, () => settings],
     ['without learners', 38, () => old],
   ])(
-    'comes to the same end %s when it is killed before any of its %d changes and run again',
+    'reaches the same state %s if it is killed before any of its %d changes and run again',
     async (_, count, loadSettings) => {
       const whole = new EtcdHost();
       const moments = await momentsOf(
@@ -61,7 +61,7 @@ describe('etcd', () => {
     },
   );
 
-  it('never has a member that counts before it runs', async () => {
+  it('never has a voter that has not started', async () => {
     const host = new EtcdHost();
     await apply(memberAdditions(settings), host, () => {
       for (const member of host.members) expect(member.name !== '' || member.learner).toBe(true);
@@ -98,7 +98,7 @@ describe('etcd', () => {
     ['has what is left of a turn that was lost', '', 'cluster'],
     ['is past it', 'cluster', 'cluster'],
     ['has it', 'vote a', 'vote a'],
-  ])('gives a voter that %s the turn %j -> %j', async (_, before, after) => {
+  ])('updates a voter that %s: turn %j -> %j', async (_, before, after) => {
     const host = new EtcdHost();
     await apply(memberAdditions(settings).slice(0, 4), host);
     host.turns.set('master2', before);
@@ -107,7 +107,7 @@ describe('etcd', () => {
     expect(host.who).toEqual(['master1', 'master2']);
   });
 
-  it('starts a member no second time with another attempt when it has its vote', async () => {
+  it('keeps the attempt id when a member is promoted, so that it is not started again', async () => {
     const host = new EtcdHost();
     await apply(memberAdditions(settings), host);
     const attempt = (turn = ''): string => turn.replace(/^\w+ /, '');
@@ -115,7 +115,7 @@ describe('etcd', () => {
     expect(started).toEqual(['master2', 'master3'].map(name => attempt(host.turns.get(name))));
   });
 
-  it('tells the arithmetic of the quorum', () => {
+  it('shows the quorum in the step titles', () => {
     expect(memberAdditions(settings).map(({ title }) => title)).toEqual([
       'Save a snapshot of etcd before master2 is added',
       'Add master2 to etcd as a learner (quorum 1 of 1 stays)',
@@ -131,7 +131,7 @@ describe('etcd', () => {
     );
   });
 
-  it('is planned before it is there, without a word to anybody', async () => {
+  it('can be planned before it exists, without changing anything', async () => {
     const host = new EtcdHost();
     host.pods.clear();
     host.drop('/etc/kubernetes/manifests/etcd-init.yaml');
@@ -142,7 +142,7 @@ describe('etcd', () => {
     expect(host.changes).toEqual([]);
   });
 
-  it('is only waited for where it was begun and does not answer', async () => {
+  it('is only waited for if it was started and does not answer', async () => {
     const host = new EtcdHost();
     host.broken.add('master1');
     for (const id of [
@@ -161,7 +161,7 @@ describe('etcd', () => {
 });
 
 describe('a member that does not start', () => {
-  it('is taken out again, and the next try has another attempt', async () => {
+  it('is removed, and the next try has a new attempt id', async () => {
     const host = new EtcdHost();
     host.broken.add('master2');
     const [snapshot, add, start] = memberAdditionSteps(settings, MASTER, SECOND);
@@ -177,7 +177,7 @@ describe('a member that does not start', () => {
     expect(new Set(attempts).size).toBe(2);
   });
 
-  it('is told of with the last words of its container, and what it means', async () => {
+  it('is reported with the end of its log and the effect on the other members', async () => {
     const host = new EtcdHost();
     host.broken.add('master2');
     const [, add, start] = memberAdditionSteps(settings, MASTER, SECOND);
@@ -190,7 +190,7 @@ describe('a member that does not start', () => {
     expect(report?.seen?.join('\n')).toContain('the last words of etcd-init-master2');
   });
 
-  it('is told of with what keeps its host from running it, where there is no container yet', async () => {
+  it('is reported with the state of its node if there is no container yet', async () => {
     const conditions = [
       { type: 'Ready', status: 'Unknown', message: 'Kubelet stopped posting node status.' },
     ];
@@ -207,7 +207,7 @@ describe('a member that does not start', () => {
     expect(report?.seen?.[0]).toBe('master2 is not Ready: Kubelet stopped posting node status.');
   });
 
-  it('stays where it counts and there is no quorum without it, which is said', async () => {
+  it('stays if it is a voter needed for quorum, and the report says that writes stop', async () => {
     const host = new EtcdHost();
     host.broken.add('master2');
     const [, add, start] = memberAdditionSteps(old, MASTER, SECOND);
@@ -224,7 +224,7 @@ describe('a member that does not start', () => {
     expect(host.who).toEqual(['master1', 'master2', 'master3']);
   });
 
-  it('is taken out without learners, too, where the others are a quorum', async () => {
+  it('is also removed without learners if the other members have quorum', async () => {
     const host = new EtcdHost();
     await apply(memberAdditionSteps(old, MASTER, SECOND), host);
     host.broken.add('master3');
@@ -236,7 +236,7 @@ describe('a member that does not start', () => {
     expect(host.turns.get('master3')).toBe('wait');
   });
 
-  it('keeps its data where it has had a vote: its pod is told nothing', async () => {
+  it('is not restarted or rolled back if it has been a voter, so that it keeps its data', async () => {
     const host = new EtcdHost();
     await apply(memberAdditions(settings), host);
     host.turns.delete('master2');
@@ -248,7 +248,7 @@ describe('a member that does not start', () => {
 });
 
 describe('adding a member', () => {
-  it('waits for those that are there, and says which one is ill and what that means', async () => {
+  it('waits for the existing members, and names an unhealthy one and the effect on quorum', async () => {
     const host = new EtcdHost();
     await apply(memberAdditionSteps(settings, MASTER, SECOND), host);
     host.broken.add('master2');
@@ -263,7 +263,7 @@ describe('adding a member', () => {
     });
   });
 
-  it('is refused while a member is none of the masters', async () => {
+  it('is refused while etcd has a member that is not one of the masters', async () => {
     const host = new EtcdHost();
     host.members.push({ id: '255', url: 'https://10.0.0.9:2380', name: '', learner: true });
     const add = of(memberAdditions(settings), 'etcd-add-master2');
@@ -273,7 +273,7 @@ describe('adding a member', () => {
     expect(host.changes).toEqual([]);
   });
 
-  it('is refused for one that was a member before: its manifest would not name all that are', async () => {
+  it('is refused, with a hint to use readd-member, if a later master is already a member', async () => {
     const host = new EtcdHost();
     host.members.push({ id: '255', url: 'https://10.0.0.3:2380', name: 'master3', learner: false });
     const add = of(memberAdditions(settings), 'etcd-add-master2');
@@ -286,7 +286,7 @@ describe('adding a member', () => {
     expect(host.changes).toEqual([]);
   });
 
-  it('puts back without learners what it staged, where it comes to nothing', async () => {
+  it('resets the turn to "wait" if it fails without learners', async () => {
     const host = new EtcdHost();
     host.answer(/etcdctl .* member add /, { code: 1, stderr: 'Error: context deadline exceeded\n' });
     await failing(of(memberAdditions(old), 'etcd-add-master2'), host);

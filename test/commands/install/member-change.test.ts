@@ -38,13 +38,13 @@ const OTHERS = [
   'Error: bad member ID arg (strconv.ParseUint: parsing "x": invalid syntax), expecting ID in Hex\n',
 ];
 
-describe('what etcdctl prints of a change of members', () => {
+describe("etcdctl's output for a membership change", () => {
   it.each([
     ['an addition', MEMBER_ADD, [SETTLING, DEADLINE, SERVER, SERVER_LOST], [THERE]],
     ['a removal', MEMBER_REMOVE, [SETTLING, DEADLINE, SERVER, SERVER_LOST], [GONE]],
     ['a promotion', MEMBER_PROMOTE, [BEHIND, DEADLINE, SERVER, SERVER_LOST], [VOTER]],
     ['a lead that is given', LEAD_MOVE, [DEADLINE, SERVER, SERVER_LOST], [NOT_LEADING]],
-  ] as const)('of %s is asked for again, has come about, or is a failure', (_, change, later, done) => {
+  ] as const)('is classified for %s as retry, already done or failure', (_, change, later, done) => {
     const every = [DEADLINE, SERVER, SERVER_LOST, SETTLING, BEHIND, VOTER, THERE, GONE, NOT_LEADING];
     const again = new RegExp(change.retry.while);
     const already = new RegExp(change.already);
@@ -61,13 +61,13 @@ describe('etcdctl', () => {
   const limitOf = (args: readonly string[]): string | undefined =>
     args.filter(arg => arg.startsWith('--command-timeout=')).at(-1);
 
-  it('is given longer than etcd gives itself, to connect and to answer', () => {
+  it("has longer dial and command timeouts than etcd's own", () => {
     const { args } = etcdctlCommand(MASTER, 'member', 'list');
     expect(args).toContain('--dial-timeout=10s');
     expect(limitOf(args)).toBe('--command-timeout=30s');
   });
 
-  it('saves a large etcd over a slow disk for a quarter of an hour, and is not ended before', () => {
+  it('gets 15 minutes to save a snapshot, and is not killed earlier', () => {
     const [save] = saveSnapshot(MASTER, 'name', []).filter(({ kind }) => kind === 'run');
     if (save?.kind !== 'run') throw new Error('nothing is saved');
     expect(limitOf(save.command.args)).toBe('--command-timeout=900s');

@@ -29,7 +29,7 @@ describe('on a cluster that other commands have changed', () => {
     expect(JSON.stringify(token?.plan(await token.probe(host)))).toContain('kubernetesVersion: v1.23.5');
   }, 60_000);
 
-  it("a new first master takes over tiller's pairs and VRRP's password, whatever its variables say; the original one does not", async () => {
+  it("only a replaced first master restores tiller's certificates and the VRRP password", async () => {
     const copies = ['ca.crt', 'ca.key', 'tiller.crt', 'tiller.key'];
     const kept = () =>
       new FakeHost({
@@ -46,7 +46,7 @@ describe('on a cluster that other commands have changed', () => {
     expect(new Set(await after(kept().put(KUBEADM_CONFIG, 'x')))).toEqual(new Set([undefined]));
   });
 
-  it('no certificates are made for other masters before the API can say which they have', async () => {
+  it('no certificates are created for other masters until the API shows which exist', async () => {
     const step = masterCertificates(
       await settings({ vip: '10.0.0.100', masters: 'master1,master2' }),
       MASTERS[0],

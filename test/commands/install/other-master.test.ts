@@ -74,7 +74,7 @@ describe('another master', () => {
     expect(timeouts).toEqual([60, 15, 15]);
   });
 
-  it('reaches its stations one by one, each seen in the answers of the apiserver', async () => {
+  it('is seen through the API to join, get its files and become Ready, in that order', async () => {
     const [joined, made, ready] = await planned(host, step);
     const met = async () => Promise.all([joined, made, ready].map(isReached));
     expect(await met()).toEqual([false, false, false]);
@@ -90,7 +90,7 @@ describe('another master', () => {
     expect(await planned(host, step)).toEqual([]);
   });
 
-  it('is not taken for another one whose name begins alike, or that is Ready', async () => {
+  it('is not confused with a node that has a similar name, or another Ready node', async () => {
     host.setNode('master20', '10.0.0.20');
     host.healthy.add('10.0.0.2');
     const [joined, , ready] = await planned(host, step);
@@ -103,7 +103,7 @@ describe('another master', () => {
     expect(await isMet(host, ready.condition)).toBe(true);
   });
 
-  it('is not complete with files of before, or without its labels', async () => {
+  it('is not complete with outdated files, or without its labels', async () => {
     host.report('master2', settings.facts.masterLabels);
     host.healthy.add('10.0.0.2');
     expect(await planned(host, step)).toEqual([]);
@@ -115,7 +115,7 @@ describe('another master', () => {
     expect(titles(await planned(host, step))).toEqual(['master2 has all files of a master']);
   });
 
-  it('that joined under another name ends the wait, and the plan, at once', async () => {
+  it('that joined under another name fails the wait and the plan at once', async () => {
     const [joined] = await planned(host, step);
     host.setNode('web7', '10.0.0.2');
     const ended = await failed(() => waited(joined, 60_000));
@@ -127,7 +127,7 @@ describe('another master', () => {
     expect((await failed(() => planned(host, step))).code).toBe('master-other-name');
   });
 
-  it('that joined with another address ends the wait, and the plan, at once', async () => {
+  it('that joined with another address fails the wait and the plan at once', async () => {
     const [, made] = await planned(host, step);
     host.setNode('master2', '10.0.0.77');
     const ended = await failed(() => waited(made, 60_000));
@@ -160,7 +160,7 @@ describe('another master', () => {
     }
   });
 
-  it('that never joined is told with what to do', async () => {
+  it('that never joins is reported as not joined after the timeout', async () => {
     const [joined] = await planned(host, step);
     const ended = await failed(() => waited(joined, 10_000));
     expect(ended.seen?.join()).toContain('master2 (10.0.0.2) is not a node of the cluster yet');
@@ -171,7 +171,7 @@ describe('another master', () => {
     });
   });
 
-  it('that runs without a node, which somebody deleted, is not joined again', async () => {
+  it('whose node was deleted needs a restart of its kubelet, not another join', async () => {
     host.healthy.add('10.0.0.2');
     const [joined] = await planned(host, joining);
     expect(titles([joined].flatMap(change => change ?? []))).toEqual([
@@ -182,7 +182,7 @@ describe('another master', () => {
     expect((await step.diagnose?.(host, ended))?.hint).toContain('systemctl restart kubelet');
   });
 
-  it('that does not come further is told with what it says itself, and what its program logged', async () => {
+  it('that makes no progress is reported with its status and the log of its setup pod', async () => {
     host
       .setNode('master2', '10.0.0.2', {
         ready: false,
@@ -204,7 +204,7 @@ describe('another master', () => {
     ]);
   });
 
-  it('is planned for while there is no apiserver to ask', async () => {
+  it('can be planned while the apiserver does not answer', async () => {
     host.answering = false;
     expect(await planned(host, step)).toHaveLength(3);
   });

@@ -23,7 +23,7 @@ beforeAll(async () => {
   now = await installed();
 }, 60_000);
 
-/** Whose VIP it is is told by the addresses of a host or its neighbours. */
+/** The holder of the VIP is found from the host's addresses or its neighbour table. */
 function cluster(made: Installed, holder = 'master1'): ReaddHost {
   const host = new ReaddHost(made);
   host.objects.set(CONFIGMAP, { data: { ClusterConfiguration: made === now ? '' : ENDPOINTS } });
@@ -60,19 +60,19 @@ describe('a manifest of an apiserver', () => {
     [ALL, true],
     ['https://10.0.0.1:2379', true],
     [OWN_ETCD, false],
-  ])('with %s asks others: %s', (asked, others) => {
+  ])('with %s is recognized as using a non-local etcd endpoint: %s', (asked, others) => {
     const text = `    - --etcd-servers=${asked}\n    - --etcd-prefix=${ALL}\n`;
     expect(asksOthers(text)).toBe(others);
     expect(askingOwn(text)).toBe(`    - --etcd-servers=${OWN_ETCD}\n    - --etcd-prefix=${ALL}\n`);
   });
 
-  it('that is none asks nobody', () => {
+  it('that is empty does not count as using other members', () => {
     expect(asksOthers('')).toBe(false);
   });
 });
 
-describe('a cluster whose apiservers ask all members', () => {
-  it('is moved over one master at a time, each waited for, and kubeadm is told', async () => {
+describe('a cluster whose apiservers use all etcd members', () => {
+  it('is switched to the local etcd one master at a time, and kubeadm-config is updated', async () => {
     const host = cluster(earlier);
     const step = ownEtcd(earlier.settings, MASTERS[0]);
     const stored: string[] = [];
@@ -95,7 +95,7 @@ describe('a cluster whose apiservers ask all members', () => {
     ['master1', ['master2', 'master3', 'master1']],
     ['master2', ['master1', 'master3', 'master2']],
     ['nobody', ['master1', 'master2', 'master3']],
-  ])('comes to the owner of the VIP, %s, last, and has it release the VIP before', async (holder, order) => {
+  ])('switches the holder of the VIP, %s, last, after it released the VIP', async (holder, order) => {
     const moved = (await titles(cluster(earlier, holder))).flatMap(
       title =>
         /^the apiserver on (\S+) uses its local etcd$|^(\S+ has released the VIP)/.exec(title)?.slice(1) ??
@@ -121,7 +121,7 @@ describe('a cluster whose apiservers ask all members', () => {
     }
   });
 
-  it('is taken up again where a run was cut off after it was stored', async () => {
+  it('waits for the apiserver if a run was interrupted after storing its manifest', async () => {
     const host = cluster(earlier);
     const manifest = host.kept('master2', APISERVER);
     const path = '/api/v1/namespaces/kube-system/pods/kube-apiserver-master2';
@@ -134,7 +134,7 @@ describe('a cluster whose apiservers ask all members', () => {
     expect((await titles(host)).filter(title => title.startsWith('Store'))).toEqual([]);
   });
 
-  it('gets the program back first that changes manifests there, where it was lost', async () => {
+  it('first restores the DaemonSet that applies manifests, if it is missing', async () => {
     const host = cluster(earlier);
     host.objects.delete('/apis/apps/v1/namespaces/kube-system/daemonsets/kube-el7-install-masters');
     const all = await titles(host);
@@ -144,7 +144,7 @@ describe('a cluster whose apiservers ask all members', () => {
     expect(servers(host)).toEqual([OWN_ETCD, OWN_ETCD, OWN_ETCD]);
   });
 
-  it('leaves an apiserver alone whose own member does not run', async () => {
+  it('skips an apiserver whose local member does not run', async () => {
     const host = cluster(earlier);
     host.broken.add('master3');
     expect((await titles(host)).join('; ')).not.toContain('on master3');
@@ -152,7 +152,7 @@ describe('a cluster whose apiservers ask all members', () => {
     expect(servers(host)).toEqual([OWN_ETCD, OWN_ETCD, ALL]);
   });
 
-  it('leaves an apiserver alone whose manifest somebody has changed, and waits for nothing of it', async () => {
+  it('skips an apiserver whose manifest was edited, and does not wait for it', async () => {
     const host = cluster(earlier);
     host.edited.set('master2', [APISERVER]);
     expect((await titles(host)).join('; ')).not.toContain('on master2');
@@ -161,15 +161,15 @@ describe('a cluster whose apiservers ask all members', () => {
     expect(await titles(host)).toEqual([]);
   });
 
-  it('leaves a control plane alone that starts with the vote of its member', async () => {
+  it('skips a master whose member is still starting', async () => {
     const host = cluster(earlier);
     host.turns.set('master3', 'start a3');
     expect((await titles(host)).join('; ')).not.toContain('on master3');
   });
 });
 
-describe('a cluster whose apiservers ask their own', () => {
-  it('has nothing done to it, and etcd is not asked', async () => {
+describe('a cluster whose apiservers use their local etcd', () => {
+  it('is not changed, and etcd is not queried', async () => {
     const host = cluster(now);
     expect(await titles(host)).toEqual([]);
     expect(host.calls.filter(({ what }) => /:(2380|2381)\//.test(what))).toEqual([]);

@@ -6,7 +6,7 @@ import { FakeHost } from '../../support/fake-host';
 const dockerError = (words: string): string =>
   `Error response from daemon: Get "http://10.0.0.9:5000/v2/": ${words}`;
 
-it('an image is pulled again while the registry does not answer, and not where it refuses', async () => {
+it('a pull is retried after a temporary error of the registry, but not after a permanent one', async () => {
   const host = new FakeHost().answer(/^docker image inspect/, { code: 1 });
   const settings = await settingsOf({});
   const images = { ...settings.images, etcd: 'a:1', pause: 'a:1' };
@@ -39,7 +39,7 @@ it('an image is pulled again while the registry does not answer, and not where i
     expect(refused.test(dockerError(words)), words).toBe(false);
 });
 
-it('a host that is prepared has what it runs as soon as it joins, and as a master also the control plane', async () => {
+it('prepare pulls the images of a node, and on a master also those of the control plane', async () => {
   const host = new FakeHost().answer(/^docker image inspect/, { code: 1 });
   const settings = await settingsOf({ vip: '10.0.0.100' });
   const pulled = async (role: 'node' | 'master'): Promise<readonly string[]> => {

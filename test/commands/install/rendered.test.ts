@@ -90,8 +90,8 @@ async function numberless(minor: string): Promise<Files> {
 describe.each(MINORS)('what is written for Kubernetes %s', minor => {
   const version = versionOf(minor);
 
-  // The oldest is there whole, and each other one as its difference from the one before.
-  it('is as it was looked at and approved', async () => {
+  // The oldest version is stored in full, and each later one as a diff from the one before.
+  it('matches the approved files', async () => {
     const former = MINORS[MINORS.indexOf(minor) - 1];
     const folder = '../../fixtures/rendered';
     if (former !== undefined) {
@@ -158,7 +158,7 @@ describe("kubeadm's configuration", () => {
     expect(proxy).toMatchObject({ clusterCIDR: '10.200.0.0/16' });
   });
 
-  it('takes the DNS image apart as kubeadm puts it together', async () => {
+  it('splits the DNS image into the repository and tag that kubeadm expects', async () => {
     const settings = await settingsFor('1.21.14', 'COREDNS_IMAGE=10.0.0.5:5000/k8s/coredns/coredns:v1.8.0\n');
     const host = { hostname: 'm', address: '10.9.8.7', cgroupDriver: 'systemd' };
     const [, cluster] = fromYaml(kubeadmConfig(settings, host)) ?? [];

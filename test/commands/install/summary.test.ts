@@ -8,7 +8,7 @@ import { FakeHost } from '../../support/fake-host';
 import { MASTER } from './cluster-host';
 
 describe('the summary', () => {
-  it('tells the nodes, the join command without its token, and what expires when', async () => {
+  it('lists the nodes, the join command without its token, and certificate expiry dates', async () => {
     const pair = { certPath: '/etc/kubernetes/pki/ca.crt', keyPath: '/etc/kubernetes/pki/ca.key' };
     const ca = await makeCertificate(
       { ...pair, commonName: 'kubernetes', dnsNames: [], addresses: [], usage: 'ca', minutes: 10 * 1440 },
@@ -69,7 +69,7 @@ describe('the summary', () => {
 describe('the notes on a VIP and several masters', () => {
   const masters = 'master1,master2,master3';
 
-  it('tell before who carries the VIP, what that was decided from, and what is waited for', async () => {
+  it('say in the plan what holds the VIP and why, and which masters must join', async () => {
     const keepalived = planNotes(await settingsOf({ vip: '10.0.0.100', masters, platform: 'vmware' })).join(
       '\n',
     );
@@ -87,7 +87,7 @@ describe('the notes on a VIP and several masters', () => {
     expect(planNotes(await settingsOf({})).join('\n')).not.toMatch(/platform|VIP/);
   });
 
-  it('tell of an even number what it is worth', async () => {
+  it('give the quorum, and warn that two masters tolerate no failure', async () => {
     const note = /2 masters: quorum 2, may lose 0/;
     const two = await settingsOf({ vip: '10.0.0.100', masters: 'master1,master2' });
     expect(planNotes(two).join('\n')).toMatch(/the API accepts no writes for those seconds/);
@@ -135,7 +135,7 @@ describe('a master', () => {
     expect(await findMaster(host(resolved))).toEqual({ hostname: 'master1', address });
   });
 
-  it('cannot be one without an address', async () => {
+  it('is refused if it has no IPv4 address, or only one on lo', async () => {
     const bare = host('').answer(/^ip /, '');
     await expect(findMaster(bare)).rejects.toThrow(/no IPv4 address/);
     bare.answer(/^ip -4 -o addr/, '1: lo    inet 10.1.0.5/32 scope global lo\n');

@@ -24,24 +24,24 @@ describe('the bootstrap token', () => {
   const keeping = (text: string, mode = 0o600): FakeHost =>
     new FakeHost({ [BOOTSTRAP_TOKEN]: { content: text, mode } });
 
-  it('is made in the form that kubeadm takes, and never twice the same', () => {
+  it("is generated in kubeadm's format, and differs each time", () => {
     const made = [newToken(), newToken()].map(token => token.reveal());
     for (const token of made) expect(token).toMatch(/^[a-z0-9]{6}\.[a-z0-9]{16}$/);
     expect(made[0]).not.toBe(made[1]);
   });
 
-  it('is written where there is none or none that can be used', async () => {
+  it('is written if it is missing or invalid', async () => {
     expect(await kinds(new FakeHost())).toEqual(['write']);
     expect(await kinds(keeping(''))).toEqual(['write']);
     expect(await kinds(keeping(KEPT.slice(0, 9)))).toEqual(['write']);
   });
 
-  it('stays once it is there, with its mode mended', async () => {
+  it('is kept once it exists, and its file mode is corrected', async () => {
     expect(await kinds(keeping(KEPT))).toEqual([]);
     expect(await kinds(keeping(KEPT, 0o644))).toEqual(['run']);
   });
 
-  it('gives way to one that is given, until a cluster was begun with it', async () => {
+  it('is replaced by a given token, unless the cluster already uses it', async () => {
     expect(await kinds(keeping(KEPT), GIVEN)).toEqual(['write']);
     expect(await kinds(keeping(GIVEN), GIVEN)).toEqual([]);
     expect(await kinds(keeping(KEPT).put(KUBELET_CONFIG, 'kind: KubeletConfiguration'), GIVEN)).toEqual([]);
@@ -76,7 +76,7 @@ describe('the token of the join command', () => {
   };
   const renewal = [`write ${JOIN_TOKEN}`, expect.any(String), 'run', expect.stringMatching(/^remove /)];
 
-  it('stays while the cluster takes it for an hour more', async () => {
+  it('is kept if it is valid for at least another hour', async () => {
     expect(await planned({ [BOOTSTRAP_TOKEN]: KEPT }, [secret('kept00', 2 * HOUR)])).toEqual([]);
     expect(await planned({ [BOOTSTRAP_TOKEN]: KEPT }, [secret('kept00')])).toEqual([]);
   });
@@ -108,7 +108,7 @@ describe('the token of the join command', () => {
     });
   });
 
-  it('is made anew where it has expired, soon will, or is unknown to the cluster', async () => {
+  it('is replaced if it has expired, expires soon, or is unknown to the cluster', async () => {
     expect(await planned({ [BOOTSTRAP_TOKEN]: KEPT }, [])).toEqual(renewal);
     expect(await planned({ [BOOTSTRAP_TOKEN]: KEPT }, [secret('kept00', HOUR / 2)])).toEqual(renewal);
     expect(await planned({ [BOOTSTRAP_TOKEN]: KEPT }, [secret('other0', 2 * HOUR)])).toEqual(renewal);

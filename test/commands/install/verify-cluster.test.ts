@@ -38,7 +38,7 @@ interface Patch {
 
 const unready = { conditions: [{ type: 'Ready', status: 'False' }] };
 
-describe('a finished cluster is verified', () => {
+describe('the verification of a finished cluster', () => {
   it.each([
     [
       'an evicted pod of a backup',
@@ -75,18 +75,18 @@ describe('a finished cluster is verified', () => {
       { name: 'kube-proxy-1', generateName: 'kube-proxy-', deletionTimestamp: 'now' },
       { phase: 'Running', ...unready },
     ],
-  ])('beside %s in kube-system', async (_, metadata, status) => {
+  ])('passes despite %s in kube-system', async (_, metadata, status) => {
     host.pods.push({ metadata, status });
     expect(await awaited()).toEqual([]);
     expect(await apply(ordered(stages(settings, MASTER)), host)).toEqual([]);
   });
 
-  it('where kube-proxy or CoreDNS was replaced by something else', async () => {
+  it('passes if kube-proxy or CoreDNS was replaced by something else', async () => {
     for (const path of [PATHS.proxy, PATHS.proxyConfig, PATHS.coredns]) host.state.objects.delete(path);
     expect(await awaited()).toEqual([]);
   });
 
-  it('after its node was deleted, which the kubelet registers only when it starts, without label and taint', async () => {
+  it('passes after a deleted node is registered again and gets its label and taint back', async () => {
     const { metadata, ...rest } = host.state.objects.get(PATHS.node) as { readonly metadata: object };
     host.state.objects.delete(PATHS.node);
     host.answer(/^systemctl restart kubelet\.service$/, () => {
@@ -102,7 +102,7 @@ describe('a finished cluster is verified', () => {
     });
   });
 
-  it('where kube-proxy was bound to a label that no node has', async () => {
+  it('passes if kube-proxy selects a label that no node has', async () => {
     const off = (observedGeneration: number): void => {
       const status = { desiredNumberScheduled: 0, observedGeneration };
       host.state.objects.set(PATHS.proxy, {
@@ -113,12 +113,12 @@ describe('a finished cluster is verified', () => {
     };
     off(2);
     expect(await awaited()).toEqual([]);
-    // Nobody has looked yet how many pods it needs.
+    // The controller has not yet counted how many pods it needs.
     off(1);
     expect(await awaited()).toEqual(['the addons run on master1']);
   });
 
-  it('where flannel was replaced by calico, and nothing brings it back', async () => {
+  it('does not wait for flannel, and flannel is not restored, if calico replaced it', async () => {
     host.put('/etc/cni/net.d/10-calico.conflist', '{}');
     expect(await awaited()).toEqual([]);
     for (const path of [...host.state.objects.keys()])
@@ -131,7 +131,7 @@ describe('a finished cluster is verified', () => {
     expect(network.plan(await network.probe(host))).not.toEqual([]);
   });
 
-  it('but not where CoreDNS is to run on different hosts, has two, and is ready on one of them only', async () => {
+  it('waits if CoreDNS can be spread over several hosts but is ready on only one', async () => {
     const pod = (nodeName: string): object => ({
       metadata: { name: 'coredns-1', generateName: 'coredns-7d8f-' },
       ...{ spec: { nodeName }, status: { conditions: [{ type: 'Ready', status: 'True' }] } },
@@ -153,7 +153,7 @@ describe('a finished cluster is verified', () => {
   it.each([
     ['kube-proxy', PATHS.proxy, 'the addons run on master1'],
     ['CoreDNS', PATHS.coredns, 'coredns runs'],
-  ])('but not where a pod of %s alone does not run', async (_, path, title) => {
+  ])('waits if %s has no running pod', async (_, path, title) => {
     const template = host.state.objects.get(path) as { metadata: { name: string } };
     host.state.objects.set(path, { ...template, kind: 'of which no pod comes' });
     expect(await awaited()).toEqual([title]);

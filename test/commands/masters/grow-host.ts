@@ -8,7 +8,7 @@ const SUCCEEDED: HttpOutcome = {
   body: '{"status":{"succeeded":1}}',
 };
 
-/** master1 of three, from which masters are removed and to which they are added: nodes and stored files come and go. */
+/** master1 of three. Its nodes and stored files change as masters are added and removed. */
 export class GrowHost extends ReaddHost {
   constructor(installed: Installed) {
     super(installed);

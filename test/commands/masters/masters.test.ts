@@ -67,7 +67,7 @@ const peersOf = (host: GrowHost, name: string): readonly string[] | undefined =>
   /unicast_peer \{([^}]*)\}/.exec(host.kept(name, KEEPALIVED))?.[1]?.trim().split(/\s+/);
 
 describe('masters of a running cluster', () => {
-  it('are removed one at a time down to one, and nothing names them any more', async () => {
+  it('can be removed one at a time until one is left, and no object names them afterwards', async () => {
     const host = three();
     const order = await remove(host, ['master2', 'master3']);
     expect(order.slice(0, 3)).toEqual(['readd-save', 'lease', 'masters-leave-master2']);
@@ -75,12 +75,12 @@ describe('masters of a running cluster', () => {
     expect(host.who).toEqual(['master1']);
     expect([[...host.nodes.keys()], [...host.secrets.keys()]]).toEqual([['master1'], ['master1']]);
     expect(await recorded(host)).toEqual(['master1']);
-    // Nobody could hold the VIP while it restarts.
+    // No other master could hold the VIP while keepalived restarts.
     expect(order).not.toContain('readd-tell-master1');
     expect(JSON.stringify([...host.objects.values()])).not.toMatch(/master[23]/);
   });
 
-  it('are added to a single one, which then has what an installation of three leaves', async () => {
+  it('can be added to a single master, with the same result as an installation of three', async () => {
     const host = three();
     await remove(host, ['master2', 'master3']);
     await add(host, ['master2', 'master3']);
@@ -102,7 +102,7 @@ describe('masters of a running cluster', () => {
     expect(await planAndApply(await stepsOf(host, addRecipe, 'master2', 'master3'), host)).toEqual([]);
   });
 
-  it('start keepalived only once a single one knows them: both would have the VIP', async () => {
+  it('start keepalived only after a single master knows them, or both would hold the VIP', async () => {
     const host = three();
     await remove(host, ['master2', 'master3']);
     const order = await add(host, ['master2']);
@@ -146,7 +146,7 @@ describe('masters of a running cluster', () => {
     });
   });
 
-  it('are removed when their host is dead: nothing waits for it', async () => {
+  it('can be removed when their host is down', async () => {
     const host = three();
     host.broken.add('master3');
     const order = await remove(host, ['master3']);
@@ -160,14 +160,14 @@ describe('masters of a running cluster', () => {
     await expect(remove(host, ['master3'])).rejects.toThrow(/master1 cannot read the list of its members/);
   });
 
-  it('are removed dead ones first, because the quorum allows no other order', async () => {
+  it('are removed with the failed ones first, because the quorum allows no other order', async () => {
     const host = three();
     host.broken.add('master3');
     await remove(host, ['master2', 'master3']);
     expect(await recorded(host)).toEqual(['master1']);
   });
 
-  it('stay where the others would have no quorum', async () => {
+  it('are not removed if the others would have no quorum', async () => {
     const host = three();
     host.broken.add('master3');
     await expect(remove(host, ['master2'])).rejects.toThrow(
@@ -181,7 +181,7 @@ describe('masters of a running cluster', () => {
     );
   });
 
-  it('are neither added nor removed where two clusters accept writes', async () => {
+  it('are neither added nor removed while two etcd clusters accept writes', async () => {
     const host = three();
     host.members = host.members.slice(0, 1);
     host.heads.set('master1', { 'x-etcd-cluster-id': 'ff' });
@@ -195,7 +195,7 @@ describe('masters of a running cluster', () => {
     expect(host.changes).toEqual([]);
   });
 
-  it('are not added while another one is ill', async () => {
+  it('are not added while another master is unhealthy', async () => {
     const host = three();
     await remove(host, ['master3']);
     host.broken.add('master2');
@@ -208,7 +208,7 @@ describe('masters of a running cluster', () => {
     ['removed', remove],
     ['added', add],
   ] as const)(
-    'are %s to the same end when the run is killed before a change',
+    'are %s with the same result if the run is killed and repeated',
     async (_, change) => {
       const whole = three();
       if (change === add) await remove(whole, ['master3']);
@@ -230,7 +230,7 @@ describe('masters of a running cluster', () => {
   );
 });
 
-describe("a master's keepalived.yaml that somebody has changed", () => {
+describe('the check for an edited keepalived.yaml on a master', () => {
   it.each([
     [removeRecipe, ['master2'], 'fatal'],
     [removeRecipe, ['MASTER3'], 'ok'],
@@ -247,8 +247,8 @@ describe("a master's keepalived.yaml that somebody has changed", () => {
   });
 });
 
-describe('names', () => {
-  it('of workers lead from readd-member to what replaces a worker', async () => {
+describe('host names', () => {
+  it('of workers make readd-member explain how to replace a worker', async () => {
     const host = three();
     host.nodes.set('worker1', '10.0.0.9');
     await expect(stepsOf(host, readdRecipe, 'Worker1')).rejects.toThrow(/is a worker.*prepare.*join-command/);

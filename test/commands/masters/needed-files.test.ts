@@ -9,7 +9,7 @@ it.each([
   ['--audit-log-path=/var/log/audit.log', undefined],
   ['--oidc-ca-file=/etc/ssl/oidc.pem', '/etc/ssl/oidc.pem'],
   ['--encryption-provider-config=/etc/kubernetes/enc.yaml', '/etc/kubernetes/enc.yaml'],
-])('a new master needs a copy of what only this one has: %s', async (flag, missing) => {
+])('masters add warns only about files that a new master would not get: %s', async (flag, missing) => {
   const manifest = `    - kube-apiserver\n    - ${flag}\n`;
   const host = new FakeHost({ '/etc/kubernetes/manifests/kube-apiserver.yaml': manifest });
   host.answer('hostname', 'master1\n');

@@ -25,7 +25,7 @@ it.each([
   ['has the timer', true, 'T 0 -', []],
   ['must not renew any more', false, 'off', []],
   ['is in a cluster that has never renewed', false, undefined, []],
-])('a master that stays and %s', async (_, renewsCertificates, annotation, ids) => {
+])('renewal timer steps for a remaining master that %s', async (_, renewsCertificates, annotation, ids) => {
   const host = new GrowHost(made);
   const { settings, here } = await recordOf(host);
   const items = [{ metadata: { name: 'master2', annotations: { [RENEWAL_ANNOTATION]: annotation } } }];
@@ -39,13 +39,13 @@ it.each([
   expect(steps.map(({ id }) => id)).toEqual(ids);
 });
 
-it("masters do not change while keepalived's configuration is edited on one: it would keep its old peers", async () => {
+it('masters are not added or removed while one has an edited keepalived configuration', async () => {
   const host = new GrowHost(made);
   host.edited.set('master2', [KEEPALIVED_CONFIGURATION]);
   expect(await levels(keepalivedRestarts(fatal), host)).toEqual(['fatal']);
 });
 
-it("a new certificate of an apiserver keeps the site's own names", async () => {
+it("a new apiserver certificate keeps the site's own DNS names", async () => {
   const host = new GrowHost(made);
   const { settings, here } = await recordOf(host);
   const own = { ...apiserverCertificate(settings, here, `${PKI}/apiserver`), dnsNames: ['api.example.com'] };

@@ -68,8 +68,8 @@ async function vipSteps(host: ClusterHost): Promise<readonly Step[]> {
   return vipStage({ ...record, settings: { ...record.settings, vip } } as unknown as Readd).steps;
 }
 
-describe('a VIP for a single master that has none', () => {
-  it('leaves nothing to do for an installation with it, also after an interruption', async () => {
+describe('adding a VIP to a single master', () => {
+  it('gives the same state as an installation with a VIP, also after an interruption', async () => {
     const whole = scripted(single.copy());
     const moments = await momentsOf(
       () => whole.copy(),
@@ -107,7 +107,7 @@ describe('masters add', () => {
     expect(await load({ vip: '10.0.0.100' })).toMatchObject({ settings: { others: [] } });
   });
 
-  it('sets up the VIP before anything else, and can plan all of it', async () => {
+  it('sets up the VIP first, and can plan every step', async () => {
     const host = scripted(single.copy());
     const given = { answers: { vip: '10.0.0.100' }, words: ['master2', 'master3'] } as unknown as Arguments;
     const loaded = await addRecipe.settings?.(host, given, NO_INPUTS);
@@ -123,7 +123,7 @@ describe('masters add', () => {
     [{}, ['master2'], '--vip'],
     [{ vip: '10.0.0.2' }, ['master2'], '--vip'],
     [{ vip: '10.0.0.100' }, ['nowhere'], 'master'],
-  ])('names what is wrong with %j %j', async (flags, words, field) => {
+  ])('names the invalid field for %j %j', async (flags, words, field) => {
     expect(await load(flags, ...words)).toMatchObject({ problems: [{ field }] });
   });
 });

@@ -54,7 +54,7 @@ function expectMoved(host: MigratingHost, to: 'docker' | 'containerd' = 'contain
 }
 
 describe('a worker', () => {
-  it('is moved to containerd, drained; a second run finds nothing to do', async () => {
+  it('is drained and moved to containerd; a second run changes nothing', async () => {
     const host = new MigratingHost();
     await apply(await steps(host), host);
     expectMoved(host);
@@ -68,7 +68,7 @@ describe('a worker', () => {
     expect(await apply(await steps(host), host)).toEqual([]);
   });
 
-  it('comes to the same end when the run is killed before a change', async () => {
+  it('can finish or revert the migration after the run is killed', async () => {
     const whole = new MigratingHost();
     const moments = await momentsOf(
       () => whole.copy(),
@@ -81,7 +81,7 @@ describe('a worker', () => {
         expect.fail(`after ${at}: ${String(error)}`),
       );
       expectMoved(host);
-      // The way back, too, is open at each moment.
+      // The migration can also be reverted from each of these states.
       await apply(await steps(back, 'docker'), back).catch((error: unknown) =>
         expect.fail(`back after ${at}: ${String(error)}`),
       );
@@ -99,14 +99,14 @@ describe('a worker', () => {
     expect(host.seen).toEqual(['docker stopped: kube-proxy-1 web-1']);
   });
 
-  it('keeps docker for containers that are not of pods', async () => {
+  it('keeps docker running if it has containers that do not belong to pods', async () => {
     const host = new MigratingHost();
     host.ownDocker = 'registry\nk8s_POD_a\n';
     await apply(await steps(host), host);
     expect(host.units.get('docker.service')).toEqual({ active: 'active', file: 'enabled' });
   });
 
-  it("is drained first if docker's service needs containerd's, which a restart would restart", async () => {
+  it("is drained before containerd restarts if docker's service is bound to it", async () => {
     const host = new MigratingHost();
     const order = async () =>
       (await steps(host)).map(({ id }) => id).filter(id => /drain|^containerd$/.test(id));
@@ -122,7 +122,7 @@ describe('a worker', () => {
     ['/var/run/docker.sock', 'warning'],
     ['/var/lib/docker/containers', 'warning'],
     ['/var/log/pods', 'ok'],
-  ])('is told of pods that have %s: %s', async (path, level) => {
+  ])("gets a warning only for pods that mount docker's paths: %s is %s", async (path, level) => {
     const host = new MigratingHost();
     host.mounted = path;
     await steps(host);
@@ -156,7 +156,7 @@ describe('a master', () => {
     expect(done.at(-2)).toBe('lease-end');
   });
 
-  it('comes to the same end when it is the only one, and no API answers after the interruption', async () => {
+  it('can finish or revert after an interruption as the only master, without an API', async () => {
     const whole = master(1);
     const moments = await momentsOf(
       () => whole.copy(),
@@ -177,7 +177,7 @@ describe('a master', () => {
     expect(await nodeSettings(host, {} as Arguments)).toMatchObject({ problems: [{ field: 'kubelet' }] });
   });
 
-  it('does not stop while etcd elsewhere is ill, or another node is being moved', async () => {
+  it('is not stopped while another etcd member is unhealthy or another node is migrating', async () => {
     const host = master(3);
     const check = async (): Promise<string> => {
       await steps(host);
@@ -222,12 +222,12 @@ describe('the flags of a kubelet', () => {
   });
 });
 
-it('says that there is no cluster here', async () => {
+it('runtime migrate refuses a host that is not part of a cluster', async () => {
   const load = nodeSettings(new FakeHost().answer(/./, ''), {} as Arguments);
   await expect(load).rejects.toThrow('This host is not part of a cluster.');
 });
 
-it('refuses docker for a kubelet that cannot use it, and unknown runtimes', async () => {
+it('runtime migrate refuses unknown runtimes, and docker for kubelet 1.24', async () => {
   const wrong = async (host: MigratingHost, word: string) => {
     const loaded = await nodeSettings(host, { words: [word] } as unknown as Arguments);
     return 'problems' in loaded ? loaded.problems.map(({ wrong: what }) => what) : [];
@@ -239,7 +239,7 @@ it('refuses docker for a kubelet that cannot use it, and unknown runtimes', asyn
   expect(await wrong(host, 'docker')).toEqual(['is not supported by the kubelet 1.24']);
 });
 
-it('is what an upgrade to 1.24 asks for, on each node that still uses docker', async () => {
+it('an upgrade to 1.24 asks for runtime migrate while a node still uses docker', async () => {
   const text = 'DOCKER_REGISTRY=10.0.0.5:5000\nKUBE_VERSION=1.23.17\n';
   const host = master(1).answer(/^yum .* list kubelet$/, '');
   host.put(RECORD, await configurationOf({ vip: '10.0.0.100', text })).packages.set('kubelet', '1.23.17');

@@ -31,14 +31,14 @@ export class MigratingHost extends El7 {
     { name: 'kube-proxy-1', owner: 'kube-proxy', kind: 'DaemonSet' },
     { name: 'web-1', owner: 'web', kind: 'ReplicaSet' },
   ];
-  /** The other nodes: whether they take pods, and are being moved themselves. */
+  /** The other nodes: whether they accept pods, and whether they are migrating. */
   others: { readonly name: string; readonly open: boolean; readonly moving?: true }[] = [
     { name: 'worker2', open: true },
   ];
   /** What was seen when pods were stopped or evicted. */
   readonly seen: string[] = [];
   ownDocker = '';
-  /** What its pods have of the host. */
+  /** The host path that its pods mount. */
   mounted = '/etc/ssl';
   #lease: string | undefined;
 
@@ -172,7 +172,7 @@ export class MigratingHost extends El7 {
     this.running[this.flagged] = this.pods.map(({ name }) => name);
   }
 
-  /** A kubelet that runs would start them again. */
+  /** A running kubelet would start them again. */
   #stopped(by: Name): void {
     if (this.units.get('kubelet.service')?.active === 'active') return;
     const ready = this.pods.every(

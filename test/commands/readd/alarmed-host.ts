@@ -5,7 +5,7 @@ import { MASTERS } from '../install/etcd-host';
 import type { Installed } from './installed';
 import { ReaddHost } from './readd-host';
 
-/** A member's database: what the file has, what of it is in use, and what would be left of that after a compaction. */
+/** A member's database: the file size, the bytes in use, and the bytes left after a compaction. */
 export interface Database {
   size: number;
   used: number;
@@ -17,10 +17,10 @@ export const QUOTA = 2_147_483_648;
 const OK = { status: 200, headers: {}, roundTripMs: 1 };
 const hex = (id: string): string => BigInt(id).toString(16);
 
-/** As etcd 3.3, 3.4.13, 3.4.23 and 3.5.6 answer at /health: 3.4.16 and later can leave alarms out, 3.5 says why. */
+/** /health of etcd 3.3, 3.4.13, 3.4.23 and 3.5.6: 3.4.16 and later can exclude alarms, 3.5 gives a reason. */
 export type Release = '3.3.15' | '3.4.13' | '3.4.23' | '3.5.6';
 
-/** Three masters whose etcd has raised an alarm: it refuses writes in its own words, and all members deny their health. */
+/** Three masters with an etcd alarm: writes fail with etcd's real errors, and all members report unhealthy. */
 export class AlarmedHost extends ReaddHost {
   readonly alarms: { readonly memberID: string; readonly alarm: string }[] = [];
   readonly databases = new Map<string, Database>();

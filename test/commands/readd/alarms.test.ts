@@ -32,14 +32,14 @@ async function mend(
 
 const full = (release?: AlarmedHost['release']) =>
   new AlarmedHost(made, MASTERS[0], release).fill('master1').raise('NOSPACE', 'master1');
-/** master3's data differ, and etcd says so of whom it says. */
+/** master3's data differs, and etcd's alarm names the member `blamed`. */
 const corrupt = (blamed: string | undefined = 'master3', release?: AlarmedHost['release']) => {
   const host = new AlarmedHost(made, MASTERS[0], release).raise('CORRUPT', blamed);
   host.hashes.set('master3', 78);
   return host;
 };
 
-describe('an alarm is no lost quorum and no missing leader', () => {
+describe('an alarm is not mistaken for a lost quorum or a missing leader', () => {
   it.each(['3.3.15', '3.4.13', '3.4.23', '3.5.6'] as const)('with etcd %s', async release => {
     const found = await examine(full(release));
     expect(found).toMatchObject({ verdict: 'readd', readd: [], quorum: ['now 3 of 3 voters, quorum 2'] });
@@ -60,7 +60,7 @@ describe('an alarm is no lost quorum and no missing leader', () => {
   });
 
   it.each(['3.4.13', '3.4.23', '3.5.6'] as const)(
-    'though one member has missed it, with etcd %s',
+    'if one member has missed the alarm, with etcd %s',
     async release => {
       const well = { status: 200, headers: {}, roundTripMs: 1, body: '{"health":"true"}' };
       const host = full(release).respond('https://10.0.0.3:2381/health', well);
@@ -72,7 +72,7 @@ describe('an alarm is no lost quorum and no missing leader', () => {
     },
   );
 
-  it.each(['3.4.13', '3.4.23'] as const)('though it cannot be listed, with etcd %s', async release => {
+  it.each(['3.4.13', '3.4.23'] as const)('if alarms cannot be listed, with etcd %s', async release => {
     const host = full(release).respond(/maintenance\/alarm$/, { error: 'no answer within 5 s' });
     const found = await examine(host);
     expect(found).toMatchObject({ verdict: 'wait', readd: [] });
@@ -81,7 +81,7 @@ describe('an alarm is no lost quorum and no missing leader', () => {
     );
   });
 
-  it('but one without a leader is said to have none, alarm or not', async () => {
+  it('unless the quorum is really lost too', async () => {
     const host = full();
     for (const name of ['master2', 'master3']) host.broken.add(name);
     expect((await examine(host))?.verdict).toBe('quorum-lost');
@@ -94,7 +94,7 @@ describe('a full etcd', () => {
     [1e9, 2 ** 31, true],
     [3e9, -1, true],
     [0, 0, false],
-  ])('of %d bytes has room with a quota of %d: %s', async (size, quota, hasRoom) => {
+  ])('of %d bytes fits a quota of %d: %s', async (size, quota, hasRoom) => {
     const scripts: string[] = [];
     await mend(full(), change => {
       if (change.kind === 'run' && change.command.args[1]?.includes('awk') === true)
@@ -105,7 +105,7 @@ describe('a full etcd', () => {
     expect(status).toBe(hasRoom ? 0 : 1);
   });
 
-  it('is saved, compacted, defragmented with its leader last, and takes writes again', async () => {
+  it('is saved, compacted and defragmented (the leader last), and accepts writes again', async () => {
     const host = full();
     host.raise('NOSPACE', 'master2').fill('master2');
     await mend(host);
@@ -126,7 +126,7 @@ describe('a full etcd', () => {
   it.each([
     ['all of it', QUOTA + 1],
     ['nearly all of it', Math.round(0.97 * QUOTA)],
-  ])('keeps its alarm where %s is in use, and it is said what helps', async (_, live) => {
+  ])('keeps its alarm if %s is in use, and the hint is to raise the quota', async (_, live) => {
     const host = full().fill('master1', { live });
     const { stages } = await recoveryWork(host, GIVEN);
     const step = stages.flatMap(stage => stage.steps).find(({ id }) => id === 'etcd-make-room');
@@ -138,7 +138,7 @@ describe('a full etcd', () => {
     expect(report?.hint).toMatch(/--quota-backend-bytes=8589934592/);
   });
 
-  it('is not called full where the defragmentation has failed', async () => {
+  it('is reported with the original error if the defragmentation fails', async () => {
     const host = full();
     const { stages } = await recoveryWork(host, GIVEN);
     const step = stages.flatMap(stage => stage.steps).find(({ id }) => id === 'etcd-make-room');
@@ -147,7 +147,7 @@ describe('a full etcd', () => {
     expect((await step?.diagnose?.(host, failure))?.message).toContain(failure.message);
   });
 
-  it('has room again before a master is put back', async () => {
+  it('has its alarm cleared before a master is replaced', async () => {
     const host = full();
     host.empty('master3');
     const found = await examine(host);
@@ -158,10 +158,10 @@ describe('a full etcd', () => {
     expect(await examine(host)).toMatchObject({ verdict: 'whole' });
   });
 
-  it('ends the same when it is killed before any change', () => killedAnywhere(full));
+  it('is repaired by a second run if the first one is killed', () => killedAnywhere(full));
 });
 
-describe('members whose data differ', () => {
+describe('etcd members whose data differs', () => {
   it.each([
     ['as etcd says', 'master3'],
     ['though etcd blames another one', 'master1'],
@@ -181,12 +181,12 @@ describe('members whose data differ', () => {
   });
 
   it.each(['3.3.15', '3.4.13', '3.4.23', '3.5.6'] as const)(
-    'are one again with etcd %s: the one that differs goes out first, then etcd takes writes, then it comes back empty',
+    'are repaired with etcd %s: the differing member is removed, the alarm is cleared, and the member rejoins empty',
     async release => {
       const host = corrupt('master3', release);
       await mend(host);
       expect(host.deeds.slice(0, 2)).toEqual(['remove master3', 'clear CORRUPT']);
-      // Its host leaves what it had before: it does not start anew under the cluster pod's manifest.
+      // Its host drops the old state first, and does not restart with the cluster pod's manifest.
       const turns = host.executed.flatMap(line => /"etcd-turn":"(\w+)/.exec(line)?.[1] ?? []);
       expect(turns).toEqual(['out', 'start', 'vote', 'cluster']);
       expect([...host.who].sort()).toEqual(['master1', 'master2', 'master3']);
@@ -195,9 +195,9 @@ describe('members whose data differ', () => {
     },
   );
 
-  it('end the same when it is killed before any change', () => killedAnywhere(corrupt));
+  it('are repaired by a second run if the first one is killed', () => killedAnywhere(corrupt));
 
-  it('are left alone where no majority agrees, and both sides are named', async () => {
+  it('are left unchanged if no majority agrees, and each data set is named', async () => {
     const host = corrupt();
     host.hashes.set('master2', 79);
     const found = await examine(host);
@@ -211,7 +211,7 @@ describe('members whose data differ', () => {
     });
   });
 
-  it('are not mended from the side that differs', async () => {
+  it('are not repaired from the master whose data differs', async () => {
     const host = new AlarmedHost(made, MASTERS[2]).raise('CORRUPT', 'master3');
     host.hashes.set('master3', 78);
     expect(await examine(host)).toMatchObject({
@@ -220,7 +220,7 @@ describe('members whose data differ', () => {
     });
   });
 
-  it('are the same after all: only the alarm is cleared', async () => {
+  it('only have the alarm cleared if their hashes turn out to match', async () => {
     const host = new AlarmedHost(made).raise('CORRUPT', 'master2');
     expect((await examine(host))?.summary).toBe(
       'etcd refuses writes (alarm CORRUPT): master1, master2 and master3 have the same data at revision 4711.',
@@ -229,7 +229,7 @@ describe('members whose data differ', () => {
     expect(host.deeds).toEqual(['clear CORRUPT']);
   });
 
-  it('keep the alarm where they differ again by the time that it is cleared', async () => {
+  it('keep the alarm if their hashes differ again just before it is cleared', async () => {
     const host = new AlarmedHost(made).raise('CORRUPT', 'master2');
     const { stages } = await recoveryWork(host, GIVEN);
     const steps = stages.flatMap(stage => stage.steps).filter(({ id }) => id === 'etcd-clear-corrupt');
@@ -238,19 +238,19 @@ describe('members whose data differ', () => {
     expect(host.alarms).toHaveLength(1);
   });
 
-  it('are not guessed where one does not start because it differs from another', async () => {
+  it('are identified by a startup error only if the running members agree', async () => {
     const host = new AlarmedHost(made);
     host.broken.add('master3');
     host.answer(/^kubectl .* logs /, 'etcdmain: 3 found data inconsistency with peers\n');
     expect((await examine(host))?.members[2]?.condition).toBe('corrupt');
-    // It may be the one that is right: those that run do not agree either.
+    // Its data may be the correct one, because the running members disagree too.
     host.hashes.set('master2', 79);
     const found = await examine(host);
     expect(found?.members[2]?.condition).toBe('unreachable');
     expect(found).toMatchObject({ verdict: 'wait', readd: [] });
   });
 
-  it('and no room: first they are one again, then there is room', async () => {
+  it('are repaired before space is freed, if etcd is also full', async () => {
     const host = corrupt().fill('master1').raise('NOSPACE', 'master1');
     await mend(host);
     expect(host.deeds.filter(deed => !deed.startsWith('defrag'))).toEqual([
@@ -267,7 +267,7 @@ async function killedAnywhere(begin: () => AlarmedHost): Promise<void> {
   expect(moments.length).toBeGreaterThan(8);
   for (const host of moments) {
     await mend(host);
-    // What was put back has the same data as the one that it was put back from.
+    // The re-added member has the same data as the member that it copied from.
     host.hashes.set('master3', 77);
     expect(await examine(host)).toMatchObject({ verdict: 'whole' });
     expect([...host.who].sort()).toEqual([...whole.who].sort());

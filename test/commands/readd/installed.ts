@@ -16,15 +16,15 @@ const PKI = '/etc/kubernetes/pki';
 /** The cluster of three masters that an installation leaves, once for all tests of a file. */
 export interface Installed {
   readonly settings: Settings;
-  /** What the cluster keeps for each of them, by key. */
+  /** The files that the cluster stores for each master, by key. */
   readonly secrets: ReadonlyMap<string, ReadonlyMap<string, string>>;
   readonly cas: Readonly<Record<string, MadeCertificate>>;
 }
 
-/** What is told to an installation of three masters with a VIP. */
+/** The inputs of an installation of three masters with a VIP. */
 const TOLD = { vip: '10.0.0.100', masters: 'master1,master2,master3' };
 
-/** Makes what an installation of three masters leaves in the cluster, with certificates that are some; in one that an earlier version made, apiservers ask all members. */
+/** Builds the cluster state after an installation of three masters, with placeholder certificates. If an earlier version installed it, apiservers use all etcd members. */
 export async function installed({
   servers = OWN_ETCD,
   ...more

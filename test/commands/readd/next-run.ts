@@ -18,7 +18,7 @@ export async function nextRun(host: ReaddHost): Promise<readonly string[]> {
   );
 }
 
-/** Gives a host what the installer leaves where it has made the cluster. */
+/** Gives a host the files that the installer leaves on the master that created the cluster. */
 export async function madeHere(host: ReaddHost): Promise<void> {
   host.put(KUBEADM_CONFIG, host.text(KEPT_KUBEADM_CONFIG) ?? '', 0o600);
   await nextRun(host);

@@ -27,7 +27,7 @@ async function steps(host: ReaddHost): Promise<readonly Step[]> {
   return stages.flatMap(stage => stage.steps).filter(({ id }) => !['etcdctl', 'verify-cluster'].includes(id));
 }
 
-/** As an earlier version has left it, on images that somebody has chosen since. */
+/** The DaemonSet as an earlier version left it, with images that an operator has changed since. */
 function earlier(host: ReaddHost): ReaddHost {
   const env = [{ name: 'MASTERS', value: MASTERS.map(({ address }) => address).join(' ') }];
   const image = 'new.example/kube-proxy:v1.20.2';
@@ -41,11 +41,11 @@ function earlier(host: ReaddHost): ReaddHost {
   return host;
 }
 
-describe('the program that makes masters, as a master is put back', () => {
+describe('the make-master DaemonSet during readd-member', () => {
   it.each([
     ['by the first one', () => new ReaddHost(made).empty('master3')],
     ['by another one', () => new ReaddHost(made, MASTERS[1]).empty('master1')],
-  ])("is this version's %s before any master is told something", async (_, begin) => {
+  ])('is updated to this version before any etcd is stopped, when run %s', async (_, begin) => {
     const host = earlier(begin());
     const done: string[] = [];
     const order = await apply(await steps(host), host, change => {
@@ -66,7 +66,7 @@ describe('the program that makes masters, as a master is put back', () => {
     expect(await apply(await steps(host), host)).toEqual([]);
   });
 
-  it('is left as it is where it is that already, whatever else was changed of it', async () => {
+  it('is left unchanged if its script is current, even if other fields were edited', async () => {
     const host = new ReaddHost(made, MASTERS[1]).empty('master1');
     const { affinity } = (host.objects.get(DAEMON) as DaemonSet).spec?.template?.spec ?? {};
     const edited = { spec: { template: { spec: { affinity } } } };
@@ -76,7 +76,7 @@ describe('the program that makes masters, as a master is put back', () => {
     expect(host.objects.get(DAEMON)).toEqual(edited);
   });
 
-  it('is deployed where it was lost', async () => {
+  it('is deployed again if it is missing', async () => {
     const host = new ReaddHost(made).empty('master3');
     host.objects.delete(DAEMON);
     expect(await apply(await steps(host), host)).toContain('readd-program');

@@ -12,7 +12,7 @@ beforeAll(async () => {
   made = await installed();
 }, 60_000);
 
-/** Everything that a step needs to take master3's member out, while master2 is healthy or not. */
+/** The inputs of a step that removes master3's member, with master2 healthy or not. */
 async function outgoing(healthy: boolean) {
   const host = new ReaddHost(made);
   const record = await readRecord(host);
@@ -31,7 +31,7 @@ const ofLearner = (view: EtcdView, id: string): EtcdView => ({
   members: (view.members ?? []).map(one => (one.id === id ? { ...one, learner: true } : one)),
 });
 
-describe("etcd's quorum before a member is taken out", () => {
+describe('the quorum check before a member is removed', () => {
   it.each([
     ['a voter, while both others are healthy', true, false],
     ['a voter, while another one is not healthy', false, false],
@@ -46,7 +46,7 @@ describe("etcd's quorum before a member is taken out", () => {
     else expect(plan).toThrow(/1 of 2 remaining voters would be healthy, and the quorum is 2/);
   });
 
-  it('is kept before its etcd is stopped, because it counts until it is removed', async () => {
+  it('also runs before its etcd is stopped, as the member counts until it is removed', async () => {
     const { host, due, readd } = await outgoing(false);
     const step = readdOut(readd, due);
     const observed = await step.probe(host);

@@ -20,17 +20,17 @@ const answer = (body: unknown, status = 200): HttpOutcome => ({
   body: typeof body === 'string' ? body : JSON.stringify(body),
 });
 
-/** A stand-in for one of three masters whose etcd is whole: the cluster keeps what it was given, and each master does at once what it is told. */
+/** A fake of one of three masters with a healthy etcd. The cluster stores what it gets, and masters apply it at once. */
 export class ReaddHost extends EtcdHost {
   readonly secrets = new Map<string, Map<string, string>>();
   /** By hostname: the address of its node. */
   readonly nodes = new Map<string, string>(MASTERS.map(one => [one.hostname, one.address]));
   /** Masters whose disk was emptied. */
   readonly emptied = new Set<string>();
-  /** By hostname: files that somebody has changed there, which the program that makes masters leaves so. */
+  /** By hostname: files that an operator has edited, which make-master leaves unchanged. */
   readonly edited = new Map<string, readonly string[]>();
   readonly objects = new Map<string, object>();
-  /** Files that the program that makes masters does not know as its own, and leaves as they are. */
+  /** Files that make-master does not recognize as its own, and leaves unchanged. */
   readonly #strange = new Set<string>();
   /** Snapshots that a second master has. */
   readonly copies = new Set<string>();
@@ -99,7 +99,7 @@ export class ReaddHost extends EtcdHost {
     return this;
   }
 
-  /** The cluster has been restored from before it kept a file for its masters; what their disks have is not touched. */
+  /** Simulates a restore from before the cluster stored a file for its masters. Their disks are unchanged. */
   neverKept(path: string): this {
     this.#strange.add(path);
     for (const secret of this.secrets.values()) {
@@ -110,14 +110,14 @@ export class ReaddHost extends EtcdHost {
     return this;
   }
 
-  /** What the cluster keeps of one file for a master. */
+  /** The content of one file that the cluster stores for a master. */
   kept(hostname: string, path: string): string {
     return this.secrets.get(hostname)?.get(keyOf(path)) ?? '';
   }
 
   #script(): void {
     this.answer('hostname', `${this.here.hostname}\n`)
-      // Nobody is known to have the VIP.
+      // No master is known to hold the VIP.
       .answer(/^ip -4 (?:-o addr|neigh) show$/, '')
       .answer(/^kubectl .* patch secret /, ({ args }) => this.#turn(args))
       .answer(/^kubectl .* (create|replace) --filename -$/, ({ args, input }) =>
@@ -155,7 +155,7 @@ export class ReaddHost extends EtcdHost {
     return isNew || (this.reloaded.get(name) ?? began) === stored ? {} : { code: 1 };
   }
 
-  /** As the apiserver does: whoever comes second is refused. */
+  /** Like the apiserver, refuses the second of two conflicting writes. */
   #lease(args: readonly string[], text: string): Answer {
     if (args.includes('create') === this.objects.has(LEASE))
       return { code: 1, stderr: 'Error from server (AlreadyExists or Conflict)' };
@@ -164,7 +164,7 @@ export class ReaddHost extends EtcdHost {
     return {};
   }
 
-  /** A master whose address is another one than what it is to be does nothing but say so. */
+  /** A master with an unexpected address only reports that. */
   #turn(args: readonly string[]): Answer {
     const name = /kube-el7-install-master-(\S+)/.exec(args.join(' '))?.[1] ?? '';
     const pod = this.pods.get(name);
@@ -188,7 +188,7 @@ export class ReaddHost extends EtcdHost {
     return undefined;
   }
 
-  /** As the program that makes masters does it there: it leaves alone what was changed there since. */
+  /** Like make-master, leaves files unchanged that were edited on the host. */
   #write(hostname: string, keys?: readonly string[]): void {
     const due = this.#files(hostname).filter(
       ({ key, path }) => !this.#strange.has(path) && keys?.includes(key) !== false,

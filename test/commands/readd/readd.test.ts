@@ -16,7 +16,7 @@ beforeAll(async () => {
   made = await installed();
 }, 60_000);
 
-/** The steps as the command finds them now; etcdctl is there, and what the others run is no part of this. */
+/** The steps that the command plans now, without etcdctl and the cluster verification. */
 async function steps(host: ReaddHost): Promise<readonly Step[]> {
   const { stages } = await recoveryWork(host, GIVEN);
   return stages.flatMap(stage => stage.steps).filter(({ id }) => id !== 'etcdctl' && id !== 'verify-cluster');
@@ -26,7 +26,7 @@ async function mend(host: ReaddHost, before?: Before): Promise<readonly string[]
   return apply(await steps(host), host, before);
 }
 
-/** How a master is lost, and of how many changes it is killed before one: certificates take their time. */
+/** How a master is lost, and n: the run is killed before every nth change, as certificates are slow. */
 const cases: readonly (readonly [string, () => ReaddHost, number])[] = [
   ['one with an empty disk', () => new ReaddHost(made).empty('master3'), 1],
   ['one with another address', () => new ReaddHost(made).replace('master3', '10.0.0.13'), 7],
@@ -38,8 +38,8 @@ const cases: readonly (readonly [string, () => ReaddHost, number])[] = [
   ['the first one, with an empty disk', () => new ReaddHost(made, SECOND).empty('master1'), 2],
 ];
 
-describe('masters are put back', () => {
-  it.each(cases)('%s: etcd is whole again, and the second time there is nothing to do', async (_, begin) => {
+describe('re-adding masters', () => {
+  it.each(cases)('%s: etcd is healthy again, and a second run changes nothing', async (_, begin) => {
     const host = begin();
     expect((await examine(host))?.verdict).toBe('readd');
     await mend(host);
@@ -57,7 +57,7 @@ describe('masters are put back', () => {
     expect(await apply(again, host)).toEqual([]);
   });
 
-  it('no old member is removed while another one is not healthy', async () => {
+  it('removes no old member while another member is unhealthy', async () => {
     const host = new ReaddHost(made).empty('master3');
     const mending = mend(host, (_, { id }) => {
       if (id === 'readd-remove-master3') host.broken.add('master2');
@@ -66,7 +66,7 @@ describe('masters are put back', () => {
     expect(host.executed.filter(command => command.includes(' member remove '))).toEqual([]);
   });
 
-  it('where all are well nothing is saved or taken out, and the end says that they are', async () => {
+  it('saves and removes nothing if all are healthy, and says so in the summary', async () => {
     const host = new ReaddHost(made);
     host.answer(/^ip /);
     const { stages, summarize } = await recoveryWork(host, GIVEN);
@@ -76,17 +76,17 @@ describe('masters are put back', () => {
     ]);
   });
 
-  it('a Job that an interrupted run has left is removed, though the API is silent when it is asked for it', async () => {
+  it('removes a Job left by an interrupted run, even if the API times out at first', async () => {
     const host = new ReaddHost(made);
     host.jobs.set('master3', 'Complete');
-    // Once as the members are looked at, and once as the step looks.
+    // Once during the diagnosis, and once in the step's probe.
     host.silentJobs = 2;
     expect(await mend(host)).toEqual(['etcd-swaps-end']);
     expect([host.silentJobs, ...host.jobs]).toEqual([0]);
   });
 
   it.each(cases)(
-    '%s: to the same end when it is killed before a change',
+    '%s: has the same result if the run is killed and repeated',
     async (_, begin, each) => {
       const whole = begin();
       const moments = await momentsOf(

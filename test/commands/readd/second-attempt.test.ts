@@ -59,14 +59,14 @@ async function expectReplaced(host: ReaddHost, address: string): Promise<void> {
   expect(naming).toEqual([]);
 }
 
-describe('a replacement that was not finished, and whose host is replaced again', () => {
+describe('an interrupted replacement whose host is replaced again', () => {
   it.each([
     ['etcd-add-master3', '10.0.0.23'],
     ['etcd-add-master3', '10.0.0.3'],
     ['readd-keepalived-master3', '10.0.0.23'],
     ['readd-keepalived-master3', '10.0.0.3'],
   ])(
-    'before %s, by one at %s: no stored file names an earlier address',
+    'before %s, by a host at %s: no stored file has an earlier address',
     async (step, address) => {
       const host = interruptedAt(step).replace('master3', address);
       await mend(host);
@@ -75,14 +75,14 @@ describe('a replacement that was not finished, and whose host is replaced again'
     60_000,
   );
 
-  it('is not removed from etcd while it is healthy, when the first host has come back and taken its node', async () => {
+  it('keeps its healthy member if the original host comes back and takes over the node', async () => {
     const host = interruptedAt('cluster-status');
     host.nodes.set('master3', '10.0.0.3');
     await expect(mend(host)).rejects.toMatchObject({ report: { code: 'member-well' } });
     expect(host.members).toHaveLength(3);
   });
 
-  it('after it became a voter, at the same new address: that member is removed, too', async () => {
+  it('at the same new address, after it became a voter: that member is removed too', async () => {
     const host = interruptedAt('cluster-status').empty('master3');
     const lost = host.members.find(({ url }) => url.includes(FIRST_TRY));
     expect(await mend(host)).toContain('readd-remove-master3');
@@ -92,7 +92,7 @@ describe('a replacement that was not finished, and whose host is replaced again'
 });
 
 describe('two masters that are replaced together', () => {
-  it('both get the last address of the one whose new host was replaced again', async () => {
+  it('both store the latest address if one of the new hosts is replaced again', async () => {
     const host = restored().replace('master2', '10.0.0.12').replace('master3', FIRST_TRY);
     const failing = mend(host, (_, { id }) => {
       if (id === 'etcd-add-master3') throw new Error('master3 is lost');

@@ -8,7 +8,7 @@ import { EtcdHost, MASTERS } from '../install/etcd-host';
 
 const [here, other, lost] = MASTERS;
 
-/** A cluster of three whose third master has joined anew, with another address where one is given. */
+/** A cluster of three whose third master has joined again, at `address` if that is given. */
 async function startedReadd(
   version: string,
   address: string = lost.address,
@@ -61,8 +61,8 @@ async function manifest(
   return { kind: pod?.kind ?? '', words: pod?.spec.containers[0]?.command ?? [] };
 }
 
-describe('what a master that is put back begins with', () => {
-  it('is a member of exactly the survivors and itself, at its new address, whose manifest waits', async () => {
+describe('the first etcd manifest of a re-added master', () => {
+  it('lists the remaining members and its own new address, and is stored disabled', async () => {
     const { kind, words } = await manifest(...(await startedReadd('1.20.2', '10.0.0.6')));
     expect(kind).toBe('PodERROR');
     expect(words).toContain(
@@ -76,19 +76,19 @@ describe('what a master that is put back begins with', () => {
     ['addresses with a name', { url: 'https://m2.example.com:2380' }, 'master2=https://m2.example.com:2380'],
     ['its own name', { name: 'master3' }, 'a2=https://10.0.0.2:2380'],
     ['the name of another one', { name: 'master1' }, 'a1=https://10.0.0.1:2380,a2=https://10.0.0.2:2380'],
-  ])('lists each member that is there, also one with %s', async (_, changed, listed) => {
+  ])('lists each existing member, including one with %s', async (_, changed, listed) => {
     const [host, readd] = await startedReadd('1.20.2');
     host.members = host.members.map(one => (one.name === 'master2' ? { ...one, ...changed } : one));
     const { words } = await manifest(host, readd);
     expect(words.find(word => word.startsWith('--initial-cluster='))).toContain(`${listed},master3=`);
   });
 
-  it('names it once at the same address, though its old member is not out yet', async () => {
+  it('lists the master once if its old member at the same address still exists', async () => {
     const { words } = await manifest(...(await startedReadd('1.20.2')));
     expect(words.find(word => word.startsWith('--initial-cluster='))?.match(/master3=/g)).toHaveLength(1);
   });
 
-  it('has the times of the members that are there, then and later, whatever they were as it was stored', async () => {
+  it("gets the cluster's current timings and quota, as does the final manifest", async () => {
     const [host, readd] = await startedReadd('1.20.2');
     const { cluster } = etcdManifests(readd.settings, MASTERS, 2);
     const data = { 'etcd-turn': 'out', 'etcd-cluster.yaml': cluster, address: lost.address };
@@ -113,7 +113,7 @@ describe('what a master that is put back begins with', () => {
       );
   });
 
-  it('waits until it is a member, in an etcd that knows no learners', async () => {
+  it('waits until the member is added if etcd does not support learners', async () => {
     const { words } = await manifest(...(await startedReadd('1.16.15')));
     expect(words[0]).toBe('sh');
     expect(words[2]).toContain('--endpoints=https://10.0.0.1:2379 ');

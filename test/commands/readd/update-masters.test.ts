@@ -38,7 +38,7 @@ async function stepsFor(host: ReaddHost): Promise<readonly Step[]> {
   return stages.flatMap(stage => stage.steps).filter(({ id }) => !OTHERS.includes(id));
 }
 
-describe('a text with addresses', () => {
+describe('replacing addresses in a text', () => {
   it.each([
     ['https://10.0.0.3:2379,https://10.0.0.33:2379', 'https://10.0.0.13:2379,https://10.0.0.33:2379'],
     ['10.0.0.3', '10.0.0.13'],
@@ -54,12 +54,12 @@ describe('a text with addresses', () => {
     expect(withNewAddresses(before, addressChanges)).toBe(after);
   });
 
-  it('stays as it is where nothing moved', () => {
+  it('changes nothing if no address has changed', () => {
     expect(withNewAddresses('10.0.0.3', new Map())).toBe('10.0.0.3');
   });
 });
 
-describe('a master that has another address is told to all', () => {
+describe('the new address of a replaced master', () => {
   let host: ReaddHost;
   let order: readonly string[];
 
@@ -68,7 +68,7 @@ describe('a master that has another address is told to all', () => {
     order = await apply(await stepsFor(host), host);
   }, 60_000);
 
-  it('after it is a voter, one at a time, before its own keepalived starts, the record last and here last of all', () => {
+  it('is rolled out after its promotion, one master at a time, with the records last', () => {
     expect(order).toEqual([
       ...['readd-save', 'readd-copy', 'lease', 'readd-out-master3', 'readd-remove-master3'],
       ...['readd-files-master3', 'readd-store-master3'],
@@ -80,7 +80,7 @@ describe('a master that has another address is told to all', () => {
     ]);
   });
 
-  it('where the VIP is after the others, since it moves each time', async () => {
+  it('reaches the master with the VIP last, because each update moves the VIP', async () => {
     const readd = await readdFor(new ReaddHost(made).replace('master3', '10.0.0.13'));
     const stepsWith = (holder: string): readonly string[] =>
       readdStages({ ...readd, holder })
@@ -91,7 +91,7 @@ describe('a master that has another address is told to all', () => {
   });
 
   it.each(['master1', 'master2', 'master3'])(
-    'in what the apiserver on %s advertises, which asks its own etcd as before',
+    'leaves the apiserver on %s advertising its own address and using its local etcd',
     name => {
       const own = name === 'master3' ? '10.0.0.13' : `10.0.0.${name.slice(-1)}`;
       expect(host.kept(name, '/etc/kubernetes/manifests/kube-apiserver.yaml')).toBe(
@@ -100,7 +100,7 @@ describe('a master that has another address is told to all', () => {
     },
   );
 
-  it('in keepalived’s peers, which it reloads without a restart of its pod', () => {
+  it('is added to keepalived’s peers by a reload, without a restart of its pod', () => {
     const peers = (name: string) => {
       const text = host.kept(name, KEEPALIVED);
       const block = /unicast_peer \{([^}]*)\}/.exec(text)?.[1]?.trim().split(/\s+/);
@@ -117,7 +117,7 @@ describe('a master that has another address is told to all', () => {
     }
   });
 
-  it('by a restart of keepalived’s pod, if an earlier version has written its scripts', async () => {
+  it('restarts keepalived’s pod if an earlier version wrote its scripts', async () => {
     const earlier = new ReaddHost(made).replace('master3', '10.0.0.13');
     const scripts = ['exec keepalived\n', earlier.kept('master2', KEEPALIVED_SCRIPTS[1])];
     earlier.secrets.get('master2')?.set(keyOf(KEEPALIVED_SCRIPTS[0]), 'exec keepalived\n');
@@ -127,7 +127,7 @@ describe('a master that has another address is told to all', () => {
     expect([...earlier.reloaded.keys()]).toEqual(['master1']);
   });
 
-  it('to a keepalived that has its files but not loaded them, when the run was interrupted in between', async () => {
+  it('is reloaded by keepalived if a run was interrupted after writing its files', async () => {
     const cut = new ReaddHost(made).replace('master3', '10.0.0.13');
     const steps = await stepsFor(cut);
     await apply(steps.slice(0, steps.indexOf(of(steps, 'readd-tell-master2')) + 1), cut);
@@ -140,7 +140,7 @@ describe('a master that has another address is told to all', () => {
     'Error from server (Forbidden): pods "keepalived" is forbidden: cannot exec into or attach to a container using host network',
     'Error from server: admission webhook "validate.kyverno.svc-fail" denied the request:',
     'Error from server (InternalError): Internal error occurred: failed calling webhook "exec.example.org": Post',
-  ])("by keepalived's own check, where kubectl exec ends with: %s", async stderr => {
+  ])("is left to keepalived's own check if kubectl exec fails with: %s", async stderr => {
     const strict = new ReaddHost(made).replace('master3', '10.0.0.13');
     strict.answer(/^kubectl .*exec .*keepalived/, { code: 1, stderr }).answer('sleep 15');
     expect(await apply(await stepsFor(strict), strict)).toEqual(order);
@@ -156,7 +156,7 @@ describe('a master that has another address is told to all', () => {
     ],
     ['master2', 'etcd/server', 'etcd-ca', ['10.0.0.2', '127.0.0.1', '10.0.0.1', '10.0.0.13']],
     ['master3', 'etcd/peer', 'etcd-ca', ['10.0.0.13', '127.0.0.1']],
-  ])('in the certificate of %s for %s, by the same CA', (name, base, issuer, addresses) => {
+  ])('is in the certificate of %s for %s, signed by the same CA', (name, base, issuer, addresses) => {
     const certificate = new X509Certificate(host.kept(name, `/etc/kubernetes/pki/${base}.crt`));
     const listed = (certificate.subjectAltName ?? '')
       .split(', ')
@@ -170,12 +170,12 @@ describe('a master that has another address is told to all', () => {
     expect(before.subjectAltName).toContain('10.0.0.3');
   });
 
-  it('in no certificate that does not name it', () => {
+  it('does not change certificates that did not have the old address', () => {
     const key = 'pki.etcd.peer.crt';
     expect(host.secrets.get('master1')?.get(key)).toBe(made.secrets.get('master1')?.get(key));
   });
 
-  it('nowhere as it was, and each file with the sum of its content', () => {
+  it('replaces the old address in all stored files, and their checksums match', () => {
     for (const [hostname, values] of host.secrets) {
       for (const [key, value] of [...values].filter(([one]) => one !== ADDRESSES_KEY))
         expect(value, `${key} of ${hostname}`).not.toMatch(/(?<![\d.])10\.0\.0\.3(?![\d.])/);
@@ -188,7 +188,7 @@ describe('a master that has another address is told to all', () => {
     expect(JSON.stringify([...host.objects.values()])).toContain('https://10.0.0.13:2379');
   });
 
-  it('by no word in a command that is secret, and by files that only root reads', () => {
+  it('is rolled out without keys in commands, and in key files that only root reads', () => {
     expect(host.executed.filter(command => /PRIVATE|key of/.test(command))).toEqual([]);
     const open = host
       .modes()
@@ -196,7 +196,7 @@ describe('a master that has another address is told to all', () => {
     expect(open).toEqual([]);
   });
 
-  it('with the record that the next run begins from', async () => {
+  it('is in the record that the next run reads', async () => {
     expect((await readRecord(host))?.masters).toEqual([
       MASTERS[0],
       MASTERS[1],
@@ -205,10 +205,10 @@ describe('a master that has another address is told to all', () => {
   });
 });
 
-describe('a cluster that was restored from before it kept its record for its masters', () => {
+describe('a cluster restored from before its record was stored for each master', () => {
   const kept = '/etc/kubernetes/kube-el7-install/kubeadm-init.yaml';
 
-  it('keeps it for each of them once one is put back, with the address of now, and begins from it the next time', async () => {
+  it('stores the record for all masters, with current addresses, when one is re-added', async () => {
     const host = new ReaddHost(made).replace('master3', '10.0.0.13').neverKept(kept);
     await apply(await stepsFor(host), host);
     for (const { hostname } of MASTERS) {
@@ -223,8 +223,8 @@ describe('a cluster that was restored from before it kept its record for its mas
   });
 });
 
-describe('the old address of a replaced master, where each request waits for its timeout', () => {
-  it('is asked once before its etcd is stopped, and once before its member is removed', async () => {
+describe('the old address of a replaced master, at which every request times out', () => {
+  it('gets one request before its etcd is stopped, and one before its member is removed', async () => {
     const host = new ReaddHost(made).replace('master3', '10.0.0.13');
     const steps = await stepsFor(host);
     let asked = 0;
@@ -235,8 +235,8 @@ describe('the old address of a replaced master, where each request waits for its
   });
 });
 
-describe('a member is not taken out', () => {
-  it('before it has said that it has ended', async () => {
+describe('an etcd member is not removed', () => {
+  it('before its master confirms that etcd has stopped', async () => {
     const host = new ReaddHost(made).empty('master3');
     const steps = await stepsFor(host);
     host.respond(/\/api\/v1\/nodes\/master3$/, { error: 'connect ECONNREFUSED' });
@@ -245,7 +245,7 @@ describe('a member is not taken out', () => {
     expect(host.who).toEqual(['master1', 'master2', 'master3']);
   });
 
-  it('where another one has gone since, which would cost the quorum', async () => {
+  it('if another member has failed since the plan, so that the quorum would be lost', async () => {
     const host = new ReaddHost(made).empty('master3');
     const steps = await stepsFor(host);
     host.broken.add('master2');
@@ -255,7 +255,7 @@ describe('a member is not taken out', () => {
     expect(host.changes).toEqual([]);
   });
 
-  it('nor ended, where it is well itself and counted on', async () => {
+  it('or stopped if it is healthy and needed for the quorum', async () => {
     const host = new ReaddHost(made);
     host.heads.set('master3', { 'x-etcd-cluster-id': 'ff' }).set('master1', { 'x-etcd-cluster-id': 'c1' });
     const steps = await stepsFor(host);
@@ -264,7 +264,7 @@ describe('a member is not taken out', () => {
     expect(host.turns.get('master3')).toBe('cluster');
   });
 
-  it('before all of etcd is saved, which is verified and lies on a second master', async () => {
+  it('before a snapshot is saved, verified and copied to a second master', async () => {
     const host = new ReaddHost(made).empty('master3');
     const steps = await stepsFor(host);
     await apply([of(steps, 'readd-save'), of(steps, 'readd-copy')], host);
@@ -278,7 +278,7 @@ describe('a member is not taken out', () => {
     expect(await apply([of(steps, 'readd-save')], host)).toEqual(['readd-save']);
   });
 
-  it('before it is saved anew where something else was saved since, as members may have been changed again', async () => {
+  it('without a new snapshot if a later one exists, as the members may have changed', async () => {
     const host = new ReaddHost(made).empty('master3');
     const steps = await stepsFor(host);
     await apply([of(steps, 'readd-save')], host);

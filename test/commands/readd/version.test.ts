@@ -45,18 +45,18 @@ async function putBack(stored: string, runs: string): Promise<ReaddHost> {
   return host;
 }
 
-describe('what is stored for a master', () => {
-  it('is not put beside a control plane that kubeadm has upgraded: nothing is changed', async () => {
+describe('the stored control plane version of a master', () => {
+  it('is refused, with nothing changed, if kubeadm has upgraded the cluster since', async () => {
     const host = await putBack('1.20.2', '1.21.0');
     expect(host.changes).toEqual([]);
     expect([...host.who].sort()).toEqual(['master1', 'master2', 'master3']);
   });
 
-  it('is no reason to refuse a cluster whose masters are all well', async () => {
+  it('may be outdated if all masters are healthy', async () => {
     expect(await refusals(running(new ReaddHost(made), '1.20.2', '1.21.0'))).toEqual([]);
   });
 
-  it('is no reason to leave an alarm, during which an upgrade could store nothing', async () => {
+  it('does not block clearing an alarm, during which an upgrade could not store it', async () => {
     const host = new AlarmedHost(made).fill('master1').raise('NOSPACE', 'master1');
     expect(await refusals(running(host, '1.20.2', '1.21.0'))).toEqual([]);
     const { stages } = await recoveryWork(host, { command: 'readd-member' } as never);
@@ -65,7 +65,7 @@ describe('what is stored for a master', () => {
     expect(ids).not.toContain('readd-version');
   });
 
-  it('is put back where it is as new as what runs', async () => {
+  it('is accepted if it matches the running version', async () => {
     const host = await putBack('1.20.2', '1.20.2');
     expect(host.changes.length).toBeGreaterThan(0);
   });

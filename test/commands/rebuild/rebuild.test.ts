@@ -59,7 +59,7 @@ async function loaded(one: Case) {
 }
 
 describe('a cluster that has lost all masters', () => {
-  it('is known from a snapshot: its masters, and its settings', async () => {
+  it('has its masters and settings read from a snapshot', async () => {
     expect(await loaded({})).toMatchObject({
       settings: {
         kubeVersion: '1.20.2',
@@ -84,7 +84,7 @@ describe('a cluster that has lost all masters', () => {
     expect(await loaded(one)).toMatchObject({ problems: [{ field: wrong }] });
   });
 
-  it('has the values of a stored Secret, also long ones', () => {
+  it('has its stored Secrets decoded, including long and empty values', () => {
     const long = 'x'.repeat(40_000);
     expect(Object.fromEntries(secretData(stored({ a: 'b', long, empty: '' })))).toEqual({
       ...{ a: Buffer.from('b'), long: Buffer.from(long), empty: Buffer.from('') },

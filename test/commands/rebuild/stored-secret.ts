@@ -16,7 +16,7 @@ export function stored(data: Readonly<Record<string, string>>): Buffer {
   return Buffer.concat([Buffer.from('k8s\0'), field(1, field(1, 'v1')), field(2, object), field(4, '')]);
 }
 
-/** What the script that opens a snapshot prints of these values, by key. */
+/** The output of the script that opens a snapshot, for these values by key. */
 export function openedWith(values: Readonly<Record<string, Buffer>>): string {
   const kvs = Object.entries(values).map(([key, value]) => ({
     key: Buffer.from(key).toString('base64'),

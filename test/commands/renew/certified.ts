@@ -13,7 +13,7 @@ const DAY = 24 * 60 * 60 * 1000;
 const NAMES = ['etcd/server', 'etcd/peer', 'apiserver'];
 const PODS = ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler'];
 
-/** A cluster of three masters, all of whose certificates were made so many days ago, for a year; CAs for ten. Those of etcd can be of another day. */
+/** Three masters with certificates that are `age` days old and valid for a year (CAs: ten). etcd's can have another age. */
 export async function certified({
   age,
   etcdAge = age,
@@ -92,7 +92,7 @@ function specOf(
   };
 }
 
-/** As the installation has them, as far as anything goes by it. */
+/** The names that the installation uses, as far as the code depends on them. */
 function nameOf({ path, use }: CertificateLocation): string {
   return path.includes('administrator') || path.startsWith('/root/.kube') ? 'administrator' : use;
 }
@@ -118,7 +118,7 @@ function manifest(pod: string, address: string): string {
   return `apiVersion: v1\nkind: Pod\nmetadata:\n  creationTimestamp: null\n  name: ${pod}\nspec:\n  containers:\n  - command:\n    - ${pod}\n${flags}`;
 }
 
-/** When a certificate ends. */
+/** When a certificate expires. */
 export function endOf(pem: string | undefined): number {
   return Date.parse(new X509Certificate(pem ?? '').validTo);
 }

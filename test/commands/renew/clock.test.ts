@@ -10,7 +10,7 @@ it.each([
   ['2 h behind the only one that answers', [2, undefined], /2 h behind that of master2,/],
   ['right, and another one is wrong', [0, -1440], undefined],
   ['not to compare with any', [undefined, undefined], undefined],
-])('no certificates are made where the clock is %s', async (_, hours, refused) => {
+])('the clock check refuses renewal only if this clock is wrong: it is %s', async (_, hours, refused) => {
   const host = new FakeHost();
   for (const [at, there] of hours.entries()) {
     const date = new Date(Date.now() + (there ?? 0) * HOUR).toUTCString();

@@ -4,7 +4,7 @@ import { isDue } from '../../../source/commands/renew/due';
 
 const MINUTE = 60_000;
 
-it('a certificate that becomes late during a run is left for the next one', () => {
+it('a certificate that becomes due during a run is left for the next run', () => {
   const made = Date.now() - 14 * MINUTE;
   const found = {
     place: { use: 'apiserver', form: 'pair', ca: { certPath: '/ca.crt', keyPath: '/ca.key' } },
@@ -18,7 +18,7 @@ it('a certificate that becomes late during a run is left for the next one', () =
   expect(isDue(found, at(made + 14 * MINUTE))).toBe(true);
 });
 
-it('a certificate that a wrong clock has dated ahead is renewed on request only', () => {
+it('a certificate that is not valid yet is renewed only with --all', () => {
   const now = new Date();
   const [notBefore, expires] = [365, 730].map(days => new Date(now.getTime() + days * 1440 * MINUTE)) as [
     Date,

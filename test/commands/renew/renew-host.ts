@@ -12,16 +12,16 @@ const print = (pem: string): X509Certificate => new X509Certificate(pem);
 const hasEnded = (pem: string): boolean => Date.parse(print(pem).validTo) < Date.now();
 
 /**
- * A master whose servers show what real ones would: etcd the certificate that lies there now, the apiserver the one that lay
- * there when its manifest last changed. Nobody takes one that has ended, and without two members of etcd no apiserver answers.
+ * A master whose servers present certificates like real ones: etcd the current file, the apiserver the file from
+ * when its manifest last changed. Expired certificates are rejected, and apiservers need two etcd members.
  */
 export class RenewHost extends ReaddHost {
-  /** Masters whose disks are looked at, and not what is kept for them here. */
+  /** Masters whose files are read from their disks, not from the copies stored here. */
   readonly disks = new Map<string, RenewHost>();
-  /** Who has the VIP, and each start of an apiserver with who had it then. */
+  /** The master with the VIP, and each apiserver start with the master that had the VIP then. */
   vip = 'master1';
   readonly starts: string[] = [];
-  /** Since then no kubelet with an expired certificate has started, and no etcd with it. */
+  /** After a reboot, a kubelet with an expired certificate does not start, and neither does its etcd. */
   rebooted = false;
   readonly #running = new Map<string, { readonly manifest: string; readonly certificate: string }>();
   readonly #handed = new Set<string>();
@@ -51,7 +51,7 @@ export class RenewHost extends ReaddHost {
     return copy;
   }
 
-  /** A file on a master's disk: of another one, which takes at once what is kept for it, that. */
+  /** A file on a master's disk. For another master, this is the stored file, which it applies at once. */
   disk(hostname: string, path: string): string {
     if (hostname === this.here.hostname) return this.text(path) ?? '';
     return this.disks.get(hostname)?.text(path) ?? this.kept(hostname, path);
@@ -67,7 +67,7 @@ export class RenewHost extends ReaddHost {
     return now;
   }
 
-  /** Why a handshake fails, or nobody answers behind it. */
+  /** Why a TLS handshake fails, or why the server does not answer after it. */
   #refusal({ url, certFile, shows }: HttpRequest): string | undefined {
     const { hostname: address, port } = new URL(url);
     const name = MASTERS.find(one => one.address === address)?.hostname;

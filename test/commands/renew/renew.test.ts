@@ -44,7 +44,7 @@ async function renew(
   return planAndApply(await steps(host, given), host, before);
 }
 
-/** The days that are left of what a master has on its disk, the shortest and the longest. */
+/** The shortest and the longest remaining validity, in days, of the certificates on a master's disk. */
 function daysLeft(host: RenewHost, hostname: string): readonly number[] {
   const leaves = CERTIFICATE_PLACES.filter(({ ca, form }) => ca !== undefined && form === 'pair');
   const found = leaves.map(({ path }) => host.disk(hostname, path)).filter(text => text !== '');
@@ -69,14 +69,14 @@ const APISERVERS = [
 ];
 
 describe('certificates are renewed', () => {
-  it('on no master where all last for long', async () => {
+  it('on no master if none is due', async () => {
     const host = new RenewHost(young);
     const { stages, notes = [] } = await renewalWork(host, { command: 'certs renew' } as Arguments);
     expect([stages, host.changes]).toEqual([[], []]);
     expect(notes.join('\n')).toContain('--all');
   });
 
-  it('on all masters, one after the other, each without the VIP; a second run finds nothing to do', async () => {
+  it('on one master at a time, each without the VIP; a second run changes nothing', async () => {
     const host = new RenewHost(old);
     expect(await renew(host)).toEqual([
       ...['lease', 'renew-own', 'renew-control-plane', 'renew-store-master1'],
@@ -88,7 +88,7 @@ describe('certificates are renewed', () => {
     expect(await steps(host)).toEqual([]);
   });
 
-  it('from another master than the first, whose next run does not bring the older ones back', async () => {
+  it('from another master, and a later run on the first does not restore the old ones', async () => {
     const first = new RenewHost(old);
     await madeHere(first);
     const second = new RenewHost({ ...old, secrets: first.secrets }, MASTERS[1]);
@@ -100,21 +100,21 @@ describe('certificates are renewed', () => {
     expectRenewed(after);
   });
 
-  it('with --all also where they last for long, and once', async () => {
+  it('with --all even if none is due, with one restart of each apiserver', async () => {
     const host = new RenewHost(young);
     await renew(host, { all: true });
     expect(host.starts).toEqual(APISERVERS);
     expectRenewed(host);
   });
 
-  it('with --all also after a run that was cut off while the clock was ahead', async () => {
+  it('with --all even after a run was interrupted while the clock was ahead', async () => {
     const host = new RenewHost(young);
     host.put(MARK, `${stamp(new Date(Date.now() + 1000 * DAY))}\n`);
     await renew(host, { all: true });
     expectRenewed(host);
   });
 
-  it('to the same end when the run is killed before a change', async () => {
+  it('with the same result if the run is killed and repeated', async () => {
     const whole = new RenewHost(old);
     const moments = await momentsOf(
       () => whole.copy(),
@@ -130,7 +130,7 @@ describe('certificates are renewed', () => {
     }
   }, 900_000);
 
-  it('where a third of their life is left, and not before', async () => {
+  it('when a third of their validity is left, and not before', async () => {
     for (const [age, begins] of [
       [240, false],
       [247, true],
@@ -140,7 +140,7 @@ describe('certificates are renewed', () => {
     }
   });
 
-  it('together with those that are late some days after, so that no master restarts twice', async () => {
+  it('together with those due a few days later, so that no master restarts twice', async () => {
     const host = new RenewHost(await certified({ age: 235, etcdAge: 247 }));
     await renew(host);
     expectRenewed(host);
@@ -148,7 +148,7 @@ describe('certificates are renewed', () => {
     expect(await steps(host)).toEqual([]);
   });
 
-  it('by name: only those, and again only when they are named again', async () => {
+  it('selectively if they are named, and a later run without names changes nothing', async () => {
     const host = new RenewHost(young);
     await renew(host, { words: ['etcd, to its clients'] });
     for (const { hostname } of MASTERS) {
@@ -161,7 +161,7 @@ describe('certificates are renewed', () => {
     expect(await steps(host)).toEqual([]);
   });
 
-  it('and all apiservers get the keys that encrypt Secrets as they are here', async () => {
+  it("and all apiservers get this host's keys for encrypting Secrets", async () => {
     const host = new RenewHost(young);
     const path = '/etc/kubernetes/pki/encryption.yaml';
     host.put(path, 'two keys\n', 0o600);
@@ -190,7 +190,7 @@ describe('certificates are renewed', () => {
     expect(host.kept('master2', path)).toBe(keys(after));
   });
 
-  it('not on a master whose files somebody has changed, and it is said what to do there', async () => {
+  it('except on a master with edited files, for which a note says what to do', async () => {
     const host = new RenewHost(old);
     host.edited.set('master2', ['/etc/kubernetes/pki/apiserver.crt']);
     const { notes = [] } = await renewalWork(host, { command: 'certs renew' } as Arguments);
@@ -204,11 +204,11 @@ describe('certificates are renewed', () => {
   });
 });
 
-describe('certificates that have all ended', () => {
+describe('certificates that have all expired', () => {
   it.each([
     ['while etcd and the kubelets still run', false],
     ['after a reboot, which no kubelet survives', true],
-  ])('are renewed on each master, %s; the first one is stored in the end', async (_, rebooted) => {
+  ])('are renewed on each master %s, and those of the first are stored last', async (_, rebooted) => {
     const [first, second, third] = MASTERS.map(master => new RenewHost(ended, master)) as [
       RenewHost,
       RenewHost,
@@ -220,7 +220,7 @@ describe('certificates that have all ended', () => {
       for (const other of hosts.filter(one => one !== host)) host.disks.set(other.here.hostname, other);
       for (const [name, secret] of first.secrets) host.secrets.set(name, secret);
     }
-    // What an earlier renewal has left here for the others is not what they have by now.
+    // The copies that an earlier renewal left here for the other masters are outdated.
     for (const other of MASTERS.slice(1)) {
       for (const path of [
         '/etc/kubernetes/manifests/kube-apiserver.yaml',

@@ -10,7 +10,7 @@ import { RenewHost } from './renew-host';
 
 const STEPS = /^(master-certificates|master-files|store-masters$)/;
 
-it('an installation that begins without an API does not bring back what another master has renewed', async () => {
+it('an installation that starts without an API does not restore outdated certificates', async () => {
   const host = new RenewHost(await certified({ age: 100 }));
   await madeHere(host);
   const copies = [...host.modes()].flatMap(([path, mode]) =>

@@ -9,7 +9,7 @@ import { RenewHost } from './renew-host';
 
 const DAY = 24 * 60 * 60 * 1000;
 
-/** A master that has only a copy of tiller's certificate; tiller has the same, or `used`. */
+/** A master that has only a copy of tiller's certificate. tiller uses the same one, or `used`. */
 async function withTiller(age: number, used?: string): Promise<RenewHost> {
   const host = new RenewHost(await certified({ age, text: 'DOCKER_REGISTRY=10.0.0.5:5000\nTILLER=yes\n' }));
   const certificate = Buffer.from(used ?? host.text(`${KEPT_TILLER}/tiller.crt`) ?? '').toString('base64');
@@ -23,7 +23,7 @@ it.each<[Partial<Arguments>, number]>([
   [{}, 3],
   [{ words: ['tiller'] }, 1],
 ])(
-  "with %j, a master takes over tiller's overdue certificate, all get the new one, and %d restart at most",
+  "with %j, a master renews tiller's overdue certificate for all masters, with at most %d restarts",
   async (given, restarts) => {
     const host = await withTiller(340);
     const { stages } = await renewalWork(host, { command: 'certs renew', ...given } as Arguments);
@@ -46,7 +46,7 @@ it.each<[string, number, Partial<Arguments>, string | undefined]>([
   ['if that one has renewed it, and only the copy here is old', 340, {}, 'a newer one'],
   ['if only another certificate is renewed', 340, { words: ['apiserver'] }, undefined],
 ])(
-  'a master leaves it to the one that has it %s',
+  "a master with only a copy leaves tiller's certificate to its owner %s",
   async (_, age, given, used) => {
     const { stages } = await renewalWork(await withTiller(age, used), {
       command: 'certs renew',

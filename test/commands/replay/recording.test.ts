@@ -37,14 +37,14 @@ async function replayed(content: string | Buffer | undefined, ...flags: readonly
 }
 
 describe('a journal', () => {
-  it('is printed as lines at once, as a live run would have', async () => {
+  it('is printed as plain lines, like a live run', async () => {
     const { code, printed, complained } = await replayed(journal);
     expect([code, complained]).toEqual([0, '']);
     expect(printed).toContain('install on master1 by kube-el7-install 0.1.0');
     expect(printed).toContain('FAIL  Control plane > Initialize the control plane');
   });
 
-  it('is printed as the events that it holds', async () => {
+  it('is printed as its events with --output json', async () => {
     const { printed } = await replayed(journal, '--output', 'json');
     expect(printed.split('\n').filter(line => line !== '')).toHaveLength(lines);
     expect(JSON.parse(printed.split('\n')[0] ?? '')).toEqual(
@@ -52,14 +52,14 @@ describe('a journal', () => {
     );
   });
 
-  it('may be gzipped, and that one cut short', async () => {
+  it('can be gzipped, even if the gzip file is truncated', async () => {
     expect((await replayed(gzipSync(journal))).printed).toBe((await replayed(journal)).printed);
     const cut = await replayed(gzipSync(journal).subarray(0, 2000));
     expect(cut.code).toBe(0);
     expect(cut.printed).toContain('install on master1');
   });
 
-  it('with torn and altered lines is played without those, which are counted', async () => {
+  it('is replayed without truncated or altered lines, which are counted', async () => {
     const [first = '', second = '', ...rest] = journal.toString().split('\n');
     const wrong = second.replace('"type"', '"typ"');
     const { code, complained } = await replayed([first.slice(0, -20), wrong, first, ...rest].join('\n'));
@@ -67,7 +67,7 @@ describe('a journal', () => {
     expect(complained).toBe('2 lines are skipped: truncated, or altered.\n');
   });
 
-  it('cannot do anything to the terminal', async () => {
+  it('cannot send control characters to the terminal', async () => {
     const { printed } = await replayed(
       journal.toString().replaceAll('Initialize the control plane', 'Init\\u001b[2J\\u009b1A\\u202e\\ud800x'),
     );
@@ -76,7 +76,7 @@ describe('a journal', () => {
   });
 });
 
-describe('what is no journal', () => {
+describe('a file that is not a usable journal', () => {
   it.each([
     ['does not exist', undefined],
     ['is empty', ''],
@@ -92,7 +92,7 @@ describe('what is no journal', () => {
     expect(complained).toContain('instead: a journal of this program');
   });
 
-  it('is refused where it is a folder', async () => {
+  it('is refused if it is a directory', async () => {
     const path = join(directory, 'folder');
     mkdirSync(path);
     const parsed = parseArguments(['replay', path], { terminal: false });

@@ -6,8 +6,8 @@ import { found } from '../install/checks/found';
 const unasked = { unasked: true, acceptsLoss: false };
 const accepting = { unasked: true, acceptsLoss: true };
 
-describe("a host's departure", () => {
-  it('is free for one of three masters, with the arithmetic', async () => {
+describe('the reset of a host', () => {
+  it('is allowed for one of three masters, and shows the quorum calculation', async () => {
     const findings = await found(departure(unasked), new ResetHost());
     expect(findings.map(({ level }) => level)).toEqual(['ok', 'warning']);
     expect(findings[0]?.message).toContain(
@@ -15,7 +15,7 @@ describe("a host's departure", () => {
     );
   });
 
-  it('is refused for the second of three when one is gone, whatever is accepted, and says what would make it possible', async () => {
+  it('is refused, even with --accept-data-loss, if another of three masters is down', async () => {
     const host = new ResetHost();
     host.broken.add('master3');
     const [finding] = await found(departure(accepting), host);
@@ -26,19 +26,19 @@ describe("a host's departure", () => {
     expect(finding?.fix).toContain('Repair etcd on master3');
   });
 
-  it('is free where the others are well and its own etcd is not', async () => {
+  it('is allowed if only its own etcd is unhealthy', async () => {
     const host = new ResetHost();
     host.broken.add('master1');
     expect((await found(departure(unasked), host))[0]?.level).toBe('ok');
   });
 
-  it('is refused where two are left and the other one is silent: etcd could not even note it', async () => {
+  it('is refused if the other of two masters is down, as etcd could not commit it', async () => {
     const host = new ResetHost(2);
     host.broken.add('master2');
     expect((await found(departure(accepting), host))[0]?.level).toBe('fatal');
   });
 
-  it('is refused where nobody tells what it would cost, until the loss is accepted', async () => {
+  it('needs --accept-data-loss if no etcd member answers', async () => {
     const host = new ResetHost();
     for (const name of ['master1', 'master2', 'master3']) host.broken.add(name);
     expect((await found(departure(unasked), host))[0]).toMatchObject({ level: 'fatal' });
@@ -46,7 +46,7 @@ describe("a host's departure", () => {
     expect((await found(departure(accepting), host))[0]?.level).toBe('warning');
   });
 
-  it('of the only master needs more than --yes', async () => {
+  it('needs --accept-data-loss besides --yes if it is the only master', async () => {
     const host = new ResetHost(1);
     host.put('/etc/kubernetes/manifests/kube-apiserver.yaml', '- --etcd-servers=https://10.0.0.1:2379\n');
     const unmounted = host.again();
@@ -60,7 +60,7 @@ describe("a host's departure", () => {
     expect((await found(departure({ ...unasked, unasked: false }), host))[0]?.level).toBe('warning');
   });
 
-  it('of a worker says what is left to do on a master', async () => {
+  it('warns on a worker that its node must be deleted from a master', async () => {
     const host = new ResetHost();
     for (const [path] of host.modes()) if (path !== '/etc/kubernetes/kubelet.conf') host.drop(path);
     const [finding] = await found(departure(unasked), host);
@@ -68,7 +68,7 @@ describe("a host's departure", () => {
     expect(finding?.fix).toContain('kubectl delete node master1');
   });
 
-  it('that was interrupted after the host had left etcd goes on', async () => {
+  it('continues if it was interrupted after the host had left etcd', async () => {
     const host = new ResetHost();
     host.put('/var/lib/kube-el7-install/kept/20261125T180000Z/unfinished', 'reset\n');
     host.put('/var/lib/kube-el7-install/kept/20261125T180000Z/left-etcd', 'yes\n');

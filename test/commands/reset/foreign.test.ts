@@ -8,11 +8,11 @@ const left = (host: ResetHost) =>
     .map(([path]) => path)
     .filter(path => /^\/(etc\/kubernetes|var\/lib\/(etcd|kubelet)|data)\//.test(path));
 
-describe('a master that kubeadm made', () => {
+describe('the reset of a master that kubeadm created', () => {
   it.each([
     ['in the usual place', '/var/lib/etcd'],
     ['elsewhere', '/data/etcd'],
-  ])('has its etcd saved, through its own certificates, before its data goes that is %s', async (_, data) => {
+  ])("saves etcd with kubeadm's certificates before it deletes the data %s", async (_, data) => {
     const files = { [`${MANIFESTS}/etcd.yaml`]: kubeadmEtcd({ data }), [`${data}/member/snap/db`]: 'data' };
     const host = kubeadmMaster(1, files);
     if (data !== '/var/lib/etcd') host.drop('/var/lib/etcd/member/snap/db');
@@ -29,7 +29,7 @@ describe('a master that kubeadm made', () => {
     expect(left(host)).toEqual([]);
   });
 
-  it('has its data moved aside, whole, where its etcd does not answer', async () => {
+  it('moves the data directory aside if etcd does not answer', async () => {
     const host = kubeadmMaster();
     host.broken.add('master1');
     await reset(host);
@@ -37,7 +37,7 @@ describe('a master that kubeadm made', () => {
     expect(left(host)).toEqual([]);
   });
 
-  it('loses no data wherever it is cut off, and comes to the same end', async () => {
+  it('loses no data if it is interrupted at any point, and a second run finishes it', async () => {
     let count = 0;
     await reset(kubeadmMaster(), () => (count += 1));
     expect(count).toBeGreaterThan(20);
@@ -57,7 +57,7 @@ describe('a master that kubeadm made', () => {
     }
   });
 
-  it('is taken out of an etcd of three by one that stays', async () => {
+  it('removes its member from an etcd of three through a remaining member', async () => {
     const host = kubeadmMaster(3);
     await reset(host);
     expect(host.members.map(({ name }) => name)).toEqual(['master2', 'master3']);
@@ -67,8 +67,8 @@ describe('a master that kubeadm made', () => {
   });
 });
 
-describe("somebody else's etcd", () => {
-  it('keeps its data on a worker, and beside that of a master of ours', async () => {
+describe('a reset next to data that the installer does not own', () => {
+  it('keeps the data of another etcd, on a worker and on a master', async () => {
     const worker = kubeadmMaster(1, { '/var/lib/etcd/default.etcd/member/snap/db': 'theirs' });
     for (const [path] of worker.modes()) if (!/kubelet|\/var\/lib\/etcd/.test(path)) worker.drop(path);
     await reset(worker);
@@ -85,7 +85,7 @@ describe("somebody else's etcd", () => {
     expect(left(master)).toEqual(['/var/lib/etcd/default.etcd/member/snap/db', '/var/lib/etcd/lost+found/1']);
   });
 
-  it('keeps its data on a host where ours has come no further than its configuration', async () => {
+  it("keeps etcd's data if the installer had only written its configuration", async () => {
     const host = kubeadmMaster();
     for (const [path] of host.modes()) if (!/\/var\/lib\/etcd/.test(path)) host.drop(path);
     host.put('/var/lib/kube-el7-install/kubeadm-init.yaml', 'kind: ClusterConfiguration\n');
@@ -93,7 +93,7 @@ describe("somebody else's etcd", () => {
     expect(left(host)).toEqual(['/var/lib/etcd/member/snap/db']);
   });
 
-  it('keeps the routes of a site whose cluster does not say what its pods have', async () => {
+  it("keeps the host's routes if the pod network is unknown", async () => {
     const host = kubeadmMaster(1, { [`${MANIFESTS}/kube-controller-manager.yaml`]: undefined });
     await reset(host);
     expect(host.routes).toContain('10.244.1.0/24 via 10.0.0.2 dev eth0');

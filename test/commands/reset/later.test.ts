@@ -11,7 +11,7 @@ const LATER = new Date('2027-03-01T09:00:00Z');
 const KEPT_LATER = KEPT.replace('20261125T180000Z', '20270301T090000Z');
 
 describe('a reset after one that was abandoned', () => {
-  /** That one has kept the data of its time. */
+  /** A host on which the abandoned reset has kept older data. */
   function abandoned(masters: 1 | 3): ResetHost {
     const host = new ResetHost(masters);
     if (masters === 1)
@@ -40,7 +40,7 @@ describe('a reset after one that was abandoned', () => {
     expect([host.text(`${KEPT}/etcd.db`), host.text(`${KEPT}/unfinished`)]).toEqual(['old', undefined]);
   });
 
-  it('needs no answer from etcd if that one had left it, and the kubelet is still stopped', async () => {
+  it('needs no answer from etcd if the host had left it and the kubelet is still stopped', async () => {
     const host = abandoned(3).put(`${KEPT}/left-etcd`, 'yes\n');
     for (const name of host.pods.keys()) host.broken.add(name);
     const level = async () => (await departure({ unasked: true, acceptsLoss: false }).run(host))[0]?.level;
@@ -51,14 +51,14 @@ describe('a reset after one that was abandoned', () => {
     expect(host.text(`${KEPT_LATER}/etcd/member/snap/db`)).toBe('data');
   });
 
-  it('leaves etcd again if the host has become a member again, however soon', async () => {
+  it('leaves etcd again if the host has rejoined, even minutes later', async () => {
     const host = abandoned(3).put(`${KEPT}/left-etcd`, 'yes\n');
     await apply(await resetSteps(host, true, new Date('2026-11-25T18:05:00Z')), host);
     expect(host.who).toEqual(['master2', 'master3']);
   });
 });
 
-describe('a reset of a host whose name a member at another address has', () => {
+describe('the reset of a host whose name belongs to a member at another address', () => {
   function replaced(): ResetHost {
     const host = new ResetHost();
     host.members = host.members.map(one => ({ ...one, url: one.url.replace('10.0.0.1:', '10.0.0.11:') }));
@@ -70,7 +70,7 @@ describe('a reset of a host whose name a member at another address has', () => {
   }
 
   it.each(['runs', 'is down'])(
-    'leaves the member and the node of its replacement alone, which %s',
+    'does not remove the member and the node of its replacement, which %s',
     async state => {
       const host = replaced();
       if (state !== 'runs') host.broken.add('master1');
@@ -81,14 +81,14 @@ describe('a reset of a host whose name a member at another address has', () => {
     },
   );
 
-  it('leaves the node to a host that has joined, but is no member yet', async () => {
+  it('keeps the node of a replacement that has joined but is not a member yet', async () => {
     const host = new ResetHost();
     host.nodeAddress = '10.0.0.11';
     await reset(host);
     expect([host.who.length, host.nodes.length]).toEqual([2, 4]);
   });
 
-  it('takes that member for its own if its manifest has that address, and nothing answers there', async () => {
+  it('treats the member as its own if its manifest has that address and nothing answers', async () => {
     const host = replaced();
     const manifest = '/etc/kubernetes/manifests/etcd-cluster.yaml';
     host.put(manifest, host.text(manifest)?.replaceAll('10.0.0.1:', '10.0.0.11:') ?? '');

@@ -14,7 +14,7 @@ import { EtcdHost, MASTERS } from '../install/etcd-host';
 
 const STATE = '/var/lib/kube-el7-install';
 const NOW = new Date('2026-11-25T18:00:00Z');
-/** Where a reset at that time keeps what it keeps. */
+/** The directory in which a reset at that time keeps data. */
 export const KEPT = `${STATE}/kept/20261125T180000Z`;
 const ENDPOINTS = MASTERS.map(({ address }) => `https://${address}:2379`).join(',');
 const RULES = [
@@ -31,7 +31,7 @@ const RULES = [
   '',
 ].join('\n');
 
-/** What stands on a master, as an installation leaves it. */
+/** The files of a master after an installation. */
 const FILES = {
   '/etc/kubernetes/admin.conf': 'kubeconfig',
   '/etc/kubernetes/kubelet.conf': 'kubeconfig',
@@ -60,7 +60,7 @@ const FILES = {
   [`${STATE}/bin/etcdctl.image`]: 'sha256:1\n',
 };
 
-/** A stand-in for the first of several masters of a finished cluster, or of one alone, which can be taken down. */
+/** A fake of the first (or only) master of an installed cluster, which can be reset. */
 export class ResetHost extends EtcdHost {
   readonly units = new Map([
     ['kubelet.service', { active: 'active', file: 'enabled' }],
@@ -103,7 +103,7 @@ export class ResetHost extends EtcdHost {
     this.#programs();
   }
 
-  /** The same host in the same state, which goes its own way from here. */
+  /** An independent copy of this host. */
   again(): ResetHost {
     const copy = new ResetHost();
     for (const [path] of copy.modes()) copy.drop(path);
@@ -240,7 +240,7 @@ export class ResetHost extends EtcdHost {
   }
 }
 
-/** The steps of a reset but those that prepare. */
+/** The steps of a reset, without those that prepare the host again. */
 export async function resetSteps(host: ResetHost, keeps = true, now = NOW): Promise<readonly Step[]> {
   const membership = await readMembership(host);
   const keeping = await findKeeping(host, RESET, { now, keeps, membership });

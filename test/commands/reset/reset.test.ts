@@ -23,8 +23,8 @@ const LEFT = {
   routes: ['10.0.0.0/24 dev eth0 scope link'],
 };
 
-describe('one of three masters', () => {
-  it('leaves etcd after the lead, its node and its VIP are given away, and nothing of it stays but what is kept', async () => {
+describe('the reset of one of three masters', () => {
+  it('hands over leadership and the VIP, leaves etcd, and leaves only the kept data', async () => {
     const host = new ResetHost();
     await reset(host);
     expect(end(host)).toMatchObject({
@@ -45,7 +45,7 @@ describe('one of three masters', () => {
     expect(host.text(`${KEPT}/unfinished`)).toBeUndefined();
   });
 
-  it('leaves the cluster of the others, too, if its own etcd has the data of another one', async () => {
+  it("also leaves the others' etcd if its own has the data of another cluster", async () => {
     const host = new ResetHost().put(ETCD_CLUSTER_ID, 'c1\n');
     host.heads.set('master1', { 'x-etcd-cluster-id': 'ff' }).set('master2', { 'x-etcd-cluster-id': 'c1' });
     const alone = [{ id: 1, name: 'master1', peerURLs: ['https://10.0.0.1:2380'] }];
@@ -61,7 +61,7 @@ describe('one of three masters', () => {
     expect(host.executed.filter(one => one.includes('move-leader'))).toEqual([]);
   });
 
-  it('hands the VIP over before its etcd leaves, with which its apiserver ends', async () => {
+  it('hands over the VIP before its etcd leaves, which stops its apiserver', async () => {
     const done = async (host: ResetHost): Promise<readonly string[]> => {
       const titles: string[] = [];
       await reset(host, change => {
@@ -80,7 +80,7 @@ describe('one of three masters', () => {
     expect((await done(elsewhere)).join()).not.toContain('from the kubelet');
   });
 
-  it('comes to the same end from wherever it was cut off', async () => {
+  it('has the same result if it is interrupted at any point and repeated', async () => {
     const reference = new ResetHost();
     let count = 0;
     await reset(reference, () => (count += 1));
@@ -100,7 +100,7 @@ describe('one of three masters', () => {
     }
   });
 
-  it('takes its part out of etcd although its own etcd and the API are down; its data is kept by a survivor', async () => {
+  it('uses another member for the snapshot and removal if its etcd and the API are down', async () => {
     const host = new ResetHost();
     host.broken.add('master1');
     host.leader = 'master3';
@@ -115,7 +115,7 @@ describe('one of three masters', () => {
     expect(host.executed.some(command => command.includes('move-leader'))).toBe(false);
   });
 
-  it('leaves to a voter, not to a learner, which can neither lead nor accept its removal', async () => {
+  it('hands over to a voter, because a learner can neither lead nor remove a member', async () => {
     const host = new ResetHost();
     host.members = host.members.map(one => ({ ...one, learner: one.name === 'master2' }));
     await reset(host);
@@ -123,7 +123,7 @@ describe('one of three masters', () => {
     expect(host.executed.find(command => command.includes('member remove'))).toContain('10.0.0.3:2379');
   });
 
-  it('is not taken out once the quorum would be lost by that, although it was allowed a moment ago', async () => {
+  it('stops if the quorum has become at risk since the plan', async () => {
     const host = new ResetHost();
     const steps = await resetSteps(host);
     host.broken.add('master3');
@@ -132,7 +132,7 @@ describe('one of three masters', () => {
     expect(host.text('/etc/kubernetes/manifests/kube-apiserver.yaml')).toBeDefined();
   });
 
-  it('keeps nothing where that is said', async () => {
+  it('keeps nothing with --keep-nothing', async () => {
     const host = new ResetHost();
     await apply(await resetSteps(host, false), host);
     expect(end(host)).toMatchObject({ ...LEFT, members: ['master2', 'master3'] });
@@ -140,7 +140,7 @@ describe('one of three masters', () => {
     expect(host.executed.some(command => command.includes('snapshot'))).toBe(false);
   });
 
-  it("deletes the cluster's snapshots, and not what an operator has next to them", async () => {
+  it("deletes the cluster's snapshots, but not an operator's files next to them", async () => {
     const host = new ResetHost();
     const [own, ...ours] = [
       'nightly.db',
@@ -154,8 +154,8 @@ describe('one of three masters', () => {
   });
 });
 
-describe('the only master', () => {
-  it('goes without asking anybody, and its data is moved aside where its etcd cannot be asked', async () => {
+describe('the reset of the only master', () => {
+  it('removes no member or node, and moves the data aside if etcd does not answer', async () => {
     const host = new ResetHost(1);
     host.put('/etc/kubernetes/manifests/kube-apiserver.yaml', '- --etcd-servers=https://10.0.0.1:2379\n');
     host.broken.add('master1');
@@ -166,8 +166,8 @@ describe('the only master', () => {
   });
 });
 
-describe('a worker', () => {
-  it('is taken down, and leaves its node to a master', async () => {
+describe('the reset of a worker', () => {
+  it('cleans the host, but does not delete its node', async () => {
     const host = new ResetHost();
     for (const [path] of host.modes()) {
       const master = /etcd|manifests|admin\.conf|keepalived|kube-el7-install\/(?!journal)|\.kube/;
@@ -181,8 +181,8 @@ describe('a worker', () => {
   });
 });
 
-describe('a host on which nothing was begun', () => {
-  it('stays as it is', async () => {
+describe('the reset of a host without an installation', () => {
+  it('removes no files', async () => {
     const host = new ResetHost();
     for (const [path] of host.modes()) if (path !== '/usr/bin/kubeadm') host.drop(path);
     Object.assign(host, { containers: false, vip: false, rules: '', links: [], routes: [] });
@@ -197,7 +197,7 @@ describe('a host on which nothing was begun', () => {
   });
 });
 
-it('deletes nothing below the kubelet while a volume is mounted there', async () => {
+it("reset deletes nothing in the kubelet's directory while a volume is mounted there", async () => {
   const host = new ResetHost().answer(/ umount$/m, { code: 1, stderr: 'still mounted' });
   await expect(reset(host)).rejects.toThrow();
   expect(host.containers).toBe(false);
@@ -205,7 +205,7 @@ it('deletes nothing below the kubelet while a volume is mounted there', async ()
   expect(host.executed.some(command => command.startsWith('kubeadm reset'))).toBe(false);
 });
 
-it('leaves a directory of the kubelet that is a link to another disk', async () => {
+it('reset keeps a kubelet directory that is a link to another disk', async () => {
   const host = new ResetHost().answer(/^rpm -qf /, { code: 1 });
   for (const path of ['/data/kubelet', '/var/lib/cni', '/etc/cni', '/etc/cni/net.d'])
     await host.makeDirectory(path, 0o755);
@@ -227,7 +227,7 @@ it('leaves a directory of the kubelet that is a link to another disk', async () 
 it.each([
   ['#!/bin/sh\n# Written by kube-el7-install: starts its copy\n', [LAUNCHER]],
   ['#!/usr/bin/env node\n', []],
-])('removes the launcher of the installer, and no other program of that name: %j', async (text, removed) => {
+])('reset removes the launcher, but no other program of that name: %j', async (text, removed) => {
   const host = new ResetHost().answer(/^rpm -qf /, { code: 1 });
   await host.write(LAUNCHER, Buffer.from(text), 0o755);
   const step = clearState();

@@ -28,7 +28,7 @@ beforeAll(async () => {
 const given = (more: Partial<Arguments> = {}): Arguments =>
   ({ command: 'readd-member', planOnly: true, ...more }) as Arguments;
 
-/** One of three masters, with everything by which it is known to be one. */
+/** One of three masters, with the files that identify it as a master. */
 function master(): RestoreHost {
   const host = new RestoreHost(recordOf(3));
   host.put('/etc/kubernetes/kube-el7-install/kubeadm-init.yaml', configuration);
@@ -38,7 +38,7 @@ function master(): RestoreHost {
     .respond(/maintenance\/alarm$/, { error: 'connect ECONNREFUSED' });
 }
 
-/** A restore of the host's own data is cut off before the first change of that step. */
+/** Interrupts a restore of the host's own data before the first change of that step. */
 async function cutOff(host: RestoreHost, before: string): Promise<RestoreHost> {
   const { sources, known } = await findSources(host, host.record);
   const [source] = sources;
@@ -51,7 +51,7 @@ async function cutOff(host: RestoreHost, before: string): Promise<RestoreHost> {
   return host;
 }
 
-/** The other masters are there again, and with this one's etcd they are healthy. */
+/** The other masters are back, and are healthy if they have a quorum together with this etcd. */
 function others(host: RestoreHost, ...addresses: readonly string[]): RestoreHost {
   const answer = (body: string, status = 200) => ({ status, headers: {}, body, roundTripMs: 1 });
   for (const address of addresses) host.others.add(address);
@@ -73,9 +73,9 @@ const files = (host: RestoreHost) =>
     .filter(([path]) => !path.includes('/snapshots'))
     .map(([path]) => [path, host.text(path)]);
 
-describe('a restore that was begun, and the others come back', () => {
+describe('an unfinished restore, when the other masters come back,', () => {
   it.each(['restore-safety', 'restore-stop', 'restore-copy', 'restore-extract', 'restore-swap'])(
-    'is given up by the plain command where it was cut off before %s, and all is as it was',
+    'is aborted by readd-member without flags if it stopped before %s, and all files are as before',
     async step => {
       const before = files(master());
       const host = others(await cutOff(master(), step), ...OTHERS);
@@ -91,7 +91,7 @@ describe('a restore that was begun, and the others come back', () => {
     },
   );
 
-  it('is given up without waiting for a quorum where the cluster was restored on another master meanwhile', async () => {
+  it('is aborted without waiting for a quorum if another master was restored meanwhile', async () => {
     const host = others(await cutOff(master(), 'restore-copy'), ...OTHERS);
     host.put('/var/lib/kube-el7-install/etcd-cluster-id', 'c1\n').respond(/10\.0\.0\.[23]:2380\/members$/, {
       ...{ status: 200, headers: { 'x-etcd-cluster-id': 'ff' }, body: '[]', roundTripMs: 1 },
@@ -103,7 +103,7 @@ describe('a restore that was begun, and the others come back', () => {
     expect(kinds).not.toContain('await');
   });
 
-  it('is given up from wherever giving up was cut off', async () => {
+  it('is aborted by a second run if the abort is interrupted', async () => {
     for (let cut = 0; cut < 6; cut += 1) {
       const host = others(await cutOff(master(), 'restore-copy'), ...OTHERS);
       let made = 0;
@@ -123,7 +123,7 @@ describe('a restore that was begun, and the others come back', () => {
     }
   });
 
-  it('has its data moved back where it was cut off between the two renames', async () => {
+  it('has its data moved back if it stopped between the two renames', async () => {
     const host = others(await cutOff(master(), 'restore-swap'), ...OTHERS);
     for (const [path, mode] of host.modes()) {
       if (!path.startsWith(`${MEMBER}/`)) continue;
@@ -135,7 +135,7 @@ describe('a restore that was begun, and the others come back', () => {
     expect(host.runs(CLUSTER)).toBe(true);
   });
 
-  it('is not gone on with whatever is accepted, and is told how it is given up instead of whom to power off', async () => {
+  it('is not continued even with --accept-data-loss, and the hint says how to abort it', async () => {
     const host = others(await cutOff(master(), 'restore-copy'), '10.0.0.2');
     const args = given({ acceptDataLoss: true });
     const [finding] = (await verdictCheck(args).run(host)).slice(-1);
@@ -157,8 +157,8 @@ describe('a restore that was begun, and the others come back', () => {
   });
 });
 
-describe('a restore that was begun, and nobody is there', () => {
-  it('is gone on with, or given up by its own word', async () => {
+describe('an unfinished restore, while the other masters are down,', () => {
+  it('is aborted only with --give-up-restore', async () => {
     const host = await cutOff(master(), 'restore-copy');
     const found = await examine(host);
     expect(found).toMatchObject({ verdict: 'quorum-lost', mayGiveUp: true });
@@ -172,7 +172,7 @@ describe('a restore that was begun, and nobody is there', () => {
 });
 
 describe('a restore that has replaced the data', () => {
-  it('is not given up any more, whoever is there and whatever is said', async () => {
+  it('cannot be aborted, even with --give-up-restore and the other masters back', async () => {
     const host = others(await cutOff(master(), 'restore-start'), ...OTHERS);
     expect(await examine(host)).toMatchObject({ verdict: 'quorum-lost' });
     expect(await examine(host)).not.toHaveProperty('mayGiveUp');
@@ -182,7 +182,7 @@ describe('a restore that has replaced the data', () => {
     expect(host.text(`${ASIDE}/snap/db`)).toBe('of the old cluster, revision 900');
   });
 
-  it('nor where there was no data of its own before, so that nothing lies aside', async () => {
+  it('cannot be aborted if the host had no data before, so that none was moved aside', async () => {
     const host = master();
     for (const [path] of host.modes()) if (path.startsWith(`${MEMBER}/`)) host.drop(path);
     const snapshot = '/var/lib/kube-el7-install/snapshots/20261125T175223Z-before-master2.db';
@@ -192,7 +192,7 @@ describe('a restore that has replaced the data', () => {
     expect(await examine(others(host, ...OTHERS))).not.toHaveProperty('mayGiveUp');
   });
 
-  it('nor by a later attempt, which finds the data of an earlier one', async () => {
+  it('is recognized by a later attempt, which finds the data that was moved aside', async () => {
     const attempt = { id: '20261125T181553Z', source: 'member', revision: 1, known: 1 };
     const host = new RestoreHost(recordOf(3));
     expect(await progressOf(host, { ...attempt, own: MEMBER })).toBe('untouched');
@@ -203,7 +203,7 @@ describe('a restore that has replaced the data', () => {
 it.each([
   [true, 0],
   [false, 1],
-])('a kubelet that reads manifests again (%s) has the stopped one moved %i times', async (rereads, times) => {
+])('with rereadsManifests %s, the kubelet is made to reread a manifest %i times', async (rereads, times) => {
   const host = master();
   const { sources, known } = await findSources(host, host.record);
   const [source] = sources;

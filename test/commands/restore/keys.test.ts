@@ -48,7 +48,7 @@ describe('after a restore', () => {
     return step.plan(await step.probe(host));
   }
 
-  it("this host's keys are stored in place of the snapshot's, but no file of an operator", async () => {
+  it("this host's keys replace the stored keys of the snapshot, except an operator's files", async () => {
     const [change, ...more] = await planned(restored(new RenewHost(young), other, HERE), [APISERVER]);
     if (change?.kind !== 'merge' || typeof change.content !== 'object' || !('files' in change.content))
       throw new Error('nothing is stored');
@@ -59,14 +59,14 @@ describe('after a restore', () => {
     expect(more.map(({ kind }) => kind)).toEqual(['await']);
   });
 
-  it('nothing changes if the snapshot has the same', async () => {
+  it('nothing changes if the snapshot has the same keys', async () => {
     expect(await planned(new RenewHost(young))).toEqual([]);
   });
 
   it.each([
     ['an earlier', () => other, 1],
     ['the present', () => young, 0],
-  ])('cluster-info with %s CA', async (_, snapshot, changes) => {
+  ])('cluster-info is updated only if its CA is outdated: %s CA', async (_, snapshot, changes) => {
     const host = new RenewHost(young);
     host.objects.set(CLUSTER_INFO_MAP, {
       data: { kubeconfig: snapshot().secrets.get('master1')?.get('admin.conf') },
@@ -120,7 +120,7 @@ describe('a master that is added', () => {
     await expectCurrent(host);
   });
 
-  it("keeps stored certificates that work, and gets the key that Secrets are encrypted with, and etcd's image", async () => {
+  it('keeps its valid certificates, and gets the current encryption key and etcd image', async () => {
     const host = new RenewHost(young).put(ENCRYPTION_CONFIG, 'secret: new\nsecret: old\n');
     const stored = host.secrets.get('master3');
     const [before, manifest = ''] = [host.kept('master3', APISERVER), stored?.get('etcd-cluster.yaml')];

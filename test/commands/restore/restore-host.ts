@@ -19,16 +19,16 @@ export const SECRET_FILES = (sum: string): string =>
 const answer = (body: string, status = 200): HttpOutcome => ({ status, headers: {}, body, roundTripMs: 1 });
 const REFUSED: HttpOutcome = { error: 'connect ECONNREFUSED' };
 
-/** A database as this stand-in has it: its text is the newest revision. */
+/** A fake database is a text that contains its newest revision. */
 const revisionOf = (text: string | undefined): number =>
   Number(/revision (\d+)/.exec(text ?? '')?.[1] ?? NaN);
 
 /**
- * A stand-in for the master that is left: it runs etcd and the apiserver where their manifests are pods, moves and copies files,
- * and restores snapshots. Without the others its etcd has a quorum only once its data is that of a cluster of its own.
+ * A fake of the remaining master: it runs etcd and the apiserver if their manifests are pods, moves and copies files,
+ * and restores snapshots. Without the others, its etcd has a quorum only after it is restored as a new cluster.
  */
 export class RestoreHost extends FakeHost {
-  /** Addresses of other masters at which somebody answers. */
+  /** Addresses of other masters that answer. */
   readonly others = new Set<string>();
   readonly secrets = new Map<string, Map<string, string>>();
   annotation = '';
@@ -62,7 +62,7 @@ export class RestoreHost extends FakeHost {
     this.#script();
   }
 
-  /** What etcd makes of a copy of a data directory. */
+  /** The result of starting etcd with a copy of a data directory. */
   opens(directory: string): Answer {
     const revision = revisionOf(this.text(`${directory}/snap/db`));
     return Number.isNaN(revision)
@@ -79,7 +79,7 @@ export class RestoreHost extends FakeHost {
     return runs ? this.text(`${MEMBER}/snap/db`) : undefined;
   }
 
-  /** A host in the same state that goes its own way from here. */
+  /** An independent copy of this host. */
   copy(): RestoreHost {
     const copy = new RestoreHost(this.record);
     for (const [path] of copy.modes()) copy.drop(path);

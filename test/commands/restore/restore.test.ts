@@ -47,7 +47,7 @@ describe('a restore', () => {
         const host = withSnapshot(new RestoreHost(record)).put(ETCD_CLUSTER_ID, 'c1\n');
         const stages = await stagesFor(host, id);
         await apply(stages, host);
-        // The new cluster has another one, for which the next run would refuse.
+        // The new cluster has another ID, so the next run would refuse it if the old ID stayed.
         expect(host.text(ETCD_CLUSTER_ID)).toBeUndefined();
         expectRestored(host, id === 'member' ? 900 : 500);
         expect((await apply(stages.slice(1), host)).length).toBe(0);
@@ -55,7 +55,7 @@ describe('a restore', () => {
     }
   }
 
-  it('leaves the manifest of an apiserver as it is that asks the etcd beside it', async () => {
+  it('does not change an apiserver manifest that already uses the local etcd', async () => {
     const host = new RestoreHost(recordOf(3));
     const path = '/etc/kubernetes/manifests/kube-apiserver.yaml';
     const own = (host.text(path) ?? '').replace(/--etcd-servers=.*/, '--etcd-servers=https://127.0.0.1:2379');
@@ -70,7 +70,7 @@ describe('a restore', () => {
     }
   });
 
-  it("accepts a copy of etcd's database file, which has whole pages and no checksum, and says so", async () => {
+  it("accepts a copy of etcd's database file, which has no checksum, and says so", async () => {
     const host = withSnapshot(new RestoreHost(recordOf(3)), 'damaged, revision 500'.padStart(4096));
     const { sources } = await findSources(host, host.record);
     expect(sources.find(({ id }) => id === SNAPSHOT)?.loss).toContain("a copy of etcd's database file");
@@ -79,7 +79,7 @@ describe('a restore', () => {
     expect(host.executed.find(one => one.includes('snapshot restore'))).toContain('--skip-hash-check');
   });
 
-  it('lets the tail of the log count, in the copy alone', async () => {
+  it('commits the tail of the log in the copy, and leaves the original unchanged', async () => {
     const host = new RestoreHost(recordOf(3));
     const before = host.text(`/var/lib/etcd/member/${LOG_FILE}`);
     const lengths: number[] = [];
@@ -91,7 +91,7 @@ describe('a restore', () => {
     expect(host.text(`${ASIDE}/${LOG_FILE}`)).toBe(before);
   });
 
-  it('says what is to be done where the revision goes back too far to be raised', async () => {
+  it('adds a note if the revision goes back too far to be raised', async () => {
     const host = withSnapshot(new RestoreHost(recordOf(3)));
     host.put('/var/lib/etcd/member/snap/db', 'of the old cluster, revision 300000', 0o600);
     const { sources, known } = await findSources(host, host.record);
@@ -104,7 +104,7 @@ describe('a restore', () => {
     expect(host.etcd).toContain('revision 500');
   });
 
-  it('is refused where another member answers, and where there is a quorum; nothing is changed', async () => {
+  it('is refused without changes if another member answers or there is a quorum', async () => {
     const host = withSnapshot(new RestoreHost(recordOf(3)));
     const stages = await stagesFor(host, 'member');
     host.others.add('10.0.0.3');
@@ -122,7 +122,7 @@ describe('a restore', () => {
   it.each([
     ['anything is ended', 'restore-safety', true],
     ['the data is replaced', 'restore-data', false],
-  ])('stops before %s where somebody came back in between', async (_, during, runs) => {
+  ])('stops before %s if another master has come back', async (_, during, runs) => {
     const host = new RestoreHost(recordOf(3));
     const stages = await stagesFor(host, 'member');
     const back = apply(stages, host, (_change, { id }) => {
@@ -133,7 +133,7 @@ describe('a restore', () => {
     expect(host.text('/var/lib/etcd/member/snap/db')).toBe('of the old cluster, revision 900');
   });
 
-  it('does not start a second cluster where another master was restored at the same time', async () => {
+  it('does not start a second cluster if another master was restored at the same time', async () => {
     const host = new RestoreHost(recordOf(3));
     const stages = await stagesFor(host, 'member');
     const body = '[{"id":1,"peerURLs":["https://10.0.0.2:2380"],"name":"master2"}]';
@@ -145,7 +145,7 @@ describe('a restore', () => {
     expect(host.runs(CLUSTER)).toBe(false);
   });
 
-  it('ends the same when it is cut off before any of its changes and run again', async () => {
+  it('has the same result if it is interrupted before any change and repeated', async () => {
     for (const id of ['member', SNAPSHOT]) {
       for (let cut = 0; ; cut += 1) {
         const host = withSnapshot(new RestoreHost(recordOf(3, 1)));
@@ -156,7 +156,7 @@ describe('a restore', () => {
         }).catch((error: unknown) => String(error));
         if (typeof outcome !== 'string') break;
         expect(outcome).toContain('cut off');
-        // The last thing to go is what tells that there is something left to do.
+        // The marker of an unfinished restore is removed last.
         if ((await unfinishedAttempt(host)) === undefined && count > 5) continue;
         await apply(await stagesFor(host, id), host);
         expectRestored(host, id === 'member' ? 900 : 500);
@@ -164,7 +164,7 @@ describe('a restore', () => {
     }
   });
 
-  it("takes this host's own data again, where a snapshot was put in its place and the operator thinks better of it", async () => {
+  it("can switch back to this host's own data after a snapshot has replaced it", async () => {
     const host = withSnapshot(new RestoreHost(recordOf(3)));
     const cut = apply(await stagesFor(host, SNAPSHOT), host, (_, { id }) => {
       if (id === 'restore-start') throw new Error('cut off');
@@ -181,7 +181,7 @@ describe('a restore', () => {
     expect(host.text(`${ASIDE}/snap/db`)).toBe('of the old cluster, revision 900');
   });
 
-  it('replaces nothing where less was restored than the source has', async () => {
+  it('replaces nothing if the restored revision is lower than that of the source', async () => {
     const host = withSnapshot(new RestoreHost(recordOf(3)));
     const stages = await stagesFor(host, SNAPSHOT);
     host.answer(/etcdctl snapshot status \S+\.new\//, '{"hash":7,"revision":499}');
@@ -189,7 +189,7 @@ describe('a restore', () => {
     expect(host.text('/var/lib/etcd/member/snap/db')).toContain('revision 900');
   });
 
-  it('says why etcd does not open its copy, where it ends only then', async () => {
+  it("reports the cause from etcd's log if etcd cannot open the copy", async () => {
     const host = new RestoreHost(recordOf(3)).answer(/^docker logs /, {
       stderr: '2026-11-30 12:57:50.47 C | etcdserver: write /x: no space left on device\n',
     });
@@ -203,7 +203,7 @@ describe('a restore', () => {
     });
   });
 
-  it('fails before anything is replaced where its copy turns out to be damaged', async () => {
+  it('fails before anything is replaced if the copy is damaged', async () => {
     const host = new RestoreHost(recordOf(3));
     const stages = await stagesFor(host, 'member');
     const failing = apply(stages, host, (change, { id }) => {

@@ -39,7 +39,7 @@ it.each([
   ['kubeadm:cluster-admins', true, 0],
   ['system:masters', false, 0],
 ])(
-  'an admin.conf of %s, whose binding exists: %s, needs %d commands',
+  'an admin.conf in the group %s (binding exists: %s) needs %d commands',
   async (organization, isBound, count) => {
     const host = new AlarmedHost(made);
     const certificate = {

@@ -18,8 +18,8 @@ const CA: CertificateSpec = {
   ...{ dnsNames: [], addresses: [], usage: 'ca' },
 };
 
-describe('what a lost cluster can be made again from', () => {
-  it("is this host's own data first, then its snapshots; each says what would be lost", async () => {
+describe('the search for restore sources', () => {
+  it("lists this host's own data first, then its snapshots, each with the expected loss", async () => {
     const host = withSnapshot(new RestoreHost(recordOf(3)));
     const { sources, rejected, known } = await findSources(host, host.record);
     expect(sources.map(({ id, revision, time }) => [id, revision, time])).toEqual([
@@ -34,7 +34,7 @@ describe('what a lost cluster can be made again from', () => {
     expect(host.changes).toEqual([]);
   });
 
-  it('is not what an earlier restore has discarded, although that has a higher revision', async () => {
+  it('does not prefer data discarded by an earlier restore, despite its higher revision', async () => {
     const host = withSnapshot(new RestoreHost(recordOf(3)), 'revision 500000');
     host.put(SNAPSHOT.replace('.db', '.json'), '{"hash":7,"revision":500000}');
     host.answer(/^grep -a -o .*snap\/db$/, 'kube-el7-install/restored\x12P20261125T175500Z\n');
@@ -43,13 +43,13 @@ describe('what a lost cluster can be made again from', () => {
     expect(sources[1]?.loss).toContain('before the cluster was last restored');
   });
 
-  it('is looked at by its files where etcd does not run', async () => {
+  it('reads the data files if etcd does not run', async () => {
     const host = new RestoreHost(recordOf(3)).drop(CLUSTER);
     const { sources } = await findSources(host, host.record);
     expect(sources[0]?.loss).toContain('ever received, up to revision 900');
   });
 
-  it('leaves out what is damaged, and says why', async () => {
+  it('rejects damaged sources, with the reason', async () => {
     const host = withSnapshot(new RestoreHost(recordOf(3)), 'damaged, revision 500');
     host.drop(`/var/lib/etcd/member/${LOG_FILE}`);
     const copy = '/var/lib/etcd/kube-el7-install-snapshots/20261125T170000Z-before-master3.db';
@@ -61,24 +61,24 @@ describe('what a lost cluster can be made again from', () => {
       [SNAPSHOT, 'it is damaged or truncated'],
       [copy, 'its hash or revision differs from what was recorded when it was taken'],
     ]);
-    // Its database can be read, and what its log had beyond it cannot be known.
+    // The database is readable, but how far the log went beyond it is unknown.
     expect(known).toBe(20_900);
   });
 
-  it("takes no database of another program for a copy of etcd's", async () => {
+  it('rejects the database file of another program', async () => {
     const host = withSnapshot(new RestoreHost(recordOf(3)), 'damaged, revision 0'.padStart(4096));
     const { rejected } = await findSources(host, host.record);
     expect(rejected).toEqual([{ id: SNAPSHOT, reason: "it is not a copy of etcd's database" }]);
   });
 
-  it('says of a compressed snapshot that it is to be unpacked', async () => {
+  it('rejects a compressed snapshot, and says to unpack it', async () => {
     const host = withSnapshot(new RestoreHost(recordOf(3)));
     host.answer(/^sh -c set -e\nhead /, `${'c'.repeat(64)}\n${'d'.repeat(64)}\n1f8b\n`);
     const { rejected } = await findSources(host, host.record);
     expect(rejected).toEqual([{ id: SNAPSHOT, reason: 'it is compressed: unpack it first' }]);
   });
 
-  it('does not offer data that etcd does not start with, says why, and counts from what its database shows', async () => {
+  it('rejects data that etcd cannot open, but still uses its revision to count the loss', async () => {
     for (const [outcome, reason] of [
       [
         {
@@ -110,7 +110,7 @@ describe('what a lost cluster can be made again from', () => {
     }
   });
 
-  it('tells the revision that etcd has after it was opened, not the one of its database', async () => {
+  it('reports the revision after etcd has opened the data, not that of the database file', async () => {
     const host = new RestoreHost(recordOf(1)).drop(INIT);
     host.opens = () => '[{"Status":{"header":{"revision":912}}}]';
     const { sources, known } = await findSources(host, host.record);
@@ -120,7 +120,7 @@ describe('what a lost cluster can be made again from', () => {
     );
   });
 
-  it('does not say that nothing is lost where etcd passes over entries that were agreed on', async () => {
+  it('reports a loss if etcd skips committed log entries', async () => {
     const host = new RestoreHost(recordOf(1)).drop(INIT);
     const log = new WrittenLog().entry(1).state(1);
     const end = log.length;
@@ -138,13 +138,13 @@ describe('what a lost cluster can be made again from', () => {
     [1, 'Kept: what etcd'],
     [3, 'Kept: everything that'],
   ])(
-    'counts what the etcd of %i masters has dropped from its log when it started',
+    'with %i masters, reports entries that etcd dropped at startup as lost only for a single master',
     async (masters, message) => {
       const host = new RestoreHost(recordOf(masters));
       const whole = new WrittenLog().entry(1).state(1);
       const end = whole.length;
       const before = Buffer.concat([whole.entry(2).state(2).entry(3).state(3).bytes, Buffer.alloc(2 ** 22)]);
-      // The length of a record is damaged, so that it seems to have some MiB.
+      // Damages the length of a record, so that it appears to be several MiB long.
       before[end + 2] = 0x20;
       host.put(`/var/lib/etcd/member/${LOG_FILE}.broken`, before, 0o644);
       host.put(
@@ -158,7 +158,7 @@ describe('what a lost cluster can be made again from', () => {
     },
   );
 
-  it('has etcd open the same data once', async () => {
+  it('opens the same data with etcd only once', async () => {
     const host = new RestoreHost(recordOf(3)).answer(
       /^stat --format=%n/,
       '/var/lib/etcd/member/snap/db 1 2 3\n',
@@ -170,7 +170,7 @@ describe('what a lost cluster can be made again from', () => {
     expect(count).toBe(1);
   });
 
-  it('is a snapshot without the CA of this cluster only if somebody chooses it, however new it is', async () => {
+  it('uses a snapshot of another cluster only if it is named, even if it is the newest', async () => {
     const { cert } = await makeCertificate(CA);
     const directory = mkdtempSync(join(tmpdir(), 'snapshot-'));
     const before = (await makeCertificate(CA)).cert;
@@ -219,7 +219,7 @@ describe('what a lost cluster can be made again from', () => {
     expect(sourceOf(alone, { snapshot: '/root/other.db' })?.revision).toBe(7000);
   });
 
-  it('is not a directory of snapshots, which is not called missing', async () => {
+  it('rejects a directory with another reason than a missing file', async () => {
     const host = new RestoreHost(recordOf(3)).put('/backup/a.db', 'revision 700');
     const reasons = ['/backup', '/none'].map(
       async path => (await findSources(host, host.record, path)).rejected,
@@ -230,7 +230,7 @@ describe('what a lost cluster can be made again from', () => {
     ]);
   });
 
-  it('may be a snapshot at a place of its own, too', async () => {
+  it('includes a named snapshot outside the snapshot directory', async () => {
     const host = new RestoreHost(recordOf(3)).put('/root/a.db', 'revision 700');
     const { sources } = await findSources(host, host.record, '/root/a.db');
     expect(sources.map(({ id }) => id)).toEqual(['member', '/root/a.db']);

@@ -36,7 +36,7 @@ const WHOLE = `${'c'.repeat(64)}\n${'c'.repeat(64)}`;
 const DATABASE = '/var/lib/etcd/member/snap/db';
 const ANSWER = { status: 200, headers: {}, body: '{}', roundTripMs: 1 };
 
-/** Three healthy masters with a snapshot, in which master1 has its present files but for those that `then` changes. */
+/** Three healthy masters, and a snapshot with master1's current files except those that `then` changes. */
 function three(then: Readonly<Record<string, (text: string) => string>> = {}): GrowHost {
   const host = new GrowHost(made);
   const files = Object.fromEntries(host.secrets.get('master1') ?? []);
@@ -164,7 +164,7 @@ describe('a rollback', () => {
     expectAlone(host);
   });
 
-  it('continues wherever it was killed while it removed them', async () => {
+  it('continues after it is killed at any point while it removes members', async () => {
     const whole = three();
     const steps = await untilStop(whole);
     const moments = await momentsOf(
@@ -201,7 +201,7 @@ describe('a rollback', () => {
   });
 });
 
-describe('the only member that is left', () => {
+describe('the last remaining member in a rollback', () => {
   /** Its etcd has a quorum, and so is healthy. */
   function healthy(): RestoreHost {
     return withSnapshot(new RestoreHost(recordOf(3))).put(DATABASE, 'of a new cluster, revision 900', 0o600);
@@ -213,7 +213,7 @@ describe('the only member that is left', () => {
     return restoreStages(host.record, source, { attempt });
   }
 
-  it('is restored only on purpose', async () => {
+  it('is not restored while it is healthy, unless a rollback was requested', async () => {
     const host = healthy();
     await expect(restore(await stagesFor(host, {}), host)).rejects.toThrow(/is healthy and has a quorum/);
   });
@@ -227,7 +227,7 @@ describe('the only member that is left', () => {
     expect(Number(/revision (\d+)/.exec(host.etcd ?? '')?.[1])).toBeGreaterThan(7000);
   });
 
-  it('tells the masters again which upgrade was reverted', async () => {
+  it('stores the version of the reverted upgrade for each master again', async () => {
     const host = healthy();
     await restore(await stagesFor(host, { rollsBack: 'snapshot restore', takenBack: '1.21.2' }), host);
     expect([...host.secrets.values()].map(one => one.get(TAKEN_BACK_KEY))).toEqual(Array(3).fill('1.21.2'));

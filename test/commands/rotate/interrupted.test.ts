@@ -15,7 +15,7 @@ beforeAll(async () => {
   installed = await certified({ age: 10 });
 }, 600_000);
 
-it('a renewal after an interrupted run gives kube-controller-manager its signer; the installation refuses', async () => {
+it("during a CA rotation, install is refused and renewal sets the controller's signer", async () => {
   const kept = (key: string): string => installed.secrets.get('master1')?.get(key) ?? '';
   const host = new RotateHost(installed, {
     trust: kept('pki.ca.crt'),

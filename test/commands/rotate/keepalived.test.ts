@@ -10,7 +10,7 @@ const [here] = MASTERS;
 it.each([
   [`    kube-el7-install/ca: ${'0'.repeat(64)}\n`, ['write', 'await']],
   ['', []],
-])("a single master's keepalived with the annotation %j", async (annotation, changes) => {
+])('a single master restarts keepalived only for an old CA annotation: %j', async (annotation, changes) => {
   const host = new FakeHost();
   host.put(CLUSTER_CA.certPath, 'new');
   host.put(KEEPALIVED_MANIFEST, `kind: Pod\nmetadata:\n  annotations:\n${annotation}`);

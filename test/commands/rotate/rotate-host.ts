@@ -32,7 +32,7 @@ const base64 = (text: string): string => Buffer.from(text).toString('base64');
 const JOBS = '/apis/batch/v1/namespaces/kube-system/jobs';
 const known = new Map<string, boolean>();
 
-/** The same pairs are asked for at every change. */
+/** Cached, because the same pairs are checked at every change. */
 function signedBy(leaf: string, cas: string): boolean {
   const found =
     known.get(leaf + cas) ?? certificatesIn(cas).some(ca => isSignedBy(new X509Certificate(leaf), ca));
@@ -46,15 +46,15 @@ interface Started {
   readonly files: Readonly<Record<string, string>>;
 }
 
-/** What a node's kubelet trusts, and shows. */
+/** The CAs that a node's kubelet trusts, and the certificate that it presents. */
 interface Kubelet {
   readonly trust: string;
   readonly certificate: string;
 }
 
 /**
- * Three masters and a worker whose programs know the CAs that lay there when they started, as real ones do: `refusals` says who would
- * refuse whom at this moment.
+ * Three masters and a worker whose programs trust the CAs that were on disk when they started. `refusals` lists the
+ * connections that would fail now.
  */
 export class RotateHost extends RenewHost {
   readonly kubelets = new Map<string, Kubelet>();
@@ -150,12 +150,12 @@ export class RotateHost extends RenewHost {
     return copy;
   }
 
-  /** The Jobs of a replacement that the cluster has. */
+  /** The rotation Jobs that exist in the cluster. */
   get ownJobs(): readonly string[] {
     return [...this.#jobs, ...[...this.objects.keys()].filter(path => path.includes('-rotate-etcd-'))];
   }
 
-  /** Starts the programs anew whose manifests have changed. */
+  /** Restarts the programs whose manifests have changed. */
   look(): void {
     for (const { hostname } of MASTERS) {
       const read = (...paths: readonly string[]) =>
@@ -177,7 +177,7 @@ export class RotateHost extends RenewHost {
     }
   }
 
-  /** Who does not accept the certificate of whom; and controller managers that cannot sign. */
+  /** Lists the rejected certificates, and the controller managers that cannot sign. */
   refusals(): readonly string[] {
     this.look();
     const faults: string[] = [];
@@ -257,7 +257,7 @@ export class RotateHost extends RenewHost {
     return {};
   }
 
-  /** Each Job gives its kubelet what it was given itself; without a certificate, the kubelet keeps its own. */
+  /** Each Job passes its files to its kubelet. If it has no certificate, the kubelet keeps its own. */
   #trust(path: string): object {
     const documents = (fromYaml(this.text(path) ?? '') ?? []) as readonly {
       readonly kind: string;

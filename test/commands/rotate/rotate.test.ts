@@ -69,7 +69,7 @@ function names(host: RotateHost, path: string): readonly string[] {
 }
 
 describe('CAs are replaced', () => {
-  it('in three runs, in which nobody refuses anybody at any moment', async () => {
+  it('in three runs, during which no component ever rejects a certificate', async () => {
     const host = cluster();
     await madeHere(host);
     const before = new Map(CAS.map(({ certPath }) => [certPath, names(host, certPath)[0] ?? '']));
@@ -89,7 +89,7 @@ describe('CAs are replaced', () => {
     );
   }, 600_000);
 
-  it('to the same end where runs are killed before a change', async () => {
+  it('with the same result if a run is killed and repeated', async () => {
     const whole = cluster();
     const moments = await momentsOf(
       () => whole.copy(),
@@ -99,7 +99,7 @@ describe('CAs are replaced', () => {
     );
     expect(moments.length).toBeGreaterThan(100);
     for (const { host, at } of moments.filter((_, index) => index % 37 === 7)) {
-      // One of them goes on with what was left; a run that was killed at its first change is begun again.
+      // One run finishes the interrupted one. A run that was killed at its first change starts again.
       for (
         let runs = 0;
         runs === 0 || (await rotationPhase(host, [])) !== undefined || host.told.size > 0;
@@ -135,7 +135,7 @@ describe('CAs are replaced', () => {
     600_000,
   );
 
-  it('by the same run again, if that was killed before it had changed a CA', async () => {
+  it('by repeating the same phase if its run was killed at its start or end', async () => {
     const whole = cluster();
     await rotate(whole);
     for (const run of ['Run 2 of 3', 'Run 3 of 3']) {
@@ -152,7 +152,7 @@ describe('CAs are replaced', () => {
     }
   }, 600_000);
 
-  it('not while a node is away, which would lose the cluster', async () => {
+  it('only if all nodes are Ready, because an absent node would lose access', async () => {
     const host = cluster();
     host.away.add('worker1');
     const { stages, refused } = await rotationWork(host, { command: 'certs rotate-ca' } as Arguments);

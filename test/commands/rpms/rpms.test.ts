@@ -21,7 +21,7 @@ function put(name: string, content: string | Buffer): void {
   writeFileSync(path(name), content);
 }
 
-/** A script that says a version as the real program does; like a downloaded file, it is not executable. */
+/** A script that prints a version like the real program. Like a downloaded file, it is not executable. */
 function program(name: string, output: string): void {
   put(name, `#!/bin/sh\n[ "$*" = "${ASKED[name.replace(/.*\//, '')] ?? ''}" ] && echo '${output}' >&2\n`);
 }
@@ -83,7 +83,7 @@ describe('the official binaries in a folder', () => {
     expect(plugins.map(one => one.replace(/.*\//, ''))).toEqual(['host-local', 'loopback']);
   });
 
-  it('are reported all at once where they are missing, damaged, foreign or of another version', async () => {
+  it('are all reported at once if missing, damaged, or of a wrong platform or version', async () => {
     put(
       'kubelet',
       Buffer.concat([Buffer.from('7f454c4602010100', 'hex'), Buffer.alloc(10), Buffer.from([183, 0])]),
@@ -112,11 +112,11 @@ describe('the official binaries in a folder', () => {
       expect.stringMatching(/has no CNI plugins\. .*\/v1\.1\.1$/),
       expect.stringMatching(/has no crictl\./),
     ]);
-    // Whichever version it will be.
+    // The same if no version is requested.
     expect(await problems()).toContainEqual(expect.stringMatching(/has no CNI plugins\. .*\/v0\.8\.7$/));
   });
 
-  it('are not blamed where the file system runs no programs', async () => {
+  it('are reported with a noexec hint if the file system cannot run them', async () => {
     // A stand-in for noexec: the exit code of a program that may not be run.
     put('kubelet', '#!/bin/sh\nexit 126\n');
     expect(await problems('1.20.15')).toContainEqual(
@@ -124,7 +124,7 @@ describe('the official binaries in a folder', () => {
     );
   });
 
-  it('can be loose in one folder, with other files', async () => {
+  it('can be unpacked files in one folder, among other files', async () => {
     downloads();
     execFileSync('tar', ['-xzf', 'cni-plugins-linux-amd64-v0.8.7.tgz'], { cwd: path('') });
     rmSync(path('cni-plugins-linux-amd64-v0.8.7.tgz'));
@@ -133,7 +133,7 @@ describe('the official binaries in a folder', () => {
     expect((await found()).plugins.map(one => one.replace(/.*\//, ''))).toEqual(['host-local', 'loopback']);
   });
 
-  it('have the checksums beside them, in both forms', async () => {
+  it('are accepted with matching .sha256 and .sha512 files next to them', async () => {
     downloads();
     const sum = (name: string, kind: string): string =>
       createHash(kind)
@@ -145,7 +145,7 @@ describe('the official binaries in a folder', () => {
     expect(await problems()).toEqual([]);
   });
 
-  it('have their own version if none is demanded, but all the same', async () => {
+  it('determine the version if none is requested', async () => {
     downloads();
     program('kubectl', 'Client Version: v1.20.2');
     expect((await found()).programs.kubectl.version).toBe('1.20.15');
@@ -164,7 +164,7 @@ describe('the packages', () => {
     return written;
   }
 
-  it('have the same bytes again, and do not replace others with their names', async () => {
+  it('are reproducible, and do not overwrite existing files with the same name', async () => {
     downloads();
     const [one, other] = [join(directory, 'one'), join(directory, 'other')];
     await write(one);
@@ -182,7 +182,7 @@ describe('the packages', () => {
   });
 
   const hasRpm = spawnSync('rpm', ['--version']).status === 0;
-  it.skipIf(!hasRpm)('are what rpm verifies and installs, as the former repository had them', async () => {
+  it.skipIf(!hasRpm)("pass rpm's checks, and install like those of the former repository", async () => {
     downloads();
     const out = join(directory, 'out');
     await write(out);

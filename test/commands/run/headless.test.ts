@@ -7,7 +7,7 @@ import { replaced } from '../../screens/support/diagnoses';
 import { FakeInstaller } from '../../screens/support/fake-installer';
 import { given } from './ports';
 
-/** What stands on standard output. */
+/** Returns the standard output. */
 async function printed(args: Partial<Arguments>, installer: FakeInstaller): Promise<string> {
   let text = '';
   const print = (more: string): void => {
@@ -33,8 +33,8 @@ function examining(): FakeInstaller {
   return installer;
 }
 
-describe('the plan of putting members back', () => {
-  it('as lines begins with how each member is', async () => {
+describe('the plan of readd-member', () => {
+  it('starts with the state of each member in plain output', async () => {
     const text = await printed(putsBack, examining());
     const places = [
       'etcd of the cluster 10.160.24.100, seen from master1: A repair is possible now\n',
@@ -48,13 +48,13 @@ describe('the plan of putting members back', () => {
     expect(places[0]).toBe(0);
   });
 
-  it('as events has nothing but them', async () => {
+  it('is a single event in JSON output', async () => {
     const text = await printed({ ...putsBack, output: 'json' }, examining());
     expect(text.trimEnd().split('\n')).toHaveLength(1);
     expect(JSON.parse(text)).toMatchObject({ type: 'plan' });
   });
 
-  it('is what it was where nothing could be examined', async () => {
+  it('starts with the values if there is no diagnosis', async () => {
     expect(await printed(putsBack, new FakeInstaller())).toMatch(/^Values\n/);
   });
 });
@@ -101,7 +101,7 @@ it.each([true, false])('the first Ctrl-C ends a command only if it has nothing t
     expect(stopped).toHaveBeenCalledTimes(busy ? 1 : 0);
     expect(exit.mock.calls).toEqual(busy ? [] : [[130]]);
   } finally {
-    // They would end the tests that follow in this process.
+    // Left in place, these listeners would end later tests in this process.
     names.forEach((name, at) => added[at]?.forEach(one => process.removeListener(name, one)));
   }
 });

@@ -8,7 +8,7 @@ const KUBELET = '/etc/kubernetes/kubelet.conf';
 const CONFIG = '/var/lib/kube-el7-install/kubeadm-init.yaml';
 const FINISHED = '/var/lib/kube-el7-install/join-worker';
 
-describe('what a host is already', () => {
+describe('the detected state of a host', () => {
   it.each<[string, readonly string[], string]>([
     ['a new one', [], 'nothing'],
     [
@@ -35,7 +35,7 @@ describe('what a host is already', () => {
     });
   });
 
-  it('is a master that another tool made, with what shows it', async () => {
+  it('is a master created by another tool, with the file that shows it', async () => {
     expect(await readHostState(new FakeHost(KUBEADM_FILES), false)).toMatchObject({
       kind: 'master',
       other:
@@ -43,7 +43,7 @@ describe('what a host is already', () => {
     });
   });
 
-  it('has something to undo where a run has left a record, and starts no program to find out', async () => {
+  it('is undoable if a run has left a record, and is read without running programs', async () => {
     const host = new FakeHost({ '/var/lib/kube-el7-install/undo/20260302.jsonl': 'x' });
     expect(await readHostState(host, true)).toMatchObject({ underWay: true, undoable: true });
     expect(host.calls.every(({ kind }) => ['stat', 'list', 'read'].includes(kind))).toBe(true);

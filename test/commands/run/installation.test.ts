@@ -36,8 +36,8 @@ async function headless(
   return { code, seen, complaint, ports, types: seen.map(event => event.type) };
 }
 
-describe('a run without questions', () => {
-  it('checks, runs, and is 0; the second time nothing changes', async () => {
+describe('a non-interactive run', () => {
+  it('runs checks and steps and exits with 0; a second run changes nothing', async () => {
     const host = new FakeHost({ '/site/variables': VARIABLES });
     const first = await headless(host);
     expect(first.code).toBe(0);
@@ -57,7 +57,7 @@ describe('a run without questions', () => {
     expect(second.seen.at(-1)).toMatchObject({ type: 'run-finished', changed: 0, unchanged: 1 });
   });
 
-  it('removes what a run that was killed was writing, though the file is as it should be by now', async () => {
+  it('removes the temporary file of a killed run, even if the target is up to date', async () => {
     const left = '/etc/.made.0123456789ab.new';
     const host = new FakeHost({ '/site/variables': VARIABLES });
     const first = await headless(host);
@@ -73,7 +73,7 @@ describe('a run without questions', () => {
     expect(host.text(left)).toBeUndefined();
   });
 
-  it('stops with 2 at a fatal finding, with nothing changed', async () => {
+  it('exits with 2 and changes nothing after a fatal finding', async () => {
     const host = new FakeHost({ '/site/variables': VARIABLES });
     const bad = {
       ...fine,
@@ -86,7 +86,7 @@ describe('a run without questions', () => {
     expect(complaint).toContain('1 fatal finding');
   });
 
-  it('takes a check that breaks for fatal, and makes the others all the same', async () => {
+  it('treats a check that throws as fatal, and still runs the others', async () => {
     const host = new FakeHost({ '/site/variables': VARIABLES });
     const breaks = { ...fine, id: 'breaks', run: () => Promise.reject(new TypeError('x is undefined')) };
     const failing = {
@@ -102,7 +102,7 @@ describe('a run without questions', () => {
     expect(findings[1]).toEqual({ level: 'fatal', message: 'Not now.', fix: 'Later.' });
   });
 
-  it('is 1 where a step fails', async () => {
+  it('exits with 1 if a step fails', async () => {
     const host = new FakeHost({ '/site/variables': VARIABLES });
     host.write = () => Promise.reject(new Failure({ code: 'disk-full', message: 'Full.' }));
     const { code, seen } = await headless(host);
@@ -110,14 +110,14 @@ describe('a run without questions', () => {
     expect(seen.at(-1)).toMatchObject({ outcome: 'failed', failure: { code: 'disk-full' } });
   });
 
-  it('is 130 where it was interrupted before anything ran', async () => {
+  it('exits with 130 if it is interrupted before anything ran', async () => {
     const host = new FakeHost({ '/site/variables': VARIABLES });
     const { code } = await headless(host, { signal: AbortSignal.abort() });
     expect(code).toBe(130);
     expect(host.changes).toEqual([]);
   });
 
-  it('is 3 with all problems where something is wrong, and runs no check', async () => {
+  it('exits with 3 and lists all invalid variables, without running a check', async () => {
     const host = new FakeHost({ '/site/variables': 'TILLER=maybe\nFOO=1\n' });
     const { code, seen, complaint } = await headless(host);
     expect(code).toBe(3);
@@ -126,7 +126,7 @@ describe('a run without questions', () => {
     expect(complaint.match(/variables:2: FOO/g)).toHaveLength(1);
   });
 
-  it('refuses to change anything unless it is root', async () => {
+  it('refuses to change anything unless the user is root', async () => {
     const host = new FakeHost({ '/site/variables': VARIABLES });
     await expect(headless(host, { ports: { root: false } })).rejects.toMatchObject({
       report: { code: 'not-root' },
@@ -134,13 +134,13 @@ describe('a run without questions', () => {
     expect(host.changes).toEqual([]);
   });
 
-  it('does not end well where its work has come to be refused since the checks', async () => {
+  it('fails if its work is refused after the checks have passed', async () => {
     const host = new FakeHost({ '/site/variables': VARIABLES });
     const refused = { code: 'recovery-refused', message: 'Not as it was.' };
     const recipe = { ...recipeOf(), work: () => Promise.resolve({ stages: [], refused }) };
     const ports = portsOn(host);
     await expect(headless(host, { recipe, ports })).rejects.toMatchObject({ report: refused });
-    // And leaves its lock to the next one.
+    // It also releases its lock for the next run.
     await expect(headless(host, { recipe, ports })).rejects.toMatchObject({ report: refused });
     expect((await headless(host, { ports })).code).toBe(0);
   });
@@ -165,7 +165,7 @@ describe('a plan', () => {
     expect(host.changes).toEqual([]);
   });
 
-  it('made by somebody else than root says what it could not read', async () => {
+  it('lists what it could not read if the user is not root', async () => {
     const host = new FakeHost({ '/site/variables': VARIABLES, '/etc/made': 'x\n' });
     const [read, stat] = [host.read.bind(host), host.stat.bind(host)];
     const refused = () => Promise.reject(Object.assign(new Error('EACCES'), { code: 'EACCES' }));
@@ -197,7 +197,7 @@ describe('the variables file', () => {
     expect(await registry(new FakeHost({}))).toBe('');
   });
 
-  it('that is named and not there, or is no text, is a problem', async () => {
+  it('is reported if it is named but missing, or is not UTF-8', async () => {
     const own: Recipe = { ...recipeOf(), settings: () => Promise.resolve({ problems: [] }) };
     for (const recipe of [recipeOf(), own]) {
       expect(await registry(new FakeHost(), { variablesFile: 'mine' }, recipe)).toMatchObject({
@@ -233,7 +233,7 @@ describe('a token', () => {
     expect(journal).not.toContain(TOKEN);
   });
 
-  it('in a file that everybody can read is refused', async () => {
+  it('is refused if every user can read its file', async () => {
     const host = new FakeHost({ '/site/variables': VARIABLES, '/site/token': `${TOKEN}\n` });
     const { code, complaint } = await headless(host, { given: { tokenFile: 'token' } });
     expect(code).toBe(3);
@@ -242,7 +242,7 @@ describe('a token', () => {
   });
 });
 
-it('puts answers over flags, and tells the defaults', async () => {
+it("the wizard's defaults come from flags and variables, and answers override them", async () => {
   const host = new FakeHost({ '/site/variables': VARIABLES });
   const args = { ...given, answers: { KUBE_VERSION: '1.19.16' } };
   const { installer } = await openInstaller(args, recipeOf(), portsOn(host));
@@ -256,7 +256,7 @@ it('puts answers over flags, and tells the defaults', async () => {
   expect(loaded).toMatchObject({ settings: { kubeVersion: '1.18.20' } });
 });
 
-it('can run again after a failure with the same settings', async () => {
+it('the installer can run again with the same settings after a failure', async () => {
   const host = new FakeHost({ '/site/variables': VARIABLES });
   const { installer } = await openInstaller(given, recipeOf(), portsOn(host));
   const loaded = await installer.settings({});

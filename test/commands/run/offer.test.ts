@@ -3,7 +3,7 @@ import { openInstaller } from '../../../source/commands/run/installation';
 import { FakeHost } from '../../support/fake-host';
 import { given, portsOn, recipeOf } from './ports';
 
-it('the questions offer the versions in YUM_REPOSITORY, which a new host does not have yet', async () => {
+it('the wizard offers the versions in YUM_REPOSITORY before the host is set up for it', async () => {
   const host = new FakeHost({ '/site/variables': 'YUM_REPOSITORY=file:///srv/rpms\n' })
     .answer(/^yum /, { code: 1 })
     .answer(

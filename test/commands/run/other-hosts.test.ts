@@ -10,7 +10,7 @@ import { fileStep, given, portsOn, recipeOf } from './ports';
 const CA = '/site/ca.crt';
 
 describe('other hosts', () => {
-  it('are reached only where ssh was asked for', async () => {
+  it('are connected to only if ssh was requested', async () => {
     const settings = await settingsOf({ vip: 'vip.lab', masters: 'master1,master2' });
     expect((await otherHosts(settings, new FakeHost(), undefined)).hosts.size).toBe(0);
     const others = await otherHosts({ ...settings, ssh: { user: 'root' } }, new FakeHost(), undefined);
@@ -18,7 +18,7 @@ describe('other hosts', () => {
     await others.close();
   });
 
-  it('read the files of this host that the settings name, and the command to join', async () => {
+  it('read the configured files and the join command from this host', async () => {
     const settings = await settingsOf({ vip: 'vip.lab', masters: 'master1,master2' });
     const here = new FakeHost({ [CA]: 'the CA', [JOIN_WORKER]: 'kubeadm join' });
     const registry = { ...settings.registry, caFile: CA };
@@ -27,7 +27,7 @@ describe('other hosts', () => {
     expect((await hosts.get('master2')?.read(FIRST_JOIN_WORKER))?.toString()).toBe('kubeadm join');
   });
 
-  it('are handed to checks, plan and run, and let go of after each', async () => {
+  it('are passed to the checks, the plan and the run, and closed after each', async () => {
     const host = new FakeHost({ '/site/variables': 'DOCKER_REGISTRY=10.0.0.5:5000\n' });
     const master2 = new FakeHost({}, 'master2');
     const marks: (string | undefined)[] = [];

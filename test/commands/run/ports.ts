@@ -47,7 +47,7 @@ export function recipeOf(
   };
 }
 
-/** Ports on a host in memory; state and logs go to a directory of their own. */
+/** Ports for an in-memory host. State and logs go to a temporary directory. */
 export function portsOn(host: FakeHost, more: Partial<Ports> = {}): Ports {
   const directory = mkdtempSync(join(tmpdir(), 'installation-'));
   onTestFinished(() => {

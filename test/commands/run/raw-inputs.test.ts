@@ -11,11 +11,11 @@ async function topology(more: Partial<Arguments>) {
 }
 
 describe('VIP and masters', () => {
-  it('are nothing where nothing is said', async () => {
+  it('are empty by default', async () => {
     expect(await topology({})).toEqual({ vip: '', masters: '', where: { vip: 'flag', masters: 'flag' } });
   });
 
-  it('keep their own source where the wizard changes only one', async () => {
+  it('each keep their own source if the wizard changes only one', async () => {
     const gathered = await gather(new FakeHost(), { ...given, answers: { vip: 'a', masters: 'b' } }, around);
     const rawInputs = withAnswers(gathered.inputs, { masters: 'c', KUBE_VERSION: '1.19.16' });
     expect(rawInputs.topology).toEqual({ vip: 'a', masters: 'c', where: { vip: 'flag', masters: 'answer' } });
@@ -23,7 +23,7 @@ describe('VIP and masters', () => {
     expect(withAnswers(rawInputs, {}).topology).toEqual(rawInputs.topology);
   });
 
-  it('keep platform and ssh beside what the wizard answers', async () => {
+  it("keep the platform and ssh flags when the wizard's answers are added", async () => {
     const gathered = await gather(
       new FakeHost(),
       { ...given, platform: 'aws', ssh: { user: 'admin', keyFile: 'key' } },
@@ -36,7 +36,7 @@ describe('VIP and masters', () => {
     });
   });
 
-  it('take a key’s path from the working directory, unless it is absolute', async () => {
+  it('leave an absolute ssh key path unchanged', async () => {
     expect((await topology({ ssh: { keyFile: '/root/key' } })).ssh).toEqual({
       keyFile: { argument: '/root/key', path: '/root/key' },
     });

@@ -4,8 +4,8 @@ import { FakeHost } from '../../support/fake-host';
 
 const LEFT = '/etc/made.d/.one.conf.0123456789ab.new';
 
-describe('what an interrupted run was writing', () => {
-  it('is removed beside the file, on the host that it was written on, and nothing else is', async () => {
+describe('the temporary file of an interrupted run', () => {
+  it('is removed on the host on which it was written, and no other file is', async () => {
     const others = {
       '/etc/made.d/one.conf': 'one',
       '/etc/made.d/.one.conf.swp': 'an editor',
@@ -41,7 +41,7 @@ describe('what an interrupted run was writing', () => {
     ]);
   });
 
-  it('stays where the host does not answer, and the run goes on', async () => {
+  it('stays if the host does not answer, and the run continues', async () => {
     const here = new FakeHost({ [LEFT]: 'o' });
     here.list = () => Promise.reject(new Error('connection lost'));
     const notes: string[] = [];

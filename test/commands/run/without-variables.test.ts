@@ -32,7 +32,7 @@ const cast = (host: ResetHost): ResetHost =>
   host.answer('id -u', '0\n').answer(/^(rpm|yum|docker info|getenforce|lsmod|sysctl)\b/, { code: 1 });
 
 describe('without a variables file', () => {
-  it('reset shows its plan, invents no registry, and says that the host is not prepared again', async () => {
+  it('reset plans without a registry, and notes that the host is not prepared again', async () => {
     const { code, plan, text } = await run(cast(new ResetHost()), resetRecipe, {
       command: 'reset',
       planOnly: true,
@@ -44,13 +44,13 @@ describe('without a variables file', () => {
     expect(text).not.toContain('registry.invalid');
   });
 
-  it('reset comes as far as its checks, which say what it found', async () => {
+  it('reset runs its checks and reports their findings', async () => {
     const { code, text, complaint } = await run(cast(kubeadmMaster()), resetRecipe, { command: 'reset' });
     expect([code, complaint]).toEqual([2, expect.stringContaining('fatal finding')]);
     expect(text).toContain('--accept-data-loss');
   });
 
-  it('what is given for it and is wrong is told all the same', async () => {
+  it('reset still reports an invalid value that was given', async () => {
     const answers = { DOCKER_REGISTRY: 'http://x' };
     const { code, complaint } = await run(cast(new ResetHost()), resetRecipe, { command: 'reset', answers });
     expect([code, complaint]).toEqual([3, expect.stringContaining('DOCKER_REGISTRY')]);
@@ -59,12 +59,12 @@ describe('without a variables file', () => {
   it.each<[string, Recipe, Partial<Arguments>, number]>([
     ['undo', undoRecipe, { command: 'undo' }, 2],
     ['the join command', joinRecipe, { command: 'join-command', planOnly: true }, 0],
-  ])('%s asks for none', async (_, recipe, args, code) => {
+  ])('%s does not require DOCKER_REGISTRY', async (_, recipe, args, code) => {
     const done = await run(cast(new ResetHost()), recipe, args);
     expect([done.code, done.complaint.includes('DOCKER_REGISTRY')]).toEqual([code, false]);
   });
 
-  it('readd-member says whose a master is that it does not mend', async () => {
+  it('readd-member refuses a master that kubeadm created, and says so', async () => {
     await expect(run(cast(kubeadmMaster()), readdRecipe, { command: 'readd-member' })).rejects.toThrow(
       'is a master of a cluster that was created by kubeadm, not by this installer',
     );

@@ -25,7 +25,7 @@ describe('the command line of snapshots', () => {
     'snapshot schedule --off --keep 3',
     'snapshot save --every 6h',
     'snapshot list x',
-  ])('is refused where it means nothing: %s', line => {
+  ])('is refused if it is invalid: %s', line => {
     expect(read(line).kind).toBe('problems');
   });
 

@@ -18,7 +18,7 @@ interface Planned {
   readonly found: readonly Finding[];
 }
 
-/** What a command line comes to. */
+/** The steps, invalid flags and findings for a command line. */
 async function planOf(recipe: Recipe, host: SnapshotHost, flags: Partial<Arguments> = {}): Promise<Planned> {
   const all = { ...given, ...flags };
   const loaded = await recipe.settings?.(host, all, NO_INPUTS);
@@ -31,7 +31,7 @@ async function planOf(recipe: Recipe, host: SnapshotHost, flags: Partial<Argumen
 }
 
 describe('snapshot save', () => {
-  it('saves under a name of its own each time, and is done once that is there', async () => {
+  it('saves to a timestamped file, and changes nothing once that exists', async () => {
     const host = await new SnapshotHost().recorded();
     const { steps } = await planOf(saveRecipe, host, { copyTo: '/backup' });
     const [title = ''] = await apply(steps, host);
@@ -40,7 +40,7 @@ describe('snapshot save', () => {
     expect(host.executed.join('\n')).toContain('--endpoints=https://127.0.0.1:2379');
   });
 
-  it('refuses a host that is no master, what is no place, and a place that cannot be reached', async () => {
+  it('refuses a host that is not a master, and an invalid or unreachable --copy-to', async () => {
     await expect(planOf(saveRecipe, new SnapshotHost())).rejects.toThrow(
       'This host is not part of a cluster.',
     );
@@ -55,7 +55,7 @@ describe('snapshot save', () => {
 describe('snapshot schedule', () => {
   const flags = { every: '6h', keep: '28', keepDays: '30', copyTo: '/backup' };
 
-  it('lets systemd run the program, which needs neither Node.js nor this installer', async () => {
+  it('installs a systemd timer and a script that needs neither Node.js nor the installer', async () => {
     const host = await new SnapshotHost().recorded();
     const { steps, found } = await planOf(scheduleRecipe, host, flags);
     await apply(steps, host);
@@ -73,7 +73,7 @@ describe('snapshot schedule', () => {
     expect(found.at(-1)).toMatchObject({ level: 'warning', fix });
   });
 
-  it('is on every master with --ssh', async () => {
+  it('is installed on every master with --ssh', async () => {
     const host = await new SnapshotHost().recorded();
     const { steps, found } = await planOf(scheduleRecipe, host, { ...flags, ssh: {} });
     const hosts = steps.flatMap(({ id, host: there = 'here' }) => (id.startsWith('etcdctl') ? [] : [there]));
@@ -81,7 +81,7 @@ describe('snapshot schedule', () => {
     expect(found.map(({ level }) => level)).toEqual(['ok', 'ok', 'ok']);
   });
 
-  it('names all that is wrong with it', async () => {
+  it('names all invalid flags', async () => {
     const host = await new SnapshotHost().recorded();
     const wrong = { every: '5h', keep: '0', keepDays: 'x', copyTo: 'y', ssh: { user: '-x' } };
     expect((await planOf(scheduleRecipe, host, wrong)).wrong).toEqual([
@@ -89,7 +89,7 @@ describe('snapshot schedule', () => {
     ]);
   });
 
-  it('ends from wherever that was cut off, and keeps what was saved', async () => {
+  it('is removed by --off even after an interruption, and the snapshots are kept', async () => {
     const saved = '20260101T000000Z-scheduled-x';
     const scheduled = async (): Promise<SnapshotHost> => {
       const host = (await new SnapshotHost().recorded()).withSnapshot(saved);

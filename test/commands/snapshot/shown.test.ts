@@ -19,7 +19,7 @@ const OLD = '20260101T000000Z-saved';
 const NEW = '20260102T000000Z-scheduled-10.0.0.100';
 
 describe('snapshot list', () => {
-  it('has all that a restore finds, newest first, also those that nobody here has made', async () => {
+  it('lists all snapshots newest first, including those that the installer did not save', async () => {
     const host = new SnapshotHost().withSnapshot(OLD).withSnapshot(NEW);
     host.put(`${SNAPSHOTS}/mine.db`, 'x'.repeat(3 * 2 ** 20)).put(`${SNAPSHOTS}/.saving/half.db`, 'x');
     host.put('/var/lib/etcd/kube-el7-install-snapshots/20250101T000000Z-before-x.db', 'x');
@@ -43,7 +43,7 @@ describe('snapshot list', () => {
 });
 
 describe('snapshot verify', () => {
-  it('has etcd open the newest, one by its name in the list, or a file', async () => {
+  it('has etcd open the newest snapshot, one named as in the list, or a file', async () => {
     const host = new SnapshotHost().withSnapshot(OLD).withSnapshot(NEW);
     const meant = (...words: readonly string[]) => meantSnapshots(host, words, path => `/here/${path}`);
     expect(await meant()).toEqual([`${SNAPSHOTS}/${NEW}.db`]);
@@ -61,7 +61,7 @@ describe('snapshot verify', () => {
   it.each([
     ['damaged', '', 'checksum'],
     ['etcd', '[{"Status":{"header":{"revision":41}}}]', 'only up to revision 41 of 42'],
-  ])('tells of one that cannot be used: %s', async (text, opens, why) => {
+  ])('reports an unusable snapshot: %s', async (text, opens, why) => {
     const host = new SnapshotHost().withSnapshot(NEW, text);
     host.opens = opens;
     const found = await verifySnapshot(host, recordOf(3), `${SNAPSHOTS}/${NEW}.db`);
@@ -69,7 +69,7 @@ describe('snapshot verify', () => {
   });
 });
 
-describe('snapshot schedule, where nothing is to be changed', () => {
+describe('the status of the snapshot schedule', () => {
   /** As systemd 219 prints it. */
   const TIMERS = `NEXT                         LEFT     LAST                         PASSED        UNIT                            ACTIVATES
 Fri 2026-01-02 18:00:00 CET  3h left  Fri 2026-01-02 12:00:00 CET  2h 59min ago  kube-el7-install-snapshot.timer kube-el7-install-snapshot.service
@@ -86,7 +86,7 @@ Fri 2026-01-02 18:00:00 CET  3h left  Fri 2026-01-02 12:00:00 CET  2h 59min ago 
     return host;
   }
 
-  it('shows when the next is taken, and what the last one said', async () => {
+  it('shows the time of the next snapshot and the result of the last one', async () => {
     const host = scheduled('2026-01-02T11:00:04Z 1\nnas:/backup cannot be reached\n');
     expect(statusLines(await scheduleStatus(host))).toEqual([
       'every    6h, by the master that leads etcd',
@@ -98,16 +98,16 @@ Fri 2026-01-02 18:00:00 CET  3h left  Fri 2026-01-02 12:00:00 CET  2h 59min ago 
     ]);
   });
 
-  it('tells of a script from before an update of the installer, which the next installation replaces', async () => {
+  it('reports an outdated script, which the next installation replaces', async () => {
     const host = scheduled('2026-01-02T11:00:04Z 0\nsaved\n').put(SNAPSHOT_PROGRAM, '# earlier\n', 0o700);
     expect(statusLines(await scheduleStatus(host)).at(-1)).toBe('  kube-el7-install snapshot schedule --yes');
     await apply(snapshotScript, host);
     expect((await scheduleStatus(host))?.outdated).toBeUndefined();
-    // Without a schedule, there is none.
+    // Without a schedule, no script is written.
     expect(await apply(snapshotScript, new SnapshotHost())).toEqual([]);
   });
 
-  it('tells of one that was cut off, of a timer that is not active, and that there is none', async () => {
+  it('reports an interrupted snapshot, an inactive timer, and a missing schedule', async () => {
     const host = scheduled('2026-01-02T11:00:04Z begun\n\n');
     expect((await scheduleStatus(host))?.last?.outcome).toBe('cut-off');
     host.answer(/^systemctl list-timers /, TIMERS.replace(/Fri 2026-01-02 18:00:00 CET/, 'n/a'.padEnd(27)));

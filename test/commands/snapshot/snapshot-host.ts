@@ -12,11 +12,11 @@ export const PROGRAM = '/var/lib/kube-el7-install/bin/snapshot';
 /** What `snapshot status` says of every file. */
 const STATUS = '{"hash":7,"revision":42}';
 
-/** A master whose systemd, and whose program that saves etcd, are stand-ins. */
+/** A master with a fake systemd and a fake snapshot script. */
 export class SnapshotHost extends FakeHost {
   readonly active = new Set<string>();
   readonly enabled = new Set<string>();
-  /** What etcd says as it opens a copy. */
+  /** What etcd prints when it opens a copy. */
   opens = '[{"Status":{"header":{"revision":42}}}]';
 
   constructor(name = 'master1') {
@@ -48,7 +48,7 @@ export class SnapshotHost extends FakeHost {
       .answer(/^(?!sh ).*snapshot status /, STATUS);
   }
 
-  /** With what an installation of three masters has recorded. */
+  /** Adds the record of an installation of three masters. */
   async recorded(): Promise<this> {
     const text = await configurationOf({ vip: '10.0.0.100', masters: 'master1,master2,master3' });
     this.put('/etc/kubernetes/kube-el7-install/kubeadm-init.yaml', text);
@@ -68,7 +68,7 @@ export class SnapshotHost extends FakeHost {
 
 const silent = { output: () => undefined, note: () => undefined, secret: () => undefined };
 
-/** As the engine does it, and gives what was changed; etcdctl is there already. `upTo` cuts it off after so many changes. */
+/** Applies steps like the engine, except etcdctl, and returns the changes. `upTo` stops after that many changes. */
 export async function apply(
   steps: readonly Step[],
   host: FakeHost,

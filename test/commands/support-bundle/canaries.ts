@@ -36,7 +36,7 @@ export function makeCanaries() {
 
 export type Canaries = ReturnType<typeof makeCanaries>;
 
-/** Every spelling of a secret that might stand in a text. */
+/** Every encoding in which a secret might appear in a text. */
 function spellings(secret: string): readonly string[] {
   const folded = (text: string, width: number) =>
     (text.match(new RegExp(`.{1,${width}}`, 'g')) ?? []).join('\n');
@@ -51,14 +51,14 @@ function spellings(secret: string): readonly string[] {
   ];
 }
 
-/** A text in which a careless program has printed all that it knew. */
+/** A text in which a careless program has printed every secret. */
 export function leaking(canaries: Canaries): string {
   return Object.entries(canaries)
     .flatMap(([name, secret]) => spellings(secret).map(text => `${name} is ${text} as said\n`))
     .join('');
 }
 
-/** A master on which every log, journal and program tells everything. */
+/** A master on which every log, journal and program leaks every secret. */
 export function leakingHost(canaries: Canaries): FakeHost {
   const leak = leaking(canaries);
   const { caKey, adminKey, etcdKey, kubeletKey, otherMasterKey, sshKey, token, joinToken } = canaries;
@@ -106,13 +106,13 @@ export function leakingHost(canaries: Canaries): FakeHost {
     .respond(() => true, { status: 200, headers: {}, body: leak, roundTripMs: 1 });
 }
 
-/** Every piece of the secrets that must not be seen: lines of keys and their base64, and short secrets whole. */
+/** The fragments that must not appear: lines of keys and their base64, and complete short secrets. */
 export function pieces(canaries: Canaries): readonly string[] {
   return Object.values(canaries).flatMap(secret => {
     const [value, encoded] = [secret.trim(), base64(secret)];
     if (!secret.includes('PRIVATE KEY')) return [value, base64(value).replace(/=+$/, '')];
     const lines = value.split('\n').slice(1, -1);
-    // What base64 of every key begins and ends with tells nothing.
+    // The start and the end of a key's base64 are the same for all keys, so they are not secret.
     const middle = encoded.slice(60, -60).match(/.{1,40}/g) ?? [];
     return [...lines, ...middle];
   });

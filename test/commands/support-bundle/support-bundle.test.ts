@@ -60,7 +60,7 @@ function unpacked(file: string): {
 describe('a bundle of a host on which everything leaks', () => {
   const canaries = makeCanaries();
 
-  it('holds no secret, in no spelling, and is for its owner alone', async () => {
+  it('contains no secret in any encoding, and only its owner can read it', async () => {
     const host = leakingHost(canaries);
     expect(await bundle(host, 'leak.tar.gz')).toMatchObject({ code: 0, complained: '' });
     const path = join(directory, 'leak.tar.gz');
@@ -77,7 +77,7 @@ describe('a bundle of a host on which everything leaks', () => {
     expect(host.changes).toEqual([]);
   });
 
-  it('has no secret of a file that only a drop-in names', async () => {
+  it('redacts secrets from a file that only a systemd drop-in refers to', async () => {
     const host = new FakeHost({
       '/etc/systemd/system/docker.service.d/proxy.conf': '[Service]\nEnvironmentFile=-/srv/proxy.env\n',
       '/srv/proxy.env': 'PROXY_PASS=hunter-zwei\nEnvironmentFile=/srv/proxy.env\n',
@@ -118,7 +118,7 @@ describe('a bundle of a host on which everything leaks', () => {
 });
 
 describe('a bundle of a host with nothing on it', () => {
-  it('is made all the same, and says of everything why it is not there', async () => {
+  it('is still created, and explains why each part is missing', async () => {
     const host = new FakeHost({}, 'bare host/1').answer(() => true, { code: 127 });
     expect((await bundle(host, 'bare.tar.gz')).code).toBe(0);
     const { names, text } = unpacked('bare.tar.gz');
@@ -131,7 +131,7 @@ describe('a bundle of a host with nothing on it', () => {
     expect(index).toContain('etcd: there is no etcd on this host');
   });
 
-  it('is made where everything throws', async () => {
+  it('is still created if every host call throws', async () => {
     const host = new FakeHost();
     for (const way of ['read', 'stat', 'list', 'query', 'request'] as const) {
       Object.assign(host, { [way]: () => Promise.reject(new Error('EACCES: permission denied')) });
@@ -143,8 +143,8 @@ describe('a bundle of a host with nothing on it', () => {
   });
 });
 
-describe('its file', () => {
-  it('is never written over, and not left behind half made', async () => {
+describe('the bundle file', () => {
+  it('never overwrites a file, and needs an existing directory', async () => {
     writeFileSync(join(directory, 'there'), 'mine');
     const { code, complained } = await bundle(new FakeHost(), 'there');
     expect(code).toBe(3);
@@ -156,7 +156,7 @@ describe('its file', () => {
     expect(existsSync(join(directory, 'no'))).toBe(false);
   });
 
-  it('says where it was interrupted', async () => {
+  it('lists the parts that an interruption skipped', async () => {
     const host = new FakeHost().answer(() => true, 'x');
     const { code } = await bundle(host, 'interrupted.tar.gz', AbortSignal.abort());
     expect(code).toBe(130);
@@ -164,7 +164,7 @@ describe('its file', () => {
   });
 });
 
-it('an archive is what tar makes of it, long names too', async () => {
+it('tar can read the written archive, including long names', async () => {
   const long = `folder/${'a'.repeat(120)}/${'b'.repeat(90)}`;
   const entries = [
     { name: 'one', content: Buffer.from('1\n') },
@@ -182,7 +182,7 @@ it('an archive is what tar makes of it, long names too', async () => {
   expect(listed).toContain(long);
 });
 
-it('secrets are found in files by their names and by what they are', () => {
+it('secrets are found in files by file name and by content', () => {
   const values = (path: string, text: string) => secretsIn(path, text).map(secret => secret.reveal());
   expect(values('/x/a.conf', 'token: "s3cret-one"\npassword=two-2\n')).toEqual(['s3cret-one', 'two-2']);
   expect(values('/x/bootstrap-token', 'whatever\n')).toEqual(['whatever']);

@@ -28,8 +28,8 @@ function nodes(host: ResetHost, names: readonly string[]): ResetHost {
 
 const cluster = { kind: 'cluster', finished: false };
 
-describe('taking back', () => {
-  it('is refused where there is nothing', async () => {
+describe('undo', () => {
+  it('is refused if there is no run to revert', async () => {
     const [finding] = await found(takingBack([]), new ResetHost());
     expect(finding).toMatchObject({ level: 'fatal' });
     expect(finding?.message).toContain('there is no run on this host to revert');
@@ -40,25 +40,25 @@ describe('taking back', () => {
     ['readd-member', /reset on that master/],
     ['certs renew', /snapshot schedule --off/],
     ['snapshot restore', /kube-el7-install reset/],
-  ])('is refused for %s, and says which way back there is', async (command, fix) => {
+  ])('is refused for %s, and names an alternative', async (command, fix) => {
     const [finding] = await found(takingBack([]), withRun(command));
     expect(finding).toMatchObject({ level: 'fatal' });
     expect(finding?.fix).toMatch(fix);
   });
 
-  it('has no plan where it would be refused', async () => {
+  it('has no plan if it would be refused', async () => {
     const settings = await settingsOf({});
     const { stages, notes } = await undoRecipe.work(settings, withRun('certs rotate-ca', cluster), given);
     expect(stages).toEqual([]);
     expect(notes?.join()).toMatch(/replaced CAs, which cannot be reverted/);
   });
 
-  it('is refused where it would break again what it had mended', async () => {
+  it('is refused for a run that repaired a finished cluster', async () => {
     const [finding] = await found(takingBack([]), withRun('install', { ...cluster, finished: true }));
     expect(finding).toMatchObject({ level: 'fatal' });
   });
 
-  it('does not go on to the installation when it is repeated after an upgrade was reverted', async () => {
+  it('does not revert the installation if it is repeated after reverting an upgrade', async () => {
     const host = withRun('install', cluster);
     const header = { v: 1, run: 'run2', command: 'upgrade', time: '2026-12-25T18:00:00Z', others: [] };
     host.put(`${UNDO}/run2.jsonl`, `${JSON.stringify(header)}\n`).put(`${UNDO}/run2.undone`, '');
@@ -66,7 +66,7 @@ describe('taking back', () => {
     expect((await undoRecipe.work(await settingsOf({}), host, given)).stages).toEqual([]);
   });
 
-  it('is not refused for a master that was joined over ssh, which its own reset takes out', async () => {
+  it('is allowed if a master joined over ssh, which its own reset removes', async () => {
     const host = withRun('install', cluster, { ...cluster, finished: true });
     const path = `${UNDO}/run1.jsonl`;
     const joined = (host.text(path) ?? '').replace('"n":2', '"n":2,"host":"master2"');
@@ -78,7 +78,7 @@ describe('taking back', () => {
     ]);
   });
 
-  it('is refused where others have joined, and names them', async () => {
+  it('is refused if other nodes have joined, and names them', async () => {
     const host = nodes(withRun('install', cluster), ['master1', 'worker1', 'worker2']);
     const [finding] = await found(takingBack([]), host);
     expect(finding?.level).toBe('fatal');
@@ -86,7 +86,7 @@ describe('taking back', () => {
     expect(finding?.fix).toContain('kubectl delete node worker1 worker2');
   });
 
-  it('is refused where the apiserver of a finished cluster does not say who has joined', async () => {
+  it('is refused if the apiserver of a finished cluster cannot list the nodes', async () => {
     const host = withRun('install', cluster);
     host.respond(NODES, { error: 'connect ECONNREFUSED' });
     expect((await found(takingBack([]), host))[0]?.level).toBe('fatal');
@@ -107,7 +107,7 @@ describe('taking back', () => {
     expect(finding?.message.includes('postgres;')).toBe(level === 'fatal');
   });
 
-  it('goes on where an undo was interrupted, unless that was long ago', async () => {
+  it('continues an interrupted undo, unless that was long ago', async () => {
     const host = withRun('install', cluster);
     host.respond(NODES, { error: 'connect ECONNREFUSED' });
     host.put('/var/lib/kube-el7-install/kept/20260101T000000Z/unfinished', 'undo run1\n');
@@ -117,7 +117,7 @@ describe('taking back', () => {
     expect((await found(takingBack([]), host))[0]?.level).toBe('ok');
   });
 
-  it('is free for the master alone', async () => {
+  it('is allowed if the master is the only node', async () => {
     const [first, second] = await found(takingBack([]), withRun('install', cluster));
     expect(first?.level).toBe('ok');
     expect(second?.message).toMatch(

@@ -25,7 +25,7 @@ async function run(args: Arguments, recipe: Recipe, ports: Ports) {
   return { code, seen };
 }
 
-/** The record is in files of this machine; the stand-in gets them where the product would have them. */
+/** Copies the undo record from this machine to the path at which the fake host is expected to have it. */
 function adopt(host: Undoable, { directories }: Ports): void {
   const folder = join(directories.stateDirectory, 'undo');
   for (const name of readdirSync(folder)) {
@@ -34,7 +34,7 @@ function adopt(host: Undoable, { directories }: Ports): void {
 }
 
 describe('undo', () => {
-  it('takes back what a run through the engine has changed, whatever the site says by now; then there is nothing', async () => {
+  it('reverts a run even if the variables are now invalid; a second undo is refused', async () => {
     const host = new Undoable({ '/site/variables': 'DOCKER_REGISTRY=10.0.0.5:5000\n' });
     host.answer('id -u', '0\n');
     const ports = portsOn(host);

@@ -25,7 +25,7 @@ async function steps(): Promise<readonly Step[]> {
   return prepareSteps({ ...base, registry: { ...base.registry, login: LOGIN } });
 }
 
-/** Zones that were only looked at are in the stand-in's memory as empty ones. */
+/** Drops the empty firewall zones that the fake creates when a zone is only read. */
 function comparable(host: Undoable): object {
   for (const [zone, { ports, rules, sources }] of host.firewall) {
     if (ports.length + rules.length + sources.length === 0) host.firewall.delete(zone);
@@ -33,8 +33,8 @@ function comparable(host: Undoable): object {
   return host.state;
 }
 
-describe('what a run has prepared', () => {
-  it('is taken back wholly, and nothing else is', async () => {
+describe('the preparation of a host', () => {
+  it('is reverted completely, and other files are kept', async () => {
     const host = fresh();
     const before = comparable(host);
     await applyRecorded(await steps(), host, recordOn(host, 'run1'));
@@ -47,7 +47,7 @@ describe('what a run has prepared', () => {
     expect(host.modes().filter(([path]) => path.startsWith(`${UNDO}/run1/`))).toEqual([]);
   });
 
-  it('is taken back wholly from wherever it was cut off, and an undo goes on from wherever it was', async () => {
+  it('is reverted completely even if both the run and the undo are interrupted', async () => {
     const all = await steps();
     const reference = fresh();
     const count = await applyRecorded(all, reference, recordOn(reference, 'run1'));
@@ -67,7 +67,7 @@ describe('what a run has prepared', () => {
     }
   });
 
-  it('leaves a package that something else needs by now, and one that was there before', async () => {
+  it('is reverted except for packages that are still needed or were there before', async () => {
     const host = fresh();
     host.needed = 'socat';
     await applyRecorded(await steps(), host, recordOn(host, 'run1'));
@@ -95,7 +95,7 @@ function fileStep(id: string, path: string, content: string): Step {
 }
 
 describe('several runs', () => {
-  it('are taken back one after the other, each to the state before it', async () => {
+  it('are reverted one at a time, each to the state before it', async () => {
     const host = new Undoable({ '/etc/a': { content: "the site's\n", mode: 0o640 } });
     await applyRecorded([fileStep('a', '/etc/a', 'one\n')], host, recordOn(host, 'run1'));
     await applyRecorded([fileStep('a', '/etc/a', 'one\n')], host, recordOn(host, 'run2'));
@@ -108,7 +108,7 @@ describe('several runs', () => {
     expect(await undoSteps(host)).toEqual([]);
   });
 
-  it('of which one wrote a file twice are taken back to what was before it', async () => {
+  it('are reverted to the original state if one wrote a file twice', async () => {
     const host = new Undoable();
     const record = recordOn(host, 'run1');
     await applyRecorded([fileStep('a', '/etc/new/a', 'one\n')], host, record);
@@ -120,7 +120,7 @@ describe('several runs', () => {
     expect(host.executed.filter(command => command.startsWith('install'))).toEqual([]);
   });
 
-  it('put a file of another host back to the byte, text or not', async () => {
+  it('are reverted with the exact bytes of a binary file on another host', async () => {
     const bytes = Buffer.from([0x7f, 0x45, 0xff, 0xfe, 0x00, 0x80]);
     const former = { was: 'file', kept: '1', mode: 0o755 } as const;
     const wanted = { path: '/etc/x', former, bytes, wrote: [] };
@@ -132,7 +132,7 @@ describe('several runs', () => {
     expect(JSON.stringify(change)).toContain('[secret]');
   });
 
-  it('keep aside what somebody else has made of a file since', async () => {
+  it('are reverted with a copy kept of a file that was edited since', async () => {
     const host = new Undoable({ '/etc/a': "the site's\n" });
     await applyRecorded([fileStep('a', '/etc/a', 'one\n')], host, recordOn(host, 'run1'));
     host.put('/etc/a', 'changed by hand\n');
@@ -143,7 +143,7 @@ describe('several runs', () => {
 });
 
 describe('a cluster', () => {
-  it('that was raised in several goes is taken back as a whole, and not beyond a reset', async () => {
+  it('that was installed in several runs is reverted as one, but not past a reset', async () => {
     const manifest = fileStep('etcd', '/etc/kubernetes/manifests/etcd-init.yaml', 'kind: Pod\n');
     const host = new Undoable();
     await applyRecorded([fileStep('z', '/etc/z', 'z')], host, recordOn(host, 'run1'));

@@ -9,12 +9,12 @@ import type { Answer, FakeHost } from '../../support/fake-host';
 import { offered } from '../../support/yum';
 import { El7, settingsWith } from '../install/prepare/el7';
 
-/** Packages that come with others, and one of them that something else needs by the time of the undo. */
+/** Packages installed as dependencies. Another package may need one of them by the time of the undo. */
 const WITH_THEM = ['socat', 'conntrack-tools'];
 
-/** The stand-in for an EL7 host, with the programs that take things back, and a record of its own. */
+/** A fake EL7 host with the programs that undo uses, and its own undo record. */
 export class Undoable extends El7 {
-  /** By package, the transaction that it came in. */
+  /** By package: the yum transaction that installed it. */
   readonly transactions = new Map<string, string>();
   needed: string | undefined;
 
@@ -72,7 +72,7 @@ export class Undoable extends El7 {
     for (const name of this.packages.keys()) this.transactions.set(name, '100');
   }
 
-  /** All that an undo has to bring back: files outside of the product's own, packages, units, firewall. */
+  /** Everything that undo must restore: files other than the installer's own, packages, units, firewall. */
   get state(): object {
     const files = this.modes().filter(
       ([path]) => !path.startsWith('/var/lib/kube-el7-install') && !isKernels(path),
@@ -132,7 +132,7 @@ export class Undoable extends El7 {
   }
 }
 
-/** What the stand-in's yum does, with what comes along. */
+/** Installs packages with their dependencies, as the fake yum. */
 function installed(args: readonly string[], host: Undoable): Answer {
   for (const [name, version] of [...args.slice(2), ...WITH_THEM].map(offered)) {
     host.packages.set(name, version);
@@ -147,12 +147,12 @@ function sysctlPath(name: string): string {
   return `/proc/sys/${name.replaceAll('.', '/')}`;
 }
 
-/** What is the kernel's own and stays: modules that are loaded. */
+/** Kernel state that undo leaves unchanged: loaded modules. */
 function isKernels(path: string): boolean {
   return path.startsWith('/proc/');
 }
 
-/** Keeps a record where the product would, in the stand-in's files. */
+/** Stores an undo record at its real path in the fake host's files. */
 export class HostStore implements UndoStore {
   constructor(
     private readonly host: FakeHost,
@@ -175,7 +175,7 @@ export class HostStore implements UndoStore {
   }
 }
 
-/** A record on the stand-in of a run by that name. */
+/** The undo record of the named run on the fake host. */
 export function recordOn(host: FakeHost, run: string, command = 'install'): UndoRecord {
   const header = { v: 1, run, command, time: '2026-11-25T18:00:00.000Z', others: [] } as const;
   return new UndoRecord(new HostStore(host, run), header);
@@ -183,7 +183,7 @@ export function recordOn(host: FakeHost, run: string, command = 'install'): Undo
 
 const silent = { output: () => undefined, note: () => undefined, secret: () => undefined };
 
-/** Applies steps in their order as the engine does; `before` may throw, as a kill would, with the change written down or also made. */
+/** Applies steps in order like the engine. `before` may throw to simulate a kill after a change is recorded or made. */
 export async function applyRecorded(
   steps: readonly Step[],
   host: FakeHost,
@@ -205,7 +205,7 @@ export async function applyRecorded(
   return made;
 }
 
-/** The steps of the undo that is next on a host, where no cluster was begun. */
+/** The steps of the next undo on a host on which no cluster was started. */
 export async function undoSteps(host: FakeHost): Promise<readonly Step[]> {
   const undoing = nextToUndo(await readUndoRuns(host));
   if (undoing === undefined) return [];

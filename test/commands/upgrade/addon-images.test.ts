@@ -56,14 +56,14 @@ it("an upgrade keeps the site's images of flannel and tiller, and does not apply
   expect(stages.flatMap(({ steps }) => steps.map(({ id }) => id))).not.toContain('flannel');
 });
 
-it('a move to containerd pulls them, but not one that is named by its digest', async () => {
+it("runtime migrate uses the site's addon images, except one that is named by digest", async () => {
   const node = (image?: string) => master2(image).answer('kubelet --version', 'Kubernetes v1.20.2\n');
   expect(settingsIn(await nodeSettings(node(), given())).images).toMatchObject(OWN);
   const pinned = settingsIn(await nodeSettings(node('r.example/flannel@sha256:ab'), given()));
   expect(pinned.images.flannel).toMatch(/\/flannel:v0\.14\.0$/);
 });
 
-it('doctor does not miss their defaults in the registry', async () => {
+it('doctor does not report the default addon images as missing if the site has its own', async () => {
   const host = master2();
   host.respond(/\/v2\//, ({ url }) => (/\/v2\/(flannel|tiller)\//.test(url) ? answer(404) : there));
   const found = await images.run(host, askCluster(host, await recordOf(host), new Date()));
@@ -78,7 +78,7 @@ it.each([
   ["upgrades the other masters' etcd", '1.21.14', NEW, OLD, ETCD],
   ['leaves an upgraded etcd alone', '1.21.14', NEW, NEW, []],
   ["leaves the site's etcd alone once it is finished", '1.22.17', OLD, OLD, []],
-])('an upgrade whose version the record has already %s', async (_, kubelet, own, others, left) => {
+])('an upgrade to the version that is already recorded %s', async (_, kubelet, own, others, left) => {
   const host = master2();
   for (const path of [KEPT_KUBEADM_CONFIG, ...CONTROL_PLANE_MANIFESTS, ETCD_CLUSTER_MANIFEST])
     host.put(path, (host.text(path) ?? '').replace('v1.20.2', 'v1.22.17').replace(OLD, own));

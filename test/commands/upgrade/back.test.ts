@@ -45,7 +45,7 @@ function expectOld(host: UpgradeHost, at: string): void {
 }
 
 it.each(['1.20.15', '1.21.14'])(
-  'an upgrade to %s is taken back from wherever it has stopped, until the cluster has recorded it',
+  'an upgrade to %s can be reverted from any point until the cluster has recorded the new version',
   async version => {
     const whole = new UpgradeHost(installed);
     const moments = await during(whole, await steps(whole, version));
@@ -55,7 +55,7 @@ it.each(['1.20.15', '1.21.14'])(
     for (const { host, step } of moments.slice(first, last + 1).filter((_, at) => at % 3 === 0)) {
       await apply(await backSteps(host), host);
       expectOld(host, `from ${step}`);
-      // Nothing but the lease, which the first one has given back.
+      // A second undo only takes and releases the lease, which the first one has released.
       expect(await apply(await backSteps(host), host)).toEqual(['lease', 'lease-end']);
     }
     const [finding] = await upgradeBack(whole);
@@ -67,7 +67,7 @@ it.each(['1.20.15', '1.21.14'])(
   600_000,
 );
 
-it('names the snapshot from before the upgrade, not one that a later run has saved', async () => {
+it('undo names the snapshot from before the upgrade, not one from a later run', async () => {
   const host = new UpgradeHost(installed);
   const all = await steps(host);
   await apply(all.slice(0, all.findIndex(({ id }) => id === 'upgrade-apply') + 1), host);
@@ -78,7 +78,7 @@ it('names the snapshot from before the upgrade, not one that a later run has sav
   expect(notes?.at(-1)).toContain(`kube-el7-install snapshot restore ${String(saved)} --roll-back-data`);
 });
 
-it("refuses to revert etcd's data without the snapshot from before the upgrade", async () => {
+it("undo refuses to revert etcd's data without the snapshot from before the upgrade", async () => {
   const host = new UpgradeHost(installed);
   const all = await steps(host);
   await apply(all.slice(0, all.findIndex(({ id }) => id === 'upgrade-apply') + 1), host);
@@ -88,7 +88,7 @@ it("refuses to revert etcd's data without the snapshot from before the upgrade",
   ]);
 });
 
-it("does not start the control plane while etcd's data is being reverted", async () => {
+it("undo does not start the control plane while etcd's data is being reverted", async () => {
   const host = new UpgradeHost(installed);
   const all = await steps(host);
   await apply(all.slice(0, all.findIndex(({ id }) => id === 'upgrade-apply') + 1), host);
@@ -100,7 +100,7 @@ it("does not start the control plane while etcd's data is being reverted", async
   expect((await backWork(host, () => [])).stages).toEqual([]);
 });
 
-it('taking it back goes on where it was killed, and the upgrade can begin again', async () => {
+it('undo continues after it is killed, and the upgrade can start again', async () => {
   const host = new UpgradeHost(installed);
   const before = (await during(host, await steps(host))).find(
     ({ step }) => step === 'upgrade-master-master3',
@@ -115,7 +115,7 @@ it('taking it back goes on where it was killed, and the upgrade can begin again'
   for (const { hostname } of MASTERS) expect(before.host.versions(hostname)).toEqual(['1.20.15']);
 });
 
-it('what is there before the upgrade is kept again, if an earlier attempt has kept it with a wrong clock', async () => {
+it('the pre-upgrade state is saved again if an earlier attempt had a wrong clock', async () => {
   const host = new UpgradeHost(installed);
   const moments = await during(host, await steps(host));
   const started = moments.find(({ step }) => step === 'upgrade-kubeadm')?.host;
@@ -137,7 +137,7 @@ it.each([
     '{"items":[{"metadata":{"name":"worker1"},"status":{"nodeInfo":{"kubeletVersion":"v1.21.14"}}}]}',
     /^worker1: the kubelet is newer/,
   ],
-])('it is refused where %s', async (_, url, body, message) => {
+])('undo of an upgrade is refused if %s', async (_, url, body, message) => {
   const host = new UpgradeHost(installed);
   const moments = await during(host, await steps(host, '1.21.14'));
   const half = moments.find(({ step }) => step === 'upgrade-master-master3')?.host;
@@ -159,7 +159,7 @@ it('undo marks the run that began the upgrade as reverted, and those that contin
     ['run1', -3600],
     ['run2', -5],
     ['run3', 60],
-    // By itself, the night after.
+    // The automatic renewal of the following night.
     ['run4', 3600, 'certs renew'],
     ['run5', 7200, 'bundle unpack'],
   ] as const) {
@@ -173,7 +173,7 @@ it('undo marks the run that began the upgrade as reverted, and those that contin
   expect(await end?.probe(half)).toEqual({ open: ['run2', 'run3'] });
 });
 
-it('masters are told the latest version that was tried, if an upgrade was continued to another patch release', async () => {
+it('undo stores the last version tried if an upgrade continued to another patch release', async () => {
   const host = new UpgradeHost(installed);
   for (const version of ['1.21.13', '1.21.14']) {
     const all = await steps(host, version);

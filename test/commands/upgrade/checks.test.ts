@@ -24,7 +24,7 @@ it.each([
   ['--enable-admission-plugins=NodeRestriction,PodSecurityPolicy', 'warning'],
   ['--encryption-provider-config=/etc/kubernetes/x.yaml', 'fatal'],
   ['--audit-log-path=/x', 'ok'],
-])('flags that only the manifests have would go with the upgrade: %s, %s', async (flag, level) => {
+])('the check for flags that an upgrade would drop from the manifests: %s is %s', async (flag, level) => {
   const host = new UpgradeHost(installed);
   host.put(
     '/etc/kubernetes/manifests/kube-apiserver.yaml',
@@ -44,7 +44,7 @@ it.each([
   ['1.25.0', 'NodeRestriction,PodSecurityPolicy', 'fatal'],
   ['1.25.0', 'NodeRestriction,PodSecurity', 'ok'],
 ])(
-  'names admission plugins without which the apiserver of %s starts: %s, %s',
+  'the check for admission plugins that the apiserver of %s no longer has: %s is %s',
   async (version, names, level) => {
     const host = new UpgradeHost(installed);
     const ClusterConfiguration = `apiServer:\n  extraArgs:\n    enable-admission-plugins: ${names}\n`;
@@ -62,7 +62,7 @@ it.each([
   ['1.24.17', { nodeSelector: { [NEW]: '' }, tolerations: [{ key: OLD }, { key: NEW }] }, 'ok'],
   ['1.24.17', { tolerations: [{ key: OLD }] }, 'warning'],
   ['1.24.17', { tolerations: [{ key: OLD }, { operator: 'Exists' }] }, 'ok'],
-])('names pods that will not run on the masters of %s: %j, %s', async (version, spec, level) => {
+])('the check for pods that will not run on the masters of %s: %j is %s', async (version, spec, level) => {
   const host = new UpgradeHost(installed);
   const body = JSON.stringify({
     items: [{ metadata: { name: 'ingress', namespace: 'site' }, spec: { template: { spec } } }],
@@ -78,7 +78,7 @@ it.each([
   ['1.24.17', '--network-plugin=cni', 'fatal'],
   ['1.25.16', '--logtostderr=true', 'ok'],
   ['1.26.15', '--logtostderr=true', 'fatal'],
-])('names a flag of the kubelet that %s does not have any more: %s, %s', async (version, flag, level) => {
+])('the check for kubelet flags that %s no longer has: %s is %s', async (version, flag, level) => {
   const host = new UpgradeHost(installed);
   host.put('/etc/sysconfig/kubelet', `KUBELET_EXTRA_ARGS="${flag} --hostname-override=other"\n`);
   const found = await keptFlags(settingsAt(installed.settings, version)).run(host);
@@ -128,7 +128,7 @@ describe('API versions that are gone in the new version', () => {
   });
 });
 
-it('a cluster is installed again with the images that it has since its upgrade', async () => {
+it('install keeps the images that the cluster got in its upgrade', async () => {
   const host = new UpgradeHost(installed);
   await apply(await steps(host, '1.21.14'), host);
   const text = 'KUBE_VERSION=1.21.14\nDOCKER_REGISTRY=10.0.0.5:5000\nPAUSE_IMAGE=10.0.0.5:5000/pause:3.2\n';

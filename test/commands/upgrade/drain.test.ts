@@ -23,7 +23,7 @@ it.each([
     0,
   ],
   ['leaves all where no other worker can take them', [controlled('ReplicaSet')], ['worker1'], 0],
-])('before a kubelet is upgraded, its pods: %s', async (_, pods, nodes, changes) => {
+])('draining a worker before its kubelet is upgraded: %s', async (_, pods, nodes, changes) => {
   const answer = (items: readonly object[]) => ({
     ...{ status: 200, headers: {}, roundTripMs: 1 },
     body: JSON.stringify({ items }),

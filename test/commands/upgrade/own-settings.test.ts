@@ -9,7 +9,7 @@ it.each([
   ['in another order', `maxPods: 110\n${SHARED.replace('maxPods: 110\n', '')}`, undefined],
   ['with more pods', SHARED.replace('110', '250'), /set maxPods in/],
   ['with a setting of its own', `${SHARED}evictionHard:\n  memory.available: 1Gi\n`, /set evictionHard in/],
-])("a kubelet's configuration %s", async (_, own, expected) => {
+])('warns only about kubelet settings that differ: a configuration %s', async (_, own, expected) => {
   const host = new FakeHost({ '/var/lib/kubelet/config.yaml': own })
     .answer('kubelet --version', 'Kubernetes v1.20.2\n')
     .answer(/^kubectl .* get configmap kubelet-config-1\.20 /, JSON.stringify({ data: { kubelet: SHARED } }));

@@ -42,7 +42,7 @@ it.each(PAIRS)('the record of %s becomes that of a cluster installed with %s, an
 
 /** An upgrade leaves the variables as they are. */
 it.each(PAIRS)(
-  'the images of %s in the variables do not keep a cluster of %s from being installed again',
+  'image variables of %s do not block another installer run on a cluster upgraded to %s',
   async (from, to) => {
     const text = `KUBE_VERSION=${from}.14\nDOCKER_REGISTRY=10.0.0.5:5000\nCONTAINER_RUNTIME=containerd\n`;
     const before = await settings({ text });
@@ -52,14 +52,14 @@ it.each(PAIRS)(
     const next = await settings(inputs);
     expect(next.images).toEqual(cluster.images);
     expect(otherSettings(next, kubeadmConfig(next, HOST), [kubeadmConfig(cluster, HOST)])).toEqual([]);
-    // One that is newer is meant.
+    // A newer image is a deliberate choice, and is used.
     const own = '10.0.0.5:5000/etcd:3.9.1';
     const { images } = await settings({ ...inputs, text: inputs.text.replace(before.images.etcd, own) });
     expect(images.etcd).toBe(own);
   },
 );
 
-it('a cluster goes back to an earlier flannel that its version of Kubernetes can use, and to no earlier etcd', async () => {
+it('variables can downgrade flannel to a compatible version, but cannot downgrade etcd', async () => {
   const text = (flannel: string, etcd: string): string =>
     `KUBE_VERSION=1.22.17\nDOCKER_REGISTRY=r:5000\nFLANNEL_IMAGE=r:5000/flannel:${flannel}\nETCD_IMAGE=r:5000/etcd:${etcd}\n`;
   const cluster = await settings({ text: text('v0.25.1', '3.5.9-0') });
@@ -72,7 +72,7 @@ it('a cluster goes back to an earlier flannel that its version of Kubernetes can
 it.each([
   ['1.23.17', []],
   ['1.24.17', ['upgrade-pause', 'containerd']],
-])('the runtime of a node gets the pause image of %s with the kubelet', async (version, expected) => {
+])("an upgrade to %s updates containerd's pause image only if it changes", async (version, expected) => {
   useRuntime('containerd');
   const text = 'KUBE_VERSION=1.23.1\nDOCKER_REGISTRY=10.0.0.5:5000\nDOCKER_REGISTRY_PLAIN_HTTP=yes\n';
   const before = await settings({ text });
@@ -122,7 +122,7 @@ it.each([
   expect(command.includes('systemctl restart containerd')).toBe(version !== '1.22.17');
 });
 
-it("the command for other nodes asks only the bundle's repository, if the cluster has a bundle", async () => {
+it("the command for other nodes uses only the bundle's repository if there is a bundle", async () => {
   const command = nodeCommand(await settings({ text: `DOCKER_REGISTRY=${BUNDLE_REGISTRY}\n` }));
   const yum = command.split(' && ').filter(part => part.startsWith('yum '));
   expect(yum.map(part => part.includes("'--disablerepo=*'"))).toEqual([true, true, true]);

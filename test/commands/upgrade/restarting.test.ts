@@ -37,7 +37,7 @@ describe('three masters', () => {
   it.each([
     ['v1.21.14', []],
     ['v1.20.2', ['master2']],
-  ])('with an etcd that is silent for a moment beside kubelet %s have lost %j', async (version, lost) => {
+  ])('with a brief etcd outage next to kubelet %s count %j as lost', async (version, lost) => {
     const host = new UpgradeHost(installed);
     await apply(await steps(host, '1.21.14'), host);
     const request = host.request.bind(host);

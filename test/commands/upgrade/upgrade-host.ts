@@ -23,7 +23,7 @@ const PODS = ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler'];
 const manifestOf = (pod: string): string => `/etc/kubernetes/manifests/${pod}.yaml`;
 const RECORD = '/etc/kubernetes/kube-el7-install/kubeadm-init.yaml';
 
-/** kubeadm's, from 1.16 to 1.18. */
+/** kubeadm's Corefile from 1.16 to 1.18. */
 export const OWN_COREFILE = `.:53 {
     errors
     health {
@@ -56,7 +56,7 @@ export async function steps(
   return ofUpgrade(await allStages(host, version, more));
 }
 
-/** With those that have tests of their own. */
+/** All stages, including the steps that have their own tests. */
 export async function allStages(
   host: UpgradeHost,
   version = '1.20.15',
@@ -72,7 +72,7 @@ export async function allStages(
   return upgradeStages(upgrade, await lostMasters(host, upgrade));
 }
 
-/** Those that take its upgrade back. */
+/** The steps that revert its upgrade. */
 export async function backSteps(host: UpgradeHost): Promise<readonly Step[]> {
   return ofUpgrade((await backWork(host, () => [])).stages);
 }
@@ -107,7 +107,7 @@ function withImages(installed: Installed): Installed {
 export class UpgradeHost extends RenewHost {
   readonly packages = new Map(['kubeadm', 'kubelet', 'kubectl'].map(name => [name, '1.20.2']));
   kubelet = '1.20.2';
-  /** What kubeadm makes of admin.conf. */
+  /** The admin.conf that kubeadm writes. */
   admin: string | undefined;
   /** Whether kubeadm leaves CoreDNS' image, and replaces the Corefile, as up to 1.19.0. */
   replacesCorefile = false;
@@ -203,7 +203,7 @@ export class UpgradeHost extends RenewHost {
     this.#give(COREDNS_MAP, { data: { Corefile: text } });
   }
 
-  /** Those of the apiserver that a site has added. */
+  /** The apiserver flags that a site has added. */
   set flags(extraArgs: Readonly<Record<string, string>>) {
     const { data } = this.objects.get(KUBEADM_CONFIG_MAP) as { data: { ClusterConfiguration: string } };
     const text = `${data.ClusterConfiguration}${toYaml({ apiServer: { extraArgs } })}`;

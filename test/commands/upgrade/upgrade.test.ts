@@ -45,7 +45,7 @@ describe('three masters', () => {
 
   it('have nothing left for the next run of the installer, also with a newer etcd', async () => {
     const host = new UpgradeHost(installed);
-    // Elsewhere than where the cluster was created, there are no copies.
+    // Only the master that created the cluster has copies.
     await apply(await steps(host), host);
     expect(
       [...host.modes()].filter(([path]) => path.startsWith('/var/lib/kube-el7-install/masters/')),
@@ -57,7 +57,7 @@ describe('three masters', () => {
     }
   });
 
-  it('come to the same end when the run is killed before a change', async () => {
+  it('are upgraded with the same result if the run is killed and repeated', async () => {
     const whole = new UpgradeHost(installed);
     const moments = await momentsOf(
       () => whole.copy(),
@@ -90,7 +90,7 @@ describe('three masters', () => {
     expectUpgraded(host);
   });
 
-  it('let pods run again on a worker that an interrupted run over ssh has drained', async () => {
+  it('uncordon a worker that an interrupted run over ssh has drained', async () => {
     const host = new UpgradeHost(installed);
     let annotations = { 'kube-el7-install/drained': 'yes' } as object;
     host
@@ -107,7 +107,7 @@ describe('three masters', () => {
     expect(host.executed.some(command => command.endsWith(' uncordon worker1'))).toBe(true);
   });
 
-  it('have their kubelets upgraded over ssh one by one, and none while another master is not well', async () => {
+  it('have a kubelet upgraded over ssh only after all other masters are healthy', async () => {
     const host = new UpgradeHost(installed);
     const ssh = { user: 'root' };
     const order = (await steps(host, '1.21.14', { ssh })).filter(({ id }) => /await|kubelet/.test(id));
@@ -120,7 +120,7 @@ describe('three masters', () => {
     expect(waits?.plan(await waits.probe(host))).toMatchObject([{ kind: 'await' }]);
   });
 
-  it('keep their version where the new apiserver does not know a flag of the site', async () => {
+  it('keep their version if the new apiserver rejects a flag of the site', async () => {
     const host = new UpgradeHost(installed);
     host.flags = { 'feature-gates': 'RemoveSelfLink=false' };
     const stderr = 'Error: cannot set feature gate RemoveSelfLink to false, feature is locked to true';
@@ -155,7 +155,7 @@ describe('three masters', () => {
     });
   });
 
-  it('keep their Corefile and get the image of CoreDNS where kubeadm replaces the one and leaves the other', async () => {
+  it('keep their Corefile and get the new CoreDNS image, even if kubeadm does the opposite', async () => {
     const host = new UpgradeHost(installed);
     const own = OWN_COREFILE.replace(
       '    ready',
@@ -166,7 +166,7 @@ describe('three masters', () => {
     expect(await apply(await steps(host, '1.21.14'), host)).toContain('upgrade-dns');
     expect(host.corefile).toBe(own);
     expect(JSON.stringify(host.objects.get(COREDNS))).toContain('/coredns:v1.8.0"');
-    // Later, the differences are an operator's.
+    // Later differences are an operator's edits, and are kept.
     host.corefile = OWN_COREFILE;
     expect(await apply(await steps(host, '1.21.14'), host)).toEqual([]);
   });
@@ -175,7 +175,7 @@ describe('three masters', () => {
     ['1.7.0', false],
     ['1.7.0-site2', true],
     ['1.8.4', true],
-  ])('have CoreDNS %s: kubeadm reads its version unless it would stop at it', async (tag, hidden) => {
+  ])('hide CoreDNS %s from kubeadm only if kubeadm would reject that version', async (tag, hidden) => {
     const host = new UpgradeHost(installed);
     host.dns = tag;
     const all = await steps(host);
@@ -185,7 +185,7 @@ describe('three masters', () => {
     );
   });
 
-  it('get CoreDNS and kube-proxy after all masters, where kubeadm waits for those', async () => {
+  it('get CoreDNS and kube-proxy last if kubeadm waits for all masters', async () => {
     const host = new UpgradeHost(installed);
     const endpoint = '--container-runtime-endpoint=unix:///run/containerd/containerd.sock';
     const flags = `KUBELET_KUBEADM_ARGS="--container-runtime=remote ${endpoint}"\n`;
@@ -197,14 +197,14 @@ describe('three masters', () => {
       ...['upgrade-apply', 'upgrade-master-master3', 'upgrade-addons'],
     ]);
     expect(JSON.stringify(host.objects.get(PROXY))).toContain('kube-proxy:v1.28.15');
-    // The kubelet would not start with the other one.
+    // The kubelet would not start with --container-runtime.
     expect(host.text('/var/lib/kubelet/kubeadm-flags.env')).toBe(`KUBELET_KUBEADM_ARGS="${endpoint}"\n`);
-    // kube-proxy's image has no shell there.
+    // kube-proxy's image has no shell in this version.
     const job = host.text('/var/lib/kube-el7-install/manifests/upgrade-etcd-master2.yaml');
     expect(job).toMatch(/image: \S+\/flannel:/);
   });
 
-  it('get the same admin.conf, where kubeadm gives it another group', async () => {
+  it('all get the new admin.conf if kubeadm changes its group', async () => {
     const host = new UpgradeHost(installed);
     const names = { certPath: '', keyPath: '', commonName: 'it', organization: 'kubeadm:cluster-admins' };
     const made = await makeCertificate({ ...names, dnsNames: [], addresses: [], usage: 'ca', minutes: 60 });
@@ -237,7 +237,7 @@ describe('three masters', () => {
     }
   });
 
-  it('keep their pod network where its program leaves the package, and flannel its namespace', async () => {
+  it("keep the pod network when flannel's plugin leaves the package and its namespace moves", async () => {
     const host = new UpgradeHost(installed);
     await apply(await steps(host, '1.21.14'), host);
     host.objects.set('/apis/apps/v1/namespaces/kube-system/daemonsets/kube-flannel-ds', {});
@@ -260,7 +260,7 @@ describe('three masters', () => {
     ]);
   });
 
-  it('keep the new version for a master that was lost on the way', async () => {
+  it('store the new version for a master that is down during the upgrade', async () => {
     const host = new UpgradeHost(installed);
     host.broken.add('master3');
     await apply(await steps(host), host);
@@ -273,7 +273,7 @@ describe('three masters', () => {
     expect(verify?.plan(await verify.probe(host)).map(({ kind }) => kind)).not.toContain('run');
   });
 
-  it('leave a master alone whose manifests somebody has changed', async () => {
+  it('are upgraded except for one whose manifests were edited', async () => {
     const host = new UpgradeHost(installed);
     host.edited.set('master2', ['/etc/kubernetes/manifests/kube-apiserver.yaml']);
     const body = '{"gitVersion":"v1.20.2"}';

@@ -46,12 +46,12 @@ it('lists what yum offers, newest first, with the images that the registry lacks
   expect(lines.join(' ')).not.toMatch(/1\.18\.20: /);
 });
 
-it('knows when the support of each version ended', () => {
+it('each minor version has a later end of support than the previous one', () => {
   const months = MINORS.map(minor => outlookOf(`${minor}.0`)?.supportEnded);
   expect([...new Set(months)].sort()).toEqual(months);
 });
 
-it('says for which versions the variables file names the images of another one', async () => {
+it('reports the versions that conflict with an image in the variables file', async () => {
   const all = await offered('DOCKER_REGISTRY=reg.example\nKUBE_PROXY_IMAGE=reg.example/kube-proxy:v1.20.2\n');
   expect(all.map(({ problem }) => problem === undefined)).toEqual([true, false, false]);
   expect(all[1]?.problem).toMatch(/KUBE_PROXY_IMAGE .*is not the name that kubeadm uses/);

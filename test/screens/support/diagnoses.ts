@@ -5,7 +5,7 @@ import type {
   RestoreSource,
 } from '../../../source/cluster/diagnosis';
 
-/** A member as it was examined: well unless said otherwise. */
+/** An examined member: healthy by default. */
 export function examinedMember(
   name: string,
   condition: MemberCondition = 'well',
@@ -128,7 +128,7 @@ export const lost = diagnosis({
   sources: [own, snapshot],
 });
 
-/** A restore was begun and cut off, and the others are there again. */
+/** A restore was started and interrupted, and the other members are back. */
 export const back = diagnosis({
   verdict: 'give-up',
   mayGiveUp: true,

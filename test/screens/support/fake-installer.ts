@@ -32,7 +32,7 @@ export function stream(name: StreamName): readonly Event[] {
 
 const VERSION = /^1\.(1[6-9]|2[0-3])\.\d+$/;
 
-/** Settings as far as the screens look at them. */
+/** Only the settings that the screens read. */
 function settingsFor(version: string, address: string, vip: string, masters: string): Settings {
   const images = Object.fromEntries(
     [
@@ -78,7 +78,7 @@ function settingsFor(version: string, address: string, vip: string, masters: str
   };
 }
 
-/** An installer that answers as it is told to, and replays streams. It is a stand-in: nothing is installed. */
+/** A fake installer that gives scripted answers and replays streams. Nothing is installed. */
 export class FakeInstaller implements Installer {
   defaults: Required<Answers> = { KUBE_VERSION: '1.20.2', DOCKER_REGISTRY: '', vip: '', masters: '' };
   versions: Promise<readonly string[]> = Promise.resolve([
@@ -95,7 +95,7 @@ export class FakeInstaller implements Installer {
   preflights: StreamName[] = ['preflight-ok'];
   plans: (() => Promise<Plan>)[] = [() => Promise.resolve(stream('plan')[0] as unknown as Plan)];
   otherProblems: Problem[] = [];
-  /** What was asked of it, in order. */
+  /** The calls that it received, in order. */
   readonly calls: string[] = [];
   readonly asked: Answers[] = [];
   /** How events get to the listener; a test holds it back to look at states in between. */
@@ -104,9 +104,9 @@ export class FakeInstaller implements Installer {
     return Promise.resolve();
   };
   runs: StreamName[] = ['succeeded'];
-  /** What examining comes to, one after the other; the last one stays. */
+  /** The results of successive examinations; the last one repeats. */
   diagnoses: (Diagnosis | (() => Promise<Diagnosis>) | undefined)[] = [];
-  /** Events of a run, where they are in no stream. */
+  /** Events of a run, used instead of a stream. */
   events: readonly Event[] | undefined;
   ask: Ask | undefined;
   signal: AbortSignal | undefined;
@@ -208,7 +208,7 @@ export class FakeInstaller implements Installer {
     return this.follow(options);
   }
 
-  /** A run that was begun elsewhere, as those who are attached to it see it. */
+  /** A run that was started elsewhere, as an attached client sees it. */
   readonly follow = async ({ listener, ask, signal, now }: RunOptions): Promise<Outcome> => {
     this.ask = ask;
     this.signal = signal;

@@ -1,6 +1,6 @@
 /**
  * The screens with a stand-in installer, as a process of its own for a terminal that hangs up. Its run never ends by
- * itself. What happens is noted in the file that is named, for there is no terminal left to print on.
+ * itself. What happens is written to the given file, because there is no terminal left to print on.
  */
 import { appendFileSync } from 'node:fs';
 import { closeLostTerminal } from '../../../source/commands/run/interruptions';

@@ -48,26 +48,26 @@ export class Keyboard extends EventEmitter {
   }
 }
 
-/** Commands in the menu of these screens: one that is added to the product moves no line of theirs. */
+/** The commands in the menu, fixed so that a new command in the product does not change the frames. */
 const LINES: readonly string[] = ['install', 'readd-member', 'undo', 'reset'];
 
-/** A master on which nothing is at work. */
+/** A master with no run in progress. */
 export const MASTER: HostState = { host: 'master1', kind: 'master', underWay: false, undoable: true };
 
 interface OpenedOptions {
   readonly installer?: FakeInstaller;
   readonly columns?: number;
   readonly rows?: number;
-  /** The run was begun elsewhere. */
+  /** The run was started elsewhere. */
   readonly attached?: boolean;
-  /** How events come, where not by `play`. */
+  /** Delivers the events instead of `play`. */
   readonly replay?: FakeInstaller['replay'];
   readonly env?: Readonly<Record<string, string>>;
   readonly opening?: Opening;
   readonly offers?: Partial<Offers>;
 }
 
-/** Screens on a virtual terminal, driven as a person would: by keys, and by waiting until something is to be read. */
+/** Screens on a virtual terminal, driven like a user does: by pressing keys and waiting for text. */
 export class Driven {
   readonly terminal: VirtualTerminal;
   readonly keyboard = new Keyboard();
@@ -84,7 +84,7 @@ export class Driven {
     return this;
   }
 
-  /** Waits until the text is to be seen. */
+  /** Waits until the text is visible. */
   async sees(text: string | RegExp): Promise<this> {
     await this.until(() => (typeof text === 'string' ? this.frame.includes(text) : text.test(this.frame)));
     return this;
@@ -98,13 +98,13 @@ export class Driven {
     }
   }
 
-  /** What is seen now. */
+  /** The current content of the screen. */
   get frame(): string {
     return this.terminal.text;
   }
 }
 
-/** The screens of an installer that only plays what it would do. */
+/** The screens with a fake installer. */
 export class Opened extends Driven {
   readonly installer: FakeInstaller;
   readonly program = new EventEmitter();
@@ -163,7 +163,7 @@ export class Opened extends Driven {
     });
   }
 
-  /** Everything is offered by the same installer, which notes what it is opened for. */
+  /** All commands use the same installer, which records what it is opened for. */
   #offers(offers: Partial<Offers>): Offers {
     return {
       commands: screensCommands(COMMANDS).filter(name => LINES.includes(name)),
@@ -177,13 +177,13 @@ export class Opened extends Driven {
     };
   }
 
-  /** Time goes by. */
+  /** Advances the clock. */
   pass(ms: number): this {
     this.#now += ms;
     return this;
   }
 
-  /** Lets the run go on up to and with the first event that fits; without one, to its end. */
+  /** Plays the run up to and including the first matching event; without a predicate, to its end. */
   play(fits?: (event: Event) => boolean): this {
     const index = fits === undefined ? -1 : this.#held.findIndex(fits);
     const events = this.#held.splice(0, index < 0 ? this.#held.length : index + 1);
@@ -197,12 +197,12 @@ export class Opened extends Driven {
     return this;
   }
 
-  /** Hears an event that is not in the stream. */
+  /** The listener, for sending an event that is not in the stream. */
   get listener(): Listener {
     return this.#listener;
   }
 
-  /** The installer's run returns without having come to the end of its stream. */
+  /** Makes the installer's run return before the end of its stream. */
   breakOff(): void {
     this.#held = [];
     this.#played();
@@ -214,7 +214,7 @@ export class Opened extends Driven {
   }
 }
 
-/** Screens that have come as far as the plan, all questions answered by enter. */
+/** Screens at the plan, with all questions answered by enter. */
 export async function atPlan(options: OpenedOptions = {}): Promise<Opened> {
   const installer = options.installer ?? new FakeInstaller();
   const { DOCKER_REGISTRY } = installer.defaults;
@@ -230,7 +230,7 @@ export async function atPlan(options: OpenedOptions = {}): Promise<Opened> {
   return screens.sees(/\d+ stages, \d+ changes/);
 }
 
-/** Screens with a run begun and its events held back. */
+/** Screens with a started run whose events are held back. */
 export async function atRun(options: OpenedOptions = {}): Promise<Opened> {
   const screens = await atPlan(options);
   screens.press('y');

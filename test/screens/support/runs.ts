@@ -13,7 +13,7 @@ export function after(bodies: readonly EventBody[], before: RunState = EMPTY_RUN
   return bodies.map(event).reduce(applyEvent, before);
 }
 
-/** A run of a stream, up to and with the first event that fits. */
+/** The state of a run, up to and including the first matching event of a stream. */
 export function upTo(
   name: 'several-masters' | 'several-masters-failed',
   last: (event: Event) => boolean,
@@ -22,10 +22,10 @@ export function upTo(
   return events.slice(0, events.findIndex(last) + 1).reduce(applyEvent, EMPTY_RUN);
 }
 
-/** Rows without their tones. */
+/** The text of rows, without styles. */
 export const texts = (rows: Parameters<typeof rowText>[0][]) => rows.map(rowText);
 
-/** An etcd member that is well, unless said otherwise. */
+/** An etcd member, healthy by default. */
 export function member(
   name: string,
   role: MemberStatus['role'],
@@ -34,7 +34,7 @@ export function member(
   return { name, address: '10.0.0.1', role, healthy: true, ...more };
 }
 
-/** The event of a master of which nothing is there, unless said otherwise. */
+/** The event of a master, by default one that has not joined and has no files. */
 export function master(name: string, more: Partial<MasterStatus> = {}): EventBody {
   const status = { name, address: '10.0.0.2', joined: false, ready: false } as const;
   return { type: 'master', master: { ...status, files: 'absent', apiserver: 'absent', ...more } };

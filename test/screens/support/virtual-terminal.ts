@@ -53,7 +53,7 @@ export class VirtualTerminal extends EventEmitter {
     this.emit('resize');
   }
 
-  /** What is seen, without blanks at the ends. Lines that repeat the one before are only counted: else approved frames would mostly be empty. */
+  /** The visible text, without trailing blanks. Repeated lines are only counted: otherwise approved frames would be mostly empty. */
   get text(): string {
     const text = this.lines.join('\n').trimEnd();
     return text.replace(/(\n[^\n]*)\1{2,}(?=\n)/g, (lines: string, line: string) => {

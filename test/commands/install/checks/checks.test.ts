@@ -5,13 +5,13 @@ import { settings as load } from '../../../inputs/load-settings';
 const settings = await load({ vip: '10.0.0.100', masters: 'master1,master2,master3' });
 
 describe('all checks', () => {
-  it('have ids and titles of their own', () => {
+  it('have unique ids and titles', () => {
     const all = checks(settings);
     expect(new Set(all.map(check => check.id)).size).toBe(all.length);
     expect(new Set(all.map(check => check.title)).size).toBe(all.length);
   });
 
-  it('do not measure the disk for etcd, or look for etcd, a VIP and masters, in an image', () => {
+  it('skip etcd, the VIP, the masters and the control plane when a host is only prepared', () => {
     const ids = (purpose: 'install' | 'prepare') => checks(settings, purpose).map(check => check.id);
     expect(ids('install').filter(id => !ids('prepare').includes(id))).toEqual([
       'masters',
@@ -24,7 +24,7 @@ describe('all checks', () => {
     ]);
   });
 
-  it('look for a VIP only where there is to be one', async () => {
+  it('skip the VIP if none is given', async () => {
     expect(checks(await load({})).map(check => check.id)).not.toContain('vip');
   });
 });

@@ -113,11 +113,11 @@ it.each([
   ['http://r/repodata/1-primary.sqlite.bz2: [Errno 14] HTTP Error 404 - Not Found', 'yum clean expire-cache'],
   ['Error: Cannot find a valid baseurl for repo: base/7/x86_64', 'CentOS 7 has no mirrors'],
   ['http://r/a.rpm: [Errno -1] Package does not match intended download.', 'yum clean all'],
-])('says what to do about what yum tells: %s', (output, fix) => {
+])('suggests a fix for the yum error: %s', (output, fix) => {
   expect(fixFor(output)).toContain(fix);
 });
 
-it('names the latest of the versions that do not suit', () => {
+it('names the latest available versions that do not satisfy a dependency', () => {
   const has = (how: string, version: string) =>
     `           ${how}: kubernetes-cni-${version}.x86_64 (site)\n               kubernetes-cni = ${version}`;
   const output = [
@@ -131,7 +131,7 @@ it('names the latest of the versions that do not suit', () => {
   ]);
 });
 
-it('tells which update would take a package from another one', () => {
+it('names the update that would break the dependency of another package', () => {
   const output = [
     'Error: Package: systemd-python-219-62.el7.x86_64 (@anaconda)',
     '           Requires: systemd = 219-62.el7',

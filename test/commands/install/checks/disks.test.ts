@@ -9,7 +9,7 @@ import { found, levels } from './found';
 
 const GIB = 1024 ** 3;
 
-/** What is written of docker by `docker info`. */
+/** The output of `docker info`. */
 function dockerOn(driver: string): string {
   return JSON.stringify({ ServerVersion: '1.13.1', Driver: driver, DockerRootDir: '/data/docker' });
 }
@@ -18,7 +18,7 @@ describe('xfs', () => {
   it.each([
     [{ '/etc/docker/daemon.json': '{"data-root": "/data/docker"}' }],
     [{ '/etc/sysconfig/docker': "OPTIONS='--log-driver=journald -g /data/docker'\n" }],
-  ])('judges the directory that a stopped docker would use: %j', async files => {
+  ])('checks the data directory that a stopped docker would use: %j', async files => {
     const one = host('ext4 /data\n', '');
     for (const [path, text] of Object.entries(files)) one.put(path, text);
     one.answer(/^docker info/, { code: 1 }).answer(/^findmnt /, 'ext4 /data\n');
@@ -45,12 +45,12 @@ describe('xfs', () => {
     expect(await levels(xfs, one)).toEqual([level]);
   });
 
-  it('warns of noexec, as the CIS benchmark has it for other directories', async () => {
+  it('warns about noexec, which the CIS benchmark recommends for other directories', async () => {
     const one = host('ext4 /var rw,nosuid,nodev,noexec\n', '');
     expect(await levels(xfs, one)).toEqual(['warning', 'ok']);
   });
 
-  it('lets a docker be that stands on it with another driver, where its data really is', async () => {
+  it("only warns about ftype=0 under docker's data directory unless it uses overlay2", async () => {
     const one = new FakeHost({ '/data/docker/x': '' })
       .answer(/^docker info/, dockerOn('devicemapper'))
       .answer('findmnt -n -o FSTYPE,TARGET,OPTIONS -T /data/docker', 'xfs /data\n')
@@ -64,7 +64,7 @@ it.each([
   ['tmpfs', 'fatal'],
   ['nfs4', 'warning'],
   ['fuse.vmhgfs-fuse', 'warning'],
-])('the data of etcd on %s', async (type, level) => {
+])("refuses or warns about etcd's data directory on %s", async (type, level) => {
   const host = new FakeHost({ '/var/lib/rpm/x': '' }).answer(/^findmnt .* \/var\/lib$/, `${type} /var rw\n`);
   expect(await levels(diskLatency, host)).toEqual([level]);
 });
@@ -120,7 +120,7 @@ describe('disk-space', () => {
   it.each([
     [2 * GIB, []],
     [GIB / 4, ['0.3 GiB free for /usr (on /usr); at least 0.5 GiB are needed']],
-  ])('wants room for packages, unless they are there: %i', async (free, expected) => {
+  ])('requires space in /usr if the packages are not installed: %i bytes free', async (free, expected) => {
     const df = `Avail\n${20 * GIB} ${free} 0 0 /usr\n`;
     const one = host(50 * GIB)
       .drop('/usr/bin/kubelet')
@@ -130,7 +130,7 @@ describe('disk-space', () => {
     expect(findings.slice(3).map(({ message }) => message)).toEqual(expected);
   });
 
-  it("counts the room in docker's thin pool, and in the file system that has a loop file", async () => {
+  it("checks the free space in docker's thin pool, or in the file system of its loop file", async () => {
     const on = (...status: readonly (readonly [string, string])[]) =>
       host(2 * GIB, 10 * GIB).answer(
         /^docker info/,
@@ -157,7 +157,7 @@ describe('disk-space', () => {
     ['with as much space as its volumes', '  a,pool,,100,95.20,10.1\n  a,root,pool,100,95.2,\n', undefined],
     ['with little room for metadata', '  a,docker-pool,,100,5.2,97.5\n  a,root,,80,,\n', /metadata is 97 %/],
     ['with room', '  a,pool,,100,5.20,10.1\n  a,root,pool,200,9.1,\n', undefined],
-  ])('tells of a thin pool of LVM %s', async (_, volumes, message) => {
+  ])('warns only if an LVM thin pool can run out of space: a pool %s', async (_, volumes, message) => {
     const [, , warned] = await found(diskSpace('prepare'), host(50 * GIB).answer(/^lvs /, volumes));
     if (message === undefined) expect(warned).toBeUndefined();
     else expect(warned?.message).toMatch(message);
@@ -169,7 +169,7 @@ describe('disk-space', () => {
     [1.5 * GIB, 2 * GIB, ['fatal', 'warning']],
     [GIB / 2, 0, ['warning', 'fatal']],
   ])(
-    'wants room for a snapshot and for images before an upgrade: %i free, %i in etcd',
+    'requires space for a snapshot and for images before an upgrade: %i free, %i in etcd',
     async (free, size, expected) => {
       const one = host(free, 10 * GIB);
       const stat = one.stat.bind(one);
@@ -179,13 +179,13 @@ describe('disk-space', () => {
     },
   );
 
-  it('asks for no room for etcd in an image', async () => {
+  it('requires no space for etcd when a host is only prepared', async () => {
     expect((await found(diskSpace('prepare'), host(50 * GIB))).map(one => one.message).join()).not.toContain(
       'etcd',
     );
   });
 
-  it('does not take an unreadable answer for room', async () => {
+  it('warns if df fails', async () => {
     const one = host(1).answer(/^df /, { code: 1 });
     expect(await levels(diskSpace('prepare'), one)).toEqual(['warning', 'warning']);
   });
@@ -212,13 +212,13 @@ describe('disk-latency', () => {
     expect(await levels(diskLatency, one)).toEqual([level]);
   });
 
-  it('shows the figure', async () => {
+  it('reports the measured latency', async () => {
     expect((await found(diskLatency, host(dd(2, el7))))[0]?.message).toContain(
       'took 25.3 ms or less, half of them 1.0 ms',
     );
   });
 
-  it.each(['etcd-init', 'etcd-cluster'])('is not measured beside an etcd: %s', async name => {
+  it.each(['etcd-init', 'etcd-cluster'])('is not measured if etcd is on the host: %s', async name => {
     const one = new FakeHost({ [`/etc/kubernetes/manifests/${name}.yaml`]: 'kind: Pod\n' });
     expect((await found(diskLatency, one))[0]).toMatchObject({
       level: 'ok',
@@ -227,7 +227,7 @@ describe('disk-latency', () => {
     expect(one.calls.filter(({ kind }) => kind === 'query')).toEqual([]);
   });
 
-  it('is fatal where nothing can be written, or nothing comes back', async () => {
+  it('is fatal if the test write fails, times out or is incomplete', async () => {
     const readOnly = host({ code: 1, stderr: 'mktemp: failed to create file: Read-only file system\n' });
     expect((await found(diskLatency, readOnly))[0]?.message).toContain('Read-only file system');
     expect(await levels(diskLatency, host({ code: 124 }))).toEqual(['fatal']);

@@ -113,7 +113,7 @@ describe('docker', () => {
     // As in the example of docker's documentation.
     ['{"default-ulimits": {}, "log-level": "", "bip": "", "log-opts": {}}', undefined],
     ['{"log-level": "warn", "default-address-pools": [{"base": "10.9.0.0/16", "size": 24}]}', undefined],
-  ])('is fatal with the daemon.json %s if it cannot read that', async (text, why) => {
+  ])('is fatal only if daemon.json has an invalid setting: %s', async (text, why) => {
     const host = new El7({ '/etc/docker/daemon.json': text }).unit('docker.service', 'inactive', 'enabled');
     host.packages.set('docker-ce', '24.0.9');
     const [finding] = await found(runtime.check(settings), host);
@@ -125,7 +125,7 @@ describe('docker', () => {
     ['docker', '1.13.1', '{"insecure-registries": ["http://a:1/"], "registry-mirrors": ["https://m/x"]}'],
     ['docker-ce', '18.09.9', '{"disable-legacy-registry": true}'],
     ['docker-ce', '24.0.9', '{"registry-mirrors": ["https://nexus/repository/docker/"]}'],
-  ])('lets %s %s have settings with which only other versions do not start', async (name, version, text) => {
+  ])('accepts for %s %s settings that only other versions reject', async (name, version, text) => {
     const host = new El7({ '/etc/docker/daemon.json': text }).unit('docker.service', 'inactive', 'enabled');
     host.packages.set(name, version);
     expect(await levels(runtime.check(settings), host)).not.toContain('fatal');
@@ -161,7 +161,7 @@ describe('docker', () => {
     expect(await levels(runtime.check(settings), host)).toEqual(fatal ? ['fatal', 'ok'] : ['ok']);
   });
 
-  it('may not know a CA that this host trusts since docker started', async () => {
+  it('warns if the host trusts a CA that was added after docker started', async () => {
     const verified = { ...settings, registry: { ...settings.registry, plainHttp: false } };
     const host = running();
     expect(await levels(runtime.check(verified), host)).toEqual(['ok']);
@@ -171,7 +171,7 @@ describe('docker', () => {
     expect(await levels(runtime.check(verified), host)).toEqual(['ok']);
   });
 
-  it('is fatal where it is too new for the kubelet, running or stopped', async () => {
+  it('is fatal if docker is too new for the kubelet, whether it runs or not', async () => {
     const older = { ...settings, facts: factsFor('1.18.20') ?? settings.facts };
     const host = running({ storage: { Driver: 'overlay2', ServerVersion: '25.0.5' } });
     expect(await levels(runtime.check(older), host)).toEqual(['fatal', 'ok']);
@@ -182,7 +182,7 @@ describe('docker', () => {
     expect(await levels(runtime.check(older), running())).toEqual(['ok']);
   });
 
-  it('warns of a CoreDNS without root, which it does not let listen at port 53', async () => {
+  it('warns if docker does not let a non-root CoreDNS listen on port 53', async () => {
     const newer = { ...settings, images: { ...settings.images, coredns: 'r:5000/coredns:v1.11.1' } };
     const docker = (ServerVersion: string) => running({ storage: { Driver: 'overlay2', ServerVersion } });
     expect(await levels(runtime.check(newer), docker('20.10.20'))).toEqual(['warning', 'ok']);
@@ -190,7 +190,7 @@ describe('docker', () => {
     expect(await levels(runtime.check(settings), docker('20.10.20'))).toEqual(['ok']);
   });
 
-  it('names the containers of others that its restart stops', async () => {
+  it("names the site's containers that a restart of docker would stop", async () => {
     const plain = { ...settings, registry: { ...settings.registry, plainHttp: true } };
     const host = running().answer('docker ps --format {{.Names}}', 'postgres\nk8s_POD_x\n');
     const [finding] = await found(runtime.check(plain), host);
@@ -201,7 +201,7 @@ describe('docker', () => {
     expect(await levels(runtime.check(plain), host)).toEqual(['ok']);
   });
 
-  it('is fatal where it runs and does not answer, or has a file that it cannot read', async () => {
+  it('is fatal if docker runs but does not answer, or daemon.json is not valid JSON', async () => {
     const host = running();
     host.dockerAnswers = false;
     expect(await levels(runtime.check(settings), host)).toEqual(['fatal']);
@@ -211,7 +211,7 @@ describe('docker', () => {
     ]);
   });
 
-  it('warns of a registry that is taken unverified although that was not asked for', async () => {
+  it('warns if docker treats the registry as insecure although the settings do not', async () => {
     const host = running({ insecure: ['10.0.0.5:5000'] });
     expect(await levels(runtime.check(settings), host)).toEqual(['ok']);
     const verified = { ...settings, registry: { ...settings.registry, plainHttp: false } };

@@ -68,7 +68,7 @@ it.each<readonly [string, FakeHost, string, string, RegExp]>([
     'fatal',
     /number 9 \(of an unnamed member\): number 9 is unknown to this program/,
   ],
-])('tells of %s', async (_, host, image, level, message) => {
+])('checks etcd for known bugs, its quota and alarms: %s', async (_, host, image, level, message) => {
   const findings = await etcd(await settingsWith(image)).run(host);
   expect(findings).toMatchObject([{ level, message: expect.stringMatching(message) as string }]);
 });

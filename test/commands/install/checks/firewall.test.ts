@@ -7,7 +7,7 @@ import { found, levels } from './found';
 const settings = await settingsWith();
 
 describe('firewall', () => {
-  it('tells of what will be opened, and is content when it is', async () => {
+  it('lists what will be opened, and passes once it is open', async () => {
     const host = new El7().unit('firewalld.service', 'active', 'enabled');
     const [finding] = await firewall(settings).run(host);
     expect(finding?.level).toBe('warning');
@@ -32,7 +32,7 @@ describe('firewall', () => {
     expect(finding?.message).toMatch(/to allow packets of pods \(10\.244\.0\.0\/16\)$/);
   });
 
-  it('opens them in a zone whose name only begins with "trusted"', async () => {
+  it('opens ports in a zone whose name only begins with "trusted"', async () => {
     const host = new El7()
       .unit('firewalld.service', 'active', 'enabled')
       .answer(/--zone=public --list-all$/, 'trusted-lan (active)\n  target: default\n  interfaces: eth0\n');
@@ -42,7 +42,7 @@ describe('firewall', () => {
   it.each([
     ['Traceback:\n  File "/usr/bin/firewall-cmd"\nImportError: No module named firewall.client\n', 'python2'],
     ['FirewallD is not running\n', 'systemctl restart firewalld'],
-  ])('refuses one whose ports cannot be opened: %s', async (stderr, fix) => {
+  ])('is fatal if firewalld is active but firewall-cmd fails: %s', async (stderr, fix) => {
     const host = new El7()
       .unit('firewalld.service', 'active', 'enabled')
       .answer(/^firewall-cmd /, { code: 1, stderr });
@@ -50,7 +50,7 @@ describe('firewall', () => {
     expect(finding).toMatchObject({ level: 'fatal', fix: expect.stringContaining(fix) as string });
   });
 
-  it('warns of one that will only start at the next boot, and of rules that are not firewalld', async () => {
+  it('warns about a firewall that starts at the next boot, and about non-firewalld rules', async () => {
     expect(
       await levels(firewall(settings), new El7().unit('firewalld.service', 'inactive', 'enabled')),
     ).toEqual(['warning']);
@@ -125,7 +125,7 @@ describe('firewall', () => {
       ':INPUT ACCEPT [0:0]\n:FORWARD ACCEPT [0:0]\n-A FORWARD -o virbr0 -j REJECT\n-A FORWARD -i virbr0 -j REJECT --reject-with icmp-port-unreachable\n',
       'ok',
     ],
-  ])('tells of rules that block without a service: %s', async (_, rules, level) => {
+  ])('warns only if rules that no service manages block the cluster: %s', async (_, rules, level) => {
     const host = new El7().answer('iptables-save', `*filter\n${rules}COMMIT\n`);
     expect(await levels(firewall(settings), host)).toEqual([level]);
   });
@@ -141,7 +141,7 @@ describe('firewall', () => {
     ['a chain without return', '-A INPUT -g LOGDROP\n-A LOGDROP -j DROP'],
     ['what an interface sends', '-A OUTPUT -o bond0 -j DROP'],
     ['another table', 'COMMIT\n*raw\n-A PREROUTING -p udp -m udp --dport 8472 -j DROP'],
-  ])('tells of a rule that hits the cluster: %s', async (_, rules) => {
+  ])('warns about a rule that blocks cluster traffic: %s', async (_, rules) => {
     const host = new El7().answer('iptables-save', `*filter\n:INPUT ACCEPT [0:0]\n${rules}\nCOMMIT\n`);
     expect(await levels(firewall(settings), host)).toEqual(['warning']);
   });
@@ -153,7 +153,7 @@ describe('firewall', () => {
       'calico',
       '-A INPUT -m comment --comment "cali:Cz_u1IQiXIMmKD4c" -j cali-INPUT\n-A cali-INPUT -i cali+ -m comment --comment "cali:i7okJZpS8VxaJB3n" -g cali-wl-to-host\n-A cali-wl-to-host -j DROP',
     ],
-  ])('is content with rules that do not: %s', async (_, rules) => {
+  ])('accepts rules that do not block cluster traffic: %s', async (_, rules) => {
     const host = new El7().answer('iptables-save', `*filter\n:INPUT ACCEPT [0:0]\n${rules}\nCOMMIT\n`);
     expect(await levels(firewall(settings), host)).toEqual(['ok']);
   });

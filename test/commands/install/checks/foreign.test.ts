@@ -21,8 +21,8 @@ async function messages(host: ResetHost, args = unasked): Promise<readonly strin
   return all.map(({ level, message, fix = '' }) => `${level}: ${message} | ${fix}`);
 }
 
-describe('the departure of a master that kubeadm made', () => {
-  it('is named, and refused without --accept-data-loss where it is the last one', async () => {
+describe('resetting a master that kubeadm created', () => {
+  it('warns, and is refused without --accept-data-loss if it is the only master', async () => {
     const texts = await messages(kubeadmMaster());
     expect(texts[0]).toMatch(
       /^warning: this host is a master of a cluster that was created by kubeadm, not by this installer \(.*etcd\.yaml\)/,
@@ -40,7 +40,7 @@ describe('the departure of a master that kubeadm made', () => {
       'with its data elsewhere',
       { [ETCD]: kubeadmEtcd({ data: '/data/etcd' }), '/data/etcd/member/snap/db': 'x' },
     ],
-  ])('is refused likewise %s', async (_, files) => {
+  ])('is also refused for the only master %s', async (_, files) => {
     expect((await messages(kubeadmMaster(1, files)))[1]).toMatch(
       /^fatal: master1 is the cluster's only master/,
     );
@@ -61,7 +61,7 @@ describe('the departure of a master that kubeadm made', () => {
       'its member has an address that is none of this host',
       host => (host.members = host.members.map(one => ({ ...one, name: 'x', url: 'https://10.9.9.9:2380' }))),
     ],
-  ])('is refused where it cannot be known, since %s', async (_, change) => {
+  ])('needs --accept-data-loss if etcd membership is unknown because %s', async (_, change) => {
     const host = kubeadmMaster();
     change(host);
     const texts = await messages(host);
@@ -70,7 +70,7 @@ describe('the departure of a master that kubeadm made', () => {
     expect((await messages(host, accepting)).filter(one => one.startsWith('fatal'))).toEqual([]);
   });
 
-  it('is free for one of three that are well, with the arithmetic, and refused where it costs the quorum', async () => {
+  it('is allowed for one of three healthy masters, and refused if etcd would lose quorum', async () => {
     expect((await messages(kubeadmMaster(3)))[1]).toContain(
       'now 3 of 3 voters are healthy, quorum 2; without this host 2 of 2',
     );
@@ -79,7 +79,7 @@ describe('the departure of a master that kubeadm made', () => {
     expect((await messages(host, accepting))[1]).toMatch(/^fatal: the cluster needs master1: now 2 of 3/);
   });
 
-  it('leaves an etcd on other hosts alone, and says so', async () => {
+  it('warns that its etcd is on other hosts', async () => {
     const apiserver = controlPlanePod(
       'kube-apiserver',
       '--etcd-servers=https://10.7.0.1:2379,https://10.7.0.2:2379',
@@ -107,14 +107,14 @@ describe('the departure of a master that kubeadm made', () => {
       { '/var/lib/kubelet/kubeadm-flags.env': '--container-runtime-endpoint=unix:///run/crio/crio.sock' },
       /crio\.sock.*etcdctl snapshot save/,
     ],
-  ])('is refused whatever is accepted for %s, with what to do', async (_, files, why) => {
+  ])('is refused with a fix, even with --accept-data-loss, for %s', async (_, files, why) => {
     const texts = await messages(kubeadmMaster(1, files), accepting);
     expect(texts).toHaveLength(1);
     expect(texts[0]).toMatch(/^fatal: /);
     expect(texts[0]).toMatch(why);
   });
 
-  it("of a worker with somebody else's etcd leaves that alone, and says so", async () => {
+  it('warns on a worker that the data of an unrelated etcd is left unchanged', async () => {
     const host = kubeadmMaster();
     for (const [path] of host.modes()) if (!/kubelet\.conf|\/var\/lib\/etcd/.test(path)) host.drop(path);
     const texts = await messages(host);
@@ -123,7 +123,7 @@ describe('the departure of a master that kubeadm made', () => {
   });
 });
 
-it('is refused where an etcd under systemd has its certificates in what reset empties', async () => {
+it('reset is refused if an etcd under systemd uses certificates that reset would delete', async () => {
   const unit =
     'ExecStart=/usr/bin/etcd --data-dir=/srv/etcd --cert-file=/etc/kubernetes/pki/etcd/server.crt\n';
   const host = kubeadmMaster(1, {
@@ -138,7 +138,7 @@ it('is refused where an etcd under systemd has its certificates in what reset em
   );
 });
 
-describe('taking back', () => {
+describe('the check before undo', () => {
   const packages = { kind: 'packages', packages: ['kubelet'], before: 'x' };
 
   function prepared(host: ResetHost, inverse: object = packages): ResetHost {
@@ -147,7 +147,7 @@ describe('taking back', () => {
     return host.put(`${UNDO}/run1.jsonl`, `${JSON.stringify(header)}\n${JSON.stringify(entry)}\n`);
   }
 
-  it('takes nothing from under a cluster that another tool made', async () => {
+  it('refuses on a master of a cluster that another tool created', async () => {
     const [finding] = await found(takingBack([]), prepared(kubeadmMaster()));
     expect(finding).toMatchObject({ level: 'fatal' });
     expect(finding?.message).toContain('a master of a cluster that was created by kubeadm');
@@ -155,7 +155,7 @@ describe('taking back', () => {
     expect((await found(takingBack([]), prepared(kubeadmMaster(), cluster)))[0]?.level).toBe('fatal');
   });
 
-  it('takes docker and the kubelet from under no worker, and goes on with what a worker does without', async () => {
+  it('refuses to remove the kubelet from a worker, but allows unrelated changes', async () => {
     const worker = (inverse: object): ResetHost => {
       const host = kubeadmMaster();
       for (const [path] of host.modes()) if (!path.endsWith('kubelet.conf')) host.drop(path);

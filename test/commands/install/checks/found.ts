@@ -9,7 +9,7 @@ import type { FakeHost } from '../../../support/fake-host';
 export async function found(check: Check, host: FakeHost): Promise<readonly Finding[]> {
   const findings = await check.run(host);
   expect(host.changes).toEqual([]);
-  // The screens have so much room for it.
+  // The screens have room for 24 characters.
   expect(check.title.length, check.title).toBeLessThanOrEqual(24);
   expect(findings.length).toBeGreaterThan(0);
   for (const { level, fix } of findings) {

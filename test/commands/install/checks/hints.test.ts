@@ -25,7 +25,7 @@ function files(directory: string): readonly string[] {
   });
 }
 
-it('no hint leaves a value of a command to be guessed', () => {
+it('no hint has a placeholder such as NAME in a command', () => {
   const found = files(SOURCE)
     .filter(path => !NO_HINTS.some(part => path.slice(SOURCE.length + 1).startsWith(part)))
     .flatMap(path =>

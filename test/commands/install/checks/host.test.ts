@@ -92,7 +92,7 @@ describe('kernel', () => {
     ['3.10.0-514.el7.x86_64', 'TasksAccounting=no\n', 'systemd', undefined],
     ['3.10.0-693.el7.x86_64', '', 'systemd', undefined],
     ['4.4.0-1.el7.elrepo.x86_64', '', 'systemd', 'fatal'],
-  ])('kernel %s, where systemd says %j and docker uses %s: %s', async (release, says, driver, level) => {
+  ])('checks kernel %s if systemd says %j and docker uses %s: %s', async (release, says, driver, level) => {
     const one = host(release)
       .answer('systemctl show --property=TasksAccounting system.slice', says)
       .answer(/^docker info/, JSON.stringify({ ServerVersion: '1.13.1', CgroupDriver: driver }));
@@ -113,7 +113,7 @@ describe('kernel', () => {
     expect(modules?.fix).toMatch(fix);
   });
 
-  it('refuses a kernel that cannot load later what flannel needs', async () => {
+  it('names the setting that prevents loading vxlan, which flannel needs', async () => {
     const one = host('5.4.17').answer('modprobe --dry-run --verbose vxlan', 'install /bin/false \n');
     one.drop('/sys/module/vxlan/refcnt');
     expect((await found(kernel, one))[2]?.fix).toContain('"install vxlan …"');
@@ -125,7 +125,7 @@ describe('kernel', () => {
     expect((await found(kernel, booted))[2]?.fix).toContain(`--remove-args=${atBoot};`);
   });
 
-  it('tells a controller that is switched off from one that the kernel never had', async () => {
+  it('suggests different fixes for a disabled and a missing cgroup controller', async () => {
     expect((await found(kernel, host('5.4.17', { off: 'memory' })))[1]?.fix).toContain(
       'cgroup_disable=memory',
     );
@@ -176,7 +176,7 @@ describe('swap', () => {
     expect(await levels(swap, one)).toEqual([level]);
   });
 
-  it('names each area with its size', async () => {
+  it('names the swap device and its size', async () => {
     expect((await found(swap, host('/dev/dm-1 partition\t2097148\t0\t-2\n', 1000)))[0]?.message).toContain(
       '/dev/dm-1, 2048 MiB',
     );
@@ -272,7 +272,7 @@ describe('time', () => {
     expect(await levels(time(), one)).toEqual([level]);
   });
 
-  it.each(['yes', 'no'])('tells what chronyd corrects too slowly, where the kernel says %s', async flag => {
+  it.each(['yes', 'no'])('reports a large offset of chronyd if "NTP synchronized" is %s', async flag => {
     const output = `${tracking('0A0000FE', 'Normal')}System time     : 7200.123456 seconds slow of NTP time\n`;
     const [finding] = await found(time(), host(`NTP synchronized: ${flag}\n`, output));
     expect(finding?.message).toContain('2 h behind');
@@ -283,7 +283,7 @@ describe('time', () => {
     [86_400 * 3, /is 3 days ahead of that of reg\.example:5000/],
     [-600, /is 10 min behind that of reg\.example:5000/],
     [20, /synchronized; hosts/],
-  ])("compares a clock that nothing corrects with the registry's: %i s", async (ahead, message) => {
+  ])("compares an unsynchronized clock with the registry's: %i s", async (ahead, message) => {
     const there = new Date('2026-12-20T12:00:00Z');
     const headers = { date: there.toUTCString() };
     const one = host('NTP synchronized: no\n', { code: 127 })

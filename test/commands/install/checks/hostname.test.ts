@@ -51,7 +51,7 @@ describe('hostname', () => {
     expect(await levels(hostname(await load({})), one)).toEqual(expected);
   });
 
-  it('says that the address of lo is no use', async () => {
+  it('reports a name that resolves to an address on lo', async () => {
     const one = host('master1', '10.9.0.1').answer(
       'ip -4 -o addr show scope global',
       '1: lo    inet 10.9.0.1/32 scope global lo\n2: eth0    inet 10.0.0.1/24 scope global eth0\n',
@@ -60,7 +60,7 @@ describe('hostname', () => {
     expect(finding?.message).toContain('master1 resolves to 10.9.0.1, on lo, whose MTU');
   });
 
-  it('gives the line for /etc/hosts', async () => {
+  it('suggests a line for /etc/hosts if the name does not resolve', async () => {
     expect((await found(hostname(await load({})), host('master1', '')))[0]?.fix).toContain(
       '"10.0.0.1 master1"',
     );
@@ -77,7 +77,7 @@ describe('hostname', () => {
         return source === undefined ? { code: 2 } : `${args.at(-1) ?? ''} dev eth9 src ${source}\n`;
       });
 
-  it('says which address and interface it is of several', async () => {
+  it('reports which address and interface the cluster uses if the host has several', async () => {
     const [finding] = await found(hostname(await load({})), two({}));
     expect(finding).toEqual({ level: 'ok', message: 'master1 is 10.0.0.1, on eth0' });
     const nodeSubnet = '10.2.0.0/16';
@@ -86,7 +86,7 @@ describe('hostname', () => {
     expect(given?.fix).toContain('"10.2.0.1 master1"');
   });
 
-  it('is warned of where the way to the VIP or another master leaves from another interface', async () => {
+  it('warns if the route to the VIP or another master uses another interface', async () => {
     const settings = await load({ vip: '10.0.0.100', masters: 'master1,master2' });
     const { own, ...rest } = settings;
     expect(own?.address).toBe('10.0.0.1');
@@ -100,7 +100,7 @@ describe('hostname', () => {
   it.each([
     [{}, 'is not clear which one the cluster is to use: 10.0.0.1 on eth0 and 10.2.0.1 on eth1'],
     [{ nodeSubnet: '10.9.0.0/16' }, 'no address in NODE_SUBNET 10.9.0.0/16. It has 10.0.0.1'],
-  ])('is refused where nothing tells which of several addresses it is (%o)', async (more, message) => {
+  ])('is fatal if none of several addresses can be chosen (%o)', async (more, message) => {
     const unnamed = two({}).answer('getent ahostsv4 master1', '127.0.0.1 STREAM master1\n');
     const [finding] = await found(hostname({ ...(await load({})), ...more }), unnamed);
     expect(finding).toMatchObject({ level: 'fatal' });

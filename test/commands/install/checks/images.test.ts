@@ -24,7 +24,7 @@ describe('images', () => {
       ({ url }): HttpOutcome => ({ ...manifest(image()), status: status(url) }),
     );
 
-  it('is content where each has a manifest', async () => {
+  it('passes if the registry has a manifest for every image', async () => {
     const [finding] = await found(
       images(settings),
       answering(() => 200),
@@ -40,13 +40,13 @@ describe('images', () => {
     ['127.0.0.1:5000/k8s', ['ok', 'warning']],
     ['127.0.0.1:5017', ['ok']],
     ['localhost.example:5000', ['ok']],
-  ])('warns if other hosts do not find it at %s: %j', async (address, expected) => {
+  ])('warns only if the registry at %s is local to this host: %j', async (address, expected) => {
     const other = await load({ text: `DOCKER_REGISTRY=${address}\n` });
     const host = answering(() => 200);
     expect(await levels(images(other), host)).toEqual(expected);
   });
 
-  it("warns of a cloud's login that ends within hours", async () => {
+  it('warns about a cloud login that expires within hours', async () => {
     const as = (username: string) =>
       images({
         ...settings,
@@ -57,14 +57,14 @@ describe('images', () => {
     expect(await levels(as('_json_key'), host)).toEqual(['ok']);
   });
 
-  it('wants keepalived only where keepalived carries a VIP', async () => {
+  it('requires the keepalived image only if keepalived holds the VIP', async () => {
     const images = async (more: object) => neededImages(await load({ vip: '10.0.0.100', ...more }));
     expect(await images({})).toContain('10.0.0.5:5000/keepalived:2.0.20');
     expect((await images({ platform: 'aws' })).join()).not.toContain('keepalived');
     expect(neededImages(settings).join()).not.toContain('keepalived');
   });
 
-  it('names each that is missing, with its tag', async () => {
+  it('names each missing image with its tag', async () => {
     const host = answering(url => (/coredns|etcd/.test(url) ? 404 : 200));
     const findings = await found(images(settings), host);
     expect(findings.map(one => one.message.replace(/: .*$/, ''))).toEqual(
@@ -73,7 +73,7 @@ describe('images', () => {
     expect(findings.every(one => one.level === 'fatal')).toBe(true);
   });
 
-  it('finds an image that was copied with the path of its maker', async () => {
+  it('finds an image that was copied with its upstream path', async () => {
     const other = await load({
       text: 'DOCKER_REGISTRY=10.0.0.5:5000/k8s\nKUBE_VERSION=1.21.14\nTILLER=no\n',
     });
@@ -89,7 +89,7 @@ describe('images', () => {
     ]);
   });
 
-  it('tells of a registry that does not answer once, and names the images all the same', async () => {
+  it('reports an unreachable registry once, and still lists the images', async () => {
     const host = new El7().respond(() => true, { error: 'connect ECONNREFUSED 10.0.0.5:5000' });
     const findings = await found(images(settings), host);
     expect(findings.map(one => one.level)).toEqual(['fatal']);
@@ -111,7 +111,7 @@ describe('images', () => {
       (host: El7) => host.answer(/ --assumeno /, yumTable({ Installing: [['docker-engine', '1.13.1']] })),
     ],
   ])(
-    'refuses OCI images where the docker that %s cannot pull them',
+    'refuses OCI images if the docker that %s is too old to pull them',
     async (_, prepare: (host: El7) => unknown) => {
       const host = new El7().respond(() => true, manifest(image(TYPES.ociImage)));
       prepare(host);
@@ -121,13 +121,13 @@ describe('images', () => {
     },
   );
 
-  it('takes OCI images where docker is new enough', async () => {
+  it('accepts OCI images if docker is new enough', async () => {
     const host = new El7().respond(() => true, manifest(image(TYPES.ociImage)));
     host.packages.set('docker-ce', '19.03.15');
     expect(await levels(images(settings), host)).toEqual(['ok']);
   });
 
-  it('asks nothing where the CA is missing, and says so', async () => {
+  it('is fatal, and names the file, if the CA file has no certificate', async () => {
     const registry = { ...settings.registry, plainHttp: false, caFile: '/root/ca.pem' };
     const host = new El7({ '/root/ca.pem': 'not a certificate' });
     const [finding] = await found(images({ ...settings, registry }), host);

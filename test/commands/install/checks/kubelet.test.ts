@@ -23,7 +23,7 @@ const given = async (flags: string): Promise<string> =>
     .join('\n');
 
 describe("the kubelet's flags", () => {
-  it('are well where there are none, and where they do not contradict anything', async () => {
+  it('are accepted if there are none, or if they do not conflict with the installation', async () => {
     expect(await given('')).toMatch(/^ok only those of the installer are set/);
     expect((await found(check, withFile('').drop(FILE)))[0]?.level).toBe('ok');
     expect(
@@ -67,7 +67,7 @@ describe("the kubelet's flags", () => {
       '--client-ca-file=/etc/kubernetes/pki/ca.crt --cloud-config=/etc/cloud.conf',
       /cloud\.conf, but this file/,
     ],
-  ])('%s is fatal, and named with why', async (flag, why) => {
+  ])('%s is fatal, and the reason is given', async (flag, why) => {
     const reported = await given(`--v=2 ${flag}`);
     expect(reported).toMatch(/^fatal /);
     expect(reported.split('\n')).toHaveLength(1);
@@ -81,7 +81,7 @@ describe("the kubelet's flags", () => {
     expect(finding?.level).toBe('ok');
   });
 
-  it('those that only a kubelet of 1.10 needs are accepted there', async () => {
+  it('are accepted on 1.10 if only that kubelet needs them', async () => {
     const facts = factsFor('1.10.13') ?? settings.facts;
     const host = withFile('KUBELET_EXTRA_ARGS="--allow-privileged=true --cadvisor-port=0"\n');
     const findings = await found(kubelet({ ...settings, facts }), host);
@@ -119,7 +119,7 @@ describe("the kubelet's flags", () => {
     ['KUBELET_ARGS="--max-pods=200"', /^warning line 1 of .* does not get/],
     ['KUBELET_KUBEADM_ARGS=--network-plugin=cni', /^fatal line 1 of .* replaces the flags that kubeadm/],
     ['KUBELET_LOG_DIR=/var/log', /^ok /],
-  ])('with another variable in their file: %s', async (line, expected) => {
+  ])('are checked with another variable in the same file: %s', async (line, expected) => {
     const [{ level, message } = { level: '', message: '' }] = await found(check, withFile(`${line}\n`));
     expect(`${level} ${message}`).toMatch(expected);
   });
@@ -133,7 +133,7 @@ describe("the kubelet's flags", () => {
     ['cpu=2', '--kube-reserved=cpu=2,memory=1Gi', /4 of 4 processors/],
     ['memory=3Gi', '--kube-reserved=memory=1000M', /all memory/],
     ['memory=3Gi', '', undefined],
-  ])('does not start with %s reserved, and %s, if that is all that there is', async (own, flags, why) => {
+  ])('are fatal only if the reservation cannot work: %s with %s', async (own, flags, why) => {
     const host = withFile(`KUBELET_EXTRA_ARGS=${flags}\n`).put('/proc/meminfo', 'MemTotal: 4000000 kB\n');
     const [finding] = await found(kubelet({ ...settings, systemReserved: own }), host.answer('nproc', '4\n'));
     expect(finding?.level).toBe(why === undefined ? 'ok' : 'fatal');
@@ -154,13 +154,13 @@ describe("the kubelet's flags", () => {
       '[Service]\nExecStart=\nExecStart=/usr/bin/kubelet $KUBELET_KUBECONFIG_ARGS $KUBELET_SYSTEM_PODS_ARGS $KUBELET_EXTRA_ARGS\n',
       /without \$KUBELET_CONFIG_ARGS, \$KUBELET_KUBEADM_ARGS, so/,
     ],
-  ])('have no effect where a drop-in starts it otherwise: %s', async (name, text, missing) => {
+  ])('are fatal if a drop-in starts the kubelet without them: %s', async (name, text, missing) => {
     const [finding, ...others] = await found(check, withFile('').put(`${DROP_INS}/${name}`, text));
     expect(finding).toMatchObject({ level: 'fatal', message: expect.stringMatching(missing) as string });
     expect(others).toEqual([]);
   });
 
-  it("are those of the installer's drop-in up to 1.9, unless a later one starts it otherwise", async () => {
+  it("come from the installer's drop-in up to 1.9; a later ExecStart is fatal", async () => {
     const early = kubelet({ ...settings, facts: { ...settings.facts, earlyKubeadm: true } });
     const text = '[Service]\nExecStart=\nExecStart=/usr/bin/kubelet $KUBELET_EXTRA_ARGS\n';
     const host = withFile('').put(`${DROP_INS}/10-kubeadm.conf`, text).put(KUBELET_BY_FLAGS, text);
@@ -177,12 +177,12 @@ describe("the kubelet's flags", () => {
     ['05-early.conf', 'ExecStart=/usr/bin/kubelet\n'],
     ['50-limits.conf', 'ExecStart=\nLimitNOFILE=65536\n'],
     ['20-kube-el7-install-etcd.conf', 'ExecStart=/usr/bin/kubelet\n'],
-  ])('are well beside a drop-in that leaves them their effect: %s', async (name, text) => {
+  ])('are accepted with a drop-in that does not override them: %s', async (name, text) => {
     const host = withFile('').put(`${DROP_INS}/${name}`, `[Service]\n${text}`);
     expect((await found(check, host)).map(({ level }) => level)).toEqual(['ok']);
   });
 
-  it('without dockershim, its flags are fatal also with the right values', async () => {
+  it('of dockershim are fatal after its removal, even with the right values', async () => {
     const newer = kubelet({ ...settings, facts: { ...settings.facts, dockershim: false } });
     const findings = await found(newer, withFile('KUBELET_EXTRA_ARGS=--network-plugin=cni --v=2\n'));
     expect(findings.map(({ level, message }) => `${level} ${message}`)).toEqual([
@@ -190,7 +190,7 @@ describe("the kubelet's flags", () => {
     ]);
   });
 
-  it('tells all at once, with what is in the file and has no effect', async () => {
+  it('are all reported in one run, including lines that have no effect', async () => {
     const text =
       'export KUBELET_EXTRA_ARGS=--v=4\nKUBELET_EXTRA_ARGS=--v=3\nKUBELET_EXTRA_ARGS=--port=1 --config=x\n';
     const findings = await found(check, withFile(text));
@@ -211,19 +211,19 @@ describe("the kubelet's flags", () => {
       '[Service]\nEnvironment="KUBELET_EXTRA_ARGS=--node-ip=10.0.0.11"\n',
       'warning',
     ],
-  ])('comes with an environment that a site has set: %s', async (path, text, level) => {
+  ])('are checked with the environment that the site sets in %s', async (path, text, level) => {
     const findings = await found(check, withFile('').put(path, text));
     expect(findings.map(finding => finding.level)).toEqual([level]);
   });
 
-  it('name a unit that is masked', async () => {
+  it('are fatal if kubelet.service is masked', async () => {
     const host = withFile('').answer(/^systemctl show .* kubelet\.service$/, 'LoadState=masked\n');
     expect(await found(check, host)).toEqual([
       { level: 'fatal', message: 'kubelet.service is masked', fix: 'systemctl unmask kubelet.service' },
     ]);
   });
 
-  it('names an open quote', async () => {
+  it('are fatal if a quote is not closed', async () => {
     expect(await given('"--v=2')).toMatch(/^fatal KUBELET_EXTRA_ARGS .* unclosed quote/);
     expect(await given(`'--a="x'`)).toMatch(/^fatal KUBELET_EXTRA_ARGS .* unclosed quote/);
   });
@@ -235,7 +235,7 @@ describe("the kubelet's flags", () => {
       String.raw`E1220 20:30:53.964359   28224 run.go:74] "command failed" err="failed to parse kubelet flag: invalid argument \"1\" for \"--made-up\" flag: malformed pair"`,
       'invalid argument "1" for "--made-up" flag: malformed pair',
     ],
-  ])('asks a kubelet that is there at the wanted version: %s', async (stderr, reason) => {
+  ])('are tried with the installed kubelet if it has the wanted version: %s', async (stderr, reason) => {
     const host = withFile('KUBELET_EXTRA_ARGS=--made-up=1\n');
     host.packages.set('kubelet', '1.20.2');
     host.answer('kubelet --version --made-up=1', { code: 255, stderr });

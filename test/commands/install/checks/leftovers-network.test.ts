@@ -113,8 +113,8 @@ const FATAL: readonly [string, Left, RegExp, string][] = [
   ],
 ];
 
-describe('what an earlier cluster left of its network', () => {
-  it.each(FATAL)('is refused: %s', async (_, left, message, fix) => {
+describe('the check for network leftovers of an earlier cluster', () => {
+  it.each(FATAL)('is fatal for %s', async (_, left, message, fix) => {
     for (const purpose of ['install', 'prepare'] as const) {
       const [finding, ...more] = await found(leftovers(settings, purpose), host(left));
       expect(finding).toMatchObject({ level: 'fatal' });
@@ -142,7 +142,7 @@ describe('what an earlier cluster left of its network', () => {
       /calico-kubeconfig/,
     ],
     ['addresses given to pods', { files: { '/var/lib/cni/networks/cbr0/10.244.0.2': 'x' } }, /cbr0/],
-  ])('is named: %s', async (_, left, message) => {
+  ])('warns about %s', async (_, left, message) => {
     const [finding, ...more] = await found(leftovers(settings, 'install'), host(left));
     expect(finding).toMatchObject({ level: 'warning' });
     expect(finding?.message).toMatch(message);
@@ -168,7 +168,7 @@ describe('what an earlier cluster left of its network', () => {
           ':CNI-1a2b - [0:0]\n-A POSTROUTING -s 10.88.0.2/32 -m comment --comment "name: \\"podman\\" id: \\"x\\"" -j CNI-1a2b\n',
       },
     ],
-  ])('is none with %s', async (_, left) => {
+  ])('passes with %s', async (_, left) => {
     expect(await levels(leftovers(settings, 'install'), host(left))).toEqual(['ok']);
   });
 
@@ -177,13 +177,13 @@ describe('what an earlier cluster left of its network', () => {
     '/run/flannel/subnet.env': 'FLANNEL_SUBNET=10.244.2.1/24\n',
   };
 
-  it('is none on a node of a cluster, whose network is at work', async () => {
+  it('passes on a cluster node whose pod network is in use', async () => {
     const node = host({ links: ['cni0 10.244.2.1/24', 'flannel.1 10.244.2.0/32'], files: NODE });
     node.packages.set('kubelet', '1.20.2');
     expect(await levels(leftovers(settings, 'prepare'), node)).toEqual(['ok']);
   });
 
-  it('is found on a node whose bridge has another network than flannel gives it (kubernetes#39557)', async () => {
+  it("is fatal on a node whose bridge is not in flannel's subnet (kubernetes#39557)", async () => {
     const node = host({ links: ['cni0 10.244.7.1/24'], files: NODE });
     node.packages.set('kubelet', '1.20.2');
     const [finding] = await found(leftovers(settings, 'prepare'), node);

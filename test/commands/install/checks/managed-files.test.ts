@@ -31,7 +31,7 @@ it.each([
   // What is not changed cannot be changed back.
   ['/etc/sysctl.conf', `${PUPPET}net.ipv4.ip_forward = 1\n`, undefined],
   ['/etc/sysctl.conf', 'net.ipv4.ip_forward = 0 # not by Puppet\n', undefined],
-])('tells of a program that would change %s back: %j', async (path, text, message) => {
+])('warns only if another program would revert the change to %s: %j', async (path, text, message) => {
   const host = new El7({ '/etc/hosts': '127.0.0.1 localhost\n', [path]: text });
   const [finding] = await found(managedFiles(await settingsWith()), host);
   expect(finding?.level).toBe(message === undefined ? 'ok' : 'warning');

@@ -113,7 +113,7 @@ describe('networks', () => {
       { files: { '/etc/docker/daemon.json': '{"bip": "10.244.0.1/24"}' } },
       "the network of docker's bridge docker0 (10.244.0.0/24)",
     ],
-  ])('are refused over %s', async (_, one, what) => {
+  ])('are refused if they overlap with %s', async (_, one, what) => {
     const [finding] = await found(networks(settings), site(one));
     expect(finding).toMatchObject({ level: 'fatal' });
     expect(finding?.message).toMatch(NETWORK);
@@ -149,7 +149,7 @@ describe('networks', () => {
       { addresses: ['docker0 172.17.0.1/16'], routes: ['172.17.5.0/24 via 10.1.0.253 dev eth0'] },
       false,
     ],
-  ])('tell of a registry that is hidden by %s', async (_, one, hidden) => {
+  ])("are refused only if docker's bridge hides the registry: %s", async (_, one, hidden) => {
     const host = site({ ...one, names: { 'registry.site': '172.17.5.5', ...one.names } });
     const [finding] = await found(networks(settings), host);
     expect(finding?.level).toBe(hidden ? 'fatal' : 'ok');
@@ -181,7 +181,7 @@ describe('networks', () => {
       { routes: ['unreachable 10.0.0.0/8 metric 9999', 'blackhole 10.244.0.0/16'] },
     ],
     ['networks beside it', { addresses: ['eth1 10.245.0.1/16', 'docker0 172.17.0.1/16'] }],
-  ])('are well with %s', async (_, one) => {
+  ])('are accepted with %s', async (_, one) => {
     expect(await levels(networks(settings), site(one))).toEqual(['ok']);
   });
 
@@ -192,7 +192,7 @@ describe('networks', () => {
       'the route to 10.0.0.0/8 over 10.1.0.253 by eth0',
     ],
     ['a large flat network', { addresses: ['eth1 10.9.0.7/8'] }, 'the network of eth1 (10.0.0.0/8)'],
-  ])('are possible within %s, with a warning', async (_, one, what) => {
+  ])('get a warning if they lie within %s', async (_, one, what) => {
     const findings = await found(networks(settings), site(one));
     expect(findings.map(({ level, message }) => [level, message.split(':')[0]])).toEqual([
       ['warning', `POD_SUBNET ${PODS} is a part of ${what}`],
@@ -202,7 +202,7 @@ describe('networks', () => {
     expect(await levels(networks(settings), node)).toEqual(['ok']);
   });
 
-  it('are offered within the routes to all private networks where nothing else is free', async () => {
+  it('get a suggestion inside a wide private route if no other range is free', async () => {
     const ranges = ['10.0.0.0/8', '172.16.0.0/12', '192.168.0.0/15', '100.64.0.0/10', '198.18.0.0/15'];
     const routes = ranges.map(range => `${range} via 10.1.0.253 dev eth0`);
     const [finding] = await found(networks(settings), site({ addresses: ['eth1 10.244.3.7/24'], routes }));
@@ -210,7 +210,7 @@ describe('networks', () => {
     expect(finding?.fix).toContain('POD_SUBNET=10.255.0.0/16');
   });
 
-  it('tell both at once, each with a network that is free of the other', async () => {
+  it('are both reported, with suggestions that do not overlap each other', async () => {
     const one = site({
       routes: ['10.244.0.0/16', '10.96.0.0/12', '172.16.0.0/12'].map(to => `${to} via 10.1.0.253 dev eth0`),
     });
@@ -221,7 +221,7 @@ describe('networks', () => {
     ]);
   });
 
-  it('are over no address of a master or of the VIP', async () => {
+  it('must not contain the address of a master or the VIP', async () => {
     const three = await load({ vip: '10.0.0.100', masters: 'master1,master2,master3' });
     const [finding] = await found(networks({ ...three, podSubnet: '10.0.0.0/24' }), site({}));
     expect(finding?.message).toContain(
@@ -229,21 +229,21 @@ describe('networks', () => {
     );
   });
 
-  it("are over no bridge of docker's that docker will make by itself", async () => {
+  it('must not overlap the default bridge that docker will create', async () => {
     const pods = { ...settings, podSubnet: '172.16.0.0/12' };
     expect((await found(networks(pods), site({})))[0]?.message).toContain('docker0 (172.17.0.0/16)');
     const none = site({ files: { '/etc/docker/daemon.json': '{ "bridge": "none" }' } });
     expect(await levels(networks(pods), none)).toEqual(['ok']);
   });
 
-  it('stay what they are on a node of a cluster, with a warning', async () => {
+  it('get only a warning for an overlap on a node that is already in a cluster', async () => {
     const one = site({ addresses: ['eth1 10.244.3.7/24'], files: { '/etc/kubernetes/kubelet.conf': 'x' } });
     expect(await levels(networks(settings), one)).toEqual(['warning']);
   });
 });
 
 describe('a free network', () => {
-  it('has no address in common with what is taken, whatever that is', () => {
+  it('never overlaps a network that is in use', () => {
     for (let round = 0; round < 200; round += 1) {
       const taken = Array.from({ length: 1 + (round % 7) }, (_, at) => {
         const prefix = 8 + ((round * 7 + at * 5) % 20);
@@ -260,7 +260,7 @@ describe('a free network', () => {
     }
   });
 
-  it('is none where all is taken', () => {
+  it('is not found if all addresses are in use', () => {
     const all = parseNetwork('0.0.0.0/0');
     expect(all && freeNetwork(16, 22, [all])).toBeUndefined();
   });

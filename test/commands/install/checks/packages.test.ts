@@ -27,16 +27,16 @@ describe('packages', () => {
     ['yum 3', whole],
     ['dnf', DNF],
     ['with the kubernetes-cni that a site copied in 2019', DNF.replace('0.8.7-0', '0.7.5-0')],
-  ])('is content where the whole transaction is resolved: %s', async (_, stdout) => {
+  ])('passes if yum resolves the entire transaction: %s', async (_, stdout) => {
     expect(await levels(check, asking({ first: { code: 1, stdout } }))).toEqual(['ok']);
   });
 
-  it('says what comes along', async () => {
+  it('names the dependencies that are also installed', async () => {
     const [finding] = await found(check, asking({ first: { code: 1, stdout: DNF } }));
     expect(finding?.message).toContain('also installed: socat');
   });
 
-  it('asks for the very transaction that will be made, and only asks', async () => {
+  it('queries yum for the exact transaction, and changes nothing', async () => {
     const host = asking({ first: { code: 1, stdout: whole } });
     await found(check, host);
     const asked = host.calls.filter(call => call.what.startsWith('yum'));
@@ -49,7 +49,7 @@ describe('packages', () => {
     expect(host.changes).toEqual([]);
   });
 
-  it('does not ask where all is installed', async () => {
+  it('does not run yum if everything is installed', async () => {
     const host = new El7({ '/opt/cni/bin/flannel': '' });
     for (const name of ['kubelet', 'kubeadm', 'kubectl']) host.packages.set(name, '1.20.2');
     host.packages.set('bind-utils', '9').set('docker-ce', '20.10.24');
@@ -64,7 +64,7 @@ describe('packages', () => {
       yumResolves(['bind-utils']),
     ],
     ['dnf', 'No match for argument: docker\nNo match for argument: kubeadm-1.20.2\n', ''],
-  ])('names what is missing, and what there is instead: %s', async (_, output, table) => {
+  ])('names the missing packages and the available versions: %s', async (_, output, table) => {
     const list = 'Available Packages\nkubeadm.x86_64     1.19.16-0\n                   site\n';
     const kube = yumResolves(WANTED.filter(one => !/docker|kubeadm/.test(one)));
     const first = { code: 1, stdout: output + (table === '' ? '' : kube), stderr: 'Error: Nothing to do\n' };
@@ -76,7 +76,7 @@ describe('packages', () => {
     expect(findings[0]?.fix).toContain('docker-ce');
   });
 
-  it('finds a package that was added since yum last looked', async () => {
+  it('finds a package that was added after yum cached the metadata', async () => {
     const host = asking({ first: { code: 1, stdout: 'No package kubelet-1.20.2 available.\n' } });
     host.answer(/clean expire-cache$/, () => (host.answer(/ --assumeno /, { code: 1, stdout: whole }), {}));
     expect(await levels(check, host)).toEqual(['ok']);
@@ -92,14 +92,14 @@ describe('packages', () => {
     expect(await levels(check, host)).toEqual(['ok']);
   });
 
-  it('is not content with another version than the wanted one', async () => {
+  it('is fatal if yum resolves a version other than the wanted one', async () => {
     const stdout = yumResolves(WANTED.map(one => one.replace('kubelet-1.20.2', 'kubelet-1.20.1')));
     const [finding] = await found(check, asking({ first: { code: 1, stdout } }));
     expect(finding).toMatchObject({ level: 'fatal' });
     expect(finding?.message).toContain('no repository offers kubelet-1.20.2');
   });
 
-  it('says which excludes the installation passes over', async () => {
+  it('warns about the excludes that the installation ignores', async () => {
     const withExcludes = {
       code: 1,
       stdout: `No package docker available.\n${yumResolves(WANTED.filter(one => one !== 'docker'))}`,
@@ -109,13 +109,13 @@ describe('packages', () => {
     expect(findings[1]?.message).toContain('excludes docker; the installation ignores excludes');
   });
 
-  it('says when a plugin stands in the way', async () => {
+  it('reports a yum plugin that hides a package', async () => {
     const first = { code: 1, stdout: 'No package kubelet-1.20.2 available.\n' };
     const [finding] = await found(check, asking({ first, withoutPlugins: { code: 1, stdout: whole } }));
     expect(finding?.message).toContain('versionlock');
   });
 
-  it('names what yum would take away', async () => {
+  it('warns about packages that yum would remove', async () => {
     const rows = WANTED.map(one => [one.replace(/-\d.*$/, ''), one.replace(/^.*-(?=\d)/, '')] as const);
     const stdout = yumTable({
       Installing: [...rows.slice(0, 2), 'podman-docker', ...rows.slice(2)],
@@ -212,7 +212,7 @@ describe('packages', () => {
       'Trying to remove "systemd", which is protected',
       /protected/,
     ],
-  ])('tells why there is no transaction: %s', async (_, stderr, message, fix) => {
+  ])('explains why yum cannot resolve the transaction: %s', async (_, stderr, message, fix) => {
     const findings = await found(check, asking({ first: { code: 1, stdout: '', stderr } }));
     expect(findings.map(one => one.level)).toEqual(['fatal']);
     expect(findings[0]?.message).toContain(message);
@@ -220,7 +220,7 @@ describe('packages', () => {
     expect(findings[0]?.fix).toMatch(fix);
   });
 
-  it('says when another yum holds the lock, and when a repository does not answer', async () => {
+  it('reports a yum lock held by another process, and a repository that times out', async () => {
     const held = 'Another app is currently holding the yum lock; waiting for it to exit...\n';
     const [first] = await found(check, asking({ first: { code: 124, stdout: held } }));
     expect(first?.message).toContain('another yum is running');
@@ -228,7 +228,7 @@ describe('packages', () => {
     expect(second?.message).toContain('did not answer within 180 s');
   });
 
-  it('shows yum a repository that is yet to be written, and leaves nothing behind', async () => {
+  it('gives yum a temporary copy of a repository file that is not written yet', async () => {
     const host = asking({ first: { code: 1, stdout: whole } });
     await found(packages(withUrl), host);
     const [asked] = host.calls.filter(call => call.what.includes('--assumeno'));
@@ -236,7 +236,7 @@ describe('packages', () => {
     expect(asked?.what).toContain(`baseurl=${URL}\n`);
   });
 
-  it('asks yum alone once the repository file is there as it will be', async () => {
+  it('uses no temporary copy once the repository file is up to date', async () => {
     const path = '/etc/yum.repos.d/kube-el7-install.repo';
     const host = asking({ first: { code: 1, stdout: whole } });
     await found(packages(withUrl), host);
@@ -252,7 +252,7 @@ describe('packages', () => {
     expect(host.calls.some(call => call.what.startsWith('bash'))).toBe(true);
   });
 
-  it('says when yum does not look where the repository will be written', async () => {
+  it('reports a reposdir that does not include the repository file', async () => {
     const host = asking({ first: { code: 1, stdout: whole } }).put(
       '/etc/yum.conf',
       '[main]\nreposdir: /etc/yum/site\n',
@@ -264,7 +264,7 @@ describe('packages', () => {
 });
 
 describe('parseTransaction', () => {
-  it('reads names that push the rest to the next line, epochs and sizes without a unit', () => {
+  it('parses wrapped rows, epochs and sizes without a unit', () => {
     const { packages: rows } = parseTransaction(
       yumTable({ 'Updating for dependencies': [['libnetfilter_cthelper-devel', '1.0.0', 'base']] }),
     );
@@ -281,13 +281,13 @@ describe('parseTransaction', () => {
     expect(parseTransaction(DNF.replace('5.5 k', '320  ')).packages).toHaveLength(7);
   });
 
-  it('finds none where there is none', () => {
+  it('returns no packages if there is no transaction', () => {
     expect(parseTransaction('Nothing to do\n').packages).toBeUndefined();
   });
 });
 
 describe('complaints', () => {
-  it('says nothing where only advice was printed', () => {
+  it('returns nothing if yum printed only advice', () => {
     expect(complaints('You could try using --skip-broken\nOperation aborted.\n')).toEqual([]);
     expect(fixFor('')).toContain('YUM_REPOSITORY');
   });

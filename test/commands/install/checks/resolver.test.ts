@@ -61,7 +61,7 @@ const upstream = async (host: FakeHost) => upstreamOf(await readResolver(host, '
 const SYSTEMD = { '/run/systemd/resolve/resolv.conf': 'nameserver 10.0.0.2\nnameserver 10.0.0.3\n' };
 const MANAGER = { '/run/NetworkManager/no-stub-resolv.conf': 'search x\nnameserver 10.0.0.4\n' };
 
-describe('what CoreDNS is told', () => {
+describe('the upstream servers of CoreDNS', () => {
   it.each<[string, FakeHost, readonly string[] | undefined]>([
     [
       'another file in a comment only',
@@ -105,11 +105,11 @@ describe('what CoreDNS is told', () => {
       }),
       undefined,
     ],
-  ])('with %s', async (_, host, expected) => {
+  ])('are chosen from resolv.conf with %s', async (_, host, expected) => {
     expect(await upstream(host)).toEqual(expected);
   });
 
-  it('is to ask the right servers, or none and not itself either', () => {
+  it('are set in the Corefile; without any, forward and loop are removed', () => {
     const named = withUpstream(COREFILE, ['10.0.0.2', '10.0.0.3']);
     expect(named).toContain('    forward . 10.0.0.2 10.0.0.3\n    cache 30\n    loop\n');
     expect(named).not.toContain('\n    forward . /etc/resolv.conf');
@@ -118,7 +118,7 @@ describe('what CoreDNS is told', () => {
     expect(none).toContain('    kubernetes cluster.local');
     for (const text of [named, none, COREFILE]) {
       expect(text.split('{').length).toBe(text.split('}').length);
-      // Whatever it was before, the same comes of it.
+      // The result does not depend on the previous servers.
       expect(withUpstream(text, ['10.0.0.2', '10.0.0.3'])).toContain('forward . 10.0.0.2 10.0.0.3\n');
       expect(withUpstream(text, ['10.0.0.2'])).toMatch(/^ {4}loop$/m);
       expect(withUpstream(text, [])).toBe(none);
@@ -137,7 +137,7 @@ describe('what CoreDNS is told', () => {
     );
   });
 
-  it('is written into the cluster, once, and said in the plan before there is one', async () => {
+  it('are written to the cluster once, and planned before the cluster exists', async () => {
     const map = { live: COREFILE };
     const host = at('search a.example\n')
       .respond(/configmaps\/coredns$/, () => ({
@@ -253,13 +253,13 @@ describe('the check of name resolution', () => {
       ['ok'],
       /10\.0\.0\.2/,
     ],
-  ])('tells of %s', async (_, host, expected, message) => {
+  ])('reports on %s', async (_, host, expected, message) => {
     const findings = await found(resolver(settings, 'install'), host);
     expect(findings.map(({ level }) => level)).toEqual(expected);
     expect(findings[0]?.message).toMatch(message);
   });
 
-  it('tells of a link that leads nowhere', async () => {
+  it('is fatal if resolv.conf is a broken link', async () => {
     const host = at(undefined);
     await host.link(RESOLV, '../run/NetworkManager/resolv.conf');
     host.calls.length = 0;
@@ -277,7 +277,7 @@ describe('the check of name resolution', () => {
     ['one of another name', '127.0.0.1 localhost.localdomain localhost4\n', 'warning'],
     ['another host', '10.0.0.11 master1 localhost\n', 'fatal'],
     ['another host beside it', '10.0.0.11 localhost\n127.0.0.1 localhost\n', 'ok'],
-  ])('tells of /etc/hosts with %s', async (_, hosts, level) => {
+  ])('checks localhost in /etc/hosts, which has %s', async (_, hosts, level) => {
     const host = at('nameserver 10.0.0.2\n', { '/etc/hosts': hosts });
     expect(await levels(resolver(settings, 'install'), host)).toEqual([level]);
     await prepared(nameResolution(settings), host);
@@ -286,12 +286,12 @@ describe('the check of name resolution', () => {
     if (level === 'warning') expect(await levels(resolver(settings, 'install'), host)).toEqual(['ok']);
   });
 
-  it('tells on a worker that CoreDNS may end there', async () => {
+  it('reports on a worker that a CoreDNS pod may exit there', async () => {
     const [finding] = await found(resolver(settings, 'prepare'), at('nameserver 127.0.0.1\n'));
     expect(finding?.message).toMatch(/a CoreDNS pod exits on this host, unless/);
   });
 
-  it('is followed by a file for the kubelet, where there was none', async () => {
+  it('is followed by a step that writes a missing resolv.conf for the kubelet', async () => {
     const host = at(undefined);
     await prepared(nameResolution(settings), host);
     expect(host.text(RESOLV)).toMatch(/^# Written by kube-el7-install/);

@@ -19,7 +19,7 @@ describe('ports', () => {
   const row = (address: string, program: string) =>
     `LISTEN 0 128 ${address} *:* users:(("${program}",pid=77,fd=3))`;
 
-  it('is content with free ports, and with others that are taken', async () => {
+  it('passes if only ports that the cluster does not need are in use', async () => {
     expect(await levels(ports('install'), ss(row('*:22', 'sshd'), row('127.0.0.1:10249', 'x')))).toEqual([
       'ok',
     ]);
@@ -40,7 +40,7 @@ describe('ports', () => {
     ['1024\t65535', '2379-2381,6443,10248,10250,10257,10259', undefined],
     ['9000\t65500', '', '10248,10250,10257,10259'],
     ['1024\t65535', '8080,2000-3000', '8080,2000-3000,6443,10248,10250,10257,10259'],
-  ])('tells that outgoing connections can take them: %j, reserved "%s"', async (range, reserved, all) => {
+  ])('warns if they are in the ephemeral range: %j, reserved "%s"', async (range, reserved, all) => {
     const host = ss()
       .put('/proc/sys/net/ipv4/ip_local_port_range', `${range}\n`)
       .put('/proc/sys/net/ipv4/ip_local_reserved_ports', `${reserved}\n`);
@@ -49,7 +49,7 @@ describe('ports', () => {
     if (all !== undefined) expect(finding?.fix).toContain(`ip_local_reserved_ports = ${all}"`);
   });
 
-  it('tells of each port, once for both families', async () => {
+  it('reports each port once, even if it is in use on IPv4 and IPv6', async () => {
     const host = ss(row('0.0.0.0:2379', 'etcd'), row('[::]:2379', 'etcd'), row('*:2380', 'etcd'));
     expect(await levels(ports('install'), host)).toEqual(['fatal', 'fatal']);
   });
@@ -58,7 +58,7 @@ describe('ports', () => {
     ['/usr/local/bin/etcd --config-file /opt/db/etcd.yml', ''],
     ['/usr/local/bin/etcd', 'ETCD_CONFIG_FILE="/opt/db/etcd.yml"\n'],
   ])(
-    'names the unit, configuration and data of an etcd that is none of ours: %s %s',
+    'names the systemd unit, configuration file and data directory of an unrelated etcd: %s %s',
     async (run, variables) => {
       const host = ss(row('*:2379', 'etcd'))
         .put('/etc/systemd/system/etcd-backup.service', 'ExecStart=/usr/bin/etcdctl snapshot save\n')
@@ -74,7 +74,7 @@ describe('ports', () => {
     },
   );
 
-  it("knows its own run's programs by what that run left, and nothing else on their ports", async () => {
+  it('accepts the programs of its own earlier run, but no others on their ports', async () => {
     const ours = { '/etc/kubernetes/manifests/etcd-init.yaml': ourEtcd() };
     const rows = [row('*:6443', 'kube-apiserver'), row('*:10257', 'kube-controller'), row('*:2379', 'etcd')];
     const answer = (...all: readonly string[]) =>
@@ -84,7 +84,7 @@ describe('ports', () => {
     expect(await levels(ports('install'), ss(...rows))).toEqual(['fatal', 'fatal', 'fatal']);
   });
 
-  it('needs no more than the kubelet of an image, which may have joined since', async () => {
+  it("checks only the kubelet's ports for prepare, and accepts a running kubelet", async () => {
     expect(await levels(ports('prepare'), ss(row('*:10250', 'kubelet'), row('*:6443', 'nginx')))).toEqual([
       'ok',
     ]);
@@ -92,7 +92,7 @@ describe('ports', () => {
     expect(await levels(ports('prepare'), ss(row('127.0.0.1:10248', 'java')))).toEqual(['fatal']);
   });
 
-  it('asks again where a port is taken and nobody said by whom, as while the kubelet is started anew', async () => {
+  it('retries if ss names no process for a port, as during a kubelet restart', async () => {
     const unnamed = 'LISTEN 0 128 *:10250 *:*';
     const host = new FakeHost({ '/etc/kubernetes/manifests/etcd-init.yaml': ourEtcd() });
     const answers = [unnamed, unnamed, row('*:10250', 'kubelet')];
@@ -103,7 +103,7 @@ describe('ports', () => {
     expect(host.calls.filter(call => JSON.stringify(call).includes('ss -ltnp'))).toHaveLength(3 + 5);
   });
 
-  it('does not take silence for freedom', async () => {
+  it('warns if ss cannot be run', async () => {
     expect(await levels(ports('install'), new FakeHost().answer('ss -ltnp', { code: 127 }))).toEqual([
       'warning',
     ]);
@@ -114,7 +114,7 @@ describe('leftovers', () => {
   const check = leftovers(settings, 'install');
   const MANIFESTS = '/etc/kubernetes/manifests';
 
-  it('is content with a fresh host, and with what this installer left', async () => {
+  it('passes on a fresh host, and with files that this installer left', async () => {
     const host = new El7({
       [KUBEADM_CONFIG]: '',
       [`${MANIFESTS}/etcd-init.yaml`]: '',
@@ -128,7 +128,7 @@ describe('leftovers', () => {
     expect(await levels(check, new El7())).toEqual(['ok']);
   });
 
-  it('knows the pods of several masters, and passes over what the kubelet passes over', async () => {
+  it('accepts the static pods of a multi-master cluster, and ignores hidden manifests', async () => {
     const host = new El7({
       [KUBEADM_CONFIG]: '',
       [`${MANIFESTS}/etcd-cluster.yaml`]: '',
@@ -142,7 +142,7 @@ describe('leftovers', () => {
     expect(await levels(check, host)).toEqual(['ok']);
   });
 
-  it("leaves another program's etcd alone whose directory only begins like the cluster's", async () => {
+  it('ignores an unrelated etcd whose directory only starts with /var/lib/etcd', async () => {
     const files = { '/etc/etcd/etcd.conf': 'ETCD_DATA_DIR=/var/lib/etcd-patroni\n' };
     const host = new El7({ ...files, '/var/lib/etcd-patroni/member/wal/0.wal': '' });
     expect(await levels(check, host)).toEqual(['ok']);
@@ -164,7 +164,7 @@ describe('leftovers', () => {
     expect(await levels(check, new El7(files))).toEqual(['fatal']);
   });
 
-  it('says of a cluster that another tool made what reset says of it, and lets prepare not touch it', async () => {
+  it("refuses install and prepare on another tool's cluster, and suggests reset", async () => {
     for (const purpose of ['install', 'prepare'] as const) {
       const [finding] = await found(leftovers(settings, purpose), new El7(KUBEADM_FILES));
       expect(finding).toMatchObject({
@@ -177,7 +177,7 @@ describe('leftovers', () => {
     }
   });
 
-  it("refuses a kubelet's certificate that a cluster before has left, not that of the cluster that is being made", async () => {
+  it('refuses a kubelet certificate from an earlier cluster, but not from this one', async () => {
     const pem = { '/var/lib/kubelet/pki/kubelet-client-current.pem': '' };
     const [finding] = await found(check, new El7(pem));
     expect(finding).toMatchObject({ level: 'fatal', fix: 'Remove it: rm -r /var/lib/kubelet/pki' });
@@ -190,7 +190,7 @@ describe('leftovers', () => {
     ['that has expired', { ca: true, from: '2020-01-01', until: '2021-01-01' }, true, 'expired 2021-01-01'],
     ['that is none', {}, true, 'is not the certificate of a CA'],
     ['as it should be', { ca: true }, true, undefined],
-  ])('refuses to replace a CA of the site %s', async (_, form, isWhole, wrong) => {
+  ])('accepts a CA of the site only if it is usable: one %s', async (_, form, isWhole, wrong) => {
     const { pem, key } = make({ name: 'site', signs: true, ...form });
     const files = { [`${PKI}/ca.crt`]: pem, ...(isWhole ? { [`${PKI}/ca.key`]: key.pem } : {}) };
     const [finding] = await found(check, new El7(files));
@@ -198,7 +198,7 @@ describe('leftovers', () => {
     expect(finding?.message).toContain(wrong ?? '');
   });
 
-  it('lets stand what is no configuration of a network', async () => {
+  it('ignores files in /etc/cni/net.d that are not network configurations', async () => {
     const host = new El7({ '/etc/cni/net.d/00-README': '', '/etc/cni/net.d/87-podman.conflist.rpmsave': '' });
     expect(await levels(check, host)).toEqual(['ok']);
   });

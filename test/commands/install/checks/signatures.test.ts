@@ -46,17 +46,17 @@ describe('signatures', () => {
     expect(findings.slice(1).map(one => one.level)).toEqual(level === undefined ? [] : [level]);
   });
 
-  it('wants no key named that rpm has already', async () => {
+  it('need no gpgkey if rpm already has a key', async () => {
     const known = host('baseurl=http://mirror/el7\ngpgcheck=1').answer('rpm -q gpg-pubkey', 'gpg-pubkey-1\n');
     expect(await levels(check, known)).toEqual(['ok']);
   });
 
-  it('takes a site at its word', async () => {
+  it('cause no warning if the settings allow unsigned packages', async () => {
     const meant = packages(await settingsWith({ yumUnsigned: true }));
     expect(await levels(meant, host('baseurl=http://mirror/el7\ngpgcheck=0'))).toEqual(['ok']);
   });
 
-  it('speaks of the repository that is yet to be written, too', async () => {
+  it('are also checked for the repository that is not written yet', async () => {
     const stdout = whole.replaceAll(/\bsite\b/g, 'kube-el7-install');
     const findings = await found(packages(withUrl), asking({ first: { code: 1, stdout } }));
     expect(findings[1]).toMatchObject({ level: 'warning' });
@@ -77,14 +77,14 @@ describe('signed metadata', () => {
       )
       .answer(/ list available /);
 
-  it('is missed where yum will reject the repository', async () => {
+  it('is fatal if yum requires a signature that the repository lacks', async () => {
     const output = 'Error finding signature for repomd.xml for r: failure: repodata/repomd.xml.asc from r';
     const [finding] = await found(check, saying(output));
     expect(finding).toMatchObject({ level: 'fatal' });
     expect(finding?.fix).toContain('repo_gpgcheck=0');
   });
 
-  it('is no fault where only the installation may import its key', async () => {
+  it("is accepted if its key is not imported yet, and yum's own cache is not used", async () => {
     const output = 'Gpg Keys not imported, cannot verify repomd.xml for repo r';
     const host = saying(output);
     expect(await levels(check, host)).toEqual(['ok']);

@@ -22,7 +22,7 @@ const swap = { level: 'warning', message: 'swap is on', fix: 'swapoff' } as cons
 describe('the check of another master', () => {
   const reached = () => new FakeHost({}, 'master2').answer('hostname', 'Master2\n');
 
-  it('makes the checks there, and tells with its name what is not well', async () => {
+  it('runs the checks there, and prefixes problems with the name of the master', async () => {
     const findings = await found(ssh(reached(), master2, [check('a', well), check('b', swap)]), here);
     expect(findings).toEqual([
       { level: 'ok', message: 'master2 is reachable, and 2 checks were run there' },
@@ -30,7 +30,7 @@ describe('the check of another master', () => {
     ]);
   });
 
-  it('refuses a host that calls itself something else, and looks no further', async () => {
+  it('refuses a host with another hostname, and runs no further checks', async () => {
     const host = reached().answer('hostname', 'worker1\n');
     const findings = await found(ssh(host, master2, [check('a', swap)]), here);
     expect(findings).toMatchObject([
@@ -38,7 +38,7 @@ describe('the check of another master', () => {
     ]);
   });
 
-  it('tells a check that breaks, and lets the failure of ssh itself through', async () => {
+  it('reports a check that throws, but rethrows a failure of ssh itself', async () => {
     const breaks: Check = { id: 'x', title: 'X', run: () => Promise.reject(new Error('oops')) };
     const findings = await found(ssh(reached(), master2, [breaks, check('b', swap)]), here);
     expect(findings.map(({ message }) => message)).toEqual([
@@ -51,7 +51,7 @@ describe('the check of another master', () => {
     await expect(ssh(silent, master2, []).run(here)).rejects.toBe(failure);
   });
 
-  it('looks at all ports of a master', async () => {
+  it('checks the ports of a master, not only those of a worker', async () => {
     const settings = await settingsOf({ vip: 'vip.lab', masters: 'master1,master2' });
     const host = reached()
       .answer(() => true, { code: 1 })
@@ -75,7 +75,7 @@ describe('the check of another master', () => {
     ],
     ['', 'no answer within 10 s'],
     [undefined, undefined],
-  ])('finds a registry that only the other one does not reach: %j', async (stderr, reason) => {
+  ])('is fatal if that master cannot reach the registry: %j', async (stderr, reason) => {
     const { registry } = await settingsOf({});
     const host = new El7().answer(
       /^bash -c [^]*tcp[^]* 10\.0\.0\.5 5000$/,
@@ -87,7 +87,7 @@ describe('the check of another master', () => {
       expect(finding?.message).toBe(`this host does not reach the registry 10.0.0.5:5000: ${reason}`);
   });
 
-  it('is made for each master that is reached', async () => {
+  it('is created for each master that has an ssh connection', async () => {
     const settings = await settingsOf({ vip: 'vip.lab', masters: 'master1,master2,master3' });
     const ids = (...names: string[]) =>
       checksOver(settings, new Map(names.map(name => [name, new FakeHost({}, name)]))).map(({ id }) => id);

@@ -19,7 +19,7 @@ describe('masters', () => {
       .answer(/^ping -c 1 -W 1 /, {})
       .respond(/./, REFUSED);
 
-  it('are well where they run and nothing answers on them', async () => {
+  it('are accepted if they answer a ping and run no cluster yet', async () => {
     expect(await found(masters(three), quiet())).toEqual([
       { level: 'ok', message: 'this host, master2, master3' },
     ]);
@@ -33,7 +33,7 @@ describe('masters', () => {
     [{ eth0: '9000' }, { code: 1 }, 'warning'],
     [{ eth0: '9000' }, {}, 'ok'],
     [{ eth0: '1500', docker0: '9000' }, { code: 1 }, 'ok'],
-  ])('are warned of if large packets do not arrive: %j', async (sizes, answer, level) => {
+  ])('get a warning if large packets do not arrive: %j', async (sizes, answer, level) => {
     const files = Object.entries(sizes).map(([name, mtu]) => [`/sys/class/net/${name}/mtu`, `${mtu}\n`]);
     const host = quiet(Object.fromEntries(files) as Record<string, string>)
       .answer(/^ip -4 -o route get /, ({ args }) => `${args[4] ?? ''} dev eth0 src 10.0.0.1\n`)
@@ -42,7 +42,7 @@ describe('masters', () => {
     expect(await levels(masters(three), host)).toEqual([level]);
   });
 
-  it.each([6443, 2379])('are refused where a cluster exists on another, by port %d', async port => {
+  it.each([6443, 2379])('are refused if another one already runs a cluster on port %d', async port => {
     const host = quiet().respond(`https://10.0.0.3:${port}/healthz`, SELF_SIGNED);
     const findings = await found(masters(three), host);
     expect(findings.map(({ level }) => level)).toEqual(['fatal']);
@@ -51,7 +51,7 @@ describe('masters', () => {
   });
 
   it.each([CONFIG, '/var/lib/kube-el7-install/join-worker'])(
-    'may answer where the cluster was begun here, which %s shows',
+    'may already run a cluster if %s shows that it was created on this host',
     async path => {
       const host = quiet({ [path]: 'x\n' }).respond(/./, SELF_SIGNED);
       expect(await levels(masters(three), host)).toEqual(['ok']);
@@ -88,7 +88,7 @@ describe('masters', () => {
       made('', '10.0.0.1'),
       [/no VIP, but now 10\.0\.0\.100/, /masters 10\.0\.0\.1, but now/],
     ],
-  ])('are held to a cluster that was made with %s', async (_, config, wanted) => {
+  ])('must match the existing cluster, which was created with %s', async (_, config, wanted) => {
     const findings = await masters(three).run(quiet({ [CONFIG]: config, [JOIN]: 'x\n' }));
     expect(findings.map(({ level }) => level)).toEqual(
       wanted.length === 0 ? ['ok'] : wanted.map(() => 'fatal'),
@@ -97,7 +97,7 @@ describe('masters', () => {
     expect(await levels(masters(three), quiet({ [CONFIG]: config }))).toEqual(['ok']);
   });
 
-  it('are told the commands that lead to other ones', async () => {
+  it("get the commands that add or remove masters if they differ from the cluster's", async () => {
     const fixOf = async (...members: readonly string[]): Promise<string | undefined> => {
       const host = quiet({ [CONFIG]: made(WITH_VIP, ...members), [JOIN]: 'x\n' });
       return (await masters(three).run(host))[0]?.fix;
@@ -111,7 +111,7 @@ describe('masters', () => {
     );
   });
 
-  it('are held to it where none are given', async () => {
+  it('must match the existing cluster even if none are given', async () => {
     const config = made(WITH_VIP, '10.0.0.1', '10.0.0.2', '10.0.0.3');
     const findings = await found(masters(await load({})), quiet({ [CONFIG]: config, [JOIN]: 'x\n' }));
     expect(findings.map(({ message }) => message)).toEqual([
@@ -135,7 +135,7 @@ describe('masters', () => {
     ['the last', [1, 2], undefined],
     ['both others, as while they are awaited', [1], undefined],
     ['none', [1, 2, 3], undefined],
-  ])('send to readd-member where etcd lacks %s', async (_, members, message) => {
+  ])('may need readd-member if etcd lacks %s', async (_, members, message) => {
     const config = made(WITH_VIP, '10.0.0.1', '10.0.0.2', '10.0.0.3');
     const host = quiet({ [CONFIG]: config, [JOIN]: 'x\n' }).respond(/:2380\/members$/, listed(...members));
     const [finding] = await found(masters(three), host);
@@ -149,7 +149,7 @@ describe('masters', () => {
     ['out', [1, 2, 3], 'fatal'],
     ['wait', [1, 2], 'ok'],
   ])(
-    'send to readd-member for the last one only if its removal has started: %s, %j',
+    'need readd-member for the last one only if its removal has started: %s, %j',
     async (turn, members, level) => {
       const config = made(WITH_VIP, '10.0.0.1', '10.0.0.2', '10.0.0.3');
       const data = { 'etcd-turn': Buffer.from(turn).toString('base64') };
@@ -164,7 +164,7 @@ describe('masters', () => {
     `kind: Pod\n    - --initial-cluster=master1=https://10.0.0.1:2380,master2=https://10.0.0.2:2380\n    - --initial-cluster-state=${state}\n`;
 
   it.each(['etcd-init.yaml', 'etcd-cluster.yaml'])(
-    'say where to go on, on a master that was made from another (%s), with or without --masters',
+    'are refused on a master that joined another (%s), with or without --masters',
     async name => {
       const path = `/etc/kubernetes/manifests/${name}`;
       for (const given of [three, await load({})]) {
@@ -178,7 +178,7 @@ describe('masters', () => {
     },
   );
 
-  it('run on the first master of the record, also if another host has taken its place', async () => {
+  it('must be installed from the recorded first master, even if it was replaced', async () => {
     const kept = '/etc/kubernetes/kube-el7-install/kubeadm-init.yaml';
     const on = async (first: string, files = {}): Promise<string | undefined> => {
       const config = `kubernetesVersion: v1.20.2\n${made(WITH_VIP, first, '10.0.0.1', '10.0.0.3')}`;
@@ -198,7 +198,7 @@ describe('masters', () => {
     }
   });
 
-  it('are warned of where one does not answer a ping, or there is no ping to tell', async () => {
+  it('get a warning if one does not answer a ping, but not if ping is missing', async () => {
     const host = quiet().answer('ping -c 1 -W 1 10.0.0.2', { code: 1 });
     const findings = await found(masters(three), host);
     expect(findings.map(({ level, message }) => `${level} ${message}`)).toEqual([
@@ -207,14 +207,14 @@ describe('masters', () => {
     expect(await levels(masters(three), quiet().answer(/^ping /, { code: 127 }))).toEqual(['ok']);
   });
 
-  it('are warned of where their number is even', async () => {
+  it('get a warning if their number is even', async () => {
     const two = await load({ vip: '10.0.0.100', masters: 'master1,master2' });
     const [finding] = await found(masters(two), quiet());
     expect(finding?.level).toBe('warning');
     expect(finding?.message).toContain('2 masters: quorum 2, may lose 0');
   });
 
-  it('are warned of where their names have another form than this host’s', async () => {
+  it("get a warning if their names have no domain but this host's name has one", async () => {
     const [finding] = await found(
       masters(three),
       quiet({ '/proc/sys/kernel/hostname': 'master1.example.com\n' }),

@@ -29,7 +29,7 @@ it("reads yum's table where its heading takes two lines", () => {
   ]);
 });
 
-it('is refused where another package has the programs, which yum finds only after the download', async () => {
+it('refuses if another package owns the programs, which yum notices only after the download', async () => {
   const owned = 'file /usr/bin/kubelet is not owned by any package\nkubernetes-client\n';
   const host = asking({ first: {} }).answer(/^rpm -qf /, { code: 2, stdout: owned });
   const [finding] = await found(packages(await settingsWith()), host);
@@ -47,7 +47,7 @@ it('refuses old CNI plugins if the kernel runs without IPv6', async () => {
   expect(finding?.message).toContain('kubernetes-cni 0.6.0 then starts no pod');
 });
 
-it('warns of updates at night that restart docker', async () => {
+it('warns about nightly yum-cron updates that would restart docker', async () => {
   const host = asking({ first: { code: 1, stdout: yumResolves(WANTED) } });
   host.answer(/--property=Requires,BindsTo/);
   host.put('/etc/yum/yum-cron.conf', 'update_cmd = default\napply_updates = yes\n');
@@ -69,7 +69,7 @@ it('warns of updates at night that restart docker', async () => {
   }
 });
 
-it('warns of hourly updates of the containerd that docker stops with', async () => {
+it('warns about hourly updates of containerd if docker stops with it', async () => {
   const host = asking({ first: { code: 1, stdout: yumResolves(WANTED) } })
     .put('/etc/yum/yum-cron-hourly.conf', 'apply_updates = yes\n')
     .put('/etc/yum.conf', '[main]\nexclude=docker*\n')
@@ -93,7 +93,7 @@ it.each([
   ['1.20.2', undefined, ['ok']],
   ['1.19.16', undefined, ['ok']],
   ['1.23.17', 'http://10.0.0.5/el7', ['ok', 'warning']],
-])('knows what yum update would do with kubelet %s in a repository, ours being %s', async (...row) => {
+])('warns if yum update would upgrade to kubelet %s; YUM_REPOSITORY is %s', async (...row) => {
   const [version, yumRepository, expected] = row;
   const list = `Available Packages\nkubelet.x86_64    1.20.2-0    site\nkubelet.x86_64    ${version}-0    site\n`;
   const host = asking({ first: { code: 1, stdout: yumResolves(WANTED) }, list });
@@ -104,7 +104,7 @@ it.each([
   expect(findings.map(one => one.level)).toEqual(expected);
 });
 
-it('is content with a repository that excludes the Kubernetes packages', async () => {
+it('accepts a repository that excludes the Kubernetes packages', async () => {
   const first = { code: 1, stdout: yumResolves(WANTED) };
   const none = WANTED.slice(2).map(name => `No package ${name} available.\n`);
   const withExcludes = { code: 1, stdout: none.join('') + yumResolves(WANTED.slice(0, 2)) };

@@ -52,7 +52,7 @@ it('refuses a repository that lists packages which its server does not have', as
   expect(more).toEqual([]);
 });
 
-it('does not judge what it cannot ask for as yum does', async () => {
+it('skips a repository that needs a login, a proxy, a variable or a mirror list', async () => {
   const url = repository();
   expect(await messages(`baseurl=${url}`)).toHaveLength(1);
   for (const options of ['username=node', 'proxy=http://proxy:3128', 'sslclientcert=/etc/pki/a.pem'])

@@ -32,7 +32,7 @@ function free(files: ConstructorParameters<typeof FakeHost>[0] = {}): FakeHost {
 }
 
 describe('vip', () => {
-  it('is content with an address that nobody has', async () => {
+  it('passes if no host has the address', async () => {
     const host = free();
     expect((await found(vip(VIP, 0), host))[0]?.message).toBe(
       '10.0.0.100 is free, and in the network of eth0',
@@ -45,7 +45,7 @@ describe('vip', () => {
     ['HTTP', free().respond(/./, UNAUTHORIZED), 'answers on port 6443'],
     ['a reset', free().respond(/./, { error: 'read ECONNRESET' }), 'answers on port 6443'],
     ['a refusal', free().respond(/./, REFUSED), 'refuses connections to port 6443'],
-  ])('is fatal where somebody answers with %s', async (_, host, how) => {
+  ])('is fatal if another host answers with %s', async (_, host, how) => {
     const [finding, ...others] = await found(vip(VIP, 0), host);
     expect(finding).toMatchObject({ level: 'fatal' });
     expect(finding?.message).toContain(`10.0.0.100 is already in use: it ${how}`);
@@ -53,7 +53,7 @@ describe('vip', () => {
   });
 
   it.each(['connect ETIMEDOUT 10.0.0.100:6443', 'no answer within 2 s', 'connect ENETUNREACH'])(
-    'takes "%s" for nobody',
+    'treats the address as free after the error "%s"',
     async error => {
       expect(await levels(vip(VIP, 0), free().respond(/./, { error }))).toEqual(['ok']);
     },
@@ -69,7 +69,7 @@ describe('vip', () => {
     ['Azure', { chassis_asset_tag: '7783-7084-3265-9085-8269-3286-77' }, /load balancer/],
     ['Oracle Cloud', { sys_vendor: 'QEMU', chassis_asset_tag: 'OracleCloud.com' }, /load balancer/],
     ['Hyper-V, which drops none', { sys_vendor: 'Microsoft Corporation' }, undefined],
-  ])('warns where the cloud drops packets to it: %s', async (name, firmware, fix) => {
+  ])('warns if the cloud drops packets to the VIP: %s', async (name, firmware, fix) => {
     const host = free();
     for (const [file, text] of Object.entries(firmware)) host.put(`/sys/class/dmi/id/${file}`, `${text}\n`);
     const [, warned] = await found(vip(VIP, 0), host);
@@ -81,7 +81,7 @@ describe('vip', () => {
       });
   });
 
-  it('shares its router ID with no keepalived of the site', async () => {
+  it('is fatal if a running keepalived of the site uses the same router ID', async () => {
     const of = (id: number, active: string) =>
       free({ '/etc/keepalived/keepalived.conf': `vrrp_instance A {\n  virtual_router_id ${id}\n}\n` }).answer(
         /^systemctl show .* keepalived\.service$/,
@@ -103,7 +103,7 @@ describe('vip', () => {
     expect(await levels(vip(VIP, 0), included)).toEqual(['fatal']);
   });
 
-  it('does without ping', async () => {
+  it('works if ping is not installed', async () => {
     expect(await levels(vip(VIP, 0), free().answer(/^ping /, { code: 127 }))).toEqual(['ok']);
     const refused = free()
       .answer(/^ping /, { code: 127 })
@@ -119,7 +119,7 @@ describe('vip', () => {
       'lladdr 52:54:00:00:00:09 STALE',
       'warning',
     ],
-  ])('knows %s by its hardware address', async (_, state, level) => {
+  ])('recognizes %s by its hardware address', async (_, state, level) => {
     const host = free().answer('ip -4 neigh show', neighbours(state));
     expect(await levels(vip(VIP, 0), host)).toEqual([level]);
   });
@@ -147,7 +147,7 @@ describe('vip', () => {
       );
   }
 
-  it('waits for no further answer after all requests of the kernel', async () => {
+  it('stops waiting once the kernel has sent all its ARP requests', async () => {
     const waits = async (silentMs: number): Promise<number> => {
       const host = linux('NONE', false);
       await host.request({ url: 'https://10.0.0.100:6443' });
@@ -158,20 +158,20 @@ describe('vip', () => {
   });
 
   it.each(['NONE', 'FAILED', 'STALE', 'DELAY', 'PROBE', 'REACHABLE'])(
-    'finds a silent owner, and one that is gone, whatever the kernel knew before (%s)',
+    'distinguishes a silent owner from one that is gone, from the ARP state %s',
     async began => {
       expect(await levels(vip(VIP, 0), linux(began, true))).toEqual(['fatal']);
       if (began !== 'REACHABLE') expect(await levels(vip(VIP, 0), linux(began, false))).toEqual(['ok']);
     },
   );
 
-  it('asks of all once more where the one that had it before is gone', async () => {
+  it('finds a new owner if the cached hardware address no longer answers', async () => {
     for (const began of ['STALE', 'DELAY', 'PROBE']) {
       expect(await levels(vip(VIP, 0), linux(began, true, { moved: true }))).toEqual(['fatal']);
     }
   });
 
-  it('is fatal where this host has it by itself', async () => {
+  it('is fatal if this host already has the address without keepalived', async () => {
     for (const length of [32, 24]) {
       const host = free().answer(
         'ip -4 -o addr show',
@@ -188,7 +188,7 @@ describe('vip', () => {
     ['a route that leads nowhere', 'unreachable 10.0.0.100 dev lo\n', 'fatal'],
     ['a broadcast address', 'broadcast 10.0.0.100 dev eth0 src 10.0.0.1\n', 'fatal'],
     ['a router between', '10.0.0.100 via 10.1.0.254 dev eth0 src 10.1.0.1\n', 'warning'],
-  ])('with %s', async (_, answer, level) => {
+  ])('refuses or warns if the route lookup finds %s', async (_, answer, level) => {
     expect(await levels(vip(VIP, 0), free().answer(/route get/, answer))).toEqual([level]);
   });
 
@@ -203,18 +203,18 @@ describe('vip', () => {
     ["keepalived's", { [KEEPALIVED]: 'virtual_ipaddress {\n  10.0.0.100/32 dev eth0\n}\n' }, 'ok'],
     ['the configuration of another VIP', createdWith('10.0.0.10'), 'fatal'],
     ['another address in keepalived', { [KEEPALIVED]: '110.0.0.100 10.0.0.1001 10.0.0.10\n' }, 'fatal'],
-  ])('knows its own cluster by %s', async (_, files, level) => {
+  ])("accepts a VIP in use only if it is this cluster's, judged by %s", async (_, files, level) => {
     expect(await levels(vip(VIP, 0), answering(files))).toEqual([level]);
   });
 
-  it('looks at the address that a name has got since', async () => {
+  it('is fatal if the name of the VIP now resolves to another address that is in use', async () => {
     const named: Vip = { ...VIP, endpoint: 'vip.lab' };
     expect(await levels(vip(named, 0), answering(createdWith('vip.lab')))).toEqual(['ok']);
     const moved = { ...createdWith('vip.lab'), [KEEPALIVED]: '10.0.0.99/32\n' };
     expect(await levels(vip(named, 0), answering(moved))).toEqual(['fatal']);
   });
 
-  it('asks nothing of a load balancer, which answers before there is a cluster', async () => {
+  it('does not probe a load balancer, which answers before there is a cluster', async () => {
     const elb: Vip = {
       ...VIP,
       ...{ endpoint: 'elb.lab', addresses: ['10.0.0.201', '10.0.0.202'], carrier: 'load-balancer' },

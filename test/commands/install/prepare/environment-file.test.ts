@@ -37,7 +37,7 @@ describe('a file of EnvironmentFile=', () => {
     expect(values(text)).toEqual(expected);
   });
 
-  it('tells where each stands, and whether a quote is left open', () => {
+  it('gives the position of each assignment, and whether a quote is unclosed', () => {
     const text = '# one\nA="x \\\n y"\n\nB=1\n';
     const [a, b] = parseEnvironmentFile(text);
     expect(text.slice(a?.start, a?.end)).toBe('A="x \\\n y"');
@@ -65,12 +65,12 @@ describe('the words of $NAME', () => {
     ).toBe(value.trim().replace(/ +(?=--|"")/g, ''));
   });
 
-  it('are none where a double quote is left open', () => {
+  it('are undefined if a double quote is unclosed', () => {
     expect(wordsOf('--a="x')).toBeUndefined();
   });
 });
 
-describe('a line written', () => {
+describe('a written assignment', () => {
   it.each([
     '',
     '--a --b=1',
@@ -80,7 +80,7 @@ describe('a line written', () => {
     '--a=x\\ y',
     `"--a"='\\'`,
     '$HOME `x`',
-  ])('is read as %j', value => {
+  ])('is read back as %j', value => {
     expect(values(`${assignment('A', value)}\nB=1\n`)).toEqual([`A|${value}`, 'B|1']);
   });
 });

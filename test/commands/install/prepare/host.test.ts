@@ -37,24 +37,24 @@ describe('selinux', () => {
     expect(host.text('/etc/selinux/config')).toBe(expected);
   });
 
-  it('leaves a disabled one disabled', async () => {
+  it('changes nothing if SELinux is disabled', async () => {
     const host = new El7({ '/etc/selinux/config': 'SELINUX=disabled\n' }).answer('getenforce', 'Disabled\n');
     expect(await planOf(selinux(), host)).toEqual([]);
   });
 
-  it('mends the file of a host that is only permissive until its next boot', async () => {
+  it('updates the file if the host is only permissive until its next boot', async () => {
     const host = new El7().answer('getenforce', 'Permissive\n');
     expect((await planOf(selinux(), host)).map(change => change.kind)).toEqual(['write']);
   });
 
-  it('has nothing to do where there is no SELinux', async () => {
+  it('has nothing to do if there is no SELinux', async () => {
     const host = new El7().drop('/etc/selinux/config').answer('getenforce', { code: 127 });
     expect(await planOf(selinux(), host)).toEqual([]);
   });
 });
 
 describe('swap', () => {
-  it('comments its lines in fstab, keeps comments and other lines, and switches it off', async () => {
+  it('comments out swap in fstab, keeps the other lines, and turns swap off', async () => {
     const host = new El7({
       ...SWAP,
       '/etc/fstab':
@@ -67,14 +67,14 @@ describe('swap', () => {
     expect(host.executed).toEqual(['systemctl daemon-reload', 'swapoff -a']);
   });
 
-  it('makes a file that others cannot write of a link to another one', async () => {
+  it('replaces a symlinked fstab with a file that only root can write', async () => {
     const host = new El7({ '/srv/fstab': 'UUID=1 none swap sw 0 0\n' });
     await host.link('/etc/fstab', '/srv/fstab');
     await apply(swap(), host);
     expect(await host.stat('/etc/fstab')).toMatchObject({ kind: 'file', mode: 0o644 });
   });
 
-  it('keeps swap units that are not of fstab from starting at boot', async () => {
+  it('disables or masks swap units that do not come from fstab', async () => {
     const units = [
       'Id=dev-sdb.swap\nLoadState=loaded\nFragmentPath=/etc/systemd/system/dev-sdb.swap\nSourcePath=\nUnitFileState=enabled\n',
       'Id=dev-sdc.swap\nLoadState=loaded\nFragmentPath=/run/systemd/generator.late/dev-sdc.swap\nSourcePath=\nUnitFileState=\n',
@@ -103,7 +103,7 @@ describe('kernel-modules', () => {
     expect(host.text('/etc/modules-load.d/kube-el7-install.conf')).toMatch(/^br_netfilter\noverlay$/m);
   });
 
-  it('takes bridge on a kernel that has no br_netfilter', async () => {
+  it('loads bridge on a kernel that has no br_netfilter', async () => {
     const host = new El7().answer(/^modprobe --dry-run /, { code: 1 });
     await apply(kernelModules(), host);
     expect(host.executed).toContain('modprobe bridge');
@@ -121,7 +121,7 @@ describe('kernel-modules', () => {
 describe('firewalld', () => {
   const settings = settingsWith();
 
-  it('opens now and at boot, without a reload', async () => {
+  it('opens ports now and permanently, without a reload', async () => {
     const host = new El7().unit('firewalld.service', 'active', 'enabled');
     await apply(firewalld(await settings), host);
     expect(host.executed).toContain('firewall-cmd --zone=public --add-port=6443/tcp');
@@ -146,7 +146,7 @@ describe('firewalld', () => {
     expect(host.executed.filter(call => call.includes('--zone=public'))).toEqual([]);
   });
 
-  it('opens the zones of all interfaces with a router where the address has one of its own, as with BGP', async () => {
+  it('opens the zones of all interfaces with a gateway if the address is a /32, as with BGP', async () => {
     const host = new El7()
       .unit('firewalld.service', 'active', 'enabled')
       .answer('ip -4 -o addr show scope global', '2: dummy0    inet 10.0.0.1/32 scope global dummy0\n')
@@ -159,7 +159,7 @@ describe('firewalld', () => {
       expect(host.executed).toContain(`firewall-cmd --zone=${zone} --add-port=6443/tcp`);
   });
 
-  it('opens a zone that has the hosts as its source, which comes before that of the interface', async () => {
+  it('also opens zones whose sources include the hosts, since they take precedence', async () => {
     const host = new El7()
       .unit('firewalld.service', 'active', 'enabled')
       .answer(/^firewall-cmd --ipset=\w+ --get-entries$/, ({ args }) =>
@@ -176,7 +176,7 @@ describe('firewalld', () => {
     expect(host.executed.filter(call => call.includes('--zone=dmz'))).toEqual([]);
   });
 
-  it('opens both where the VIP comes to another interface', async () => {
+  it('opens both zones if the VIP is on another interface', async () => {
     const host = new El7()
       .unit('firewalld.service', 'active', 'enabled')
       .answer('ip -4 -o addr show', '2: eth0    inet 10.0.0.1/24 scope global eth0\n')
@@ -188,7 +188,7 @@ describe('firewalld', () => {
     }
   });
 
-  it('opens again what a reload has lost', async () => {
+  it('reopens a port that a reload has closed', async () => {
     const host = new El7().unit('firewalld.service', 'active', 'enabled');
     await apply(firewalld(await settings), host);
     host.firewall.get('runtime public')?.ports.shift();
@@ -198,7 +198,7 @@ describe('firewalld', () => {
     ]);
   });
 
-  it('is content with a range that has the port in it', async () => {
+  it('accepts a port range that includes the port', async () => {
     const host = new El7().unit('firewalld.service', 'active', 'enabled');
     await apply(firewalld(await settings), host);
     for (const where of ['runtime', 'permanent']) {
@@ -210,14 +210,14 @@ describe('firewalld', () => {
     expect(await planOf(firewalld(await settings), host)).toHaveLength(1);
   });
 
-  it('leaves a stopped one alone', async () => {
+  it('changes nothing if firewalld is stopped', async () => {
     const host = new El7().unit('firewalld.service', 'inactive', 'disabled');
     expect(await planOf(firewalld(await settings), host)).toEqual([]);
   });
 });
 
 describe('vxlan-checksums', () => {
-  it('turns the offload off for each flannel.1 to come, and for the one that is there', async () => {
+  it('turns off checksum offload on flannel.1, now and whenever it is created', async () => {
     const host = new El7().answer('ethtool -k flannel.1', { code: 75 });
     expect((await planOf(vxlanChecksums(), host)).map(change => change.kind)).toEqual(['write']);
     let offload = 'on';
@@ -242,7 +242,7 @@ describe('vxlan-checksums', () => {
 });
 
 describe('network-manager', () => {
-  it('writes for one that is stopped, and reloads one that runs', async () => {
+  it('writes the configuration, and reloads NetworkManager only if it runs', async () => {
     const host = new El7().unit('NetworkManager.service', 'inactive', 'enabled');
     expect((await planOf(networkManager(), host)).map(change => change.kind)).toEqual(['write']);
     host.unit('NetworkManager.service', 'active', 'enabled').answer(/NetworkManager\.Reload /);
@@ -250,7 +250,7 @@ describe('network-manager', () => {
     expect(host.executed).toEqual([expect.stringContaining('NetworkManager.Reload uint32:1 ||')]);
   });
 
-  it('has nothing to do without it', async () => {
+  it('has nothing to do if NetworkManager is not installed', async () => {
     expect(await planOf(networkManager(), new El7())).toEqual([]);
   });
 });
@@ -273,7 +273,7 @@ describe('yum-repository', async () => {
     );
   });
 
-  it('has signatures checked where a key is named, and says so where none is', async () => {
+  it('enables gpgcheck if a key is given, and notes in the file if none is', async () => {
     const path = '/etc/yum.repos.d/kube-el7-install.repo';
     const host = new El7();
     await apply(yumRepository(settings, 'http://10.0.0.5/el7'), host);

@@ -15,7 +15,7 @@ const value = (host: El7): string =>
   (/^KUBELET_EXTRA_ARGS="(.*)"$/m.exec(host.text(FILE) ?? '') ?? [])[1] ?? '';
 
 describe('kubelet', () => {
-  it('is given the pause image, what is reserved, and the cgroup driver of docker, and is enabled but not started', async () => {
+  it("gets the pause image, reservations and docker's cgroup driver; is enabled, not started", async () => {
     const host = withKubelet();
     host.cgroupDriver = 'cgroupfs';
     const changes = await apply(kubelet(settings), host);
@@ -30,7 +30,7 @@ describe('kubelet', () => {
     ]);
   });
 
-  it('is started anew once as its node joins, by a unit that is enabled and at work on every node', async () => {
+  it('gets an enabled, running path unit that restarts it when its node joins', async () => {
     const host = withKubelet();
     const changes = await apply(kubelet(settings), host);
     expect(
@@ -62,7 +62,7 @@ describe('kubelet', () => {
     expect(seconds.reduce((sum, one) => sum + one)).toBeLessThan(30);
   });
 
-  it('follows docker when its driver changes', async () => {
+  it("follows a change of docker's cgroup driver", async () => {
     const host = withKubelet();
     await apply(kubelet(settings), host);
     host.cgroupDriver = 'cgroupfs';
@@ -86,7 +86,7 @@ describe('kubelet', () => {
     expect(await planOf(kubelet(settings), host)).toEqual([]);
   });
 
-  it('restarts one that runs with other arguments, and only one of kubeadm', async () => {
+  it('is restarted if it runs with other arguments, but only if kubeadm configured it', async () => {
     const host = withKubelet();
     await apply(kubelet(settings), host);
     host.unit('kubelet.service', 'active', 'enabled');
@@ -101,11 +101,11 @@ describe('kubelet', () => {
   });
 });
 
-describe('the search for credentials of AWS, which delays every start of the kubelet', () => {
+describe('the lookup of AWS credentials, which delays every start of the kubelet', () => {
   const DROP_IN = '/etc/systemd/system/kubelet.service.d/10-kube-el7-install-no-metadata.conf';
   const dmi = '/sys/class/dmi/id';
 
-  it('is left out on a host that is not one of AWS', async () => {
+  it('is disabled on a host outside AWS', async () => {
     const host = withKubelet().put(`${dmi}/sys_vendor`, 'VMware, Inc.\n');
     await apply(kubelet(settings), host);
     expect(host.text(DROP_IN)).toBe('[Service]\nEnvironment=AWS_EC2_METADATA_DISABLED=true\n');
@@ -116,7 +116,7 @@ describe('the search for credentials of AWS, which delays every start of the kub
     [`${dmi}/bios_version`, '4.11.amazon\n'],
     [`${dmi}/product_uuid`, 'EC2A1B2C-0000-0000-0000-000000000000\n'],
     ['/sys/hypervisor/uuid', 'ec2a1b2c-0000-0000-0000-000000000000\n'],
-  ])('stays on AWS, told by %s', async (path, text) => {
+  ])('stays enabled on AWS, detected by %s', async (path, text) => {
     const host = withKubelet().put(`${dmi}/sys_vendor`, 'Xen\n').put(path, text);
     host.put(DROP_IN, 'of an image made elsewhere');
     await apply(kubelet(settings), host);
@@ -135,7 +135,7 @@ describe('KUBELET_EXTRA_ARGS', () => {
     ["KUBELET_EXTRA_ARGS='--cgroup-driver cgroupfs --v=2'\n", '--v=2 --cgroup-driver=systemd'],
     ['KUBELET_EXTRA_ARGS=--v=1\nKUBELET_EXTRA_ARGS=--v=2\n', '--v=2 --cgroup-driver=systemd'],
     ['KUBELET_EXTRA_ARGS=--system-reserved=cpu=1 --v=2\n', '--v=2 --cgroup-driver=systemd'],
-  ])('%j becomes %j, and stays so', (text, expected) => {
+  ])('%j becomes %j, and a second run changes nothing', (text, expected) => {
     const result = once(text);
     expect(result.match(/^KUBELET_EXTRA_ARGS=.*$/gm)).toEqual([`KUBELET_EXTRA_ARGS="${expected}"`]);
     expect(once(result)).toBe(result);
@@ -167,7 +167,7 @@ describe('KUBELET_EXTRA_ARGS', () => {
     ['carriage returns', 'HTTP_PROXY=x\r\nKUBELET_EXTRA_ARGS=--v=2\r\n', ['--v=2']],
     ['underscores', 'KUBELET_EXTRA_ARGS=--cgroup_driver=cgroupfs --v=2\n', ['--v=2']],
     ['a line break in quotes', 'KUBELET_EXTRA_ARGS="--v=2\n--max-pods=50"\n', ['--v=2', '--max-pods=50']],
-  ])('keeps what is not ours: %s', (_, text, kept) => {
+  ])("keeps the site's own flags: %s", (_, text, kept) => {
     const result = once(text);
     expect(words(result)).toEqual([...kept, '--cgroup-driver=systemd']);
     expect(parseEnvironmentFile(result).filter(({ name }) => name !== 'KUBELET_EXTRA_ARGS')).toHaveLength(
@@ -182,20 +182,20 @@ describe('KUBELET_EXTRA_ARGS', () => {
     'export KUBELET_EXTRA_ARGS=--v=2\n',
     '# a comment that goes on \\\nHTTPS_PROXY=x \\\n',
     'HTTPS_PROXY="x\n',
-  ])('keeps other text to the byte, and is read beside it: %j', text => {
+  ])('is added without changing a byte of the other text: %j', text => {
     const result = once(text);
     expect(result).toContain(text);
     expect(words(result)).toEqual(['--cgroup-driver=systemd']);
     expect(once(result)).toBe(result);
   });
 
-  it('stays where it stood', () => {
+  it('keeps its position in the file', () => {
     const result = once('A=1\nKUBELET_EXTRA_ARGS=\n\n# below\nB=2\n');
     expect(result).toMatch(/^A=1\n#[^]*\nKUBELET_EXTRA_ARGS="--cgroup-driver=systemd"\n\n# below\nB=2\n$/);
   });
 
   it.each(['KUBELET_EXTRA_ARGS="--v=2\nA=1\n', `KUBELET_EXTRA_ARGS='--a="x'\n`])(
-    'is not guessed where a quote is left open: %j',
+    'is refused if a quote in the existing value is not closed: %j',
     async text => {
       expect(withArguments(text, [], true)).toBeUndefined();
       const host = withKubelet().put(FILE, text);
@@ -206,7 +206,7 @@ describe('KUBELET_EXTRA_ARGS', () => {
     },
   );
 
-  it('is not written where the installed kubelet does not take it', async () => {
+  it('is not written if the installed kubelet rejects it', async () => {
     const host = withKubelet().put(FILE, 'KUBELET_EXTRA_ARGS=--containerized\n');
     host.packages.set('kubelet', '1.20.2');
     host.answer(/^kubelet --version .*--containerized/, {

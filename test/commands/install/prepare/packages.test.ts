@@ -18,7 +18,7 @@ describe('packages', () => {
     ]);
   });
 
-  it('names what the script of a package reports, and the fix, however many packages yum lists after it', async () => {
+  it("reports a scriptlet's error and the fix, even if yum lists many packages after it", async () => {
     const stdout = [
       'groupadd: cannot lock /etc/group; try again later.',
       'error: %pre(docker-1.13.1.x86_64) scriptlet failed, exit status 10',
@@ -50,7 +50,7 @@ describe('packages', () => {
     expect(yum(host).join().split(' ').slice(-4).join(' ')).toBe(`kubelet-${version} ${others}`);
   });
 
-  it('leaves docker out where docker-ce is there, because the two conflict', async () => {
+  it('does not install docker if docker-ce is installed, because they conflict', async () => {
     const host = new El7();
     host.packages.set('docker-ce', '20.10.24');
     await apply(step, host);
@@ -58,11 +58,11 @@ describe('packages', () => {
   });
 
   it.each(['/usr/bin/dockerd', '/usr/local/bin/dockerd'])(
-    'leaves a docker alone that no package of a known name has brought: %s',
+    'keeps a docker that was not installed from a known package: %s',
     async program => {
       const unit = { '/etc/systemd/system/docker.service': `[Service]\nExecStart=${program} -H unix://\n` };
       expect(JSON.stringify(await planOf(step, new El7({ ...unit, [program]: '' })))).not.toContain('docker');
-      // What is left of a removed one is none.
+      // The unit of a removed docker does not count.
       expect(JSON.stringify(await planOf(step, new El7(unit)))).toContain('"docker"');
     },
   );
@@ -82,7 +82,7 @@ describe('packages', () => {
   });
 
   // kubelet-1.23.17 requires kubernetes-cni >= 1.1.1 (kubernetes/release, packages/rpm/kubelet.spec).
-  it("leaves kubernetes-cni to the kubelet's package where flannel brings its own program", async () => {
+  it("leaves kubernetes-cni to the kubelet's package if flannel has its own CNI plugin", async () => {
     const host = new El7();
     const text = 'KUBE_VERSION=1.23.17\nDOCKER_REGISTRY=10.0.0.5:5000\n';
     await apply(packages(await settingsOf({ text })), host);
@@ -90,7 +90,7 @@ describe('packages', () => {
     expect(yum(host).join()).not.toContain('kubernetes-cni');
   });
 
-  it('takes kubernetes-cni 1.x back, unless the flannel program is there all the same', async () => {
+  it('downgrades kubernetes-cni 1.x unless the flannel plugin is present', async () => {
     const host = new El7();
     host.packages.set('kubernetes-cni', '1.2.0');
     expect(JSON.stringify(await planOf(step, host))).toContain('downgrade kubernetes-cni-0.*');
@@ -98,14 +98,14 @@ describe('packages', () => {
     expect(JSON.stringify(await planOf(step, host))).not.toContain('kubernetes-cni');
   });
 
-  it('asks for no flannel program where flannel brings its own', async () => {
+  it('does not install kubernetes-cni if flannel has its own CNI plugin', async () => {
     const { facts } = settings;
     const own = { ...facts, flannel: { ...facts.flannel, cniPluginImage: true } };
     const plan = await planOf(packages({ ...settings, facts: own }), new El7());
     expect(JSON.stringify(plan)).not.toContain('kubernetes-cni');
   });
 
-  it('names what kubeadm and the kubelet call, because their packages no longer do', async () => {
+  it('installs the tools that kubeadm and the kubelet need but do not depend on', async () => {
     const host = new El7();
     for (const path of ['sbin/conntrack', 'bin/socat', 'sbin/ebtables', 'sbin/ethtool']) {
       host.drop(`/usr/${path}`);
@@ -117,7 +117,7 @@ describe('packages', () => {
   });
 
   it.each(['exclude=kube*', 'exclude: kubelet', 'exclude=httpd\n        kubelet', 'exclude=docker*', ''])(
-    'installs with the same words whatever yum.conf excludes: %j',
+    'uses the same yum command regardless of the excludes in yum.conf: %j',
     async line => {
       const host = new El7({ '/etc/yum.conf': `[main]\n${line}\n` });
       await apply(step, host);

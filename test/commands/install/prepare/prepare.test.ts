@@ -4,7 +4,7 @@ import { prepareSteps } from '../../../../source/commands/install/prepare';
 import { El7, LOGIN, apply, planOf, settingsWith } from './el7';
 
 describe('the stage prepare', () => {
-  it('brings a fresh host to where nothing is left to do, and changes nothing the second time', async () => {
+  it('prepares a fresh host completely, and changes nothing the second time', async () => {
     const host = new El7({
       '/proc/swaps': 'Filename\tType\tSize\tUsed\tPriority\n/dev/sda2 partition\t2097148\t0\t-2\n',
       '/etc/fstab': '/dev/sda1 / xfs defaults 0 0\n/dev/sda2 swap swap defaults 0 0\n',
@@ -23,7 +23,7 @@ describe('the stage prepare', () => {
     expect(host.changes.length).toBe(before);
   });
 
-  it('names each step once, and only steps before it as what it comes after', async () => {
+  it('has unique step ids, and each step depends only on earlier ones', async () => {
     const steps = prepareSteps(await settingsWith({ yumRepository: 'http://10.0.0.5/el7' }));
     const seen = new Set<string>();
     for (const step of steps) {

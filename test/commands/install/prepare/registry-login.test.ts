@@ -17,7 +17,7 @@ describe('registry-login', () => {
   );
   const auth = Buffer.from('node:canary-password').toString('base64');
 
-  it('writes both files for root alone, and keeps logins of other registries', async () => {
+  it('writes the login for docker and the kubelet, and keeps logins of other registries', async () => {
     const host = new El7({
       '/root/.docker/config.json': '{"auths":{"other":{"auth":"eA=="}},"HttpHeaders":{}}',
     });
@@ -38,7 +38,7 @@ describe('registry-login', () => {
     ['registry-1.docker.io/acme', 'registry-1.docker.io'],
     ['reg.example:443/acme', 'reg.example:443'],
     ['1.dkr.ecr.eu-west-1.amazonaws.com', '1.dkr.ecr.eu-west-1.amazonaws.com'],
-  ])('stores that of %s where docker looks for it: %s', async (address, key) => {
+  ])('stores the login of %s under the key that docker uses: %s', async (address, key) => {
     const host = new El7();
     await apply(registryLogin({ ...tls, registry: { address, plainHttp: false } }, LOGIN), host);
     for (const path of ['/root/.docker/config.json', '/var/lib/kubelet/config.json']) {
@@ -51,7 +51,7 @@ describe('registry-login', () => {
     { credHelpers: { '10.0.0.5:5443': 'pass', other: 'pass' } },
     { auths: { '10.0.0.5:5443': { auth, identitytoken: 'old' } } },
   ])(
-    'has docker read it from the file, and leaves other logins to the program that keeps them: %j',
+    'makes docker read the login from the file, and keeps the helpers of other registries: %j',
     async given => {
       const host = new El7({ '/root/.docker/config.json': JSON.stringify(given) });
       await apply(step, host);
@@ -66,14 +66,14 @@ describe('registry-login', () => {
     },
   );
 
-  it('takes the permissions of others away from a file that has the login already', async () => {
+  it('rewrites a file that has the login but is readable by others', async () => {
     const host = new El7();
     await apply(step, host);
     host.put('/var/lib/kubelet/config.json', host.text('/var/lib/kubelet/config.json') ?? '', 0o644);
     expect((await planOf(step, host)).map(change => change.kind)).toEqual(['write']);
   });
 
-  it('refuses to write over a file that it cannot read', async () => {
+  it('refuses to overwrite a file that is not a JSON object', async () => {
     const host = new El7({ '/root/.docker/config.json': 'auths:' });
     await expect(planOf(step, host)).rejects.toThrow(/config\.json is not a JSON object/);
   });

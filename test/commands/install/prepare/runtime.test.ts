@@ -14,7 +14,7 @@ const withDocker = (files: ConstructorParameters<typeof El7>[0] = {}): El7 => {
 const json = (host: El7): unknown => JSON.parse(host.text(JSON_FILE) ?? 'null');
 
 describe('docker-configuration', () => {
-  it('adds the plain-HTTP registry and bounds for logs to what others wrote', async () => {
+  it('adds the plain-HTTP registry and log limits to the existing daemon.json', async () => {
     const host = withDocker({
       [JSON_FILE]: '{"insecure-registries": ["a:1"], "storage-driver": "overlay2"}',
     });
@@ -26,7 +26,7 @@ describe('docker-configuration', () => {
     });
   });
 
-  it('orders docker behind firewalld, and has systemd read that', async () => {
+  it('starts docker after firewalld, and reloads systemd', async () => {
     const host = withDocker();
     await apply(runtimeConfiguration(tls), host);
     expect(host.text('/etc/systemd/system/docker.service.d/10-kube-el7-install.conf')).toMatch(
@@ -35,7 +35,7 @@ describe('docker-configuration', () => {
     expect(host.executed).toEqual(['systemctl daemon-reload']);
   });
 
-  it('never lets a registry be unencrypted where nobody said so', async () => {
+  it('does not mark a registry with TLS as insecure', async () => {
     const host = withDocker();
     await apply(runtimeConfiguration(tls), host);
     expect(json(host)).not.toHaveProperty('insecure-registries');
@@ -45,7 +45,7 @@ describe('docker-configuration', () => {
     ['the flags name a log driver', '--log-driver=journald', '{}'],
     ['daemon.json names another log driver', '', '{"log-driver": "journald"}'],
     ['daemon.json bounds them already', '', '{"log-opts": {"max-size": "1g"}}'],
-  ])('leaves logs alone where %s, and the file as it is', async (_, flags, text) => {
+  ])('does not change daemon.json if %s', async (_, flags, text) => {
     const host = withDocker({ [JSON_FILE]: text });
     host.dockerFlags = flags;
     await apply(runtimeConfiguration(tls), host);
@@ -78,14 +78,14 @@ describe('docker-configuration', () => {
     await expect(apply(runtimeConfiguration(tls), host)).rejects.toThrow(/started with --selinux-enabled/);
   });
 
-  it('does not take what EL7 left in /etc/sysconfig/docker for flags of another package', async () => {
+  it('ignores /etc/sysconfig/docker if the unit does not use it', async () => {
     const host = withDocker({ '/etc/sysconfig/docker': "OPTIONS='--log-driver=journald'\n" });
     host.answer('systemctl cat docker.service', '[Service]\nExecStart=/usr/bin/dockerd -H fd://\n');
     await apply(runtimeConfiguration(tls), host);
     expect(json(host)).toHaveProperty('log-opts');
   });
 
-  it('goes by the command line of a drop-in, and by the variables that it uses', async () => {
+  it("reads the flags from a drop-in's command line and from its variables", async () => {
     const host = withDocker({ [JSON_FILE]: '{"hosts": ["fd://"], "log-driver": "journald"}' });
     const unit = '[Service]\nExecStart=/usr/bin/dockerd -H fd:// \\\n  --log-driver=x\n';
     const command = (words: string): El7 =>
@@ -104,7 +104,7 @@ describe('docker-configuration', () => {
     ],
     ['{"registry-mirrors": []}', '--registry-mirror=https://m', /sets registry-mirrors,/],
     ['{"log-opts": {}, "dns": []}', '--log-driver=x --dns-search=a', undefined],
-  ])('refuses %s beside the flags %s, with which docker does not start', async (text, flags, message) => {
+  ])('refuses %s with the flags %s only if they conflict', async (text, flags, message) => {
     const host = withDocker({ [JSON_FILE]: text });
     host.dockerFlags = flags;
     const planned = planOf(runtimeConfiguration(tls), host);
@@ -120,7 +120,7 @@ describe('docker-configuration', () => {
     await expect(planOf(runtimeConfiguration(tls), host)).rejects.toThrow(/only 100 open files/);
   });
 
-  it('refuses, with the fix, where flags and file would contradict each other', async () => {
+  it('refuses if the flags and daemon.json would both set insecure registries', async () => {
     const host = withDocker();
     host.dockerFlags = '--insecure-registry 10.1.0.0/16';
     await expect(planOf(runtimeConfiguration(plainHttp), host)).rejects.toThrow(Failure);
@@ -132,7 +132,7 @@ describe('docker-configuration', () => {
   });
 
   it.each(['10.0.0.5:5000', '10.0.0.0/8'])(
-    'leaves the registry to flags that name it, or its network, whether docker runs or not: %s',
+    'does not add a registry that the flags already cover, whether docker runs or not: %s',
     async insecure => {
       const host = withDocker();
       host.dockerFlags = `--insecure-registry=${insecure}`;
@@ -144,7 +144,7 @@ describe('docker-configuration', () => {
     },
   );
 
-  it('refuses to guess at a daemon.json that is no JSON', async () => {
+  it('refuses a daemon.json that is not a JSON object, and says why', async () => {
     for (const [text, where] of [
       ['{\n  "a": 1,\n}', 'line 3'],
       ['\ufeff{}', 'it begins with a byte order mark'],
@@ -158,7 +158,7 @@ describe('docker-configuration', () => {
     }
   });
 
-  it("lays the registry's CA where docker looks for it, and follows it when it changes", async () => {
+  it("copies the registry's CA to certs.d, and updates it when it changes", async () => {
     const settings = { ...tls, registry: { ...tls.registry, caFile: '/root/ca.pem' } };
     const host = withDocker({ '/root/ca.pem': 'PEM 1' });
     await apply(runtimeConfiguration(settings), host);
@@ -197,13 +197,13 @@ describe('docker', () => {
     await apply(runtimeService(plainHttp), host);
   });
 
-  it('is waited for, and not restarted, where it runs and does not answer', async () => {
+  it('is waited for, and not restarted, if it runs but does not answer', async () => {
     const host = withDocker().unit('docker.service', 'active', 'enabled');
     host.dockerAnswers = false;
     expect(await actions(host)).toEqual(['await']);
   });
 
-  it('is not taken for running by an exit code alone', async () => {
+  it('does not count as running just because docker info exits with 0', async () => {
     const host = withDocker().unit('docker.service', 'active', 'enabled');
     host.answer(/^docker info/, '{"ServerErrors":["Cannot connect"],"ServerVersion":""}');
     expect(await actions(host)).toEqual(['await']);
@@ -232,7 +232,7 @@ describe('docker', () => {
       /^docker does not start with its settings/,
     ],
   ])(
-    'tells the reason for which it does not start, and not the words of systemd: %s',
+    'is reported with its own error, not with the messages of systemd, if it does not start: %s',
     async (_, line, is) => {
       const journal = `Starting Docker Application Container Engine...\n${line}\ndocker.service: main process exited, code=exited, status=1/FAILURE\nFailed to start Docker Application Container Engine.\nUnit docker.service entered failed state.\ndocker.service failed.\n`;
       const host = withDocker().answer(/^journalctl -u docker/, journal);

@@ -23,13 +23,13 @@ function site(): El7 {
     .unit('kubelet.service', 'inactive', 'disabled');
 }
 
-describe("a file of the site's that gets our lines", () => {
+describe('a file of the site that the installer edits', () => {
   it.each([
     ['docker', runtimeConfiguration(settings), '/etc/docker/daemon.json', '"10.0.0.5:5000"'],
     ['the kubelet', kubelet(settings), '/etc/sysconfig/kubelet', '--pod-infra-container-image='],
     ['swap', swap(), '/etc/fstab', '# switched off by kube-el7-install: /dev/sdb2 swap swap sw 0 0'],
   ])(
-    'shows ours in the plan and nothing of its own that may be a secret: %s',
+    "appears in the plan with the new lines, but without the site's secrets: %s",
     async (_, step, path, ours) => {
       const host = site();
       const plan = (await planOf(step, host)).map(change => wording(change));
@@ -50,7 +50,7 @@ it("the kubelet's variables stay readable only by root", async () => {
   expect((await host.stat('/etc/sysconfig/kubelet'))?.mode).toBe(0o600);
 });
 
-it('the bytes of an fstab that is not UTF-8 stay', async () => {
+it('an fstab that is not UTF-8 keeps its bytes', async () => {
   const host = site();
   const gbk = Buffer.concat([
     Buffer.from('/dev/sdc /'),

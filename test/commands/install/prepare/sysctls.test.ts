@@ -3,7 +3,7 @@ import { kernelModules, sysctls } from '../../../../source/commands/install/prep
 import { El7, apply, planOf } from './el7';
 
 describe('sysctls', () => {
-  it('switches off what a file sets otherwise that is applied later at boot, and leaves the rest of it', async () => {
+  it('comments out conflicting lines in files that apply later at boot, and keeps the rest', async () => {
     const path = '/etc/sysctl.d/hardening.conf';
     const host = new El7({
       [path]:
@@ -36,7 +36,7 @@ describe('sysctls', () => {
     ['128', '1048576', 'fs.inotify.max_user_instances = 8192\n', 1],
     ['8192', '524288', 'fs.inotify.max_user_instances = 8192\nfs.inotify.max_user_watches = 524288\n', 0],
     ['65536', '1048576', undefined, 0],
-  ])('lets the kubelet watch more files than %s instances and %s watches', async (...row) => {
+  ])('raises the inotify limits if needed, from %s instances and %s watches', async (...row) => {
     const [instances, watches, lines, runs] = row;
     const host = new El7({
       '/proc/sys/fs/inotify/max_user_instances': `${instances}\n`,
@@ -48,7 +48,7 @@ describe('sysctls', () => {
     expect(host.executed.filter(command => command === `sysctl -p ${path}`)).toHaveLength(runs);
   });
 
-  it('applies the file where the kernel says otherwise, in a name that wins over /etc/sysctl.conf', async () => {
+  it('uses a file that overrides /etc/sysctl.conf, and reapplies it if a value differs', async () => {
     const host = new El7();
     const [write] = await apply(sysctls(), host);
     expect(write?.kind === 'write' && write.path > '/etc/sysctl.d/99-sysctl.conf').toBe(true);

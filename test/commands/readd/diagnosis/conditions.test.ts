@@ -56,7 +56,7 @@ const seen = (more: Partial<Seen> = {}): Seen => ({
 
 type Case = readonly [string, Partial<Seen>, Partial<Common>, ReturnType<typeof examined> | object];
 
-describe('one master', () => {
+describe('the condition of a master that', () => {
   it.each<Case>([
     [
       'is alive',
@@ -283,7 +283,7 @@ describe('one master', () => {
       if (!(field in found)) expect(result[field]).toBeUndefined();
   });
 
-  it('is this host itself, which cannot be put back from here: its turn tells nothing', () => {
+  it('is this host does not depend on its stored etcd turn', () => {
     const itself = seen({ master: HERE, turn: { kind: 'start', attempt: 'x' } });
     expect(examined(itself, common()).condition).toBe('well');
   });

@@ -26,7 +26,7 @@ function heads(...all: readonly Readonly<Record<string, string>>[]): ReaddHost {
   return host;
 }
 
-describe('what is found of three masters', () => {
+describe('the diagnosis of three masters', () => {
   const ID = { 'x-etcd-cluster-id': 'c1' };
 
   it.each<readonly [string, () => ReaddHost, string, string]>([
@@ -72,7 +72,7 @@ describe('what is found of three masters', () => {
     expect(host.changes).toEqual([]);
   });
 
-  it('is told of none that is no master', async () => {
+  it('is not made on a host that is not a master, and the repair is refused', async () => {
     expect(await examine(new FakeHost())).toBeUndefined();
     expect(await verdictCheck(given()).run(new FakeHost())).toEqual([]);
     expect(await recoveryWork(new FakeHost(), given())).toMatchObject({
@@ -88,7 +88,7 @@ describe('what is found of three masters', () => {
       /^etcd on master2 and master3 belongs to another cluster than etcd on master1/,
     ],
     ['has no quorum', [1, 2, 3], /^etcd on master2 and master3 belongs to another cluster/],
-  ])('replaces no majority of another cluster where etcd here %s', async (_, listed, summary) => {
+  ])('keeps a majority that is in another cluster if the local etcd %s', async (_, listed, summary) => {
     const other = { 'x-etcd-cluster-id': 'ff' };
     const members = listed.map(at => ({
       id: 160 + at,
@@ -114,7 +114,7 @@ describe('what is found of three masters', () => {
       /^etcd on master1 has the data of another cluster/,
     ],
     ['empty', {}, /^etcd on master1 is empty/],
-  ])('trusts no etcd here that is %s', async (_, files, summary) => {
+  ])('does not trust a local etcd that is %s', async (_, files, summary) => {
     const host = heads(ID, {}, {})
       .empty('master3')
       .respond(/\/kv\/range$/, { ...BODY, body: '{"header":{}}' });
@@ -124,14 +124,14 @@ describe('what is found of three masters', () => {
     expect(found?.summary).toMatch(summary);
   });
 
-  it('accepts another cluster ID than the recorded one if another master has it, as after a restore there', async () => {
+  it('accepts a new cluster ID if another master has it too, as after a restore there', async () => {
     const host = heads(ID, ID, ID)
       .empty('master3')
       .put('/var/lib/kube-el7-install/etcd-cluster-id', 'earlier\n');
     expect((await examine(host))?.verdict).toBe('readd');
   });
 
-  it('knows its own clock for the wrong one where the others agree', async () => {
+  it("blames this host's clock if the other clocks agree", async () => {
     const found = await examine(heads(date(0), date(-3_600_000), date(-3_600_000)));
     expect(found?.members.map(({ condition }) => condition)).toEqual(['clock-off', 'well', 'well']);
     expect(found?.summary).toMatch(
@@ -143,7 +143,7 @@ describe('what is found of three masters', () => {
   it.each([
     ['wait', 'cluster'],
     ['readd', 'out'],
-  ])('has the verdict %s where etcd misses a member that was told: %s', async (verdict, turn) => {
+  ])('has the verdict %s if a master outside the member list has the etcd turn %s', async (verdict, turn) => {
     const other = { 'x-etcd-cluster-id': 'ff' };
     const host = heads(ID);
     host.broken.add('master3');
@@ -156,7 +156,7 @@ describe('what is found of three masters', () => {
     expect((await examine(host))?.verdict).toBe(verdict);
   });
 
-  it('counts no etcd of another cluster where the quorum is asked for', async () => {
+  it('does not count a member of another cluster for the quorum', async () => {
     const host = heads(ID, ID, { 'x-etcd-cluster-id': 'ff' });
     expect((await examine(host))?.quorum[0]).toBe('now 2 of 3 voters, quorum 2');
   });
@@ -181,14 +181,14 @@ describe('what is found of three masters', () => {
   }
 });
 
-describe('the check before anything is done', () => {
-  it('passes where one can be put back, with the arithmetic', async () => {
+describe('the preflight check of readd-member', () => {
+  it('passes if a master can be re-added, and shows the quorum calculation', async () => {
     const findings = await verdictCheck(given()).run(new ReaddHost(made).empty('master3'));
     expect(findings.map(({ level }) => level)).toEqual(['ok', 'ok', 'warning', 'ok']);
     expect(findings[3]?.message).toMatch(/Quorum: now 2 of 3 voters, quorum 2; after remove 2 of 2/);
   });
 
-  it('looks again where voters that answer have not agreed on a leader yet', async () => {
+  it('retries while the voters answer but have not elected a leader yet', async () => {
     let unled = 6;
     const denied = { ...BODY, status: 503, body: '{"health":"false"}' };
     const host = new ReaddHost(made)
@@ -202,7 +202,7 @@ describe('the check before anything is done', () => {
     expect(unled).toBeLessThan(0);
   });
 
-  it('offers no restore where a firewall keeps all members from each other', async () => {
+  it('offers no restore if a firewall blocks the traffic between all members', async () => {
     const host = new ReaddHost(made).respond(/:2380\//, { error: 'no answer in 3 s' });
     expect((await examine(host))?.summary).toMatch(
       /^etcd answers on 3 of 3 masters, but master1 cannot read/,
@@ -212,21 +212,21 @@ describe('the check before anything is done', () => {
     expect([verdict, summary]).toEqual(['wait', expect.stringMatching(/^3 of 3 voters answer/)]);
   });
 
-  it('is fatal where somebody else has to do something', async () => {
+  it('is fatal if the operator has to fix something first', async () => {
     const host = heads({}, {}, date(3_600_000));
     const findings = await verdictCheck(given()).run(host);
     expect(findings.at(-1)).toMatchObject({
       level: 'fatal',
       fix: expect.stringMatching(/^Set it/) as string,
     });
-    // A run that the checks have let through before that must not end as if all were well.
+    // If the problem appears after the checks have passed, the run must not report success.
     const { stages, refused } = await recoveryWork(host, given());
     expect(stages).toEqual([]);
     expect(refused?.message).toMatch(/has changed since the checks: The clock of master3 is wrong/);
     expect(refused?.hint).toMatch(/^Set it .* Nothing was changed\. Run the same command again\.$/);
   });
 
-  it('looks only at who was asked for', async () => {
+  it('considers only the masters that were named', async () => {
     const host = new ReaddHost(made).empty('master3');
     expect((await verdictCheck(given({ words: ['master2'] })).run(host)).at(-1)?.message).toMatch(
       /^master2 needs no repair/,

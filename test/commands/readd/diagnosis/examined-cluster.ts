@@ -2,11 +2,11 @@ import type { Diagnosis, ExaminedMember, MemberCondition } from '../../../../sou
 import type { Examined } from '../../../../source/commands/readd/diagnosis/verdict-parts';
 import { examinedMember } from '../../../screens/support/diagnoses';
 
-/** A member that has to be taken out. */
+/** A member that has to be removed. */
 export const OLD = { outgoing: 'a1b2' };
 export const ALIVE = { ...OLD, healthy: true };
 
-/** Masters by condition, master1 first, which all is seen from; all of their nodes are Ready. */
+/** Masters by condition, as seen from the first one, master1. All their nodes are Ready. */
 export function cluster(
   conditions: readonly (MemberCondition | readonly [MemberCondition, Partial<ExaminedMember>])[],
   more: Partial<Examined> = {},
@@ -30,5 +30,5 @@ export function cluster(
   };
 }
 
-/** What counts of a diagnosis, short. */
+/** The main fields of a diagnosis. */
 export const plain = ({ verdict, readd, quorum }: Diagnosis) => [verdict, readd.join(' '), quorum.join('; ')];

@@ -3,7 +3,7 @@ import { verdictOf } from '../../../../source/commands/readd/diagnosis/verdict';
 import type { Examined } from '../../../../source/commands/readd/diagnosis/verdict-parts';
 import { ALIVE, OLD, cluster, plain } from './examined-cluster';
 
-describe('somebody else has to do something', () => {
+describe('the verdict is to wait for the operator', () => {
   it.each<readonly [string, Examined, RegExp, RegExp]>([
     [
       'where a host is gone',
@@ -82,7 +82,7 @@ describe('somebody else has to do something', () => {
     expect(found.hint).toMatch(hint);
   });
 
-  it('where one could be put back and etcd has another voter that is silent, for it adds nobody then', () => {
+  it('if another voter does not answer, because etcd then adds no member', () => {
     const found = verdictOf(
       cluster(['well', 'well', ['wiped', OLD], 'well', ['unreachable', { detail: 'no route' }]]),
     );
@@ -91,13 +91,13 @@ describe('somebody else has to do something', () => {
     expect(found.hint).toMatch(/^This is possible as soon as master5 is healthy again/);
   });
 
-  it('where only one of two that are silent is asked for', () => {
+  it('if only one of two failed masters is named', () => {
     const examined = cluster(['well', 'well', ['wiped', OLD], 'well', ['wiped', OLD]]);
     expect(verdictOf(examined, ['master3'])).toMatchObject({ verdict: 'wait', readd: [] });
     expect(verdictOf(examined, ['master3', 'master5']).verdict).toBe('readd');
   });
 
-  it('where there would be a second learner', () => {
+  it('if there would be a second learner', () => {
     const learner = ['learner', { role: 'learner' }] as const;
     const found = verdictOf(
       cluster(['well', 'well', ['absent', { role: 'none' }], learner], { ready: ['master3'] }),
@@ -107,8 +107,8 @@ describe('somebody else has to do something', () => {
   });
 });
 
-describe('it is refused', () => {
-  it('to end one of two that are well, which would end the quorum with it', () => {
+describe('removing a running member', () => {
+  it('is refused for one of two, because etcd would lose its quorum', () => {
     const found = verdictOf(cluster(['well', ['corrupt', ALIVE]]));
     expect(found).toMatchObject({
       verdict: 'refused',
@@ -121,7 +121,7 @@ describe('it is refused', () => {
     });
   });
 
-  it('to end one more where another one is gone, which says who has to come back', () => {
+  it('is refused if another member is down, and the hint names that member', () => {
     const found = verdictOf(
       cluster(['well', ['corrupt', ALIVE], 'well', ['unreachable', { role: 'none' }]], { voters: 4 }),
     );
@@ -132,7 +132,7 @@ describe('it is refused', () => {
     expect(found.hint).toBe('This is possible as soon as master4 is healthy again. Then check again.');
   });
 
-  it('for none of several that answer, as long as they go one at a time', () => {
+  it('is allowed for only one of several at a time', () => {
     const found = verdictOf(cluster(['well', ['corrupt', ALIVE], ['corrupt', ALIVE]]));
     expect(plain(found)).toEqual([
       'readd',
@@ -173,7 +173,7 @@ describe('the quorum is lost', () => {
     expect(found.hint).toMatch(/nothing is lost\. Only if/);
   });
 
-  it('names who would have to come back', () => {
+  it('and the hint names the masters that must come back', () => {
     expect(verdictOf(cluster(['well', gone, gone], { healthy: 0 })).hint).toMatch(
       /^If master2 and master3 can/,
     );

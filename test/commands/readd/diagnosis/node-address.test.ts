@@ -18,7 +18,7 @@ beforeAll(async () => {
   made = await installed();
 }, 60_000);
 
-/** master3's node reports the address of its second card; its etcd runs where it did. */
+/** master3's node reports the address of its second network card; its etcd keeps the old one. */
 function twoCards(name = 'master3', host = new ReaddHost(made)): ReaddHost {
   host.nodes.set(name, SECOND_CARD);
   return host;
@@ -30,7 +30,7 @@ const list = (...addresses: readonly string[]) => ({
 });
 
 describe('a node that reports another address', () => {
-  it('is no reason to take its member out while etcd is well where it is recorded', async () => {
+  it('keeps its etcd member while that is healthy at the recorded address', async () => {
     const host = twoCards();
     const found = await examine(host);
     expect(found).toMatchObject({ verdict: 'wait', readd: [] });
@@ -42,7 +42,7 @@ describe('a node that reports another address', () => {
     expect((await recoveryWork(host, GIVEN)).stages).toEqual([]);
   });
 
-  it('is none either where it is this host, or where etcd there has an alarm and says that it is not healthy', async () => {
+  it('also keeps its member if it is this host, or if its etcd is unhealthy but answers', async () => {
     expect(await examine(twoCards('master1'))).toMatchObject({
       verdict: 'wait',
       hint: expect.stringContaining('--node-ip=10.0.0.1') as string,
@@ -52,20 +52,20 @@ describe('a node that reports another address', () => {
     expect((await examine(host))?.members[2]).not.toHaveProperty('outgoing');
   });
 
-  it('does not keep another one from being put back', async () => {
+  it('does not block the re-adding of another master', async () => {
     const found = await examine(twoCards('master3', new ReaddHost(made).empty('master2')));
     expect(found).toMatchObject({ verdict: 'readd', readd: ['master2'] });
     expect(found?.hint).toContain('master3 is left unchanged');
   });
 
-  it('is one where nobody answers at the recorded address any more', async () => {
+  it('is re-added if nothing answers at the recorded address', async () => {
     expect(await examine(new ReaddHost(made).replace('master3', SECOND_CARD))).toMatchObject({
       verdict: 'readd',
       readd: ['master3'],
     });
   });
 
-  it('ends no etcd that has come to answer since it was looked at', async () => {
+  it('does not have its etcd stopped if that has become healthy since the diagnosis', async () => {
     const host = twoCards();
     const record = await readRecord(host);
     const [here, second, third] = record?.masters ?? [];
@@ -89,7 +89,7 @@ describe('a node that reports another address', () => {
   });
 });
 
-describe('where a member is looked for', () => {
+describe('the address at which a member is checked', () => {
   it.each<[string, ReturnType<typeof list>, string | undefined]>([
     ['the recorded address, whatever comes before it', list('fd00::3', SECOND_CARD, '10.0.0.3'), '10.0.0.3'],
     ['the first IPv4 address', list('fd00::3', '10.0.0.13', SECOND_CARD), '10.0.0.13'],
@@ -99,7 +99,7 @@ describe('where a member is looked for', () => {
     expect(internalAddress(node, '10.0.0.3')).toBe(address);
   });
 
-  it('is where it is recorded while its node is gone, or the API does not answer', async () => {
+  it('is the recorded one if its node is deleted or the API does not answer', async () => {
     const gone = new ReaddHost(made);
     gone.nodes.delete('master3');
     expect((await examine(gone))?.verdict).toBe('whole');
@@ -107,7 +107,7 @@ describe('where a member is looked for', () => {
     expect((await examine(silent))?.verdict).toBe('whole');
   });
 
-  it('is known by its name, in whatever case that was written down', async () => {
+  it('is found even if the record has the host name in upper case', async () => {
     const host = twoCards();
     for (const path of [KUBEADM_CONFIG, KEPT_KUBEADM_CONFIG]) {
       const text = host.text(path);

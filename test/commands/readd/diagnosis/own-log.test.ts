@@ -16,7 +16,7 @@ const running = (attempt: number): Container => ({ attempt, status: 'Up 1 second
 const idOf = ({ attempt }: Container) => String(attempt).repeat(64);
 const lineOf = (one: Container) => `${idOf(one)} k8s_etcd_etcd-cluster-master1_kube-system_u_${one.attempt}`;
 
-/** A host with these containers of etcd at each look, the latest first; the last state stays. */
+/** A host with these etcd containers at each query, the latest first. The last state repeats. */
 function hostWith(...states: readonly (readonly Container[])[]) {
   let looks = 0;
   const now = () => states[Math.min(looks, states.length) - 1] ?? [];
@@ -33,7 +33,7 @@ function hostWith(...states: readonly (readonly Container[])[]) {
   return { host, looks: () => looks };
 }
 
-describe("why this host's etcd has exited", () => {
+describe("the cause of this host's etcd crash", () => {
   it.each<readonly [string, Container]>([
     ['created', { attempt: 1, status: 'Created', log: '' }],
     ['started', running(1)],
@@ -47,7 +47,7 @@ describe("why this host's etcd has exited", () => {
     expect(await ownLogCause(host, 0)).toBeUndefined();
   });
 
-  it('is not waited for where no container has crashed', async () => {
+  it('is not waited for if no container has crashed', async () => {
     const { host, looks } = hostWith([running(1), { ...running(0), status: 'Exited (0) 1 hour ago' }]);
     expect(await ownLogCause(host, 0)).toBeUndefined();
     expect(looks()).toBe(1);

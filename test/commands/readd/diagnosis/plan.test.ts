@@ -9,7 +9,7 @@ import { recordOf, recorded } from './recorded';
 
 beforeAll(recorded);
 
-/** What was found on masters of a record: the readd of those that are named. */
+/** The readd plan for the named masters, given a record and the conditions that were found. */
 function readd(
   record: ClusterRecord,
   named: readonly string[],
@@ -21,8 +21,8 @@ function readd(
 const names = (masters: readonly { readonly hostname: string }[]): string =>
   masters.map(({ hostname }) => hostname).join(' ');
 
-describe('what the steps are made for', () => {
-  it('is the one that moved, with what it was and what it is, and the others with this one first', () => {
+describe('the readd plan', () => {
+  it('has the old and new address of a moved master, and lists this host first', () => {
     const moved = { condition: 'address-changed', newAddress: '10.0.0.11', outgoing: 'a1' } as const;
     const made = readd(recordOf(3, 1), ['master1'], { master1: moved });
     expect(names(made.steady)).toBe('master2 master3');
@@ -42,13 +42,13 @@ describe('what the steps are made for', () => {
     ]);
   });
 
-  it('is nothing moved where the address is the same', () => {
+  it('has no address change if the address is the same', () => {
     const made = readd(recordOf(3), ['master3'], { master3: { condition: 'wiped', outgoing: 'a3' } });
     expect(made.addressChanges.size).toBe(0);
     expect(made.due[0]?.master).toBe(made.due[0]?.recorded);
   });
 
-  it('goes by the order of the record, and replaces the addresses of earlier attempts unless a master has one', () => {
+  it("follows the record's order, and replaces addresses of earlier attempts unless in use", () => {
     const made = readd(recordOf(3), ['master3', 'master2'], {
       master2: { condition: 'address-changed', newAddress: '10.0.0.12' },
       master3: {
@@ -68,7 +68,7 @@ describe('what the steps are made for', () => {
     ]);
   });
 
-  it('leaves away who is neither well nor put back: at its old address', () => {
+  it('marks a failed master that is not re-added as away, and keeps its old address', () => {
     const made = readd(recordOf(5), ['master2'], {
       master2: { condition: 'absent', role: 'none' },
       master3: { condition: 'clock-off' },
@@ -85,8 +85,8 @@ describe('what the steps are made for', () => {
   });
 });
 
-describe('etcd grows again', () => {
-  it('by one after the other: after those that are well, and those that came before, and counts a voter that stays away', () => {
+describe('re-added etcd members', () => {
+  it('join one at a time after the healthy ones; the quorum counts a voter that stays away', () => {
     const made = readd(recordOf(5), ['master2', 'master4'], {
       master2: { condition: 'wiped', outgoing: 'a2' },
       master4: { condition: 'never-started', role: 'none' },

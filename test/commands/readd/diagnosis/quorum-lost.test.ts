@@ -19,7 +19,7 @@ beforeAll(async () => {
 const given = (more: Partial<Arguments> = {}): Arguments =>
   ({ command: 'readd-member', ...more }) as Arguments;
 
-/** Two of three are gone for good; etcd is still asked here, and agrees on nothing. */
+/** Two of three masters are lost permanently; the local etcd still answers, but has no quorum. */
 function lost(): ReaddHost {
   const host = new ReaddHost(made);
   for (const name of ['master2', 'master3']) host.broken.add(name);
@@ -33,8 +33,8 @@ function lost(): ReaddHost {
     .put(SNAPSHOT, 'a snapshot');
 }
 
-describe('where the quorum is lost', () => {
-  it('nothing is restored without its own word, whatever else is agreed to', async () => {
+describe('if the quorum is lost', () => {
+  it('nothing is restored without --accept-data-loss, even with --yes', async () => {
     for (const more of [{}, { yes: true }, { snapshot: SNAPSHOT }]) {
       const findings = await verdictCheck(given(more)).run(lost());
       expect(findings.at(-1)?.level).toBe('fatal');
@@ -42,7 +42,7 @@ describe('where the quorum is lost', () => {
     }
   });
 
-  it('what is restored from is what was named, and says what is lost', async () => {
+  it('the named snapshot is restored, and the notes say what is lost', async () => {
     const args = given({ acceptDataLoss: true, snapshot: SNAPSHOT });
     const findings = await verdictCheck(args).run(lost());
     expect(findings.at(-1)).toMatchObject({ level: 'warning' });
@@ -51,7 +51,7 @@ describe('where the quorum is lost', () => {
     expect(notes?.join(' ')).toContain('Lost: everything after revision 500');
   });
 
-  it('a new host with copies of the files of a master gets the timer for certificates, too', async () => {
+  it("a new host with a copy of a master's files also gets the certificate timer", async () => {
     const firstStep = async (host: ReaddHost) =>
       (await recoveryWork(host, given({ acceptDataLoss: true, snapshot: SNAPSHOT }))).stages[0]?.steps[0]?.id;
     const copied = () => lost().put('/var/lib/kube-el7-install/program/made', 'x');
@@ -61,7 +61,7 @@ describe('where the quorum is lost', () => {
     );
   });
 
-  it('a snapshot that is not there, or nothing at all, is refused even then', async () => {
+  it('a missing snapshot is refused even with --accept-data-loss', async () => {
     const none = given({ acceptDataLoss: true, snapshot: '/root/none.db' });
     const findings = await verdictCheck(none).run(lost().put(SNAPSHOT, 'x'));
     expect(findings.at(-1)?.level).toBe('fatal');
@@ -69,18 +69,18 @@ describe('where the quorum is lost', () => {
     expect((await recoveryWork(lost(), none)).stages).toEqual([]);
   });
 
-  it('says first to mount the disk if the data is missing', async () => {
+  it('the fix starts with mounting the disk if the data is missing', async () => {
     const host = lost().respond(/10\.0\.0\.1:23/, { error: 'connect ECONNREFUSED' });
     const findings = await verdictCheck(given()).run(host);
     expect(findings.at(-1)?.fix).toMatch(/^Check `findmnt .* Mount it: /);
   });
 
-  it('the data of this host is named in words if it cannot be used, and the operator is told what to bring', async () => {
+  it('the fix explains that the local data is unusable, and asks for a snapshot', async () => {
     const findings = await verdictCheck(given()).run(lost());
     expect(findings.at(-1)?.fix).toMatch(/This host's own etcd data cannot be used: .* Copy a snapshot /);
   });
 
-  it('a restore that was begun comes before everything else', async () => {
+  it('an unfinished restore is reported before anything else', async () => {
     const attempt = {
       id: '20261125T181553Z',
       source: SNAPSHOT,

@@ -3,7 +3,7 @@ import type { ClusterRecord } from '../../../../source/cluster/record';
 import { readdOf, type Readd } from '../../../../source/commands/readd/plan';
 import { examinedMember, whole } from '../../../screens/support/diagnoses';
 
-/** The readd of the masters of a record that were found otherwise than well. */
+/** The readd plan for the masters of a record that were found unhealthy. */
 export function readdFor(
   record: ClusterRecord,
   found: Readonly<Record<string, Partial<ExaminedMember>>>,

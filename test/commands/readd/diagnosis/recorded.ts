@@ -8,12 +8,12 @@ const MASTERS = [1, 2, 3, 4, 5].map(at => ({ hostname: `master${at}`, address: `
 
 let settings: Settings;
 
-/** Before all tests that ask for records. */
+/** Call this before any test that uses records. */
 export async function recorded(): Promise<void> {
   settings = await settingsOf({ vip: '10.0.0.100', masters: 'master1,master2,master3' });
 }
 
-/** A record of so many masters as one of them has it. */
+/** The record of `count` masters, as the master at `place` has it. */
 export function recordOf(count: number, place = 0): ClusterRecord {
   const masters = MASTERS.slice(0, count);
   const here = masters[place];

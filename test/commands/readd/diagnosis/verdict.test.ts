@@ -3,18 +3,18 @@ import type { ExaminedMember, MemberCondition } from '../../../../source/cluster
 import { verdictOf } from '../../../../source/commands/readd/diagnosis/verdict';
 import { ALIVE, OLD, cluster, plain } from './examined-cluster';
 
-describe('what is to be done', () => {
+describe('the proposed action', () => {
   it.each([
     [1, 'The only etcd member is healthy.'],
     [2, 'All 2 etcd members are healthy: quorum 2 of 2, may lose 0.'],
     [3, 'All 3 etcd members are healthy: quorum 2 of 3, may lose 1.'],
     [5, 'All 5 etcd members are healthy: quorum 3 of 5, may lose 2.'],
-  ])('is nothing where all of %d are well', (count, summary) => {
+  ])('is nothing if all %d members are healthy', (count, summary) => {
     const found = verdictOf(cluster(Array.from({ length: count }, () => 'well')));
     expect(found).toMatchObject({ verdict: 'whole', summary, readd: [], willDo: [] });
   });
 
-  it('is to remove a member first that none of the masters runs, before one of them is replaced', () => {
+  it('is to remove a member that belongs to no master before a master is replaced', () => {
     const left = { id: 'c3', name: '', peerUrls: ['https://10.0.0.9:2380'], learner: true };
     const ill = cluster(['well', 'well', ['wiped', OLD]], { strangers: [left] });
     const found = verdictOf(ill);
@@ -23,14 +23,14 @@ describe('what is to be done', () => {
     expect(found.hint).toMatch(/etcdctl --endpoints=https:\/\/\S+:2379 .*member remove c3`/);
   });
 
-  it('is no restore where a member that is no master keeps the quorum', () => {
+  it('is not a restore if a member that is not a master keeps the quorum', () => {
     const fourth = { id: 'c4', name: 'spare', peerUrls: ['https://10.0.0.9:2380'], learner: false };
     const two = cluster(['well', 'well', 'unreachable'], { voters: 4, strangers: [fourth] });
     expect(verdictOf(two).verdict).toBe('wait');
     expect(verdictOf({ ...two, healthy: 0 }).verdict).toBe('quorum-lost');
   });
 
-  it('is no restore where this member is healthy, which needs a quorum, and a firewall hides the others', () => {
+  it('is not a restore if this member is healthy and a firewall hides the others', () => {
     const found = verdictOf(cluster(['well', 'unreachable', 'unreachable']));
     expect([found.verdict, found.readd]).toEqual(['wait', []]);
     expect(found.hint).toContain('TCP 2379-2381');
@@ -53,7 +53,7 @@ describe('what is to be done', () => {
     ['belongs to another cluster', 'other-cluster', OLD, 'etcd on master3 belongs to another cluster.'],
     ['has damaged data', 'corrupt', OLD, 'The data of etcd on master3 is damaged.'],
     ['differs from the others, as etcd says', 'corrupt', ALIVE, 'The data of etcd on master3 is damaged.'],
-  ])('is to put back the one that %s', (_, condition, more, summary) => {
+  ])('is to re-add a master that %s', (_, condition, more, summary) => {
     const found = verdictOf(cluster(['well', 'well', [condition, more]]));
     const now = more.healthy === true ? 3 : 2;
     expect(plain(found)).toEqual([
@@ -98,13 +98,13 @@ describe('what is to be done', () => {
       { healthy: true },
       'now 3 of 3 voters, quorum 2; after add 3 of 3, quorum 2, may lose 1',
     ],
-  ])('is to bring to its end what was begun where one %s', (_, condition, more, quorum) => {
+  ])('is to finish the interrupted addition of a master that %s', (_, condition, more, quorum) => {
     const found = verdictOf(cluster(['well', 'well', [condition, more]]));
     expect(plain(found)).toEqual(['readd', 'master3', quorum]);
     expect(found.willDo.join('\n')).not.toContain('from etcd');
   });
 
-  it('is to put back several at once, in the order of the record', () => {
+  it('is to re-add several masters in one run, in the order of the record', () => {
     const found = verdictOf(cluster(['well', 'well', ['wiped', OLD], 'well', ['wiped', { outgoing: 'c3' }]]));
     expect(plain(found)).toEqual([
       'readd',
@@ -126,7 +126,7 @@ describe('what is to be done', () => {
       'now 1 of 1 voters, quorum 1; while it starts 1 of 2, quorum 2, no writes until it runs; after add 2 of 2, quorum 2, may lose 0',
     ],
   ])(
-    'counts a member that is added as a voter at once where etcd has no learners: %s',
+    'counts an added member as a voter immediately if etcd does not support learners: %s',
     (_, examined, sums) => {
       const found = verdictOf(examined);
       expect(found.quorum.join('; ')).toBe(sums);
@@ -136,12 +136,12 @@ describe('what is to be done', () => {
     },
   );
 
-  it('has no second host to copy to where the other one is put back', () => {
+  it('has no snapshot copy if the only other master is the one being re-added', () => {
     const { willDo } = verdictOf(cluster(['well', ['absent', { role: 'none' }]]));
     expect(willDo[0]).toBe('save a snapshot of etcd on master1, and verify it');
   });
 
-  it('leaves alone whom nobody asked for, and tells of them', () => {
+  it('leaves masters that were not named unchanged, and mentions them', () => {
     const examined = cluster(['well', ['corrupt', ALIVE], ['wiped', OLD], 'well', 'well']);
     const found = verdictOf(examined, ['master3']);
     expect(plain(found).slice(0, 2)).toEqual(['readd', 'master3']);

@@ -31,11 +31,11 @@ describe("etcd's log", () => {
     });
   });
 
-  it('ends where the space begins that was set aside', () => {
+  it('ends at the start of the preallocated space', () => {
     expect(readLog([Buffer.concat([LOG, Buffer.alloc(4096)])])).toEqual(readLog([LOG]));
   });
 
-  it('is no log where it is empty, or where a record in the middle is not what was written', () => {
+  it('is rejected if it is empty, or if a record in the middle is altered', () => {
     expect(readLog([])).toBeUndefined();
     expect(readLog([Buffer.alloc(64)])).toBeUndefined();
     const damaged = Buffer.from(LOG);
@@ -43,13 +43,13 @@ describe("etcd's log", () => {
     expect(readLog([damaged])).toBeUndefined();
   });
 
-  it('ends before a record that was cut short, in its length or in its content', () => {
+  it('ends before a record whose length field or content is truncated', () => {
     const cut = readLog([LOG.subarray(0, 500)]);
     expect(cut).toMatchObject({ last: 3n, end: 424 });
     expect(readLog([LOG.subarray(0, 428)])).toEqual(cut);
   });
 
-  it('counts as agreed on to its last entry, once that is written to its end', () => {
+  it("is committed up to its last entry after commitAll's record is appended", () => {
     const state = readLog([LOG]);
     if (state === undefined) throw new Error('no log');
     const record = commitAll(state);
@@ -58,7 +58,7 @@ describe("etcd's log", () => {
     expect(whole).toMatchObject({ term: 2n, vote: 0n, committed: 4n, last: 4n, end: 512 + record.length });
   });
 
-  it('goes on in the next file, whose first record holds the sum of the one before', () => {
+  it('continues in the next file, whose first record has the previous checksum', () => {
     const state = readLog([LOG]);
     if (state === undefined) throw new Error('no log');
     const next = Buffer.alloc(16);
@@ -69,7 +69,7 @@ describe("etcd's log", () => {
       next[11 + at] = (left % 128) + (at < 4 ? 128 : 0);
     const files = [LOG, Buffer.concat([next, commitAll(state)])];
     expect(readLog(files)).toMatchObject({ committed: 4n, last: 4n });
-    // Its first file was removed when a snapshot had made it needless.
+    // The first file was removed after a snapshot made it unnecessary.
     expect(readLog(files.slice(1))).toBeUndefined();
     const segments = [new WrittenLog().add(5, Buffer.from([0x08, 4, 0x10, 2])).bytes, Buffer.alloc(0)];
     expect(readLog([...segments.slice(1), Buffer.concat([LOG, commitAll(state)])])).toMatchObject({
@@ -80,7 +80,7 @@ describe("etcd's log", () => {
     expect(readLog([LOG, Buffer.concat([wrong, commitAll(state)])])).toBeUndefined();
   });
 
-  it('never throws, wherever it is cut or altered', () => {
+  it('is read without an exception, wherever it is truncated or altered', () => {
     for (let at = 0; at < LOG.length; at += 1) {
       readLog([LOG.subarray(0, at)]);
       for (const bit of [1, 0x80]) {
@@ -91,7 +91,7 @@ describe("etcd's log", () => {
     }
   });
 
-  it('tells when a lease in it was renewed', () => {
+  it('gives the time at which a lease in it was renewed', () => {
     // A put of a lease: its LeaseSpec holds holder, duration, and when it was renewed.
     const renewed = Buffer.from([0x22, 0x0c, 0x08, ...[0x86, 0xc7, 0x97, 0xd8, 0x06], 0x10, 1, 2, 3, 4, 5]);
     const put = Buffer.concat([Buffer.from('/registry/leases/kube-system/kube-scheduler'), renewed]);
@@ -110,9 +110,9 @@ describe("etcd's log", () => {
 
 /**
  * By etcd's own rule (wal/decoder.go, isTornEntry; etcdserver/storage.go, readWAL; 3.3.25, 3.4.23 and 3.5.16): a record of the last file is torn
- * where a sector's part of it is all zeros, where its message ends too early, or where the file does. Anything else is damage, and etcd does not start.
+ * if its part of a sector is all zeros, or if its message or the file ends too early. Anything else is damage, and etcd does not start.
  */
-describe('a log that is not as it was written', () => {
+describe('a torn or damaged etcd log', () => {
   const SECTOR = 512;
   const long = (): WrittenLog =>
     new WrittenLog().entry(1).state(1).entry(2).state(1).entry(3, 1500).state(2).entry(4).state(3);
@@ -128,7 +128,7 @@ describe('a log that is not as it was written', () => {
     ['in the middle', 30],
     ['of the last record', -3],
     ['of the record before the last one', -40],
-  ])('is damaged where a byte %s is another one', (_, at) => {
+  ])('is damaged if a byte %s is altered', (_, at) => {
     const whole = new WrittenLog().entry(1).state(1).entry(2).state(1).entry(3).entry(4).state(3);
     const file = Buffer.concat([whole.bytes, Buffer.alloc(4096)]);
     const place = at > 0 ? before() + 20 + at : whole.length + at;
@@ -137,19 +137,19 @@ describe('a log that is not as it was written', () => {
     });
   });
 
-  it('is torn where a whole sector of a record was not written, whatever stands behind it', () => {
+  it('is torn if a whole sector of a record was not written, whatever follows it', () => {
     const file = Buffer.concat([long().bytes, Buffer.alloc(4096)]);
     const sector = Math.ceil((before() + 100) / SECTOR) * SECTOR;
     expect(read([zeroed(file, sector, sector + SECTOR)])).toMatchObject({
       committed: 1n,
       last: 2n,
       end: before(),
-      // What etcd passes over says itself that more was agreed on.
+      // The records that etcd skips show that more entries were committed.
       ignored: [3n, 4n],
     });
   });
 
-  it('is torn at its end alone: the rest of one batch behind it tells of nothing that was agreed on', () => {
+  it('reports no ignored entries if nothing after the torn record was committed', () => {
     const whole = new WrittenLog().entry(1).state(1).entry(2, 1500).state(1);
     const start = new WrittenLog().entry(1).state(1).length;
     const sector = Math.ceil((start + 100) / SECTOR) * SECTOR;
@@ -158,7 +158,7 @@ describe('a log that is not as it was written', () => {
     expect(state?.ignored).toBeUndefined();
   });
 
-  it('is damaged where zeros are no whole sector', () => {
+  it('is damaged if the zeros do not fill a whole sector', () => {
     const file = Buffer.concat([long().bytes, Buffer.alloc(4096)]);
     const sector = Math.ceil((before() + 100) / SECTOR) * SECTOR;
     expect(readLog([zeroed(file, sector, sector + SECTOR - 1)])).toBeUndefined();
@@ -179,11 +179,11 @@ describe('a log that is not as it was written', () => {
     const file = zeroed(long().bytes, before(), before() + 8);
     expect(read([file])).toMatchObject({ committed: 1n, last: 2n, ignored: [3n, 4n] });
     const short = new WrittenLog().entry(1).state(1).entry(2).state(1).entry(3).state(3).bytes;
-    // Also where only one record follows, which says that the entry was agreed on.
+    // The same if only one record follows, which marks the entry as committed.
     expect(read([zeroed(short, before(), before() + 8)])).toMatchObject({ last: 2n, ignored: [3n, 3n] });
   });
 
-  it('is torn where the file ends within a record, at any byte of it', () => {
+  it('is torn if the file ends at any byte within a record', () => {
     const { bytes } = new WrittenLog().entry(1).state(1).entry(2).state(1).entry(3);
     for (let end = before() + 1; end < bytes.length; end += 1) {
       expect([end, readLog([bytes.subarray(0, end)])]).toEqual([
@@ -193,7 +193,7 @@ describe('a log that is not as it was written', () => {
     }
   });
 
-  it('is torn where a message says that it is longer than its record, as etcd takes it', () => {
+  it('is torn, as in etcd, if a message claims to be longer than its record', () => {
     const file = Buffer.concat([
       new WrittenLog().entry(1).state(1).entry(2).state(1).entry(3).bytes,
       Buffer.alloc(64),
@@ -203,14 +203,14 @@ describe('a log that is not as it was written', () => {
     expect(readLog([file])).toMatchObject({ last: 2n, end: before() });
   });
 
-  it('is damaged where a length is too large for etcd before 3.5, and torn for 3.5', () => {
+  it('is damaged before etcd 3.5, and torn in 3.5, if a length is too large', () => {
     const file = Buffer.concat([long().bytes, Buffer.alloc(4096)]);
     file[before() + 3] = 0x01;
     expect(read([file])).toMatchObject({ damage: expect.stringContaining('length of a record') as string });
     expect(readLog([file], { limited: false })).toMatchObject({ last: 2n });
   });
 
-  it('is damaged where a file is missing in its middle, or where entries are', () => {
+  it('is damaged if a file or entries are missing in the middle', () => {
     const first = long();
     const second = new WrittenLog(first.sum).entry(5).state(4);
     const third = new WrittenLog(second.sum).entry(6).state(5);
@@ -221,7 +221,7 @@ describe('a log that is not as it was written', () => {
     });
   });
 
-  it('may begin behind a snapshot of raft that is there, and not behind one that is not', () => {
+  it('may begin after a raft snapshot only if that snapshot exists', () => {
     const file = new WrittenLog(7)
       .add(5, Buffer.from([0x08, 90, 0x10, 2]))
       .state(90)
@@ -231,7 +231,7 @@ describe('a log that is not as it was written', () => {
     expect(read([file], { snapshots: [] })).toEqual({ damage: 'the entries from 1 to 90 are missing' });
   });
 
-  it('is damaged where it ends before what was agreed on, or names two members', () => {
+  it('is damaged if it ends before the committed index, or names two members', () => {
     expect(read([new WrittenLog().entry(1).state(3).bytes])).toEqual({
       damage: 'it ends at entry 1, but entries up to 3 were committed',
     });
@@ -256,7 +256,7 @@ describe('a log that is not as it was written', () => {
   });
 });
 
-/** An entry with that content, made from what commitAll makes: its record has the same frame and sum, and another type and data. */
+/** An entry record with that content, framed like commitAll's record but with another type and data. */
 function entry(sum: number, content: Buffer): Buffer {
   const data = Buffer.concat([Buffer.from([0x08, 0, 0x10, 2, 0x18, 5, 0x22, content.length]), content]);
   const body = Buffer.concat([
@@ -274,7 +274,7 @@ function varint(value: number): readonly number[] {
   return value < 128 ? [value] : [(value % 128) + 128, ...varint(Math.floor(value / 128))];
 }
 
-/** Bit by bit, as it is defined. */
+/** CRC-32C, computed bit by bit from its definition. */
 function castagnoli(data: Buffer, before: number): number {
   let sum = ~before >>> 0;
   for (const byte of data) {

@@ -1,6 +1,6 @@
 import { crc32c, frameOf } from '../../../../source/commands/restore/wal/codec';
 
-/** The first eight records of a member's log, as etcd 3.4 wrote them: checksum, metadata, snapshot, state (term 2), and four entries, none of which it knows to be agreed on. */
+/** The first eight records of a member's log, as etcd 3.4 wrote them: checksum, metadata, snapshot, state (term 2), and four uncommitted entries. */
 export const LOG = Buffer.from(
   [
     'BAAAAAAAAIQIBBAAAAAAACAAAAAAAAAACAEQicHokgMaFgjbrauv+ue4pq4BEJa/8euDn9HWxQEOAAAAAAAAgggFEMC+45ILGgQI',
@@ -14,7 +14,7 @@ export const LOG = Buffer.from(
   'base64',
 );
 
-/** A log as etcd writes it, record by record: each goes on from the checksum of the one before it. */
+/** A log as etcd writes it: each record continues the checksum of the previous one. */
 export class WrittenLog {
   readonly #frames: Buffer[] = [];
   #sum: number;
@@ -32,7 +32,7 @@ export class WrittenLog {
     return this.#sum;
   }
 
-  /** Where the next record will stand. */
+  /** The offset of the next record. */
   get length(): number {
     return this.#length;
   }
