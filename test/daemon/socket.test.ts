@@ -84,12 +84,12 @@ describe('the socket of an engine', () => {
     const { server, own } = await engine();
     const [one, other] = [await connected(own), await connected(own)];
     const asked = server.ask(QUESTION);
-    one.send({ kind: 'answer', id: 'another', choice: 'retry' });
+    one.send({ kind: 'answer', id: 'another', choice: 'quit' });
     one.send({ kind: 'answer', id: QUESTION.id, choice: 'no such choice' });
     one.send({ kind: 'answer', id: QUESTION.id, choice: 'retry' });
     expect(await asked).toBe('retry');
     const again = server.ask({ ...QUESTION, id: 'failed-one-2' });
-    other.send({ kind: 'answer', id: QUESTION.id, choice: 'quit' });
+    other.send({ kind: 'answer', id: QUESTION.id, choice: 'retry' });
     other.send({ kind: 'answer', id: 'failed-one-2', choice: 'quit' });
     expect(await again).toBe('quit');
   });

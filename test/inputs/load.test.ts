@@ -174,13 +174,15 @@ describe('loading refuses a single invalid input', () => {
   it('several masters with 1.10, whose API cannot select nodes by name', async () => {
     const text = `${R}KUBE_VERSION=1.10.13\n`;
     const several = { text, vip: '10.0.0.100', masters: 'master1,master2,master3' };
-    expect(await problems(several)).toMatchObject([{ field: '--masters', right: /^Kubernetes 1\.11/ }]);
+    const right = 'Kubernetes 1.11 or later, or a single master';
+    expect(await problems(several)).toMatchObject([{ field: '--masters', right }]);
     expect(await problems({ text, vip: '10.0.0.100' })).toEqual([]);
   });
 
   it('a CoreDNS that kubeadm 1.11 does not use', async () => {
     const text = `${R}KUBE_VERSION=1.11.10\nCOREDNS_IMAGE=10.0.0.5:5000/coredns:1.2.6\n`;
-    expect(await problems({ text })).toMatchObject([{ field: 'COREDNS_IMAGE', right: /\/coredns:1\.1\.3$/ }]);
+    const right: unknown = expect.stringMatching(/\/coredns:1\.1\.3$/);
+    expect(await problems({ text })).toMatchObject([{ field: 'COREDNS_IMAGE', right }]);
   });
 
   it.each([

@@ -164,9 +164,9 @@ describe('support for etcd learners', () => {
 });
 
 describe('the container of a new member of an etcd without learners', () => {
-  it.each(['dash', 'busybox'])(
+  it.for(['dash', 'busybox'])(
     'waits in %s until the first member lists it, then executes etcd',
-    async shell => {
+    async (shell, { skip }) => {
       const directory = temporaryDirectory();
       const path = (name: string): string => join(directory, name);
       const program = (name: string, text: string): void => {
@@ -174,7 +174,7 @@ describe('the container of a new member of an etcd without learners', () => {
         chmodSync(path(name), 0o755);
       };
       const found = spawnSync('sh', ['-c', `command -v ${shell}`], { encoding: 'utf8' }).stdout.trim();
-      if (found === '') return;
+      skip(found === '', `${shell} is not installed`);
       symlinkSync(found, path('sh'));
       // Lists the member on the third call. The image has nothing else: no sleep, no grep.
       program(

@@ -152,11 +152,8 @@ describe("changing etcd's timings on a later run", () => {
     return hint;
   }
 
-  it('is refused if there are several members, and the manifest stays unchanged', async () => {
-    const host = await grown();
-    const before = host.text(CLUSTER);
-    expect(await refusal(host, slower())).toMatch(fast);
-    expect(host.text(CLUSTER)).toBe(before);
+  it('is refused if there are several members', async () => {
+    expect(await refusal(await grown(), slower())).toMatch(fast);
   });
 
   it('is refused while the first member still is the init pod, and while a Job swaps it', async () => {

@@ -33,8 +33,8 @@ async function mend(
 const full = (release?: AlarmedHost['release']) =>
   new AlarmedHost(made, MASTERS[0], release).fill('master1').raise('NOSPACE', 'master1');
 /** master3's data differs, and etcd's alarm names the member `blamed`. */
-const corrupt = (blamed: string | undefined = 'master3', release?: AlarmedHost['release']) => {
-  const host = new AlarmedHost(made, MASTERS[0], release).raise('CORRUPT', blamed);
+const corrupt = (blamed: string | null = 'master3', release?: AlarmedHost['release']) => {
+  const host = new AlarmedHost(made, MASTERS[0], release).raise('CORRUPT', blamed ?? undefined);
   host.hashes.set('master3', 78);
   return host;
 };
@@ -165,7 +165,7 @@ describe('etcd members whose data differs', () => {
   it.each([
     ['as etcd says', 'master3'],
     ['though etcd blames another one', 'master1'],
-    ['though etcd blames nobody', undefined],
+    ['though etcd blames nobody', null],
   ])('are found by their hashes, %s', async (_, blamed) => {
     const found = await examine(corrupt(blamed));
     expect(found?.members.map(({ condition }) => condition)).toEqual(['well', 'well', 'corrupt']);

@@ -87,6 +87,7 @@ describe('a restore', () => {
       const copy = host.modes().find(([path]) => path.endsWith(`copy/member/${LOG_FILE}`))?.[0];
       if (id === 'restore-extract') lengths.push(Buffer.byteLength(host.text(copy ?? '') ?? ''));
     });
+    expect(lengths).not.toEqual([]);
     expect(Math.min(...lengths)).toBeGreaterThan(Buffer.byteLength(before ?? ''));
     expect(host.text(`${ASIDE}/${LOG_FILE}`)).toBe(before);
   });

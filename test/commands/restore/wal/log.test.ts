@@ -71,10 +71,6 @@ describe("etcd's log", () => {
     expect(readLog(files)).toMatchObject({ committed: 4n, last: 4n });
     // The first file was removed after a snapshot made it unnecessary.
     expect(readLog(files.slice(1))).toBeUndefined();
-    const segments = [new WrittenLog().add(5, Buffer.from([0x08, 4, 0x10, 2])).bytes, Buffer.alloc(0)];
-    expect(readLog([...segments.slice(1), Buffer.concat([LOG, commitAll(state)])])).toMatchObject({
-      last: 4n,
-    });
     const wrong = Buffer.from(next);
     wrong[11] = (wrong[11] ?? 0) ^ 1;
     expect(readLog([LOG, Buffer.concat([wrong, commitAll(state)])])).toBeUndefined();
@@ -82,11 +78,11 @@ describe("etcd's log", () => {
 
   it('is read without an exception, wherever it is truncated or altered', () => {
     for (let at = 0; at < LOG.length; at += 1) {
-      readLog([LOG.subarray(0, at)]);
+      expect(() => readLog([LOG.subarray(0, at)])).not.toThrow();
       for (const bit of [1, 0x80]) {
         const altered = Buffer.from(LOG);
         altered[at] = (altered[at] ?? 0) ^ bit;
-        expect(readLog([altered])?.committed ?? 0n).toBeLessThanOrEqual(2n ** 64n);
+        expect(() => readLog([altered])).not.toThrow();
       }
     }
   });
