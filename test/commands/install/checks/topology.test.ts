@@ -144,6 +144,14 @@ describe('masters', () => {
     if (message !== undefined) expect(finding?.fix).toMatch(/kube-el7-install readd-member master2$/);
   });
 
+  it('accepts the last of several masters if its etcd manifest is lost, so that the run restores it', async () => {
+    const host = quiet({
+      '/etc/kubernetes/kube-el7-install/kubeadm-init.yaml': `kubernetesVersion: v1.20.2\n${made(WITH_VIP, '10.0.0.1')}`,
+    });
+    host.answer('hostname', 'master1\n').answer(/^docker /);
+    expect(await levels(masters(await load({ vip: '10.0.0.100' })), host)).toEqual(['ok']);
+  });
+
   it.each([
     ['out', [1, 2], 'fatal'],
     ['out', [1, 2, 3], 'fatal'],
