@@ -1,4 +1,5 @@
 import { beforeAll, describe, expect, test } from 'vitest';
+import { compareVersions, factsFor } from '../../../../source/versions/table';
 import { upgradeVersions, wantedReleases } from '../../artifacts/releases';
 import { Lab, until } from '../../lab';
 import type { LabHost } from '../../lab';
@@ -49,6 +50,18 @@ async function expectRestored({ masters }: Nodes, wanted = version): Promise<voi
     });
     expect(await host.read(manifest), host.name).toContain(`kube-scheduler:v${wanted}`);
   }
+}
+
+/** The member on each master runs at least the default etcd of the new version; a site's newer one stays. */
+async function expectEtcdUpgraded(nodes: Nodes): Promise<void> {
+  const pods = await kubectl(
+    first(nodes),
+    `get pods -n kube-system --field-selector status.phase=Running -o jsonpath='{.items[*].spec.containers[*].image}'`,
+  );
+  const tags = pods.split(' ').flatMap(image => /\/etcd:([\d.]+)/.exec(image)?.[1] ?? []);
+  const [wanted = ''] = factsFor(version)?.tags.etcd.split('-') ?? [];
+  expect(tags).toHaveLength(nodes.masters.length);
+  expect(tags.filter(tag => compareVersions(tag, wanted) < 0)).toEqual([]);
 }
 
 /** Starts the upgrade of three masters, and kills the installer after a step. */
@@ -195,18 +208,20 @@ describe('three masters and a worker, one of which is destroyed while they are u
     const since = Date.now();
     await upgradeUntil(master, 'upgrade-apply');
     await lost.wipe();
-    await prepareNew(lab, lost);
+    // An older kubeadm may not read the configuration that the upgrade has written.
+    await prepareNew(lab, lost, { variables: { KUBE_VERSION: version } });
     await joinInPlace(lost, master);
     const readd = `readd-member ${lost.name} --yes --output json`;
     expect(complaint(await install(master, readd))).toContain(`kube-el7-install upgrade ${version}`);
 
     expect(complaint(await install(master, `upgrade ${version} --yes --output json`))).toBe('');
-    expect(await versionsOf(master)).not.toContain(`v${version}`);
+    expect((await versionsOf(master)).filter(one => one === `v${version}`)).toHaveLength(1);
     expect(complaint(await install(master, readd))).toBe('');
     await becomesWhole(master, nodes.masters, nodes.workers);
     expect(complaint(await install(master, `upgrade ${version} --yes --output json`))).toBe('');
-    expect(await versionsOf(master)).toContain(`v${version}`);
+    expect((await versionsOf(master)).filter(one => one === `v${version}`).length).toBeGreaterThan(1);
     await expectImages(master);
+    await expectEtcdUpgraded(nodes);
     await expectRestored(nodes);
     await expectNothingLost(cluster(), 'a master destroyed during an upgrade', since);
     await expectInstalled(lab, master, options, version);
