@@ -168,8 +168,8 @@ export class Endpoint {
     if (isSuccess(answer)) return { manifest: readManifest(answer, docker), answer };
     if (answer.status === 404 && !docker.oci) {
       // Newer registries answer 404 if they have the manifest only in formats that were not requested.
-      const any = await this.#get(image, `manifests/${tag}`, acceptedBy({ oci: true }));
-      if (isSuccess(any) && isOci(any.headers)) return { manifest: ociFor(docker), answer: any };
+      const asOci = await this.#get(image, `manifests/${tag}`, acceptedBy({ oci: true }));
+      if (isSuccess(asOci) && isOci(asOci.headers)) return { manifest: ociFor(docker), answer: asOci };
     }
     const ping = await this.ping();
     const challenges = this.#asked(image.path, ping.challenges);

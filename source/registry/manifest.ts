@@ -105,9 +105,9 @@ function ofList(content: Content, type: string, { name, anyList }: Abilities): M
   });
   const fit = platforms.find(one => one.os === 'linux' && one.architecture === ARCHITECTURE);
   if (fit !== undefined) return { kind: 'list', digest: fit.digest };
-  const any = platforms.find(one => one.os === '' && one.architecture === '');
-  if (any !== undefined) {
-    if (anyList) return { kind: 'list', digest: any.digest };
+  const unlabelled = platforms.find(one => one.os === '' && one.architecture === '');
+  if (unlabelled !== undefined) {
+    if (anyList) return { kind: 'list', digest: unlabelled.digest };
     return none(`is in a list without platforms, which ${name} cannot pull (23.0 and later can)`, NO_LIST);
   }
   const others = platforms.map(one => `${one.os || '?'}/${one.architecture || '?'}`).join(', ');
