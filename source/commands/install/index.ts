@@ -140,7 +140,8 @@ function imagesAndCertificates(settings: Settings, master: Master, prepared: rea
     pki,
     administratorPki: after([pki], administratorCertificate(settings)),
     hardening: settings.hardened ? after([pki], hardeningFiles()) : [],
-    mastersPki: others.length === 0 ? [] : after([pki, etcdPki], masterCertificates(settings, master)),
+    mastersPki:
+      others.length === 0 ? [] : after([pki, etcdPki], masterCertificates(settings, master, 'before-api')),
   };
 }
 
@@ -171,7 +172,7 @@ function controlPlaneSteps(settings: Settings, master: Master, before: Images & 
   // Certificates that another master has renewed are known only once the API answers here.
   const pkiAgain = isAlone
     ? []
-    : [after([init, mastersPki], masterCertificates(settings, master, 'master-certificates-again'))];
+    : [after([init, mastersPki], masterCertificates(settings, master, 'after-api'))];
   const files = isAlone ? [] : [after([pkiAgain, keepalived], masterFiles(settings, master))];
   const own = isAlone ? [] : [after([init], ownEtcd(settings, master))];
   const stored = isAlone ? [] : [after([files, own], storeMasters(settings, master, 'begin'))];

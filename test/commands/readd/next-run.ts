@@ -13,7 +13,7 @@ export async function nextRun(host: ReaddHost): Promise<readonly string[]> {
   const { settings, here } = record;
   const stored = (['begin', 'end'] as const).map(part => storeMasters(settings, here, part));
   return apply(
-    [masterCertificates(settings, here, 'master-certificates-again'), masterFiles(settings, here), ...stored],
+    [masterCertificates(settings, here, 'after-api'), masterFiles(settings, here), ...stored],
     host,
   );
 }

@@ -52,8 +52,8 @@ async function madeElsewhere(host: HostReader, began: boolean): Promise<Finding 
   if (record !== undefined) {
     const manifest = await readText(host, ETCD_CLUSTER_MANIFEST);
     // If only one master is left, no other master can restore its lost manifest.
-    const isRestored = manifest === '' && record.masters.length === 1;
-    return isRestored || /^kind: Pod$/m.test(manifest) ? undefined : NOT_A_MEMBER;
+    const mayRestore = manifest === '' && record.masters.length === 1;
+    return mayRestore || /^kind: Pod$/m.test(manifest) ? undefined : NOT_A_MEMBER;
   }
   if (began) return undefined;
   for (const path of [ETCD_CLUSTER_MANIFEST, ETCD_INIT_MANIFEST]) {

@@ -109,13 +109,16 @@ export function administratorCertificate(settings: Settings): Step {
 /** The user name in certificates and kubeconfigs. */
 export const ADMINISTRATOR_NAME = 'administrator';
 
-const BEFORE_API: string = 'master-certificates';
-
 /** The certificates with another master's name, for each of them: created here, because the CAs are here. */
-export function masterCertificates(settings: Settings, master: Master, id = BEFORE_API): Step {
+export function masterCertificates(
+  settings: Settings,
+  master: Master,
+  when: 'before-api' | 'after-api' = 'before-api',
+): Step {
+  const id = when === 'before-api' ? 'master-certificates' : 'master-certificates-again';
   return desiredStep({ id, title: "Create the other masters' certificates" }, async host => {
     // The cluster may have certificates that this host lacks, and that is known only once the API answers.
-    if (id === BEFORE_API && (await isFinished(host))) return [];
+    if (when === 'before-api' && (await isFinished(host))) return [];
     const all = settings.others.map(async other => {
       const stored = await readStored(host, apiAccess(master), other.hostname);
       const wanted = certificatesFor(settings, master, other);
