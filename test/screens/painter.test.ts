@@ -84,6 +84,13 @@ describe('the painter', () => {
     expect(draw('Prepare host          0:05\netcd')).toBe('\x1b[1;26H5');
   });
 
+  it('sets the style once for several clocks, and resets it at the end', () => {
+    const { draw } = shown();
+    const clocks = (second: number): string => `a \x1b[2m0:0${second}\x1b[22m\n`.repeat(2);
+    draw(clocks(4));
+    expect(draw(clocks(5))).toBe('\x1b[1;6H\x1b[2m5\x1b[2;6H5\x1b[m');
+  });
+
   it('clears the end of a line with one code', () => {
     const { draw } = shown();
     draw('a long line of some output');

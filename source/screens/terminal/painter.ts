@@ -50,23 +50,40 @@ function widen(after: readonly Cell[], before: readonly Cell[], from: number, to
   return [first, end];
 }
 
-function paintSpan(row: readonly Cell[], y: number, from: number, to: number): string {
-  let codes = `\x1b[${y + 1};${from + 1}H`;
-  let style = '';
-  let end = to;
-  const blankTail = row.slice(from).every((cell, index) => index + from < to || same(cell, BLANK));
-  if (blankTail) {
-    while (end > from && same(row[end - 1], BLANK)) end--;
-  }
-  for (const cell of row.slice(from, end)) {
-    if (cell.style !== style) {
-      codes += cell.style === '' ? '\x1b[m' : `\x1b[0;${cell.style}m`;
-      style = cell.style;
+/** Writes spans of cells. It keeps the style from one span to the next: most frames change only clocks, which have the same style. */
+class Pen {
+  #codes = '';
+  #style = '';
+
+  /** Writes the columns `from` to `to` (exclusive) of row `y`, all counted from 0. */
+  write(row: readonly Cell[], y: number, from: number, to: number): void {
+    this.#codes += `\x1b[${y + 1};${from + 1}H`;
+    let end = to;
+    if (row.slice(to).every(cell => same(cell, BLANK))) {
+      while (end > from && same(row[end - 1], BLANK)) end--;
     }
-    codes += cell.character;
+    for (const { character, style } of row.slice(from, end)) {
+      this.#use(style);
+      this.#codes += character;
+    }
+    if (end < to) {
+      // Many terminals erase with the current background.
+      this.#use('');
+      this.#codes += '\x1b[K';
+    }
   }
-  codes += style === '' ? '' : '\x1b[m';
-  return end < to ? `${codes}\x1b[K` : codes;
+
+  /** Returns all codes. They leave the terminal without a style. */
+  finish(): string {
+    this.#use('');
+    return this.#codes;
+  }
+
+  #use(style: string): void {
+    if (style === this.#style) return;
+    this.#codes += `\x1b[${this.#style === '' || style === '' ? '' : '0;'}${style}m`;
+    this.#style = style;
+  }
 }
 
 /**
@@ -81,7 +98,7 @@ export function paint(
   const before =
     previous?.size.columns === size.columns && previous.size.rows === size.rows ? previous : undefined;
   const lines = frame.split('\n');
-  let codes = before === undefined ? '\x1b[m\x1b[H\x1b[2J' : '';
+  const pen = new Pen();
   const rows = Array.from({ length: size.rows }, (_, y): Row => {
     const source = lines[y] ?? '';
     const old = before?.rows[y];
@@ -89,11 +106,12 @@ export function paint(
     const row = { source, cells: cells(source, size.columns) };
     const shown = old ?? { cells: cells('', size.columns) };
     for (const [from, to] of spans(shown.cells, row.cells)) {
-      codes += paintSpan(row.cells, y, from, to);
+      pen.write(row.cells, y, from, to);
     }
     return row;
   });
-  return { codes, painted: { size, rows } };
+  const clear = before === undefined ? '\x1b[m\x1b[H\x1b[2J' : '';
+  return { codes: clear + pen.finish(), painted: { size, rows } };
 }
 
 /** One column of the terminal: its character ('' for the second half of a wide one) and its SGR parameters ('' for none). */

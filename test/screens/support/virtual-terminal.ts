@@ -106,6 +106,7 @@ export class VirtualTerminal extends EventEmitter {
         this.#clear();
         return;
       case 'K':
+        if (this.#style !== '') throw new Error(`a line was erased with the style ${this.#style}`);
         this.#places[this.#row]?.splice(
           this.#column,
           this.columns,
@@ -113,7 +114,9 @@ export class VirtualTerminal extends EventEmitter {
         );
         return;
       case 'm':
-        this.#style = parameters.replace(/^0?;?/, '');
+        // Without a leading 0, a terminal adds the attributes to the current ones.
+        this.#style =
+          first === 0 ? parameters.replace(/^0?;?/, '') : [this.#style, parameters].filter(Boolean).join(';');
         return;
       default:
         throw new Error(`escape code ${parameters}${final} is not understood`);
