@@ -1,15 +1,15 @@
 #!/bin/sh
-# Hands the VIP over to another master before the control plane on this one starts anew. It may be cut off anywhere and run again.
-# Written for dash and busybox; of other programs it uses coreutils and grep.
-# VIP is the address that keepalived carries. MANIFESTS and NET say where the static pods and the kernel's lists are, for trying it out.
+# Moves the VIP to another master before the control plane on this one restarts. It can be interrupted and run again.
+# Must run in dash and busybox. Uses coreutils and grep.
+# Environment: VIP, the address that keepalived manages; PERMANENT=yes if this master is being removed. For tests: MANIFESTS and NET, the paths of the static pods and of /proc/net.
 set -u
 
 manifests=${MANIFESTS:-/etc/kubernetes/manifests}
 net=${NET:-/proc/net}
 keepalived=$manifests/keepalived.yaml
-# The kubelet passes over names that begin with a dot. The program that makes masters puts it back after five minutes, if nobody else has.
+# The kubelet ignores file names that start with a dot. make-master.sh moves the file back after five minutes, if this script has not.
 aside=$manifests/.keepalived.yaml
-# Seconds: for another master to take the VIP, and for the kubelet to end the pod.
+# In seconds: for another master to take the VIP, and for the kubelet to stop the pod.
 leaving=${LEAVING:-40}
 settle=${SETTLE:-5}
 
@@ -17,21 +17,26 @@ say() { echo "$(date -u +%H:%M:%S) $*"; }
 
 has_vip() { grep -q -e "-- $VIP\$" "$net/fib_trie" 2>/dev/null; }
 
-# At its start keepalived leaves the VIP where it is.
+# When keepalived starts, the VIP stays where it is.
 put_back() {
   [ -e "$aside" ] || return 0
   if [ -e "$keepalived" ]; then rm -f "$aside"; else mv -f "$aside" "$keepalived"; fi
   sync
-  say 'keepalived is put back'
+  say 'keepalived is started again'
 }
 trap 'put_back; exit 143' TERM INT
 
+hide() {
+  [ -e "$keepalived" ] || return 0
+  # Its modification time shows how long it has been hidden.
+  touch "$keepalived" && mv -f "$keepalived" "$aside" || exit 1
+  say "keepalived stops, and another master takes $VIP"
+}
+
+# The other masters stop sending to a removed one, whose keepalived would then take the VIP whenever no apiserver answers.
+[ "${PERMANENT:-}" != yes ] || hide
 if has_vip; then
-  if [ -e "$keepalived" ]; then
-    # How long it is aside is seen by its time.
-    touch "$keepalived" && mv -f "$keepalived" "$aside" || exit 1
-    say "keepalived ends, and another master takes $VIP"
-  fi
+  hide
   waited=0
   while has_vip && [ "$waited" -lt "$leaving" ]; do
     sleep 1
@@ -39,4 +44,4 @@ if has_vip; then
   done
   sleep "$settle"
 fi
-put_back
+if [ "${PERMANENT:-}" = yes ]; then sync; else put_back; fi

@@ -199,10 +199,21 @@ cannot() {
   exit 1
 }
 
-# Succeeds while the replacement of etcd's init pod has hidden keepalived's manifest to move the VIP; for five minutes at most, because an interrupted replacement may never continue. After a power cut, the clock may be behind.
+# Succeeds if a Job has hidden keepalived's manifest to move the VIP. An interrupted Job may never continue, so the manifest
+# is moved back after five minutes, with the operator's changes. After a power cut, the clock may be behind.
 lent() {
-  [ -e "$1" ] || [ ! -e "$manifests/.keepalived.yaml" ] && return 1
-  age "$manifests/.keepalived.yaml" && [ "$age" -gt -60 ] && [ "$age" -lt 300 ]
+  hidden=$manifests/.keepalived.yaml
+  [ -e "$1" ] || [ ! -s "$hidden" ] && return 1
+  age "$hidden" && [ "$age" -gt -60 ] && [ "$age" -lt 300 ] && return 0
+  mv -f "$hidden" "$1" 2>/dev/null && did 'restored keepalived.yaml, which a Job had hidden'
+  [ -e "$1" ]
+}
+
+# still_ours FILE: keeps a hidden file in the record. Otherwise it would count as the operator's if the Secret changes meanwhile.
+still_ours() {
+  case $record in *"  $1$newline"*) ;; *) return ;; esac
+  was=${record%%"  $1$newline"*}
+  next="$next${was##*"$newline"}  $1$newline"
 }
 
 # Succeeds while the control plane must wait: it uses only the local etcd, so it starts once that can vote.
@@ -290,6 +301,7 @@ make_files() {
     */manifests/keepalived.yaml)
       if lent "$file"; then
         aside=yes
+        still_ours "$file"
         continue
       fi
       ;;

@@ -85,6 +85,15 @@ describe.each(SHELLS.map(shell => [shell.join(' '), shell] as const))('VIP hando
     expectBack();
   });
 
+  it.each([[['10.0.0.1', VIP]], [['10.0.0.1']]])(
+    'leaves keepalived stopped on a master that is being removed, with the addresses %j',
+    async own => {
+      addresses(...own);
+      expect(await begin({ PERMANENT: 'yes', LEAVING: '0' }).ended).toBe(0);
+      expect(aside()).toBe(true);
+    },
+  );
+
   it('does nothing if the VIP is on another host', async () => {
     addresses('10.0.0.1', '10.0.0.10');
     const running = begin({ SETTLE: '60' });

@@ -142,11 +142,23 @@ describe.each(shells)("keepalived's manifest, in %s", shell => {
     await trial.until(() => trial.text(APISERVER) === trial.content(APISERVER, 'one'));
     expect(trial.text(KEEPALIVED)).toBeUndefined();
     minutesAgo(6);
-    await trial.until(() => trial.has('one'));
+    // With the operator's changes, not from the Secret.
+    await trial.until(() => trial.text(KEEPALIVED) === 'aside\n');
     // As on a host whose clock was set back by a power cut.
+    trial.write(ASIDE, 'later\n');
     minutesAgo(-90);
     trial.drop(KEEPALIVED);
-    await trial.until(() => trial.has('one'));
+    await trial.until(() => trial.text(KEEPALIVED) === 'later\n');
+  });
+
+  it('gets the update that the Secret received while it was hidden', async () => {
+    await settled(shell);
+    const [here, aside] = [join(trial.root, KEEPALIVED), join(trial.root, ASIDE)];
+    renameSync(here, aside);
+    trial.store('two');
+    await trial.until(() => trial.text(ADMIN) === trial.content(ADMIN, 'two'));
+    renameSync(aside, here);
+    await trial.until(() => trial.has('two'));
   });
 });
 

@@ -14,11 +14,12 @@ const TIMEOUT_MS = 5 * 60_000;
 
 /**
  * Lets another master take the VIP, if this one has it: while its apiserver restarts, nobody would answer there until keepalived's
- * check has noticed, which takes seconds. Nothing to do where keepalived carries no VIP, or where there is no other master.
+ * check has noticed, which takes seconds. With `permanent`, its keepalived stays stopped. No changes without keepalived or another master.
  */
 export function handVipOver(
   { settings, here, masters }: Pick<ClusterRecord, 'settings' | 'here' | 'masters'>,
   master: Master,
+  { permanent = false } = {},
 ): readonly Change[] {
   const { vip, images, facts } = settings;
   const [address] = vip?.carrier === 'keepalived' ? vip.addresses : [];
@@ -32,7 +33,7 @@ export function handVipOver(
     container: 'hand-over',
     image: images[facts.scriptImage],
     script: templateText('hand-vip-over.sh'),
-    env: [{ name: 'VIP', value: address }],
+    env: [{ name: 'VIP', value: address }, ...(permanent ? [{ name: 'PERMANENT', value: 'yes' }] : [])],
   });
   const path = `${MANIFESTS}/${id}.yaml`;
   return [

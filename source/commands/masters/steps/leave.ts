@@ -33,7 +33,9 @@ export function leaveEtcd(removal: Removal, master: Master): Step {
       const answer = answers.get(hostname);
       return [
         awaitVoters(steady),
-        answer?.healthy === true ? handVipOver({ ...record, masters: [...steady, master] }, master) : [],
+        answer?.healthy === true
+          ? handVipOver({ ...record, masters: [...steady, master] }, master, { permanent: true })
+          : [],
         answer?.leader === true ? moveLeader(master, here, memberOf(members, here)?.id ?? '') : [],
         removeMember(`Remove ${hostname}'s member ${member.id} from etcd`, here, member.id),
       ];
