@@ -3,6 +3,7 @@ import type { Step } from '../../../engine/step';
 import type { Settings } from '../../../inputs/settings';
 import { firewalld } from './firewalld';
 import { kernelModules, sysctls } from './kernel';
+import { kubectlProfile } from './kubectl';
 import { kubelet } from './kubelet';
 import { nameResolution, networkManager, vxlanChecksums } from './network';
 import { packages } from './packages';
@@ -33,6 +34,7 @@ export function prepareSteps(settings: Settings): readonly Step[] {
     networkManager(),
     settings.facts.vxlanChecksums ? after([installed], vxlanChecksums()) : [],
     nameResolution(settings),
+    kubectlProfile(),
     configured,
     registry.login === undefined ? [] : registryLogin(settings, registry.login),
     runs,
