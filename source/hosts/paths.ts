@@ -119,6 +119,8 @@ export const KUBELET_CONFIG = '/var/lib/kubelet/config.yaml';
 export const KUBELET_CLIENT = '/var/lib/kubelet/pki/kubelet-client-current.pem';
 
 export const ADMIN_KUBECONFIG = '/root/.kube/config';
+/** The checks keep repository metadata here while its key is not imported yet. */
+export const UNVERIFIED_YUM_CACHE = '/var/cache/yum/kube-el7-install-unverified';
 export const HELM_HOME = '/root/.helm';
 
 /** The two files of a certificate with its key. */

@@ -2,7 +2,7 @@ import { onlyBundle, onlyBundleOn, PASS_EXCLUDES, PASS_OWN_EXCLUDES } from '../.
 import type { expireMetadata, YumAction } from '../../../changes/yum';
 import type { HostReader } from '../../../engine/host';
 import { ask } from '../../../hosts/ask';
-import { REPOSITORY_FILE } from '../../../hosts/paths';
+import { REPOSITORY_FILE, UNVERIFIED_YUM_CACHE } from '../../../hosts/paths';
 
 /** One line of the table that yum shows before its prompt. */
 export interface Resolved {
@@ -62,7 +62,7 @@ const KEY_NOT_IMPORTED = /Gpg Keys not imported/;
 const UNVERIFIED = [
   '--setopt=*.repo_gpgcheck=0',
   ...['--setopt=*.metadata_expire=0', '--setopt=*.metadata_expire_filter=never'],
-  '--setopt=cachedir=/var/cache/yum/kube-el7-install-unverified',
+  `--setopt=cachedir=${UNVERIFIED_YUM_CACHE}`,
 ];
 
 /** $1 is the text of a .repo file, the rest are yum's arguments: yum uses the host's repositories, with that text instead of our file. */

@@ -3,7 +3,7 @@ import { run, type Change } from '../../../engine/change';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
 import { ask, lines, present, readText } from '../../../hosts/ask';
-import { UNIT_FOLDERS } from '../../../hosts/paths';
+import { UNIT_FOLDERS, UNVERIFIED_YUM_CACHE } from '../../../hosts/paths';
 import type { Settings } from '../../../inputs/settings';
 import { runtime } from '../../../runtime';
 import { compareVersions, packageVersion } from '../../../versions/table';
@@ -128,17 +128,28 @@ export function packages(settings: Settings): Step {
   return step({
     id: 'packages',
     title: 'Install packages',
-    probe: readInstalled,
-    plan: installed => {
+    probe: async host => ({
+      installed: await readInstalled(host),
+      cached: (await host.stat(UNVERIFIED_YUM_CACHE)) !== undefined,
+    }),
+    plan: ({ installed, cached }) => {
       const { install, downgrade } = wantedPackages(settings, installed);
       const changes: Change[] = [];
       if (install.length > 0) changes.push({ kind: 'install', packages: install });
       if (downgrade.length > 0) changes.push(takeBack(downgrade, settings));
+      if (cached) changes.push(removeCache);
       return changes;
     },
     diagnose: (_, failure) => Promise.resolve(withFix(failure)),
   });
 }
+
+const removeCache = run(
+  'Remove the repository metadata that the checks downloaded',
+  ['rm', '--recursive', '--force', '--one-file-system', '--', UNVERIFIED_YUM_CACHE],
+  60_000,
+  { undo: [] },
+);
 
 function takeBack(names: readonly string[], { yumRepository }: Settings): Change {
   const command = yumCommand('downgrade', names, onlyBundle(yumRepository));

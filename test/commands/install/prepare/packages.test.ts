@@ -18,6 +18,15 @@ describe('packages', () => {
     ]);
   });
 
+  it("removes the checks' cache of unverified metadata after the installation", async () => {
+    const cache = '/var/cache/yum/kube-el7-install-unverified';
+    const host = new El7({ [`${cache}/base/repomd.xml`]: '<repomd/>' });
+    expect(await planOf(step, host)).toMatchObject([
+      { kind: 'install' },
+      { command: { file: 'rm', args: expect.arrayContaining([cache]) as unknown } },
+    ]);
+  });
+
   it("reports a scriptlet's error and the fix, even if yum lists many packages after it", async () => {
     const stdout = [
       'groupadd: cannot lock /etc/group; try again later.',
