@@ -1,4 +1,5 @@
-import { configurationIn, type Configuration } from '../../../cluster/configuration';
+import { isIPv4 } from 'node:net';
+import { configurationIn, recordedMasters, type Configuration } from '../../../cluster/configuration';
 import { texts } from '../../../engine/json';
 import type { Settings } from '../../../inputs/settings';
 
@@ -9,6 +10,15 @@ const controllerManager =
   ({ controllerManager: program }) =>
     Object.entries(program?.extraArgs ?? {}).find(([name]) => flag.test(name))?.[1];
 
+const VIP_ADDRESS = 'the address of --vip';
+
+/** The address that keepalived manages for a VIP with a name. It follows that name in the certificate (certSans). */
+const vipAddress: Value = ({ apiServer, controlPlaneEndpoint = '' }) => {
+  const names = texts(apiServer?.certSANs);
+  const at = names.findIndex(name => !isIPv4(name) && controlPlaneEndpoint === `${name}:6443`);
+  return at === -1 ? [] : names.slice(at + 1, at + 2).filter(name => isIPv4(name));
+};
+
 /**
  * The settings that are fixed when kubeadm creates a cluster, and their values in its configuration. Everything else there may
  * differ between versions of the installer, which must all accept the clusters of earlier ones.
@@ -17,7 +27,8 @@ const FIXED: Readonly<Record<string, Value>> = {
   KUBE_VERSION: ({ kubernetesVersion }) => kubernetesVersion,
   DOCKER_REGISTRY: ({ imageRepository }) => imageRepository,
   '--vip': ({ controlPlaneEndpoint }) => controlPlaneEndpoint || undefined,
-  '--masters': ({ apiServer }) => texts(apiServer?.certSANs),
+  [VIP_ADDRESS]: vipAddress,
+  '--masters': created => recordedMasters(created).flatMap(({ hostname, address }) => [hostname, address]),
   CLUSTER_DOMAIN: ({ networking }) => networking?.dnsDomain,
   POD_SUBNET: ({ networking }) => networking?.podSubnet,
   SERVICE_SUBNET: ({ networking }) => networking?.serviceSubnet,
@@ -58,12 +69,16 @@ export function otherSettings(
 ): readonly OtherSetting[] {
   const now = configurationIn(requested) ?? {};
   const created = files.flatMap(text => configurationIn(text) ?? []);
-  return Object.entries(FIXED).flatMap(([name, of]) => {
+  const other = Object.entries(FIXED).flatMap(([name, of]) => {
     const byDefault = values.every(value => value.name !== name || value.source === 'default');
     const same = created.length === 0 || created.some(one => includes(of(one), of(now)));
     if (same || (byDefault && MAY_DIFFER.includes(name))) return [];
     return { name, requested: shown(of(now)), created: shown(created.map(of)[0]) };
   });
+  // Another VIP has another address, too.
+  return other.some(({ name }) => name === '--vip')
+    ? other.filter(({ name }) => name !== VIP_ADDRESS)
+    : other;
 }
 
 /** A certificate may have more names than those given now. */
@@ -75,6 +90,6 @@ function includes(created: unknown, requested: unknown): boolean {
 
 function shown(value: unknown): string {
   if (value === undefined) return 'not set';
-  if (Array.isArray(value)) return value.join(', ');
+  if (Array.isArray(value)) return value.join(', ') || 'not set';
   return typeof value === 'string' ? value : JSON.stringify(value);
 }
