@@ -95,8 +95,9 @@ describe("etcd's latencies", () => {
   beforeAll(() => {
     bodies = { '3.3': metricsOf('3.3'), '3.4': metricsOf('3.4'), '3.5': metricsOf('3.5') };
   });
-  const judge = (first: string, second = first, heartbeatMs = 100) =>
+  const judge = (first: string, second = first, heartbeatMs = 100, alone = true) =>
     latency(0).judge({
+      alone,
       timings: { heartbeatMs, electionMs: 1000 },
       first: new Map([['master1', first]]),
       second: new Map([['master1', second]]),
@@ -138,6 +139,12 @@ describe("etcd's latencies", () => {
     expect(found).toMatchObject({ code: 'etcd-slow-disk', level: 'warning' });
     expect(found?.message).toMatch(/up to \d+ ms \(master1\), and 10 ms or less is needed/);
     expect(judge(bodies['3.4'], undefined, 1000)[0]?.code).toBe('ok');
+  });
+
+  it('advise a second run only for a single master, even if only one of several has answered', () => {
+    const advice = (alone: boolean) => JSON.stringify(judge(bodies['3.4'], undefined, 100, alone));
+    expect(advice(true)).toContain('ETCD_HEARTBEAT_INTERVAL');
+    expect(advice(false)).toContain('on one master after the other');
   });
 
   it('are judged by the last seconds if these had enough writes', () => {

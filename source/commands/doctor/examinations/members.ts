@@ -73,6 +73,8 @@ const ENOUGH = { [FSYNC]: 100, [ROUND_TRIP]: 10 } as const;
 
 interface Read {
   readonly timings: EtcdTimings;
+  /** Whether the cluster has a single master. */
+  readonly alone: boolean;
   /** The /metrics pages by hostname, read twice. */
   readonly first: ReadonlyMap<string, string>;
   readonly second: ReadonlyMap<string, string>;
@@ -90,13 +92,17 @@ export function latency(pauseMs = 2000) {
       const first = await metrics;
       if (first.size === 0) return undefined;
       await delay(pauseMs);
-      return { timings: record.settings.timings.etcd, first, second: await etcdMetrics(host, record) };
+      const second = await etcdMetrics(host, record);
+      return { timings: record.settings.timings.etcd, alone: record.masters.length === 1, first, second };
     },
     judge: read => {
       const { heartbeatMs } = read.timings;
       const disks = slowest(read, FSYNC);
       const peers = slowest(read, ROUND_TRIP);
-      const found = flattened<Found>([slowDisks(disks, heartbeatMs / 10), slowPeers(peers, heartbeatMs / 2)]);
+      const found = flattened<Found>([
+        slowDisks(disks, heartbeatMs / 10, read.alone),
+        slowPeers(peers, heartbeatMs / 2),
+      ]);
       return found.length > 0 ? found : summary(disks, peers);
     },
   });
@@ -131,13 +137,13 @@ const MORE_TIME = `raise --heartbeat-interval and --election-timeout in ${ETCD_C
 const MORE_TIME_ALONE =
   'set ETCD_HEARTBEAT_INTERVAL and ETCD_ELECTION_TIMEOUT in the variables file, and run `kube-el7-install` again.';
 
-function slowDisks(disks: readonly Slow[], limitMs: number): Nested<Found> {
+function slowDisks(disks: readonly Slow[], limitMs: number, alone: boolean): Nested<Found> {
   const slow = disks.filter(({ ms }) => Math.round(ms) > limitMs);
   if (slow.length === 0) return [];
   return problem(
     'etcd-slow-disk',
     `etcd's disk is slow: 99 % of syncs take up to ${text(slow)}, and ${limitMs} ms or less is needed. Under load the cluster loses its leader, and the API stops for a moment.`,
-    `Move /var/lib/etcd to a faster disk, or to one that nothing else uses. If that is not possible, allow etcd more time: ${disks.length === 1 ? MORE_TIME_ALONE : MORE_TIME}`,
+    `Move /var/lib/etcd to a faster disk, or to one that nothing else uses. If that is not possible, allow etcd more time: ${alone ? MORE_TIME_ALONE : MORE_TIME}`,
   );
 }
 
