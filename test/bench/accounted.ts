@@ -2,7 +2,10 @@ import type { LabHost } from '../lab/lab';
 
 const GROUP = '/sys/fs/cgroup/cpuacct/bench';
 
-/** Runs a shell command on a host in a cgroup of its own, and says what CPU it took there with all that it started, ended or not. */
+/**
+ * Runs a shell command on a host in its own cgroup, and returns the CPU time of the command and all its
+ * children, finished or not.
+ */
 export async function accounted(
   host: LabHost,
   command: string,

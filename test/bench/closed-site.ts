@@ -36,7 +36,10 @@ async function seconds(lab: Lab, bundle?: string): Promise<number> {
   return (ready - startedAt) / 1000;
 }
 
-/** Three masters from a bundle, on hosts that reach only each other, beside the same with the site's registry and yum repository. */
+/**
+ * Compares three masters installed from a bundle on isolated hosts with three that use the site's registry
+ * and yum repository.
+ */
 export async function closedSite(lab: Lab, rounds: number): Promise<Figure[]> {
   const folder = mkdtempSync(join(tmpdir(), 'kube-el7-install-bench-'));
   const bundle = join(folder, 'site.tar');

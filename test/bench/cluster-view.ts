@@ -3,14 +3,14 @@ import { Agent, request } from 'node:https';
 import { join } from 'node:path';
 import type { LabHost } from '../lab/lab';
 
-/** What a client of the API or of etcd shows, and whom it trusts. */
+/** The certificate, key and trusted CA of an API or etcd client. */
 interface Pair {
   readonly ca: string;
   readonly cert: string;
   readonly key: string;
 }
 
-/** One for each pair, so that who looks again and again shakes hands only once: what is measured shall not be the looking. */
+/** One agent per key pair: polling then needs only one TLS handshake, and does not distort the measurement. */
 const agents = new Map<string, Agent>();
 
 function agentOf(pair: Pair): Agent {
@@ -19,13 +19,13 @@ function agentOf(pair: Pair): Agent {
   return known;
 }
 
-/** A cluster as somebody outside sees it who has the administrator's and etcd's certificates. */
+/** The administrator's and etcd's client certificates, for querying a cluster from outside. */
 interface Keys {
   readonly api: Pair;
   readonly etcd: Pair;
 }
 
-/** What is asked of a cluster to tell whether it has the masters that were wanted. */
+/** The observed state that shows whether a cluster has the expected masters. */
 interface Sight {
   /** Masters whose node is Ready. */
   readonly ready: readonly string[];
@@ -63,7 +63,7 @@ function embedded(kubeconfig: string, name: string): string {
   return Buffer.from(value, 'base64').toString('utf8');
 }
 
-/** Reads the certificates from a master's disk, from outside: the host does nothing for it. Throws while they are not there. */
+/** Reads the certificates directly from a master's disk, at no cost to the host. Throws until they exist. */
 export function keysOf(master: LabHost): Keys {
   const read = (path: string): string => readFileSync(join(master.rootPath, 'etc/kubernetes', path), 'utf8');
   const kubeconfig = read('admin.conf');
@@ -109,7 +109,7 @@ export function votersOf(text: string): readonly string[] {
   );
 }
 
-/** Looks once; what does not answer counts as not there. */
+/** Queries the cluster once. Anything that does not answer counts as missing. */
 export async function look(hosts: readonly LabHost[], keys: Keys): Promise<Sight> {
   const [first] = hosts;
   if (first === undefined) throw new Error('a cluster is looked at through its hosts, and none was given');
@@ -124,7 +124,7 @@ export async function look(hosts: readonly LabHost[], keys: Keys): Promise<Sight
   return { ready, voters, healthy: healthy.flat() };
 }
 
-/** What is lacking of a control plane of that many masters, for a person; empty when nothing is. */
+/** Describes what a control plane of that many masters still lacks. Empty if it is complete. */
 export function lacking(sight: Sight, masters: number): string {
   const counts: readonly (readonly [string, readonly string[]])[] = [
     ['Ready', sight.ready],

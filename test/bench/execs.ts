@@ -20,8 +20,8 @@ function groupOf(pid: number): string | undefined {
 }
 
 /**
- * Counts executed programs by cgroup, from the lines of the kernel's tracing. A program may have ended before its
- * cgroup can be asked: then it is the one of the process that it was forked from.
+ * Counts executed programs by cgroup, from kernel trace lines.
+ * A program that exits before its cgroup is read counts for its parent's cgroup.
  */
 export class ExecCount {
   readonly counts = new Map<string, number>();

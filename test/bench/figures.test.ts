@@ -22,7 +22,7 @@ describe('figures', () => {
     expect(isMet({ ...startUp, goal: { kind: 'ratio', most: 2 } })).toBe(false);
   });
 
-  it('are not met where nothing was measured', () => {
+  it('miss their goal if nothing was measured', () => {
     expect(isMet({ title: 'memory', unit: 'MiB', ours: [], goal: { kind: 'value', most: 110 } })).toBe(false);
     expect(isMet({ title: 'memory', unit: 'MiB', ours: [110], goal: { kind: 'value', most: 110 } })).toBe(
       true,

@@ -1,23 +1,23 @@
-/** What one figure was in each run, with what it is compared with. */
+/** The values of one figure in each run, and their baseline. */
 export interface Figure {
   readonly title: string;
   readonly unit: string;
   readonly ours: readonly number[];
-  /** What stands beside it: "bare script", and its values measured in the same run of the bench. */
+  /** The baseline, such as "bare script", with its values from the same benchmark run. */
   readonly anchor?: { readonly title: string; readonly values: readonly number[] };
   /** What is promised; absent where nothing is. */
   readonly goal?: Goal;
 }
 
-/** The most that is promised: of the anchor where `kind` is ratio, in the figure's own unit else. */
+/** An upper limit: a multiple of the anchor if `kind` is ratio, otherwise a value in the figure's unit. */
 export interface Goal {
   readonly kind: 'ratio' | 'value';
   readonly most: number;
-  /** It holds for every run, each beside the anchor's of the same round; for the medians unless said. */
+  /** The goal applies to every run, compared with the anchor of the same round. By default it applies to medians. */
   readonly each?: true;
 }
 
-/** The middle value, or the mean of the two middle ones; NaN of none. */
+/** The middle value, or the mean of the two middle ones. NaN for an empty list. */
 export function median(values: readonly number[]): number {
   const sorted = [...values].sort((left, right) => left - right);
   const middle = Math.floor(sorted.length / 2);
@@ -25,12 +25,15 @@ export function median(values: readonly number[]): number {
   return sorted.length % 2 === 1 ? upper : ((sorted[middle - 1] ?? NaN) + upper) / 2;
 }
 
-/** The largest value; NaN of none, and where one is missing. */
+/** The largest value. NaN if the list is empty or a value is missing. */
 function worst(values: readonly number[]): number {
   return values.length === 0 ? NaN : Math.max(...values);
 }
 
-/** Ours over the anchor's: the worst of all rounds where the goal is for each, medians else; undefined where there is no anchor. */
+/**
+ * Our value divided by the anchor's: the worst round if the goal applies to each, otherwise the medians.
+ * Undefined without an anchor.
+ */
 export function ratio({ ours, anchor, goal }: Figure): number | undefined {
   if (anchor === undefined) return undefined;
   if (goal?.each !== true) return median(ours) / median(anchor.values);

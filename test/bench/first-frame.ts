@@ -7,8 +7,8 @@ import { bundleFolder } from '../../scripts/layout';
 const LIMIT_MS = 30_000;
 
 /**
- * Loaded before the program: ends it in the moment in which its first screen has been written whole, foot and all.
- * A look from outside would come late, and the more so the busier the machine is.
+ * Preloaded to kill the program as soon as it has written its first screen, including the footer.
+ * Polling from outside would be late, especially on a busy machine.
  */
 const ENDER = `
 const write = process.stdout.write.bind(process.stdout);
@@ -74,7 +74,7 @@ async function inFolder<Result>(use: (folder: string) => Promise<Result>): Promi
   }
 }
 
-/** CPU milliseconds of a program of Node until its first screen is complete, when it is ended. */
+/** CPU milliseconds that a Node program uses until its first screen is complete. It is then killed. */
 export function cpuToFirstFrame(words: readonly string[]): Promise<number> {
   return inFolder(async folder => {
     const ender = join(folder, 'ender.cjs');
@@ -86,7 +86,7 @@ export function cpuToFirstFrame(words: readonly string[]): Promise<number> {
   });
 }
 
-/** The same of the archive's program, its launcher included (whose line that keeps NODE_OPTIONS away is left out). */
+/** The same for the archive's program, including its launcher without the line that unsets NODE_OPTIONS. */
 export function bundleCpuToFirstFrame(): Promise<number> {
   return inFolder(async folder => {
     for (const name of ['dist', 'runtime', 'variables', 'templates']) {

@@ -2,7 +2,7 @@ import type { LabHost } from '../lab/lab';
 
 const TIMES = 50;
 
-/** Writes a little and has it synced again and again, as etcd does for each write; prints milliseconds. In perl, which every host has. */
+/** Repeats a small write and fsync, as etcd does, and prints the milliseconds. In Perl, which every host has. */
 const program = `
 my $path = "/var/lib/etcd/.bench-fsync";
 open(my $file, ">", $path) or die $!;

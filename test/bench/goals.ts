@@ -17,7 +17,7 @@ export type Measured =
 const times = (most: number): Goal => ({ kind: 'ratio', most, each: true });
 const most = (value: number): Goal => ({ kind: 'value', most: value, each: true });
 
-/** What is promised of several masters on hosts of each profile: in every round, beside kubeadm's of the same round. */
+/** The goals for several masters, by host profile. They apply to every round, compared with kubeadm in that round. */
 export const goals: Readonly<Record<Profile, Readonly<Partial<Record<Measured, Goal>>>>> = {
   quiet: {
     end: times(1.15),
@@ -42,10 +42,13 @@ export const goals: Readonly<Record<Profile, Readonly<Partial<Record<Measured, G
   },
 };
 
-/** Three masters keep two cores busy: times are promised where kubeadm's are Ready within so many seconds. */
+/** Three masters keep two cores busy, so absolute goals apply only if kubeadm's masters are Ready within this time. */
 export const FAST_SECONDS = 70;
 
-/** What a pod may be without, on any profile, in seconds: as a host dies, and for all else that the installer does. */
+/**
+ * The longest outage allowed for a pod on any profile, in seconds: when a host dies, and during anything else
+ * that the installer does.
+ */
 export const podGoals = { death: most(30), otherwise: most(1) } as const;
 
 /** What must not happen at all. */

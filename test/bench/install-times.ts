@@ -10,7 +10,10 @@ const bareScripts = ['bare-install.sh', 'bare-flannel.sh'].map(name =>
   fileURLToPath(new URL(`../lab/${name}`, import.meta.url)),
 );
 
-/** Seconds from the start of the command to its end, and to the moment since when the node is Ready (whole seconds, the apiserver's). */
+/**
+ * Seconds from the start of the command to its end, and until the node became Ready (the apiserver reports
+ * whole seconds).
+ */
 interface Times {
   readonly ready: number;
   readonly end: number;
@@ -27,7 +30,7 @@ async function times(host: LabHost, perform: () => Promise<void>): Promise<Times
   return { ready: (Date.parse(since.trim()) - started) / 1000, end: (ended - started) / 1000 };
 }
 
-/** The installer's processes on a host, by their ids outside: what was started, and the engine that it has started. */
+/** The PIDs, as seen outside the host, of the installer and of the engine that it started. */
 export function installersOf(host: LabHost): readonly number[] {
   return host
     .processes()
@@ -35,7 +38,7 @@ export function installersOf(host: LabHost): readonly number[] {
     .map(({ pid }) => pid);
 }
 
-/** The most memory that the installer's processes ever had together: each one's own peak, of those that were seen. */
+/** The peak memory of the installer: the sum of the peaks of all observed processes. */
 export class Peaks {
   readonly #of = new Map<number, number>();
 
@@ -87,7 +90,10 @@ export async function pristine(lab: Lab): Promise<LabHost> {
   return host;
 }
 
-/** An installation beside a script that runs the same commands, in turns, each on a host that was never used; and the memory that it took. */
+/**
+ * Compares an installation with a script that runs the same commands, in turns on fresh hosts.
+ * Also measures the installer's memory.
+ */
 export async function installTimes(lab: Lab, rounds: number): Promise<Figure[]> {
   const [installer, script]: [Times[], Times[]] = [[], []];
   const peaks: number[] = [];

@@ -20,7 +20,10 @@ function joinCommand(first: LabHost): Promise<string> {
   });
 }
 
-/** The installer with --yes; its events go to `tell` at the end. The other masters join, all at once, as soon as there is a command to join with. */
+/**
+ * Runs the installer with --yes and passes its events to `tell` at the end.
+ * The other masters join concurrently as soon as the join command exists.
+ */
 export function installer(tell: (events: string) => void): Side {
   return {
     title: 'kube-el7-install',

@@ -8,12 +8,12 @@ const LIMIT_MS = 15 * 60_000;
 const beside = (name: string): string => fileURLToPath(new URL(`../lab/${name}`, import.meta.url));
 const POD_SUBNET = '10.244.0.0/16';
 
-/** How the other masters come: each when the one before it is there, or all at once as kubeadm allows since 1.15. */
+/** How the other masters join: one after another, or concurrently as kubeadm allows since 1.15. */
 type Joining = 'in turn' | 'at once';
 
 /**
- * kubeadm's own init and join --control-plane, as an operator would who loses no time: the network is applied while
- * the second master joins.
+ * Plain kubeadm init and join --control-plane, as a fast operator would run them: the pod network is applied
+ * while the second master joins.
  */
 export function kubeadm(joining: Joining): Side {
   return {
@@ -21,8 +21,8 @@ export function kubeadm(joining: Joining): Side {
     raise: async (lab, { masters: hosts, worker }, joins) => {
       const [first, ...others] = hosts;
       if (first === undefined) throw new Error('kubeadm needs a host');
-      // `prepare` has enabled it. It is not kubeadm's, and a static pod of kubeadm's etcd that a kubelet sees in its first
-      // moment is refused for good: the kubelet does not know its disk yet, and that pod requests some of it.
+      // `prepare` enabled this unit, which kubeadm does not have. A kubelet that has just started does not
+      // know its disk yet, and permanently rejects kubeadm's etcd pod, which requests some of it.
       const ours = 'systemctl disable --now --quiet kube-el7-install-joined.path';
       await Promise.all([...hosts, worker].map(host => host.succeed(ours)));
       const registry = lab.registry.plain;

@@ -46,7 +46,7 @@ if (chosen.length > 0) {
       try {
         figures.push(...(await measure(lab)));
       } catch (problem) {
-        // What the other parts have measured is told all the same.
+        // The figures of the other parts are still reported.
         failed = true;
         console.error(`${part}: ${problem instanceof Error ? (problem.stack ?? '') : String(problem)}`);
       }

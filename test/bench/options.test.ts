@@ -1,15 +1,15 @@
 import { describe, expect, it } from 'vitest';
 import { optionsOf } from './options';
 
-describe('what the bench is asked for', () => {
-  it('is everything usual, three times, on hosts as fast as the machine', () => {
+describe('the benchmark options', () => {
+  it('default to the usual parts, three runs and unthrottled hosts', () => {
     const options = optionsOf([]);
     expect(options).toMatchObject({ profile: 'quiet', runs: 3, minutes: 60 });
     expect(options?.isWanted('masters')).toBe(true);
     expect(options?.isWanted('takeovers')).toBe(false);
   });
 
-  it('is what is named, in any order', () => {
+  it('select the named parts, in any order', () => {
     const options = optionsOf(['--runs', '1', 'masters', '--profile', 'small', 'takeovers']);
     expect(options).toMatchObject({ profile: 'small', runs: 1 });
     const wanted = (['masters', 'takeovers', 'waiting'] as const).map(part => options?.isWanted(part));
@@ -17,7 +17,7 @@ describe('what the bench is asked for', () => {
   });
 
   it.each([['mastres'], ['--profile', 'large'], ['--runs', '0'], ['--minutes', '1.5'], ['--runs']])(
-    'is refused where it is none of what there is: %s %s',
+    'are rejected if invalid: %s %s',
     (...words: readonly string[]) => {
       expect(optionsOf(words)).toBeUndefined();
     },

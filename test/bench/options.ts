@@ -21,7 +21,7 @@ export const usage =
   `usage: npm run bench -- [${parts.join('|')} …] [--profile ${Object.keys(profiles).join('|')}] ` +
   '[--runs N] [--minutes N]';
 
-/** What was asked for; undefined where it is none of what there is. */
+/** Parses the arguments. Undefined if they are invalid. */
 export function optionsOf(words: readonly string[]): Options | undefined {
   const left = [...words];
   const value = (flag: string, usually: string): string => {

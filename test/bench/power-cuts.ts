@@ -5,11 +5,11 @@ import { ask, keysOf } from './cluster-view';
 import { whole } from './raising';
 import type { Hosts, Raised } from './raising';
 
-/** What the loss of one master was to somebody who writes through the VIP, and to a pod on a worker. */
+/** The effect of losing one master on a client that writes through the VIP, and on a pod on a worker. */
 export interface PowerCut {
   readonly master: string;
   readonly wasLeader: boolean;
-  /** Seconds until the VIP was with another master and reached there; undefined where the lost one did not have it. */
+  /** Seconds until the VIP was reachable on another master. Undefined if the lost master did not hold it. */
   readonly movedSeconds?: number;
   /** The longest pause between acknowledged writes after the cut, in seconds. */
   readonly pauseSeconds: number;
@@ -18,14 +18,14 @@ export interface PowerCut {
   /** The longest times without an answer in a pod, after the cut and while the host came back. */
   readonly without: Without;
   readonly withoutAtReturn: Without;
-  /** How often the VIP moved, but for the move that the cut was the cause of. */
+  /** How often the VIP moved, excluding the move that the power cut caused. */
   readonly moves: number;
 }
 
 /** How long a window is watched at least. */
 const WINDOW_MS = 10_000;
 const WHOLE_AGAIN_MS = 5 * 60_000;
-/** How long after a cut a pod's names and service are waited for: beyond what is promised, and no longer than is worth it. */
+/** How long to wait for a pod's DNS and service after a power cut: a little longer than the goal. */
 const POD_LIMIT_MS = 35_000;
 
 interface Status {
@@ -39,7 +39,7 @@ async function isLeader(host: LabHost): Promise<boolean> {
   return header.member_id === leader;
 }
 
-/** Waits until nothing is lacking, every member of etcd answers for itself and DNS has all its pods. */
+/** Waits until the control plane is complete, every etcd member is healthy and all DNS pods are ready. */
 export async function recovered(hosts: readonly LabHost[]): Promise<void> {
   await whole(hosts, WHOLE_AGAIN_MS);
   await until('every member of etcd to be healthy', WHOLE_AGAIN_MS, async () => {
@@ -66,7 +66,7 @@ async function podAnswers({ prober }: Raised, since = Date.now()): Promise<void>
   });
 }
 
-/** Cuts one master's power, waits for writes, gives the power back and waits until nothing is lacking. */
+/** Cuts one master's power, waits for writes, boots it again and waits until the cluster has recovered. */
 async function cut(hosts: readonly LabHost[], host: LabHost, raised: Raised): Promise<PowerCut> {
   const { writer, watch, prober } = raised;
   await recovered(hosts);
@@ -99,7 +99,7 @@ async function cut(hosts: readonly LabHost[], host: LabHost, raised: Raised): Pr
   };
 }
 
-/** Each master in turn loses its power and gets it back, while somebody writes and a pod looks at its cluster. */
+/** Cuts and restores the power of each master in turn, while a client writes and a pod probes the cluster. */
 export async function powerCuts({ masters }: Hosts, raised: Raised): Promise<readonly PowerCut[]> {
   const cuts: PowerCut[] = [];
   for (const host of masters) cuts.push(await cut(masters, host, raised));

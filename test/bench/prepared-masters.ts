@@ -9,7 +9,7 @@ import type { Hosts } from './raising';
 
 const LIMIT_MS = 10 * 60_000;
 
-/** What neither side needs, so that nobody waits for it. */
+/** Images that neither side needs. Skipping them saves time. */
 const unused: readonly string[] = ['tiller:v2.17.0', 'etcd:3.3.25'];
 
 /** Prepares a host that is new. */
@@ -31,8 +31,8 @@ export async function prepare(lab: Lab, host: LabHost): Promise<void> {
 }
 
 /**
- * Hosts that were never used, with everything that takes time only once: packages, docker, settings (what `prepare`
- * does) and images. Both sides of a comparison start from these. Only then they get their profile.
+ * Fresh hosts with the one-time work done: `prepare` has run and the images are pulled.
+ * Both sides of a comparison start from these. The profile is applied last.
  */
 export async function preparedHosts(lab: Lab, profile: Profile): Promise<Hosts> {
   const named = async (names: readonly string[]): Promise<LabHost[]> => {

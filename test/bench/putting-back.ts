@@ -18,18 +18,18 @@ import { ended, keepEvents } from './several-masters';
 const MISSED_MS = 5 * 60_000;
 const AFTERWARDS_MS = 10_000;
 
-/** What it was to put a master back whose host was replaced by another one. */
+/** The measurements of re-adding a master whose host was replaced. */
 interface PutBack {
   readonly seconds: number;
   /** The same with the join of the new host, and the checks before the confirmation. */
   readonly allSeconds: number;
-  /** Seconds that the API was away at most, for one who asks through the VIP every 100 ms. */
+  /** The longest API outage in seconds, for a client that polls through the VIP every 100 ms. */
   readonly awaySeconds: number;
   readonly without: Without;
   readonly lost: number;
 }
 
-/** kubeadm lets no host join by the name of a node that is Ready. */
+/** kubeadm refuses to join a host under the name of a Ready node. */
 async function missed(survivor: LabHost, name: string): Promise<void> {
   await until(`${name} to be missed`, MISSED_MS, async () => {
     const nodes = await ask(`https://${survivor.address}:6443/api/v1/nodes`, keysOf(survivor).api);
@@ -75,7 +75,7 @@ async function round(lab: Lab, profile: Profile, side: Side): Promise<PutBack> {
   return measured;
 }
 
-/** `readd-member` beside kubeadm's own: the old member removed by hand, and `join --control-plane`. */
+/** Compares `readd-member` with kubeadm's procedure: remove the old member by hand, then `join --control-plane`. */
 export async function puttingBack(lab: Lab, rounds: number, profile: Profile): Promise<Figure[]> {
   const [ours, theirs]: [PutBack[], PutBack[]] = [[], []];
   for (let index = 1; index <= rounds; index += 1) {

@@ -18,15 +18,15 @@ export interface Hosts {
 export interface Side {
   readonly title: string;
   /**
-   * Raises a control plane on prepared hosts, joins the worker with the second master, and resolves when nothing of
-   * it runs any more, with the CPU seconds that it took on the first host; says when the first other one begins to join.
+   * Creates a control plane on prepared hosts, and joins the worker together with the second master. Calls
+   * `joins` when joining begins. Resolves after the last command, to the CPU seconds used on the first host.
    */
   raise(lab: Lab, hosts: Hosts, joins: () => void): Promise<number>;
-  /** Puts a master back whose host was replaced by a prepared one, and says how many seconds of it count. */
+  /** Re-adds a master whose host was replaced by a prepared one, and returns the seconds that count. */
   putBack(lab: Lab, hosts: Hosts, survivor: LabHost, lost: LabHost): Promise<number>;
 }
 
-/** What the raising of one control plane was, and who goes on watching it. */
+/** The measurements of creating one control plane, and the observers that are still running. */
 export interface Raised {
   /** Seconds from the start to three masters: nodes Ready, apiservers healthy, etcd's members all voters. */
   readonly wholeSeconds: number;
@@ -38,9 +38,9 @@ export interface Raised {
   readonly pausedAtSeconds: number;
   /** CPU seconds of the commands on the first host, with all that they started there. */
   readonly cpuSeconds: number;
-  /** The longest times that a pod was without an answer until then, from the moment when it had both. */
+  /** A pod's longest outages until then, counted from when both DNS and the service first answered. */
   readonly without: Without;
-  /** How often the VIP moved although nobody had it moved. */
+  /** How often the VIP moved without a cause. */
   readonly moves: number;
   readonly writer: Writer;
   readonly watch: AddressWatch;
@@ -48,12 +48,12 @@ export interface Raised {
 }
 
 const LIMIT_MS = 15 * 60_000;
-/** How exact the times are; to look more often costs the hosts what they need. */
+/** The resolution of the times. Polling more often would slow the hosts down. */
 const LOOK_MS = 400;
-/** After the end: what was still in motion shall count too. */
+/** Measuring continues this long after the end, to include late effects. */
 const AFTERWARDS_MS = 10_000;
 
-/** Waits until nothing is lacking of a control plane of these hosts. */
+/** Waits until the control plane on these hosts is complete. */
 export function whole(hosts: readonly LabHost[], limitMs = LIMIT_MS): Promise<number> {
   const [first] = hosts;
   return until(`a control plane of ${hosts.length} masters`, limitMs, async () => {
@@ -84,7 +84,7 @@ async function writeThrough(lab: Lab, first: LabHost): Promise<Writer> {
   return until('the API to take writes through the VIP', LIMIT_MS, () => Writer.start(access));
 }
 
-/** A pod on the worker looks at its cluster, as soon as there is a worker. */
+/** Starts probing the cluster from a pod as soon as the worker has joined. */
 async function lookFromPod(lab: Lab, master: LabHost, worker: LabHost): Promise<PodProber> {
   return PodProber.start({
     access: await administratorAccess(master, { address: lab.vip.address }),
@@ -95,7 +95,7 @@ async function lookFromPod(lab: Lab, master: LabHost, worker: LabHost): Promise<
   });
 }
 
-/** Raises one side's control plane on prepared hosts, while somebody writes through its VIP every 50 ms. */
+/** Creates one side's control plane on prepared hosts, while a client writes through its VIP every 50 ms. */
 export async function raising(lab: Lab, hosts: Hosts, side: Side): Promise<Raised> {
   const { masters, worker } = hosts;
   const [first] = masters;

@@ -2,8 +2,8 @@ import { describe, expect, it } from 'vitest';
 import { ExecCount } from './execs';
 import { isAdded, sums } from './resting';
 
-describe('what a resting master uses', () => {
-  it('is counted as what Kubernetes does not bring: keepalived and the program on the masters', () => {
+describe('the resource usage of an idle master', () => {
+  it('counts keepalived and the program on the masters as added to Kubernetes', () => {
     const names = [
       'k8s_keepalived_keepalived-master1_kube-system_0_0',
       'k8s_POD_kube-el7-install-masters-x2x_kube-system_0_0',
@@ -31,7 +31,7 @@ describe('programs that are executed', () => {
   const exec = (pid: number, old = pid): string =>
     `  curl-${String(pid)} [001] ..... 14853.5: sched_process_exec: filename=/usr/bin/curl pid=${String(pid)} old_pid=${String(old)}`;
 
-  it('are counted where they run, also those that ended before anybody could ask', () => {
+  it('are counted by cgroup, even if they exit before their cgroup is read', () => {
     const alive = new Map([
       [1, '/a'],
       [20, '/b'],
@@ -50,7 +50,7 @@ describe('programs that are executed', () => {
     expect(Object.fromEntries(count.counts)).toEqual({ '/a': 2, '/b': 1, unknown: 1 });
   });
 
-  it('are those of the cgroup that a process has moved to, and of its thread that executed', () => {
+  it('count for the cgroup that a process has moved to, also if one of its threads calls exec', () => {
     const count = new ExecCount(pid => (pid === 12 ? '/container' : pid === 1 ? '/docker' : undefined));
     for (const line of [fork(1, 12), exec(12), fork(12, 13), exec(14, 13)]) count.line(line);
     expect(Object.fromEntries(count.counts)).toEqual({ '/container': 2 });

@@ -15,19 +15,19 @@ import { ended, keepEvents } from './several-masters';
 const QUIET_MS = 60_000;
 const MEASURED_MS = 60_000;
 
-/** What a master that rests uses: in per cent of a core and in executed programs a second. */
+/** The usage of an idle master: percent of a core, and executed programs per second. */
 interface Rest {
   readonly cpu: number;
   readonly execs: number;
 }
 
-/** What one master uses: what stands beside Kubernetes, and everything. */
+/** The usage of one master: what was added to Kubernetes, and the total. */
 interface Resting {
   readonly added: Rest;
   readonly all: Rest;
 }
 
-/** Containers of what neither side gets from Kubernetes itself: keepalived, and whatever the installer leaves there. */
+/** Containers that are not part of Kubernetes: keepalived, and those that the installer adds. */
 export const isAdded = (name: string): boolean => /^k8s_[^_]+_(?:keepalived|kube-el7-install)-/.test(name);
 
 /** What was counted in the cgroups of some containers, and in all of a host. */
@@ -68,7 +68,7 @@ async function rest(lab: Lab, profile: Profile, side: Side): Promise<readonly Re
   const execs = await countExecs(MEASURED_MS);
   const after = usage();
   const seconds = (Date.now() - startedAt) / 1000;
-  // Of a cgroup that came meanwhile it is all of it.
+  // A cgroup that was created in the meantime counts in full.
   const used = new Map([...after].map(([path, value]) => [path, value - (before.get(path) ?? 0)]));
   const measured = hosts.masters.map((host, index): Resting => {
     const ids = containers[index] ?? [];
@@ -92,7 +92,7 @@ async function rest(lab: Lab, profile: Profile, side: Side): Promise<readonly Re
   return measured;
 }
 
-/** What three masters use when nothing happens, beside kubeadm's own with its keepalived. */
+/** Compares the idle usage of three masters with that of kubeadm's masters with keepalived. */
 export async function resting(lab: Lab, profile: Profile): Promise<Figure[]> {
   const theirs = await rest(lab, profile, kubeadm('in turn'));
   const ours = await rest(lab, profile, installer(keepEvents('resting')));

@@ -11,7 +11,7 @@ export interface Round extends Omit<Raised, 'writer' | 'watch' | 'prober' | 'pau
   readonly lost: number;
 }
 
-/** Of the cuts of one round: what is promised holds for each of them, so a middle value would say nothing. */
+/** The goal applies to every power cut of a round, so a median would be meaningless. */
 function worst(values: readonly number[]): readonly number[] {
   return values.length === 0 ? [] : [Math.max(...values)];
 }
@@ -75,7 +75,7 @@ export function figuresOf(ours: readonly Round[], theirs: readonly Round[], prof
   ];
 }
 
-/** Of all rounds together: a middle value would hide one. */
+/** Sums all rounds, because a median would hide a single bad one. */
 function ofAll(figure: Figure): Figure {
   const sum = (values: readonly number[]): number => values.reduce((total, value) => total + value, 0);
   const { anchor } = figure;

@@ -36,14 +36,14 @@ function found(figures: readonly Figure[], title: string): Figure {
 }
 
 describe('the figures of several masters', () => {
-  it('are those of all rounds, of each round the worst power cut, and the VIP only where it moved', () => {
+  it('include all rounds, the worst power cut of each, and VIP times only if the VIP moved', () => {
     const figures = figuresOf([round, { ...round, wholeSeconds: 40, lost: 1 }, round], [round], 'quiet');
     expect(found(figures, 'from start to three').ours).toEqual([60, 40, 60]);
     expect(found(figures, 'power cut: VIP').ours).toEqual([1.2, 1.2, 1.2]);
     expect(found(figures, 'power cut: longest').anchor?.values).toEqual([2]);
   });
 
-  it('do not hide a write that was lost in one round behind the others, nor a VIP that moved', () => {
+  it('miss their goal if a single round loses a write or moves the VIP', () => {
     const bad = { ...round, lost: 1, cuts: [{ ...cut, master: 'master3', moves: 1 }] };
     const figures = figuresOf([round, round, bad], [round, round, round], 'small');
     const lost = found(figures, 'acknowledged writes that were lost');
@@ -52,7 +52,7 @@ describe('the figures of several masters', () => {
     expect(isMet(found(figures, 'moves of the VIP'))).toBe(false);
   });
 
-  it('are held to what is promised of their profile, each round beside that of the other side', () => {
+  it('are checked against the goals of their profile, round by round', () => {
     const [slow, fast] = [
       { ...round, endSeconds: 100 },
       { ...round, endSeconds: 80 },
@@ -66,7 +66,7 @@ describe('the figures of several masters', () => {
     expect([whole('small'), whole('quiet')]).toEqual([true, false]);
   });
 
-  it('have times of their own on a machine on which kubeadm is fast, and on no other', () => {
+  it('have absolute time goals only on a machine where kubeadm is fast', () => {
     const titles = (theirs: Round): readonly string[] =>
       figuresOf([round], [theirs], 'quiet').map(({ title }) => title);
     expect(titles(round)).toContain('power cut: longest pause between writes, on a fast machine');
@@ -78,7 +78,7 @@ describe('the figures of several masters', () => {
     ).not.toContain('fast machine');
   });
 
-  it('say for how long a pod was without names, and hold every death of a host to its limit', () => {
+  it("check a pod's DNS and service outages against the limit for each host failure", () => {
     const dead = { ...round, cuts: [{ ...cut, master: 'master1', without: { name: 31, service: 3 } }] };
     const figures = figuresOf([dead], [round], 'quiet');
     expect(isMet(found(figures, 'names in a pod: away at most, power cut'))).toBe(false);
@@ -87,13 +87,13 @@ describe('the figures of several masters', () => {
   });
 });
 
-describe('what is seen of a cluster', () => {
+describe('the view of a cluster', () => {
   const node = (name: string, ready: string, labels: Readonly<Record<string, string>>) => ({
     metadata: { name, labels },
     status: { conditions: [{ type: 'Ready', status: ready }] },
   });
 
-  it('is which masters are Ready, not which nodes', () => {
+  it('lists Ready masters, and no other nodes', () => {
     const label = { 'node-role.kubernetes.io/master': '' };
     const items = [
       node('master1', 'True', label),
@@ -104,7 +104,7 @@ describe('what is seen of a cluster', () => {
     expect(readyMasters(JSON.stringify({ items }))).toEqual(['master1']);
   });
 
-  it('is which members vote: not a learner, and not one that has not started', () => {
+  it('lists voters, but not learners or members that have not started', () => {
     const members = [
       { ID: '1', name: 'master1' },
       { ID: '2', peerURLs: [] },
@@ -113,7 +113,7 @@ describe('what is seen of a cluster', () => {
     expect(votersOf(JSON.stringify({ members }))).toEqual(['master1']);
   });
 
-  it('is told by what is lacking', () => {
+  it('describes what is missing', () => {
     const all = ['master1', 'master2'];
     expect(lacking({ ready: all, healthy: all, voters: all }, 2)).toBe('');
     expect(lacking({ ready: all, healthy: ['master1'], voters: [] }, 2)).toBe(

@@ -29,14 +29,14 @@ async function round(lab: Lab, profile: Profile, side: Side): Promise<Round> {
   return { ...raised, cuts, acknowledged: writer.counts.acknowledged, lost };
 }
 
-/** Ends what watches a cluster. */
+/** Stops the observers of a cluster. */
 export async function ended({ watch, prober, writer }: Raised): Promise<void> {
   watch.stop();
   await prober.stop();
   await writer.stop();
 }
 
-/** Says how the raising of a control plane was. */
+/** Prints the measurements of creating a control plane. */
 export function tellRaised({ title }: Side, raised: Raised): void {
   const { wholeSeconds, endSeconds, pauseSeconds, pausedAtSeconds, cpuSeconds, without, moves } = raised;
   console.log(
@@ -63,8 +63,8 @@ function describeCut(cut: PowerCut): string {
 }
 
 /**
- * The installer beside kubeadm's own commands, in turns, on the same hosts: how long until there are three masters,
- * how long a writer waits meanwhile, and what the loss of each master is to it.
+ * Compares the installer with kubeadm, in turns on the same hosts: the time to three masters, and the pauses
+ * in writes meanwhile and when each master is lost.
  */
 export async function severalMasters(lab: Lab, rounds: number, profile: Profile): Promise<Figure[]> {
   const [ours, theirs]: [Round[], Round[]] = [[], []];
@@ -76,7 +76,7 @@ export async function severalMasters(lab: Lab, rounds: number, profile: Profile)
   return figuresOf(ours, theirs, profile);
 }
 
-/** Keeps what the installer said in a file, and says when it did what. */
+/** Saves the installer's events to a file, and prints their timeline. */
 export function keepEvents(name: string): (text: string) => void {
   const events = join(mkdtempSync(join(tmpdir(), 'kube-el7-install-bench-')), `${name}.ndjson`);
   return text => {

@@ -4,7 +4,7 @@ import { BUNDLED_NODE, nodeRuntime } from '../../scripts/runtimes';
 import type { Figure } from './figures';
 import { bundleCpuToFirstFrame, cpuToEnd, cpuToFirstFrame } from './first-frame';
 
-/** CPU to the first screen, of the archive's program and of the npm package's, each beside `node -e 0` on the same Node, in turns. */
+/** Compares the CPU time to the first screen, for the archive and the npm package, with `node -e 0` on the same Node. */
 export async function startUp(rounds: number): Promise<Figure[]> {
   const node = join(await nodeRuntime(BUNDLED_NODE), 'bin', 'node');
   const [nothing, archive, npmPackage]: [number[], number[], number[]] = [[], [], []];

@@ -13,7 +13,7 @@ import { workerDeath } from './worker-death';
 
 const project = fileURLToPath(new URL('../..', import.meta.url));
 
-/** Builds this project again and again until a time: what else a machine may be busy with. */
+/** Builds this project repeatedly until the given time, to load the machine. */
 async function builds(until: number): Promise<number> {
   let times = 0;
   while (Date.now() < until) {
@@ -25,7 +25,10 @@ async function builds(until: number): Promise<number> {
   return times;
 }
 
-/** How often the VIP leaves a master that is well, while somebody writes and the machine builds something; then a worker of that cluster dies. */
+/**
+ * Counts how often the VIP leaves a healthy master while a client writes and the machine is busy.
+ * Then cuts the power of a worker.
+ */
 export async function takeovers(lab: Lab, minutes: number, profile: Profile): Promise<Figure[]> {
   const hosts = await preparedHosts(lab, profile);
   const side = installer(keepEvents('takeovers'));

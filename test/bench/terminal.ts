@@ -62,7 +62,7 @@ export class Terminal {
   }
 }
 
-/** What to press on a screen to get on with an installation whose answers are all offered; undefined where nothing is to be pressed. */
+/** The key that continues an installation with the default answers. Undefined if no key is needed. */
 export function nextKey(screen: string): string | undefined {
   if (/enter (next|check this host)/.test(screen)) {
     return /checking the registry|reading the available versions|checking the answers/.test(screen)

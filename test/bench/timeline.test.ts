@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { confirmedAt, timeline } from './timeline';
 
-it('tells when each step worked, and leaves out those that took no time', () => {
+it('shows when each step ran, and omits steps that took almost no time', () => {
   const line = (second: number, type: string, step?: string): string =>
     JSON.stringify({ time: new Date(second * 1000).toISOString(), type, step });
   const output = [
@@ -15,7 +15,7 @@ it('tells when each step worked, and leaves out those that took no time', () => 
   expect(timeline(output)).toBe('   1.0 –   4.5    3.5 s  etcd');
 });
 
-it('takes the end of the checks for the confirmation, not the start of the run', () => {
+it('uses the end of the checks as the confirmation time, not the start of the run', () => {
   const output = ['check-started', 'preflight-finished', 'run-started']
     .map((type, second) => JSON.stringify({ time: new Date(second * 1000).toISOString(), type }))
     .join('\n');

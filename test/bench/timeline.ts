@@ -1,13 +1,13 @@
 import type { Event } from '../../source/engine/event';
 
-/** What a step was busy with, in seconds since the run began. */
+/** When a step ran, in seconds since the run began. */
 interface Stretch {
   readonly step: string;
   readonly from: number;
   readonly to: number;
 }
 
-/** When each step of a run worked, those that took less than `least` seconds left out, in the order of their ends. */
+/** When each step ran, ordered by end time. Omits steps shorter than `least` seconds. */
 function stretches(events: readonly Event[], least = 0.3): readonly Stretch[] {
   const startedAt = Date.parse(events[0]?.time ?? '');
   const seconds = (time: string): number => (Date.parse(time) - startedAt) / 1000;
@@ -34,7 +34,7 @@ export function confirmedAt(output: string): number {
   return Date.parse(checked.time);
 }
 
-/** The same as text, of the lines that the installer printed: when each step began and ended, and how long it took. */
+/** Formats the installer's output as a timeline: the start, end and duration of each step. */
 export function timeline(output: string): string {
   const number = (value: number): string => value.toFixed(1).padStart(6);
   return stretches(eventsIn(output))

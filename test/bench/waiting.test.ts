@@ -2,8 +2,8 @@ import { describe, expect, it } from 'vitest';
 import { nextKey, runScreen } from './terminal';
 import { whileWaiting } from './waiting';
 
-describe('what waiting costs', () => {
-  it('is counted between two looks that both found it waiting, and nowhere else', () => {
+describe('the cost of waiting', () => {
+  it('is counted only between two consecutive samples that both show a wait', () => {
     const sample = (seconds: number, bytes: number, cpu: number, waiting: boolean) => ({
       seconds,
       bytes,
@@ -22,15 +22,15 @@ describe('what waiting costs', () => {
   });
 });
 
-describe('the screens, as they are gone through', () => {
-  it('get the key that their foot names, once what they ask has been answered', () => {
+describe('the screens of an installation', () => {
+  it('get the key named in their footer, once their checks have finished', () => {
     expect(nextKey(' ▸ DOCKER_REGISTRY   r:5000\n enter next   esc back')).toBe('Enter');
     expect(nextKey(' · checking the registry …\n enter next   esc back')).toBeUndefined();
     expect(nextKey(' enter open   y run it   b back')).toBe('y');
     expect(nextKey(' b back to the questions   q quit')).toBeUndefined();
   });
 
-  it('are told apart by their foot', () => {
+  it('are recognized by their footer', () => {
     expect(runScreen(' Waiting until the node is Ready, 4 s\n\n ↑↓ stage   ? help   Ctrl-C stop\n')).toBe(
       'waiting',
     );

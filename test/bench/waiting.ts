@@ -8,7 +8,7 @@ import { installersOf, Peaks, pristine } from './install-times';
 import { cpuOfChildren, cpuUsed } from './process';
 import { Terminal, nextKey, runScreen } from './terminal';
 
-/** One look at the run, about once a second. */
+/** One sample of the run, taken about once a second. */
 export interface Sample {
   readonly seconds: number;
   /** Written to the terminal since it was opened. */
@@ -21,7 +21,7 @@ export interface Sample {
 const PERIOD_MS = 1000;
 const LIMIT_MS = 20 * 60_000;
 
-/** Bytes and CPU per second of waiting: between two looks that both found the screen waiting. */
+/** Bytes and CPU per second, counted between consecutive samples that both show a wait. */
 export function whileWaiting(samples: readonly Sample[]): {
   readonly seconds: number;
   readonly bytesPerSecond: number;
@@ -44,7 +44,7 @@ function pause(milliseconds: number): Promise<void> {
   });
 }
 
-/** Goes through the screens by keyboard with the answers that are offered, and looks at the run until its summary, or until `ends`. */
+/** Accepts the default answers by keyboard, and samples the run until its summary or until `ends`. */
 async function watch(
   host: LabHost,
   flags = '',
@@ -86,11 +86,11 @@ async function watch(
   }
 }
 
-/** Until the steps beside the wait have ended. */
+/** Time for the steps that run concurrently with the wait to finish. */
 const SETTLE_MS = 45_000;
 const MINUTE_MS = 60_000;
 
-/** Percent of a core, with the programs that the installer starts, in a minute of its longest wait: for masters that do not join. */
+/** Percent of a core that the installer and its children use in a minute of its longest wait: for masters to join. */
 async function waitingForJoins(lab: Lab): Promise<number> {
   const host = await pristine(lab);
   const others = ['master2', 'master3'].map(name => lab.host(name));

@@ -14,7 +14,7 @@ const LIMIT_MS = 10 * 60_000;
 /** Beyond what is promised, and beyond the 40 s after which a node counts as lost. */
 const WATCHED_MS = 60_000;
 
-/** Where CoreDNS' replicas are that are not on their way out. */
+/** The nodes of the running CoreDNS replicas. */
 async function replicas(master: LabHost): Promise<readonly string[]> {
   const text = await master.succeed(
     `${KUBECTL} get pods -n kube-system -l k8s-app=kube-dns --field-selector status.phase=Running -o jsonpath='{.items[*].spec.nodeName}'`,
@@ -54,7 +54,7 @@ async function busyWorker(lab: Lab, { masters, worker }: Hosts, profile: Profile
   return second;
 }
 
-/** For how long a pod on one worker is without names and a service when another worker dies that had a part of both. */
+/** Measures a pod's DNS and service outage when another worker, which runs a replica of both, dies. */
 export async function workerDeath(
   lab: Lab,
   hosts: Hosts,

@@ -22,7 +22,7 @@ afterAll(() => {
   rmSync(directory, { recursive: true });
 });
 
-/** The built program as somebody starts it who is not root, so that nothing can happen to the machine. */
+/** Runs the built program as a non-root user, so that it cannot change this machine. */
 async function run(...words: readonly string[]) {
   const { exitCode, stderr, stdout } = await execa(process.execPath, [resolve(program), ...words], {
     cwd: directory,
@@ -37,7 +37,7 @@ async function run(...words: readonly string[]) {
 }
 
 describe('the built program', () => {
-  it('refuses what is wrong with code 3 and in words, and makes no file', { timeout: 600_000 }, async () => {
+  it('rejects bad input with code 3 and a message, and creates no file', { timeout: 600_000 }, async () => {
     const random = new Random(SEED);
     const files = ['variables', 'journal'];
     const journal = readFileSync('test/fixtures/runs/succeeded.jsonl');
@@ -46,7 +46,7 @@ describe('the built program', () => {
       const odd = () => random.pick(ODD).replaceAll('\0', '');
       const bad = random.pick<() => readonly string[]>([
         () => {
-          // Without a registry nothing is right, whatever else the file says.
+          // Without a registry the input is invalid, whatever else the file says.
           const lines = `KUBE_VERSION=1.20.2\nCLUSTER_DOMAIN=${odd()}\n`;
           writeFileSync(join(directory, 'variables'), damaged(Buffer.from(lines), random), { mode: 0o644 });
           return ['plan', '--variables', 'variables', '--vip', odd()];
@@ -81,10 +81,10 @@ describe('the built program', () => {
     ['the working directory is gone', 'cd "$(mktemp -d)" && rmdir "$PWD" && exec "$@"'],
     ['standard input is closed', 'exec "$@" <&-'],
     [
-      'TMPDIR is nowhere, HOME empty and the umask odd',
+      'TMPDIR does not exist, HOME is empty and the umask is unusual',
       'TMPDIR=/none HOME= LC_ALL=xx_XX; umask 777; exec "$@"',
     ],
-  ])('says what is wrong where %s, and not that it is its own fault', async (_, around) => {
+  ])('reports invalid input, not a bug, if %s', async (_, around) => {
     const { exitCode, stderr } = await execa(
       'sh',
       ['-c', around, 'sh', process.execPath, resolve(program), 'plan', '--docker-registry', '//'],

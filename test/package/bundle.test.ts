@@ -39,7 +39,7 @@ describe('the bundle', () => {
     });
   });
 
-  it('is not disturbed by what the environment tells Node, nor by a code cache that is damaged or gone', async () => {
+  it('ignores NODE_OPTIONS, and runs with a damaged or missing code cache', async () => {
     await unpacked(async (_folder, top) => {
       const start = join(top, 'kube-el7-install');
       const cache = join(top, 'dist', 'program.cache');
@@ -58,12 +58,12 @@ describe('the bundle', () => {
     });
   });
 
-  it('starts its engine as it starts itself, and hears from it why a run is refused', async () => {
+  it("starts its engine with the launcher's flags, and receives the reason why a run is refused", async () => {
     await unpacked(async (folder, top) => {
       const launcher = await readFile(join(top, 'kube-el7-install'), 'utf8');
       const flags = /bin\/node" (.*) "\$here\/dist/.exec(launcher)?.[1]?.split(' ') ?? [];
       const request = join(folder, 'a-run.request');
-      // Nothing can come of it on any host: the values are not those that were agreed to.
+      // This cannot change any host: the values differ from the confirmed ones.
       await writeRequest(request, {
         ...{ v: 1, product: `kube-el7-install ${version}`, run: 'a-run', seq: 0, values: [], asks: false },
         args: { command: 'install', yes: true, output: 'json', external: false, answers: {} },
@@ -99,7 +99,7 @@ describe('the bundle', () => {
     });
   });
 
-  it('is one folder, of root, sorted, all of one time, with everything in it', async () => {
+  it('is one sorted folder with all expected files, owned by root and with one timestamp', async () => {
     const { stdout } = await execa('tar', ['-tvzf', bundleArchive, '--numeric-owner', '--full-time'], {
       env: { TZ: 'UTC', LC_ALL: 'C' },
     });
@@ -112,6 +112,9 @@ describe('the bundle', () => {
     expect(entries.filter(({ mode }) => /w..$|^.{5}w/.test(mode))).toEqual([]);
     const names = entries.map(({ name }) => name);
     expect(names.every(name => name.startsWith(`${bundleName}/`))).toBe(true);
+    // The same order on every machine; a slash sorts first, because tar sorts each folder by itself.
+    const keys = names.map(name => name.replaceAll('/', '\0'));
+    expect(keys).toEqual([...keys].sort());
     const expected = ['kube-el7-install', 'variables', 'variables.external', 'docs/installing.md', 'LICENSE'];
     expected.push(
       'THIRD-PARTY-LICENSES',
@@ -125,7 +128,7 @@ describe('the bundle', () => {
     expect(names).toEqual(expect.arrayContaining(expected.map(name => `${bundleName}/${name}`)));
   });
 
-  it('uses the code that it stored, instead of compiling again', async () => {
+  it('uses its code cache instead of compiling again', async () => {
     await unpacked(async (_folder, top) => {
       const look = `
         const { Script } = require('vm');

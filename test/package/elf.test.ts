@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { isElf, missingOnEl7, neededVersions } from '../../scripts/elf';
 import { nodeRuntime } from '../../scripts/runtimes';
 
-describe('versions that a program needs of its libraries', () => {
+describe('the library versions that a program requires', () => {
   it('are all on EL7 for the Node that the bundle carries', async () => {
     const needed = neededVersions(await readFile(join(await nodeRuntime('16.20.2'), 'bin', 'node')));
     expect(needed).toContainEqual({ library: 'libc.so.6', version: 'GLIBC_2.17' });
@@ -17,7 +17,7 @@ describe('versions that a program needs of its libraries', () => {
     expect(missingOnEl7(needed)).toContainEqual({ library: 'libc.so.6', version: 'GLIBC_2.28' });
   });
 
-  it('are missing where their family is unknown, or number by number newer', () => {
+  it('count as missing if their family is unknown or their number is higher', () => {
     const library = 'libx.so';
     const versions = [
       'GLIBC_2.9',

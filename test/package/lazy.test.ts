@@ -47,16 +47,13 @@ describe('a start without screens', () => {
     [['--yes', '--vip', 'nonsense']],
     [['status']],
     [['engine', '/nowhere/request']],
-  ])(
-    '%j evaluates nothing that draws, and no cryptography; schemas only where it reads messages',
-    async words => {
-      const modules = await evaluations(words);
-      const reads = words[0] === 'engine';
-      const guarded = [...modules].filter(
-        ([path]) => drawingOrKeys.test(path) || (!reads && schemas.test(path)),
-      );
-      expect(guarded.length).toBeGreaterThan(20);
-      expect(guarded.filter(([, count]) => count > 0).map(([path]) => path)).toEqual([]);
-    },
-  );
+  ])('%j evaluates no UI or cryptography module, and schemas only if it reads messages', async words => {
+    const modules = await evaluations(words);
+    const reads = words[0] === 'engine';
+    const guarded = [...modules].filter(
+      ([path]) => drawingOrKeys.test(path) || (!reads && schemas.test(path)),
+    );
+    expect(guarded.length).toBeGreaterThan(20);
+    expect(guarded.filter(([, count]) => count > 0).map(([path]) => path)).toEqual([]);
+  });
 });

@@ -19,7 +19,7 @@ afterAll(async () => {
 });
 
 describe('the npm package', () => {
-  it('installs from an empty cache without a registry, and brings nothing with it', async () => {
+  it('installs from an empty cache without a registry, and has no dependencies', async () => {
     const installed = (await readdir(join(folder, 'node_modules'))).filter(name => !name.startsWith('.'));
     expect(installed).toEqual(['kube-el7-install']);
     const manifest = JSON.parse(
@@ -30,7 +30,7 @@ describe('the npm package', () => {
     expect(manifest['peerDependencies'] ?? {}).toEqual({});
   });
 
-  it('carries what the program reads and the terms of what is inside it', async () => {
+  it('includes the files that the program reads, and the licenses of the bundled code', async () => {
     const top = join(folder, 'node_modules', 'kube-el7-install');
     expect(await readdir(top)).toEqual(
       expect.arrayContaining([
@@ -75,13 +75,13 @@ describe.each(TESTED_NODES)('npx kube-el7-install on Node %s', nodeVersion => {
     return join(found.stdout.trim(), 'npm', 'bin', 'npx-cli.js');
   }
 
-  it('tells its version, on that Node', async () => {
+  it('prints its version, on that Node', async () => {
     const { stdout, exitCode, ranOn } = await npx('--version');
     expect({ stdout, exitCode }).toEqual({ stdout: `kube-el7-install ${version}`, exitCode: 0 });
     expect(ranOn).toMatch(new RegExp(`^v${nodeVersion} .*/kube-el7-install$`, 'm'));
   });
 
-  it('tells its commands', async () => {
+  it('lists its commands', async () => {
     const { stdout, exitCode } = await npx('--help');
     expect(exitCode).toBe(0);
     expect(stdout).toMatch(/kube-el7-install plan/);
@@ -95,7 +95,7 @@ describe.each(TESTED_NODES)('npx kube-el7-install on Node %s', nodeVersion => {
     expect(stderr).toMatch(/--yes/);
   });
 
-  it('opens its first screen in a terminal, and leaves at Ctrl-C', async () => {
+  it('opens its first screen in a terminal, and exits on Ctrl-C', async () => {
     const node = join(await nodeRuntime(nodeVersion), 'bin', 'node');
     const start = join(folder, 'node_modules', '.bin', 'kube-el7-install');
     const command = `stty cols 80 rows 24; exec ${node} ${start} --docker-registry 127.0.0.1:9`;
@@ -111,7 +111,7 @@ describe.each(TESTED_NODES)('npx kube-el7-install on Node %s', nodeVersion => {
     expect(stdout).toContain('\x1b[?25h');
   });
 
-  it('names everything that is wrong in what it is given, before it does anything', async () => {
+  it('reports all input errors before it does anything', async () => {
     const { stderr, exitCode } = await npx('plan', '--vip', 'not/an/address');
     expect(exitCode).toBe(3);
     expect(stderr).toContain('not/an/address');

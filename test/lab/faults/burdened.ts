@@ -10,7 +10,7 @@ import type { Order } from './order';
 const preload = fileURLToPath(new URL('in-process.ts', import.meta.url));
 const node = `${installerDirectory}/runtime/bin/node`;
 
-/** Stands in the bundle where its Node was; the program itself is as it is shipped. */
+/** Replaces Node in the bundle, so that the program itself stays as shipped. */
 const wrapper = `#!/bin/sh
 exec ${node}.real --require ${place}/in-process.cjs "$@"
 `;
@@ -31,7 +31,7 @@ async function compile(): Promise<string> {
   return file.text;
 }
 
-/** Puts the means of the installer's faults on a host where it has been unpacked. */
+/** Installs the fault injection on a host where the installer is unpacked. */
 export async function burden(host: LabHost): Promise<void> {
   compiled ??= compile();
   await host.write(`${place}/in-process.cjs`, await compiled);
@@ -39,7 +39,7 @@ export async function burden(host: LabHost): Promise<void> {
   await host.write(node, wrapper, 0o755);
 }
 
-/** What the installer's process is to suffer from its next start on. */
+/** Sets the faults to inject into the installer from its next start on. */
 export function order(host: LabHost, what: Order): void {
   const directory = join(host.rootPath, place);
   mkdirSync(directory, { recursive: true });
@@ -52,7 +52,7 @@ export function killsOn(host: LabHost): readonly string[] {
   return existsSync(path) ? readFileSync(path, 'utf8').split('\n').filter(Boolean) : [];
 }
 
-/** It may be killed at the same entries again. */
+/** Allows kills at the same entries again. */
 export function forgetKills(host: LabHost): void {
   rmSync(join(host.rootPath, place, 'kills'), { force: true });
 }

@@ -4,18 +4,18 @@ import { complaint, install } from '../scenarios/support';
 import type { InstallRun } from '../scenarios/support';
 import { killsOn } from './burdened';
 
-/** How often in a row a start may fail by itself before the run counts as one that does not come through. */
+/** The run counts as failed after this many consecutive starts that fail without being killed. */
 const patience = 3;
 
-/** What became of starting the installer again and again until it was through. */
+/** The result of restarting the installer until it succeeds. */
 export interface Chain {
   readonly starts: number;
-  /** Starts that ended with a failure of their own, and what they said. */
+  /** The messages of starts that failed without being killed. */
   readonly failures: readonly string[];
   readonly through: boolean;
 }
 
-/** Whatever of the installer still runs on a host, by its ids outside. */
+/** The PIDs, as seen outside the host, of the installer's remaining processes. */
 export function installersOn(host: LabHost): readonly number[] {
   return host
     .processes()
@@ -27,7 +27,7 @@ async function startOnce(host: LabHost, flags: string): Promise<InstallRun> {
   try {
     return await install(host, flags);
   } catch (problem) {
-    // The last line of one that was killed may be half a line, and ssh may have ended with it.
+    // A killed installer may leave a partial last line, and ssh may have exited with it.
     return {
       code: 255,
       stdout: '',
@@ -35,14 +35,14 @@ async function startOnce(host: LabHost, flags: string): Promise<InstallRun> {
       events: [],
     };
   } finally {
-    // What shows a run ends by itself when the process that does it was killed.
+    // The client exits on its own after the engine is killed.
     await until(`the installer on ${host.name} to have ended`, 60_000, () => {
       if (installersOn(host).length > 0) throw new Error(`processes ${installersOn(host).join(', ')}`);
     });
   }
 }
 
-/** Starts the installer until it is through: after each time that it was killed, and some times after a failure of its own. */
+/** Restarts the installer until it succeeds: after every kill, and a few times after a failure. */
 export async function startUntilThrough(
   host: LabHost,
   flags: string,

@@ -46,15 +46,15 @@ export interface Ground {
   readonly flags: string;
   /** The hosts that join while it runs. */
   readonly joining: readonly LabHost[];
-  /** What comes before the names of the entries of each run that it takes, one after the other. */
+  /** The prefix of the entry names for each run that is needed, in order. */
   readonly runs: readonly string[];
   /** How it is started once more when nothing is left to do. */
   readonly again: string;
 }
 
 /**
- * Fresh hosts with the means of the faults on the first; or the hosts as they are, for a run that was stopped. A master is
- * put back on the cluster that stands, where there is one, unless it is to be one that has never put it back (`anew`).
+ * Fresh hosts with fault injection on the first, or the current hosts to resume a stopped run.
+ * A master is re-added to the existing cluster, if any, unless `anew` asks for a new cluster.
  */
 export async function freshGround(
   lab: Lab,
@@ -119,7 +119,7 @@ async function withEmptyMaster(lab: Lab, anew: boolean): Promise<Nodes> {
   const nodes = await (anew ? newMasters(lab) : wholeMasters(lab));
   order(first(nodes), {});
   forgetKills(first(nodes));
-  // Of an earlier pass: only the newest few are kept, and those of the install would go in the end.
+  // Left by an earlier pass. Only the newest few are kept, so they would displace those of the installation.
   for (const host of nodes.masters) await host.succeed(`rm -f ${snapshotsOfReadds.join(' ')}`);
   // As an operator would before putting it back.
   const host = lab.host('master2');
@@ -130,8 +130,8 @@ async function withEmptyMaster(lab: Lab, anew: boolean): Promise<Nodes> {
 }
 
 /**
- * The operator who joins the other nodes: once the installer waits for one, the join command is run there, again where it
- * failed, after what kubeadm says to do then. Ends when asked to, or when all have joined.
+ * Joins each other node once the installer waits for it, and retries a failed join after `kubeadm reset`.
+ * Ends on request, or when all have joined.
  */
 export class Joining {
   private readonly joined = new Set<LabHost>();
@@ -182,7 +182,7 @@ export class Joining {
       this.again += 1;
       await host.run('kubeadm reset --force', { timeoutMs: 120_000 });
     } catch {
-      // It cannot be logged in to: its power was cut, or its network is away.
+      // The host is unreachable: its power was cut, or its network is down.
     }
     return false;
   }

@@ -18,7 +18,7 @@ const places = [
   ...['/var/lib/kubelet/config.yaml', '/var/lib/kubelet/kubeadm-flags.env', '/var/lib/kubelet/config.json'],
 ];
 
-/** What is another one in every run, or is written by others than the installer: the runs' own records, and caches. */
+/** Files that differ in every run or that other programs write: run records and caches. */
 const leftOut = [
   /^\/var\/lib\/kube-el7-install\/(journal.*|lock.*|undo)$/,
   /^\/root\/\.kube\/(cache|http-cache)(\/|$)/,
@@ -26,7 +26,10 @@ const leftOut = [
   /^\/etc\/kubernetes\/tmp\/kubeadm-backup-/,
 ];
 
-/** What differs by nature in a file or an object: keys, certificates, tokens, hashes of them, identities (those of etcd's members among them), times. */
+/**
+ * Masks values that differ in every run: keys, certificates, tokens, hashes, IDs (including etcd member IDs)
+ * and times.
+ */
 export function withoutNature(text: string): string {
   return text
     .replace(/-----BEGIN [A-Z ]+-----[^]*?-----END [A-Z ]+-----/g, '[PEM]')
@@ -42,7 +45,7 @@ export function withoutNature(text: string): string {
 /** docker's own key, which nobody uses. */
 const dockersKey = '/etc/docker/key.json';
 
-/** What is noted of a snapshot: how much etcd had by then, and in which revision, is another one each time. */
+/** A snapshot's metadata: its size and revision differ in every run. */
 const aboutSnapshot = /\/var\/lib\/kube-el7-install\/snapshots\/[^/]+\.json$/;
 
 /** A text without its numbers. */
@@ -63,7 +66,7 @@ function below(root: string, path: string, into: Map<string, string>): void {
   const found = lstatSync(whole, { throwIfNoEntry: false });
   if (found === undefined) return;
   const mode = `${(found.mode & 0o7777).toString(8)} ${found.uid}:${found.gid}`;
-  // A run that was cut off after a member had been taken out saves etcd once more, without that member's number.
+  // A run that was interrupted after a member was removed saves another snapshot, without that member's ID.
   const name = withoutNature(path).replace(/(before-readd-[a-z0-9-]+)-\[number\]/, '$1');
   if (found.isDirectory()) {
     into.set(`${name}/`, mode);
@@ -75,7 +78,10 @@ function below(root: string, path: string, into: Map<string, string>): void {
   }
 }
 
-/** What the installer has left on a host that runs: path to mode, owner and content, each without what differs by nature. Seen from outside, and so with no trace on the host. */
+/**
+ * Maps the installer's files on a running host to their mode, owner and masked content.
+ * Reads from outside, so it leaves no trace on the host.
+ */
 export function filesOf(host: LabHost): Readonly<Record<string, string>> {
   const { leader } = host;
   if (leader === undefined) throw new Error(`${host.name} is off`);

@@ -17,7 +17,7 @@ interface Owned {
   readonly [field: string]: unknown;
 }
 
-/** Fields that the cluster gives as it likes: addresses and names that are drawn by lot, and what was seen at some time. */
+/** Fields that the cluster assigns: random addresses and names, and observed state. */
 const given = [
   ...[
     'status',
@@ -35,15 +35,15 @@ const given = [
 const givenAnnotations =
   /^(kubernetes\.io\/config\.|kubeadm\.kubernetes\.io\/|deployment\.kubernetes\.io\/|kubernetes\.io\/service-account\.uid|flannel\.|node\.alpha|volumes\.)/;
 
-/** What signs cluster-info, one for each bootstrap token that there is: that follows the tokens, which are compared. */
+/** cluster-info has one signature per bootstrap token. The tokens are compared instead. */
 const signature = /^jws-kubeconfig-[a-z0-9]{6}$/;
 
-/** What a master's program has done last depends on what it was started anew for; what it found is compared. */
+/** The last action of a master's program depends on why it restarted. Only its findings are compared. */
 function withoutDeed(text: string): string {
   return text.replace(/"did":"[^"]*",/, '');
 }
 
-/** Names end with letters drawn by lot: of pods, and of the tokens of service accounts. */
+/** The names of pods and of service account tokens have random suffixes. */
 function nameOf({ kind, metadata }: Owned): string {
   const { name, ownerReferences } = metadata;
   if (kind === 'Pod' && ownerReferences?.[0]?.kind !== 'Node') {
@@ -69,7 +69,7 @@ function plain(value: unknown): unknown {
   );
 }
 
-/** What a Secret holds is none of ours: that it is there, and its names, are. */
+/** A Secret is compared by its existence and its keys, not by its values. */
 function bodyOf(object: Owned): unknown {
   const { kind, metadata } = object;
   const { labels = {}, annotations = {} } = metadata;
@@ -79,7 +79,7 @@ function bodyOf(object: Owned): unknown {
       .map(([name, text]) => [name, withoutDeed(text)]),
   );
   const marks = { labels: plain(labels), annotations: plain(notes) };
-  // A pod is what its owner made of it, and where it runs is up to the scheduler.
+  // A pod's owner defines its spec, and the scheduler chooses its node.
   if (kind === 'Pod') return { owner: metadata.ownerReferences?.[0]?.kind, phase: phaseOf(object) };
   if (kind === 'Secret')
     return { ...marks, type: object['type'], holds: Object.keys(object['data'] ?? {}).sort() };
@@ -91,7 +91,7 @@ function phaseOf(object: Owned): unknown {
   return (object['status'] as { readonly phase?: string } | undefined)?.phase;
 }
 
-/** Tells the objects of a cluster as a list of the same name would: how many there are of it, and what they say. */
+/** Groups a cluster's objects by name, so that both their number and their content are compared. */
 export function objectsIn(list: string): Readonly<Record<string, string>> {
   const { items } = JSON.parse(list) as { items: readonly Owned[] };
   const found = new Map<string, string[]>();
@@ -106,7 +106,7 @@ export function objectsIn(list: string): Readonly<Record<string, string>> {
   );
 }
 
-/** The objects of a cluster, asked on a master, without what differs by nature. */
+/** Reads a cluster's objects on a master, and masks values that differ in every run. */
 export async function objectsOf(master: LabHost): Promise<Readonly<Record<string, string>>> {
   return objectsIn(
     await master.succeed(

@@ -3,8 +3,8 @@ import { measuresLeftOut, withoutNature } from './end-files';
 import { objectsIn } from './end-objects';
 import { differences } from './end-state';
 
-describe('what differs by nature', () => {
-  it('is not compared: keys, tokens, hashes, identities, times', () => {
+describe('the comparison of end states', () => {
+  it('ignores keys, tokens, hashes, IDs and times', () => {
     const one = withoutNature(
       'token: abcdef.0123456789abcdef\nhash: sha256:' +
         'a1'.repeat(32) +
@@ -21,7 +21,7 @@ describe('what differs by nature', () => {
     expect(one).toContain('port: 6443');
   });
 
-  it('is the number of a member of etcd, and how much etcd had when it was saved', () => {
+  it("ignores etcd member IDs and the numbers in a snapshot's metadata", () => {
     expect(withoutNature('1e22ad2796caddb6\n')).toBe(withoutNature('56808fb81c20a89a\n'));
     expect(withoutNature('port: 10250')).toBe('port: 10250');
     const note = (revision: number): string => `{"hash":4253774145,"revision":${String(revision)}}`;
@@ -29,7 +29,7 @@ describe('what differs by nature', () => {
     expect(measuresLeftOut(note(733))).toContain('"revision"');
   });
 
-  it('is the end of a name that is drawn by lot, and what the cluster gave an object', () => {
+  it('ignores random name suffixes and fields that the cluster assigns', () => {
     const list = (lot: string, address: string, image: string): string =>
       JSON.stringify({
         items: [
@@ -61,7 +61,7 @@ describe('what differs by nature', () => {
     ]);
   });
 
-  it('is what a master has done last, and not what it is', () => {
+  it("ignores a master's last action, but not its state", () => {
     const node = (etcd: string, did: string): string =>
       JSON.stringify({
         items: [
@@ -81,7 +81,7 @@ describe('what differs by nature', () => {
 });
 
 describe('two end states', () => {
-  it('differ in what is there, and in the first line that does', () => {
+  it('are reported with missing entries, extra entries and the first line that differs', () => {
     const before = { a: '644 0:0\none\ntwo', b: '600', c: '600' };
     const after = { a: '644 0:0\none\nthree', b: '600', d: '600' };
     expect(differences(before, after)).toEqual([

@@ -3,7 +3,7 @@ import { first, type Nodes } from '../scenarios/masters';
 import { filesOf } from './end-files';
 import { objectsOf } from './end-objects';
 
-/** What a run has brought about: everything that is compared, by name. */
+/** The result of a run: everything that is compared, by name. */
 export type EndState = Readonly<Record<string, string>>;
 
 function under(prefix: string, state: EndState): EndState {
@@ -40,7 +40,7 @@ function firstDifference(expected: string, found: string): string {
   return `"${before[line] ?? '(nothing)'}" is "${after[line] ?? '(nothing)'}"`.slice(0, 300);
 }
 
-/** In what two end states differ, a line each; empty where in nothing. */
+/** The differences between two end states, one line each. */
 export function differences(expected: EndState, found: EndState): readonly string[] {
   const names = [...new Set([...Object.keys(expected), ...Object.keys(found)])].sort();
   return names.flatMap(name => {

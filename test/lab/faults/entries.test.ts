@@ -15,7 +15,7 @@ const started = (index: number, change: object): object => ({
 const finished = (index: number): object => ({ type: 'change-finished', step: 'etcd', index, ms: 1 });
 
 describe('the names of entries', () => {
-  it('are the same where a run goes on from the middle of a step', () => {
+  it('stay the same if a run resumes in the middle of a step', () => {
     const whole = entryNames(
       journal(
         { type: 'step-planned', step: 'etcd', changes: [wait, swap, wait] },
@@ -37,7 +37,7 @@ describe('the names of entries', () => {
     expect(rest).toContain('change-finished etcd: wait until it is healthy');
   });
 
-  it('do not tell the time, and leave out what was only seen', () => {
+  it('contain no timestamps, and omit entries that are only observations', () => {
     const names = entryNames(
       journal(
         { type: 'run-started' },
@@ -51,7 +51,7 @@ describe('the names of entries', () => {
     expect(names).toEqual(['run-started', `change-started etcd: ${title}`, `wait-started etcd: ${title}`]);
   });
 
-  it('of lines of output only the told ones have, in their step and from their beginning', () => {
+  it('are given only to listed output lines, matched by step and prefix', () => {
     const names = new EntryNames(['output kubeadm-init: [kubeconfig] Writing']);
     const output = (step: string, line: string): string | undefined =>
       names.name(JSON.stringify({ type: 'output', step, line }));
@@ -62,7 +62,7 @@ describe('the names of entries', () => {
     expect(output('packages', '[kubeconfig] Writing')).toBeUndefined();
   });
 
-  it('are of whole lines', () => {
+  it('are given only to complete lines', () => {
     expect(entryNames('{"type":"run-started"}\n{"type":"run-fin')).toEqual(['run-started']);
   });
 });

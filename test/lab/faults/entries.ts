@@ -9,7 +9,7 @@ interface Entry {
   readonly changes?: readonly { readonly title: string }[];
 }
 
-/** Entries that tell what somebody saw or said, and come as often as it was looked: whether they come at all is up to time. */
+/** Observations and messages. Whether and how often they occur depends on timing. */
 const PASSING = ['output', 'wait-progress', 'member', 'master', 'question', 'answer'];
 
 /** What differs from run to run in a title: times in names of files, and the numbers of members. */
@@ -18,15 +18,14 @@ function steady(title: string): string {
 }
 
 /**
- * Names entries so that those of different runs can be compared. A change is named by its step and its title, and not by
- * its index, which is another one where a run goes on from the middle of a step; where a title comes several times in a
- * step's plan, by how many more of it are to come.
+ * Names entries so that runs can be compared. A change is named by step and title, because its index differs
+ * after a resume. A repeated title also gets the number of repetitions still to come.
  */
 export class EntryNames {
   private readonly plans = new Map<string, readonly string[]>();
   private readonly under = new Map<string, string>();
 
-  /** Of lines of output only those have a name that are told here, by their names: "output kubeadm-init: what the line begins with". */
+  /** Only the output lines listed here get a name, in the form "output kubeadm-init: start of the line". */
   constructor(private readonly outputs: readonly string[] = []) {}
 
   /** The name of an entry; undefined of one that is not a point to kill at. */

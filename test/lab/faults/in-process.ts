@@ -3,7 +3,7 @@ import { EntryNames } from './entries';
 import { place } from './order';
 import type { Order } from './order';
 
-/** What the lab puts in front of the installer's program on a host (node --require): its own death at an exact entry of the journal, and a clock that is off. */
+/** Preloaded into the installer (node --require) to kill it at an exact journal entry, or to shift its clock. */
 
 const killsFile = `${place}/kills`;
 
@@ -47,7 +47,7 @@ function dieAtEntries({ when, only, run = '' }: NonNullable<Order['kill']>): voi
   fs.writeSync = watched;
 }
 
-/** Only what JavaScript asks for the time: the programs that the installer starts have the right one. */
+/** Affects only JavaScript. The programs that the installer starts see the correct time. */
 function shiftClock(byMs: number): void {
   const Right = Date;
   class Shifted extends Right {

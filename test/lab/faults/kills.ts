@@ -12,10 +12,13 @@ import { differsFrom, isSameProduct, keep, productTried, recorded, undisturbed, 
 import type { Undisturbed } from './reference';
 import type { Verdict } from './verdict';
 
-/** How often hosts are made anew, at most, for entries that a chain has not come by: of the entries of one step it comes by few, where the rest happens while the installer is dead. */
+/**
+ * The maximum number of passes on fresh hosts for missed entries.
+ * A pass hits few entries of a step whose work continues while the installer is dead.
+ */
 export const PASSES = 15;
 
-/** A chain that is under way, so that a fault run that was stopped goes on with it. */
+/** A chain in progress, recorded so that a stopped fault run can resume it. */
 interface UnderWay {
   readonly trial: string;
   readonly product: string;
@@ -36,17 +39,17 @@ interface Kills {
   readonly matching?: RegExp;
   /** And those with these names. */
   readonly also?: RegExp;
-  /** And at lines that a program says in the midst of a change, by the names that `EntryNames` tells of. */
+  /** Also kills at these output lines during a change, named as in `EntryNames`. */
   readonly outputs?: readonly string[];
-  /** The killing ends then (milliseconds since 1970), and the installer is let through. */
+  /** After this time (milliseconds since 1970), the installer is no longer killed. */
   readonly until: number;
   /** The most passes, each on new hosts. */
   readonly passes: number;
 }
 
 /**
- * Kills the installer at one entry of its journal after the other: at the first that it was not killed at yet, then starts
- * it again. What a chain does not come by (a change that the killed one's children had finished) is sought on fresh hosts.
+ * Kills the installer at each journal entry in turn, and restarts it.
+ * Missed entries, such as changes that the killed installer's children finished, are retried on fresh hosts.
  */
 export async function killAtEntries(
   lab: Lab,
@@ -67,12 +70,12 @@ export async function killAtEntries(
   let suffered = new Set(goingOn?.suffered ?? []);
   const detail: string[] = [];
   let [starts, failed, survived] = [0, 0, true];
-  // Some of what putting a master back comes by it does only the first time.
+  // Some entries occur only the first time that a master is re-added.
   let anew = kills.shape === 'readd';
   for (let pass = goingOn?.pass ?? 1; pass <= kills.passes; pass += 1) {
     const missing = wanted.filter(name => !suffered.has(name));
     if (missing.length === 0) break;
-    // Of several runs, nobody knows which one was the last.
+    // With several runs, it is unknown which one ran last.
     const resumed = pass === goingOn?.pass && kills.shape !== 'rotate-ca';
     keep(underWayFile, {
       trial: kills.trial,
@@ -80,7 +83,8 @@ export async function killAtEntries(
       pass,
       suffered: [...suffered],
     } satisfies UnderWay);
-    // The first pass of a whole run is killed wherever it comes by: also at entries that an undisturbed one has not.
+    // The first pass of a full trial kills at every entry, including those that an undisturbed run does not
+    // have.
     const only = pass === 1 && isOfAll ? {} : { only: missing };
     const { ground, chain, differs } = await onePass(
       lab,
@@ -160,21 +164,21 @@ async function onePass(
   await joining.stop();
   order(ground.master, {});
   const differs = [...lost, ...(chain.through ? await comesToTheSame(ground, reference) : [])];
-  // Where this pass was begun in an earlier run, each kill had a start of its own.
+  // If this pass began in an earlier run, each of those kills had its own start.
   return { ground, chain: { ...chain, starts: chain.starts + before }, differs };
 }
 
-/** In what a cluster that came through is not an undisturbed one: what is there, and what one more start would still do. */
+/** How a finished cluster differs from an undisturbed one: its state, and what another run would still change. */
 export async function comesToTheSame(ground: Ground, { state }: Undisturbed): Promise<readonly string[]> {
   try {
     await whole(ground);
   } catch (problem) {
     return [problem instanceof Error ? problem.message : String(problem)];
   }
-  // As the last run of a replacement of the CAs says: the join command has the hash of the old one.
+  // The last run of a CA rotation asks for this: the join command still has the old CA's hash.
   if (ground.runs.length > 1) await install(ground.master, 'join-command');
   const again = await install(ground.master, ground.again);
-  // What is only awaited, as where etcd has just elected a leader, changes nothing.
+  // A wait, for example after etcd has elected a leader, changes nothing.
   const changed = eventsOfType(again.events, 'change-started').filter(
     ({ change }) => change.kind !== 'await',
   );

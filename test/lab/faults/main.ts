@@ -19,15 +19,15 @@ interface FaultOptions {
   readonly document: boolean;
   readonly only?: string;
   readonly seed: number;
-  /** Until when the installer is killed at one entry after the other, or struck in one stage after the other; milliseconds since 1970. */
+  /** The time at which fault injection stops, in milliseconds since 1970. */
   readonly until: number;
-  /** A regular expression: only entries whose names match are killed at, and only faults in stages ("clients: DNS away") that match are made. */
+  /** A regular expression that selects the entries to kill at, and the faults in stages ("clients: DNS away"). */
   readonly matching?: string;
-  /** How often at most a trial that kills starts on new hosts, for the entries that it has missed. */
+  /** The maximum number of passes on fresh hosts that a kill trial makes for missed entries. */
   readonly passes?: number;
 }
 
-/** Reads the words behind `faults`; throws with a sentence for a wrong one. */
+/** Parses the arguments after `faults`, and throws if one is invalid. */
 function faultOptions(words: readonly string[]): FaultOptions {
   const rest = [...words];
   let options: FaultOptions = {
@@ -80,7 +80,10 @@ function document(): void {
   writeFileSync(documented, `${before}${marks[0]}\n\n${tableOf(made)}\n${marks[1]}${after}`);
 }
 
-/** Tries one fault after the other; what was tried with this product before is not tried again unless it is named. Returns whether all were survived. */
+/**
+ * Runs the trials in order, and returns whether all were survived.
+ * Skips a trial that is already recorded for this program, unless it is named.
+ */
 export async function faults(words: readonly string[], report: (line: string) => void): Promise<boolean> {
   const options = faultOptions(words);
   if (options.document) {

@@ -1,14 +1,14 @@
-/** Where a host of the lab has what its faults are made with. */
+/** The directory of the fault injection files on a lab host. */
 export const place = '/root/lab-faults';
 
-/** What the installer's process on a host is to suffer; the file `order.json` of the place. */
+/** The faults to inject into the installer's process, stored as `order.json` in that directory. */
 export interface Order {
   readonly kill?: {
-    /** In relation to the entry's writing; `within` leaves half a line. */
+    /** Relative to the write of the entry. `within` leaves half a line. */
     readonly when: 'before' | 'after' | 'within';
     /** Entries to kill at, by name; each once, in the order that they come. All where absent. */
     readonly only?: readonly string[];
-    /** What comes before the names of its entries, where several runs have the same ones. */
+    /** A prefix for the entry names, if several runs have the same entries. */
     readonly run?: string;
   };
   /** How far its clock is off. */

@@ -8,7 +8,7 @@ import type { Verdict } from './verdict';
 
 const shape = 'one master';
 
-/** A stack is what an operator must never be shown. */
+/** An operator must never see a stack trace. */
 const stack = /^\s+at .+:\d+:\d+\)?$/m;
 
 /** Runs the installer under a fault, takes the fault away, runs it again, and compares. */

@@ -25,7 +25,7 @@ import { differences, endStateOf } from './end-state';
 import type { EndState } from './end-state';
 import { entryNames } from './entries';
 
-/** What an install that nothing befell has written to its journal, and brought about. */
+/** The journal and the end state of an installation without faults. */
 export interface Undisturbed {
   readonly product: string;
   readonly journal: string;
@@ -34,7 +34,7 @@ export interface Undisturbed {
   readonly ms: number;
 }
 
-/** Where a fault run keeps what it knows, so that it goes on where it was. */
+/** The directory where a fault run saves its progress, so that it can resume. */
 export const record = join(root, 'dist-faults');
 
 /** Reads a file of the record; undefined where there is none. */
@@ -51,7 +51,7 @@ export function keep(name: string, content: unknown): void {
   renameSync(`${path}.new`, path);
 }
 
-/** What a run consists of. The bundle as a whole is another one with each change of the docs, and each time that it is made: what V8 compiled differs. */
+/** The files that define the program. The whole bundle changes with the docs, and V8's code cache with every build. */
 const programParts = ['dist/start.cjs', 'dist/program.cjs', 'kube-el7-install', 'templates'];
 
 function filesBelow(path: string): readonly string[] {
@@ -61,13 +61,13 @@ function filesBelow(path: string): readonly string[] {
     .flatMap(name => filesBelow(join(path, name)));
 }
 
-/** The commit and the program that are tried: what was found with another one says nothing of this one. */
+/** The commit and the program under test. Results from another program do not apply. */
 export function productTried(): string {
   const commit = execFileSync('git', ['describe', '--always', '--dirty', '--exclude=*'], {
     cwd: root,
     encoding: 'utf8',
   });
-  // Nor does what was found with another container runtime or release.
+  // Nor do results from another container runtime or release.
   const hash = createHash('sha256').update([labRuntime, ...wantedReleases()].join(' '));
   for (const path of programParts.flatMap(part => filesBelow(join(bundleFolder, part)))) {
     hash.update(`${relative(bundleFolder, path)}\0`).update(readFileSync(path));
@@ -75,7 +75,7 @@ export function productTried(): string {
   return `${commit.trim()}, program ${hash.digest('hex').slice(0, 12)}`;
 }
 
-/** Whether two trials were of the same program: its files tell, and the commit may be one of tests or docs. */
+/** Whether two trials ran the same program. Only its files count: a commit may change just tests or docs. */
 export function isSameProduct(one: string, other: string): boolean {
   const program = (product: string): string => product.replace(/^.*, /, '');
   return program(one) === program(other);
@@ -83,7 +83,7 @@ export function isSameProduct(one: string, other: string): boolean {
 
 const journalFile = 'var/lib/kube-el7-install/journal.jsonl';
 
-/** Waits until a cluster is all that it should be, by what it says itself. */
+/** Waits until the cluster reports that it is complete and healthy. */
 export async function whole(ground: Ground): Promise<void> {
   const { nodes, master } = ground;
   if (nodes.masters.length > 1) return becomesWhole(master, nodes.masters, nodes.workers);
@@ -93,7 +93,7 @@ export async function whole(ground: Ground): Promise<void> {
   );
 }
 
-/** In what a cluster differs from an undisturbed one, once it no longer changes; empty where in nothing. */
+/** How a cluster differs from an undisturbed one after it has settled. Empty if it does not. */
 export async function differsFrom(
   state: EndState,
   { nodes }: Ground,
@@ -114,7 +114,7 @@ function entriesOf({ runs }: Ground, journal: string): readonly string[] {
   return runs.length === 1 ? names : names.slice(0, last + 1);
 }
 
-/** An install that nothing befalls, of this product; done once. */
+/** Runs an installation without faults as the reference, once per program. */
 export async function undisturbed(
   lab: Lab,
   shape: Shape,

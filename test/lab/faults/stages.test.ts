@@ -14,7 +14,7 @@ const journal = (...entries: readonly object[]): string =>
 const change = (type: string, step: string): object => ({ type, step, index: 0 });
 
 describe('the stages of a run', () => {
-  it('are those that it said, with whether anything was changed there', () => {
+  it('are read from the journal, each with whether it changed anything', () => {
     const all = journal(change('change-started', 'docker'), change('change-started', 'etcd'));
     expect([...stagesIn(all)]).toEqual([
       ['prepare', true],
@@ -23,7 +23,7 @@ describe('the stages of a run', () => {
     ]);
   });
 
-  it('are under way while a change is, and where there are none while a step is', () => {
+  it('are in progress during a change, or during a step if they have no changes', () => {
     const wanted = new Map([
       ['prepare', true],
       ['verify', false],
@@ -45,7 +45,7 @@ describe('the faults of each stage', () => {
     ['verify', false],
   ]);
 
-  it('are made one after the other, and said in the end with what there was no time for', () => {
+  it('are injected in order, and the remaining ones are reported', () => {
     const outstanding = new Outstanding(stages, ['a cut', 'a drop']);
     expect(outstanding.next('prepare')).toBe('a cut');
     expect(outstanding.next('prepare')).toBe('a drop');
@@ -56,7 +56,7 @@ describe('the faults of each stage', () => {
     expect(() => outstanding.next('prepare')).toThrow('nothing is to be made in prepare any more');
   });
 
-  it('are of a run by its name, which a journal that says nothing has not', () => {
+  it('belong to the run that the journal names, and to none if it is empty', () => {
     expect(runIn(`${JSON.stringify({ type: 'run-started', run: 'one' })}\n{"ty`)).toBe('one');
     expect(runIn('')).toBeUndefined();
   });

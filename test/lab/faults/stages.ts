@@ -26,7 +26,7 @@ export function stagesIn(journal: string): ReadonlyMap<string, boolean> {
   return new Map(stages.map(({ id, steps }) => [id, steps.some(step => changed.has(step.id))]));
 }
 
-/** Of some stages the first one that a run is in the midst of: a change is under way there, or a step where it has no changes. */
+/** The first wanted stage in progress: it has a running change, or a running step if it has no changes. */
 export function stageUnderWay(journal: string, wanted: ReadonlyMap<string, boolean>): string | undefined {
   const entries = entriesIn(journal);
   const stages = entries.find(({ type }) => type === 'run-started')?.stages ?? [];
@@ -50,7 +50,7 @@ export function waitsFor(step: string, journal: string): boolean {
   return entriesIn(journal).some(entry => entry.type === 'wait-started' && entry.step === step);
 }
 
-/** The run that a journal is of; undefined where it says nothing. */
+/** The ID of a journal's run. Undefined if the journal is empty. */
 export function runIn(journal: string): string | undefined {
   return entriesIn(journal)[0]?.run;
 }

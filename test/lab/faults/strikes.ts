@@ -6,7 +6,7 @@ import { signal } from '../hosts/processes';
 import type { LabHost } from '../lab';
 import type { Ground } from './cluster';
 
-/** Who is struck: the hosts, and the ssh through which the installer is watched. */
+/** The targets of a fault: the hosts, and the ssh session that watches the installer. */
 export interface Struck extends Ground {
   readonly watching: Running;
 }
@@ -14,7 +14,7 @@ export interface Struck extends Ground {
 /** A fault from outside that is over when this resolves. */
 export type Strike = (struck: Struck) => Promise<void>;
 
-/** Ends the ssh of whoever watches, and its other end: the terminal hangs up. */
+/** Kills both ends of the watching ssh session, so that the terminal hangs up. */
 export const dropSsh: Strike = async ({ watching, master }) => {
   watching.kill('SIGKILL');
   const sessions = master.processes().filter(({ arguments: [first = ''] }) => /^sshd: root@pts/.test(first));
@@ -51,7 +51,7 @@ export function networkAway(lastsMs: number): Strike {
   };
 }
 
-/** No name is known to any host but its own: what it asks for is refused at once. */
+/** Each host resolves only its own name. Other lookups fail immediately. */
 export function namesAway(lastsMs: number): Strike {
   return async ({ nodes }) => {
     const files = nodes.masters.map(host => ({ path: join(host.rootPath, 'etc/hosts'), host }));

@@ -13,12 +13,12 @@ import { journalOn, Outstanding, runIn, stagesIn, stageUnderWay } from './stages
 import type { Strike } from './strikes';
 import type { Verdict } from './verdict';
 
-/** Starts in a row that may fail by themselves. */
+/** How many consecutive starts may fail without an injected fault. */
 const patience = 3;
-/** How often hosts are made anew for stages that were over before each fault had its turn. */
+/** The maximum number of passes on fresh hosts, for stages that ended before all faults were injected. */
 const passes = 10;
 
-/** What an operator does who sits at a terminal over ssh: starts the installer, or looks on where a run is in progress. */
+/** Acts as an operator in an ssh terminal: starts the installer, or attaches to a run in progress. */
 function watch({ master, flags }: Ground): Running {
   const words = installersOn(master).length > 0 ? 'attach --output json' : flags;
   const command = `cd ${installerDirectory} && exec ./kube-el7-install ${words}`;
@@ -28,7 +28,7 @@ function watch({ master, flags }: Ground): Running {
 interface Struck {
   readonly shape: Shape;
   readonly strikes: Readonly<Record<string, Strike>>;
-  /** The striking ends then (milliseconds since 1970), and the installer is let through. */
+  /** After this time (milliseconds since 1970), no more faults are injected. */
   readonly until: number;
   /** Only these are made: "clients: DNS away". */
   readonly matching: RegExp;
@@ -40,7 +40,7 @@ interface Course {
   readonly through: boolean;
 }
 
-/** Lets the installer run, struck by each fault once in each stage, and starts it again whenever it has ended before it was through. */
+/** Injects each fault once in each stage, and restarts the installer whenever it exits before it has finished. */
 async function course(
   ground: Ground,
   { strikes, until }: Pick<Struck, 'strikes' | 'until'>,
@@ -51,7 +51,7 @@ async function course(
   let [starts, inRow] = [0, 0];
   for (;;) {
     await ground.master.boot();
-    // Of a run that was cut off the journal still says that it is in the midst of something.
+    // The journal of an interrupted run still shows work in progress.
     const cutOff = installersOn(ground.master).length === 0 ? runIn(journalOn(ground.master)) : undefined;
     const watching = watch(ground);
     starts += 1;
@@ -79,13 +79,13 @@ async function course(
     }
     if (over.code === 0) return { starts, failures, through: true };
     inRow = wasStruck ? 0 : inRow + 1;
-    // A run that goes on by itself is looked at again; that is no failure.
+    // If the run continues in the background, the next start attaches to it. That is not a failure.
     if (installersOn(ground.master).length === 0 && over.code !== 255) failures.push(over.said);
     if (inRow >= patience) return { starts, failures, through: false };
   }
 }
 
-/** Faults from outside, each once in each stage of a run, one after the other, and what comes of them. */
+/** Injects each external fault once in each stage of a run, and returns the verdict. */
 export async function strikeStages(
   lab: Lab,
   { shape, strikes, until, matching }: Struck,

@@ -17,7 +17,7 @@ const made: Made = {
   note: 'in 12 of 12 stages',
 };
 
-it('the table says what was tried, what was missed, and what was not survived with what was seen', () => {
+it('the table lists tried and missed faults, with details of those that were not survived', () => {
   const lost = {
     ...made,
     fault: 'power cut',

@@ -10,9 +10,9 @@ import type { Verdict } from './verdict';
 /** One line of the table. */
 export interface Trial {
   readonly name: string;
-  /** Under which name it is recorded, where that is another one. */
+  /** The name in the record, if it differs. */
   readonly recordedAs?: string;
-  /** What befalls, for the table. */
+  /** The description of the fault, for the table. */
   readonly fault: string;
   readonly perform: (lab: Lab, report: (line: string) => void) => Promise<Verdict>;
 }
@@ -83,9 +83,8 @@ function clock(name: string, fault: string, byMs: number): Trial {
 }
 
 /**
- * Everything that is tried. Hours; `until` (milliseconds since 1970) ends the killing at entries and the striking in stages
- * before all had their turn, and `matching` limits the killing to those whose names match,
- * and the striking to those ("clients: DNS away").
+ * All trials, which take hours. `until` (milliseconds since 1970) stops the fault injection early.
+ * `matching` selects the entries to kill at, and the faults in stages ("clients: DNS away").
  */
 export function allTrials(until = Infinity, matching?: string, passes = PASSES): readonly Trial[] {
   const kills = (
@@ -139,7 +138,7 @@ export function allTrials(until = Infinity, matching?: string, passes = PASSES):
   ];
 }
 
-/** Some, for every change of the program; at which entries it is killed depends on the seed. */
+/** A short selection for every change of the program. The seed selects the entries to kill at. */
 export function shortTrials(seed: number): readonly Trial[] {
   const also = /^change-started packages: |^wait-started etcd: /;
   const outputs = [

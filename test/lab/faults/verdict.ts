@@ -6,7 +6,7 @@ export interface Verdict {
   /** How often the installer was started, and how many of the starts ended with a failure of their own. */
   readonly starts: number;
   readonly failures: number;
-  /** What was to be tried and did not come about. */
+  /** Planned faults that were not injected. */
   readonly missed: readonly string[];
   /** What went wrong, or was seen. */
   readonly detail: readonly string[];

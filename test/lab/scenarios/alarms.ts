@@ -11,7 +11,7 @@ interface Report {
   readonly notExamined: readonly { readonly title: string; readonly reason: string }[];
 }
 
-/** What doctor reports on a host of a healthy cluster, but for codes that are expected: each would be a false alarm. */
+/** doctor's findings on a host of a healthy cluster, except the expected codes. Each is a false alarm. */
 export async function alarms(host: LabHost, expected: readonly string[] = []): Promise<readonly string[]> {
   const { stdout, stderr } = await host.run(`${home}/kube-el7-install doctor --output json`);
   if (!stdout.startsWith('{')) throw new Error(`doctor on ${host.name}: ${stdout}${stderr}`);

@@ -7,7 +7,7 @@ import { kubectl } from './support';
 
 const etcdPki = '/etc/kubernetes/pki/etcd';
 
-/** Asserts that the single master is what was promised: Ready, its etcd and tiller answering over TLS to whom they should, and to nobody else. */
+/** Asserts that the single master is Ready, and that etcd and tiller answer only authorized TLS clients. */
 export async function expectWorkingMaster(
   host: LabHost,
   options: { readonly tiller: boolean; readonly workers?: readonly string[]; readonly flags?: string },
@@ -37,8 +37,9 @@ async function expectEtcd(host: LabHost): Promise<void> {
   const refused = await host.run(`curl -sS --tls-max 1.2 --cacert ${etcdPki}/ca.crt ${url}`);
   expect(refused.code).not.toBe(0);
   expect(refused.stderr).toMatch(/alert bad certificate/i);
-  const peer = await host.run(`curl -sS --cacert ${etcdPki}/ca.crt https://${host.address}:2380/members`);
-  expect(peer.code).not.toBe(0);
+  const members = `https://${host.address}:2380/members`;
+  const peer = await host.run(`curl -sS --tls-max 1.2 --cacert ${etcdPki}/ca.crt ${members}`);
+  expect(peer.stderr).toMatch(/alert bad certificate/i);
 }
 
 async function expectTiller(host: LabHost): Promise<void> {
@@ -77,7 +78,7 @@ export async function expectServiceReachable(
   expect(output).toContain(registry.split(':')[0]);
 }
 
-/** What each station on the way to the service says of it, from the pod behind it to the worker's netfilter. */
+/** Diagnostics for each hop to the service, from its pod to the worker's netfilter rules. */
 async function pathOfService(master: LabHost, worker: LabHost): Promise<string> {
   const asked = await Promise.all([
     master.run('kubectl get pods -o wide'),

@@ -26,7 +26,7 @@ describe('a hardened single master with containerd, from a registry with a CA an
     master = await freshHost(lab, 'master1', site);
   });
 
-  test('is installed, and no docker with it', async () => {
+  test('is installed without docker', async () => {
     expect(complaint(await install(master))).toBe('');
     await expectWorkingMaster(master, { tiller: false });
     const runtimes = await kubectl(
@@ -37,11 +37,11 @@ describe('a hardened single master with containerd, from a registry with a CA an
     expect((await master.run('rpm -q docker')).code).not.toBe(0);
   });
 
-  test("keeps the registry's login to root alone", async () => {
+  test('makes the registry login readable only by root', async () => {
     expect(await master.succeed('stat -c %a /etc/containerd/config.toml')).toBe('600\n');
   });
 
-  test('encrypts Secrets, logs requests, and lacks only what is left out of the benchmark', async () => {
+  test('encrypts Secrets, logs requests, and fails only the CIS checks that hardening leaves out', async () => {
     const pki = '/etc/kubernetes/pki/etcd';
     const stored = await master.succeed(
       `ETCDCTL_API=3 /var/lib/kube-el7-install/bin/etcdctl --endpoints https://127.0.0.1:2379 --cacert ${pki}/ca.crt --cert ${pki}/healthcheck-client.crt --key ${pki}/healthcheck-client.key get --prefix /registry/secrets/ --print-value-only | grep -ao 'k8s:enc:[a-z]*:v1:key1:\\|kind.*Secret' | sort -u`,

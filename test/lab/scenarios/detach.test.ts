@@ -16,10 +16,10 @@ async function statusOf(host: LabHost): Promise<Status> {
   return JSON.parse(await host.succeed(`${home}/kube-el7-install status --output json`)) as Status;
 }
 
-/** What engines are met at, and told by. */
+/** Finds the sockets and request files of engines. */
 const met = "find /run/kube-el7-install -name '*.sock*' -o -name '*.request'";
 
-/** What a screen shows without what moves with the time: the head's clock, and how long things have lasted. */
+/** A screen without the parts that change over time: the header's clock and the durations. */
 function still(screen: string): string {
   return screen
     .replace(/ · attached/, '')
@@ -27,7 +27,7 @@ function still(screen: string): string {
     .replace(/ +/g, ' ');
 }
 
-describe('a run that nobody has to stay with', () => {
+describe('a detached run', () => {
   let lab: Lab;
   let master: LabHost;
   const terminals: Terminal[] = [];
@@ -52,14 +52,14 @@ describe('a run that nobody has to stay with', () => {
     for (const terminal of terminals) await terminal.close();
   });
 
-  test('there is none at first, and status and attach say so', async () => {
+  test('does not exist at first, as status and attach report', async () => {
     expect((await statusOf(master)).state).toBe('none');
     expect(await master.succeed(`${home}/kube-el7-install attach --output plain`)).toContain(
       'No run is in progress',
     );
   });
 
-  test('a failed step waits for an answer when its terminal is gone, and says so to whoever comes', async () => {
+  test('waits for an answer to a failed step after its terminal is gone, and reports that', async () => {
     const first = await opened('');
     for (const question of [1, 2, 3, 4]) {
       await first.shows(new RegExp(`question ${String(question)} of 4`), 90_000);
@@ -86,7 +86,7 @@ describe('a run that nobody has to stay with', () => {
     expect(enginesOf(master)).toHaveLength(1);
   });
 
-  test('two take part from other terminals, one answers, and both see the run go on', async () => {
+  test('continues in two attached terminals after one of them answers', async () => {
     const [one, other] = [await opened('attach'), await opened('attach')];
     await one.shows(/Cause/, 60_000);
     expect(await other.shows(/Cause/, 60_000)).toMatch(/r retry/);
@@ -99,10 +99,10 @@ describe('a run that nobody has to stay with', () => {
     await dropped(one);
   });
 
-  test('it goes on meanwhile, and is shown whole from another terminal', async () => {
+  test('continues while detached, and is shown in full in another terminal', async () => {
     expect((await statusOf(master)).state).toBe('at-work');
     const [one, other] = [await opened('attach'), await opened('')];
-    // A new start beside it shows it, too.
+    // Starting the installer again also attaches to the run.
     await other.shows(/attached[^]*Prepare host/, 90_000);
     await one.shows(/✔ Prepare host/, 300_000);
     await until('two terminals to show the same', 60_000, async () => {
@@ -112,13 +112,13 @@ describe('a run that nobody has to stay with', () => {
     await dropped(other);
   });
 
-  test('it stops at once where that is chosen, and leaves its terminal with 130', async () => {
+  test('stops immediately on request, and exits with code 130', async () => {
     const [one] = terminals;
     if (one === undefined) throw new Error('no terminal is attached');
     await one.press('C-c');
     await one.shows(/n stop now/);
     await one.press('n');
-    await one.said(/Pane is dead \(status 130|Stopped now/);
+    expect(await one.ended()).toBe('130');
     await dropped(one);
     await until('the engine to be gone', 20_000, () => {
       expect(enginesOf(master)).toEqual([]);
@@ -127,7 +127,7 @@ describe('a run that nobody has to stay with', () => {
     expect(await master.succeed(met)).toBe('');
   });
 
-  test('one that is killed with kill -9 is told plainly, and goes on when run again', async () => {
+  test('is reported clearly after kill -9, and resumes when run again', async () => {
     const installer = InstallUnderWay.start(master);
     await installer.reaches(
       'the control plane',
@@ -143,7 +143,7 @@ describe('a run that nobody has to stay with', () => {
     expect(text).toMatch(/was interrupted at/);
   });
 
-  test('one with --yes goes on to its end when its ssh is gone', async () => {
+  test('with --yes finishes after its ssh connection drops', async () => {
     const terminal = await opened('--yes --output plain');
     await terminal.shows(/begin .*/, 180_000);
     await until('the engine to be at work', 60_000, async () => {

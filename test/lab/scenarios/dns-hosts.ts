@@ -29,11 +29,11 @@ export async function expectDnsApart(master: LabHost): Promise<void> {
   expect(new Set(hosts).size, hosts.join()).toBeGreaterThan(1);
 }
 
-/** Waits until it has come to that without the installer, and nothing of the Deployment's former pods is left. */
+/** Waits until CoreDNS runs on different hosts without the installer's help, and its old pods are gone. */
 export async function dnsComesApart(master: LabHost): Promise<void> {
   await until('CoreDNS to run on different hosts', 240_000, async () => {
     await expectDnsApart(master);
-    // One that is ready elsewhere already may still be about to replace another one.
+    // A pod that is already ready on another host may still be about to replace an old one.
     await master.succeed(`${KUBECTL} rollout status deployment/coredns -n kube-system --timeout=1s`);
   });
 }

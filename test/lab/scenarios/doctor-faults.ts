@@ -43,7 +43,7 @@ const frontProxyUntil = (end: string): string =>
     `openssl ca -batch -notext -config /root/ca.cnf -md sha256 -cert front-proxy-ca.crt -keyfile front-proxy-ca.key -startdate 20260101000000Z -enddate "$(date -d '${end}' +%Y%m%d000000Z)" -in /root/csr -out front-proxy-client.crt`,
   ].join(' && ');
 
-/** What goes unnoticed until the next restart or failure: all of it at once. */
+/** Faults that go unnoticed until the next restart or failure. They are applied together. */
 export const quiet: readonly Fault[] = [
   {
     ...{ codes: ['service-disabled'], on: 'master1' },
@@ -151,7 +151,7 @@ const halfDone: readonly Fault[] = [
   },
 ];
 
-/** What nobody has looked after. */
+/** Faults that come from a lack of maintenance. */
 const neglected: readonly Fault[] = [
   {
     ...{ codes: ['certificate-expired'], on: 'master1' },
@@ -185,14 +185,14 @@ const neglected: readonly Fault[] = [
     mends: alarm('DEACTIVATE'),
   },
   {
-    // The last one: what the others do to etcd's directory must reach it.
+    // Must be last: the mount would hide what the other faults write to etcd's directory.
     ...{ codes: ['disk-space'], on: 'master1' },
     breaks: 'mount -t tmpfs -o size=3g none /var/lib/etcd',
     mends: 'umount /var/lib/etcd',
   },
 ];
 
-/** What stops something now, in groups that do not hide one another. */
+/** Faults with an immediate effect, in groups whose faults do not hide one another. */
 export const loud: readonly (readonly Fault[])[] = [
   halfDone,
   neglected,

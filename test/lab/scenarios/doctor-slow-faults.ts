@@ -27,7 +27,7 @@ globalThis.Date = class extends Now {
 };
 `;
 
-/** What time brings, with stand-ins for other clocks and another kernel. */
+/** Faults that develop over time, simulated with fake clocks and a fake kernel. */
 const aged: readonly Fault[] = [
   {
     ...{ codes: ['kernel'], on: 'master1' },

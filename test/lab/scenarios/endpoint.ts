@@ -3,7 +3,10 @@ import { first, joining } from './masters';
 import type { Nodes } from './masters';
 import { kubectl } from './support';
 
-/** Asserts that the VIP's endpoint stands wherever clients and nodes read where the API is, and that every apiserver's certificate is for it. */
+/**
+ * Asserts that all clients and nodes use the VIP as the API endpoint, and that every apiserver certificate
+ * includes it.
+ */
 export async function expectEndpoint(
   nodes: Nodes,
   vip: { readonly name?: string; readonly address?: string },

@@ -36,7 +36,7 @@ const ETCD = {
   },
 }[labRuntime];
 
-/** A real etcd damages nothing by itself: what a disk does to its data is done by hand here, and what is told is compared with what etcd does. */
+/** Simulates disk damage by hand, and compares the installer's report with what the real etcd does. */
 describe('a single master whose etcd has damaged data', () => {
   let lab: Lab;
   let master: LabHost;
@@ -71,21 +71,24 @@ describe('a single master whose etcd has damaged data', () => {
   test.each<readonly [string, (log: LogState, file: string) => string]>([
     ['as it was', () => 'true'],
     ['with its last record torn', ({ end: at }, file) => `truncate --size=${at - 3} ${file}`],
-  ])('is offered its own data %s, with the revision that etcd then has', async (_, damage) => {
-    await damaged(master, damage);
-    const output = await examined(master);
-    expect(output).toContain('Nothing that had reached its disk is lost.');
-    const [, revision] = /\bmember: revision (\d+)/.exec(output) ?? [];
-    await begin(master, ['etcd-cluster.yaml']);
-    expect(await outcome(master)).toBe('healthy');
-    // A lease that has run out meanwhile takes its keys along, and each counts.
-    expect(Number(await revisionOf(master))).toBeGreaterThanOrEqual(Number(revision));
-    const written = await modifiedAt(master, '/registry/configmaps/default/written-after-the-snapshot');
-    expect(written).toBeGreaterThan(0);
-    expect(written).toBeLessThanOrEqual(Number(revision));
-  });
+  ])(
+    "is offered its own data %s, with a revision between the last write and etcd's own",
+    async (_, damage) => {
+      await damaged(master, damage);
+      const output = await examined(master);
+      expect(output).toContain('Nothing that had reached its disk is lost.');
+      const [, revision] = /\bmember: revision (\d+)/.exec(output) ?? [];
+      await begin(master, ['etcd-cluster.yaml']);
+      expect(await outcome(master)).toBe('healthy');
+      // A lease that has expired in the meantime deletes its keys, which raises the revision.
+      expect(Number(await revisionOf(master))).toBeGreaterThanOrEqual(Number(revision));
+      const written = await modifiedAt(master, '/registry/configmaps/default/written-after-the-snapshot');
+      expect(written).toBeGreaterThan(0);
+      expect(written).toBeLessThanOrEqual(Number(revision));
+    },
+  );
 
-  test('starts without the end of its log where a sector of an earlier entry is zeros, which doctor tells', async () => {
+  test('starts without the end of its log if a sector of an earlier entry is zeroed, and doctor reports it', async () => {
     await damaged(
       master,
       (_, file) =>
@@ -98,7 +101,7 @@ describe('a single master whose etcd has damaged data', () => {
 
   test.each<readonly [string, RegExp, (log: LogState, file: string) => string]>([
     [
-      'a byte of its log is another one',
+      'a byte of its log has changed',
       /its log is damaged \(etcdmain: walpb: crc mismatch\)/,
       // In the data of an entry: etcd reports other errors for other parts, and ignores all after some of them.
       (_, file) =>
@@ -110,29 +113,26 @@ describe('a single master whose etcd has damaged data', () => {
       () => `truncate --size=$(($(stat -c %s ${MEMBER}/snap/db) / 2)) ${MEMBER}/snap/db`,
     ],
     [
-      'a page in three of its database is zeros',
+      'every third page of its database is zeroed',
       /its database is damaged \(panic: freepages/,
       () =>
         `for at in $(seq 2 3 $(($(stat -c %s ${MEMBER}/snap/db) / 4096 - 1))); do dd if=/dev/zero of=${MEMBER}/snap/db bs=4096 seek=$at count=1 conv=notrunc status=none; done`,
     ],
-  ])(
-    'is not offered its own data where %s, is told why, and is offered a snapshot',
-    async (_, why, damage) => {
-      await damaged(master, damage);
-      await begin(master, ['etcd-cluster.yaml']);
-      expect(await outcome(master)).toBe('ended');
-      const output = await examined(master);
-      expect(output).toMatch(why);
-      expect(output).toContain("This host's own etcd data cannot be used: ");
-      expect(output).not.toMatch(/\bmember\)?: revision/);
-      expect(output).not.toContain('Nothing that had reached its disk is lost');
-      expect(output).toContain(`${SNAPSHOTS}/nightly.db: revision`);
-      await end(master);
-    },
-  );
+  ])('is offered a snapshot instead of its own data, with the reason, if %s', async (_, why, damage) => {
+    await damaged(master, damage);
+    await begin(master, ['etcd-cluster.yaml']);
+    expect(await outcome(master)).toBe('ended');
+    const output = await examined(master);
+    expect(output).toMatch(why);
+    expect(output).toContain("This host's own etcd data cannot be used: ");
+    expect(output).not.toMatch(/\bmember\)?: revision/);
+    expect(output).not.toContain('Nothing that had reached its disk is lost');
+    expect(output).toContain(`${SNAPSHOTS}/nightly.db: revision`);
+    await end(master);
+  });
 });
 
-/** Hides etcd and the apiserver from the kubelet, which passes over names with a dot, and waits until etcd has ended. */
+/** Hides the etcd and apiserver manifests from the kubelet, which ignores dotfiles, and waits until etcd has stopped. */
 async function end(host: LabHost): Promise<void> {
   for (const pod of PODS)
     await host.succeed(`cd ${MANIFESTS} && if [ -e ${pod} ]; then mv ${pod} .${pod}; fi`);
@@ -147,7 +147,7 @@ async function begin(host: LabHost, pods: readonly string[]): Promise<void> {
   for (const pod of pods) await host.succeed(`cd ${MANIFESTS} && mv .${pod} ${pod}`);
 }
 
-/** Puts the data back as it was, and does something to it; the log is read before. */
+/** Restores the original data, reads the log, and then applies the damage. */
 async function damaged(host: LabHost, damage: (log: LogState, file: string) => string): Promise<void> {
   await end(host);
   await host.succeed(`rm -rf ${MEMBER} && cp --archive --sparse=always ${WHOLE} ${MEMBER}`);
@@ -159,7 +159,7 @@ async function damaged(host: LabHost, damage: (log: LogState, file: string) => s
   await host.succeed(damage(state, file));
 }
 
-/** What is found out before anything is done. */
+/** The findings of the preflight checks. */
 async function examined(host: LabHost): Promise<string> {
   const run = await install(host, 'readd-member --yes --output json');
   expect(run.code).toBe(2);
@@ -168,7 +168,7 @@ async function examined(host: LabHost): Promise<string> {
     .join('\n');
 }
 
-/** What becomes of the real etcd with its real data. */
+/** Whether the real etcd becomes healthy or exits with this data. */
 async function outcome(host: LabHost): Promise<string> {
   return until('etcd to be healthy, or to end', 90_000, async () => {
     const health = await host.run(`curl --silent --max-time 2 ${TLS} https://127.0.0.1:2379/health`);

@@ -12,7 +12,10 @@ async function authority(host: LabHost, { certPath, keyPath }: typeof CLUSTER_CA
   return { cert: await host.read(certPath), key: new Secret(await host.read(keyPath)) };
 }
 
-/** Replaces all certificates on a host, except CAs, by ones that say the same and expired a month ago. A worker's are signed on a master. */
+/**
+ * Replaces all certificates on a host, except CAs, with equivalent ones that expired a month ago.
+ * A worker's are signed on a master.
+ */
 export async function expire(host: LabHost, master = host): Promise<void> {
   const paths = CERTIFICATE_PLACES.map(({ path }) => path).join(' ');
   const texts = new Map<string, string>();

@@ -5,7 +5,7 @@ import type { Face, LabHost } from '../lab';
 import { eventsOfType, fileTimes, furtherHost, install, powerOffOthers } from './support';
 import type { InstallRun } from './support';
 
-/** A host as sites have them, and what the preflight says of it: findings by check and level. */
+/** A host configuration found at real sites, and the expected findings by check and level. */
 interface Case {
   readonly faces: readonly Face[];
   readonly says: readonly (readonly [check: string, level: Finding['level'], message: RegExp])[];
@@ -37,7 +37,7 @@ const cases: readonly Case[] = [
   { faces: ['kubelet-file'], says: [['kubelet', 'fatal', /--hostname-override=node\.example/]] },
 ];
 
-/** What a run says beside what is right; how busy this machine's disk is, is no matter of the host. */
+/** The findings that are not ok. Disk latency is left out: it depends on this machine, not on the host. */
 function complaints(run: InstallRun): readonly string[] {
   const finished = eventsOfType(run.events, 'check-finished').filter(({ id }) => id !== 'disk-latency');
   return finished.flatMap(({ id, findings }) =>
@@ -50,7 +50,7 @@ function findingPattern(level: string, { source }: RegExp): RegExp {
   return new RegExp(`^${level}: ${source.startsWith('^') ? source.slice(1) : `.*${source}`}`);
 }
 
-describe('the preflight on hosts as sites have them', () => {
+describe('preflight checks on host configurations found at real sites', () => {
   let lab: Lab;
   let plain: readonly string[];
   const roles = ['master1', 'master2', 'master3', 'worker1'];
@@ -86,7 +86,7 @@ describe('the preflight on hosts as sites have them', () => {
           expect.stringMatching(findingPattern(level, message)),
         );
       }
-      // Of a host that is otherwise plain nothing else is said.
+      // There are no other findings than on a plain host.
       const expected = says.filter(([, level]) => level !== 'ok').map(([check]) => check);
       const more = complaints(run).filter(
         line => !plain.includes(line) && !expected.includes(line.split(' ')[0] ?? ''),

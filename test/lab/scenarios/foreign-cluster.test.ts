@@ -14,7 +14,7 @@ const scripts = ['bare-install.sh', 'bare-flannel.sh'].map(name =>
   fileURLToPath(new URL(`../${name}`, import.meta.url)),
 );
 
-/** kubeadm's own way, with nothing but its flags for the lab's registry: a stacked etcd, in the host's container runtime. */
+/** kubeadm's defaults, apart from the lab's registry: a stacked etcd in the host's container runtime. */
 function kubeadmConfiguration(lab: Lab, host: LabHost): string {
   return [
     'apiVersion: kubeadm.k8s.io/v1beta2',
@@ -58,7 +58,7 @@ describe('a master that another tool made', () => {
     expect((await master.run(`ls ${keptFolder}`)).code).not.toBe(0);
   }
 
-  /** The object of that name is in what was kept, which has the hash and revision that were noted, and opens. */
+  /** Asserts that the kept snapshot has the recorded hash and revision, can be restored, and contains the object. */
   async function expectKept(name: string): Promise<void> {
     const folder = `${keptFolder}/${(await master.succeed(`ls ${keptFolder}`)).trim().split('\n').at(-1) ?? ''}`;
     const image = `${lab.registry.plain}/etcd:3.4.23`;
@@ -108,7 +108,7 @@ describe('a master that another tool made', () => {
     await expectKept(name);
   }
 
-  test('by commands alone, under the names that this product uses, is reset only with the loss accepted, and saved first', async () => {
+  test("by script, with this installer's file names, is reset only with --accept-data-loss, after a snapshot", async () => {
     for (const script of scripts) await master.copyIn(script, '/root/');
     await master.succeed(
       `bash /root/bare-install.sh ${lab.registry.plain} ${lab.kubernetesVersion} ${labRuntime}`,
@@ -119,7 +119,7 @@ describe('a master that another tool made', () => {
     await refusedThenReset('made-by-hand', '/etc/kubernetes/manifests/etcd-init.yaml');
   });
 
-  test('by kubeadm with its own etcd likewise', async () => {
+  test('by kubeadm, with a stacked etcd, is reset only with --accept-data-loss, after a snapshot', async () => {
     await master.write('/root/kubeadm.yaml', kubeadmConfiguration(lab, master));
     await master.succeed('kubeadm init --config /root/kubeadm.yaml', { timeoutMs: patiently(10 * minutes) });
     await refusedThenReset('made-by-kubeadm', '/etc/kubernetes/manifests/etcd.yaml');

@@ -1,6 +1,6 @@
 import type { LabHost } from '../lab';
 
-/** What the installer keeps of itself, and what programs write by themselves as they run: neither is a part of how a host is. */
+/** The installer's own files and the runtime data of other programs are not part of a host's state. */
 const passedOver = [
   '/var/lib/kube-el7-install',
   '/var/lib/docker',
@@ -22,7 +22,7 @@ const ownFiles = [
   '/var/lib/logrotate',
 ];
 
-/** How a host is: its packages, its files with modes and contents, its services, its network as the kernel has it. A line each, so that a difference can be read. */
+/** A host's packages, files (mode and content), services and network state. One line each, for readable diffs. */
 export async function hostState(host: LabHost): Promise<readonly string[]> {
   const pruned = [...passedOver, ...ownFiles].map(path => `-path ${path}`).join(' -o ');
   const places = '/etc /root /opt /usr/lib/systemd /usr/bin /usr/local /var/lib';

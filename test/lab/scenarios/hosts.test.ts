@@ -5,7 +5,7 @@ import { dnsOnly } from '../hosts/dns';
 import { Lab, until } from '../lab';
 import type { LabHost } from '../lab';
 
-/** What nobody else has: machine-id, UUID and ssh key. */
+/** The values that are unique to a host: machine-id, UUID and ssh key. */
 async function identityOf(host: LabHost): Promise<readonly string[]> {
   const files = ['/etc/machine-id', '/sys/class/dmi/id/product_uuid', '/etc/ssh/ssh_host_ed25519_key.pub'];
   return Promise.all(files.map(file => host.read(file)));
@@ -22,7 +22,7 @@ describe('a host of the lab', () => {
     await master.boot();
   });
 
-  test('has the face of EL7', async () => {
+  test('looks like EL7', async () => {
     expect(await master.read('/etc/os-release')).toMatch(/^ID="centos"$[^]*^VERSION_ID="7"$/m);
     expect(await master.read('/sys/class/dmi/id/sys_vendor')).toBe('VMware, Inc.\n');
     expect(await master.succeed('getenforce; setenforce 0; getenforce')).toBe('Enforcing\nPermissive\n');
@@ -39,7 +39,7 @@ describe('a host of the lab', () => {
     expect((await master.run('date --set=2020-01-01')).code).not.toBe(0);
   });
 
-  test('keeps what was written over a power cut and a clean reboot, and its runtime files over neither', async () => {
+  test('keeps its files after a power cut and a reboot, but loses its runtime files', async () => {
     await master.write('/root/kept', 'still here', 0o600);
     await master.write('/run/lost', 'gone', 0o600);
     await master.powerCut();
@@ -57,7 +57,7 @@ describe('a host of the lab', () => {
     expect(await master.read('/root/kept')).toBe('still here');
   });
 
-  test('is not heard while it is partitioned', async () => {
+  test('is unreachable while it is partitioned', async () => {
     const worker = lab.host('worker1');
     await worker.boot();
     const ping = 'ping -c 1 -W 1 worker1';
@@ -69,7 +69,7 @@ describe('a host of the lab', () => {
     await worker.remove();
   });
 
-  test('is reached through the load balancer while it takes connections, by any address of its name', async () => {
+  test('is reachable at every address of the load balancer while it accepts connections', async () => {
     const { name, addresses, port } = await lab.loadBalancer([lab.host('worker1'), master]);
     await master.succeed(
       `systemd-run -q --unit=taken socat TCP-LISTEN:${String(port)},fork,reuseaddr SYSTEM:hostname`,
@@ -86,13 +86,18 @@ describe('a host of the lab', () => {
     await master.succeed('systemctl stop taken');
   });
 
-  test('shows its processes, and no other host', async () => {
+  test('lists its own processes, and none of another host', async () => {
     const running = master.start('exec sleep 7654321');
     const words = ['sleep', '7654321'];
     await until('the process to be seen', 20_000, () => {
       expect(master.processes().map(({ arguments: found }) => found)).toContainEqual(words);
     });
-    expect(lab.host('worker2').processes()).toEqual([]);
+    const worker = lab.host('worker1');
+    await worker.boot();
+    const others = worker.processes();
+    await worker.remove();
+    expect(others).not.toEqual([]);
+    expect(others.map(({ arguments: found }) => found)).not.toContainEqual(words);
     await master.succeed('pkill -f "^sleep 7654321"');
     await running.result;
   });
@@ -128,7 +133,7 @@ describe('a host of the lab', () => {
     };
     await expectFaces(worker);
     expect(await master.succeed(`getent hosts ${worker.name}`)).toContain(`${worker.address} `);
-    // Over the other cards nobody is reached.
+    // The other network interfaces are unreachable.
     await master.reset({ faces: ['no-default-route'] });
     await master.boot();
     expect(await master.succeed('ip -4 route show default')).toBe('');
@@ -146,12 +151,12 @@ describe('a host of the lab', () => {
     await master.boot();
   });
 
-  test("asks the site's DNS for what it does not know, which knows a name and says of others that there are none", async () => {
+  test("resolves other names through the site's DNS, which reports unknown names as not found", async () => {
     expect(await master.succeed(`getent ahostsv4 ${dnsOnly}`)).toContain(`${lab.instance.gateway} `);
     expect((await master.run('getent hosts no.such.name.example.com')).code).toBe(2);
   });
 
-  test('is another machine of that name when it was replaced, and the old one can return beside it', async () => {
+  test('is a new machine with the same name after a replacement, and the old one can boot beside it', async () => {
     const old = await lab.original('worker1');
     await old.reset();
     await old.boot();
@@ -163,7 +168,7 @@ describe('a host of the lab', () => {
     expect(old.running).toBe(false);
     expect(fresh.running).toBe(true);
     const is = await identityOf(fresh);
-    expect(is).toHaveLength(was.length);
+    expect(is).not.toContain('');
     expect(is.filter(word => was.includes(word))).toEqual([]);
     expect(await fresh.succeed('hostname')).toBe('worker1\n');
     expect((await fresh.run('cat /root/of-the-old-one')).code).not.toBe(0);
@@ -178,7 +183,7 @@ describe('a host of the lab', () => {
     await old.remove();
   });
 
-  test('is another machine at the same address when it was wiped', async () => {
+  test('is a new machine at the same address after a wipe', async () => {
     const worker = lab.host('worker1');
     await worker.boot();
     await worker.write('/root/of-the-old-one', 'still here');

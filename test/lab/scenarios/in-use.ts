@@ -40,7 +40,7 @@ export function inUse(...workers: readonly string[]): () => InUse {
   };
 }
 
-/** Asserts that all masters have all that was acknowledged, and says how long nobody was served since then. */
+/** Asserts that every master has all acknowledged writes, and logs the longest outage since the given time. */
 export async function expectNothingLost(
   { nodes, writer, prober }: InUse,
   what: string,
@@ -60,7 +60,7 @@ export const versionsOf = async (host: LabHost): Promise<readonly string[]> =>
     .trim()
     .split(' ');
 
-/** With its version in the variables file, the installer finds a cluster that it has nothing to do for. */
+/** Asserts that the installer succeeds with this version in the variables file, and then has nothing left to change. */
 export async function expectInstalled(
   lab: Lab,
   host: LabHost,
@@ -70,5 +70,6 @@ export async function expectInstalled(
   await writeVariables(lab, host, { variables: { KUBE_VERSION: wanted } });
   expect(complaint(await install(host, `--yes --output json ${options}`))).toBe('');
   const again = await install(host, `--yes --output json ${options}`);
+  expect(complaint(again)).toBe('');
   expect(eventsOfType(again.events, 'change-started')).toEqual([]);
 }

@@ -3,7 +3,7 @@ import type { Lab, LabHost } from '../lab';
 import { complaint, freshHost, install } from './support';
 
 export const token = 'e17e17.0123456789abcdef';
-/** Whatever an installation can have that is secret: a login for the registry, a token of the operator, tiller's keys. */
+/** Every secret that an installation can have: a registry login, the operator's token and tiller's keys. */
 export const site = { registry: 'tls', variables: { TILLER: 'yes' } } as const;
 export const options = '--yes --output json --token-file /root/token';
 

@@ -50,7 +50,7 @@ describe('a single master by keyboard at 80×24, from a registry over TLS with a
     expect(plan).toContain('nothing is changed yet');
     screens.push(plan);
     await terminal.press('Enter');
-    screens.push(await terminal.shows(/Install packages|packages/i));
+    screens.push(await terminal.shows(/Install packages/));
   });
 
   test('it runs to the summary, and the cluster works', async () => {
@@ -61,7 +61,7 @@ describe('a single master by keyboard at 80×24, from a registry over TLS with a
     expect(summary).toContain('kube-el7-install join-command');
     screens.push(summary);
     await terminal.press('q');
-    expect(['', '0']).toContain(await terminal.ended());
+    expect(await terminal.ended()).toBe('0');
     await expectWorkingMaster(master, { tiller: false, flags: `--docker-registry ${lab.registry.tls}` });
   });
 

@@ -25,8 +25,8 @@ export async function expectPulled(hosts: readonly LabHost[], known: readonly st
 }
 
 /**
- * Asserts that the hosts of a cluster have pulled exactly the images that `images verify` names on the first one, with the flags of the installation.
- * An upgraded cluster has the images of several versions, and so several sets of flags.
+ * Asserts that the hosts have pulled exactly the images that `images verify` lists on the first host.
+ * Takes the flags of the installation: one set per version for an upgraded cluster.
  */
 export async function expectKnownImages(
   hosts: readonly LabHost[],

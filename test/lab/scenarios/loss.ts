@@ -8,13 +8,13 @@ import type { Writer } from '../watch/writer';
 import type { Nodes } from './masters';
 import { becomesWhole, etcdLeader } from './masters-state';
 
-/** Nodes with what watches them: who has the VIP, and what becomes of writes. */
+/** Nodes and their observers, which track the VIP's owner and the writes. */
 export interface Cluster extends Nodes {
   readonly vip: AddressWatch;
   writer?: Writer;
   /** What a pod on the worker sees, once there is one. */
   prober?: PodProber;
-  /** The masters whose power was cut, in order, with what they were then. */
+  /** The masters whose power was cut, in order, with their roles at that time. */
   readonly lost: { readonly host: LabHost; readonly was: readonly string[] }[];
 }
 
@@ -36,7 +36,7 @@ function someOf(hosts: readonly LabHost[]): LabHost {
   return host;
 }
 
-/** What a master is beside being one: the VIP's owner, etcd's leader. */
+/** A master's additional roles: the VIP's owner, etcd's leader. */
 async function rolesOf(cluster: Cluster, host: LabHost): Promise<readonly string[]> {
   const leader = await etcdLeader(someOf(cluster.masters), cluster.masters);
   return [
@@ -45,7 +45,10 @@ async function rolesOf(cluster: Cluster, host: LabHost): Promise<readonly string
   ];
 }
 
-/** The master to lose next, so that in the course of all of them a leader and an owner are lost: of those not lost yet one that is either, else any. */
+/**
+ * Picks the next master to lose.
+ * Prefers one with a role that was not lost yet, so that both etcd's leader and the VIP's owner are covered.
+ */
 export async function nextToLose(cluster: Cluster): Promise<LabHost> {
   const left = cluster.masters.filter(host => cluster.lost.every(lost => lost.host !== host));
   const roles = await Promise.all(left.map(async host => ({ host, was: await rolesOf(cluster, host) })));
@@ -56,7 +59,7 @@ export async function nextToLose(cluster: Cluster): Promise<LabHost> {
   return next.host;
 }
 
-/** What the attempts met that were begun in the longest pause after a time, and how often. */
+/** The errors of the attempts during the longest pause after a time, with their counts. */
 function whyPaused(writer: Writer, since: number): string {
   const { from, to } = writer.longestPause(since);
   const met = writer.attempts.filter(
@@ -67,7 +70,7 @@ function whyPaused(writer: Writer, since: number): string {
   return [...counts].map(([detail, count]) => `${String(count)}× ${detail}`).join('; ') || 'a slow answer';
 }
 
-/** Waits until the cluster serves without the host: the VIP is with another one, and writes are acknowledged in a row. Tells when each was so. */
+/** Waits until another master has the VIP and consecutive writes are acknowledged. Returns how long each took. */
 async function servesWithout(
   cluster: Cluster,
   host: LabHost,
@@ -91,7 +94,7 @@ async function servesWithout(
   return { moved: Math.max(0, arrived - since), pause };
 }
 
-/** Waits until a pod has its names and its service while a host is dead, without a hand, and tells for how long it had not. */
+/** Waits until DNS and the service recover on their own for a pod while a host is down, and logs the outage. */
 async function podAnswers({ prober }: Cluster, since: number): Promise<void> {
   if (prober === undefined) return;
   await prober.answersAfter(Date.now(), 120_000);
@@ -99,7 +102,10 @@ async function podAnswers({ prober }: Cluster, since: number): Promise<void> {
   console.log(`in a pod: names away for ${name.toFixed(2)} s at most, a service ${service.toFixed(2)} s`);
 }
 
-/** Cuts the power of a master while writes go on through the VIP, waits until they are acknowledged again, and boots it: all must be whole without anything else being done. */
+/**
+ * Cuts a master's power during writes through the VIP, waits until they succeed again, and boots it.
+ * The cluster must recover without intervention.
+ */
 export async function survivePowerCut(cluster: Cluster, host: LabHost): Promise<void> {
   const was = await rolesOf(cluster, host);
   await writerOf(cluster).writesAfter(Date.now());
@@ -115,7 +121,7 @@ export async function survivePowerCut(cluster: Cluster, host: LabHost): Promise<
   const owners = cluster.vip.now.owners.join();
   await host.boot();
   await becomesWhole(someOf(others(cluster.masters, host)), cluster.masters, cluster.workers);
-  // It should not, but a machine that is busy beyond measure can keep a host from hearing its neighbours for a second.
+  // The VIP should not move, but on an overloaded machine a host can miss its peers for a second.
   if (cluster.vip.now.owners.join() !== owners) {
     console.log(`the VIP went from ${owners} to ${cluster.vip.now.owners.join()} as ${host.name} returned`);
   }
@@ -127,7 +133,7 @@ export async function survivePowerCut(cluster: Cluster, host: LabHost): Promise<
   }
 }
 
-/** Takes the VIP's owner off the network: it must acknowledge no write meanwhile, and not have the VIP beside another one once it is back. */
+/** Disconnects the VIP's owner. It must not acknowledge a write meanwhile, or share the VIP after it returns. */
 export async function surviveIsolation(cluster: Cluster): Promise<void> {
   const owner = cluster.masters.find(host => cluster.vip.now.owners.includes(host.name));
   if (owner === undefined) throw new Error('nobody has the VIP');

@@ -2,14 +2,17 @@ import { expect } from 'vitest';
 import type { LabHost } from '../lab';
 import type { InstalledCluster } from './replaced';
 
-/** Loses all masters but one at once, while writes go on, and returns when that was done: until then a write may still be acknowledged. */
+/**
+ * Cuts the power of all masters but one during writes.
+ * Returns the time until which a write may have been acknowledged.
+ */
 export async function loseOthers(cluster: InstalledCluster, survivor: LabHost): Promise<number> {
   await cluster.writer.writesAfter(Date.now());
   await Promise.all(cluster.masters.filter(host => host !== survivor).map(host => host.powerCut()));
   return Date.now();
 }
 
-/** Asserts that of what was acknowledged until then exactly that is lost which has a later revision than the one reported; how much that is. */
+/** Asserts that exactly the acknowledged writes after the reported revision are lost, and returns their number. */
 export async function expectReportedLoss(
   cluster: Pick<InstalledCluster, 'writer'>,
   master: LabHost,
@@ -25,7 +28,7 @@ export async function expectReportedLoss(
   return lost.length;
 }
 
-/** The revision that a restored cluster says it goes back to; on the namespace kube-system. */
+/** The revision of the restore, from an annotation on the kube-system namespace. */
 async function reportedRevision(master: LabHost): Promise<number> {
   const note = await master.succeed(
     "kubectl --kubeconfig /etc/kubernetes/admin.conf get namespace kube-system -o jsonpath='{.metadata.annotations.kube-el7-install/restored}'",

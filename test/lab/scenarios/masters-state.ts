@@ -17,7 +17,7 @@ interface MemberView {
   readonly learner: boolean;
 }
 
-/** Asks etcd on one master from another one, with the certificate that only looks. */
+/** Queries etcd on one master from another, with the health check certificate. */
 async function etcdStatus(from: LabHost, of: LabHost): Promise<MemberView> {
   const pair = `--cacert ${etcdPki}/ca.crt --cert ${etcdPki}/healthcheck-client.crt --key ${etcdPki}/healthcheck-client.key`;
   const url = `https://${of.address}:2379`;
@@ -110,7 +110,10 @@ async function expectMasters(from: LabHost, masters: readonly LabHost[]): Promis
   }
 }
 
-/** Waits until the cluster is whole: every node Ready, every master one, etcd's members voters that agree; asked on `from`. What becomes of `lost` nodes does not count. */
+/**
+ * Waits until, as seen on `from`, every node is Ready, every master works, and all etcd members are voters
+ * with one leader. Ignores `lost` nodes.
+ */
 export async function becomesWhole(
   from: LabHost,
   masters: readonly LabHost[],

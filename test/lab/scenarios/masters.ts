@@ -12,7 +12,7 @@ const joinFile = '/var/lib/kube-el7-install/join-worker';
 /** The masters of a whole cluster, by name. */
 export const three = ['master1', 'master2', 'master3'];
 
-/** What the hosts of a site can be that are named by a cloud, and have a card of their own for the cluster. */
+/** Hosts with cloud-assigned names and a separate network interface for the cluster. */
 export const siteFaces: readonly Face[] = ['long-name', 'two-cards'];
 
 /** The masters of a cluster, the one that the installer is started on first, and its workers. */
@@ -45,7 +45,7 @@ export async function freshNodes(
   site: Site & Made & { readonly prepared: boolean },
 ): Promise<Nodes> {
   await powerOffOthers(lab, [...names.masters, ...names.workers]);
-  // Each tells all the others, and so none may be half made meanwhile.
+  // Sequential: each host updates all the others, so none may be half created.
   for (const name of [...names.masters, ...names.workers]) await lab.original(name);
   const make = (name: string): Promise<LabHost> => furtherHost(lab, name, site);
   const all = (some: readonly string[]): Promise<LabHost[]> => Promise.all(some.map(make));
@@ -59,7 +59,7 @@ export async function freshNodes(
   return nodes;
 }
 
-/** Does on each host what a site's operator does: once the installer on the first master has written the join command, runs it, on all at once. */
+/** Waits for the first master's join command, then runs it on all hosts at once, as an operator would. */
 export async function joinAll(master: LabHost, nodes: readonly LabHost[]): Promise<void> {
   const file = join(master.rootPath, joinFile);
   await until(`${master.name} to have a join command`, 10 * 60_000, () => {
@@ -84,8 +84,8 @@ export async function installAndJoin(nodes: Nodes, options: string): Promise<Ins
 }
 
 /**
- * Three masters behind a VIP with a name, the installer on each of them: those that stand, where they are a whole cluster
- * and have the present installer; fresh ones otherwise.
+ * Three masters behind a named VIP, each with the installer.
+ * Reuses the running ones if their cluster is healthy and their installer is current.
  */
 export async function wholeMasters(lab: Lab): Promise<Nodes> {
   const present = { masters: three.map(name => lab.host(name)), workers: [] };
@@ -133,7 +133,7 @@ export async function prepareNew(lab: Lab, host: LabHost, site: Site = {}): Prom
   if (run.code !== 0) throw new Error(complaint(run));
 }
 
-/** Joins a host in a lost master's place with the ordinary command, as soon as kubeadm lets it: not while the cluster takes the lost one for Ready. */
+/** Joins a host in place of a lost master with the usual command. kubeadm refuses while the lost node is Ready. */
 export async function joinInPlace(host: LabHost, survivor: LabHost): Promise<void> {
   await until(`${host.name} to be missed`, 180_000, async () => {
     const ready = await survivor.succeed(

@@ -8,9 +8,7 @@ export interface Group {
   readonly only?: 'docker' | 'containerd';
 }
 
-/**
- * All scenarios of `npm test`, the one that would be missed most first: where a machine is too slow for all of them, the last ones are left out.
- */
+/** All scenarios of `npm test`, the most important first. On a slow machine, the last ones are skipped. */
 export const SCENARIOS: readonly Group[] = [
   { files: ['single-master', 'support-bundle', 'etcd-damage'], seconds: 280 },
   { files: ['three-masters'], seconds: 600 },
@@ -37,7 +35,7 @@ export function pathOf(name: string): string {
   return `test/lab/scenarios/${name}.test.ts`;
 }
 
-/** Sorts test files by that order; what is not in it keeps its place behind. */
+/** Sorts test files in that order. Unlisted files come last, in their original order. */
 export function inOrder<File>(files: readonly File[], path: (file: File) => string): File[] {
   const names = SCENARIOS.flatMap(group => group.files);
   const rank = (file: File): number => {

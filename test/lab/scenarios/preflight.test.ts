@@ -6,7 +6,7 @@ import type { LabHost } from '../lab';
 import { eventsOfType, fileTimes, freshHost, home, install, writeVariables } from './support';
 import type { InstallRun } from './support';
 
-/** One way in which a host or a site is not as it should be: how it is made so, and how it is mended. */
+/** One misconfiguration of a host or a site, with the commands that cause and fix it. */
 interface Fault {
   readonly check: string;
   readonly level: Finding['level'];
@@ -17,7 +17,7 @@ interface Fault {
   readonly prefix?: string;
 }
 
-/** Shows a doctored copy of a file of /proc in its place, in the mount namespace of all the host. */
+/** Mounts an edited copy over a file of /proc, for the whole host. */
 function doctored(path: string, edit: string): Pick<Fault, 'breaks' | 'mends'> {
   const copy = `/root/doctored${path.replaceAll('/', '-')}`;
   return {
@@ -26,7 +26,7 @@ function doctored(path: string, edit: string): Pick<Fault, 'breaks' | 'mends'> {
   };
 }
 
-/** Shows a program that answers always the same in the place of the real one. */
+/** Replaces a program with a stub that always prints the same answer. */
 function standIn(name: string, answer: string): string {
   const copy = `/root/stand-in-${name}`;
   return `printf '#!/bin/sh\\necho "${answer}"\\n' > ${copy} && chmod +x ${copy} && mount --bind ${copy} "$(command -v ${name})"`;
@@ -154,7 +154,7 @@ const faults: readonly Fault[] = [
     mends: 'systemctl start chronyd',
   },
   {
-    // A lab host cannot mount a file system of its own: two programs stand in that answer as on such a host.
+    // A lab host cannot mount its own file system, so two stubs answer as they would on such a host.
     check: 'xfs',
     level: 'fatal',
     message: /XFS with ftype=0/,
@@ -175,7 +175,7 @@ function findings(run: InstallRun, check: string): readonly Finding[] {
   return eventsOfType(run.events, 'check-finished').find(event => event.id === check)?.findings ?? [];
 }
 
-describe('preflight checks on a host that is not as it should be', () => {
+describe('preflight checks on a misconfigured host', () => {
   let lab: Lab;
   let master: LabHost;
   let before: string;
@@ -206,7 +206,7 @@ describe('preflight checks on a host that is not as it should be', () => {
     );
   });
 
-  test('nothing else is fatal on this host, so that each fault below shows its own', async () => {
+  test('nothing else is fatal on this host, so each fault below is tested in isolation', async () => {
     const run = await install(master);
     const fatal = eventsOfType(run.events, 'check-finished').filter(event =>
       event.findings.some(finding => finding.level === 'fatal'),

@@ -26,11 +26,11 @@ const NO_EXEC = {
   ],
 };
 
-/** One cluster that suffers what there is to suffer; each cause alone, and more of each, is in `long`. */
+/** One cluster goes through all failures in turn. `long` tests each cause separately and in more variants. */
 describe('three masters', () => {
   const cluster = installedCluster();
 
-  test('get their first one back at another address, though the installer is killed with -9 on its way', async () => {
+  test('replace the first master at another address, even if the installer is killed with -9 midway', async () => {
     const since = Date.now();
     const old = cluster().lab.host('master1');
     await cluster().lose({ master1: 'replaced' });
@@ -60,17 +60,17 @@ describe('three masters', () => {
     await cluster().expectWhole('the old master1, back from the dead and off again', since);
   });
 
-  test('need nothing more then', async () => {
+  test('need no further repair', async () => {
     const run = await cluster().putBack();
     expect(complaint(run)).toBe('');
-    // What is only awaited changes nothing; and the first run on a host notes there which cluster etcd has.
+    // Waits change nothing, and the first run on a host records etcd's cluster ID there.
     const changes = eventsOfType(run.events, 'change-started').map(({ change }) => change);
     const noted = '/var/lib/kube-el7-install/etcd-cluster-id';
     expect(changes.filter(({ kind, title }) => kind !== 'await' && title !== noted)).toEqual([]);
     expect(eventsOfType(run.events, 'step-finished').map(({ step }) => step)).toContain('verify-cluster');
   });
 
-  test('of which two are lost are not restored by --yes alone', async () => {
+  test('are not restored by --yes alone after two are lost', async () => {
     const survivor = cluster().lab.host('master2');
     lostAt = await loseOthers(cluster(), survivor);
     const run = await install(survivor, 'readd-member --yes --output json');
@@ -85,7 +85,7 @@ describe('three masters', () => {
     await expectReportedLoss(cluster(), survivor, lostAt);
   });
 
-  test('grow again by the screen, two at once, one of them at its old address, though kubectl exec is denied', async () => {
+  test('regain two masters at once through the screens, one at its old address, although kubectl exec is denied', async () => {
     const survivor = cluster().lab.host('master2');
     const since = Date.now();
     await cluster().writeAnew();
@@ -119,7 +119,7 @@ async function keepalivedOn(host: LabHost) {
   return { container, peers: /unicast_peer \{([^}]*)\}/.exec(text)?.[1]?.trim().split(/\s+/) ?? [] };
 }
 
-/** Waits until etcd on a host that came back from the dead has been told that it is not a member any more. */
+/** Waits until etcd on a replaced host that was booted again learns that it is no longer a member. */
 async function etcdHasEnded(host: LabHost): Promise<void> {
   const asked =
     "if rpm --quiet -q docker; then docker ps --all --filter name=k8s_etcd --format '{{.Status}}'; else crictl ps --all | grep ' etcd '; fi";

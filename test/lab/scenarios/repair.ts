@@ -6,7 +6,7 @@ import type { Nodes } from './masters';
 import { becomesWhole } from './masters-state';
 import { kubectl } from './support';
 
-/** Everything that made a master of a node, but for what it is a node by: the kubelet's own kubeconfig. */
+/** The files that make a node a master: all but the kubelet's kubeconfig, which every node has. */
 const masterFiles =
   "find /etc/kubernetes -type f -not -name kubelet.conf -not -path '*/.*' -printf '%m %p\\n' | sort -k2";
 const contents = "find /etc/kubernetes/pki -type f -not -path '*/.*' -exec sha256sum {} + | sort -k2";
@@ -31,7 +31,7 @@ export async function expectRepaired(nodes: Nodes): Promise<void> {
   await becomesWhole(first(nodes), nodes.masters, nodes.workers);
 }
 
-/** Deletes a DaemonSet's pods and waits until there are new ones: where it puts pods was then decided anew. */
+/** Deletes a DaemonSet's pods and waits for new ones, so that they are scheduled again. */
 async function podsAreReplaced(master: LabHost, set: string): Promise<void> {
   const labels = await kubectl(master, `get ${set} -o jsonpath='{.spec.selector.matchLabels}'`);
   const selector = Object.entries(JSON.parse(labels) as Record<string, string>)
@@ -48,7 +48,10 @@ async function podsAreReplaced(master: LabHost, set: string): Promise<void> {
   });
 }
 
-/** Gives a worker the labels of a master, as its own kubelet could not be kept from asking for, and asserts that nothing of a master comes to it. */
+/**
+ * Gives a worker the master labels, which its kubelet could request, and asserts that it gets no master pods
+ * or files.
+ */
 export async function expectWorkerStays(nodes: Nodes): Promise<void> {
   const master = first(nodes);
   const [worker] = nodes.workers;
@@ -79,5 +82,5 @@ async function expectNoMaster(nodes: Nodes, worker: LabHost): Promise<void> {
   );
   expect(pods).not.toMatch(/kube-el7-install|kube-apiserver|etcd|keepalived/);
   expect(await worker.succeed('ls -A /etc/kubernetes/manifests')).toBe('');
-  expect((await worker.run('ls /etc/kubernetes/pki/ca.key /etc/kubernetes/admin.conf')).code).not.toBe(0);
+  expect(await worker.succeed('find /etc/kubernetes -name ca.key -o -name admin.conf')).toBe('');
 }

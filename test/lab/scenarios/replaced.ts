@@ -25,7 +25,7 @@ export class InstalledCluster {
     readonly prober: ApiProber,
   ) {}
 
-  /** Raises them, where no three stand or others are wanted, and starts what watches. */
+  /** Creates the masters, unless the default three are wanted and already running, and starts the observers. */
   static async raise(lab: Lab, wanted?: Wanted): Promise<InstalledCluster> {
     await (wanted === undefined ? wholeMasters(lab) : newMasters(lab, wanted));
     const access = await administratorAccess(lab.host('master1'), lab.vip);
@@ -38,12 +38,12 @@ export class InstalledCluster {
     );
   }
 
-  /** What writes now. */
+  /** The current writer. */
   get writer(): Writer {
     return this.present;
   }
 
-  /** Ends what writes, and starts another one, which knows nothing of what was lost. */
+  /** Replaces the writer with a new one, which does not know about the lost writes. */
   async writeAnew(): Promise<void> {
     await this.present.stop();
     this.present = await Writer.start(await administratorAccess(this.survivor(), this.lab.vip));
@@ -63,7 +63,7 @@ export class InstalledCluster {
   /** Destroys the hosts of masters, by name, and prepares the new ones in their place, all at the same time. */
   async lose(lost: Readonly<Record<string, 'replaced' | 'wiped'>>): Promise<void> {
     const fresh: LabHost[] = [];
-    // One that is replaced tells all the others, and so none may be half made meanwhile.
+    // Sequential: a replaced host updates all the others, so none may be half created.
     for (const [name, how] of Object.entries(lost))
       fresh.push(how === 'wiped' ? await this.wiped(name) : await this.lab.replace(name));
     await Promise.all(fresh.map(host => prepareNew(this.lab, host, { variables: this.variables })));
@@ -91,8 +91,8 @@ export class InstalledCluster {
   }
 
   /**
-   * Asserts that all are voters again, that no acknowledged write is lost, and that the API was never away for
-   * longer than promised since then; `withoutRedundancy` where one master was left, for which nobody stands in.
+   * Asserts that all are voters again, no acknowledged write is lost, and no API outage exceeded the limit.
+   * `withoutRedundancy` skips the limit, for when only one master was left.
    */
   async expectWhole(what: string, since: number, { withoutRedundancy = false } = {}): Promise<void> {
     await becomesWhole(this.survivor(), this.masters);

@@ -6,7 +6,10 @@ import { kubectl } from './support';
 const namespace = 'kube-system';
 const account = `system:serviceaccount:${namespace}:kube-el7-install-masters`;
 
-/** Asserts that the Secrets that make masters are readable by their own service account, and by nobody who could have the credentials that a cluster hands out. */
+/**
+ * Asserts that the masters' Secrets are readable by their own service account, but not with any credentials
+ * that the cluster hands out.
+ */
 export async function expectSecretsRefused(nodes: Nodes): Promise<void> {
   const master = first(nodes);
   const [worker] = nodes.workers;
@@ -32,7 +35,7 @@ export async function expectSecretsRefused(nodes: Nodes): Promise<void> {
       return Buffer.from(encoded, 'base64').toString('utf8');
     }),
   );
-  // What is asked with a token is asked with nothing else: no kubeconfig, no certificate.
+  // Uses only the token: no kubeconfig and no client certificate.
   const asToken = (token: string): string =>
     `--kubeconfig /dev/null --server ${server} --certificate-authority /etc/kubernetes/pki/ca.crt --token ${token}`;
   const asked = [

@@ -28,7 +28,7 @@ async function canaries(host: LabHost): Promise<readonly string[]> {
     .filter(line => line.length >= 8);
 }
 
-/** Asserts that no key and no token stands in the given texts, or in the journal, logs and world-readable files of the installer. */
+/** Asserts that no key or token appears in the given texts, or in the installer's journal and logs. */
 export async function expectNoSecrets(host: LabHost, texts: Readonly<Record<string, string>>): Promise<void> {
   const secrets = await canaries(host);
   expect(secrets.length).toBeGreaterThan(10);

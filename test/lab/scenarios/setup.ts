@@ -1,10 +1,13 @@
 import type { TestProject } from 'vitest/node';
 import { Lab, labAvailability } from '../lab';
 
-/** Set by `npm test`, whose parts go on with each other's clusters; it switches the lab off itself. */
+/** Set by `npm test`, whose parts reuse each other's clusters. It shuts the lab down itself. */
 export const STAYS_ON = 'KUBE_EL7_LAB_STAYS_ON';
 
-/** Once all scenarios are through, nothing of the lab goes on running; what was built stays for the next time. Others may use the lab while this run only lists its tests, or ends before them. */
+/**
+ * Shuts the lab down after the last scenario, and keeps what was built.
+ * If no scenario ran, the lab stays up, because another run may be using it.
+ */
 export function setup(project: Pick<TestProject, 'name' | 'vitest'>, down = labDown): () => Promise<void> {
   return async () => {
     const files = project.vitest.state.getFiles().filter(file => file.projectName === project.name);

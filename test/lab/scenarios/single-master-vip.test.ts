@@ -33,7 +33,7 @@ describe('a single master with a VIP', () => {
     watch?.stop();
   });
 
-  test('that keepalived carries: the master has the address, and a worker joins through it', async () => {
+  test('from keepalived: the master has the address, and a worker joins through it', async () => {
     const nodes = await freshNodes(lab, names, { prepared: true });
     watch = new AddressWatch(lab.vip.address, nodes.masters);
     const flags = `--vip ${lab.vip.address}`;
@@ -51,9 +51,8 @@ describe('a single master with a VIP', () => {
     await expectUnchanged(nodes, flags);
   });
 
-  test('on AWS, which a load balancer carries: no keepalived, and a worker joins through the name', async () => {
+  test('from a load balancer on AWS: no keepalived runs, and a worker joins through the name', async () => {
     const nodes = await freshNodes(lab, names, { prepared: true, faces: ['aws'] });
-    watch = new AddressWatch(lab.vip.address, nodes.masters);
     const balancer = await lab.loadBalancer(nodes.masters);
     const flags = `--vip ${balancer.name}`;
     const run = await installAndJoin(nodes, flags);

@@ -30,7 +30,7 @@ describe('a single master, with --yes --output json and a token of the operator'
     expect(run.events[run.events.length - 1]).toMatchObject({ type: 'run-finished', outcome: 'succeeded' });
   });
 
-  test('leaves a Ready node, etcd and tiller that answer over TLS to whom they should only', async () => {
+  test('leaves a Ready node whose etcd and tiller answer only authorized TLS clients', async () => {
     await expectWorkingMaster(master, { tiller: true });
   });
 
@@ -42,7 +42,7 @@ describe('a single master, with --yes --output json and a token of the operator'
     });
   });
 
-  test('keeps every key to root alone', async () => {
+  test('makes every key accessible only to root', async () => {
     const open = await master.succeed(
       'find /etc/kubernetes /root/.helm /root/.kube /root/.docker /var/lib/kube-el7-install /var/log/kube-el7-install ' +
         '-type f \\( -name "*.key" -o -name "*key.pem" -o -name "*.conf" -o -name config -o -name "join*" -o -name "*.log" -o -name "journal*" -o -name "config.json" \\) -perm /077 2>/dev/null; true',
@@ -50,7 +50,7 @@ describe('a single master, with --yes --output json and a token of the operator'
     expect(open).toBe('');
   });
 
-  test('a second run finds every step unchanged and moves no file', async () => {
+  test('a second run finds every step unchanged and modifies no file', async () => {
     const before = await fileTimes(master);
     const second = await install(master);
     expect(complaint(second)).toBe('');
@@ -76,7 +76,7 @@ describe('a single master, with --yes --output json and a token of the operator'
     expect(await worker.succeed('ls /etc/kubernetes/manifests')).toBe('');
   });
 
-  test('CoreDNS runs on both hosts then, moved by a Job that has ended', async () => {
+  test('a completed Job has then spread CoreDNS over both hosts', async () => {
     await dnsComesApart(master);
     const ended = await kubectl(
       master,
@@ -85,7 +85,7 @@ describe('a single master, with --yes --output json and a token of the operator'
     expect(ended).toBe('1');
   });
 
-  test('saves a snapshot by its schedule, with a copy that etcd can open, until the schedule ends', async () => {
+  test('saves scheduled snapshots, with a copy that etcd can open, until the schedule is turned off', async () => {
     const here = `cd ${home} && ./kube-el7-install`;
     await master.succeed('mkdir -p /srv/copies');
     await master.succeed(`${here} snapshot schedule --yes --output plain --every 6h --copy-to /srv/copies`);
@@ -101,7 +101,7 @@ describe('a single master, with --yes --output json and a token of the operator'
     const copy = (await master.succeed('ls /srv/copies/*.db')).trim();
     expect(copy.split('/').pop()).toBe(snapshots[0]?.path.split('/').pop());
     await master.succeed(`${here} snapshot verify ${copy}`, { timeoutMs: 180_000 });
-    // Where the copies go, there is no more room.
+    // The destination of the copies is full.
     await master.succeed('mount -t tmpfs -o size=1m tmpfs /srv/copies');
     expect((await master.run('systemctl start kube-el7-install-snapshot.service')).code).not.toBe(0);
     await master.succeed('umount /srv/copies');
@@ -113,7 +113,7 @@ describe('a single master, with --yes --output json and a token of the operator'
     expect(await master.succeed('systemctl list-timers --all')).not.toContain('kube-el7-install-snapshot');
   });
 
-  test('is healthy for doctor, and is not once a static pod of the control plane fails', async () => {
+  test("passes doctor's checks until a static pod of the control plane fails", async () => {
     const fatal = async (): Promise<readonly string[]> => {
       const { stdout } = await master.run(`${home}/kube-el7-install doctor --output json`);
       const { findings } = JSON.parse(stdout) as {

@@ -43,7 +43,7 @@ async function secretsOf(host: LabHost, { username, password }: Lab['registry'])
   ].filter(text => text.length >= 6);
 }
 
-/** Makes a bundle and unpacks it; what stands in it, and its index. */
+/** Creates and unpacks a bundle, and returns its content and its index. */
 async function bundleOf(
   host: LabHost,
   name: string,
@@ -77,7 +77,7 @@ describe('a bundle of a real master', () => {
     await until('the API to answer again', 180_000, () => master.succeed('kubectl get --raw /healthz'));
   });
 
-  test('has everything and no secret', async () => {
+  test('contains all expected files and no secret', async () => {
     const { text, index } = await bundleOf(master, 'whole');
     const secrets = await secretsOf(master, lab.registry);
     expect(secrets.length).toBeGreaterThan(300);
@@ -106,7 +106,7 @@ describe('a bundle of a real master', () => {
     }
   });
 
-  test('is made with the apiserver stopped, too', async () => {
+  test('is also created while the apiserver is stopped', async () => {
     await master.succeed(`mv ${apiserver} /root/`);
     await until('the apiserver to be gone', 120_000, async () => {
       const { code } = await master.run('curl -sk --max-time 2 https://127.0.0.1:6443/healthz');
@@ -120,7 +120,7 @@ describe('a bundle of a real master', () => {
     expect(index).toMatch(/^ +\d+ {2}containers\/kube-apiserver-master1_kube-apiserver_\d+\.log$/m);
   });
 
-  test('a journal of it is replayed on another machine, by anybody', async () => {
+  test('an unprivileged user can replay a copy of a journal', async () => {
     const journal = await master.succeed(
       'grep -l kubeadm-init /var/lib/kube-el7-install/journal*.jsonl | head -n 1',
     );

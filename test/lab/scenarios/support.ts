@@ -29,7 +29,7 @@ export async function furtherHost(lab: Lab, name: string, site: Site & Made = {}
   return host;
 }
 
-/** Nothing of an earlier scenario goes on: its masters would still hold the VIP. */
+/** Powers off the hosts of earlier scenarios: their masters would still hold the VIP. */
 export async function powerOffOthers(lab: Lab, names: readonly string[]): Promise<void> {
   const others = lab.made.filter(({ role, running }) => running && !names.includes(role));
   await Promise.all(others.map(host => host.powerCut()));
@@ -78,7 +78,7 @@ export async function install(host: LabHost, options = '--yes --output json'): P
   return { code, stdout, stderr, events: options.includes('json') ? eventsOf(stdout) : [] };
 }
 
-/** Every line as an event; a line that is none throws, so that nothing else passes on stdout. */
+/** Parses every line as an event. Any other line throws, so stdout can contain nothing else. */
 export function eventsOf(stdout: string): readonly Event[] {
   return stdout
     .split('\n')

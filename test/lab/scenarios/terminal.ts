@@ -1,5 +1,5 @@
 import { execFile } from 'node:child_process';
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { promisify } from 'node:util';
 import { until } from '../lab';
 import type { LabHost } from '../lab';
@@ -14,16 +14,15 @@ export function wrapped(text: string): RegExp {
   return new RegExp(words.join('[\\s│]+'));
 }
 
-/** Whether a process exists that has not ended: one whose exit code nobody has read yet has. */
-function isRunning(pid: string): boolean {
-  try {
-    return !/^State:\s+[ZX]/m.test(readFileSync(`/proc/${pid}/status`, 'utf8'));
-  } catch {
-    return false;
-  }
+/** The exit code of a process that has ended and was not reaped (exit_code in proc(5), /proc/PID/stat); otherwise empty. */
+function codeOfZombie(pid: string): string {
+  const stat = existsSync(`/proc/${pid}`) ? readFileSync(`/proc/${pid}/stat`, 'utf8') : '';
+  const fields = stat.trim().split(') ').at(-1)?.split(' ') ?? [];
+  const status = Number(fields.at(-1));
+  return fields[0] === 'Z' && status % 256 === 0 ? String(status / 256) : '';
 }
 
-/** A terminal of 80×24 on this machine, in which somebody has opened ssh to a host: keys go in, what stands on the screen comes out. */
+/** An 80×24 terminal on this machine with an ssh session to a host. It sends keys and reads the screen. */
 export class Terminal {
   private constructor(private readonly socket: string) {}
 
@@ -67,7 +66,7 @@ export class Terminal {
     return this.waits(`the screen to show ${String(what)}`, what, timeoutMs, () => this.screen());
   }
 
-  /** Waits until something was printed, and returns all that was: what is said last may scroll by as the terminal ends. */
+  /** Waits until a text is printed, and returns the scrollback: the last lines may scroll away when the command exits. */
   async said(what: RegExp, timeoutMs = 30_000): Promise<string> {
     return this.waits(`${String(what)} to be said`, what, timeoutMs, () => this.scrollback());
   }
@@ -86,18 +85,14 @@ export class Terminal {
     return text;
   }
 
-  /**
-   * Waits until the command has ended, and returns its exit code, where tmux knows it. tmux 3.3 sometimes never draws "Pane is dead": when the end
-   * of the process and that of its output come at the same time. So the process itself counts, too.
-   */
+  /** Waits until the command exits, and returns its exit code. tmux 3.3 may never reap a process that ends together with its output. */
   async ended(timeoutMs = 30_000): Promise<string> {
     let code = '';
     await until('the command in the terminal to end', timeoutMs, async () => {
-      const format = '#{pane_dead} #{pane_pid} #{pane_dead_status}';
-      const { stdout } = await this.tmux('display-message', '-p', format);
-      const [isDead, pid = '', status = ''] = stdout.trim().split(' ');
-      code = status;
-      if (isDead !== '1' && isRunning(pid)) throw new Error(`process ${pid} runs:\n${await this.screen()}`);
+      const { stdout } = await this.tmux('display-message', '-p', '#{pane_pid} #{pane_dead_status}');
+      const [pid = '', status = ''] = stdout.trim().split(' ');
+      code = status || codeOfZombie(pid);
+      if (code === '') throw new Error(`process ${pid} has no exit code:\n${await this.screen()}`);
     });
     return code;
   }

@@ -26,7 +26,7 @@ const kills = [
   { when: "one of the jobs that swap etcd's pods to be done", step: 'etcd-swap' },
 ];
 
-/** Their names have 47 characters, and the default route leads over another card than the cluster's. */
+/** Their names have 47 characters, and the default route uses a different interface from the cluster's. */
 describe('three masters and a worker, behind a VIP that is a host name', () => {
   let lab: Lab;
   let cluster: Cluster;
@@ -49,7 +49,7 @@ describe('three masters and a worker, behind a VIP that is a host name', () => {
     cluster.vip.stop();
     await cluster.writer?.stop();
     await cluster.prober?.stop();
-    // What is left is three masters, as others begin with.
+    // Leaves three masters, which other scenarios start from.
     for (const worker of cluster.workers) {
       await kubectl(master(), `delete node ${worker.name}`);
       await worker.powerCut();
@@ -59,7 +59,7 @@ describe('three masters and a worker, behind a VIP that is a host name', () => {
   const master = (): LabHost => first(cluster);
   const runs: InstallRun[] = [];
 
-  test('come up, though the installer is killed with -9 between an add and the promotion, and between two jobs', async () => {
+  test('are installed even if the installer is killed with -9 before a member is promoted, and between two jobs', async () => {
     const joined = joinAll(master(), joining(cluster));
     let installer = InstallUnderWay.start(master(), flags);
     await installer.reaches('the control plane', stepEnded('kubeadm-init'));
@@ -91,7 +91,7 @@ describe('three masters and a worker, behind a VIP that is a host name', () => {
     for (const { address } of cluster.masters) expect(await writer.lost({ address })).toEqual([]);
   });
 
-  test('are named by the host name wherever a client or a node is told of them, with certificates for name and address', async () => {
+  test('use the host name as the endpoint for all clients and nodes, with certificates for name and address', async () => {
     await expectEndpoint(cluster, lab.vip);
   });
 
@@ -99,7 +99,7 @@ describe('three masters and a worker, behind a VIP that is a host name', () => {
     await expectNoSecrets(master(), { 'the events': runs.map(run => run.stdout).join('\n') });
   });
 
-  test('are found unchanged by a second run, which moves no file on any of them', async () => {
+  test('are unchanged by a second run, which modifies no file on any of them', async () => {
     const times = (): Promise<string[]> => Promise.all(cluster.masters.map(fileTimes));
     const before = await times();
     const second = await install(master(), flags);
@@ -124,11 +124,19 @@ describe('three masters and a worker, behind a VIP that is a host name', () => {
     expect(await fileTimes(second)).toBe(before);
   });
 
-  test('keep what makes a master from a bootstrap token, default service accounts and nodes', async () => {
+  test("deny the masters' Secrets to a bootstrap token, default service accounts and nodes", async () => {
     await expectSecretsRefused(cluster);
   });
 
-  test("reach each other's pods over the card that the cluster is on, which each has announced", async () => {
+  test('each let root use kubectl after logging in', async () => {
+    for (const host of cluster.masters) {
+      expect(await host.succeed(`bash --login -c 'kubectl get node ${host.name} -o name'`)).toContain(
+        host.name,
+      );
+    }
+  });
+
+  test("announce their addresses on the cluster's interface, not on that of the default route", async () => {
     for (const host of [...cluster.masters, ...cluster.workers]) {
       const output = await kubectl(
         master(),
@@ -152,21 +160,21 @@ describe('three masters and a worker, behind a VIP that is a host name', () => {
     }
   });
 
-  test('are repaired where the files of one were destroyed', async () => {
+  test('are repaired after the files of one are destroyed', async () => {
     await expectRepaired(cluster);
   });
 
-  test('are not joined by a worker that says it is a master', async () => {
+  test('give no master pods or files to a worker with master labels', async () => {
     await expectWorkerStays(cluster);
   });
 
   for (const turn of ['first', 'second', 'third']) {
-    test(`survive the power cut of the ${turn} of them, and are whole again without a hand`, async () => {
+    test(`survive a power cut of the ${turn} master, and recover without intervention`, async () => {
       await survivePowerCut(cluster, await nextToLose(cluster));
     });
   }
 
-  test("survive that the VIP's owner is cut off the network, and it writes nothing meanwhile", async () => {
+  test("survive a network partition of the VIP's owner, which accepts no writes meanwhile", async () => {
     await surviveIsolation(cluster);
   });
 
@@ -174,7 +182,7 @@ describe('three masters and a worker, behind a VIP that is a host name', () => {
     await expectKnownImages([...cluster.masters, ...cluster.workers], topology);
   });
 
-  test('have lost no acknowledged write in all that', async () => {
+  test('have lost no acknowledged write in any of these tests', async () => {
     const { writer } = cluster;
     await writer?.stop();
     for (const { address } of cluster.masters) expect(await writer?.lost({ address })).toEqual([]);

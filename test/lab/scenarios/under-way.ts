@@ -8,7 +8,10 @@ import type { InstallRun } from './support';
 
 const stderrFile = '/root/installer-stderr';
 
-/** The processes that do a run on a host, by their ids outside it. A program that one of them is just starting still has its arguments, and is none. */
+/**
+ * The PIDs of the engines, as seen outside the host.
+ * Excludes a child that was just forked and still has the engine's arguments.
+ */
 export function enginesOf(host: LabHost): readonly number[] {
   const found = host
     .processes()
@@ -33,7 +36,7 @@ export class InstallUnderWay {
     return new InstallUnderWay(host, host.start(command, { timeoutMs: 30 * 60_000 }));
   }
 
-  /** Waits until an event of this run is such a one. */
+  /** Waits for a matching event of this run. */
   async reaches(what: string, moment: (event: Event) => boolean, withinMs = 15 * 60_000): Promise<void> {
     let ended = false;
     const end = (): void => {
@@ -54,7 +57,7 @@ export class InstallUnderWay {
     });
   }
 
-  /** kill -9, of the engine alone: what it has started goes on, as it would there, and whoever watches it ends by itself. */
+  /** Sends kill -9 to the engine only. Its children continue, as on a real host, and its client exits on its own. */
   async kill(): Promise<void> {
     const own = enginesOf(this.host);
     if (own.length !== 1) throw new Error(`${String(own.length)} engines run on ${this.host.name}`);

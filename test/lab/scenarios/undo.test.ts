@@ -9,7 +9,7 @@ import { InstallUnderWay } from './under-way';
 
 const keptFolder = '/var/lib/kube-el7-install/kept';
 
-/** What stays after an undo by intention, each told in its plan. */
+/** What undo leaves on purpose. Its plan lists each item. */
 const stays =
   /^\+ (package kernel-|directory \d+ (\/etc\/(?:docker|containerd)|\/opt\/containerd(\/\w+)?)$|interface docker0|route 172\.17\.)/;
 
@@ -29,7 +29,7 @@ describe('undo, and reset of the installation that follows', () => {
     master = await freshHost(lab, 'master1');
   });
 
-  test('takes back an installation that was killed half way', async () => {
+  test('reverts an installation that was killed halfway', async () => {
     const before = await hostState(master);
     const installer = InstallUnderWay.start(master);
     await installer.reaches(
@@ -55,7 +55,7 @@ describe('undo, and reset of the installation that follows', () => {
     await kubectl(master, 'wait --for=condition=Ready --timeout=180s node/worker1');
   });
 
-  test('a worker is again as prepare left it, and joins anew', async () => {
+  test('reset returns a worker to its prepared state, and it joins again', async () => {
     const run = await install(worker, 'reset --yes --output json');
     expect(complaint(run)).toBe('');
     expect(JSON.stringify(eventsOfType(run.events, 'check-finished'))).toContain(
@@ -74,7 +74,7 @@ describe('undo, and reset of the installation that follows', () => {
     expect(JSON.stringify(run.events)).toContain('worker1 has joined the cluster');
   });
 
-  test('the only master is reset only where the loss is accepted; a snapshot is kept, and a new install succeeds', async () => {
+  test('the only master is reset only with --accept-data-loss; a snapshot is kept, and a new install succeeds', async () => {
     const refused = await install(master, 'reset --yes --output json');
     expect(refused.code).toBe(2);
     expect(JSON.stringify(refused.events)).toContain('--accept-data-loss');

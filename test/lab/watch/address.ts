@@ -4,13 +4,13 @@ import type { LabHost } from '../hosts/host';
 /** Who has an address at a time, in milliseconds since 1970. */
 export interface Ownership {
   readonly at: number;
-  /** The hosts on whose interfaces it stands. */
+  /** The hosts that have the address on an interface. */
   readonly owners: readonly string[];
-  /** The host whose network card this machine sends to when it speaks to the address. */
+  /** The host that this machine's ARP table maps the address to. */
   readonly reached: string | undefined;
 }
 
-/** Whether an address stands on an interface, by the kernel's table of routes (/proc/PID/net/fib_trie). */
+/** Whether an address is assigned to an interface, according to /proc/PID/net/fib_trie. */
 export function hasAddress(table: string, address: string): boolean {
   const lines = table.split('\n');
   return lines.some(
@@ -30,8 +30,8 @@ export function hardwareAddress(table: string, address: string): string | undefi
 }
 
 /**
- * How often an address moved after a time: from one host that had it alone to another one. Looks without an owner,
- * or with two while it moves, are none.
+ * How often an address moved from one sole owner to another after a time.
+ * Samples with no owner or with two do not count.
  */
 export function movesIn(seen: readonly Ownership[], since: number): number {
   const alone = seen.filter(({ owners }) => owners.length === 1);
@@ -49,13 +49,10 @@ function readOf(path: string): string {
   }
 }
 
-/**
- * Watches from outside, without a program in the hosts, who has an address; only changes are kept. A host that
- * was cut off from power has nothing.
- */
+/** Tracks the owners of an address from outside the hosts, and records only changes. A host that is off owns nothing. */
 export class AddressWatch {
   readonly seen: Ownership[] = [];
-  /** The longest time between two looks: how exact the times are. */
+  /** The longest gap between two samples, which limits the accuracy of the times. */
   longestGapMs = 0;
   private readonly cards = new Map<string, string>();
   private readonly timer: NodeJS.Timeout;
@@ -83,7 +80,7 @@ export class AddressWatch {
     return last;
   }
 
-  /** When, after a time, the address was first with one of these hosts and reached there; undefined where it was not yet. */
+  /** The first time after `since` that one of these hosts had the address and was reached at it. Undefined until then. */
   arrived(since: number, names: readonly string[]): number | undefined {
     const isThere = ({ owners, reached }: Ownership): boolean =>
       reached !== undefined && names.includes(reached) && owners.includes(reached);

@@ -1,7 +1,10 @@
 import { Agent, request } from 'node:https';
 import type { LabHost } from '../hosts/host';
 
-/** Who asks a cluster's API from outside its hosts, and where; TLS is verified against the cluster's CA. */
+/**
+ * The endpoint and credentials for a cluster's API, used from outside its hosts.
+ * TLS is verified against the cluster's CA.
+ */
 export interface ApiAccess {
   readonly address: string;
   readonly port: number;
@@ -49,7 +52,7 @@ export class ApiClient {
     this.agent = new Agent({ keepAlive: true, maxSockets: 1, ca, cert, key });
   }
 
-  /** Asks once; never throws for what the other side does. */
+  /** Sends one request. Never throws for a server or network error. */
   ask(method: 'GET' | 'POST', path: string, body?: object): Promise<Answer> {
     const { address, port, name } = this.access;
     return new Promise(resolve => {

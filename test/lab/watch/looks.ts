@@ -14,7 +14,7 @@ export interface Absence {
   readonly from: number;
   readonly to: number;
   readonly ms: number;
-  /** What was met meanwhile, each once. */
+  /** The distinct errors during that time. */
   readonly met: readonly string[];
 }
 

@@ -2,7 +2,7 @@ import { createSocket } from 'node:dgram';
 import { connect } from 'node:net';
 import type { Look } from './looks';
 
-/** What a pod wants of its cluster: a name's address, and a connection to a service. */
+/** One probe from a pod: a DNS lookup or a connection to a service. */
 export interface PodLook extends Look {
   readonly what: 'name' | 'service';
 }
@@ -25,7 +25,7 @@ export function query(id: number, name: string): Buffer {
   return Buffer.concat([header, ...labels, Buffer.from([0, 0, 1, 0, 1])]);
 }
 
-/** What a reply to such a query is: undefined where it answers another one, empty where it has an address. */
+/** The error in a DNS reply. Empty if the reply has an address, undefined if it answers another query. */
 export function complaintOf(reply: Buffer, id: number): string | undefined {
   if (reply.length < 12 || reply.readUInt16BE(0) !== id) return undefined;
   const code = reply.readUInt16BE(2) & 0x000f;
@@ -61,7 +61,7 @@ export function lookUp({ nameserver, name, timeoutMs }: PodTask, id: number): Pr
       const complaint = complaintOf(reply, id);
       if (complaint !== undefined) finish(complaint);
     });
-    // Connected, so that a refusal by ICMP is told.
+    // A connected socket reports ICMP refusals.
     socket.connect(53, nameserver, () => {
       socket.send(query(id, name));
     });

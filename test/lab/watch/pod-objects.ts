@@ -1,4 +1,4 @@
-/** The pod in whose network somebody looks at the cluster. */
+/** The pod from whose network the cluster is probed. */
 export const client = 'lab-client';
 /** The service that is connected to, and whose name is resolved. */
 export const serviceName = 'lab-server';
@@ -35,7 +35,7 @@ export function serverPod(index: number, nodeName: string, image: string): Poste
   return pod(`${serviceName}-${String(index)}`, nodeName, image, ['serve']);
 }
 
-/** What is made in a cluster to look at it from a pod: a service with a pod on a master and one on the worker, and the pod that looks. */
+/** The objects for probing from a pod: a service with pods on a master and on the worker, and the client pod. */
 export function objects(options: {
   readonly image: string;
   readonly master: string;

@@ -14,8 +14,8 @@ export interface Without {
 }
 
 /**
- * What a pod on a worker sees of its cluster, every 100 ms: a name that the cluster's DNS resolves, and a service with
- * a pod on a master and one on the worker. A process of this machine asks in the pod's network, so the host pays nothing.
+ * Probes the cluster's DNS and a service every 100 ms from a pod on a worker.
+ * The prober runs on this machine in the pod's network namespace, so it costs the host nothing.
  */
 export class PodProber {
   private constructor(private readonly recorder: Recorder<PodLook>) {}
@@ -44,7 +44,7 @@ export class PodProber {
         await until(`${path} to be taken`, withinMs, async () => {
           const answer = await api.ask('POST', path, body);
           if ('error' in answer) throw new Error(answer.error);
-          // 409: an attempt before has made it.
+          // 409: an earlier attempt created it.
           if (answer.status !== 201 && answer.status !== 409) throw new Error(answer.body);
         });
       }

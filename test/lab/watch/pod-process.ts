@@ -10,7 +10,7 @@ const tell = (look: PodLook): void => {
 input.once('line', line => {
   const task = JSON.parse(line) as PodTask;
   let id = 0;
-  // Each begins at its time, whatever became of those before it.
+  // Each probe starts on schedule, even if earlier ones are still pending.
   const timer = setInterval(() => {
     id = (id + 1) % 0x10000;
     void lookUp(task, id).then(tell);

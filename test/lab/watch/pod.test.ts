@@ -7,8 +7,8 @@ import type { PodTask } from './pod-looks';
 
 const look = (at: number, answered: boolean, ms = 0) => ({ at, ms, answered, detail: '' });
 
-describe('what a pod sees of its cluster', () => {
-  it('is asked of DNS in one question for an address', () => {
+describe('the prober in a pod', () => {
+  it('builds a DNS query with one question for an address', () => {
     const asked = query(0x1234, 'a.svc.cluster.local');
     expect(asked.toString('hex')).toBe(
       '12340100' +
@@ -22,7 +22,7 @@ describe('what a pod sees of its cluster', () => {
     );
   });
 
-  it('is an answer only where it is the answer to that question and has an address', () => {
+  it('accepts only a reply that matches the query and has an address', () => {
     const reply = (id: number, code: number, answers: number): Buffer => {
       const packet = Buffer.alloc(12);
       packet.writeUInt16BE(id, 0);
@@ -37,7 +37,7 @@ describe('what a pod sees of its cluster', () => {
     expect(complaintOf(Buffer.alloc(3), 7)).toBeUndefined();
   });
 
-  it('is a service that takes a connection, or why it does not', async () => {
+  it('reports whether a service accepts a connection, and why not', async () => {
     const server = createServer(socket => socket.end()).listen(0, '127.0.0.1');
     await new Promise(resolve => server.once('listening', resolve));
     const { port } = server.address() as AddressInfo;
@@ -55,7 +55,7 @@ describe('what a pod sees of its cluster', () => {
     expect(refused.detail).toContain('ECONNREFUSED');
   });
 
-  it('is away from one answer to the next, within the times that are looked at', () => {
+  it('measures the longest gap between answers within a time range', () => {
     const looks = [
       look(50, true),
       look(100, true, 100),
@@ -70,10 +70,10 @@ describe('what a pod sees of its cluster', () => {
   });
 });
 
-describe('how often an address moved', () => {
+describe('the moves of an address', () => {
   const owned = (at: number, ...owners: string[]) => ({ at, owners, reached: undefined });
 
-  it('is counted from one host that had it alone to another one', () => {
+  it('are counted from one sole owner to another', () => {
     const seen = [
       owned(0, 'a'),
       owned(10, 'a', 'b'),

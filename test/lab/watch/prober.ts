@@ -5,7 +5,10 @@ import type { Absence, Look } from './looks';
 import { Recorder } from './recorder';
 import type { RecordingTask } from './recording';
 
-/** A process outside the hosts that asks a cluster's API for one object every 100 ms: how long is it away for a client that tries again? */
+/**
+ * Requests one object from the API every 100 ms, from outside the hosts, to measure outages as a retrying
+ * client sees them.
+ */
 export class ApiProber {
   private constructor(private readonly recorder: Recorder<Look>) {}
 

@@ -5,7 +5,10 @@ import { fileURLToPath } from 'node:url';
 
 const project = fileURLToPath(new URL('../../..', import.meta.url));
 
-/** A process of this project that does something again and again and says a line each time, until its input ends: what is measured must not wait for whoever measures. */
+/**
+ * A child process that repeats an action and prints one line each time, until its input ends.
+ * It runs separately so that a busy test cannot delay it.
+ */
 export class Recorder<Said> {
   readonly lines: Said[] = [];
   private complaint = '';
@@ -40,7 +43,7 @@ export class Recorder<Said> {
     child.stdin.write(`${JSON.stringify(task)}\n`);
   }
 
-  /** Throws where it has ended, which it does only when something is wrong with it. */
+  /** Throws if the process has exited, which happens only on an error. */
   mustRun(): void {
     if (this.child.exitCode !== null) throw new Error(`the ${this.name} has ended: ${this.complaint}`);
   }

@@ -12,7 +12,7 @@ export interface RecordingTask {
   readonly run?: string;
 }
 
-/** Does something with the API again and again, says each outcome as a line, and ends when standard input does. */
+/** Repeats an API call and prints each outcome as a line, until standard input ends. */
 export function record(
   begin: (client: ApiClient, task: RecordingTask) => () => Promise<{ readonly at: number }>,
 ): void {

@@ -95,7 +95,7 @@ describe('a writer', () => {
     server.close();
   });
 
-  it('writes one object after the other, and finds each that is lost', async () => {
+  it('writes objects in sequence, and detects each lost one', async () => {
     const writer = await Writer.start(access, { everyMs: 1 });
     await until('ten writes', 20_000, () => {
       expect(writer.counts.acknowledged).toBeGreaterThan(10);
@@ -108,7 +108,7 @@ describe('a writer', () => {
     expect(await writer.lost()).toEqual([first]);
   });
 
-  it('knows nothing of a write that nobody answered, and learns that it is there', async () => {
+  it('treats an unanswered write as unclear until a retry finds it stored', async () => {
     const writer = await Writer.start(access, { everyMs: 1, timeoutMs: 50 });
     api.behaviour = 'stores and says nothing';
     await until('an unclear write', 20_000, () => {
@@ -124,7 +124,7 @@ describe('a writer', () => {
     expect(writer.newerThan(0)).toEqual([...api.stored.keys()]);
   });
 
-  it('remembers the revision of each write, and so which are lost when a cluster goes back to one', async () => {
+  it('records the revision of each write, and so knows which ones a restore loses', async () => {
     const writer = await Writer.start(access, { everyMs: 1 });
     await until('ten writes', 20_000, () => {
       expect(writer.counts.acknowledged).toBeGreaterThan(10);
@@ -137,7 +137,7 @@ describe('a writer', () => {
     expect(writer.newerThan(backTo)).toEqual(lost);
   });
 
-  it.each<Behaviour>(['fails', 'hangs up'])('goes on after an API that %s', async behaviour => {
+  it.each<Behaviour>(['fails', 'hangs up'])('continues after the API %s', async behaviour => {
     const writer = await Writer.start(access, { everyMs: 1 });
     api.behaviour = behaviour;
     await until('an unclear write', 20_000, () => {
@@ -149,7 +149,7 @@ describe('a writer', () => {
     expect(await writer.lost()).toEqual([]);
   });
 
-  it('sends nothing to one that cannot prove to be the API', async () => {
+  it('sends nothing to a server whose certificate does not match', async () => {
     const client = new ApiClient({ ...access, name: 'another.lab' }, 20_000);
     const answer = await client.ask('POST', '/', {});
     client.close();
@@ -157,7 +157,7 @@ describe('a writer', () => {
   });
 });
 
-describe('what is told of writes', () => {
+describe('the report of writes', () => {
   const attempt = (at: number, outcome: Attempt['outcome']): Attempt => ({
     number: 1,
     at,
@@ -166,7 +166,7 @@ describe('what is told of writes', () => {
     detail: '',
   });
 
-  it('is the longest time between two that were acknowledged', () => {
+  it('has the longest pause between two acknowledged writes', () => {
     const attempts = [
       attempt(0, 'acknowledged'),
       attempt(500, 'acknowledged'),
@@ -179,7 +179,7 @@ describe('what is told of writes', () => {
     expect(tally(attempts)).toEqual({ acknowledged: 3, refused: 1, unclear: 1 });
   });
 
-  it('is not an acknowledgement where nobody said so', () => {
+  it('counts a write as acknowledged only if the API confirmed it', () => {
     expect(judge({ status: 201, body: '' }, false).outcome).toBe('acknowledged');
     expect(judge({ status: 409, body: '' }, true).outcome).toBe('acknowledged');
     expect(() => judge({ status: 409, body: '' }, false)).toThrow('never written');
@@ -190,7 +190,7 @@ describe('what is told of writes', () => {
   });
 });
 
-describe('how long an API was away', () => {
+describe('an API outage', () => {
   const look = (at: number, answered: boolean): Look => ({
     at,
     ms: 10,
@@ -198,19 +198,19 @@ describe('how long an API was away', () => {
     detail: answered ? '200' : 'ECONNREFUSED',
   });
 
-  it('is from the last answer to the next, with what was met between', () => {
+  it('lasts from the last answer to the next, and lists the errors in between', () => {
     const looks = [look(0, true), look(100, true), look(200, false), look(900, false), look(1000, true)];
     expect(longestAbsence(looks, 0, 1010)).toEqual({ from: 110, to: 1010, ms: 900, met: ['ECONNREFUSED'] });
     expect(longestAbsence(looks, 1010, 1050)).toMatchObject({ from: 1010, ms: 40 });
   });
 
-  it('is until now where it has not come back', () => {
+  it('lasts until now if the API has not recovered', () => {
     expect(longestAbsence([look(0, true), look(100, false)], 0, 5000)).toMatchObject({ from: 10, ms: 4990 });
   });
 });
 
-describe('who has an address', () => {
-  it('is whose kernel takes it for its own', () => {
+describe('the owner of an address', () => {
+  it('is the host whose kernel lists it as local', () => {
     const table = [
       'Local:',
       '           |-- 10.160.1.100',
@@ -223,7 +223,7 @@ describe('who has an address', () => {
     expect(hasAddress(table, '10.160.1.200')).toBe(false);
   });
 
-  it('is reached at the card that answered last', () => {
+  it('is reached at the hardware address in the ARP table', () => {
     const table = [
       'IP address       HW type     Flags       HW address            Mask     Device',
       '10.160.1.11      0x1         0x2         1a:2b:3c:4d:5e:6f     *        kel7-1',

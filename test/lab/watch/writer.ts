@@ -8,9 +8,9 @@ import { longestPause, tally, writeName, writesNamespace } from './writes';
 import type { Attempt, Pause } from './writes';
 
 export interface WriterOptions {
-  /** 50 unless told. */
+  /** Defaults to 50. */
   readonly everyMs?: number;
-  /** How long one attempt may take: 1000 unless told. */
+  /** The timeout of one attempt. Defaults to 1000. */
   readonly timeoutMs?: number;
 }
 
@@ -21,8 +21,8 @@ interface WritesPage {
 }
 
 /**
- * A process outside the hosts that writes one small object after the other through a cluster's API, and knows of
- * each whether it was acknowledged: what an application that stores something there would see.
+ * Writes small objects in sequence through a cluster's API, from outside the hosts, and records which were
+ * acknowledged. It sees what an application would see.
  */
 export class Writer {
   private constructor(
@@ -52,7 +52,7 @@ export class Writer {
     return this.recorder.lines;
   }
 
-  /** Waits for an acknowledged write that was begun after a time, and returns when that was said. */
+  /** Waits for an acknowledged write that began after a time, and returns when it was acknowledged. */
   writesAfter(since: number, withinMs = 60_000): Promise<number> {
     return until('a write to be acknowledged', withinMs, () => {
       this.recorder.mustRun();
@@ -96,7 +96,7 @@ export class Writer {
 
   /** The writes acknowledged until now that the cluster does not have; asked of another address if one is given. */
   async lost(at: Partial<ApiAccess> = {}): Promise<readonly string[]> {
-    // What is acknowledged while the list is made need not stand in it.
+    // A write that is acknowledged during the listing may be missing from the list.
     const acknowledged = this.attempts.filter(one => one.outcome === 'acknowledged');
     const client = new ApiClient({ ...this.access, ...at }, 20_000);
     const there = new Set<string>();

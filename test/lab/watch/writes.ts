@@ -22,8 +22,8 @@ export function writeName(run: string, number: number): string {
 }
 
 /**
- * What an answer to a create says. A name that exists already was written by an attempt whose end was unclear, and
- * that attempt is hereby acknowledged; where there was none before, the answer is wrong.
+ * Classifies the answer to a create.
+ * A conflict acknowledges an earlier unclear attempt, and is an error if there was none.
  */
 export function judge(answer: Answer, unclearBefore: boolean): Pick<Attempt, 'outcome' | 'detail'> {
   if ('error' in answer) return { outcome: answer.sent ? 'unclear' : 'refused', detail: answer.error };
@@ -84,7 +84,7 @@ export class Writing {
     return { number, at, ms, ...judged, ...(revision === undefined ? {} : { revision }) };
   }
 
-  /** As the answer says; one that only says that the write is there already is asked for once more. */
+  /** Reads the revision from the answer. After a conflict, gets the object to read it. */
   private async revision(number: number, answer: Answer): Promise<number | undefined> {
     const reply =
       'error' in answer || answer.status === 201

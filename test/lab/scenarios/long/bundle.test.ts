@@ -62,7 +62,7 @@ describe.each(['docker', 'containerd'])('a closed site with %s', runtime => {
     writer = await Writer.start(await administratorAccess(first(nodes), lab.vip));
   });
 
-  test('gets its first master back, which had served nobody else', async () => {
+  test('replaces its first master, on which no other host depends', async () => {
     const [, survivor] = nodes.masters;
     if (survivor === undefined) throw new Error('there are three masters');
     const replacement = await lab.replace('master1');

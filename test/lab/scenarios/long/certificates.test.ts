@@ -21,7 +21,10 @@ const validity = 20;
 /** What is promised: the API is never away for longer. */
 const awayAtMostMs = 2000;
 const pki = '/etc/kubernetes/pki';
-/** The apiserver is started anew with each renewal, here several times an hour, which begins a minute or two after a certificate is late. */
+/**
+ * Each renewal restarts the apiserver, here several times an hour.
+ * It begins a minute or two after a certificate is due.
+ */
 const OF_RENEWALS = ['pod-restarts', 'certificate-expiring'];
 
 interface Listed {
@@ -30,7 +33,7 @@ interface Listed {
   readonly expires: string;
 }
 
-/** Those that end, as a master lists them. */
+/** The certificates that a master lists, except CAs. */
 async function listed(host: LabHost): Promise<readonly Listed[]> {
   const { code, stdout, stderr } = await host.run(`cd ${home} && ./kube-el7-install certs --output json`);
   if (code !== 0 && code !== 1) throw new Error(stderr);
@@ -38,7 +41,7 @@ async function listed(host: LabHost): Promise<readonly Listed[]> {
   return certificates.filter(({ ca }) => !ca);
 }
 
-/** An administrator's access that outlasts the others: who watches is not what is tried. */
+/** Administrator credentials that outlast the certificates under test, so that the observers keep working. */
 async function lastingAccess(lab: Lab, master: LabHost): Promise<ApiAccess> {
   const issuer = { certPath: `${pki}/ca.crt`, keyPath: `${pki}/ca.key` };
   const [access, certificate, key] = await Promise.all([
@@ -76,7 +79,7 @@ describe(`three masters and a worker whose certificates last for ${String(validi
   afterAll(async () => {
     await writer.stop();
     await prober.stop();
-    // Nobody else can use a cluster that ends within minutes.
+    // No other scenario can use a cluster whose certificates expire within minutes.
     await Promise.all([...nodes.masters, ...nodes.workers].map(host => host.powerCut()));
   });
 
@@ -94,7 +97,7 @@ describe(`three masters and a worker whose certificates last for ${String(validi
     expect(away.ms).toBeLessThanOrEqual(awayAtMostMs);
   };
 
-  test('are renewed while somebody writes: no acknowledged write is lost, and the API is hardly away', async () => {
+  test('are renewed while a client writes, with no acknowledged write lost and at most a brief API outage', async () => {
     const since = Date.now();
     const run = await install(first(nodes), 'certs renew --all --yes --output json');
     expect(complaint(run)).toBe('');
@@ -170,7 +173,7 @@ describe(`three masters and a worker whose certificates last for ${String(validi
   });
 });
 
-/** Waits until each master renews certificates automatically: all but the first have the program for that from another one. */
+/** Waits until each master has its renewal timer. All but the first get the program from another master. */
 async function haveTimers({ masters }: Nodes): Promise<void> {
   for (const host of masters) {
     await until(`${host.name} to have its timer`, 5 * minute, () =>

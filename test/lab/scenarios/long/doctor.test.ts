@@ -55,7 +55,7 @@ describe('doctor, on three masters', () => {
     await becomeWell();
   }
 
-  test('tells what the next restart or failure would show, and its fixes help', async () => {
+  test('reports problems that the next restart or failure would expose, until they are fixed', async () => {
     await tells(quiet);
   });
 
@@ -63,9 +63,9 @@ describe('doctor, on three masters', () => {
     [...slow, ...loud].map(
       faults => [[...new Set(faults.flatMap(({ codes }) => codes))].join(', '), faults] as const,
     ),
-  )('tells %s', async (_, faults) => tells(faults));
+  )('reports %s', async (_, faults) => tells(faults));
 
-  test('tells of a slow disk, and of a member that answers late', async () => {
+  test('reports a slow disk and a member that answers late', async () => {
     const ill = host('master3');
     await ill.become('small');
     await ill.succeed(

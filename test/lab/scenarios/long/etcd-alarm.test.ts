@@ -26,12 +26,12 @@ async function statusOf(host: LabHost): Promise<Status> {
   return JSON.parse(await askEtcd(host, 'maintenance/status', {})) as Status;
 }
 
-/** The id of etcd's container: another one once a probe has ended it. */
+/** The ID of etcd's container. It changes if a probe restarts etcd. */
 async function containerOf(host: LabHost): Promise<string> {
   return (await host.succeed("docker ps --quiet --no-trunc --filter 'name=^/k8s_etcd_'")).trim();
 }
 
-/** Writes another manifest in the place of etcd's, at once as a whole, and waits for the container that comes of it. */
+/** Edits etcd's manifest atomically, and waits for the new container. */
 async function runWith(host: LabHost, edit: string): Promise<void> {
   const before = await containerOf(host);
   await host.succeed(
@@ -46,7 +46,7 @@ async function runWith(host: LabHost, edit: string): Promise<void> {
   });
 }
 
-/** One value of 1 MB again and again, until etcd has no room for another one: all but the last of them are history. */
+/** Rewrites one 1 MB value until etcd is full. All revisions but the last are history. */
 const FILL = `
 head -c 1000000 /dev/urandom | base64 -w 0 >/root/filler
 printf '{"key":"ZmlsbGVy","value":"%s"}' "$(cat /root/filler)" >/root/put
@@ -77,7 +77,7 @@ describe('three masters whose etcd has raised an alarm', () => {
     );
   };
 
-  test('that is full, say so and how full; room is made, and no acknowledged write is lost', async () => {
+  test('NOSPACE: report the quota, free space, and lose no acknowledged write', async () => {
     const { masters } = cluster();
     const [master] = masters;
     if (master === undefined) throw new Error('there is a master');
@@ -113,7 +113,7 @@ describe('three masters whose etcd has raised an alarm', () => {
     for (const host of masters) await runWith(host, '/--quota-backend-bytes=/d');
   });
 
-  test('that is about corrupt data have their data compared; where all agree it is cleared', async () => {
+  test('CORRUPT: compare their data, and clear the alarm if all members agree', async () => {
     const { masters } = cluster();
     const [master] = masters;
     if (master === undefined) throw new Error('there is a master');

@@ -27,7 +27,7 @@ describe('a single master without a VIP, with a worker, while clients write', ()
 
   afterAll(() => writer.stop());
 
-  /** As soon as the join command leads to the VIP, which an operator is asked for then. */
+  /** Joins the other masters once the join command has the VIP, which is when an operator is asked to. */
   async function joinOthers(): Promise<void> {
     await until('the join command to have the VIP', 15 * 60_000, async () => {
       expect(await first(nodes).read('/var/lib/kube-el7-install/join-worker')).toContain(lab.vip.address);
@@ -44,7 +44,7 @@ describe('a single master without a VIP, with a worker, while clients write', ()
     return terminal;
   }
 
-  test('saves and verifies a snapshot, and plans other CAs, each by one key of the menu', async () => {
+  test('saves and verifies a snapshot, and plans a CA rotation, each with one key in the menu', async () => {
     const saved = await menu('w');
     await saved.ended(180_000);
     expect(await saved.scrollback()).toMatch(/\.db/);
@@ -69,7 +69,7 @@ describe('a single master without a VIP, with a worker, while clients write', ()
     await terminal.shows(wrapped('restarts with the VIP in its certificate'), 120_000);
   });
 
-  test('is told the command that gives it a VIP and two more masters, which does so', async () => {
+  test('gets a VIP and two more masters with the command that the installer suggests', async () => {
     const master = first(nodes);
     const others = nodes.masters.slice(1).map(({ name }) => name);
     const flags = `--yes --output json --vip ${lab.vip.address} --masters ${namesOf(nodes.masters)}`;

@@ -5,7 +5,7 @@ import { complaint } from '../support';
 describe('five masters', () => {
   const cluster = installedCluster({ names: ['master1', 'master2', 'master3', 'master4', 'master5'] });
 
-  test('get two back that were lost at once, one of them at its old address', async () => {
+  test('replace two that were lost at once, one of them at its old address', async () => {
     const since = Date.now();
     await cluster().lose({ master2: 'replaced', master4: 'wiped' });
     for (const name of ['master2', 'master4'])

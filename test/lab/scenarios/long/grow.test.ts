@@ -102,6 +102,9 @@ describe('a single master with a VIP, while clients write', () => {
     const since = Date.now();
     const run = await install(master(), `masters remove --yes --output json ${fifth.name}`);
     expect(complaint(run)).toBe('');
+    // Otherwise, it would take the VIP whenever no apiserver answers.
+    const keepalived = () => fifth.succeed('pgrep --count --exact keepalived || :');
+    await expect.poll(keepalived, { timeout: 60_000, interval: 1000 }).toMatch(/^0\s*$/);
     expect(complaint(await install(fifth, 'reset --yes --output json'))).toBe('');
     const three = nodes.masters.slice(0, 3);
     await becomesWhole(master(), three);

@@ -10,7 +10,10 @@ import { complaint, install } from '../support';
 const snapshots = '/var/lib/kube-el7-install/snapshots';
 const restore = 'snapshot restore /root/etcd.db --yes --output json';
 
-/** Destroys all masters after a snapshot was saved, and gives a new first one the snapshot and copies of these directories. Returns when the last write may have been acknowledged. */
+/**
+ * Saves a snapshot, destroys all masters, and copies the snapshot and these directories to a new first
+ * master. Returns the latest time at which a write may have been acknowledged.
+ */
 async function loseAll(cluster: InstalledCluster, ...kept: readonly string[]): Promise<number> {
   const { masters, writer } = cluster;
   const [first] = masters;

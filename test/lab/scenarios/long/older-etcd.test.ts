@@ -12,7 +12,7 @@ describe('three masters, with an etcd that has no learners', () => {
   test.each([
     ['master2', 'wiped'],
     ['master1', 'replaced'],
-  ] as const)('get one back: %s, %s', async (name, how) => {
+  ] as const)('replace a lost master: %s, %s', async (name, how) => {
     const since = Date.now();
     await cluster().lose({ [name]: how });
     await cluster().join(name);
@@ -22,7 +22,7 @@ describe('three masters, with an etcd that has no learners', () => {
     await cluster().expectWhole(`${name}, ${how}, without learners`, since);
   });
 
-  test("of which two are lost are restored from the survivor's own data, and grow again one by one", async () => {
+  test("are restored from the survivor's own data after two are lost, and grow again one by one", async () => {
     const survivor = cluster().lab.host('master3');
     const lostAt = await loseOthers(cluster(), survivor);
     const run = await install(survivor, 'readd-member --yes --accept-data-loss --output json');

@@ -23,13 +23,13 @@ describe('a master whose host was destroyed', () => {
     await cluster().expectWhole(`${name}, ${how}, by ${way}`, since);
   });
 
-  test('is put back although the new host fails, too: at the same new address, and then at yet another one', async () => {
+  test('is put back even if its replacements fail too, at the same new address and then at another', async () => {
     const since = Date.now();
     const step = `etcd-swap-${cluster().lab.host('master2').name}`;
     for (const how of ['replaced', 'wiped'] as const) {
       await cluster().lose({ master2: how });
       await cluster().join('master2');
-      // It can vote by then, and the other masters have its address, but the record has not.
+      // By then it is a voter and the other masters have its address, but the record does not.
       await killAfter(cluster().survivor('master2'), cluster().putBackCommand, step);
     }
     await cluster().lose({ master2: 'replaced' });
@@ -42,7 +42,7 @@ describe('a master whose host was destroyed', () => {
     expect(peers).toContain(`${cluster().lab.host('master2').address}\n`);
   });
 
-  test('is left as it is where only another one is asked for, which is well', async () => {
+  test('is left alone if the command names only another, healthy master', async () => {
     const since = Date.now();
     const master3 = cluster().lab.host('master3');
     await master3.powerCut();

@@ -18,7 +18,7 @@ async function voters(host: LabHost): Promise<readonly string[]> {
   return lines.map(line => line.split(', ')[2] ?? '').sort();
 }
 
-test('one of three masters is reset where the others can do without it, and joins again', async () => {
+test('one of three masters is reset only if the others keep quorum, and joins again', async () => {
   const lab = await Lab.open(undefined, console.log);
   const names = ['master1', 'master2', 'master3'];
   const nodes = await freshNodes(lab, { masters: names, workers: [] }, { prepared: true });

@@ -9,7 +9,7 @@ describe('a cluster that has lost two of three masters', () => {
   const cluster = installedCluster();
 
   test('is restored from a snapshot, with the loss that was reported, and grows again one by one', async () => {
-    // Of the masters the first has the snapshots of its install.
+    // The first master has the snapshots from the installation.
     const survivor = cluster().lab.host('master1');
     const [snapshot] = (await survivor.succeed(`ls -t ${snapshots}/*.db`)).trim().split('\n');
     expect(snapshot).toMatch(/\.db$/);

@@ -13,7 +13,7 @@ import { complaint, eventsOfType, install, kubectl } from '../support';
 const cluster = inUse('worker1');
 
 test(
-  'a healthy cluster goes back to a snapshot, on a master that has not created it, while all hosts stay on',
+  'a healthy cluster is rolled back to a snapshot from a master other than the first, while all hosts stay on',
   async () => {
     const { lab, nodes, options, writer } = cluster();
     const [, master = first(nodes)] = nodes.masters;

@@ -26,13 +26,13 @@ async function cas(hosts: readonly LabHost[], path: string): Promise<readonly st
   return [...new Set(await Promise.all(hosts.map(async host => namesIn(await host.read(path)))))];
 }
 
-/** Who has signed the certificate with which a node's kubelet asks the API. */
+/** The issuer of the client certificate of a node's kubelet. */
 async function signerOf(host: LabHost): Promise<string> {
   const pem = await host.read('/var/lib/kubelet/pki/kubelet-client-current.pem');
   return new X509Certificate(pem).issuer.replace('CN=', '');
 }
 
-/** Who gets other CAs, and the step after which each of the three runs is killed and begun again. */
+/** The clusters whose CAs are rotated, and the step after which each of the three runs is killed and restarted. */
 const clusters = [
   {
     name: 'a single master',
@@ -46,7 +46,7 @@ const clusters = [
   },
 ] as const;
 
-describe.each(clusters)('$name and a worker get other CAs while somebody writes', one => {
+describe.each(clusters)('CA rotation on $name and a worker, while a client writes', one => {
   let lab: Lab;
   let nodes: Nodes;
   let all: readonly LabHost[];
@@ -66,7 +66,7 @@ describe.each(clusters)('$name and a worker get other CAs while somebody writes'
     await prober.stop();
   });
 
-  /** Clients have what the run before has left for them. */
+  /** Clients use the credentials that the previous run left. */
   const run = async (number: 1 | 2 | 3): Promise<void> => {
     const [master] = nodes.masters;
     const at = one.masters.length > 1 ? lab.vip : { address: master?.address ?? '' };
@@ -90,20 +90,20 @@ describe.each(clusters)('$name and a worker get other CAs while somebody writes'
     );
   };
 
-  test('which are trusted first', async () => {
+  test('run 1 makes all nodes trust the new CAs', async () => {
     await run(1);
     expect(await cas(all, `${pki}/ca.crt`)).toEqual(['kubernetes, kubernetes-2']);
     expect(await cas(nodes.masters, `${pki}/etcd/ca.crt`)).toEqual(['etcd-ca, etcd-ca-2']);
     expect(await doctorCodes(first(nodes))).toContain('ca-rotation');
   });
 
-  test('which then sign', async () => {
+  test('run 2 signs certificates with the new CAs', async () => {
     await run(2);
     expect(await cas(all, `${pki}/ca.crt`)).toEqual(['kubernetes-2, kubernetes']);
     expect(await Promise.all(all.map(signerOf))).toEqual(all.map(() => 'kubernetes-2'));
   });
 
-  test('and then the old ones are gone', async () => {
+  test('run 3 removes the old CAs', async () => {
     await run(3);
     expect(await cas(all, `${pki}/ca.crt`)).toEqual(['kubernetes-2']);
     expect(await cas(nodes.masters, `${pki}/etcd/ca.crt`)).toEqual(['etcd-ca-2']);

@@ -49,11 +49,12 @@ describe('a single master with two workers', () => {
     expect(await worker(0).succeed('systemctl is-enabled docker || :')).toBe('disabled\n');
     expect(await kubectl(master, 'get nodes')).not.toContain('SchedulingDisabled');
     const again = await install(worker(0), MIGRATE);
+    expect(complaint(again)).toBe('');
     expect(eventsOfType(again.events, 'change-started')).toEqual([]);
     await expectServiceReachable(master, worker(0), lab.registry.tls);
   });
 
-  test('continues on a worker that lost power on the way', async () => {
+  test('resumes on a worker that lost power during the migration', async () => {
     const run = InstallUnderWay.start(worker(1), MIGRATE);
     await run.reaches(
       'the kubelet to be started',
@@ -66,7 +67,7 @@ describe('a single master with two workers', () => {
     await kubectl(master, 'rollout status deployment web --timeout=180s');
   });
 
-  test('then the master, after a snapshot; an installation finds nothing to do', async () => {
+  test('migrates the master after a snapshot, and an installation then changes nothing', async () => {
     expect(complaint(await install(master, MIGRATE))).toBe('');
     expect(Object.values(await runtimes(master))).toEqual(['containerd', 'containerd', 'containerd']);
     const saved = await master.succeed('ls /var/lib/kube-el7-install/snapshots');
@@ -77,7 +78,7 @@ describe('a single master with two workers', () => {
     expect(eventsOfType(installed.events, 'change-started')).toEqual([]);
   });
 
-  test('and back to docker', async () => {
+  test('migrates a worker and the master back to docker', async () => {
     expect(complaint(await install(worker(0), MIGRATE.replace('migrate', 'migrate docker')))).toBe('');
     expect(complaint(await install(master, MIGRATE.replace('migrate', 'migrate docker')))).toBe('');
     expect(await runtimes(master)).toEqual({ master1: 'docker', worker1: 'docker', worker2: 'containerd' });

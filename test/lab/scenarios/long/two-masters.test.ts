@@ -26,7 +26,7 @@ describe('two masters, the second prepared and joined over ssh, with an etcd tha
 
   beforeAll(async () => {
     lab = await Lab.open(undefined, console.log);
-    // This host stands second: it is the first master all the same.
+    // This host is listed second, but is still the first master.
     flags = `--yes --output json --vip ${lab.vip.address} --masters master2,master1 --ssh --ssh-key ${siteKey}`;
     nodes = await freshNodes(
       lab,
@@ -44,7 +44,7 @@ describe('two masters, the second prepared and joined over ssh, with an etcd tha
     await writer?.stop();
   });
 
-  test('are not begun where the host key of the second is unknown, and told so', async () => {
+  test('are not installed if the host key of the second is unknown, and the error says so', async () => {
     const run = await install(master(), flags);
     expect(run.code).toBe(2);
     const findings = eventsOfType(run.events, 'check-finished').flatMap(event => event.findings);
@@ -53,7 +53,7 @@ describe('two masters, the second prepared and joined over ssh, with an etcd tha
     expect(eventsOfType(run.events, 'change-started')).toEqual([]);
   });
 
-  test('come up from one command, with the arithmetic of an even number told before', async () => {
+  test('are installed by one command, after a warning about quorum with an even number', async () => {
     await know(master(), second());
     const installer = InstallUnderWay.start(master(), flags);
     await installer.reaches('the control plane', stepEnded('kubeadm-init'));
@@ -77,7 +77,7 @@ describe('two masters, the second prepared and joined over ssh, with an etcd tha
     for (const { address } of nodes.masters) expect(await writer?.lost({ address })).toEqual([]);
   });
 
-  test('are found unchanged by a second run', async () => {
+  test('are unchanged by a second run', async () => {
     const run = await install(master(), flags);
     expect(complaint(run)).toBe('');
     const steps = eventsOfType(run.events, 'step-finished');

@@ -79,7 +79,7 @@ describe.skipIf(wantedReleases().length > 0)('a single master with a worker', ()
     await installAndJoin(nodes, '');
   });
 
-  test('is not upgraded over a minor version, and is told the way', async () => {
+  test('refuses to skip a minor version, and shows the upgrade path', async () => {
     const run = await install(first(nodes), 'upgrade 1.22.17 --yes');
     expect(run.code).toBe(3);
     expect(run.stderr).toMatch(/skips a minor version.*first 1\.21\.\d+, then 1\.22\.17/s);
@@ -107,7 +107,7 @@ describe.skipIf(wantedReleases().length > 0)('a single master with a worker', ()
     await kubectl(first(nodes), 'wait --for=condition=Ready node/worker1 --timeout=120s');
   });
 
-  test('is then a cluster of that version for the installer, and no undo', async () => {
+  test('then refuses undo, and needs no changes with the new version', async () => {
     const undo = await first(nodes).run(`cd ${home} && ./kube-el7-install undo --yes`);
     expect(undo.code).toBe(2);
     expect(undo.stdout).toContain('upgraded the cluster');
@@ -175,7 +175,7 @@ const longer = { timeout: patiently(40 * 60_000) };
 describe('three masters whose upgrade is reverted', longer, () => {
   const cluster = inUse();
 
-  test("get etcd's data back too, with the loss that was reported, although undo is killed on the way", async () => {
+  test("also roll back etcd's data with the reported loss, even if undo is killed midway", async () => {
     const { lab, nodes, options, writer } = cluster();
     const master = first(nodes);
     await upgradeUntil(master, `upgrade-master-${nodes.masters[1]?.name ?? ''}`);
