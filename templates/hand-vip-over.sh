@@ -27,8 +27,9 @@ put_back() {
 trap 'put_back; exit 143' TERM INT
 
 hide() {
-  [ -e "$keepalived" ] || return 0
   # Its modification time shows how long it has been hidden.
+  [ ! -e "$aside" ] || touch -c "$aside"
+  [ -e "$keepalived" ] || return 0
   touch "$keepalived" && mv -f "$keepalived" "$aside" || exit 1
   say "keepalived stops, and another master takes $VIP"
 }

@@ -283,6 +283,12 @@ make_files() {
     esac
     if [ -s "$file" ]; then
       now "$file"
+      # It has appeared since the checksums were taken.
+      if [ -z "$now" ] && [ -f "$file" ]; then
+        still_ours "$file"
+        look_again
+        continue
+      fi
       case $newline$record in
       *"$newline$now  $file$newline"*)
         # Unchanged since this script wrote it.

@@ -1,5 +1,5 @@
 import { spawn, spawnSync } from 'node:child_process';
-import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, statSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { temporaryDirectory } from '../support/temporary-directory';
@@ -93,6 +93,14 @@ describe.each(SHELLS.map(shell => [shell.join(' '), shell] as const))('VIP hando
       expect(aside()).toBe(true);
     },
   );
+
+  it('renews the time of a manifest that an interrupted run has hidden, so that it stays hidden', async () => {
+    addresses('10.0.0.1');
+    renameSync(at('keepalived.yaml'), at('.keepalived.yaml'));
+    utimesSync(at('.keepalived.yaml'), 1000, 1000);
+    expect(await begin({ PERMANENT: 'yes' }).ended).toBe(0);
+    expect(statSync(at('.keepalived.yaml')).mtime.getFullYear()).toBeGreaterThan(1970);
+  });
 
   it('does nothing if the VIP is on another host', async () => {
     addresses('10.0.0.1', '10.0.0.10');
