@@ -33,6 +33,12 @@ export function masterReport(node: Node): MasterReport | undefined {
   return isObject(report) ? completed(masterReported, report) : undefined;
 }
 
+/** Why a node does not become a master without a repair, as it reports; for example, a new host has none of etcd's data. */
+export function refusalOf(node: Node): string | undefined {
+  const report = masterReport(node);
+  return report?.refused ?? (report?.etcd.startsWith('refused') === true ? report.etcd : undefined);
+}
+
 /** Whether a master has reported that it has exactly the stored files in that list. */
 export function hasFiles(node: Node | undefined, digest: string | undefined): boolean {
   const report = node && masterReport(node);

@@ -10,6 +10,7 @@ import {
   isReady,
   masterReport,
   readyCondition,
+  refusalOf,
 } from '../../kubernetes/master-node';
 import { apiAccess } from '../access';
 import type { Master } from '../../inputs/master';
@@ -79,9 +80,9 @@ function errorOf(
   ready: boolean,
 ): string | undefined {
   if (!isHeard(node)) return 'it does not report to the cluster any more: it is off, or cannot reach the API';
+  const refusal = refusalOf(node);
+  if (refusal !== undefined) return refusal;
   const report = masterReport(node);
-  if (report?.refused !== undefined) return report.refused;
-  if (report?.etcd.startsWith('refused') === true) return report.etcd;
   const [missing] = report?.missing ?? [];
   if (missing !== undefined) return `${missing} is missing`;
   if (files === 'absent') return 'it has no files yet';

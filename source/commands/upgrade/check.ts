@@ -12,7 +12,7 @@ import { APISERVER_MANIFEST } from '../../hosts/paths';
 import { namesOf, type Master } from '../../inputs/master';
 import type { Settings } from '../../inputs/settings';
 import { apiRequest, askApi, items, type ApiAccess } from '../../kubernetes/api';
-import { askNodes, isHeard, nodeReady } from '../../kubernetes/master-node';
+import { askNodes, isHeard, nodeReady, refusalOf } from '../../kubernetes/master-node';
 import { compareVersions, factsFor } from '../../versions/table';
 import { judge } from '../install/checks/kubelet-flags';
 import { readFlags, SYSCONFIG } from '../install/prepare/kubelet-arguments';
@@ -46,7 +46,10 @@ async function settled(host: HostReader, { here, settings }: Masters, version: s
   const access = apiAccess(here);
   const isRestarting = async (): Promise<boolean> => {
     const nodes = (await askNodes(host, access)) ?? [];
-    const upgraded = nodes.filter(node => isHeard(node) && kubeletOf(node) === version);
+    // A host that replaces a lost master has the new kubelet too, but its control plane does not start.
+    const upgraded = nodes.filter(
+      node => isHeard(node) && kubeletOf(node) === version && refusalOf(node) === undefined,
+    );
     const others = settings.others.filter(one => upgraded.some(node => node.metadata.name === one.hostname));
     const faults = await Promise.all([here, ...others].map(one => illnessOf(host, access, one)));
     return faults.some(fault => fault !== undefined);

@@ -35,21 +35,26 @@ describe('three masters', () => {
   });
 
   it.each([
-    ['v1.21.14', []],
-    ['v1.20.2', ['master2']],
-  ])('with a brief etcd outage next to kubelet %s count %j as lost', async (version, lost) => {
-    const host = new UpgradeHost(installed);
-    await apply(await steps(host, '1.21.14'), host);
-    const request = host.request.bind(host);
-    let looks = 0;
-    host.request = async asked => {
-      if (asked.url.includes('//10.0.0.2:') && looks < 2) return { error: 'connect ECONNREFUSED' };
-      const found = await request(asked);
-      if (!asked.url.endsWith('/api/v1/nodes') || 'error' in found) return found;
-      looks += 1;
-      const nodeInfo = `"status":{"nodeInfo":{"kubeletVersion":"${version}"},`;
-      return { ...found, body: found.body.replaceAll('"status":{', nodeInfo) };
-    };
-    expect((await lostMasters(host, await recordOf(host))).map(({ hostname }) => hostname)).toEqual(lost);
-  });
+    ['v1.21.14', 'cluster', []],
+    ['v1.20.2', 'cluster', ['master2']],
+    ['v1.21.14', "refused: etcd's data is gone", ['master2']],
+  ])(
+    'with a brief etcd outage, kubelet %s and the report %j count %j as lost',
+    async (version, etcd, lost) => {
+      const host = new UpgradeHost(installed);
+      await apply(await steps(host, '1.21.14'), host);
+      const request = host.request.bind(host);
+      let looks = 0;
+      host.request = async asked => {
+        if (asked.url.includes('//10.0.0.2:') && looks < 2) return { error: 'connect ECONNREFUSED' };
+        const found = await request(asked);
+        if (!asked.url.endsWith('/api/v1/nodes') || 'error' in found) return found;
+        looks += 1;
+        const nodeInfo = `"status":{"nodeInfo":{"kubeletVersion":"${version}"},`;
+        const body = found.body.replaceAll('"status":{', nodeInfo);
+        return { ...found, body: body.replaceAll(/(\\"etcd\\":\\")[^\\]*/g, `$1${etcd}`) };
+      };
+      expect((await lostMasters(host, await recordOf(host))).map(({ hostname }) => hostname)).toEqual(lost);
+    },
+  );
 });
