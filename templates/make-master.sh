@@ -205,7 +205,11 @@ lent() {
   hidden=$manifests/.keepalived.yaml
   [ -e "$1" ] || [ ! -s "$hidden" ] && return 1
   age "$hidden" && [ "$age" -gt -60 ] && [ "$age" -lt 300 ] && return 0
-  mv -f "$hidden" "$1" 2>/dev/null && did 'restored keepalived.yaml, which a Job had hidden'
+  if mv -f "$hidden" "$1" 2>/dev/null; then
+    did 'restored keepalived.yaml, which a Job had hidden'
+    return 0
+  fi
+  # The Job has just restored it.
   [ -e "$1" ]
 }
 
