@@ -96,9 +96,10 @@ describe.skipIf(wantedReleases().length > 0)('a single master with a worker', ()
 
   test('names the command for the worker, which upgrades it', async () => {
     const run = await install(first(nodes), 'upgrade --yes --output json');
+    expect(complaint(run)).toBe('');
     expect(eventsOfType(run.events, 'change-started')).toEqual([]);
     const notes = eventsOfType(run.events, 'run-finished').flatMap(({ summary }) => summary?.notes ?? []);
-    const command = notes.find(note => note.startsWith('yum ')) ?? '';
+    const command = notes.find(note => note.startsWith('yum ')) ?? 'false';
     const [worker] = nodes.workers;
     await worker?.succeed(command, { timeoutMs: 300_000 });
     await until('the worker to report its new kubelet', 120_000, async () => {
