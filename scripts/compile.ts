@@ -16,6 +16,7 @@ export interface Compiled {
  * Puts an entry and everything that it imports into one CommonJS file for Node 16.20.2 and newer.
  * CommonJS, because what is imported dynamically is then evaluated only when it is asked for, without a file of its own,
  * and because V8's code cache can be used with it. Names stay whole, so that a stack can be read.
+ * Throws if the result is not ASCII.
  */
 export async function compile(entry: string = BUNDLED_FROM): Promise<Compiled> {
   const result = await build({
@@ -41,5 +42,12 @@ export async function compile(entry: string = BUNDLED_FROM): Promise<Compiled> {
   });
   const [output] = result.outputFiles;
   if (output === undefined) throw new Error(`${entry} compiled to nothing`);
+  // esbuild escapes other characters in strings, but not in regular expressions and tagged templates.
+  const other = /[^\0-\x7f].{0,60}/.exec(output.text);
+  if (other !== null) {
+    throw new Error(
+      `${entry} compiles to text that is not ASCII, which the bundle would misread: ${other[0]}\nWrite the character as an escape, or in a plain string.`,
+    );
+  }
   return { source: output.text, metafile: result.metafile };
 }

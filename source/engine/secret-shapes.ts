@@ -32,8 +32,9 @@ const BARE = String.raw`(?:[^\s"',;}&)\]\\]|[,;}&)\]](?=[A-Za-z_-]*[^\sA-Za-z"',
 const QUOTED = String.raw`\\+"(?:(?!\\+").)*(?:\\+"|$)|"(?:[^"\\\n]|\\.)*(?:"|$)|'[^'\n]*(?:'|$)`;
 /** Between an error about a secret and its reason: "failed to fetch anonymous token: unexpected status". */
 const REASON = String.raw`(?<=\b(?:fail\w*|error|unable|cannot|could ?n[o']t)\s[^\n:=,"]{0,80}(?:tokens?|secrets?|credentials?)): (?:[A-Za-z/]+|x509):?(?=\s|$)`;
+const COLON = '[:=：]';
 const NAMED = new RegExp(
-  String.raw`([A-Za-z0-9_.-]{0,60}(?:pass|pwd?|psk|${PASSWORD}|mdp|secret|token|cred|key|auth|cookie|community|webhook|connection|sig|pin|otp)[A-Za-z0-9_.-]{0,40})(?!${REASON})((?:\\*["']\]?)?[ \t]{0,4}(?::=|=>|->|::(?=[ \t])|[:=：]|%(?:25)*3[AD])[ \t]{0,4}(?:u(?=["']))?)(${QUOTED}|${BARE})`,
+  String.raw`([A-Za-z0-9_.-]{0,60}(?:pass|pwd?|psk|${PASSWORD}|mdp|secret|token|cred|key|auth|cookie|community|webhook|connection|sig|pin|otp)[A-Za-z0-9_.-]{0,40})(?!${REASON})((?:\\*["']\]?)?[ \t]{0,4}(?::=|=>|->|::(?=[ \t])|${COLON}|%(?:25)*3[AD])[ \t]{0,4}(?:u(?=["']))?)(${QUOTED}|${BARE})`,
   'gi',
 );
 /**
@@ -105,9 +106,12 @@ const SHELL_WORD =
 /** An element of XML, as in the settings of Java programs. */
 const ELEMENT = /(<([\w:.-]+)(?:\s[^<>]*)?>)([^<>\n]+)(?=<\/\2>)/g;
 const BEARER = /(\bBearer\s+)((?=[^\s"']*\d)[\w.~+/-]{16,}=*)/g;
+const IS = 'is|was|ist|lautet|è|es|est|set to|changed to';
+const IS_IN_CHINESE = '[是为為]';
+const FOR = 'for|of|für|vom|von|de|du|del|pour|para|per';
 /** "password hunter2", "password for root: hunter2", 'the password on all hosts is "hunter2"'. */
 const SPOKEN = new RegExp(
-  String.raw`((?<![a-z])(?:${PASSWORD})(?:[ \t]+(?:(?:\S+[ \t]+){0,5}?(?:is|was|ist|lautet|è|es|est|set to|changed to):?[ \t]+)?|[ \t]+(?:is generated )?(?:for|of|für|vom|von|de|du|del|pour|para|per)[ \t]+(?:\S+[ \t]+){0,3}?\S+?[ \t]*(?:[:=]|->)[ \t]*|[ \t]*[是为為][ \t]*))(\\?"[^"\n]+"|'[^'\n]+'|${NO_WORD})`,
+  String.raw`((?<![a-z])(?:${PASSWORD})(?:[ \t]+(?:(?:\S+[ \t]+){0,5}?(?:${IS}):?[ \t]+)?|[ \t]+(?:is generated )?(?:${FOR})[ \t]+(?:\S+[ \t]+){0,3}?\S+?[ \t]*(?:[:=]|->)[ \t]*|[ \t]*${IS_IN_CHINESE}[ \t]*))(\\?"[^"\n]+"|'[^'\n]+'|${NO_WORD})`,
   'gi',
 );
 /** "login: admin/hunter2", "credentials admin : hunter2", "(root/hunter2)": not the path of an image, whose registry has a dot or a port. */

@@ -106,6 +106,9 @@ describe('secrets in a text', () => {
     ['login for the registry: admin/hunter2', 'login for the registry: admin/[secret]'],
     ['ssh to master2 (root/hunter2x)', 'ssh to master2 (root/[secret]'],
     ['the root password on all hosts is hunter2', 'the root password on all hosts is [secret]'],
+    ['密码是 Hunter22', '密码是 [secret]'],
+    ['Passwort für root: Hunter22', 'Passwort für root: [secret]'],
+    ['la password è Hunter22', 'la password è [secret]'],
     ['密码：hunter2, heslo: hunter2', '密码：[secret], heslo: [secret]'],
     [
       'requirepass hunter2\nrootpw --plaintext secretword',

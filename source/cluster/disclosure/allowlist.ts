@@ -4,7 +4,7 @@ import { isSecretName, replaceSecrets } from '../../engine/secret-shapes';
 const WORD =
   /^(?:true|false|yes|no|on|off|null|none|nil|always|never|auto|default|enabled|disabled|unknown)$/i;
 /** Numbers with units, as in Kubernetes, Go and systemd: 110, 10s, 1h30m, 100Mi, 50m, 0.5, 80%. */
-const QUANTITY = /^[+-]?(?:\d{1,7}(?:\.\d{1,6})?(?:ns|us|µs|ms|s|m|h|d|[kKMGTPE]i?B?|b|%)?)+$/;
+const QUANTITY = /^[+-]?(?:\d{1,7}(?:\.\d{1,6})?(?:ns|us|\u00b5s|ms|s|m|h|d|[kKMGTPE]i?B?|b|%)?)+$/;
 const DATE = /^\d{4}-\d{2}-\d{2}(?:[T ]\d{2}:\d{2}:\d{2}(?:\.\d+)?(?:Z|[+-]\d{2}:?\d{2})?)?$/;
 const IPV4 = String.raw`\d{1,3}(?:\.\d{1,3}){3}`;
 const ADDRESS = new RegExp(

@@ -175,7 +175,7 @@ export function wholeRows(run: RunState, now: number, columns: number): readonly
 const END_LABEL = 11;
 
 function quorum({ run }: ScreensState): string {
-  return run.members.length === 0 ? '' : `: ${quorumText(run.members).replace(/ · /g, ', ')}`;
+  return run.members.length === 0 ? '' : `: ${quorumText(run.members).replaceAll(' · ', ', ')}`;
 }
 
 function restoredBy({ aim }: ScreensState): RestoreSource | undefined {
