@@ -98,8 +98,8 @@ export async function follow<
   }
 }
 
-/** How long to wait before a request is repeated (RFC 9110, Retry-After: seconds, or a date); undefined if that takes too long. */
-function waitOf({ headers }: Pick<Answer, 'headers'>, waits: number): number | undefined {
+/** The milliseconds to wait before a request is repeated, after `waits` earlier waits (RFC 9110, Retry-After: seconds, or a date); undefined if that takes too long. */
+export function waitOf({ headers }: Pick<Answer, 'headers'>, waits: number): number | undefined {
   const backoffMs = WAITS_MS[waits];
   const after = headers['retry-after'];
   if (backoffMs === undefined || after === undefined) return backoffMs;

@@ -1,12 +1,10 @@
-import { setTimeout as delay } from 'node:timers/promises';
-import { expect, it, vi } from 'vitest';
+import { expect, it } from 'vitest';
 import type { HttpOutcome, HttpRequest } from '../../source/engine/host';
 import { imagesMissing } from '../../source/registry/presence';
+import { waitOf } from '../../source/registry/transport';
 import { proxiesIn } from '../../source/runtime/puller';
 import { TYPES } from './stored';
 import { ADDRESS, answer, authorization, DOCKER, IMAGE, MANIFEST, registry, SITE, there } from './asking';
-
-vi.mock('node:timers/promises', () => ({ setTimeout: vi.fn(() => Promise.resolve()) }));
 
 /** Returns the answers in order; the last one repeats. */
 function inTurn(...answers: readonly HttpOutcome[]): () => HttpOutcome {
@@ -17,17 +15,19 @@ function inTurn(...answers: readonly HttpOutcome[]): () => HttpOutcome {
 const PING = `https://${ADDRESS}/v2/`;
 
 it.each([
-  ['no time', 500, {}],
-  ['seconds', 4000, { 'retry-after': '4' }],
-  ['a date', 3000, { 'retry-after': 'Thu, 01 Jan 2026 00:00:03 GMT' }],
-  ['a past date', 500, { 'retry-after': 'Wed, 31 Dec 2025 00:00:00 GMT' }],
-])('a rate-limited request (Retry-After: %s) is retried after %d ms', async (_, waitMs, headers) => {
-  const now = vi.spyOn(Date, 'now').mockReturnValue(Date.parse('2026-01-01T00:00:00Z'));
-  vi.mocked(delay).mockClear();
+  ['no time', {}],
+  ['seconds', { 'retry-after': '1' }],
+  ['a date', { 'retry-after': new Date().toUTCString() }],
+])('a rate-limited request is retried (Retry-After: %s)', async (_, headers) => {
   const host = registry({ [PING]: answer(200), [MANIFEST]: inTurn(answer(429, headers), there) });
   expect(await imagesMissing(host, SITE, [IMAGE], DOCKER)).toEqual([]);
-  now.mockRestore();
-  expect(vi.mocked(delay).mock.calls).toEqual([[waitMs]]);
+});
+
+it('the wait is as long as Retry-After says, and at least the backoff', () => {
+  const after = (value: string, waits = 0) => waitOf({ headers: { 'retry-after': value } }, waits);
+  expect([after('4'), after('1', 2), after(new Date(0).toUTCString())]).toEqual([4000, 2000, 500]);
+  expect(after(new Date(Date.now() + 55_000).toUTCString())).toBeGreaterThan(2000);
+  expect(after('4', 3)).toBeUndefined();
 });
 
 it('a long Retry-After is not waited for, and the reason says when to try again', async () => {
