@@ -128,7 +128,10 @@ describe.each(shells)('a master, in %s', shell => {
     trial.write('/etc/kubernetes/pki/ca.crt', 'by hand');
     const digest = trial.store('two');
     await trial.until(() => trial.report.digest === digest);
-    expect([trial.text(key), trial.text(ADMIN)]).toEqual([trial.content(key, 'one'), trial.content(ADMIN, 'two')]);
+    expect([trial.text(key), trial.text(ADMIN)]).toEqual([
+      trial.content(key, 'one'),
+      trial.content(ADMIN, 'two'),
+    ]);
   });
 
   it('keeps keys and certificates while a snapshot is restored', async () => {
@@ -138,7 +141,8 @@ describe.each(shells)('a master, in %s', shell => {
     trial.write('/var/lib/etcd/kube-el7-install-restore/attempt', '');
     const digest = trial.store('two');
     await trial.until(() => trial.report.digest === digest);
-    for (const path of [ADMIN, '/etc/kubernetes/pki/ca.key']) expect(trial.text(path)).toBe(trial.content(path, 'one'));
+    for (const path of [ADMIN, '/etc/kubernetes/pki/ca.key'])
+      expect(trial.text(path)).toBe(trial.content(path, 'one'));
     expect(trial.text(APISERVER)).toBe(trial.content(APISERVER, 'two'));
     expect(trial.report.changed).toEqual([]);
   });

@@ -15,7 +15,10 @@ function startTrial(shell: string): MasterTrial {
 describe.each(shells)('make-master.sh and its node, in %s', shell => {
   it('taints the node until the taint persists, and does not restore it after that', async () => {
     const node = (...lines: string[]): void => {
-      trial.write('/cluster/node', ['label role/master', 'label role/control-plane', ...lines, ''].join('\n'));
+      trial.write(
+        '/cluster/node',
+        ['label role/master', 'label role/control-plane', ...lines, ''].join('\n'),
+      );
     };
     const taints = (): number => trial.done.filter(line => line.startsWith('taint ')).length;
     trial = new MasterTrial(shell);
@@ -63,7 +66,10 @@ describe.each(shells)('make-master.sh and its node, in %s', shell => {
     const annotation = JSON.stringify(trial.report).replace(/"did".*/, '');
     await trial.kill();
     const before = trial.done.length;
-    trial.write('/cluster/node', `label role/master\nlabel role/control-plane\nsocket /run/cri.sock\nreported ${annotation}"at":"then"}\n`);
+    trial.write(
+      '/cluster/node',
+      `label role/master\nlabel role/control-plane\nsocket /run/cri.sock\nreported ${annotation}"at":"then"}\n`,
+    );
     trial.output = '';
     trial.start();
     trial.write(ADMIN, '');

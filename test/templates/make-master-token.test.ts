@@ -39,5 +39,4 @@ describe.each(shells)('the bootstrap token of a join, in %s', shell => {
     await trial.until(() => trial.text(ADMIN) !== undefined);
     expect(trial.output.match(/manages the master files of/g)).toHaveLength(1);
   });
-
 });

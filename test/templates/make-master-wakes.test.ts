@@ -20,7 +20,7 @@ async function settled(shell: string): Promise<void> {
 
 /** Waits until the script starts no more programs, which means that nothing is pending. */
 async function quiet(): Promise<number> {
-  for (let before = -1; before !== trial.started; ) {
+  for (let before = -1; before !== trial.started;) {
     before = trial.started;
     await setTimeout(1_000);
   }
@@ -44,12 +44,22 @@ describe.each(waking)('make-master.sh with inotify, in %s', shell => {
   it('wakes up if a file is deleted or emptied, and is idle again afterwards', async () => {
     await settled(shell);
     const lose: readonly (() => void)[] = [
-      () => { trial.drop(ADMIN); },
-      () => { trial.write(ADMIN, ''); },
-      () => { trial.drop(APISERVER); },
+      () => {
+        trial.drop(ADMIN);
+      },
+      () => {
+        trial.write(ADMIN, '');
+      },
+      () => {
+        trial.drop(APISERVER);
+      },
       // The new directory may get the same inode number.
-      () => { trial.removeFolder(PKI); },
-      () => { trial.drop(`${PKI}/etcd/peer.key`); },
+      () => {
+        trial.removeFolder(PKI);
+      },
+      () => {
+        trial.drop(`${PKI}/etcd/peer.key`);
+      },
     ];
     for (const one of lose) {
       const before = await quiet();
@@ -110,7 +120,9 @@ describe.each(waking)('make-master.sh with inotify, in %s', shell => {
     trial.write('/proc/net/tcp', ' 0: 0200000A:094C 00000000:0000 0A 0\n');
     trial.turn('out');
     trial.start();
-    await trial.until(() => trial.report.etcd === 'wait, etcd is still ending' && trial.report.tainted === true);
+    await trial.until(
+      () => trial.report.etcd === 'wait, etcd is still ending' && trial.report.tainted === true,
+    );
     const before = trial.started;
     await trial.until(() => trial.started > before + 5);
     trial.write('/proc/net/tcp', '');

@@ -3,9 +3,6 @@ import { MasterTrial, shells } from './master-trial';
 
 const APISERVER = '/etc/kubernetes/manifests/kube-apiserver.yaml';
 const ADMIN = '/etc/kubernetes/admin.conf';
-const INIT = '/etc/kubernetes/manifests/etcd-init.yaml';
-const CLUSTER = '/etc/kubernetes/manifests/etcd-cluster.yaml';
-const MEMBER = '/var/lib/etcd/member';
 
 let trial: MasterTrial;
 afterEach(() => trial.remove());
@@ -16,17 +13,21 @@ function startTrial(shell: string, first = false): MasterTrial {
   return trial;
 }
 
-const kind = (path: string): string | undefined => /^kind: (.*)$/m.exec(trial.text(path) ?? '')?.[1];
-
 describe.each(shells)('make-master.sh, in %s', shell => {
-
   it('writes all files with their modes, and labels and taints the node as a master', async () => {
     startTrial(shell, true);
     await trial.until(() => trial.report.complete === true);
     expect(trial.has('one')).toBe(true);
-    expect(trial.paths.map(path => trial.mode(path).toString(8))).toEqual(
-      ['644', '600', '600', '600', '700', '600', '600', '600'],
-    );
+    expect(trial.paths.map(path => trial.mode(path).toString(8))).toEqual([
+      '644',
+      '600',
+      '600',
+      '600',
+      '700',
+      '600',
+      '600',
+      '600',
+    ]);
     // The output arrives through a pipe, and may come later than the files.
     await trial.until(() => trial.output.includes(`wrote 7 files, the last ${APISERVER}`));
     expect(trial.done[0]).toBe('taint role/master=:NoSchedule');
@@ -75,7 +76,9 @@ describe.each(shells)('make-master.sh, in %s', shell => {
     trial.start();
     await trial.until(() => trial.report.complete === true);
     trial.store('    image: r:5000/kube-apiserver:v1.20.2', '1.20.15');
-    await trial.until(() => trial.report.complete === true && trial.text(APISERVER)?.includes('v1.20.2') === true);
+    await trial.until(
+      () => trial.report.complete === true && trial.text(APISERVER)?.includes('v1.20.2') === true,
+    );
   });
 
   it('writes updates from the Secret, except over files that somebody else changed', async () => {
@@ -104,10 +107,17 @@ describe.each(shells)('make-master.sh, in %s', shell => {
 
   it.each([
     ['a new host', '10.0.0.9', 'refused: another address'],
-    ['the same host, where only its kubelet reports', '10.0.0.2', 'refused: the kubelet reports another address'],
+    [
+      'the same host, where only its kubelet reports',
+      '10.0.0.2',
+      'refused: the kubelet reports another address',
+    ],
   ])("refuses a node whose address differs from the master's: %s", async (_, address, expected) => {
     trial = new MasterTrial(shell, true);
-    trial.write('/proc/net/fib_trie', `     |-- 10.0.0.2\n        /24 link UNICAST\n     |-- ${address}\n        /32 host LOCAL\n`);
+    trial.write(
+      '/proc/net/fib_trie',
+      `     |-- 10.0.0.2\n        /24 link UNICAST\n     |-- ${address}\n        /32 host LOCAL\n`,
+    );
     trial.start({ HOST_IP: '10.0.0.9' });
     await trial.until(() => trial.report.refused !== undefined);
     expect(trial.report.refused).toContain('10.0.0.9');
@@ -130,168 +140,5 @@ describe.each(shells)('make-master.sh, in %s', shell => {
     await trial.until(() => trial.has('two'));
     const complaints = trial.output.split('\n').filter(line => line.includes('cannot be watched'));
     expect(complaints).toHaveLength(1);
-  });
-});
-
-describe.each(shells)("etcd's turn in make-master.sh, in %s", shell => {
-
-  it('starts the init pod on "start", stops it on "wait", and moves old data aside for a new attempt', async () => {
-    startTrial(shell);
-    await trial.until(() => kind(INIT) === 'PodERROR' && kind(CLUSTER) === 'PodERROR');
-    trial.turn('start a1');
-    await trial.until(() => kind(INIT) === 'Pod' && trial.report.etcd === 'start a1');
-    expect(kind(CLUSTER)).toBe('PodERROR');
-    trial.write(`${MEMBER}/of-a1`, '');
-    trial.turn('wait');
-    await trial.until(() => kind(INIT) === 'PodERROR' && trial.report.etcd === 'wait');
-    trial.turn('start a2');
-    await trial.until(() => trial.report.etcd === 'start a2');
-    expect(kind(INIT)).toBe('Pod');
-    expect(trial.text(`${MEMBER}.before-a2/of-a1`)).toBe('');
-    expect(trial.text(`${MEMBER}/of-a1`)).toBeUndefined();
-  });
-
-  it('is not taken from a watch event that is older than the last read', async () => {
-    startTrial(shell);
-    trial.turn('start a1');
-    await trial.until(() => trial.report.etcd === 'start a1');
-    trial.late('wait');
-    await trial.until(() => trial.text('cluster/late') === undefined);
-    trial.store('two');
-    await trial.until(() => trial.has('two'));
-    expect(trial.output).not.toContain('stopped etcd');
-  });
-
-  it('does not start etcd while that of an earlier attempt still listens', async () => {
-    startTrial(shell);
-    trial.turn('start a1');
-    await trial.until(() => kind(INIT) === 'Pod');
-    trial.write(`${MEMBER}/of-a1`, '');
-    trial.write('/proc/net/tcp6', ' 0: 00000000000000000000000000000000:094C 00000000000000000000000000000000:0000 0A 0\n');
-    trial.turn('start a2');
-    await trial.until(() => trial.report.etcd?.includes('still ending') === true);
-    expect(trial.text(INIT)).toBeUndefined();
-    expect(trial.text(`${MEMBER}/of-a1`)).toBe('');
-    trial.write('/proc/net/tcp6', '');
-    await trial.until(() => trial.report.etcd === 'start a2');
-    expect(trial.text(`${MEMBER}.before-a2/of-a1`)).toBe('');
-  });
-
-  it('does not restart a member that has lost its data', async () => {
-    startTrial(shell);
-    trial.turn('start a1');
-    await trial.until(() => kind(INIT) === 'Pod');
-    trial.write(`${MEMBER}/data`, '');
-    await trial.until(() => trial.text('/etc/kubernetes/kube-el7-install/etcd-had-data') !== undefined);
-    trial.drop(MEMBER);
-    trial.endWatch();
-    await trial.until(() => trial.report.etcd?.startsWith("refused: etcd's data is gone") === true);
-    trial.drop(INIT);
-    trial.drop(ADMIN);
-    await trial.until(() => trial.has('one'));
-    expect(trial.text(INIT)).toBeUndefined();
-  });
-
-  it('leaves a running etcd alone if the turn in the Secret is empty', async () => {
-    startTrial(shell);
-    trial.turn('start a1');
-    await trial.until(() => trial.report.etcd === 'start a1');
-    trial.turn('');
-    await trial.until(() => trial.report.etcd === 'wait');
-    expect(kind(INIT)).toBe('Pod');
-  });
-
-  it('does not touch the manifests while a swap is in progress', async () => {
-    startTrial(shell);
-    trial.turn('start a1');
-    await trial.until(() => trial.report.etcd === 'start a1');
-    trial.turn('cluster');
-    await trial.until(() => trial.report.etcd === 'cluster');
-    expect([kind(INIT), kind(CLUSTER)]).toEqual(['Pod', 'PodERROR']);
-    trial.write('/etc/kubernetes/manifests/.etcd-init.yaml', trial.text(INIT) ?? '');
-    trial.drop(INIT);
-    trial.drop(CLUSTER);
-    // A later repair shows that a check has run.
-    trial.drop(ADMIN);
-    await trial.until(() => trial.has('one'));
-    expect([kind(INIT), kind(CLUSTER)]).toEqual([undefined, undefined]);
-  });
-
-  it('restores the manifest of the cluster pod only if its data still exists', async () => {
-    startTrial(shell);
-    await trial.until(() => kind(INIT) === 'PodERROR' && kind(CLUSTER) === 'PodERROR');
-    trial.write(`${MEMBER}/wal/0.wal`, '');
-    trial.turn('cluster');
-    await trial.until(() => trial.report.etcd === 'cluster');
-    trial.drop(INIT);
-    trial.write(CLUSTER, '');
-    await trial.until(() => kind(CLUSTER) === 'Pod');
-    expect(trial.text(INIT)).toBeUndefined();
-    trial.drop(CLUSTER);
-    await trial.until(() => kind(CLUSTER) === 'Pod');
-    trial.drop(MEMBER);
-    trial.endWatch();
-    trial.drop(CLUSTER);
-    await trial.until(() => trial.report.etcd?.startsWith('refused') === true);
-    expect(trial.text(CLUSTER)).toBeUndefined();
-  });
-
-  it.each([
-    ['the pod that it began as', INIT],
-    ['the cluster pod', CLUSTER],
-  ])('stops %s on "out", and reports "out" only once its port is closed', async (_, path) => {
-    startTrial(shell);
-    await trial.until(() => kind(INIT) === 'PodERROR' && kind(CLUSTER) === 'PodERROR');
-    trial.write(`${MEMBER}/data`, '');
-    trial.write(path, 'kind: Pod\n');
-    trial.write('/etc/kubernetes/manifests/.etcd-init.yaml', 'kind: Pod\n');
-    trial.write('/proc/net/tcp', ' 0: 0200000A:094C 00000000:0000 0A 0\n');
-    trial.turn('out');
-    await trial.until(() => trial.report.etcd === 'wait, etcd is still ending');
-    expect(trial.list('/etc/kubernetes/manifests').filter(name => name.includes('etcd'))).toEqual([]);
-    trial.write('/proc/net/tcp', '');
-    await trial.until(() => trial.report.etcd === 'out');
-    // The manifests are not restored while other files are repaired, and the data stays.
-    trial.drop(ADMIN);
-    await trial.until(() => trial.has('one'));
-    expect([kind(INIT), kind(CLUSTER), trial.text(`${MEMBER}/data`)]).toEqual([undefined, undefined, '']);
-    trial.turn('start a9');
-    await trial.until(() => trial.report.etcd === 'start a9');
-    expect(kind(INIT)).toBe('Pod');
-    expect(trial.text(`${MEMBER}.before-a9/data`)).toBe('');
-  });
-
-  it.each([
-    ['', MEMBER],
-    [', though the mount point of its disk is there', `${MEMBER}/wal/0.wal`],
-  ])('reports that the data of the cluster pod is gone%s', async (_, lost) => {
-    startTrial(shell);
-    await trial.until(() => kind(CLUSTER) === 'PodERROR');
-    trial.write(`${MEMBER}/wal/0.wal`, '');
-    trial.write(CLUSTER, 'kind: Pod\n');
-    trial.turn('cluster');
-    await trial.until(() => trial.report.etcd === 'cluster');
-    trial.drop(lost);
-    trial.endWatch();
-    await trial.until(() => trial.report.etcd?.startsWith("refused: etcd's data is gone") === true);
-    expect(kind(CLUSTER)).toBe('Pod');
-    trial.turn('out');
-    await trial.until(() => trial.report.etcd === 'out');
-    expect(kind(CLUSTER)).toBeUndefined();
-  });
-
-  it('leaves the init pod of the first master alone', async () => {
-    trial = new MasterTrial(shell, true);
-    trial.write(INIT, 'kind: Pod\n');
-    trial.start();
-    await trial.until(() => kind(CLUSTER) === 'PodERROR' && trial.report.complete === true);
-    trial.turn('start a1');
-    trial.drop(CLUSTER);
-    await trial.until(() => kind(CLUSTER) === 'PodERROR');
-    expect(trial.text(INIT)).toBe('kind: Pod\n');
-    trial.drop(INIT);
-    trial.drop(ADMIN);
-    await trial.until(() => trial.has('one'));
-    expect(trial.text(INIT)).toBeUndefined();
   });
 });

@@ -27,7 +27,9 @@ export const shells = ['/bin/sh', '/bin/dash', '/bin/busybox sh'].filter(
   (shell, index, all) =>
     existsSync(program(shell)) &&
     // On Debian, sh is dash.
-    all.findIndex(one => existsSync(program(one)) && realpathSync(program(one)) === realpathSync(program(shell))) === index,
+    all.findIndex(
+      one => existsSync(program(one)) && realpathSync(program(one)) === realpathSync(program(shell)),
+    ) === index,
 );
 
 function program(shell: string): string {
@@ -47,8 +49,9 @@ const FILES: readonly (readonly [path: string, mode: number])[] = [
 ];
 
 /** Programs whose starts are counted, unless the shell has them built in. */
-const COUNTED =
-  'base64 cat chmod date grep ls mkdir mkfifo mv rm sed sha256sum sleep sort sync tail'.split(' ');
+const COUNTED = 'base64 cat chmod date grep ls mkdir mkfifo mv rm sed sha256sum sleep sort sync tail'.split(
+  ' ',
+);
 
 /** Runs the script in a directory that stands for a host's root, with a fake kubectl. */
 export class MasterTrial {

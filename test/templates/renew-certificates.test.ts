@@ -55,7 +55,8 @@ beforeEach(() => {
   write(`${STATE}/program/made`, '20261201T000000Z sum\n');
   for (const end of ['service', 'timer']) write(`${UNITS}.${end}`, '');
   // master2 has this program already, master3 an older one.
-  const output = (name: string, made: string) => `${new Date().toISOString().slice(0, 19)}Z 0 - ${made} machine-of-${name}\n`;
+  const output = (name: string, made: string) =>
+    `${new Date().toISOString().slice(0, 19)}Z 0 - ${made} machine-of-${name}\n`;
   write('nodes/master2', output('master2', '20261201T000000Z'));
   write('nodes/master3', output('master3', '20260101T000000Z'));
 });
@@ -70,7 +71,9 @@ describe.each(['dash', 'bash'])('the program that renews certificates automatica
   it('records the time of a renewal, and keeps it if a later check renews nothing', () => {
     write('due', '');
     expect(run().status).toBe(0);
-    expect(read('started')).toBe(`${root}/${STATE}/program/dist/start.cjs certs renew --yes --output plain\n`);
+    expect(read('started')).toBe(
+      `${root}/${STATE}/program/dist/start.cjs certs renew --yes --output plain\n`,
+    );
     const [, code, renewed, ...program] = read('nodes/master1').trim().split(' ');
     expect([code, ...program]).toEqual(['0', '20261201T000000Z', 'machine-of-master1']);
     expect(renewed).toMatch(/^\d{4}-.*Z$/);
@@ -142,7 +145,9 @@ describe.each(['dash', 'bash'])('the program that renews certificates automatica
     expect(existsSync(join(root, 'usr/bin/kube-el7-install'))).toBe(false);
     expect(existsSync(join(root, 'started'))).toBe(false);
     expect([`${UNITS}.timer`, `${STATE}/program`].some(path => existsSync(join(root, path)))).toBe(false);
-    expect(read('units')).toBe('disable kube-el7-install-renewal.timer\nstop kube-el7-install-renewal.timer\n');
+    expect(read('units')).toBe(
+      'disable kube-el7-install-renewal.timer\nstop kube-el7-install-renewal.timer\n',
+    );
   });
 
   it('keeps a program of the same name that somebody else installed', () => {

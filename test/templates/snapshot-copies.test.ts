@@ -1,6 +1,16 @@
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { templateText } from '../../source/kubernetes/yaml';
@@ -50,11 +60,16 @@ describe.each(shells)('the script that copies a snapshot, in %s', shell => {
   }
 
   it('makes an exact copy that only its owner can read, and prints its path', () => {
-    expect(run('check')).toMatchObject({ status: 1, stderr: `${NAME}.db on master2 differs from the snapshot here` });
+    expect(run('check')).toMatchObject({
+      status: 1,
+      stderr: `${NAME}.db on master2 differs from the snapshot here`,
+    });
     expect(run('copy')).toEqual({ status: 0, stdout: `master2 has ${copies}/${NAME}.db\n`, stderr: '' });
     expect(readdirSync(copies).sort()).toEqual([`${NAME}.db`, `${NAME}.json`, `${NAME}.sha256`]);
     for (const end of ['db', 'json'])
-      expect(readFileSync(join(copies, `${NAME}.${end}`))).toEqual(readFileSync(join(root, `${NAME}.${end}`)));
+      expect(readFileSync(join(copies, `${NAME}.${end}`))).toEqual(
+        readFileSync(join(root, `${NAME}.${end}`)),
+      );
     expect(statSync(join(copies, `${NAME}.db`)).mode & 0o777).toBe(0o600);
     expect(statSync(copies).mode & 0o777).toBe(0o700);
     expect(run('check').status).toBe(0);
@@ -100,7 +115,13 @@ describe.each(shells)('the script that copies a snapshot, in %s', shell => {
   it("does not remove an operator's files, altered copies, links or directories", () => {
     for (const day of [20, 21, 22, 23]) copied(`202611${day}T000000Z-before-x`);
     writeFileSync(join(copies, '20261120T000000Z-before-x.db'), 'changed since');
-    const own = ['nightly.db', 'nightly.sha256', 'README', '20250101T000000Z-before-y.db', '20250102T000000Z.sha256'];
+    const own = [
+      'nightly.db',
+      'nightly.sha256',
+      'README',
+      '20250101T000000Z-before-y.db',
+      '20250102T000000Z.sha256',
+    ];
     for (const name of own) writeFileSync(join(copies, name), name);
     symlinkSync('nightly.db', join(copies, '20250103T000000Z-before-z.db'));
     writeFileSync(join(copies, '20250103T000000Z-before-z.sha256'), '');
@@ -120,10 +141,34 @@ describe.each(shells)('the script that copies a snapshot, in %s', shell => {
   });
 
   it.each([
-    ['there is no pod', () => { writeFileSync(join(root, 'pods'), ''); }, 'the DaemonSet kube-el7-install-masters does not run on master2'],
-    ['nobody answers', () => { writeFileSync(join(root, 'code'), '1'); }, 'the pods on master2 cannot be listed'],
-    ['there is no snapshot here', () => { rmSync(join(root, `${NAME}.db`)); }, `${NAME}.db is not there`],
-    ['the disk there cannot be written', () => { writeFileSync(join(root, 'there'), ''); }, 'kube-el7-install-snapshots on master2 cannot be created'],
+    [
+      'there is no pod',
+      () => {
+        writeFileSync(join(root, 'pods'), '');
+      },
+      'the DaemonSet kube-el7-install-masters does not run on master2',
+    ],
+    [
+      'nobody answers',
+      () => {
+        writeFileSync(join(root, 'code'), '1');
+      },
+      'the pods on master2 cannot be listed',
+    ],
+    [
+      'there is no snapshot here',
+      () => {
+        rmSync(join(root, `${NAME}.db`));
+      },
+      `${NAME}.db is not there`,
+    ],
+    [
+      'the disk there cannot be written',
+      () => {
+        writeFileSync(join(root, 'there'), '');
+      },
+      'kube-el7-install-snapshots on master2 cannot be created',
+    ],
   ])('fails with a one-line reason if %s', (_, damage, expected) => {
     damage();
     const { status, stdout, stderr } = run('copy');

@@ -1,6 +1,14 @@
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { temporaryDirectory } from '../support/temporary-directory';
@@ -67,10 +75,14 @@ describe.each(shells)('the script that saves an etcd snapshot, in %s', (...shell
   const [file = '', ...first] = shell;
   const run = (words: readonly string[], environment: Readonly<Record<string, string>> = {}) => {
     const env = { PATH: `${root}:${process.env['PATH'] ?? ''}`, TRIAL: root, SHLVL: '2', ...environment };
-    const { status, stdout, stderr } = spawnSync(file, [...first, PROGRAM, ...words], { encoding: 'utf8', env });
+    const { status, stdout, stderr } = spawnSync(file, [...first, PROGRAM, ...words], {
+      encoding: 'utf8',
+      env,
+    });
     return { status, stdout, stderr };
   };
-  const save = (environment = {}) => run(['save', join(own, 'NAME'), 'etcdctl', '--endpoints=e'], environment);
+  const save = (environment = {}) =>
+    run(['save', join(own, 'NAME'), 'etcdctl', '--endpoints=e'], environment);
   const scheduled = (environment = {}) =>
     run(['scheduled', own, 'vip.example', 'etcdctl', '--endpoints=e'], { KEEP: '2', ...environment });
   const last = () => readFileSync(join(own, 'last-scheduled'), 'utf8').split('\n');
@@ -106,14 +118,25 @@ describe.each(shells)('the script that saves an etcd snapshot, in %s', (...shell
     for (const name of ['.saving/CUT.db', 'CUT.json', 'CUT.sha256', 'mine.db', 'mine.json'])
       writeFileSync(join(own, name), name);
     expect(save().status).toBe(0);
-    expect(readdirSync(own)).toEqual(['.lock', 'NAME.db', 'NAME.json', 'NAME.sha256', 'mine.db', 'mine.json']);
+    expect(readdirSync(own)).toEqual([
+      '.lock',
+      'NAME.db',
+      'NAME.json',
+      'NAME.sha256',
+      'mine.db',
+      'mine.json',
+    ]);
   });
 
   it('keeps KEEP scheduled snapshots, locally and in COPY_TO, and all unrelated or altered ones', () => {
     const copies = join(root, 'copies');
     for (const directory of [own, copies]) {
       for (const day of [10, 11, 12]) saved(directory, `202601${day}T000000Z-scheduled-vip.example-7`);
-      for (const name of ['20260101T000000Z-saved', '20260101T000000Z-scheduled-vip.example-8', '20260101T000000Z-before-x'])
+      for (const name of [
+        '20260101T000000Z-saved',
+        '20260101T000000Z-scheduled-vip.example-8',
+        '20260101T000000Z-before-x',
+      ])
         saved(directory, name);
       writeFileSync(join(directory, '20260110T000000Z-scheduled-vip.example-7.db'), 'changed since');
     }
@@ -145,15 +168,26 @@ describe.each(shells)('the script that saves an etcd snapshot, in %s', (...shell
 
   it('keeps snapshots with a higher revision than etcd has now, as after a data loss', () => {
     for (const day of [10, 11, 12]) saved(own, `202601${day}T000000Z-scheduled-vip.example-7`);
-    for (const [day, revision] of [[10, 9000], [11, 41]] as const)
-      writeFileSync(join(own, `202601${day}T000000Z-scheduled-vip.example-7.json`), `{"hash":7,"revision":${revision}}`);
+    for (const [day, revision] of [
+      [10, 9000],
+      [11, 41],
+    ] as const)
+      writeFileSync(
+        join(own, `202601${day}T000000Z-scheduled-vip.example-7.json`),
+        `{"hash":7,"revision":${revision}}`,
+      );
     const { status, stdout } = scheduled({ KEEP: '1' });
-    expect([status, snapshotsIn(own).length, snapshotsIn(own)[0]]).toEqual([0, 2, '20260110T000000Z-scheduled-vip.example-7.db']);
+    expect([status, snapshotsIn(own).length, snapshotsIn(own)[0]]).toEqual([
+      0,
+      2,
+      '20260110T000000Z-scheduled-vip.example-7.db',
+    ]);
     expect(stdout).toContain('it has revision 9000, and etcd has only 42 now');
   });
 
   it('treats snapshots dated in the future as the oldest', () => {
-    for (const day of ['26000101', '26000102', '20260112']) saved(own, `${day}T000000Z-scheduled-vip.example-7`);
+    for (const day of ['26000101', '26000102', '20260112'])
+      saved(own, `${day}T000000Z-scheduled-vip.example-7`);
     expect(scheduled().status).toBe(0);
     expect(snapshotsIn(own)).toHaveLength(2);
     expect(snapshotsIn(own)[0]).toBe('20260112T000000Z-scheduled-vip.example-7.db');
@@ -169,7 +203,10 @@ describe.each(shells)('the script that saves an etcd snapshot, in %s', (...shell
   it('saves nothing if another master is the leader, and keeps its newest snapshot', () => {
     for (const day of [11, 12]) saved(own, `202001${day}T000000Z-scheduled-vip.example-7`);
     writeFileSync(join(root, 'leader'), ',"leader":32');
-    expect(scheduled({ DAYS: '30' })).toMatchObject({ status: 0, stdout: 'not saved: another master leads etcd, and saves the snapshot\n' });
+    expect(scheduled({ DAYS: '30' })).toMatchObject({
+      status: 0,
+      stdout: 'not saved: another master leads etcd, and saves the snapshot\n',
+    });
     expect(snapshotsIn(own)).toEqual(['20200112T000000Z-scheduled-vip.example-7.db']);
     expect(last()[1]).toBe('not saved: another master leads etcd, and saves the snapshot');
   });

@@ -64,7 +64,14 @@ function start(shell: string, more: Readonly<Record<string, string>> = {}): Prom
     stdio: ['ignore', 'pipe', 'pipe'],
     env: {
       ...{ PATH: `${at('bin')}:${process.env['PATH'] ?? ''}`, CLUSTER: directory, WORK: at('work') },
-      ...{ RETRY: '0.05', PATCH, SPARE: '0', SELECTOR: 'os=linux', TOLERATED: 'Critical role/master', ...more },
+      ...{
+        RETRY: '0.05',
+        PATCH,
+        SPARE: '0',
+        SELECTOR: 'os=linux',
+        TOLERATED: 'Critical role/master',
+        ...more,
+      },
     },
   });
   child = started;

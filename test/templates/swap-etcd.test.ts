@@ -56,19 +56,29 @@ function swap(
   vip = '',
 ): { status: number | null; stdout: string } {
   const script = readFileSync(SCRIPT, 'utf8');
-  const { status, stdout } = spawnSync(program, [...args, '-c', script], { env: environment(vip), encoding: 'utf8' });
+  const { status, stdout } = spawnSync(program, [...args, '-c', script], {
+    env: environment(vip),
+    encoding: 'utf8',
+  });
   return { status, stdout };
 }
 
 /** Starts the script in the background with -x, so that the trace shows which checks have run. */
-function startTrial([program = '', ...args]: readonly string[], env: NodeJS.ProcessEnv, heard: (text: string) => unknown) {
+function startTrial(
+  [program = '', ...args]: readonly string[],
+  env: NodeJS.ProcessEnv,
+  heard: (text: string) => unknown,
+) {
   const child = spawn(program, [...args, '-x', '-c', readFileSync(SCRIPT, 'utf8')], { env });
   child.stderr.on('data', (bytes: Buffer) => void heard(bytes.toString()));
   return { child, ended: new Promise<number | null>(resolve => child.on('close', resolve)) };
 }
 
 function expectSwapped(): void {
-  expect(readdirSync(join(directory, 'manifests')).sort()).toEqual(['etcd-cluster.yaml', 'kube-apiserver.yaml']);
+  expect(readdirSync(join(directory, 'manifests')).sort()).toEqual([
+    'etcd-cluster.yaml',
+    'kube-apiserver.yaml',
+  ]);
   expect(readFileSync(at('etcd-cluster.yaml'), 'utf8')).toBe(cluster);
   expect(statSync(at('etcd-cluster.yaml')).mode & 0o777).toBe(0o600);
 }
@@ -147,104 +157,107 @@ describe.each(SHELLS.map(shell => [shell.join(' '), shell] as const))('swap-etcd
   });
 });
 
-describe.each(SHELLS.map(shell => [shell.join(' '), shell] as const))('VIP handover of a swap in %s', (_, shell) => {
-  const VIP = '10.0.0.100';
-  const MANIFEST = 'kind: Pod\nmetadata: {name: keepalived}\n';
-  let child: ReturnType<typeof spawn>;
-  let ended: Promise<number | null>;
-  let output = '';
+describe.each(SHELLS.map(shell => [shell.join(' '), shell] as const))(
+  'VIP handover of a swap in %s',
+  (_, shell) => {
+    const VIP = '10.0.0.100';
+    const MANIFEST = 'kind: Pod\nmetadata: {name: keepalived}\n';
+    let child: ReturnType<typeof spawn>;
+    let ended: Promise<number | null>;
+    let output = '';
 
-  beforeEach(() => {
-    output = '';
-    writeFileSync(at('keepalived.yaml'), MANIFEST, { mode: 0o600 });
-    addresses('10.0.0.1', VIP);
-    sockets(LISTENING);
-  });
+    beforeEach(() => {
+      output = '';
+      writeFileSync(at('keepalived.yaml'), MANIFEST, { mode: 0o600 });
+      addresses('10.0.0.1', VIP);
+      sockets(LISTENING);
+    });
 
-  const begin = (more: NodeJS.ProcessEnv = {}): void => {
-    ({ child, ended } = startTrial(shell, { ...environment(VIP), ...more }, text => (output += text)));
-  };
-  const until = (condition: () => boolean): Promise<void> =>
-    expect.poll(condition, { timeout: 20_000 }).toBe(true);
-  /** How often the script has checked for the VIP on this host. */
-  const looks = (): number => output.match(/^\+ grep -q -e '?-- 10\.0\.0\.100/gm)?.length ?? 0;
-  const handed = (): boolean => existsSync(at('.keepalived.yaml')) && !existsSync(at('keepalived.yaml'));
+    const begin = (more: NodeJS.ProcessEnv = {}): void => {
+      ({ child, ended } = startTrial(shell, { ...environment(VIP), ...more }, text => (output += text)));
+    };
+    const until = (condition: () => boolean): Promise<void> =>
+      expect.poll(condition, { timeout: 20_000 }).toBe(true);
+    /** How often the script has checked for the VIP on this host. */
+    const looks = (): number => output.match(/^\+ grep -q -e '?-- 10\.0\.0\.100/gm)?.length ?? 0;
+    const handed = (): boolean => existsSync(at('.keepalived.yaml')) && !existsSync(at('keepalived.yaml'));
 
-  it('stops keepalived, then etcd, and restores keepalived once etcd listens again', async () => {
-    begin();
-    for (const look of [2, 4]) {
-      await until(() => looks() >= look);
+    it('stops keepalived, then etcd, and restores keepalived once etcd listens again', async () => {
+      begin();
+      for (const look of [2, 4]) {
+        await until(() => looks() >= look);
+        expect(handed()).toBe(true);
+        expect(existsSync(at('etcd-init.yaml'))).toBe(true);
+      }
+      addresses('10.0.0.1');
+      await until(() => !existsSync(at('etcd-init.yaml')));
+      sockets(CONNECTED);
+      await until(() => readFileSync(at('etcd-cluster.yaml'), 'utf8') === cluster);
+      const sought = (): number => output.match(/^\+ grep -q '?:094\[B\] /gm)?.length ?? 0;
+      for (const look of [2, 4]) {
+        await until(() => sought() >= look);
+        expect(handed()).toBe(true);
+      }
+      sockets(LISTENING);
+      expect(await ended).toBe(0);
+      expect(readFileSync(at('keepalived.yaml'), 'utf8')).toBe(MANIFEST);
+      rmSync(at('keepalived.yaml'));
+      expectSwapped();
+    }, 60_000);
+
+    it('restores keepalived on SIGTERM, or on the next run after SIGKILL', async () => {
+      begin();
+      await until(handed);
+      child.kill('SIGTERM');
+      expect(await ended).not.toBe(0);
+      expect(readFileSync(at('keepalived.yaml'), 'utf8')).toBe(MANIFEST);
+      begin();
+      await until(handed);
+      child.kill('SIGKILL');
+      await ended;
       expect(handed()).toBe(true);
-      expect(existsSync(at('etcd-init.yaml'))).toBe(true);
-    }
-    addresses('10.0.0.1');
-    await until(() => !existsSync(at('etcd-init.yaml')));
-    sockets(CONNECTED);
-    await until(() => readFileSync(at('etcd-cluster.yaml'), 'utf8') === cluster);
-    const sought = (): number => output.match(/^\+ grep -q '?:094\[B\] /gm)?.length ?? 0;
-    for (const look of [2, 4]) {
-      await until(() => sought() >= look);
-      expect(handed()).toBe(true);
-    }
-    sockets(LISTENING);
-    expect(await ended).toBe(0);
-    expect(readFileSync(at('keepalived.yaml'), 'utf8')).toBe(MANIFEST);
-    rmSync(at('keepalived.yaml'));
-    expectSwapped();
-  }, 60_000);
+      addresses('10.0.0.1');
+      sockets(CONNECTED);
+      begin();
+      await until(() => readFileSync(at('etcd-cluster.yaml'), 'utf8') === cluster);
+      sockets(LISTENING);
+      expect(await ended).toBe(0);
+      rmSync(at('keepalived.yaml'));
+      expectSwapped();
+    }, 60_000);
 
-  it('restores keepalived on SIGTERM, or on the next run after SIGKILL', async () => {
-    begin();
-    await until(handed);
-    child.kill('SIGTERM');
-    expect(await ended).not.toBe(0);
-    expect(readFileSync(at('keepalived.yaml'), 'utf8')).toBe(MANIFEST);
-    begin();
-    await until(handed);
-    child.kill('SIGKILL');
-    await ended;
-    expect(handed()).toBe(true);
-    addresses('10.0.0.1');
-    sockets(CONNECTED);
-    begin();
-    await until(() => readFileSync(at('etcd-cluster.yaml'), 'utf8') === cluster);
-    sockets(LISTENING);
-    expect(await ended).toBe(0);
-    rmSync(at('keepalived.yaml'));
-    expectSwapped();
-  }, 60_000);
+    it('keeps a keepalived manifest that somebody else has restored', async () => {
+      writeFileSync(at('.keepalived.yaml'), 'older\n');
+      addresses('10.0.0.1');
+      sockets(CONNECTED);
+      begin();
+      await until(() => readFileSync(at('etcd-cluster.yaml'), 'utf8') === cluster);
+      sockets(LISTENING);
+      expect(await ended).toBe(0);
+      expect(readFileSync(at('keepalived.yaml'), 'utf8')).toBe(MANIFEST);
+      expect(existsSync(at('.keepalived.yaml'))).toBe(false);
+    }, 60_000);
 
-  it('keeps a keepalived manifest that somebody else has restored', async () => {
-    writeFileSync(at('.keepalived.yaml'), 'older\n');
-    addresses('10.0.0.1');
-    sockets(CONNECTED);
-    begin();
-    await until(() => readFileSync(at('etcd-cluster.yaml'), 'utf8') === cluster);
-    sockets(LISTENING);
-    expect(await ended).toBe(0);
-    expect(readFileSync(at('keepalived.yaml'), 'utf8')).toBe(MANIFEST);
-    expect(existsSync(at('.keepalived.yaml'))).toBe(false);
-  }, 60_000);
-
-  it('leaves keepalived alone if this host does not hold the VIP, or no VIP is given', () => {
-    sockets(CONNECTED);
-    const before = statSync(at('keepalived.yaml')).ino;
-    for (const [vip, own] of [
-      [VIP, '10.0.0.1'],
-      [VIP, '10.0.0.10'],
-      [VIP, '10.0.0.1001'],
-      ['', VIP],
-    ] as const) {
-      addresses(own);
-      writeFileSync(at('etcd-init.yaml'), init, { mode: 0o600 });
-      writeFileSync(at('etcd-cluster.yaml'), waiting, { mode: 0o600 });
-      const { status, stdout } = swap(shell, vip);
-      expect(status).toBe(0);
-      expect(stdout).not.toContain('keepalived');
-      expect(statSync(at('keepalived.yaml')).ino).toBe(before);
-    }
-  });
-});
+    it('leaves keepalived alone if this host does not hold the VIP, or no VIP is given', () => {
+      sockets(CONNECTED);
+      const before = statSync(at('keepalived.yaml')).ino;
+      for (const [vip, own] of [
+        [VIP, '10.0.0.1'],
+        [VIP, '10.0.0.10'],
+        [VIP, '10.0.0.1001'],
+        ['', VIP],
+      ] as const) {
+        addresses(own);
+        writeFileSync(at('etcd-init.yaml'), init, { mode: 0o600 });
+        writeFileSync(at('etcd-cluster.yaml'), waiting, { mode: 0o600 });
+        const { status, stdout } = swap(shell, vip);
+        expect(status).toBe(0);
+        expect(stdout).not.toContain('keepalived');
+        expect(statSync(at('keepalived.yaml')).ino).toBe(before);
+      }
+    });
+  },
+);
 
 it('the swap tests run in more than one shell', () => {
   expect(SHELLS.length).toBeGreaterThan(1);

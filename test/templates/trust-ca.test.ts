@@ -88,7 +88,10 @@ describe.each(SHELLS.map(shell => [shell.join(' '), shell] as const))('trust-ca.
 
   it('makes a kubelet up to 1.10 use the new certificate instead of its first one', async () => {
     writeFileSync(at('secret/client.pem'), 'pair');
-    writeFileSync(at('etc/kubernetes/kubelet.conf'), CONF.replaceAll(CURRENT, `${FOLDER}/kubelet-client.crt`));
+    writeFileSync(
+      at('etc/kubernetes/kubelet.conf'),
+      CONF.replaceAll(CURRENT, `${FOLDER}/kubelet-client.crt`),
+    );
     expect((await run(true)).code).toBe(0);
     expect(text('etc/kubernetes/kubelet.conf')).toBe(CONF.replace('b2xk', 'bmV3'));
   });
