@@ -118,7 +118,9 @@ const halfDone: readonly Fault[] = [
   {
     ...{ codes: ['versions-differ'], on: 'master3' },
     breaks: 'sed -i s/:v1.20.2$/:v1.20.15/ /etc/kubernetes/manifests/kube-scheduler.yaml',
-    mends: 'sed -i s/:v1.20.15$/:v1.20.2/ /etc/kubernetes/manifests/kube-scheduler.yaml',
+    // The image can be removed once its container has stopped.
+    mends:
+      'sed -i s/:v1.20.15$/:v1.20.2/ /etc/kubernetes/manifests/kube-scheduler.yaml && until docker rmi -f $(docker images -q "*/kube-scheduler:v1.20.15"); do sleep 2; done',
   },
   {
     ...{ codes: ['kubelet-version'], on: 'master2' },

@@ -56,7 +56,7 @@ const astray: readonly Fault[] = [
   {
     ...{ codes: ['etcd-version', 'image-missing'], on: 'master1' },
     breaks: `cp -p ${etcdPod} /root && image=$(sed -n 's/^ *image: //p' ${etcdPod}) && docker tag "$image" "\${image%:*}:3.5.1-0" && sed -i '/image:/s/:[^:]*$/:3.5.1-0/' ${etcdPod} && sleep 20 && ${awaitEtcd}`,
-    mends: `cp -p /root/etcd-cluster.yaml ${etcdPod} && sleep 20 && ${awaitEtcd}`,
+    mends: `image=$(sed -n 's/^ *image: //p' ${etcdPod}) && cp -p /root/etcd-cluster.yaml ${etcdPod} && sleep 20 && ${awaitEtcd} && docker rmi "$image"`,
   },
   {
     ...{ codes: ['etcd-behind'], on: 'master3' },
