@@ -28,7 +28,7 @@ trap 'put_back; exit 143' TERM INT
 
 hide() {
   # Its modification time shows how long it has been hidden.
-  [ ! -e "$aside" ] || touch -c "$aside"
+  touch -c "$aside"
   [ -e "$keepalived" ] || return 0
   touch "$keepalived" && mv -f "$keepalived" "$aside" || exit 1
   say "keepalived stops, and another master takes $VIP"

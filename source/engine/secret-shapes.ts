@@ -32,9 +32,9 @@ const BARE = String.raw`(?:[^\s"',;}&)\]\\]|[,;}&)\]](?=[A-Za-z_-]*[^\sA-Za-z"',
 const QUOTED = String.raw`\\+"(?:(?!\\+").)*(?:\\+"|$)|"(?:[^"\\\n]|\\.)*(?:"|$)|'[^'\n]*(?:'|$)`;
 /** Between an error about a secret and its reason: "failed to fetch anonymous token: unexpected status". */
 const REASON = String.raw`(?<=\b(?:fail\w*|error|unable|cannot|could ?n[o']t)\s[^\n:=,"]{0,80}(?:tokens?|secrets?|credentials?)): (?:[A-Za-z/]+|x509):?(?=\s|$)`;
-const COLON = '[:=：]';
+const SEPARATOR = '[:=：]';
 const NAMED = new RegExp(
-  String.raw`([A-Za-z0-9_.-]{0,60}(?:pass|pwd?|psk|${PASSWORD}|mdp|secret|token|cred|key|auth|cookie|community|webhook|connection|sig|pin|otp)[A-Za-z0-9_.-]{0,40})(?!${REASON})((?:\\*["']\]?)?[ \t]{0,4}(?::=|=>|->|::(?=[ \t])|${COLON}|%(?:25)*3[AD])[ \t]{0,4}(?:u(?=["']))?)(${QUOTED}|${BARE})`,
+  String.raw`([A-Za-z0-9_.-]{0,60}(?:pass|pwd?|psk|${PASSWORD}|mdp|secret|token|cred|key|auth|cookie|community|webhook|connection|sig|pin|otp)[A-Za-z0-9_.-]{0,40})(?!${REASON})((?:\\*["']\]?)?[ \t]{0,4}(?::=|=>|->|::(?=[ \t])|${SEPARATOR}|%(?:25)*3[AD])[ \t]{0,4}(?:u(?=["']))?)(${QUOTED}|${BARE})`,
   'gi',
 );
 /**
