@@ -8,6 +8,7 @@ import { compile } from './compile';
 import { isElf, missingOnEl7, neededVersions } from './elf';
 import { bundleArchive, bundleFolder, bundleName, root, version } from './layout';
 import { thirdPartyLicences } from './licences';
+import { wrapped } from './runtime/script';
 import { BUNDLED_NODE, nodeRuntime } from './runtimes';
 
 const launcherSource = join(root, 'scripts', 'runtime', 'kube-el7-install');
@@ -97,7 +98,7 @@ async function layOut(folder: string): Promise<void> {
   await cp(launcherSource, launcher);
   await Promise.all([chmod(launcher, 0o755), chmod(node, 0o755)]);
   await writeFile(join(dist, 'start.cjs'), (await compile('scripts/runtime/start.ts')).source);
-  await writeFile(join(dist, 'program.cjs'), source);
+  await writeFile(join(dist, 'program.cjs'), wrapped(source));
   await storeCode(node, join(dist, 'program.cjs'), join(dist, 'program.cache'));
 }
 

@@ -58,6 +58,14 @@ describe('the bundle', () => {
     });
   });
 
+  it("runs without its launcher, as doctor's timer starts it", async () => {
+    await unpacked(async (_folder, top) => {
+      const words = [join(top, 'dist', 'program.cjs'), '--version'];
+      const { stdout } = await execa(join(top, 'runtime', 'bin', 'node'), words, bare);
+      expect(stdout).toBe(`kube-el7-install ${version}`);
+    });
+  });
+
   it("starts its engine with the launcher's flags, and receives the reason why a run is refused", async () => {
     await unpacked(async (folder, top) => {
       const launcher = await readFile(join(top, 'kube-el7-install'), 'utf8');
@@ -133,8 +141,7 @@ describe('the bundle', () => {
       const look = `
         const { Script } = require('vm');
         const { readFileSync } = require('fs');
-        const source = readFileSync('dist/program.cjs', 'latin1');
-        const script = new Script('(function(exports,require,module,__filename,__dirname){' + source + '\\n})', {
+        const script = new Script(readFileSync('dist/program.cjs', 'latin1'), {
           filename: 'other.cjs', cachedData: readFileSync('dist/program.cache') });
         console.log(script.cachedDataRejected);`;
       const launcher = await readFile(join(top, 'kube-el7-install'), 'utf8');
