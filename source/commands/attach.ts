@@ -1,7 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { alarmReport, etcdView } from '../cluster/etcd-view';
 import { statusOf as memberStatus } from '../cluster/observers/etcd-members';
-import { readRecord } from '../cluster/record';
 import { EngineConnection, follow } from '../daemon/connection';
 import { engineSocket } from '../daemon/protocol';
 import { statusOf, type EtcdNow, type Status, statusHeadline, statusLines } from '../daemon/status';
@@ -118,6 +117,8 @@ export async function status(args: Arguments, context: ProcessContext): Promise<
 
 /** Checks etcd's members; undefined if this host is not a master that knows them. Reads only. */
 export async function etcdNow(host: HostReader): Promise<EtcdNow | undefined> {
+  // Loaded here, because the first screen imports this file and needs no YAML.
+  const { readRecord } = await import('../cluster/record');
   const record = await readRecord(host);
   if (record === undefined) return undefined;
   const { here, masters } = record;

@@ -1,6 +1,6 @@
 import { constants } from 'node:os';
 import { StringDecoder } from 'node:string_decoder';
-import { execa, type ExecaChildProcess } from 'execa';
+import type { ExecaChildProcess } from 'execa';
 import type { Command, CommandResult, ExecuteOptions } from '../engine/host';
 import { Secret } from '../engine/secret';
 import { homeOf } from './paths';
@@ -34,6 +34,8 @@ export async function runProgram(
     readonly outlive?: boolean;
   },
 ): Promise<CommandResult> {
+  // Loaded here, because the first screen starts no program.
+  const { execa } = await import('execa');
   if (options.signal?.aborted) return { code: STOPPED, stdout: '', stderr: '' };
   const stdout = collect(line => options.onLine?.('stdout', line));
   const stderr = collect(line => options.onLine?.('stderr', line));

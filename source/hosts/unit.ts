@@ -2,7 +2,6 @@ import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { open, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { execa } from 'execa';
 import { reasonIn } from '../engine/answer';
 import { Failure } from '../engine/failure';
 import { runProgram } from './program';
@@ -26,6 +25,7 @@ export interface OwnProcess {
 
 /** Starts a program in its own session, so that a closed terminal does not affect it. */
 export async function startDetached({ words, log, environment }: OwnProgram): Promise<OwnProcess> {
+  const { execa } = await import('execa');
   const [file = '', ...args] = words;
   const output = await open(log, 'a', 0o600);
   try {

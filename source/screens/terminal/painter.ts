@@ -1,4 +1,4 @@
-import { textWidth } from './width';
+import { characterWidth } from './width';
 
 export interface Size {
   readonly columns: number;
@@ -153,9 +153,6 @@ function restyle(styles: Map<string, number>, parameters: string): void {
   }
 }
 
-/** Characters that terminals draw over the previous column, or not at all. */
-const WITHOUT_COLUMN = /[\p{Mn}\p{Me}\p{Cf}]/u;
-
 const ESCAPE_OR_CHARACTER = /\x1b\[([\d;]*)([A-Za-z])|\x1b|[^\x1b]/gu;
 
 /** Parses one line of a frame (text and SGR codes from Ink; other escape codes are dropped) into exactly `columns` cells. */
@@ -168,8 +165,7 @@ export function cells(line: string, columns: number): readonly Cell[] {
       restyle(styles, parameters ?? '');
       style = [...styles.values()].sort((a, b) => a - b).join(';');
     }
-    const unseen = token.startsWith('\x1b') || WITHOUT_COLUMN.test(token);
-    const width = unseen ? 0 : textWidth(token);
+    const width = token.startsWith('\x1b') ? 0 : characterWidth(token);
     if (width === 0 || row.length + width > columns) {
       continue;
     }

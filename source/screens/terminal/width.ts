@@ -10,6 +10,15 @@ export function textWidth(text: string): number {
   return NARROW.test(text) ? text.length : stringWidth(text);
 }
 
+/** Characters that terminals draw over the previous column, or not at all. */
+const WITHOUT_COLUMN = /[\p{Mn}\p{Me}\p{Cf}]/u;
+
+/** The columns that a terminal uses for one character: 0, 1 or 2. */
+export function characterWidth(character: string): number {
+  if (NARROW.test(character)) return 1;
+  return WITHOUT_COLUMN.test(character) ? 0 : stringWidth(character);
+}
+
 /** The characters that fit into a number of columns. */
 function fitting(characters: readonly string[], width: number): readonly string[] {
   let used = 0;
