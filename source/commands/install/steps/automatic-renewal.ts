@@ -109,7 +109,7 @@ export function keepProgram(): Step {
 
 /** Root's own copy: the files may belong to the user who unpacked them. */
 const COPY =
-  'set -e; umask 077; rm -rf "$3.new"; mkdir -p "$3.new/runtime/bin"; cp "$1" "$3.new/runtime/bin/node"; cp -r "$2/dist" "$2/templates" "$3.new"; rm -rf "$3"; mv "$3.new" "$3"';
+  'set -e; umask 077; rm -rf "$3.new"; mkdir -p "$3.new/runtime/bin"; cp "$1" "$3.new/runtime/bin/node"; cp -r "$2/dist" "$2/templates" "$3.new"; [ ! -f "$2/kube-el7-install" ] || cp "$2/kube-el7-install" "$3.new"; rm -rf "$3"; mv "$3.new" "$3"';
 
 function programSum(): string {
   const text = templateText('renew-certificates.sh');
