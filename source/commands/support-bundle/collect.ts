@@ -1,8 +1,9 @@
 import { promisify } from 'node:util';
 import { gzip } from 'node:zlib';
-import { shownText } from '../../cluster/disclosure/allowlist';
+import { HIDDEN, shownText } from '../../cluster/disclosure/allowlist';
 import { messageOf } from '../../engine/failure';
 import type { HostReader } from '../../engine/host';
+import { parseObject } from '../../engine/json';
 import type { Redactor } from '../../engine/redact';
 import { TAR_BLOCK, tarHeader } from '../../hosts/tar';
 import type { Part } from './parts';
@@ -41,10 +42,10 @@ export async function collect(
       const { name } = part;
       const got = await attempt(part, host, signal);
       if ('why' in got) {
-        missing.set(name, oneLine(redactor.text(got.why)));
+        missing.set(name, oneLine(onlyUtf8(redactor.text(got.why))));
         continue;
       }
-      const content = Buffer.from(redactor.text(got.text));
+      const content = Buffer.from(onlyUtf8(redactor.text(got.text)));
       if (bytes + content.length > LARGEST) {
         missing.set(name, 'left out, because the bundle would be too large');
         continue;
@@ -125,6 +126,23 @@ function end(text: string, longest: number): string {
 function fromLineStart(text: string): string {
   const at = text.indexOf('\n');
   return `[the beginning is left out]\n${at === -1 ? '' : text.slice(at + 1)}`;
+}
+
+/** From a byte that is not UTF-8 to the end of its line. */
+const UNDECODED = /\ufffd.*/g;
+
+/**
+ * Hides text in another encoding, such as Latin-1 or GBK, because the words that announce a password cannot be
+ * recognized in it. A line of JSON stays valid, so that a journal can still be replayed.
+ */
+function onlyUtf8(text: string): string {
+  if (!text.includes('\ufffd')) return text;
+  const hide = (part: string): string => part.replace(UNDECODED, `${HIDDEN} (not UTF-8)`);
+  const inLine = (line: string): string =>
+    line.includes('\ufffd') && parseObject(line) !== undefined
+      ? line.replace(/"(?:[^"\\]|\\.)*"/g, string => JSON.stringify(hide(JSON.parse(string) as string)))
+      : hide(line);
+  return text.split('\n').map(inLine).join('\n');
 }
 
 function oneLine(text: string): string {

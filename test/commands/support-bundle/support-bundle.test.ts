@@ -86,6 +86,25 @@ describe('a bundle of a host on which everything leaks', () => {
     expect(unpacked('named.tar.gz').text('host/uptime')).toBe('it said [secret]');
   });
 
+  it.each([
+    ['Latin-1', Buffer.from('Passwort für root', 'latin1')],
+    ['GBK', Buffer.from('c3dcc2eb', 'hex')],
+    ['KOI8-R', Buffer.from('d0c1d2cfccd8', 'hex')],
+  ])('hides a password that is announced in %s, and keeps the other lines and JSON', async (name, word) => {
+    const line = `login ${word.toString()}: "zebra-42"`;
+    const output = ['before', line, JSON.stringify({ line, seq: 7 }), 'after'].join('\n');
+    await bundle(
+      new FakeHost().answer(() => true, output),
+      `${name}.tar.gz`,
+    );
+    const text = unpacked(`${name}.tar.gz`).text('host/uptime');
+    expect(text).not.toContain('zebra');
+    const [before, hidden, json = '', after] = text.split('\n');
+    expect([before, after]).toEqual(['before', 'after']);
+    expect(hidden).toMatch(/^login /);
+    expect(JSON.parse(json)).toEqual({ line: hidden, seq: 7 });
+  });
+
   it('has manifests, journals, logs, containers and etcd, and no file that is a secret', async () => {
     await bundle(leakingHost(canaries), 'names.tar.gz');
     const { names, text } = unpacked('names.tar.gz');
