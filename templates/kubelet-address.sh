@@ -63,6 +63,12 @@ server() {
   done
 }
 
+recorded() {
+  for name in kube-apiserver etcd-cluster etcd-init; do
+    sed -n 's#^.*--advertise-\(address=\|client-urls=https://\)\([0-9.]*\).*$#\2#p' "${ROOT:-}$kubernetes/manifests/$name.yaml" 2>/dev/null
+  done
+}
+
 find_address() {
   if [ -n "$subnet" ]; then
     for one in $(settled | sed 's/.* //') $(printf '%s\n' "$own" | sed 's/^[^ ]* \([^ ]*\).*$/\1/'); do
@@ -74,6 +80,10 @@ find_address() {
     say "this host has no address in NODE_SUBNET $subnet"
     return
   fi
+  # A master keeps the address in its manifests: while it has the VIP, the route to the VIP tells nothing.
+  for one in $(recorded); do
+    is_own "$one" && echo "$one" && return
+  done
   servers=$(server)
   # The apiserver is on this host. A VIP that this master has at the moment does not count.
   for one in $servers; do

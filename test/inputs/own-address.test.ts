@@ -135,6 +135,7 @@ describe('kubelet-address.sh', () => {
   /** Runs the script with fake network tools; returns the file that it wrote and the routes it added. */
   async function start(
     one: Case,
+    manifests: Readonly<Record<string, string>> = {},
   ): Promise<{ readonly written: string | undefined; readonly routed: string }> {
     root = temporaryDirectory();
     const program = (name: string, text: string): void => {
@@ -157,7 +158,9 @@ describe('kubelet-address.sh', () => {
       `case $2 in\nnode1) ${named === '' ? 'exit 2' : named} ;;\n*[0-9]) echo "$2 STREAM" ;;\nesac\n`,
     );
     program('hostname', 'echo node1\n');
-    mkdirSync(join(root, 'etc/kubernetes'), { recursive: true });
+    mkdirSync(join(root, 'etc/kubernetes/manifests'), { recursive: true });
+    for (const [name, text] of Object.entries(manifests))
+      writeFileSync(join(root, 'etc/kubernetes/manifests', name), text);
     if (one.server !== undefined) {
       const text = `clusters:\n- cluster:\n    server: https://${one.server}:6443\n`;
       writeFileSync(join(root, 'etc/kubernetes/bootstrap-kubelet.conf'), text);
@@ -180,6 +183,20 @@ describe('kubelet-address.sh', () => {
       );
     }
   });
+
+  it.each([
+    ['kube-apiserver.yaml', '    - --advertise-address=10.2.0.5\n', '10.2.0.5'],
+    ['etcd-cluster.yaml', '    - --advertise-client-urls=https://10.2.0.5:2379\n', '10.2.0.5'],
+    ['kube-apiserver.yaml', '    - --advertise-address=10.3.0.5\n', '10.1.0.5'],
+  ])(
+    'uses the address in %s on a master that has the VIP, if the host has it',
+    async (name, text, address) => {
+      const routes = { ...DEFAULT, '10.2.0.100': '10.2.0.100' };
+      const addresses = [...TWO, 'eth1 10.2.0.100/32'];
+      const one: Case = { name: '', addresses, server: '10.2.0.100', routes, expected: address };
+      expect((await start(one, { [name]: text })).written).toContain(`--node-ip=${address}\n`);
+    },
+  );
 
   it('adds a route to the Service network only if there is no default route', async () => {
     const lone: Case = { name: '', addresses: ['eth1 10.2.0.5/24'], expected: '10.2.0.5' };
