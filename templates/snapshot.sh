@@ -98,7 +98,7 @@ thin_out() {
 
 # Which snapshots are deleted after $name was saved, and how many are kept. Those from `snapshot save` are never deleted.
 kind_of_name() {
-  keep= oldest=0 former=
+  kind= keep= oldest=0 former=
   case $name in
   *Z-before-*) kind='before-*' keep=4 ;;
   *Z-scheduled-*)
@@ -120,7 +120,13 @@ compare() {
 
 copy() {
   [ -f "$from.db" ] || fail "$from.db is not there"
-  there 'umask 077; mkdir -p "$1"' sh "$to" </dev/null || fail "$to on $place cannot be created"
+  kind_of_name
+  # Copies of this kind that were cut off, by a reboot or by systemd's time limit, would fill the disk.
+  there 'umask 077; mkdir -p "$1" && cd "$1" || exit
+  for half in .????????T??????Z-$2.db.half; do
+    old=${half#.} old=${old%.db.half}
+    if [ -f "$half" ]; then rm -f "$half" && [ -e "$old.db" ] || rm -f "$old.json"; fi
+  done' sh "$to" "$kind" </dev/null || fail "$to on $place cannot be created"
   room "$(wc -c <"$from.db")"
   for end in json db; do
     there 'umask 077; cat >"$1/.$2.half" && mv -f "$1/.$2.half" "$1/$2"' sh "$to" "$name.$end" <"$from.$end" || {
@@ -130,7 +136,6 @@ copy() {
   done
   there 'cd "$1" && umask 077 && sha256sum <"$2.db" >"$2.sha256"' sh "$to" "$name" </dev/null
   compare
-  kind_of_name
   [ -z "$keep" ] || thin_out
 }
 
@@ -145,6 +150,14 @@ ask_etcd() {
     [ "$waited" -lt "${PATIENCE:-0}" ] || fail "etcd on this host does not answer: $(echo "$status" | tail -n 1)"
     sleep 5
     waited=$((waited + 5))
+  done
+}
+
+# flush PATH...: writes files and directories to disk. EL7's sync takes no names, and also waits for a file server that is down.
+# Some file systems cannot flush a directory.
+flush() {
+  for path; do
+    dd if=/dev/null conv=fsync 1<"$path" 2>/dev/null || [ -d "$path" ] || fail "$path cannot be written to disk"
   done
 }
 
@@ -166,7 +179,8 @@ save() {
     "$@" snapshot save --command-timeout=900s "$half/$name.db" >/dev/null &&
       "$@" snapshot status "$half/$name.db" --write-out=json >"$half/$name.json" &&
       sha256sum <"$half/$name.db" >"$half/$name.sha256" &&
-      mv -f "$half/$name.json" "$half/$name.sha256" "$to" && sync && mv -f "$half/$name.db" "$to"
+      flush "$half/$name".* && mv -f "$half/$name.json" "$half/$name.sha256" "$to" &&
+      flush "$to" && mv -f "$half/$name.db" "$to" && flush "$to"
   } 2>&1) || {
     rm -rf "$half"
     fail "etcd could not be saved: $(echo "$said" | tail -n 1)"

@@ -105,6 +105,17 @@ describe.each(shells)('the script that copies a snapshot, in %s', shell => {
     expect(readdirSync(copies)).toHaveLength(12);
   });
 
+  it('removes copies of its kind that were cut off, but no complete one', () => {
+    const [cut, whole] = ['20261120T000000Z-before-x', '20261121T000000Z-before-x'];
+    const foreign = '.20261120T000000Z-scheduled-other-7.db.half';
+    copied(whole);
+    for (const name of [`.${cut}.db.half`, `${cut}.json`, `.${whole}.db.half`, foreign])
+      writeFileSync(join(copies, name), 'half');
+    expect(run('copy')).toMatchObject({ status: 0, stderr: '' });
+    const left = readdirSync(copies).filter(name => !name.startsWith(NAME));
+    expect(left).toEqual([foreign, `${whole}.db`, `${whole}.json`, `${whole}.sha256`]);
+  });
+
   it('keeps the snapshot that it copies, even if newer ones exist', () => {
     for (const day of [26, 27, 28, 29]) copied(`202611${day}T000000Z-before-x`);
     expect(run('copy')).toMatchObject({ status: 0, stderr: '' });

@@ -50,8 +50,8 @@ let own: string;
 beforeEach(() => {
   root = temporaryDirectory();
   own = join(root, 'snapshots');
-  // A real sync would wait for all disks of the machine.
-  const programs = { etcdctl, df, ssh, sync: '#!/bin/sh\n' };
+  // On EL7, sync waits for all file systems, also for a file server that is down.
+  const programs = { etcdctl, df, ssh, sync: '#!/bin/sh\nexit 1\n' };
   for (const [name, text] of Object.entries(programs)) {
     writeFileSync(join(root, name), text);
     chmodSync(join(root, name), 0o755);
