@@ -17,11 +17,14 @@ say() { echo "$(date -u +%H:%M:%S) $*"; }
 
 has_vip() { grep -q -e "-- $VIP\$" "$net/fib_trie" 2>/dev/null; }
 
+# Without names, sync also waits for a file server that is down. Older versions ignore the names.
+flush() { sync "$@" 2>/dev/null || :; }
+
 # When keepalived starts, the VIP stays where it is.
 put_back() {
   [ -e "$aside" ] || return 0
   if [ -e "$keepalived" ]; then rm -f "$aside"; else mv -f "$aside" "$keepalived"; fi
-  sync
+  flush "$manifests"
   say 'keepalived is started again'
 }
 trap 'put_back; exit 143' TERM INT
@@ -45,4 +48,4 @@ if has_vip; then
   done
   sleep "$settle"
 fi
-if [ "${PERMANENT:-}" = yes ]; then sync; else put_back; fi
+if [ "${PERMANENT:-}" = yes ]; then flush "$manifests"; else put_back; fi

@@ -77,11 +77,14 @@ hand_over() {
   ! has_vip || say "$vip is still here: continuing anyway"
 }
 
+# Without names, sync also waits for a file server that is down. Older versions ignore the names.
+flush() { sync "$@" 2>/dev/null || :; }
+
 # When keepalived starts, the VIP stays where it is, so only wait until the kubelet has stopped the previous pod.
 put_back() {
   [ -e "$aside" ] || return 0
   if [ -e "$keepalived" ]; then rm -f "$aside"; else mv -f "$aside" "$keepalived"; fi
-  sync
+  flush "$manifests"
   say 'keepalived is started again'
 }
 trap 'put_back; exit 143' TERM INT
@@ -98,13 +101,13 @@ fi
 if grep -q '^kind: PodERROR$' "$cluster"; then
   await_end
   sed 's/^kind: PodERROR$/kind: Pod/' "$cluster" >"$half" && chmod 600 "$half" || fail "$half cannot be written"
-  sync
+  flush "$half"
   mv -f "$half" "$cluster" || fail "$cluster cannot be replaced"
   say 'the cluster pod starts'
 fi
 
 rm -f "$hidden" "$half"
-sync
+flush "$manifests"
 say 'the cluster pod has replaced the init pod'
 
 waited=0

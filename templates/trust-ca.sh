@@ -52,7 +52,8 @@ if [ -s "$secret" ]; then
 fi
 mv -f "$half" "$conf" || fail "$conf cannot be replaced"
 [ -z "${LEFT:-}" ] || rm -f "${ROOT:-}$LEFT"
-sync
+# Without names, sync also waits for a file server that is down. Older versions ignore the names.
+sync "$conf" "$kubernetes/pki/ca.crt" "${ROOT:-}$current" "$kubernetes" "$kubernetes/pki" "$pki" 2>/dev/null
 
 before=$(kubelet)
 [ -z "$before" ] || kill -KILL "$before"
