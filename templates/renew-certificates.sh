@@ -30,6 +30,8 @@ note() {
   text="$(time_now) $1 $renewed $made $machine
 $2"
   printf '%s\n' "$text" >"$last.new" && mv -f "$last.new" "$last"
+  # An operator may have switched the renewal off during this check, or while the API was down.
+  was=$(annotation "$node" 2>/dev/null) && [ "$was" != off ] || return 0
   kubectl annotate node "$node" --request-timeout=30s --overwrite "$mark=$text" >/dev/null 2>&1
 }
 

@@ -31,6 +31,7 @@ const node = `#!/bin/sh
 echo "$*" >>"$TRIAL/started"
 [ ! -e "$TRIAL/failing" ] || { printf '14:25:38Z   2:00    seen: etcd is away\\n14:25:39Z   2:00  etcd has no quorum\\n'; exit 1; }
 [ ! -e "$TRIAL/refused" ] || { cat "$TRIAL/refused"; exit 1; }
+[ ! -e "$TRIAL/meanwhile" ] || cat "$TRIAL/meanwhile" >"$TRIAL/nodes/master1"
 [ ! -e "$TRIAL/due" ] || echo new >"$ROOT/etc/kubernetes/pki/apiserver.crt"
 `;
 
@@ -148,6 +149,12 @@ describe.each(['dash', 'bash'])('the program that renews certificates automatica
     expect(read('units')).toBe(
       'disable kube-el7-install-renewal.timer\nstop kube-el7-install-renewal.timer\n',
     );
+  });
+
+  it('stays switched off if an operator does that during a check', () => {
+    write('meanwhile', 'off\n');
+    run();
+    expect(read('nodes/master1')).toBe('off\n');
   });
 
   it('keeps a program of the same name that somebody else installed', () => {
