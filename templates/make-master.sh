@@ -287,10 +287,15 @@ make_files() {
     esac
     if [ -s "$file" ]; then
       now "$file"
-      # It has appeared since the checksums were taken.
+      # It has appeared since the checksums were taken, or cannot be read.
       if [ -z "$now" ] && [ -f "$file" ]; then
         still_ours "$file"
-        look_again
+        if sha256sum "$file" >/dev/null 2>&1 || [ ! -f "$file" ]; then
+          look_again
+        else
+          missing="$missing,\"$path\""
+          say "$path cannot be read: remove it, and it is written again"
+        fi
         continue
       fi
       case $newline$record in

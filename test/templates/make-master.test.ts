@@ -142,3 +142,14 @@ describe.each(shells)('make-master.sh, in %s', shell => {
     expect(complaints).toHaveLength(1);
   });
 });
+
+// busybox has sha256sum built in, so a test cannot make it fail there.
+it('make-master.sh reports a file that cannot be read as missing, and leaves it in place', async () => {
+  trial = new MasterTrial('/bin/sh', true);
+  trial.write(ADMIN, 'outdated');
+  trial.makeUnreadable(ADMIN);
+  trial.start();
+  await trial.until(() => trial.report.complete !== undefined);
+  expect(trial.report).toMatchObject({ complete: false, missing: [ADMIN] });
+  expect(trial.text(ADMIN)).toBe('outdated');
+});

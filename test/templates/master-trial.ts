@@ -92,6 +92,13 @@ export class MasterTrial {
     writeFileSync(join(this.root, 'bin/date'), date, { mode: 0o755 });
   }
 
+  /** Makes sha256sum fail for a file from now on, as after an I/O error. */
+  makeUnreadable(path: string): void {
+    const others = `for one; do shift; [ "$one" = '${this.root}${path}' ] && code=1 || set -- "$@" "$one"; done`;
+    const text = `#!/bin/sh\n${others}\n[ "$#$code" = 01 ] || PATH=\${PATH#*:} sha256sum "$@" || exit\nexit \${code:-0}\n`;
+    writeFileSync(join(this.root, 'bin/sha256sum'), text, { mode: 0o755 });
+  }
+
   /** Whether the apiserver listens but does not answer yet. */
   set starting(starting: boolean) {
     const path = join(this.#cluster, 'starting');
