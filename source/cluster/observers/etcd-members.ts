@@ -55,8 +55,10 @@ function roleOf(
   answer: Partial<MemberAnswer>,
 ): MemberStatus['role'] {
   if (answer.learner === true) return 'learner';
-  if (answer.learner === false) return answer.leader === true ? 'leader' : 'voter';
   const listed = members && memberOf(members, master);
+  // A new learner's own metric is 0 until it has applied its addition.
+  if (answer.learner === false && listed?.learner !== true)
+    return answer.leader === true ? 'leader' : 'voter';
   if (listed !== undefined) {
     if (listed.name === '') return 'starting';
     return listed.learner ? 'learner' : 'voter';

@@ -108,6 +108,13 @@ describe('members on other masters', () => {
     ]);
   });
 
+  it('are no voters while etcd lists them as learners, whatever their own metric says', async () => {
+    const members = [listed('master1', 1), listed('master2', 2, true)];
+    const metrics = { 2: { etcd_server_is_leader: '0', etcd_server_is_learner: '0' } };
+    const statuses = await observed(host({ health: { ...first, 2: HEALTHY }, metrics, members }));
+    expect(statuses[1]?.role).toBe('learner');
+  });
+
   it('keep their role while they do not answer', async () => {
     const members = [listed('master1', 1), listed('master2', 2), listed('master3', 3, true)];
     expect(
