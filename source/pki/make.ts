@@ -1,4 +1,4 @@
-import { generateKeyPair, randomBytes } from 'node:crypto';
+import { generateKeyPair, randomBytes, sign } from 'node:crypto';
 import { promisify } from 'node:util';
 import type forgeModule from 'node-forge';
 import type { CertificateSpec } from '../engine/change';
@@ -46,7 +46,12 @@ export async function makeCertificate(
   certificate.validity.notBefore = new Date(now.getTime() - clockSkewMs(spec.minutes));
   certificate.validity.notAfter = new Date(notAfter);
   certificate.setExtensions(extensions(spec, authority));
-  certificate.sign(signer, forge.md.sha256.create());
+  // node-forge's own RSA takes fifty times the CPU time. It sets tbsCertificate before it calls the key.
+  const signature = (): string => {
+    const signed = Buffer.from(forge.asn1.toDer(certificate.tbsCertificate).getBytes(), 'binary');
+    return sign('sha256', signed, forge.pki.privateKeyToPem(signer)).toString('binary');
+  };
+  certificate.sign({ ...signer, sign: signature }, forge.md.sha256.create());
   return { cert: forge.pki.certificateToPem(certificate).replace(/\r\n/g, '\n'), key };
 }
 
