@@ -87,7 +87,7 @@ export type Question =
 
 /** How the effect of a command is reverted, as data; an empty list means that there is nothing to revert. */
 export type Undo =
-  // By another command, if the output of `needed` still matches.
+  // By another command, if the output of `needed` still matches; with an empty pattern, if `needed` succeeds.
   | {
       readonly kind: 'run';
       readonly title: string;
@@ -194,7 +194,7 @@ export function run(
   return { kind: 'run', title, command: { file, args }, timeoutMs, ...more };
 }
 
-/** Reverts a command by another one, if the output of `needed` still matches. */
+/** Reverts a command by another one, if the output of `needed` still matches; with an empty pattern, if `needed` succeeds. */
 export function revert(
   title: string,
   [file = '', ...args]: readonly string[],

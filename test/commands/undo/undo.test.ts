@@ -3,8 +3,9 @@ import { putBack } from '../../../source/commands/undo/steps/put-back';
 import { describe, expect, it } from 'vitest';
 import { nextToUndo, readUndoRuns } from '../../../source/changes/undo/read';
 import { step, type Step } from '../../../source/engine/step';
-import { UNDO } from '../../../source/hosts/paths';
+import { KEPT_PROGRAM, UNDO } from '../../../source/hosts/paths';
 import { prepareSteps } from '../../../source/commands/install/prepare';
+import { keepProgram } from '../../../source/commands/install/steps/automatic-renewal';
 import { LOGIN, settingsWith } from '../install/prepare/el7';
 import { applyRecorded, recordOn, Undoable, undoSteps } from './undoable';
 
@@ -168,4 +169,18 @@ describe('a cluster', () => {
       '/etc/kubernetes/pki/ca.crt',
     ]);
   });
+});
+
+it('removes the copy of the program that a finished installation has kept, once', async () => {
+  const node = `${KEPT_PROGRAM}/runtime/bin/node`;
+  const host = new Undoable();
+  host
+    .answer(/^sh -c /, () => (host.put(node, 'copied'), {}))
+    .answer(`test -d ${KEPT_PROGRAM}`, () => ({ code: host.text(node) === undefined ? 1 : 0 }))
+    .answer(`rm -rf ${KEPT_PROGRAM}`, () => (host.drop(node), {}));
+  await applyRecorded([keepProgram()], host, recordOn(host, 'run1'));
+  const back = await undoSteps(host);
+  await applyRecorded(back, host, undefined);
+  expect(host.text(node)).toBeUndefined();
+  expect(await applyRecorded(back, host, undefined)).toBe(0);
 });

@@ -16,7 +16,7 @@ export const SCENARIOS: readonly Group[] = [
   { files: ['containerd'], seconds: 250, only: 'containerd' },
   { files: ['preflight', 'images'], seconds: 110 },
   { files: ['faces'], seconds: 90 },
-  { files: ['undo'], seconds: 300 },
+  { files: ['undo'], seconds: 320 },
   { files: ['foreign-cluster'], seconds: 180 },
   { files: ['single-master-vip'], seconds: 200 },
   { files: ['detach'], seconds: 150 },

@@ -95,4 +95,10 @@ describe('undo, and reset of the installation that follows', () => {
     expect(complaint(await install(master))).toBe('');
     await expectWorkingMaster(master, { tiller: false });
   });
+
+  test('reverts an installation that has finished', async () => {
+    await master.succeed('rm -rf /root/.kube/cache');
+    expect(complaint(await install(master, 'undo --yes --output json'))).toBe('');
+    expect(differences(prepared.master, await hostState(master))).toEqual([]);
+  });
 });

@@ -43,9 +43,9 @@ async function changesFor(host: HostReader, { target, bytes }: Loaded, aside: st
     case 'packages':
       return removePackages(host, inverse.packages, bytes?.toString('utf8').split('\n') ?? []);
     case 'run': {
-      const { file, args } = inverse.needed.command;
-      const { stdout } = await ask(host, file, args);
-      return new RegExp(inverse.needed.matches).test(stdout) ? [again(inverse)] : [];
+      const { command, matches } = inverse.needed;
+      const { code, stdout } = await ask(host, command.file, command.args);
+      return (matches === '' ? code === 0 : new RegExp(matches).test(stdout)) ? [again(inverse)] : [];
     }
     case 'again':
     case 'cluster':
