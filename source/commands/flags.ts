@@ -59,7 +59,7 @@ export const FLAGS = {
     help: 'show every change without making it; for an installation, use the command plan',
   },
   'accept-data-loss': {
-    help: 'with --yes: reset the only master, which deletes its cluster, restore a cluster that has lost most of its masters, or roll its data back',
+    help: 'with --yes: delete a cluster by reset or undo, restore a cluster that has lost most of its masters, or roll its data back',
   },
   'roll-back-data': {
     help: "with snapshot restore: take a healthy cluster back to the snapshot; with undo of an upgrade: also take etcd's data back to before it",

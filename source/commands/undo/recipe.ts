@@ -22,8 +22,14 @@ import type { Settings } from '../../inputs/settings';
 import { rawSsh } from '../../inputs/ssh';
 import { root } from '../install/checks/root';
 
+type Flags = Partial<Pick<Arguments, 'yes' | 'planOnly' | 'acceptDataLoss' | 'rollBackData'>>;
+
+/** After this time, a cluster is probably in use, and an `undo` was meant for a later command. */
+const IN_USE_AFTER_MS = 24 * 60 * 60_000;
+
 /** Checks whether there is a run to revert, and whether that would break other hosts. `reached` are the hosts that --ssh reaches. */
-export function takingBack(reached: readonly string[], withData = false): Check {
+export function takingBack(reached: readonly string[], flags: Flags = {}): Check {
+  const withData = flags.rollBackData === true;
   return check('undo', 'What is reverted', async host => {
     const undoing = nextToUndo(await readUndoRuns(host));
     if (undoing === undefined) {
@@ -37,7 +43,7 @@ export function takingBack(reached: readonly string[], withData = false): Check 
     const found =
       refusal(undoing) ??
       (await notOurs(host, undoing)) ??
-      (undoing.cluster ? await breaks(host, undoing) : undefined);
+      (undoing.cluster ? await breaks(host, undoing, flags) : undefined);
     return [found?.level === 'fatal' ? [] : ok(undoSummary(undoing)), found ?? [], left(undoing, reached)];
   });
 }
@@ -146,9 +152,9 @@ function isUnderNode(inverse: Inverse): boolean {
 
 /**
  * Refuses to delete a cluster with other hosts.
- * A cluster that is in use can be deleted, so this reports what happens to its data: with --yes, nobody sees the plan.
+ * With --yes, nobody sees the plan, so a cluster that is in use needs --accept-data-loss, as with reset.
  */
-async function breaks(host: HostReader, undoing: Undoing): Promise<Finding | undefined> {
+async function breaks(host: HostReader, undoing: Undoing, flags: Flags): Promise<Finding | undefined> {
   const { membership, keeping } = await resetStateOf(host, undoing);
   // An interrupted undo has already passed this check.
   if (keeping.started) return undefined;
@@ -171,10 +177,15 @@ async function breaks(host: HostReader, undoing: Undoing): Promise<Finding | und
     );
   }
   if (role.kind !== 'master') return undefined;
-  return warning(
-    `the cluster on ${own.hostname} is deleted with everything in it; its keys and a snapshot of etcd, or etcd's data, are kept in ${KEPT}`,
-    'No action is needed if that is intended.',
-  );
+  const deleted = `the cluster on ${own.hostname} is deleted with everything in it; its keys and a snapshot of etcd, or etcd's data, are kept in ${KEPT}`;
+  const since = undoing.runs[0]?.time ?? '';
+  const isUnconfirmed = flags.yes === true && flags.planOnly !== true && flags.acceptDataLoss !== true;
+  return isUnconfirmed && Date.now() - Date.parse(since) > IN_USE_AFTER_MS
+    ? fatal(
+        `the run to revert is the installation of ${since.slice(0, 10)}: ${deleted}`,
+        'If that is intended, add --accept-data-loss.',
+      )
+    : warning(deleted, 'No action is needed if that is intended.');
 }
 
 async function resetStateOf(host: HostReader, undoing: Undoing) {
@@ -222,7 +233,7 @@ export const undoRecipe: Recipe = {
   settings,
   checks: (settings, _, args) => [
     root,
-    takingBack(reachedBy(settings), args.rollBackData),
+    takingBack(reachedBy(settings), args),
     ...(args.rollBackData === true ? [rollBackCheck(args, snapshotBefore)] : []),
   ],
   async work(settings, host, { rollBackData }) {

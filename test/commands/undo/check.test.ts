@@ -117,6 +117,20 @@ describe('undo', () => {
     expect((await found(takingBack([]), host))[0]?.level).toBe('ok');
   });
 
+  it.each([
+    [25, { yes: true }, 'fatal'],
+    [23, { yes: true }, 'warning'],
+    [25, { yes: true, acceptDataLoss: true }, 'warning'],
+    [25, { yes: true, planOnly: true }, 'warning'],
+    [25, { yes: false }, 'warning'],
+  ] as const)('of a cluster installed %i hours ago, with %j: %s', async (hours, flags, level) => {
+    const host = withRun('install', cluster);
+    const path = `${UNDO}/run1.jsonl`;
+    const time = new Date(Date.now() - hours * 3_600_000).toISOString();
+    host.put(path, (host.text(path) ?? '').replace('2026-11-25T18:00:00Z', time), 0o600);
+    expect((await found(takingBack([], flags), host)).at(-1)?.level).toBe(level);
+  });
+
   it('is allowed if the master is the only node', async () => {
     const [first, second] = await found(takingBack([]), withRun('install', cluster));
     expect(first?.level).toBe('ok');
