@@ -121,11 +121,13 @@ compare() {
 copy() {
   [ -f "$from.db" ] || fail "$from.db is not there"
   kind_of_name
-  # Copies of this kind that were cut off, by a reboot or by systemd's time limit, would fill the disk.
+  # Copies of this kind that were cut off would fill the disk. A recent one may be in progress on another master.
   there 'umask 077; mkdir -p "$1" && cd "$1" || exit
   for half in .????????T??????Z-$2.db.half; do
     old=${half#.} old=${old%.db.half}
-    if [ -f "$half" ]; then rm -f "$half" && [ -e "$old.db" ] || rm -f "$old.json"; fi
+    [ -f "$half" ] && written=$(date -r "$half" +%s) && [ "$(date +%s)" -gt $((written + 3600)) ] || continue
+    rm -f "$half"
+    [ -e "$old.db" ] || rm -f "$old.json"
   done' sh "$to" "$kind" </dev/null || fail "$to on $place cannot be created"
   room "$(wc -c <"$from.db")"
   for end in json db; do

@@ -9,6 +9,7 @@ import {
   rmSync,
   statSync,
   symlinkSync,
+  utimesSync,
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
@@ -105,15 +106,19 @@ describe.each(shells)('the script that copies a snapshot, in %s', shell => {
     expect(readdirSync(copies)).toHaveLength(12);
   });
 
-  it('removes copies of its kind that were cut off, but no complete one', () => {
+  it('removes copies of its kind that were cut off, but none that is complete or in progress', () => {
     const [cut, whole] = ['20261120T000000Z-before-x', '20261121T000000Z-before-x'];
     const foreign = '.20261120T000000Z-scheduled-other-7.db.half';
     copied(whole);
-    for (const name of [`.${cut}.db.half`, `${cut}.json`, `.${whole}.db.half`, foreign])
+    for (const name of [`.${cut}.db.half`, `${cut}.json`, `.${whole}.db.half`, foreign]) {
       writeFileSync(join(copies, name), 'half');
+      utimesSync(join(copies, name), 0, 0);
+    }
+    const recent = '.20261122T000000Z-before-x.db.half';
+    writeFileSync(join(copies, recent), 'half');
     expect(run('copy')).toMatchObject({ status: 0, stderr: '' });
     const left = readdirSync(copies).filter(name => !name.startsWith(NAME));
-    expect(left).toEqual([foreign, `${whole}.db`, `${whole}.json`, `${whole}.sha256`]);
+    expect(left).toEqual([foreign, recent, `${whole}.db`, `${whole}.json`, `${whole}.sha256`]);
   });
 
   it('keeps the snapshot that it copies, even if newer ones exist', () => {
