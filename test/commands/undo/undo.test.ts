@@ -6,6 +6,7 @@ import { step, type Step } from '../../../source/engine/step';
 import { KEPT_PROGRAM, UNDO } from '../../../source/hosts/paths';
 import { prepareSteps } from '../../../source/commands/install/prepare';
 import { keepProgram } from '../../../source/commands/install/steps/automatic-renewal';
+import { endTimer } from '../../../source/commands/install/steps/timer';
 import { LOGIN, settingsWith } from '../install/prepare/el7';
 import { applyRecorded, recordOn, Undoable, undoSteps } from './undoable';
 
@@ -183,4 +184,25 @@ it('removes the copy of the program that a finished installation has kept, once'
   await applyRecorded(back, host, undefined);
   expect(host.text(node)).toBeUndefined();
   expect(await applyRecorded(back, host, undefined)).toBe(0);
+});
+
+it('keeps the copy of the program if the run has only replaced it, because the renewal needs it', async () => {
+  const host = new Undoable({ [`${KEPT_PROGRAM}/made`]: '20260101T000000Z earlier\n' });
+  host.answer(/^sh -c /).answer(`test -d ${KEPT_PROGRAM}`);
+  await applyRecorded([keepProgram()], host, recordOn(host, 'run1'));
+  await applyRecorded(await undoSteps(host), host, undefined);
+  expect(host.text(`${KEPT_PROGRAM}/made`)).toBe('20260101T000000Z earlier\n');
+});
+
+it('starts a timer again that the run has removed', async () => {
+  const timer = '/etc/systemd/system/ours.timer';
+  const host = new Undoable({ [timer]: '[Timer]\n' }).unit('ours.timer', 'active', 'enabled');
+  host.answer('systemctl daemon-reload', () => {
+    if (host.text(timer) === undefined) host.units.delete('ours.timer');
+    else host.unit('ours.timer', 'inactive', 'disabled');
+    return {};
+  });
+  await applyRecorded([endTimer({ id: 'end', title: 'End', timer }, [])], host, recordOn(host, 'run1'));
+  await applyRecorded(await undoSteps(host), host, undefined);
+  expect(host.units.get('ours.timer')).toMatchObject({ active: 'active', file: 'enabled' });
 });

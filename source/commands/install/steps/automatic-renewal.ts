@@ -88,17 +88,7 @@ export function keepProgram(): Step {
           `Copy this program to ${KEPT_PROGRAM}`,
           ['sh', '-c', COPY, 'sh', process.execPath, packageRoot, KEPT_PROGRAM],
           10 * 60_000,
-          {
-            undo: [
-              revert(
-                `Remove ${KEPT_PROGRAM}`,
-                ['rm', '-rf', KEPT_PROGRAM],
-                5 * 60_000,
-                ['test', '-d', KEPT_PROGRAM],
-                '',
-              ),
-            ],
-          },
+          { undo: [made === '' ? REMOVE : { kind: 'stays', what: `the new copy in ${KEPT_PROGRAM}` }] },
         ),
         write(MADE, `${stamp(now)} ${sum}\n`, 0o600),
         ...start,
@@ -107,9 +97,17 @@ export function keepProgram(): Step {
   });
 }
 
-/** Root's own copy: the files may belong to the user who unpacked them. */
+const REMOVE = revert(
+  `Remove ${KEPT_PROGRAM}`,
+  ['rm', '-rf', KEPT_PROGRAM],
+  5 * 60_000,
+  ['test', '-d', KEPT_PROGRAM],
+  '',
+);
+
+/** Root's own copy: the files may belong to the user who unpacked them. `made` stays, because undo would otherwise remove it. */
 const COPY =
-  'set -e; umask 077; rm -rf "$3.new"; mkdir -p "$3.new/runtime/bin"; cp "$1" "$3.new/runtime/bin/node"; cp -r "$2/dist" "$2/templates" "$3.new"; [ ! -f "$2/kube-el7-install" ] || cp "$2/kube-el7-install" "$3.new"; rm -rf "$3"; mv "$3.new" "$3"';
+  'set -e; umask 077; rm -rf "$3.new"; mkdir -p "$3.new/runtime/bin"; cp "$1" "$3.new/runtime/bin/node"; cp -r "$2/dist" "$2/templates" "$3.new"; for one in "$2/kube-el7-install" "$3/made"; do [ ! -f "$one" ] || cp "$one" "$3.new"; done; rm -rf "$3"; mv "$3.new" "$3"';
 
 function programSum(): string {
   const text = templateText('renew-certificates.sh');

@@ -24,7 +24,7 @@ export function takeBack(all: readonly Loaded[], aside: string): Step {
     probe: async reader => {
       const changes = await Promise.all(all.map(one => changesFor(reader, one, aside)));
       const files = all.some(({ target }, at) => target.inverse.kind === 'path' && changes[at]?.length !== 0);
-      return [changes, await repeated(reader, all, files)];
+      return [changes, await repeated(reader, all, files), await restoredUnits(reader, all)];
     },
     plan: changes => changes,
   });
@@ -59,6 +59,19 @@ async function repeated(host: HostReader, all: readonly Loaded[], files: boolean
   const changes = all.map(async ({ target: { inverse } }) =>
     inverse.kind === 'again' && (files || (await isStale(host, inverse, all))) ? [again(inverse)] : [],
   );
+  return (await Promise.all(changes)).flat();
+}
+
+/** A unit whose file the run has removed can be enabled and started only after systemd has loaded it again. */
+async function restoredUnits(host: HostReader, all: readonly Loaded[]) {
+  const inverses = all.map(({ target }) => target.inverse);
+  const files = inverses.flatMap(one => (one.kind === 'path' && one.former.was === 'file' ? [one.path] : []));
+  const changes = inverses.map(async one => {
+    if (one.kind !== 'unit' || !files.includes(`/etc/systemd/system/${one.unit}`)) return [];
+    const unit = await readUnit(host, one.unit);
+    if (unit.loaded === 'loaded') return [];
+    return unitChanges(one, { ...unit, loaded: 'loaded', active: 'inactive', file: 'disabled' });
+  });
   return (await Promise.all(changes)).flat();
 }
 
