@@ -67,7 +67,10 @@ function below(root: string, path: string, into: Map<string, string>): void {
   if (found === undefined) return;
   const mode = `${(found.mode & 0o7777).toString(8)} ${found.uid}:${found.gid}`;
   // A run that was interrupted after a member was removed saves another snapshot, without that member's ID.
-  const name = withoutNature(path).replace(/(before-readd-[a-z0-9-]+)-\[number\]/, '$1');
+  // One that needs more than ten minutes for a member saves another one before the next member.
+  const name = withoutNature(path)
+    .replace(/(before-readd-[a-z0-9-]+)-\[number\]/, '$1')
+    .replace(/(snapshots\/\[time\]-before-master)\d+\./, '$1.');
   if (found.isDirectory()) {
     into.set(`${name}/`, mode);
     for (const one of readdirSync(whole).sort()) below(root, join(path, one), into);
