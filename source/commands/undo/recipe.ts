@@ -177,15 +177,16 @@ async function breaks(host: HostReader, undoing: Undoing, flags: Flags): Promise
     );
   }
   if (role.kind !== 'master') return undefined;
-  const deleted = `the cluster on ${own.hostname} is deleted with everything in it; its keys and a snapshot of etcd, or etcd's data, are kept in ${KEPT}`;
+  const deleted = (verb: string): string =>
+    `the cluster on ${own.hostname} ${verb} be deleted with everything in it; its keys and a snapshot of etcd, or etcd's data, are kept in ${KEPT}`;
   const since = undoing.runs[0]?.time ?? '';
   const isUnconfirmed = flags.yes === true && flags.planOnly !== true && flags.acceptDataLoss !== true;
   return isUnconfirmed && Date.now() - Date.parse(since) > IN_USE_AFTER_MS
     ? fatal(
-        `the run to revert is the installation of ${since.slice(0, 10)}: ${deleted}`,
+        `the run to revert is the installation of ${since.slice(0, 10)}: ${deleted('would')}`,
         'If that is intended, add --accept-data-loss.',
       )
-    : warning(deleted, 'No action is needed if that is intended.');
+    : warning(deleted('will'), 'No action is needed if that is intended.');
 }
 
 async function resetStateOf(host: HostReader, undoing: Undoing) {

@@ -135,7 +135,7 @@ describe('undo', () => {
     const [first, second] = await found(takingBack([]), withRun('install', cluster));
     expect(first?.level).toBe('ok');
     expect(second?.message).toMatch(
-      /^the cluster on master1 is deleted .* kept in \/var\/lib\/kube-el7-install\/kept$/,
+      /^the cluster on master1 will be deleted .* kept in \/var\/lib\/kube-el7-install\/kept$/,
     );
   });
 });
