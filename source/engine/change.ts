@@ -206,6 +206,11 @@ export function revert(
   return { kind: 'run', title, command: { file, args }, timeoutMs, needed };
 }
 
+/** Reverts a command by removing the directory that it has created. */
+export function removeDirectory(path: string): Undo {
+  return revert(`Remove ${path}`, ['rm', '-rf', path], 5 * 60_000, ['test', '-d', path], '');
+}
+
 type Of<Kind extends Change['kind']> = Extract<Change, { readonly kind: Kind }>;
 
 /** Writes a file, unless it has this content and mode. */

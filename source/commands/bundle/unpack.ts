@@ -1,6 +1,6 @@
 import { posix } from 'node:path';
 import { readRecord } from '../../cluster/record';
-import { run, type Undo, service } from '../../engine/change';
+import { run, removeDirectory, service } from '../../engine/change';
 import { check, fatal, ok, type Check, type Finding } from '../../engine/check';
 import type { HostReader } from '../../engine/host';
 import { list, object, parseObject } from '../../engine/json';
@@ -80,14 +80,6 @@ tar -x -f "$1" -C "$2.new"
 cd "$2.new"; sha256sum --check --quiet ${SUMS}; cd /
 rm -rf "$2"; mv "$2.new" "$2"; sync`;
 
-const REMOVE: Undo = {
-  kind: 'run',
-  title: `Remove ${BUNDLE}`,
-  command: { file: 'rm', args: ['-rf', BUNDLE] },
-  timeoutMs: 5 * 60_000,
-  needed: { command: { file: 'test', args: ['-d', BUNDLE] }, matches: '' },
-};
-
 function unpack(file: string): Step {
   return step({
     id: 'unpack-bundle',
@@ -102,7 +94,11 @@ function unpack(file: string): Step {
         ? []
         : [
             run(`Unpack ${file} to ${BUNDLE}`, ['sh', '-c', UNPACK, 'sh', file, BUNDLE], 60 * 60_000, {
-              undo: [there === '' ? REMOVE : { kind: 'stays', what: `the new bundle in ${BUNDLE}` }],
+              undo: [
+                there === ''
+                  ? removeDirectory(BUNDLE)
+                  : { kind: 'stays', what: `the new bundle in ${BUNDLE}` },
+              ],
             }),
             // The next request starts the new program.
             serves ? service('stop', posix.basename(SERVICE)) : [],

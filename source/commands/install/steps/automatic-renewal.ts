@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import type { Desired } from '../../../changes/desired';
 import { apiAccess } from '../../../cluster/access';
 import { RENEWAL_ANNOTATION, RENEWAL_OFF } from '../../../cluster/renewals';
-import { run, revert, type Change, write } from '../../../engine/change';
+import { run, removeDirectory, type Change, write } from '../../../engine/change';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
 import { stamp } from '../../../engine/format';
@@ -88,7 +88,13 @@ export function keepProgram(): Step {
           `Copy this program to ${KEPT_PROGRAM}`,
           ['sh', '-c', COPY, 'sh', process.execPath, packageRoot, KEPT_PROGRAM],
           10 * 60_000,
-          { undo: [made === '' ? REMOVE : { kind: 'stays', what: `the new copy in ${KEPT_PROGRAM}` }] },
+          {
+            undo: [
+              made === ''
+                ? removeDirectory(KEPT_PROGRAM)
+                : { kind: 'stays', what: `the new copy in ${KEPT_PROGRAM}` },
+            ],
+          },
         ),
         write(MADE, `${stamp(now)} ${sum}\n`, 0o600),
         ...start,
@@ -96,14 +102,6 @@ export function keepProgram(): Step {
     },
   });
 }
-
-const REMOVE = revert(
-  `Remove ${KEPT_PROGRAM}`,
-  ['rm', '-rf', KEPT_PROGRAM],
-  5 * 60_000,
-  ['test', '-d', KEPT_PROGRAM],
-  '',
-);
 
 /** Root's own copy: the files may belong to the user who unpacked them. `made` stays, because undo would otherwise remove it. */
 const COPY =
