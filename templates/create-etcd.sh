@@ -1,4 +1,4 @@
-# After the functions of the container runtime (source/runtime/runtime.ts).
+# After the functions of the container runtime (source/runtime/runtime.ts), and those that flush files (source/hosts/flush.ts).
 # Creates the data of a new etcd cluster with one member, by starting etcd once without a network.
 # Its pod then starts with --initial-cluster-state=existing, as it will at every later start.
 # Arguments: etcd's data directory, its image, the member's name and peer URL, the timeout in seconds.
@@ -47,11 +47,14 @@ done
 # On kernel 3.10, its files may be busy. It has ended all the same.
 if ! remove "$container" >/dev/null && runs "$container"; then exit 1; fi
 if [ ! -e "$data/member" ] || rmdir "$data/member" 2>/dev/null; then
+  flush_tree "$place/member"
   mv "$place/member" "$data/member"
+  flush "$data"
 else
   # The site has it on another disk, as a link or a mount point. The log is last, because it marks the data as complete.
   mv "$place/member/snap" "$data/member"
   mv "$place/member/wal" "$data/member/wal.new"
+  flush_tree "$data/member"
   mv "$data/member/wal.new" "$data/member/wal"
+  flush "$data/member"
 fi
-sync

@@ -58,7 +58,7 @@ send() {
       "nodeName": "'"$1"'", "hostPID": true, "hostNetwork": true, "tolerations": [{"operator": "Exists"}], "automountServiceAccountToken": false,
       "containers": [{"name": "receive", "image": "'"$2"'", "imagePullPolicy": "IfNotPresent", "stdin": true, "stdinOnce": true,
         "securityContext": {"privileged": true},
-        "command": ["sh", "-c", "PATH=$PATH:/proc/1/root/usr/sbin exec chroot /proc/1/root \"$@\"", "sh", "/bin/sh", "-c", "umask 077; tar -x -C / && sync && exec sh '"$program"'/templates/renew-certificates.sh received"]}]}}'
+        "command": ["sh", "-c", "PATH=$PATH:/proc/1/root/usr/sbin exec chroot /proc/1/root \"$@\"", "sh", "/bin/sh", "-c", "umask 077; tar -x -C / && exec sh '"$program"'/templates/renew-certificates.sh received"]}]}}'
 }
 
 # Masters that joined later, or whose host was replaced, have no program; others have an older one.
@@ -97,6 +97,9 @@ if [ "${1:-}" = received ]; then
     exit 0
   }
   if [ ! -e "$launcher" ] || has_launcher; then install -D -m 755 "$program/templates/launcher.sh" "$launcher"; fi
+  # Until the result is noted, the program is sent again. EL7's sync would also wait for a file server that is down.
+  find "$program" "$units.service" "$units.timer" "$launcher" -type f \
+    -exec sh -c 'for one; do dd if=/dev/null conv=fsync status=none 1<"$one" || exit; done' sh {} + || exit 1
   systemctl daemon-reload && systemctl enable "$timer" && systemctl restart "$timer" || exit 1
   note 0 ''
   exit 0

@@ -1,4 +1,5 @@
 import type { CommandResult, FileStat } from '../engine/host';
+import { flush } from './flush';
 
 /** The exit code of a script if the path does not exist. */
 export const ABSENT = 44;
@@ -28,8 +29,7 @@ export const STAT = `[ -e "$1" ] || [ -L "$1" ] || exit ${ABSENT}; exec stat -c 
 
 export const LIST = `[ -d "$1" ] || exit ${ABSENT}; exec find -H "$1" -mindepth 1 -maxdepth 1 -printf '%f\\0'`;
 
-/** EL7's sync has no arguments and syncs everything, which is sufficient. */
-const DURABLE = `sync "$d" 2>/dev/null || sync`;
+const DURABLE = flush('"$d"');
 
 /** Creates the parent directory if necessary; t is a temporary name next to the path that the kubelet and systemd ignore. */
 const BESIDE = `

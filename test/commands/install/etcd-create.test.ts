@@ -6,6 +6,7 @@ import { departureOf, readMembership } from '../../../source/cluster/membership'
 import { stages } from '../../../source/commands/install';
 import { leftovers } from '../../../source/commands/install/checks/leftovers';
 import { etcdCreate } from '../../../source/commands/install/steps/etcd-create';
+import { FLUSH_FUNCTIONS } from '../../../source/hosts/flush';
 import { templateText } from '../../../source/kubernetes/yaml';
 import { settings as settingsOf } from '../../inputs/load-settings';
 import { apply, ordered } from '../../support/apply';
@@ -58,7 +59,7 @@ remove() { echo 'device or resource busy' >&2; false; }
 `;
 
 function create(data: string, healthy: boolean, log = PANIC, runs = false, more = '') {
-  const script = functions(healthy, log, runs) + more + templateText('create-etcd.sh');
+  const script = functions(healthy, log, runs) + FLUSH_FUNCTIONS + more + templateText('create-etcd.sh');
   const words = [data, 'etcd:3.4.13', 'master1', 'https://10.0.0.1:2380', '5'];
   return spawnSync('/bin/sh', ['-c', script, 'sh', ...words], { encoding: 'utf8' });
 }

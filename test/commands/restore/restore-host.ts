@@ -116,7 +116,7 @@ export class RestoreHost extends FakeHost {
       .answer(/^sh -c set -e\nrm -rf/, ({ args }) =>
         this.#copyAll(args.at(-2) ?? '', `${args.at(-1) ?? ''}/member`),
       )
-      .answer(/^sh -c set -e\nif/, async ({ args }) => {
+      .answer(/^sh -c set -e\nfind .*\nif/, async ({ args }) => {
         const [member = '', aside = '', data = ''] = args.slice(-3);
         if ((await this.stat(aside)) === undefined) await this.#move(member, aside);
         return this.#move(data, member);

@@ -6,8 +6,10 @@ import type { HostReader } from '../../../engine/host';
 import { Secret } from '../../../engine/secret';
 import { step, type Step } from '../../../engine/step';
 import { isFinished, readOptionalText } from '../../../hosts/ask';
+import { flushPaths } from '../../../hosts/flush';
 import {
   KUBEADM_CONFIG,
+  KUBERNETES,
   ADMINISTRATOR,
   CLUSTER_CA,
   ETCD_PKI,
@@ -78,7 +80,7 @@ function makeAll({ facts }: Settings): readonly Change[] {
   return [
     phase('certs', "Create the control plane's certificates"),
     phase('kubeconfig', "Create the control plane's kubeconfigs"),
-    run('Sync them to disk', ['sync'], 120_000, { undo: [] }),
+    flushPaths('Sync them to disk', [KUBERNETES], 120_000),
   ];
 }
 

@@ -5,6 +5,7 @@ import { run, directory, write } from '../../../engine/change';
 import { Failure, type FailureReport } from '../../../engine/failure';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
+import { FLUSH_FUNCTIONS } from '../../../hosts/flush';
 import {
   APISERVER_MANIFEST,
   ETCD_CLUSTER_MANIFEST,
@@ -44,7 +45,7 @@ export function etcdCreate(settings: Settings, master: Master): Step {
       if (lost) throw new Failure(dataLost(master));
       if (started) return [];
       const image = runtime.images.reference(settings.images.etcd);
-      const script = runtime.containers.functions + templateText('create-etcd.sh');
+      const script = runtime.containers.functions + FLUSH_FUNCTIONS + templateText('create-etcd.sh');
       const manifest = etcdManifests(settings, [master], 0).cluster;
       const words = [ETCD_DATA, image, master.hostname, peerUrl(master), String(WITHIN_S)];
       return [

@@ -4,6 +4,7 @@ import { isMemberData } from '../../../cluster/etcd-data';
 import type { Membership } from '../../../cluster/membership';
 import { run, type Change, type PlannedChanges } from '../../../engine/change';
 import { step, type Step } from '../../../engine/step';
+import { flushPaths } from '../../../hosts/flush';
 import { KUBEADM_CONFIG, KUBERNETES, SNAPSHOTS } from '../../../hosts/paths';
 import type { Master } from '../../../inputs/master';
 import { type Keeping, removeTree } from '../kept';
@@ -74,7 +75,7 @@ function copyWhole(source: string, to: string): readonly Change[] {
   const part = `${to}.part`;
   return [
     run(`Copy ${source} to ${to}`, ['cp', '--archive', '--no-target-directory', source, part], COPY_MS),
-    run('Sync it to disk', ['sync'], COPY_MS),
+    flushPaths('Sync it to disk', [part], COPY_MS),
     run(`Mark it as complete: ${to}`, ['mv', '--no-target-directory', part, to], COPY_MS),
   ];
 }

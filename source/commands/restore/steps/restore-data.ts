@@ -8,6 +8,7 @@ import { Failure, type FailureReport } from '../../../engine/failure';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
 import { readOptionalText } from '../../../hosts/ask';
+import { flush, flushTree } from '../../../hosts/flush';
 import { ETCD_CLUSTER_ID } from '../../../hosts/paths';
 import { peerUrl } from '../../../kubernetes/etcd-cluster';
 import { runtime } from '../../../runtime';
@@ -105,10 +106,11 @@ export function restoreSwap(record: ClusterRecord, attempt: Attempt): Step {
 /** If it was interrupted between the two renames, the first one is done; any other obstacle is an error. */
 const SWAP = [
   'set -e',
+  flushTree('"$3"'),
   'if [ -e "$1" ] && [ ! -e "$2" ]; then mv -T "$1" "$2"; fi',
   'mv -T "$3" "$1"',
   'chmod 700 "$1"',
-  'sync',
+  ...['"$1"', '"${1%/*}"', '"${3%/*}"'].map(flush),
 ].join('\n');
 
 const COPY_MS = 30 * 60_000;
@@ -134,7 +136,7 @@ const COPY = [
   'rm -rf "$2.new"',
   'mkdir -p -m 700 "$2.new"',
   'cp --archive --dereference --reflink=auto "$1" "$2.new/member"',
-  'sync',
+  flushTree('"$2.new"'),
   'mv -T "$2.new" "$2"',
 ].join('\n');
 
@@ -180,7 +182,7 @@ export function restoreLog(record: ClusterRecord, attempt: Attempt): Step {
 }
 
 /** Removes an entry that was truncated by a power cut, like etcd itself does. */
-const APPEND = 'truncate --size="$2" "$1" && printf "$3" >>"$1" && sync';
+const APPEND = `truncate --size="$2" "$1" && printf "$3" >>"$1" && ${flush('"$1"')}`;
 
 const CONTAINER = 'kube-el7-install-restore';
 const READ_MS = 10 * 60_000;

@@ -1,0 +1,22 @@
+// EL7's sync ignores names (coreutils 8.22, sync.c): it flushes every file system, and waits for a file server that is down.
+// dd calls fsync on its standard output, which may be a file or directory that is open for reading (dd.c, dd_copy).
+import { run, type Change } from '../engine/change';
+
+/** A shell command that writes one file or directory to disk. `path` is a word of the shell, such as `"$1"`. */
+export function flush(path: string): string {
+  // Some file systems cannot flush a directory.
+  return `{ dd if=/dev/null conv=fsync status=none 1<${path} || [ -d ${path} ]; }`;
+}
+
+/** The same for everything below `paths`. It follows these paths if they are links, but no links below them. */
+export function flushTree(paths: string): string {
+  return `find -H ${paths} \\( -type f -o -type d \\) -exec sh -c 'for one; do ${flush('"$one"')} || exit; done' sh {} +`;
+}
+
+/** Both as functions, for a script in templates/. */
+export const FLUSH_FUNCTIONS = `flush() ${flush('"$1"')}\nflush_tree() { ${flushTree('"$@"')}; }\n`;
+
+/** Writes files, and directories with their contents, to disk. */
+export function flushPaths(title: string, paths: readonly string[], timeoutMs: number): Change {
+  return run(title, ['sh', '-c', flushTree('"$@"'), 'sh', ...paths], timeoutMs, { undo: [] });
+}
