@@ -264,7 +264,8 @@ now() {
 
 keep_record() {
   [ "$record" = "$kept" ] && return
-  mkdir -p "$own" && printf '%s' "$record" >"$own/.written" && mv -f "$own/.written" "$own/written" || cannot "$own/written"
+  mkdir -p "$own" && printf '%s' "$record" >"$own/.written" && flush "$own/.written" &&
+    mv -f "$own/.written" "$own/written" || cannot "$own/written"
   kept=$record
 }
 

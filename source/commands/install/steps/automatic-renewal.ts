@@ -8,6 +8,7 @@ import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
 import { stamp } from '../../../engine/format';
 import { readText } from '../../../hosts/ask';
+import { flush, flushTree } from '../../../hosts/flush';
 import { KEPT_PROGRAM, LAST_RENEWAL, LAUNCHER, RENEWAL_TIMER } from '../../../hosts/paths';
 import type { Master } from '../../../inputs/master';
 import type { Settings } from '../../../inputs/settings';
@@ -104,8 +105,12 @@ export function keepProgram(): Step {
 }
 
 /** Root's own copy: the files may belong to the user who unpacked them. `made` stays, because undo would otherwise remove it. */
-const COPY =
-  'set -e; umask 077; rm -rf "$3.new"; mkdir -p "$3.new/runtime/bin"; cp "$1" "$3.new/runtime/bin/node"; cp -r "$2/dist" "$2/templates" "$3.new"; for one in "$2/kube-el7-install" "$3/made"; do [ ! -f "$one" ] || cp "$one" "$3.new"; done; rm -rf "$3"; mv "$3.new" "$3"';
+const COPY = `set -e; umask 077
+rm -rf "$3.new"; mkdir -p "$3.new/runtime/bin"
+cp "$1" "$3.new/runtime/bin/node"; cp -r "$2/dist" "$2/templates" "$3.new"
+for one in "$2/kube-el7-install" "$3/made"; do [ ! -f "$one" ] || cp "$one" "$3.new"; done
+${flushTree('"$3.new"')}
+rm -rf "$3"; mv "$3.new" "$3"; ${flush('"${3%/*}"')}`;
 
 function programSum(): string {
   const text = templateText('renew-certificates.sh');

@@ -1,6 +1,7 @@
 import { type Change, directory, remove } from '../../../engine/change';
 import { step, type Step } from '../../../engine/step';
 import type { Settings } from '../../../inputs/settings';
+import { flushPaths } from '../../../hosts/flush';
 import { ETCDCTL } from '../../../hosts/paths';
 import { runtime } from '../../../runtime';
 
@@ -48,6 +49,7 @@ function take(image: string, by: typeof runtime): readonly Change[] {
     remove(ORIGIN),
     ...by.images.copyOut(image, CONTAINER, PLACES, ETCDCTL).map(({ title, command }) => run(title, command)),
     run('Make etcdctl executable for root', { file: 'chmod', args: ['0755', ETCDCTL] }),
+    flushPaths('Sync it to disk', [ETCDCTL], 2 * 60_000),
     {
       ...run('Record which image it is from', by.images.id(image)),
       keepOutput: { path: ORIGIN, mode: 0o644 },

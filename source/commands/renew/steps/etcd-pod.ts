@@ -109,10 +109,12 @@ function changeThere({ settings }: ClusterRecord, master: Master, id: string, { 
     name,
     container: 'change',
     image: images[facts.scriptImage],
-    // The kubelet ignores names that start with a dot.
+    // The kubelet ignores names that start with a dot. After a power cut, XFS may have a file's new name but not its content.
     script: [
       `cd ${STATIC_PODS} && umask 077`,
-      'sed "$CHANGE" etcd-cluster.yaml >.etcd-cluster.new && mv -f .etcd-cluster.new etcd-cluster.yaml',
+      'sed "$CHANGE" etcd-cluster.yaml >.etcd-cluster.new || exit',
+      'sync .etcd-cluster.new 2>/dev/null',
+      'mv -f .etcd-cluster.new etcd-cluster.yaml',
     ].join('\n'),
     env: [{ name: 'CHANGE', value: sed }],
   });
