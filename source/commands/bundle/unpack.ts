@@ -1,12 +1,13 @@
 import { posix } from 'node:path';
 import { readRecord } from '../../cluster/record';
-import { run, removeDirectory, service } from '../../engine/change';
+import { run, removeDirectory, revert, service } from '../../engine/change';
 import { check, fatal, ok, type Check, type Finding } from '../../engine/check';
 import type { HostReader } from '../../engine/host';
 import { list, object, parseObject } from '../../engine/json';
 import { sequence } from '../../engine/schedule';
 import { step, type Step } from '../../engine/step';
 import { ask, readText } from '../../hosts/ask';
+import { flush, flushTree } from '../../hosts/flush';
 import {
   BUNDLE,
   BUNDLE_KEY,
@@ -72,13 +73,24 @@ async function signed(host: HostReader, file: string): Promise<Finding> {
 }
 
 const SERVICE = BUNDLE_SOCKET.replace(/socket$/, 'service');
+const UNIT = posix.basename(SERVICE);
+
+/** A request may have started it. It keeps the port after its socket has stopped, so another bundle could not be served. */
+const STOP_SERVING = revert(
+  `Stop ${UNIT}`,
+  ['systemctl', 'stop', UNIT],
+  3 * 60_000,
+  ['systemctl', 'is-active', UNIT],
+  '',
+);
 
 /** The digests are verified before the bundle replaces an earlier one. */
 const UNPACK = `set -e; umask 077
 rm -rf "$2.new"; mkdir -p "$2.new"
 tar -x -f "$1" -C "$2.new"
 cd "$2.new"; sha256sum --check --quiet ${SUMS}; cd /
-rm -rf "$2"; mv "$2.new" "$2"; sync`;
+${flushTree('"$2.new"')}
+rm -rf "$2"; mv "$2.new" "$2"; ${flush('"${2%/*}"')}`;
 
 function unpack(file: string): Step {
   return step({
@@ -94,14 +106,13 @@ function unpack(file: string): Step {
         ? []
         : [
             run(`Unpack ${file} to ${BUNDLE}`, ['sh', '-c', UNPACK, 'sh', file, BUNDLE], 60 * 60_000, {
-              undo: [
+              undo:
                 there === ''
-                  ? removeDirectory(BUNDLE)
-                  : { kind: 'stays', what: `the new bundle in ${BUNDLE}` },
-              ],
+                  ? [removeDirectory(BUNDLE), STOP_SERVING]
+                  : [{ kind: 'stays', what: `the new bundle in ${BUNDLE}` }],
             }),
             // The next request starts the new program.
-            serves ? service('stop', posix.basename(SERVICE)) : [],
+            serves ? service('stop', UNIT) : [],
           ],
   });
 }

@@ -2,6 +2,7 @@ import { mkdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { BUNDLE_REGISTRY } from '../../../../source/hosts/paths';
 import { renamedVersion } from '../../artifacts/images';
 import { placeInstaller } from '../../installer';
 import { Lab } from '../../lab';
@@ -46,6 +47,17 @@ describe.each(['docker', 'containerd'])('a closed site with %s', runtime => {
     await writer?.stop();
     for (const name of three) await lab.original(name);
     rmSync(folder, { recursive: true, force: true });
+  });
+
+  test('serves a bundle that is unpacked right after another one was undone', async () => {
+    const host = first(nodes);
+    const ask = `curl --fail --silent --max-time 60 http://${BUNDLE_REGISTRY}/v2/`;
+    for (let round = 0; round < 2; round += 1) {
+      await succeeds(host, 'bundle unpack ../site.tar');
+      await host.succeed(ask);
+      await succeeds(host, 'undo --yes --output json');
+      await host.succeed(`! ${ask}`);
+    }
   });
 
   test('gets three masters and a worker from one file', async () => {
