@@ -220,7 +220,7 @@ function pod(name: string, ready: boolean, generateName?: string): object {
 /** The kept copy of the program, and the timer that runs it. */
 export function renewalTimer(host: FakeHost & { readonly state: { timer?: boolean } }): FakeHost {
   return host
-    .answer(/^sh -c .*\/var\/lib\/kube-el7-install\/program$/)
+    .answer(/^sh -c [^]*\/var\/lib\/kube-el7-install\/program$/)
     .answer(/^systemctl show .* kube-el7-install-renewal\.timer$/, () =>
       host.state.timer === true ? 'ActiveState=active\nUnitFileState=enabled\n' : '',
     )
