@@ -158,22 +158,29 @@ export async function keptFor(
       : isNewer(here, one) && (choice.rotation === undefined || !here.outdated);
     return [{ kept: one, file, made: here, newer }];
   });
-  const manifests = CONTROL_PLANE_MANIFESTS.map(async path => {
-    const source = files.get(path)?.source ?? path;
-    const text = (await read(path))?.toString('utf8') ?? '';
-    return { path, source, kept: text, made: await readText(host, source) };
-  });
   // Another master may have renewed its own certificates, so a newer shared one here is no reason to restart it.
   // It cannot renew a CA or a copy.
   const follows = ({ ca, form }: FoundCertificate['place']): boolean =>
     index === 0 || ca === undefined || form === 'copy';
   const due = compared.filter(one => isDue(one.kept, choice) || (one.newer && follows(one.kept.place)));
+  // Another master's manifests are written here only for a restart. Otherwise they are left from an earlier one, and may have an older version.
+  const isMade = index === 0 || needsRestart({ due });
+  const manifests = CONTROL_PLANE_MANIFESTS.map(async path => {
+    const source = files.get(path)?.source ?? path;
+    const text = (await read(path))?.toString('utf8') ?? '';
+    return { path, source, kept: text, made: isMade ? await readText(host, source) : '' };
+  });
   return {
     stored,
     due,
     after: kept.map(one => due.find(other => other.kept === one)?.made ?? one),
     manifests: await Promise.all(manifests),
   };
+}
+
+/** Nothing that runs on a master reads its copy of tiller's certificate. */
+export function needsRestart({ due }: Pick<KeptMaster, 'due'>): boolean {
+  return due.some(({ kept }) => kept.place.form !== 'copy');
 }
 
 /** Compares two certificates for the same subject. With another validity period, the newer one may end or start earlier. */

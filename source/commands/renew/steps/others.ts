@@ -27,7 +27,16 @@ import { pastMarkIn } from '../../../kubernetes/renewal-mark';
 import { handVipOver } from '../../install/steps/hand-vip-over';
 import { evidenceOn } from '../../install/steps/master-condition';
 import { awaitTaken, storeChange } from '../../install/steps/store-masters';
-import { isDue, likeBefore, type Renewal, keptFor, markFor, whyNotFromHere, type KeptMaster } from '../due';
+import {
+  isDue,
+  likeBefore,
+  type Renewal,
+  keptFor,
+  markFor,
+  needsRestart,
+  whyNotFromHere,
+  type KeptMaster,
+} from '../due';
 import { awaitAll, conditionsOf, restartedBy, shownBy } from './control-plane';
 
 /** Issues the certificates that name another master here, where the CAs are. Shared certificates already exist on this host. */
@@ -55,11 +64,6 @@ export function renewFiles(renewal: Renewal, master: Master): Step {
     },
     plan: changes => changes,
   });
-}
-
-/** Nothing that runs on a master reads its copy of tiller's certificate. */
-function needsRestart({ due }: KeptMaster): boolean {
-  return due.some(({ kept }) => kept.place.form !== 'copy');
 }
 
 /** A master's kubeconfigs with the key pairs from this host, and its manifests with a new mark. */
