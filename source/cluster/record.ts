@@ -11,6 +11,7 @@ import {
   ETCD_INIT_MANIFEST,
   KEEPALIVED_CONFIGURATION,
   KEEPALIVED_MANIFEST,
+  KEPT_KUBEADM_CONFIG,
   MANIFESTS,
   RENEWAL_TIMER,
   STATIC_PODS,
@@ -37,6 +38,13 @@ export interface ClusterRecord {
   readonly here: Master;
   /** All recorded masters, in their original order. */
   readonly masters: readonly Master[];
+  /** This is the only master, but there were others. */
+  readonly reduced?: true;
+}
+
+/** Whether the cluster stores its masters' files, and has the DaemonSet for them. The last of several masters keeps both. */
+export function storesFiles({ masters, reduced }: Pick<ClusterRecord, 'masters' | 'reduced'>): boolean {
+  return masters.length > 1 || reduced === true;
 }
 
 /** Reads the record on a master; undefined if this host is not a master of this installer, or the record cannot be read. */
@@ -63,6 +71,7 @@ export async function readRecord(host: HostReader): Promise<ClusterRecord | unde
   return {
     here,
     masters,
+    ...(masters.length === 1 && (await host.stat(KEPT_KUBEADM_CONFIG)) !== undefined && { reduced: true }),
     settings: {
       kubeVersion: version,
       facts,

@@ -6,7 +6,7 @@ import {
   NOT_VALID_YET,
   type FoundCertificate,
 } from '../../cluster/certificates';
-import { readRecord, type ClusterRecord } from '../../cluster/record';
+import { readRecord, storesFiles, type ClusterRecord } from '../../cluster/record';
 import type { Summary } from '../../engine/event';
 import type { HostReader } from '../../engine/host';
 import { sequence, stageSequence } from '../../engine/schedule';
@@ -61,7 +61,7 @@ export async function renewalWork(host: HostReader, args: Arguments): Promise<Wo
     leftOf(host, renewal),
     Promise.all([record.here, ...reached].map(one => keptFor(host, renewal, one, false))),
   ]);
-  const elsewhere = others.length > 0 && kept.some(one => (one?.due.length ?? 0) > 0);
+  const elsewhere = storesFiles(record) && !renewal.blocked && kept.some(one => (one?.due.length ?? 0) > 0);
   if (!started && due === 0 && !elsewhere && !takesTiller) {
     const early = (await certificatesOn(host, new Date())).some(({ status }) => status === 'not-valid-yet');
     return {
@@ -256,7 +256,7 @@ export function renewStages(renewal: Renewal, takesTiller = false): readonly Sta
       id: 'others',
       title: 'Renew the other masters',
       steps: sequence(
-        reached.length === 0 ? [] : renewStored(renewal, here),
+        storesFiles(renewal) && !blocked ? renewStored(renewal, here) : [],
         ...reached.map(master => sequence(renewFiles(renewal, master), renewStored(renewal, master))),
       ),
     },

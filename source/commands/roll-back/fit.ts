@@ -1,5 +1,5 @@
 import { manifestVersion } from '../../cluster/control-plane-version';
-import { readRecord, type ClusterRecord } from '../../cluster/record';
+import { readRecord, storesFiles, type ClusterRecord } from '../../cluster/record';
 import type { StoredMaster } from '../../cluster/stored';
 import { fatal, ok, warning, type Findings } from '../../engine/check';
 import type { HostReader } from '../../engine/host';
@@ -19,7 +19,7 @@ const LATER = 'Choose a later snapshot: `kube-el7-install snapshot list` shows t
 export async function fitOf(host: HostReader, record: ClusterRecord, path: string): Promise<Findings> {
   const { settings, here } = record;
   // A single master stores no files, and a hardened cluster encrypts them.
-  if (settings.others.length === 0 || settings.hardened) {
+  if (!storesFiles(record) || settings.hardened) {
     const { missing, unusable } = await decryptionOf(host, record, path);
     if (unusable !== undefined) return fatal(`${path} cannot be used: ${unusable}`, LATER);
     if (missing !== undefined)

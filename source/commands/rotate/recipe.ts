@@ -1,7 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { apiAccess } from '../../cluster/access';
 import { authoritiesOn, commonPhase, rotationPhase, type Phase, trustMark } from '../../cluster/authorities';
-import { readRecord, type ClusterRecord } from '../../cluster/record';
+import { readRecord, storesFiles, type ClusterRecord } from '../../cluster/record';
 import { fatal } from '../../engine/check';
 import type { FailureReport } from '../../engine/failure';
 import type { HostReader } from '../../engine/host';
@@ -223,7 +223,7 @@ export function rotationStages(rotation: Rotation): readonly Stage[] {
       id: 'others',
       title: 'Change the CAs on the other masters',
       steps: sequence(
-        others.length === 0 ? [] : renewStored(rotation, here),
+        storesFiles(rotation) ? renewStored(rotation, here) : [],
         ...others.map(master => sequence(renewFiles(rotation, master), renewStored(rotation, master))),
       ),
     },

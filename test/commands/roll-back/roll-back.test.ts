@@ -121,6 +121,13 @@ describe('the check before a rollback', () => {
     expect(await fit()).toMatchObject({ level: 'warning' });
   });
 
+  it('refuses a snapshot of three masters on the last of them', async () => {
+    const host = three();
+    const record = await currentRecord(host);
+    const last = { ...record, masters: [record.here], settings: { ...record.settings, others: [] } };
+    expect(await fitOf(host, { ...last, reduced: true }, SNAPSHOT)).toMatchObject([{ level: 'fatal' }]);
+  });
+
   it('refuses while another restore is not finished', async () => {
     const unfinished = { id: '20261125T181553Z', source: 'member', revision: 1, known: 1, own: '' };
     const host = three().put(RESTORE, attemptText(unfinished));

@@ -1,6 +1,6 @@
 import { apiAccess } from '../../../cluster/access';
 import { apiserverHealthy, awaitVoters, withQuorum } from '../../../cluster/etcd-health';
-import type { ClusterRecord } from '../../../cluster/record';
+import { storesFiles, type ClusterRecord } from '../../../cluster/record';
 import { storedFor } from '../../../cluster/stored';
 import { isMet } from '../../../engine/condition';
 import { until, write } from '../../../engine/change';
@@ -52,7 +52,7 @@ export function restartEtcd(record: ClusterRecord, master: Master, { id, what, c
     title: `Restart etcd on ${hostname} with ${what} (quorum ${quorumText(masters.length)}${pause})`,
     probe: async host => {
       const change = await changeOn(host);
-      const found = masters.length > 1 ? await storedFor(host, apiAccess(here), hostname) : undefined;
+      const found = storesFiles(record) ? await storedFor(host, apiAccess(here), hostname) : undefined;
       const paths = isHere ? [ETCD_CLUSTER_MANIFEST, ETCD_INIT_MANIFEST] : [];
       const texts = await Promise.all(paths.map(async path => ({ path, text: await readText(host, path) })));
       return {

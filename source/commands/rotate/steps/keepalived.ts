@@ -1,4 +1,5 @@
 import { apiAccess } from '../../../cluster/access';
+import { storesFiles } from '../../../cluster/record';
 import { storedFor } from '../../../cluster/stored';
 import { sha256 } from '../../../engine/digest';
 import { isMet } from '../../../engine/condition';
@@ -18,15 +19,15 @@ import type { Rotation } from '../rotation';
  * The keepalived pod keeps the CA file that it started with.
  * With outdated CAs, it would consider every apiserver unhealthy, and leave the VIP on a master whose apiserver has failed.
  */
-export function rotateKeepalived({ here, masters }: Rotation, master: Master): Step {
+export function rotateKeepalived(rotation: Rotation, master: Master): Step {
+  const { here } = rotation;
   const { hostname } = master;
   return step({
     id: `rotate-keepalived-${hostname}`,
     title: `Restart keepalived on ${hostname} with the new CAs`,
     probe: async host => {
       const sum = sha256((await host.read(CLUSTER_CA.certPath)) ?? '');
-      // A single master has no stored files.
-      const stored = masters.length > 1 ? await storedFor(host, apiAccess(here), hostname) : undefined;
+      const stored = storesFiles(rotation) ? await storedFor(host, apiAccess(here), hostname) : undefined;
       const kept = stored?.values.get(keyOf(KEEPALIVED_MANIFEST))?.toString('utf8');
       const text = kept ?? (master === here ? await readText(host, KEEPALIVED_MANIFEST) : '');
       const title = `keepalived on ${hostname} runs with the new CAs`;
