@@ -5,7 +5,8 @@ import { containerdRuntime } from './containerd';
 import { dockerRuntime } from './docker';
 import type { Runtime } from './runtime';
 
-const RUNTIMES: Readonly<Record<RuntimeName, Runtime>> = {
+/** For a node whose runtime may differ from this host's. */
+export const RUNTIMES: Readonly<Record<RuntimeName, Runtime>> = {
   docker: dockerRuntime,
   containerd: containerdRuntime,
 };

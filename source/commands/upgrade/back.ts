@@ -70,13 +70,12 @@ async function wayBack(host: HostReader): Promise<Back | Finding> {
       complete,
     );
   }
-  const { here, masters } = record;
   const registry = await registryOf(host, settings.registry);
   // The record does not have it; yum must not look elsewhere for the older packages.
   const yum = registry.address === BUNDLE_REGISTRY ? { yumRepository: `file://${BUNDLE}/rpms` } : {};
   return {
     since,
-    back: { here, masters, before, settings: { ...settings, registry, ...yum }, isBack: true, attempted },
+    back: { ...record, before, settings: { ...settings, registry, ...yum }, isBack: true, attempted },
   };
 }
 

@@ -1,7 +1,8 @@
+import { storesFiles } from '../../cluster/record';
 import { sequence, stageSequence } from '../../engine/schedule';
 import type { Stage, Step } from '../../engine/step';
 import type { Master } from '../../inputs/master';
-import type { Settings } from '../../inputs/settings';
+import { RUNTIMES } from '../../runtime';
 import { packages } from '../install/prepare/packages';
 import { runtimeService } from '../install/prepare/runtime';
 import { spreadDns } from '../install/steps/dns';
@@ -26,7 +27,7 @@ import { drainWorker, uncordon } from './steps/drain';
 import { forgetBefore, keepBefore, restoreHere, restoreLost, restoreObjects } from './steps/backup';
 import { upgradeEtcd, upgradeSave, upgradeMaster } from './steps/master';
 import { awaitMasters, upgradeKubeadm, upgradeKubelet, upgradePause } from './steps/node';
-import type { Upgrade } from './upgrade';
+import { usesContainerd, type Upgrade } from './upgrade';
 
 /**
  * Upgrades this master, the other masters, etcd, and then the kubelets: none may be newer than an apiserver,
@@ -76,9 +77,8 @@ export function upgradeStages(upgrade: Upgrade, lost: readonly Master[]): readon
       title: 'Record the version',
       steps: sequence(
         upgradeRecord(upgrade),
-        settings.others.length === 0
-          ? []
-          : sequence(masterCopies(settings, here), upgradeMaster(upgrade, here)),
+        settings.others.length === 0 ? [] : masterCopies(settings, here),
+        storesFiles(upgrade) ? upgradeMaster(upgrade, here) : [],
         forgetBefore,
       ),
     },
@@ -89,7 +89,7 @@ export function upgradeStages(upgrade: Upgrade, lost: readonly Master[]): readon
       steps:
         lost.length > 0
           ? [uncordon(upgrade)]
-          : sequence(kubeletSteps(settings, here, upgrade.masters), ...nodeSteps(upgrade)),
+          : sequence(kubeletSteps(upgrade, here, upgrade.masters), ...nodeSteps(upgrade)),
     },
     verify,
   );
@@ -112,10 +112,9 @@ function sharedStages(upgrade: Upgrade, lost: readonly Master[]): readonly [Stag
     {
       id: 'masters',
       title: `${verb} the other masters`,
-      steps:
-        others.length === 0
-          ? []
-          : sequence(mastersDaemon(settings, here), ...stored.map(one => upgradeMaster(upgrade, one))),
+      steps: storesFiles(upgrade)
+        ? sequence(mastersDaemon(settings, here), ...stored.map(one => upgradeMaster(upgrade, one)))
+        : [],
     },
     {
       id: 'etcd',
@@ -178,12 +177,13 @@ function networkSteps({ before, settings, here, flannelLeft, startedWith }: Upgr
  * Upgrades a node's kubelet and containerd's pause image. The kubelet's image garbage collection keeps
  * only its own pause image (pkg/kubelet/images, detectImages), and the registry may later lack the old one.
  */
-function kubeletSteps(settings: Settings, node: Master, masters?: readonly Master[]): readonly Step[] {
+function kubeletSteps(upgrade: Upgrade, node: Master, masters?: readonly Master[]): readonly Step[] {
+  const { settings } = upgrade;
   // Each node keeps its own containerd settings for reaching the registry.
   const registry = { ...settings.registry, plainHttp: false };
-  const pause = settings.facts.dockershim
-    ? []
-    : [upgradePause(settings), runtimeService({ ...settings, registry })];
+  const pause = usesContainerd(upgrade, node.hostname)
+    ? [upgradePause(settings), runtimeService({ ...settings, registry }, RUNTIMES.containerd)]
+    : [];
   return sequence(...pause, upgradeKubelet(settings, node, masters));
 }
 
@@ -192,7 +192,7 @@ function nodeSteps(upgrade: Upgrade): readonly (readonly Step[])[] {
   const { settings, here } = upgrade;
   const { others, workers = [], ssh } = settings;
   const there = (node: Master): readonly Step[] =>
-    onOther(sequence(upgradeKubeadm(settings), kubeletSteps(settings, node)), node);
+    onOther(sequence(upgradeKubeadm(settings), kubeletSteps(upgrade, node)), node);
   // An interrupted run over --ssh may have drained one.
   if (ssh === undefined) return [[uncordon(upgrade)]];
   return [
@@ -200,7 +200,7 @@ function nodeSteps(upgrade: Upgrade): readonly (readonly Step[])[] {
       sequence(
         onOther([upgradeKubeadm(settings)], one),
         awaitMasters([here, ...others], one),
-        onOther(kubeletSteps(settings, one, upgrade.masters), one),
+        onOther(kubeletSteps(upgrade, one, upgrade.masters), one),
       ),
     ),
     ...workers.map(node => sequence(drainWorker(upgrade, node), there(node), uncordon(upgrade, node))),

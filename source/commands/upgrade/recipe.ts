@@ -9,7 +9,7 @@ import { tagOf } from '../../inputs/images';
 import { namesOf } from '../../inputs/master';
 import type { ImageName, Settings } from '../../inputs/settings';
 import type { Recipe } from '../../installer';
-import { runtime } from '../../runtime';
+import { RUNTIMES } from '../../runtime';
 import { upgradeSpace } from '../install/checks/disk-space';
 import { images } from '../install/checks/images';
 import { otherRun } from '../install/checks/other-run';
@@ -27,7 +27,7 @@ import { drainArguments } from './steps/drain';
 import { withEtcdLeft } from './steps/master';
 import { FLAG_FILES, KEEP_PROGRAM, RESTORE_PROGRAM } from './steps/node';
 import { startedWith, upgradedSettings, kubeletOf, nodesOf } from './target';
-import type { Upgrade } from './upgrade';
+import { usesContainerd, type Upgrade } from './upgrade';
 import { recordOf } from '../../cluster/record';
 
 /** Upgrades a cluster, using its recorded settings. Reads no variables file. */
@@ -49,7 +49,11 @@ export const upgradeRecipe: Recipe = {
   },
   async work(settings, host) {
     const record = await withAddonImages(host, await recordOf(host));
-    const from = { before: record.settings, startedWith: startedWith(record, await nodesOf(host, record)) };
+    const nodes = await nodesOf(host, record);
+    const onContainerd = nodes.flatMap(({ metadata, status }) =>
+      status.nodeInfo?.containerRuntimeVersion?.startsWith('containerd:') === true ? [metadata.name] : [],
+    );
+    const from = { before: record.settings, startedWith: startedWith(record, nodes), onContainerd };
     const upgrade = await withEtcdLeft(host, await withFlannelLeft(host, { ...record, ...from, settings }));
     return {
       stages: upgradeStages(upgrade, await lostMasters(host, upgrade)),
@@ -112,9 +116,17 @@ async function nodesLeft(host: HostReader, upgrade: Upgrade): Promise<readonly s
   if (old.length === 0) return [];
   const names = old.map(({ metadata }) => metadata.name);
   const drained = names.filter(name => workers.some(({ hostname }) => hostname === name));
+  const commands = [false, true].flatMap(containerd => {
+    const these = names.filter(name => usesContainerd(upgrade, name) === containerd);
+    return these.length === 0
+      ? []
+      : [
+          `${listed(these)}: still an older kubelet. Run this as root on one node at a time, or run \`kube-el7-install upgrade ${kubeVersion} --ssh\` here:`,
+          nodeCommand(upgrade.settings, containerd),
+        ];
+  });
   return [
-    `${listed(names)}: still an older kubelet. Run this as root on one node at a time, or run \`kube-el7-install upgrade ${kubeVersion} --ssh\` here:`,
-    nodeCommand(upgrade.settings),
+    ...commands,
     ...(drained.length === names.length
       ? []
       : [
@@ -129,7 +141,10 @@ async function nodesLeft(host: HostReader, upgrade: Upgrade): Promise<readonly s
 }
 
 /** What upgrades the packages and the kubelet of any node, and its pause image, unless the node has one of its own. */
-export function nodeCommand({ kubeVersion: version, facts, images, registry }: Settings): string {
+export function nodeCommand(
+  { kubeVersion: version, images, registry }: Settings,
+  containerd: boolean,
+): string {
   const only = registry.address === BUNDLE_REGISTRY ? ONLY_BUNDLE : [];
   const yum = (...names: readonly string[]): string =>
     commandLine(
@@ -140,7 +155,7 @@ export function nodeCommand({ kubeVersion: version, facts, images, registry }: S
       ),
     );
   const name = images.pause.slice(0, images.pause.lastIndexOf(':'));
-  const files = [...FLAG_FILES, ...(facts.dockershim ? [] : [runtime.configurationFile])];
+  const files = [...FLAG_FILES, ...(containerd ? [RUNTIMES.containerd.configurationFile] : [])];
   return [
     commandLine({ file: 'yum', args: expireMetadata(only) }),
     KEEP_PROGRAM,
@@ -150,7 +165,7 @@ export function nodeCommand({ kubeVersion: version, facts, images, registry }: S
     RESTORE_PROGRAM,
     `sed -i 's|${name}:[[:alnum:]_.-]*|${images.pause}|' ${files.join(' ')}`,
     'systemctl daemon-reload',
-    ...(facts.dockershim ? [] : [`systemctl restart ${runtime.name}`]),
+    ...(containerd ? ['systemctl restart containerd'] : []),
     'systemctl restart kubelet',
   ].join(' && ');
 }

@@ -18,6 +18,13 @@ export interface Upgrade extends ClusterRecord {
   readonly startedWith?: VersionFacts | undefined;
   /** That upgrade was started on another master, and has reached this host's etcd but not all others. */
   readonly etcdLeft?: boolean;
+  /** The nodes that report containerd. Up to 1.23, others may use docker. */
+  readonly onContainerd?: readonly string[];
+}
+
+export function usesContainerd({ settings, here, onContainerd = [] }: Upgrade, node: string): boolean {
+  if (!settings.facts.dockershim) return true;
+  return node === here.hostname ? settings.runtime === 'containerd' : onContainerd.includes(node);
 }
 
 /** The cluster's settings with another version and its images. `from` has the old default tags. Throws for an unknown version. */

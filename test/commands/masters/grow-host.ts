@@ -1,3 +1,10 @@
+import { expect } from 'vitest';
+import { removeRecipe } from '../../../source/commands/masters/recipe';
+import type { Step } from '../../../source/engine/step';
+import { NO_INPUTS } from '../../../source/inputs/load';
+import type { Arguments, Recipe } from '../../../source/installer';
+import { lookedUpHost } from '../../inputs/load-settings';
+import { planAndApply, type Before } from '../../support/apply';
 import type { HttpOutcome } from '../../../source/engine/host';
 import type { Installed } from '../readd/installed';
 import { ReaddHost } from '../readd/readd-host';
@@ -30,4 +37,36 @@ export class GrowHost extends ReaddHost {
         return { ...SUCCEEDED, body: JSON.stringify({ items: [{ metadata: { name }, status }] }) };
       });
   }
+}
+
+const ELSEWHERE = [
+  'etcdctl',
+  'verify-cluster',
+  'join-token',
+  'join-command',
+  'keep-program',
+  'renewal-timer',
+];
+
+/** A cluster of three, on whose first master names resolve. */
+export function threeMasters(made: Installed): GrowHost {
+  const names = lookedUpHost();
+  return new GrowHost(made)
+    .answer(/^getent /, command => names.query(command))
+    .answer(/^ip -4 -o addr show scope global/, command => names.query(command));
+}
+
+export async function stepsOf(host: GrowHost, recipe: Recipe, ...words: string[]): Promise<readonly Step[]> {
+  const given = { command: recipe.command, answers: {}, words } as unknown as Arguments;
+  const loaded = await recipe.settings?.(host, given, NO_INPUTS);
+  if (loaded === undefined || 'problems' in loaded) throw new Error(JSON.stringify(loaded));
+  const { stages, refused } = await recipe.work(loaded.settings, host, given);
+  if (refused !== undefined) throw new Error(refused.message);
+  const steps = stages.flatMap(stage => stage.steps);
+  expect(new Set(steps.map(({ id }) => id)).size).toBe(steps.length);
+  return steps.filter(({ id }) => !ELSEWHERE.includes(id));
+}
+
+export async function remove(host: GrowHost, names: readonly string[], before?: Before) {
+  return planAndApply(await stepsOf(host, removeRecipe, ...names), host, before);
 }

@@ -12,16 +12,8 @@ import { planAndApply, momentsOf, type Before } from '../../support/apply';
 import { levels } from '../install/checks/found';
 import { installed, type Installed } from '../readd/installed';
 import { LEASE } from '../readd/readd-host';
-import { GrowHost } from './grow-host';
+import { remove, stepsOf, threeMasters, type GrowHost } from './grow-host';
 
-const ELSEWHERE = [
-  'etcdctl',
-  'verify-cluster',
-  'join-token',
-  'join-command',
-  'keep-program',
-  'renewal-timer',
-];
 const RECORD = '/etc/kubernetes/kube-el7-install/kubeadm-init.yaml';
 const KEEPALIVED = '/etc/kubernetes/keepalived/keepalived.conf.template';
 
@@ -31,28 +23,7 @@ beforeAll(async () => {
   made = await installed();
 });
 
-/** A cluster of three, on whose first master names resolve. */
-function three(): GrowHost {
-  const names = lookedUpHost();
-  return new GrowHost(made)
-    .answer(/^getent /, command => names.query(command))
-    .answer(/^ip -4 -o addr show scope global/, command => names.query(command));
-}
-
-async function stepsOf(host: GrowHost, recipe: Recipe, ...words: string[]): Promise<readonly Step[]> {
-  const given = { command: recipe.command, answers: {}, words } as unknown as Arguments;
-  const loaded = await recipe.settings?.(host, given, NO_INPUTS);
-  if (loaded === undefined || 'problems' in loaded) throw new Error(JSON.stringify(loaded));
-  const { stages, refused } = await recipe.work(loaded.settings, host, given);
-  if (refused !== undefined) throw new Error(refused.message);
-  const steps = stages.flatMap(stage => stage.steps);
-  expect(new Set(steps.map(({ id }) => id)).size).toBe(steps.length);
-  return steps.filter(({ id }) => !ELSEWHERE.includes(id));
-}
-
-async function remove(host: GrowHost, names: readonly string[], before?: Before) {
-  return planAndApply(await stepsOf(host, removeRecipe, ...names), host, before);
-}
+const three = (): GrowHost => threeMasters(made);
 
 async function add(host: GrowHost, names: readonly string[], before?: Before) {
   for (const name of names) host.nodes.set(name, host.addresses.get(name) ?? '');

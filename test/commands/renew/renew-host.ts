@@ -79,9 +79,10 @@ export class RenewHost extends ReaddHost {
     if (shows !== undefined && print(certificate).fingerprint256 !== shows)
       return 'it shows another certificate';
     if (certFile !== undefined && hasEnded(this.text(certFile) ?? '')) return 'alert certificate expired';
-    const members = MASTERS.filter(({ hostname }) => !hasEnded(member(hostname)));
+    const all = MASTERS.filter(({ hostname }) => member(hostname) !== '');
+    const members = all.filter(({ hostname }) => !hasEnded(member(hostname)));
     const needsQuorum = port === '6443' || (port === '2379' && this.rebooted);
-    return needsQuorum && members.length < 2 ? 'no answer in time' : undefined;
+    return needsQuorum && members.length <= all.length / 2 ? 'no answer in time' : undefined;
   }
 
   #handOver(path: string): object {

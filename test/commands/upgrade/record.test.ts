@@ -70,21 +70,38 @@ it('variables can downgrade flannel to a compatible version, but cannot downgrad
 });
 
 it.each([
-  ['1.23.17', []],
-  ['1.24.17', ['upgrade-pause', 'containerd']],
-])("an upgrade to %s updates containerd's pause image only if it changes", async (version, expected) => {
-  useRuntime('containerd');
-  const text = 'KUBE_VERSION=1.23.1\nDOCKER_REGISTRY=10.0.0.5:5000\nDOCKER_REGISTRY_PLAIN_HTTP=yes\n';
-  const before = await settings({ text });
-  const upgrade = { here: HOST, masters: [HOST], before, settings: settingsAt(before, version) };
-  const nodes = upgradeStages(upgrade, []).find(({ id }) => id === 'nodes');
-  expect(nodes?.steps.map(({ id }) => id)).toEqual([...expected, 'upgrade-kubelet', 'upgrade-uncordon']);
-  // A worker may reach the registry by settings of its own.
-  const host = new El7().unit('containerd.service', 'active', 'enabled');
-  host.put('/run/containerd/containerd.sock', '');
-  host.answer(/^crictl .* info /, '{"config": {}}').answer(/^find /, '');
-  for (const one of nodes?.steps.filter(({ id }) => id === 'containerd') ?? [])
-    expect(await planOf(one, host)).toEqual([]);
+  ['1.23.17', 'docker', []],
+  ['1.23.17', 'containerd', ['upgrade-pause', 'containerd']],
+  ['1.24.17', 'containerd', ['upgrade-pause', 'containerd']],
+] as const)(
+  "an upgrade to %s with %s has these steps for containerd's pause image: %j",
+  async (version, runtime, expected) => {
+    useRuntime(runtime);
+    const text = `KUBE_VERSION=1.23.1\nCONTAINER_RUNTIME=${runtime}\nDOCKER_REGISTRY=10.0.0.5:5000\nDOCKER_REGISTRY_PLAIN_HTTP=yes\n`;
+    const before = await settings({ text });
+    const upgrade = { here: HOST, masters: [HOST], before, settings: settingsAt(before, version) };
+    const nodes = upgradeStages(upgrade, []).find(({ id }) => id === 'nodes');
+    expect(nodes?.steps.map(({ id }) => id)).toEqual([...expected, 'upgrade-kubelet', 'upgrade-uncordon']);
+    // A worker may reach the registry by settings of its own.
+    const host = new El7().unit('containerd.service', 'active', 'enabled');
+    host.put('/run/containerd/containerd.sock', '');
+    host.answer(/^crictl .* info /, '{"config": {}}').answer(/^find /, '');
+    for (const one of nodes?.steps.filter(({ id }) => id === 'containerd') ?? [])
+      expect(await planOf(one, host)).toEqual([]);
+  },
+);
+
+it("an upgrade over ssh changes containerd's pause image only on the nodes that use containerd", async () => {
+  useRuntime('docker');
+  const before = await settings({ text: 'KUBE_VERSION=1.21.14\nDOCKER_REGISTRY=10.0.0.5:5000\n' });
+  const workers = ['worker1', 'worker2'].map(hostname => ({ hostname, address: '10.0.0.9' }));
+  const after = { ...settingsAt(before, '1.22.17'), workers, ssh: { user: 'root' } };
+  const upgrade = { here: HOST, masters: [HOST], before, settings: after, onContainerd: ['worker2'] };
+  const ids = upgradeStages(upgrade, []).flatMap(({ steps }) => steps.map(({ id }) => id));
+  expect(ids.filter(id => /pause|containerd|docker/.test(id))).toEqual([
+    'upgrade-pause@worker2',
+    'containerd@worker2',
+  ]);
 });
 
 it("an upgrade changes only the pause image in containerd's configuration, and none of another registry", async () => {
@@ -102,28 +119,31 @@ it("an upgrade changes only the pause image in containerd's configuration, and n
 });
 
 it.each([
-  ['1.22.17', '3.2', '3.5'],
-  ['1.25.16', '3.2', '3.8'],
-])('the command for other nodes writes the pause image of %s, too', async (version, from, to) => {
-  useRuntime('containerd');
-  const before = await settings({ text: 'KUBE_VERSION=1.21.14\nDOCKER_REGISTRY=10.0.0.5:5000\n' });
-  const command = nodeCommand(settingsAt(before, version));
-  const [, script = '', files = ''] = /&& (sed -i '.*') (.*?) &&/.exec(command) ?? [];
-  const directory = temporaryDirectory();
-  const texts = files.split(' ').map((path, at) => {
-    const copy = `${directory}/${at}`;
-    writeFileSync(copy, `"10.0.0.5:5000/pause:${from}" "other:5000/pause:3.2"\n`);
-    execFileSync('sh', ['-c', `${script} ${copy}`]);
-    return [path, readFileSync(copy, 'utf8')];
-  });
-  const paths = ['/var/lib/kubelet/kubeadm-flags.env', '/etc/sysconfig/kubelet'];
-  const all = version === '1.22.17' ? paths : [...paths, '/etc/containerd/config.toml'];
-  expect(texts).toEqual(all.map(path => [path, `"10.0.0.5:5000/pause:${to}" "other:5000/pause:3.2"\n`]));
-  expect(command.includes('systemctl restart containerd')).toBe(version !== '1.22.17');
-});
+  ['1.22.17', '3.2', '3.5', false],
+  ['1.22.17', '3.2', '3.5', true],
+  ['1.25.16', '3.2', '3.8', true],
+])(
+  'the command for other nodes writes the pause image of %s, too (%#)',
+  async (version, from, to, containerd) => {
+    const before = await settings({ text: 'KUBE_VERSION=1.21.14\nDOCKER_REGISTRY=10.0.0.5:5000\n' });
+    const command = nodeCommand(settingsAt(before, version), containerd);
+    const [, script = '', files = ''] = /&& (sed -i '.*') (.*?) &&/.exec(command) ?? [];
+    const directory = temporaryDirectory();
+    const texts = files.split(' ').map((path, at) => {
+      const copy = `${directory}/${at}`;
+      writeFileSync(copy, `"10.0.0.5:5000/pause:${from}" "other:5000/pause:3.2"\n`);
+      execFileSync('sh', ['-c', `${script} ${copy}`]);
+      return [path, readFileSync(copy, 'utf8')];
+    });
+    const paths = ['/var/lib/kubelet/kubeadm-flags.env', '/etc/sysconfig/kubelet'];
+    const all = containerd ? [...paths, '/etc/containerd/config.toml'] : paths;
+    expect(texts).toEqual(all.map(path => [path, `"10.0.0.5:5000/pause:${to}" "other:5000/pause:3.2"\n`]));
+    expect(command.includes('systemctl restart containerd')).toBe(containerd);
+  },
+);
 
 it("the command for other nodes uses only the bundle's repository if there is a bundle", async () => {
-  const command = nodeCommand(await settings({ text: `DOCKER_REGISTRY=${BUNDLE_REGISTRY}\n` }));
+  const command = nodeCommand(await settings({ text: `DOCKER_REGISTRY=${BUNDLE_REGISTRY}\n` }), false);
   const yum = command.split(' && ').filter(part => part.startsWith('yum '));
   expect(yum.map(part => part.includes("'--disablerepo=*'"))).toEqual([true, true, true]);
 });

@@ -23,7 +23,7 @@ import { registryHost, DOCKER_IO, registryName } from '../../../inputs/images';
 import type { Settings, Registry } from '../../../inputs/settings';
 import { runtime } from '../../../runtime';
 import { isInsecure } from '../../../runtime/puller';
-import type { RuntimeInfo } from '../../../runtime/runtime';
+import type { Runtime, RuntimeInfo } from '../../../runtime/runtime';
 
 /** Makes EL7's systemd create separate cgroups for the unit, from which the kubelet reads the unit's usage (kubernetes/kubernetes issue 56850). */
 export const ACCOUNTING_TEXT = [
@@ -83,10 +83,10 @@ const VIEWS: Readonly<Record<string, View>> = {
   '.yaml': yamlView,
 };
 
-const answers = (): Condition => ({
-  title: `${runtime.name} answers`,
+const answers = (by: Runtime): Condition => ({
+  title: `${by.name} answers`,
   kind: 'command',
-  command: runtime.answers,
+  command: by.answers,
   matches: '\\d',
 });
 
@@ -94,27 +94,27 @@ const answers = (): Condition => ({
  * Enables and starts the runtime. If a restart stops every container, it is restarted only if it does not know a plain-HTTP registry yet;
  * if it runs but does not answer, this waits. Other settings work without a restart (certificates are read at each pull), or can wait for the next one (log limits).
  */
-export function runtimeService(settings: Settings): Step {
+export function runtimeService(settings: Settings, by = runtime): Step {
   return step({
-    id: runtime.name,
-    title: `Start ${runtime.name}`,
+    id: by.name,
+    title: `Start ${by.name}`,
     probe: async host => ({
-      unit: await readUnit(host, runtime.unit),
-      info: await runtime.info(host),
+      unit: await readUnit(host, by.unit),
+      info: await by.info(host),
     }),
     plan: ({ unit, info }) => {
       const changes: Change[] = [];
-      if (unit.file !== 'enabled') changes.push(service('enable', runtime.unit));
+      if (unit.file !== 'enabled') changes.push(service('enable', by.unit));
       if (unit.active !== 'active') {
-        changes.push(service('start', runtime.unit));
-      } else if (info === undefined ? runtime.restartsAlone : isOutdated(settings.registry, info)) {
-        changes.push(service('restart', runtime.unit));
+        changes.push(service('start', by.unit));
+      } else if (info === undefined ? by.restartsAlone : isOutdated(settings.registry, info)) {
+        changes.push(service('restart', by.unit));
       } else if (info !== undefined) {
         return changes;
       }
-      return [...changes, until(answers(), 90_000)];
+      return [...changes, until(answers(by), 90_000)];
     },
-    diagnose,
+    diagnose: (host, failure) => diagnose(host, failure, by),
   });
 }
 
@@ -127,22 +127,22 @@ const OF_SYSTEMD =
   /^(?:\S+\.service\b|Unit \S+ entered|(?:Failed to start|Starting|Started|Stopping|Stopped) |[Ss]tart request repeated)/;
 
 /** systemctl only says that the job failed: the reason is in the runtime's own last lines. */
-async function diagnose(host: HostReader, failure: FailureReport): Promise<FailureReport> {
+async function diagnose(host: HostReader, failure: FailureReport, by: Runtime): Promise<FailureReport> {
   // Without --quiet, systemd 219 writes its own first line, or "No entries".
   const how = ['-n', '20', '--no-pager', '--quiet', '-o', 'cat'];
-  const { stdout } = await ask(host, 'journalctl', ['-u', runtime.unit, ...how]);
+  const { stdout } = await ask(host, 'journalctl', ['-u', by.unit, ...how]);
   const seen = lines(stdout);
   if (seen.length === 0) return failure;
   const why = reasonIn(seen.filter(line => !OF_SYSTEMD.test(line)).map(logMessage));
   const cause =
     failure.code === 'command-failed' && why !== undefined
-      ? (explain([`${runtime.name}: ${why}`]) ?? {
-          message: `${runtime.name} does not start: ${why.replace(/[.\s]+$/, '')}.`,
+      ? (explain([`${by.name}: ${why}`]) ?? {
+          message: `${by.name} does not start: ${why.replace(/[.\s]+$/, '')}.`,
         })
       : {};
   return {
     ...failure,
-    hint: failure.hint ?? `Fix what ${runtime.name} reports, then run again: journalctl -u ${runtime.name}`,
+    hint: failure.hint ?? `Fix what ${by.name} reports, then run again: journalctl -u ${by.name}`,
     ...cause,
     seen: [...(failure.seen ?? []), ...seen],
   };

@@ -7,7 +7,7 @@ import { escapeRegExp } from '../../../engine/format';
 import { ask, fileMode, lines, readToEdit } from '../../../hosts/ask';
 import type { Master } from '../../../inputs/master';
 import type { Settings } from '../../../inputs/settings';
-import { runtime } from '../../../runtime';
+import { RUNTIMES } from '../../../runtime';
 import { SYSCONFIG } from '../../install/prepare/kubelet-arguments';
 import { withFix } from '../../install/checks/complaints';
 import { apiserverHealthy, areVoters } from '../../../cluster/etcd-health';
@@ -116,7 +116,7 @@ const SANDBOX_IMAGE = /^([ \t]*sandbox_image *= *["'])(\S+)(:[\w.-]+)(?=["'])/m;
 export function upgradePause({ images: { pause } }: Settings): Step {
   return rewriteStep(
     { id: 'upgrade-pause', title: "Write the new pause image to containerd's configuration" },
-    [runtime.configurationFile],
+    [RUNTIMES.containerd.configurationFile],
     text =>
       text.replace(SANDBOX_IMAGE, (line, name: string, image: string) =>
         pause.slice(0, pause.lastIndexOf(':')) === image ? `${name}${pause}` : line,

@@ -1,4 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { KEPT_KUBEADM_CONFIG, PKI, STATIC_PODS } from '../../../../source/hosts/paths';
+import { upgradeVersions } from '../../artifacts/releases';
 import { Lab } from '../../lab';
 import type { LabHost } from '../../lab';
 import { administratorAccess } from '../../watch/api';
@@ -111,5 +113,28 @@ describe('a single master with a VIP, while clients write', () => {
     expect(await kubectl(master(), 'get nodes -o name')).not.toContain(fifth.name);
     await expectWrites('4 → 3', three, since);
     await expectKnownImages(three, `--vip ${lab.vip.address}`);
+  });
+
+  test('becomes a single master again, which is renewed and upgraded together with its stored files', async () => {
+    const others = nodes.masters.slice(1, 3);
+    const run = async (words: string): Promise<void> => {
+      expect(complaint(await install(master(), `${words} --yes --output json`)), words).toBe('');
+    };
+    await run(`masters remove ${others.map(({ name }) => name).join(' ')}`);
+    for (const host of others) await host.powerCut();
+    const { to } = upgradeVersions();
+    await run('certs renew --all');
+    await run(`upgrade ${to}`);
+    // The DaemonSet restores lost files from the stored ones.
+    for (const path of [`${PKI}/apiserver.crt`, `${STATIC_PODS}/kube-scheduler.yaml`]) {
+      const text = await master().read(path);
+      await master().succeed(`rm ${path} && until test -s ${path}; do sleep 1; done`, { timeoutMs: 120_000 });
+      expect(await master().read(path), path).toBe(text);
+    }
+    expect(await master().read(KEPT_KUBEADM_CONFIG)).toContain(`kubernetesVersion: v${to}\n`);
+    const again = await install(master(), `upgrade ${to} --yes --output json`);
+    expect(complaint(again)).toBe('');
+    expect(eventsOfType(again.events, 'change-started')).toEqual([]);
+    expect(await writer.lost({ address: master().address })).toEqual([]);
   });
 });
