@@ -195,7 +195,7 @@ export const LAYERS: readonly Layer[] = [
   {
     name: 'commands/bundle',
     imports:
-      'engine hosts versions inputs registry changes kubernetes cluster installer.ts renderers commands/install commands/run commands/images commands/rpms',
+      'engine hosts versions inputs registry changes kubernetes cluster installer.ts renderers commands/install commands/upgrade commands/run commands/images commands/rpms',
     holds:
       'one file with everything for a site without Internet access: written, read, and unpacked on a host',
   },

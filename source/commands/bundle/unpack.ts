@@ -2,8 +2,9 @@ import { posix } from 'node:path';
 import { readRecord } from '../../cluster/record';
 import { run, removeDirectory, revert, service } from '../../engine/change';
 import { check, fatal, ok, type Check, type Finding } from '../../engine/check';
+import { listed } from '../../engine/format';
 import type { HostReader } from '../../engine/host';
-import { list, object, parseObject } from '../../engine/json';
+import { list, object, parseObject, text } from '../../engine/json';
 import { sequence } from '../../engine/schedule';
 import { step, type Step } from '../../engine/step';
 import { ask, readText } from '../../hosts/ask';
@@ -16,13 +17,19 @@ import {
   KEEPALIVED_MANIFEST,
   KUBELET_CONF,
 } from '../../hosts/paths';
+import { runtimeHere } from '../../inputs/container-runtime';
+import { tagOf } from '../../inputs/images';
 import { loadSettings, NO_INPUTS, type Loaded } from '../../inputs/load';
+import type { Settings } from '../../inputs/settings';
+import { IMAGE_VARIABLES } from '../../inputs/variables';
 import type { Arguments, Recipe } from '../../installer';
 import { imageIn } from '../../kubernetes/etcd-version';
 import { targetFault } from '../../versions/skew';
+import { factsFor } from '../../versions/table';
 import { openArchive } from '../images/archive-reader';
 import { root } from '../install/checks/root';
 import { startTimer, unitFile } from '../install/steps/timer';
+import { settingsAt } from '../upgrade/upgrade';
 import { BILL, kubernetesIn, PROGRAM, readIn, SUMS, sumsOf, unlisted, signatureFault } from './contents';
 
 /** Unpacks a bundle on this host, which then has its own registry and yum repository. */
@@ -138,7 +145,8 @@ function serveImages(): Step {
 /** Whether a bundle fits the cluster that this host is in: the host loses the images and packages of the one before. */
 export async function fits(host: HostReader, file: string): Promise<Finding> {
   if ((await host.stat(KUBELET_CONF)) === undefined) return ok('this host is not part of a cluster');
-  const registry = (await readRecord(host))?.settings.registry.address ?? BUNDLE_REGISTRY;
+  const recorded = (await readRecord(host))?.settings;
+  const registry = recorded?.registry.address ?? BUNDLE_REGISTRY;
   if (registry !== BUNDLE_REGISTRY) {
     return fatal(
       `this cluster pulls its images from ${registry}, not from a bundle`,
@@ -159,9 +167,37 @@ export async function fits(host: HostReader, file: string): Promise<Finding> {
   const { stdout } = await ask(host, 'rpm', ['-q', '--qf', '%{VERSION}', 'kubelet']);
   const kubelet = /^\d+\.\d+\.\d+$/.exec(stdout.trim())?.[0] ?? bundled;
   const fault = targetFault(bundled, [kubelet], [kubelet], []);
-  if (fault === undefined) return ok(`Kubernetes ${bundled} fits this host, which has ${kubelet}`);
+  if (fault !== undefined) {
+    return fatal(
+      `Kubernetes ${bundled} in the bundle ${fault.wrong}`,
+      `Create a bundle with another KUBE_VERSION: ${fault.right}.`,
+    );
+  }
+  if (factsFor(bundled)?.dockershim === false && (await runtimeHere(host)) === 'docker') {
+    return fatal(
+      `Kubernetes ${bundled} in the bundle needs containerd, and this node uses docker`,
+      `First unpack a bundle created with KUBE_VERSION=${kubelet} and CONTAINER_RUNTIME=containerd. Then run: kube-el7-install runtime migrate`,
+    );
+  }
+  const missing = recorded === undefined ? [] : missingImages(recorded, bill);
+  if (missing.length === 0) return ok(`Kubernetes ${bundled} fits this host, which has ${kubelet}`);
   return fatal(
-    `Kubernetes ${bundled} in the bundle ${fault.wrong}`,
-    `Create a bundle with another KUBE_VERSION: ${fault.right}.`,
+    `after an upgrade to ${bundled}, this cluster needs images that the bundle does not have: ${missing.map(({ name, tag }) => `${name}:${tag}`).join(', ')}`,
+    `Create the bundle again, with these tags in ${listed(missing.map(({ name }) => IMAGE_VARIABLES[name]))}.`,
   );
+}
+
+/** An upgrade never moves etcd or CoreDNS to an older release, so a bundle with the default images may lack them. */
+function missingImages(recorded: Settings, bill: Readonly<Record<string, unknown>>) {
+  const bundled = kubernetesIn(bill);
+  // The bundle of the recorded version is unpacked before an undo, when etcd may be newer already.
+  if (bundled === recorded.kubeVersion || factsFor(bundled) === undefined) return [];
+  const { images } = settingsAt(recorded, bundled);
+  const has = (image: string): boolean =>
+    list(bill['components'])
+      .map(object)
+      .some(one => image.endsWith(`/${text(one['name'])}:${text(one['version'])}`));
+  return (['etcd', 'coredns'] as const)
+    .filter(name => !has(images[name]))
+    .map(name => ({ name, tag: tagOf(images[name]) }));
 }
