@@ -118,6 +118,9 @@ compare() {
   [ -n "$copy" ] && [ "${own%% *}" = "${copy%% *}" ] || fail "$name.db on $place differs from the snapshot here"
 }
 
+# A copy is on disk before older ones are deleted. The dd of another system may not have conv=fsync.
+flush_there='flush() { for path; do dd if=/dev/null conv=fsync 1<"$path" 2>/dev/null || :; done; }'
+
 copy() {
   [ -f "$from.db" ] || fail "$from.db is not there"
   kind_of_name
@@ -131,12 +134,12 @@ copy() {
   done' sh "$to" "$kind" </dev/null || fail "$to on $place cannot be created"
   room "$(wc -c <"$from.db")"
   for end in json db; do
-    there 'umask 077; cat >"$1/.$2.half" && mv -f "$1/.$2.half" "$1/$2"' sh "$to" "$name.$end" <"$from.$end" || {
+    there "$flush_there"'; umask 077; cat >"$1/.$2.half" && flush "$1/.$2.half" && mv -f "$1/.$2.half" "$1/$2"' sh "$to" "$name.$end" <"$from.$end" || {
       there 'rm -f "$1/.$2.half"' sh "$to" "$name.$end" </dev/null
       fail "$name.$end could not be copied to $place"
     }
   done
-  there 'cd "$1" && umask 077 && sha256sum <"$2.db" >"$2.sha256"' sh "$to" "$name" </dev/null
+  there "$flush_there"'; cd "$1" && umask 077 && sha256sum <"$2.db" >"$2.sha256" && flush "$2.sha256" .' sh "$to" "$name" </dev/null
   compare
   [ -z "$keep" ] || thin_out
 }

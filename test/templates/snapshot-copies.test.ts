@@ -106,6 +106,17 @@ describe.each(shells)('the script that copies a snapshot, in %s', shell => {
     expect(readdirSync(copies)).toHaveLength(12);
   });
 
+  it('writes a copy to disk before it gets its name, and before an earlier one is deleted', () => {
+    for (const day of [21, 22, 23, 24]) copied(`202611${day}T000000Z-before-x`);
+    const dd = `#!/bin/sh\nflushed=$(readlink /proc/$$/fd/1)\necho "\${flushed##*/} $(ls ${copies} | grep -c 'db$')" >>${root}/flushed\n`;
+    writeFileSync(join(root, 'dd'), dd, { mode: 0o755 });
+    expect(run('copy')).toMatchObject({ status: 0, stderr: '' });
+    expect(readFileSync(join(root, 'flushed'), 'utf8').trim().split('\n')).toEqual([
+      ...[`.${NAME}.json.half 4`, `.${NAME}.db.half 4`],
+      ...[`${NAME}.sha256 5`, 'kube-el7-install-snapshots 5'],
+    ]);
+  });
+
   it('removes copies of its kind that were cut off, but none that is complete or in progress', () => {
     const [cut, whole] = ['20261120T000000Z-before-x', '20261121T000000Z-before-x'];
     const foreign = '.20261120T000000Z-scheduled-other-7.db.half';
