@@ -141,6 +141,10 @@ describe('several runs', () => {
     await applyRecorded(await undoSteps(host), host, undefined);
     expect(host.text('/etc/a')).toBe("the site's\n");
     expect(host.text('/var/lib/kube-el7-install/kept/run1-changed-since/etc.a')).toBe('changed by hand\n');
+    const order = host.calls.flatMap(
+      ({ what }) => /fsync(?=.*changed-since$)|^mv(?=.* \/etc\/a$)/.exec(what) ?? [],
+    );
+    expect(order).toEqual(['fsync', 'mv']);
   });
 });
 

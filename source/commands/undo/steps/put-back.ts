@@ -5,6 +5,7 @@ import { sha256 } from '../../../engine/digest';
 import type { FileStat, HostReader } from '../../../engine/host';
 import { SecretBytes } from '../../../engine/secret';
 import { ask, lines } from '../../../hosts/ask';
+import { flushPaths } from '../../../hosts/flush';
 
 /** For some gigabytes on a slow disk. */
 const LARGE_MS = 10 * 60_000;
@@ -90,7 +91,10 @@ async function setAside(
   if (wrote.includes(await digestOf(host, path, stat.size))) return [];
   const to = `${aside}/${path.slice(1).replace(/\//g, '.')}`;
   const copy = ['install', '-D', '--mode=0600', '--no-target-directory', path, to];
-  return [run(`Keep the current ${path}, which was changed since, as ${to}`, copy, 60_000)];
+  return [
+    run(`Keep the current ${path}, which was changed since, as ${to}`, copy, 60_000),
+    flushPaths('Sync that copy to disk', [aside], LARGE_MS),
+  ];
 }
 
 const RPM_MS = 120_000;
