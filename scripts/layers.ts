@@ -117,7 +117,7 @@ export const LAYERS: readonly Layer[] = [
   {
     name: 'commands/rebuild',
     imports:
-      'engine hosts inputs runtime changes kubernetes cluster installer.ts commands/install commands/restore commands/readd',
+      'engine hosts inputs runtime changes cluster installer.ts commands/install commands/restore commands/readd',
     holds: 'the creation of a master on a new host from a snapshot, for a cluster that has lost all masters',
   },
   {

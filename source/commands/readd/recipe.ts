@@ -3,7 +3,7 @@ import { OWN, type Diagnosis } from '../../cluster/diagnosis';
 import { etcdMembers } from '../../cluster/observers/etcd-members';
 import { masters } from '../../cluster/observers/masters';
 import { vipHolder } from '../../cluster/membership';
-import { readRecord, recordOf, type ClusterRecord } from '../../cluster/record';
+import { readRecord, recordOf, storesFiles, type ClusterRecord } from '../../cluster/record';
 import { warning } from '../../engine/check';
 import type { Summary } from '../../engine/event';
 import type { FailureReport } from '../../engine/failure';
@@ -23,6 +23,7 @@ import { summarize } from '../install/summary';
 import { restoreStages } from '../restore';
 import { unfinishedAttempt, attemptFor } from '../restore/attempt';
 import { decryptionOf } from '../restore/encryption';
+import { masterNamed, mastersIn } from '../restore/snapshot-masters';
 import { findSources } from '../restore/sources';
 import { giveUpStages } from '../restore/steps/restore-give-up';
 import { restoreNotes } from '../restore/steps/restore-start';
@@ -134,6 +135,13 @@ export async function restoreWork(
       refused: { code: 'restore-key-missing', message: `${source.id} ${missing}.`, hint },
     };
   }
+  const earlier =
+    source.id === OWN || newHost !== undefined ? undefined : await earlierAddress(host, record, source.id);
+  if (earlier !== undefined) {
+    const message = `In ${source.id}, ${here.hostname} has the address ${earlier}, but this host has ${here.address}.`;
+    const hint = `Choose a later snapshot. Or restore this one on a prepared host that has the name ${here.hostname} and the address ${earlier}.`;
+    return { stages: [], refused: { code: 'restore-other-address', message, hint } };
+  }
   const { known } = await findSources(host, record, args.snapshot === OWN ? undefined : args.snapshot);
   const attempt = await attemptFor(host, source, known);
   const lost = settings.others.map(({ hostname }) => hostname).join(', ');
@@ -165,6 +173,22 @@ export async function restoreWork(
     summarize: () => summaryOf(host, settings, here, after),
     notes: [diagnosis.summary, source.loss, ...restoreNotes(attempt)],
   };
+}
+
+/** This master's address in a snapshot, if it was another one then: the DaemonSet would not accept the node as that master. */
+async function earlierAddress(
+  host: HostReader,
+  record: ClusterRecord,
+  path: string,
+): Promise<string | undefined> {
+  const { settings, here } = record;
+  // A hardened cluster encrypts the stored files.
+  if (!storesFiles(record) || settings.hardened) return undefined;
+  if ((await unfinishedAttempt(host))?.source === path) return undefined;
+  const stored = await mastersIn(host, settings, path);
+  if ('unusable' in stored) return undefined;
+  const own = masterNamed(stored, here.hostname);
+  return own?.address === here.address ? undefined : own?.address;
 }
 
 /** The summary after readd-member. */

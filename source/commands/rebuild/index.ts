@@ -8,13 +8,13 @@ import { loadSettings, type Loaded } from '../../inputs/load';
 import { assignedTo } from '../../inputs/own-address';
 import type { Problem, Settings } from '../../inputs/settings';
 import type { Arguments, Recipe, Work } from '../../installer';
-import { masterSecret } from '../../kubernetes/master-secret';
 import { useRuntime } from '../../runtime';
 import { root } from '../install/checks/root';
 import { system } from '../install/checks/system';
 import { restoreWork } from '../readd/recipe';
 import { findSources } from '../restore/sources';
-import { filesOf, withFiles, writeFiles, type LostFile, mastersIn } from './lost-files';
+import { masterNamed, mastersIn } from '../restore/snapshot-masters';
+import { filesOf, withFiles, writeFiles, type LostFile } from './lost-files';
 
 /** Creates one of the masters of a cluster that has lost all of them, on a new host, from nothing but a snapshot. */
 export const rebuildRecipe: Recipe & Required<Pick<Recipe, 'settings'>> = {
@@ -125,8 +125,7 @@ function problem(...words: Parameters<typeof one>): { readonly problems: readonl
 async function ownAmong(host: HostReader, masters: readonly StoredMaster[]) {
   const known = masters.map(({ hostname, address }) => `${hostname} (${address})`).join(', ');
   const [name, assigned] = await Promise.all([hostnameOf(host), assignedTo(host, [])]);
-  // The name of a Secret has room for a part of a long hostname.
-  const own = masters.find(({ hostname }) => masterSecret('') + hostname === masterSecret(name));
+  const own = masterNamed(masters, name);
   if (own === undefined)
     return problem('hostname', name, 'is not that of a master in the snapshot', `one of ${known}`);
   return assigned.some(({ address }) => address === own.address)

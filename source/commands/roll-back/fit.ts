@@ -6,9 +6,9 @@ import type { HostReader } from '../../engine/host';
 import { readText } from '../../hosts/ask';
 import { CLUSTER_CA, ETCD_CA } from '../../hosts/paths';
 import { APISERVER_KEY } from '../../kubernetes/master-files';
-import { masterSecret } from '../../kubernetes/master-secret';
-import { filesOf, mastersIn, withFiles, type LostFile } from '../rebuild/lost-files';
+import { filesOf, withFiles, type LostFile } from '../rebuild/lost-files';
 import { decryptionOf } from '../restore/encryption';
+import { masterNamed, mastersIn } from '../restore/snapshot-masters';
 
 const LATER = 'Choose a later snapshot: `kube-el7-install snapshot list` shows those on this host.';
 
@@ -31,7 +31,7 @@ export async function fitOf(host: HostReader, record: ClusterRecord, path: strin
   }
   const stored = await mastersIn(host, settings, path);
   if ('unusable' in stored) return fatal(`${path} cannot be used: ${stored.unusable}`, LATER);
-  const own = stored.find(({ hostname }) => masterSecret('') + hostname === masterSecret(here.hostname));
+  const own = masterNamed(stored, here.hostname);
   const files = own === undefined ? [] : filesOf(own);
   const then = own && (await readRecord(withFiles(host, files)));
   if (then === undefined) return fatal(`${here.hostname} is not a master in the snapshot`, LATER);

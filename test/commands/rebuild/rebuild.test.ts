@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { rebuildRecipe } from '../../../source/commands/rebuild';
-import { secretData } from '../../../source/commands/rebuild/lost-files';
+import { secretData } from '../../../source/commands/restore/snapshot-masters';
 import type { Arguments } from '../../../source/installer';
 import { kubeadmConfig } from '../../../source/kubernetes/kubeadm-config';
 import { FakeHost } from '../../support/fake-host';

@@ -16,7 +16,7 @@ import { keyOf, WRITTEN_FILES } from '../../../source/kubernetes/master-files';
 import { apply, planAndApply } from '../../support/apply';
 import { MASTERS } from '../install/etcd-host';
 import type { Installed } from '../readd/installed';
-import { openedWith } from '../rebuild/stored-secret';
+import { openedWith, stored } from '../rebuild/stored-secret';
 import { certified } from '../renew/certified';
 import { RenewHost } from '../renew/renew-host';
 
@@ -143,3 +143,18 @@ it('a snapshot is not restored if its Secrets need a key that was removed', asyn
   const { refused } = await restoreWork(host, hardened, { summary: '', sources }, args);
   expect(refused?.code).toBe('restore-key-missing');
 });
+
+it.each([
+  ['10.0.0.21', 'restore-other-address'],
+  [HERE.address, undefined],
+])(
+  'a snapshot in which this master has the address %s is refused with the code %s',
+  async (address, code) => {
+    const secrets = { '/registry/secrets/kube-system/kube-el7-install-master-master1': stored({ address }) };
+    const host = new RenewHost(expiring).answer(/^sh -c [^]*# Starts etcd with a copy/, openedWith(secrets));
+    const sources = [{ id: '/a.db', revision: 1, time: '', bytes: 1, loss: '' }];
+    const args = { snapshot: '/a.db', acceptDataLoss: true } as Arguments;
+    const { refused } = await restoreWork(host, await recordOf(host), { summary: '', sources }, args);
+    expect(refused?.code).toBe(code);
+  },
+);

@@ -4,6 +4,7 @@ import { sourceOf, verdictCheck } from '../../../../source/commands/readd/check'
 import { examine } from '../../../../source/commands/readd/diagnosis/examine';
 import { recoveryWork } from '../../../../source/commands/readd/recipe';
 import { templateText } from '../../../../source/kubernetes/yaml';
+import { openedWith } from '../../rebuild/stored-secret';
 import { installed, type Installed } from '../installed';
 import { ReaddHost } from '../readd-host';
 
@@ -25,6 +26,7 @@ function lost(): ReaddHost {
   for (const name of ['master2', 'master3']) host.broken.add(name);
   return host
     .answer(/^grep -a -o /, { code: 1 })
+    .answer(/^sh -c [^]*# Starts etcd with a copy/, openedWith({}))
     .answer(/^sh -c set -e\nhead /, `${'c'.repeat(64)}\n${'c'.repeat(64)}`)
     .answer(/^docker |etcdctl version$/, 'sha256:1\n')
     .answer(/snapshot status /, '{"hash":7,"revision":500}')
