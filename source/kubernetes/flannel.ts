@@ -59,11 +59,25 @@ export async function isReplaced(host: HostReader, access: ApiAccess): Promise<b
   if (!files.some(file => others.some(({ configuration }) => configuration.test(file)))) return false;
   const answers = await Promise.all(
     NAMESPACES.flatMap(namespace => [
-      askApi(host, access, `/apis/apps/v1/namespaces/${namespace}/daemonsets/${FLANNEL_DAEMON.name}`),
+      askFlannel(host, access, namespace),
       askApi(host, access, `/api/v1/namespaces/${namespace}/configmaps/${CONFIG}`),
     ]),
   );
   return answers.every(({ kind }) => kind === 'absent');
+}
+
+/** Whether flannel still runs in kube-system instead of `namespace`: an upgrade records the version on other masters before it moves flannel. */
+export async function isNotMoved(host: HostReader, access: ApiAccess, namespace: string): Promise<boolean> {
+  if (namespace === 'kube-system') return false;
+  const [there, left] = await Promise.all(
+    [namespace, 'kube-system'].map(one => askFlannel(host, access, one)),
+  );
+  return there?.kind === 'absent' && left?.kind === 'found';
+}
+
+/** Asks for flannel's DaemonSet in a namespace. */
+export function askFlannel(host: HostReader, access: ApiAccess, namespace: string) {
+  return askApi(host, access, `/apis/apps/v1/namespaces/${namespace}/daemonsets/${FLANNEL_DAEMON.name}`);
 }
 
 /** The DaemonSet of flannel. */

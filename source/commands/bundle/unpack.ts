@@ -25,7 +25,7 @@ import { IMAGE_VARIABLES } from '../../inputs/variables';
 import type { Arguments, Recipe } from '../../installer';
 import { imageIn } from '../../kubernetes/etcd-version';
 import { targetFault } from '../../versions/skew';
-import { factsFor } from '../../versions/table';
+import { compareVersions, factsFor } from '../../versions/table';
 import { openArchive } from '../images/archive-reader';
 import { root } from '../install/checks/root';
 import { startTimer, unitFile } from '../install/steps/timer';
@@ -179,7 +179,7 @@ export async function fits(host: HostReader, file: string): Promise<Finding> {
       `First unpack a bundle created with KUBE_VERSION=${kubelet} and CONTAINER_RUNTIME=containerd. Then run: kube-el7-install runtime migrate`,
     );
   }
-  const missing = recorded === undefined ? [] : missingImages(recorded, bill);
+  const missing = recorded === undefined ? [] : missingImages(recorded, kubelet, bill);
   if (missing.length === 0) return ok(`Kubernetes ${bundled} fits this host, which has ${kubelet}`);
   return fatal(
     `after an upgrade to ${bundled}, this cluster needs images that the bundle does not have: ${missing.map(({ name, tag }) => `${name}:${tag}`).join(', ')}`,
@@ -188,11 +188,12 @@ export async function fits(host: HostReader, file: string): Promise<Finding> {
 }
 
 /** An upgrade never moves etcd or CoreDNS to an older release, so a bundle with the default images may lack them. */
-function missingImages(recorded: Settings, bill: Readonly<Record<string, unknown>>) {
+function missingImages(recorded: Settings, kubelet: string, bill: Readonly<Record<string, unknown>>) {
   const bundled = kubernetesIn(bill);
-  // The bundle of the recorded version is unpacked before an undo, when etcd may be newer already.
-  if (bundled === recorded.kubeVersion || factsFor(bundled) === undefined) return [];
-  const { images } = settingsAt(recorded, bundled);
+  // An earlier bundle is unpacked before an undo, when the record and etcd may be newer already.
+  if (compareVersions(bundled, recorded.kubeVersion) <= 0 || factsFor(bundled) === undefined) return [];
+  // In an unfinished upgrade, only the kubelet still has the version that it was started from.
+  const { images } = settingsAt(recorded, bundled, factsFor(kubelet));
   const has = (image: string): boolean =>
     list(bill['components'])
       .map(object)

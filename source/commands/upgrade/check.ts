@@ -8,7 +8,7 @@ import { check, fatal, ok, warning, type Check, type Finding } from '../../engin
 import type { HostReader } from '../../engine/host';
 import { listed } from '../../engine/format';
 import { readText } from '../../hosts/ask';
-import { APISERVER_MANIFEST } from '../../hosts/paths';
+import { BUNDLE_REGISTRY, APISERVER_MANIFEST } from '../../hosts/paths';
 import { namesOf, type Master } from '../../inputs/master';
 import type { Settings } from '../../inputs/settings';
 import { apiRequest, askApi, items, type ApiAccess } from '../../kubernetes/api';
@@ -59,7 +59,8 @@ async function settled(host: HostReader, { here, settings }: Masters, version: s
 }
 
 /** Whether every master is healthy. A started upgrade continues without a master that was lost since, so that it can be replaced. */
-export function mastersWell({ kubeVersion }: Settings): Check {
+export function mastersWell(settings: Settings): Check {
+  const { kubeVersion } = settings;
   return check('masters-well', 'Masters', async host => {
     const record = await recordOf(host);
     const { here, masters } = record;
@@ -88,7 +89,10 @@ export function mastersWell({ kubeVersion }: Settings): Check {
         );
       }
       return started && master !== here
-        ? warning(`the upgrade does not wait for ${master.hostname}: ${fault}`, leftFix(master, kubeVersion))
+        ? warning(
+            `the upgrade does not wait for ${master.hostname}: ${fault}`,
+            leftFix(master, settings, record.settings),
+          )
         : fatal(
             `${master.hostname} is not healthy: ${fault}`,
             'See kube-el7-install doctor, and repair it before the upgrade.',
@@ -115,8 +119,14 @@ export async function illnessOf(
 }
 
 /** What to do with a master that could not be upgraded from here. */
-export function leftFix({ hostname }: Master, version: string): string {
-  return `If ${hostname} is lost, replace it afterwards: kube-el7-install readd-member ${hostname}. Otherwise, run kube-el7-install upgrade ${version} there.`;
+export function leftFix({ hostname }: Master, settings: Settings, before: Settings): string {
+  const upgrade = `kube-el7-install upgrade ${settings.kubeVersion}`;
+  // etcd is upgraded only when all members run, and a new host has only the new bundle's image.
+  const lost =
+    settings.registry.address === BUNDLE_REGISTRY && settings.images.etcd !== before.images.etcd
+      ? `remove it afterwards: kube-el7-install masters remove ${hostname}. Then run ${upgrade} again, and add a new host with masters add`
+      : `replace it afterwards: kube-el7-install readd-member ${hostname}`;
+  return `If ${hostname} is lost, ${lost}. Otherwise, run ${upgrade} there.`;
 }
 
 /**

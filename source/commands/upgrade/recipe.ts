@@ -35,11 +35,11 @@ export const upgradeRecipe: Recipe = {
   command: 'upgrade',
   settings: (host, args) => withSsh(host, args, [], () => upgradedSettings(host, args)),
   checks(settings, reached) {
+    // Another node may have another container runtime than this host, and an upgrade installs none.
+    const theirPackages = packages(settings, { withRuntime: false });
     const there = [...settings.others, ...(settings.workers ?? [])].flatMap(node => {
       const host = reached.get(node.hostname);
-      return host === undefined
-        ? []
-        : [ssh(host, node, [ownSettings, packages(settings), keptFlags(settings)])];
+      return host === undefined ? [] : [ssh(host, node, [ownSettings, theirPackages, keptFlags(settings)])];
     });
     const here = [
       ...[mastersWell(settings), ownFlags, lostPlugins(settings), removedApis(settings)],
@@ -99,7 +99,9 @@ export async function summaryOf(host: HostReader, upgrade: Upgrade): Promise<Sum
   return {
     ...summary,
     notes: [
-      ...lost.map(one => `${one.hostname} was not upgraded from here. ${leftFix(one, settings.kubeVersion)}`),
+      ...lost.map(
+        one => `${one.hostname} was not upgraded from here. ${leftFix(one, settings, upgrade.before)}`,
+      ),
       ...(addons ? [] : [`CoreDNS and kube-proxy still have the previous version. ${again}`]),
       ...(lost.length === 0
         ? await nodesLeft(host, upgrade)

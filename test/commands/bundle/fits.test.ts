@@ -10,7 +10,7 @@ import {
 } from '../../../source/hosts/paths';
 import { FakeHost } from '../../support/fake-host';
 import { temporaryDirectory } from '../../support/temporary-directory';
-import { certified } from '../renew/certified';
+import { installed } from '../readd/installed';
 import { ReaddHost } from '../readd/readd-host';
 
 /** A bundle that has only a bill of materials, with these versions. */
@@ -39,7 +39,7 @@ it.each([
 });
 
 it("a bundle for an upgrade must have the cluster's etcd if that is newer than the default", async () => {
-  const host = new ReaddHost(await certified({ age: 1, text: `DOCKER_REGISTRY=${BUNDLE_REGISTRY}\n` }));
+  const host = new ReaddHost(await installed({ text: `DOCKER_REGISTRY=${BUNDLE_REGISTRY}\n` }));
   host.put(ETCD_CLUSTER_MANIFEST, `kind: Pod\n    image: ${BUNDLE_REGISTRY}/etcd:3.5.9-0\n`);
   host.put(KUBELET_CONF, '').answer(/^rpm -q --qf /, '1.20.2');
   const found = async (kubelet: string, etcd: string) =>
@@ -55,4 +55,15 @@ it("a bundle for an upgrade must have the cluster's etcd if that is newer than t
   expect(await found('1.21.14', '3.5.9-0')).toMatchObject({ level: 'ok' });
   // The earlier bundle, for an undo.
   expect(await found('1.20.2', '3.4.13-0')).toMatchObject({ level: 'ok' });
-}, 600_000);
+});
+
+it.each([
+  ['the earlier bundle, for an undo', { kubelet: '1.21.14', etcd: '3.4.13-0', coredns: 'v1.8.0' }],
+  ['a later patch release', { kubelet: '1.22.17', etcd: '3.5.6-0', coredns: 'v1.8.4' }],
+])('a master that an unfinished upgrade has reached accepts %s', async (_, versions) => {
+  const text = `KUBE_VERSION=1.22.4\nDOCKER_REGISTRY=${BUNDLE_REGISTRY}\n`;
+  const host = new ReaddHost(await installed({ text }));
+  host.put(ETCD_CLUSTER_MANIFEST, `kind: Pod\n    image: ${BUNDLE_REGISTRY}/etcd:3.4.13-0\n`);
+  host.put(KUBELET_CONF, '').answer(/^rpm -q --qf /, '1.21.14');
+  expect(await fits(host, await bundleOf({ ...versions, keepalived: '' }))).toMatchObject({ level: 'ok' });
+});

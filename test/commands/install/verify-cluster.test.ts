@@ -2,6 +2,7 @@ import { beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { stages } from '../../../source/commands/install';
 import { flannel } from '../../../source/commands/install/steps/pod-network';
 import { verifyCluster } from '../../../source/commands/install/steps/verify-cluster';
+import { settingsAt } from '../../../source/commands/upgrade/upgrade';
 import type { Step } from '../../../source/engine/step';
 import type { Settings } from '../../../source/inputs/settings';
 import { PATCH_TO_COME } from '../../../source/kubernetes/coredns';
@@ -158,4 +159,12 @@ describe('the verification of a finished cluster', () => {
     host.state.objects.set(path, { ...template, kind: 'of which no pod comes' });
     expect(await awaited()).toEqual([title]);
   });
+});
+
+it('looks for flannel where it still runs if an unfinished upgrade has not moved it', async () => {
+  const upgraded = verifyCluster(settingsAt(settings, '1.22.17'), MASTER);
+  host.respond(/kube-flannel\/daemonsets\//, { status: 404, headers: {}, body: '{}', roundTripMs: 1 });
+  await upgraded.probe(host);
+  const asked = host.calls.flatMap(({ what }) => /namespaces\/([\w-]+)\/pods/.exec(what)?.[1] ?? []);
+  expect([...new Set(asked)]).toEqual(['kube-system']);
 });

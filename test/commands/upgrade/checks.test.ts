@@ -1,14 +1,16 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { installRecipe } from '../../../source/commands/install/recipe';
 import { openInstaller } from '../../../source/commands/run/installation';
-import { keptFlags, removedApis } from '../../../source/commands/upgrade/check';
+import { packages } from '../../../source/commands/install/checks/packages';
+import { keptFlags, leftFix, removedApis } from '../../../source/commands/upgrade/check';
 import { lostPlugins, ownFlags, masterNames } from '../../../source/commands/upgrade/site-changes';
 import { settingsAt } from '../../../source/commands/upgrade/upgrade';
-import { KEPT_KUBEADM_CONFIG } from '../../../source/hosts/paths';
+import { BUNDLE_REGISTRY, KEPT_KUBEADM_CONFIG } from '../../../source/hosts/paths';
 import { KUBEADM_CONFIG_MAP } from '../../../source/kubernetes/kubeadm-config';
 import type { Installed } from '../readd/installed';
 import { certified } from '../renew/certified';
 import { apply } from '../../support/apply';
+import { El7 } from '../install/prepare/el7';
 import { given, portsOn } from '../run/ports';
 import { steps, UpgradeHost } from './upgrade-host';
 
@@ -137,4 +139,24 @@ it('install keeps the images that the cluster got in its upgrade', async () => {
   expect(await installer.settings({})).toMatchObject({
     settings: { images: { pause: '10.0.0.5:5000/pause:3.4.1' } },
   });
+});
+
+it.each([
+  [BUNDLE_REGISTRY, '1.22.17', 'masters remove master2'],
+  [BUNDLE_REGISTRY, '1.20.15', 'readd-member master2'],
+  ['10.0.0.5:5000', '1.22.17', 'readd-member master2'],
+])('with images from %s, a master that is lost on the way to %s needs %s', (address, version, command) => {
+  const before = { ...installed.settings, registry: { address, plainHttp: true } };
+  expect(leftFix({ hostname: 'master2', address: '' }, settingsAt(before, version), before)).toContain(
+    command,
+  );
+});
+
+it("another node is not asked for the package of this host's container runtime", async () => {
+  const asked = async (withRuntime: boolean) => {
+    const host = new El7();
+    await packages(installed.settings, { withRuntime }).run(host.answer(/^yum /, { code: 1 }));
+    return host.calls.some(({ what }) => /^yum .* install .*\bdocker\b/.test(what));
+  };
+  expect([await asked(true), await asked(false)]).toEqual([true, false]);
 });

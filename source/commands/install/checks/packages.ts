@@ -18,10 +18,12 @@ import { TIMEOUT_MS, askYum, resolve, type YumOptions, type Transaction } from '
  * Lets yum resolve the installation, with all dependencies, from the same repositories and with the same options, without installing anything.
  * This makes yum update its cache. The repository in YUM_REPOSITORY is included, even if it is not configured yet.
  */
-export function packages(settings: Settings): Check {
+export function packages(settings: Settings, { withRuntime = true } = {}): Check {
   return check('packages', 'Packages', async host => {
     const installed = await readInstalled(host);
-    const { install, downgrade } = wantedPackages(settings, installed);
+    const { install: all, downgrade } = wantedPackages(settings, installed);
+    const ofRuntime = [runtime.package, ...runtime.companions.map(([, name]) => name)];
+    const install = all.filter(name => withRuntime || !ofRuntime.includes(name));
     const nightly = await automaticUpdates(host);
     if (install.length + downgrade.length === 0) {
       const plugins = await withoutIpv6(host, installed.versions.get('kubernetes-cni'));

@@ -10,7 +10,7 @@ import type { Settings } from '../../../inputs/settings';
 import { askApi, type ApiAccess } from '../../../kubernetes/api';
 import { hasRoom, readPlacement, runsSpread } from '../../../kubernetes/coredns';
 import { allMasters } from '../../../kubernetes/api-endpoint';
-import { FLANNEL_DAEMON, isReplaced } from '../../../kubernetes/flannel';
+import { FLANNEL_DAEMON, isNotMoved, isReplaced } from '../../../kubernetes/flannel';
 import { keepalivedRuns } from '../../../kubernetes/keepalived';
 import { COREDNS, PROXY } from '../../../kubernetes/kubeadm-config';
 import { masterReport, nodeReady, nodeShows } from '../../../kubernetes/master-node';
@@ -41,7 +41,8 @@ interface Deployed {
   /** Whether CoreDNS must run on different hosts by our rule, and enough hosts can run it. */
   readonly spread: boolean;
   readonly proxy: boolean;
-  readonly flannel: boolean;
+  /** The namespace of flannel; undefined if the site has another pod network. */
+  readonly flannel: string | undefined;
 }
 
 interface Addon {
@@ -64,7 +65,9 @@ async function deployed(host: HostReader, { facts }: Settings, master: Master): 
   );
   const where = await placement;
   const spread = where.kind === 'spread' && hasRoom(where.room);
-  const flannel = !(await isReplaced(host, apiAccess(master)));
+  const { namespace } = facts.flannel;
+  const present = (await isNotMoved(host, apiAccess(master), namespace)) ? SYSTEM : namespace;
+  const flannel = (await isReplaced(host, apiAccess(master))) ? undefined : present;
   return { coredns: coredns !== false, spread, proxy: proxy !== false, flannel };
 }
 
@@ -100,9 +103,8 @@ function addonsRun(
   node: string,
   { proxy, flannel }: Pick<Deployed, 'proxy' | 'flannel'>,
 ): readonly Condition[] {
-  const { namespace } = settings.facts.flannel;
   const daemons: readonly (readonly [string, Workload])[] = [
-    ...(flannel ? [[namespace, FLANNEL_DAEMON] as const] : []),
+    ...(flannel === undefined ? [] : [[flannel, FLANNEL_DAEMON] as const]),
     ...(proxy ? [[SYSTEM, { kind: 'DaemonSet', name: 'kube-proxy' }] as const] : []),
     ...(settings.others.length === 0 ? [] : [[SYSTEM, { kind: 'DaemonSet', name: MASTERS_DAEMON }] as const]),
   ];

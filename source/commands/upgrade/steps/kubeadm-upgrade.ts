@@ -19,7 +19,7 @@ import { tagOf } from '../../../inputs/images';
 import type { Master } from '../../../inputs/master';
 import { askApi, runKubectl } from '../../../kubernetes/api';
 import { imageIn } from '../../../kubernetes/etcd-version';
-import { FLANNEL_DAEMON } from '../../../kubernetes/flannel';
+import { askFlannel, isNotMoved, FLANNEL_DAEMON } from '../../../kubernetes/flannel';
 import { COREDNS, PROXY } from '../../../kubernetes/kubeadm-config';
 import { CONFIG_WITHOUT_TOKEN } from '../../../kubernetes/master-files';
 import { toYaml, fromYaml } from '../../../kubernetes/yaml';
@@ -178,7 +178,7 @@ export function removeFlannel(namespace: string, here: Master): Step {
   return step({
     id: 'upgrade-remove-flannel',
     title: `Delete flannel in ${namespace}`,
-    probe: async host => (await askFlannel(host, here, namespace)).kind !== 'absent',
+    probe: async host => (await askFlannel(host, apiAccess(here), namespace)).kind !== 'absent',
     plan: exists =>
       exists
         ? runKubectl(`Delete the DaemonSet ${name} in ${namespace}`, [
@@ -193,24 +193,10 @@ export function removeFlannel(namespace: string, here: Master): Step {
   });
 }
 
-function askFlannel(host: HostReader, here: Master, namespace: string) {
-  return askApi(
-    host,
-    apiAccess(here),
-    `/apis/apps/v1/namespaces/${namespace}/daemonsets/${FLANNEL_DAEMON.name}`,
-  );
-}
-
 /** A run on another master records the version here before it moves flannel, and may never have done that. */
 export async function withFlannelLeft(host: HostReader, upgrade: Upgrade): Promise<Upgrade> {
-  const { namespace } = upgrade.before.facts.flannel;
-  if (namespace === 'kube-system') return upgrade;
-  const [there, left] = await Promise.all(
-    [namespace, 'kube-system'].map(one => askFlannel(host, upgrade.here, one)),
-  );
-  return there?.kind === 'absent' && left?.kind === 'found'
-    ? { ...upgrade, flannelLeft: 'kube-system' }
-    : upgrade;
+  const isLeft = await isNotMoved(host, apiAccess(upgrade.here), upgrade.before.facts.flannel.namespace);
+  return isLeft ? { ...upgrade, flannelLeft: 'kube-system' } : upgrade;
 }
 
 const PROGRAMS = {
