@@ -191,7 +191,7 @@ describe('three masters', () => {
     const flags = `KUBELET_KUBEADM_ARGS="--container-runtime=remote ${endpoint}"\n`;
     host.put('/var/lib/kubelet/kubeadm-flags.env', flags);
     // This host has no container runtime.
-    const all = (await steps(host, '1.28.15')).filter(({ id }) => !id.startsWith('docker'));
+    const all = (await steps(host, '1.28.15')).filter(({ id }) => !id.startsWith('containerd'));
     const done = await apply(all, host);
     expect(done.filter(id => /^upgrade-(?:apply|addons|master-master3)$/.test(id))).toEqual([
       ...['upgrade-apply', 'upgrade-master-master3', 'upgrade-addons'],
