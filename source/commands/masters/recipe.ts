@@ -20,7 +20,7 @@ import { recordedSettings, summaryOf, withHolder } from '../readd/recipe';
 import { apiAccess } from '../../cluster/access';
 import { etcdMembers } from '../../cluster/observers/etcd-members';
 import { masters } from '../../cluster/observers/masters';
-import { readStored } from '../../cluster/stored';
+import { storedFor } from '../../cluster/stored';
 import { check, fatal, ok, type Check, refusing } from '../../engine/check';
 import { stageSequence } from '../../engine/schedule';
 import { listed } from '../../engine/format';
@@ -228,7 +228,7 @@ async function additionWork(host: HostReader, settings: Settings, args: Argument
   const { notes } = planned;
   const readd = await withHolder(host, planned.readd);
   const [stored, { settings: before }] = await Promise.all([
-    readStored(host, apiAccess(readd.here), readd.here.hostname),
+    storedFor(host, apiAccess(readd.here), readd.here.hostname),
     recordOf(host),
   ]);
   const alone = stored?.files.some(({ path }) => path === KEPT_KUBEADM_CONFIG) !== true;

@@ -3,7 +3,7 @@ import { OWN, type Diagnosis } from '../../cluster/diagnosis';
 import { etcdMembers } from '../../cluster/observers/etcd-members';
 import { masters } from '../../cluster/observers/masters';
 import { vipHolder } from '../../cluster/membership';
-import { readRecord, recordOf, storesFiles, type ClusterRecord } from '../../cluster/record';
+import { readRecord, recordOf, type ClusterRecord } from '../../cluster/record';
 import { warning } from '../../engine/check';
 import type { Summary } from '../../engine/event';
 import type { FailureReport } from '../../engine/failure';
@@ -23,7 +23,7 @@ import { summarize } from '../install/summary';
 import { restoreStages } from '../restore';
 import { unfinishedAttempt, attemptFor } from '../restore/attempt';
 import { decryptionOf } from '../restore/encryption';
-import { masterNamed, mastersIn } from '../restore/snapshot-masters';
+import { masterNamed, mastersThen, removedNotes } from '../restore/snapshot-masters';
 import { findSources } from '../restore/sources';
 import { giveUpStages } from '../restore/steps/restore-give-up';
 import { restoreNotes } from '../restore/steps/restore-start';
@@ -135,9 +135,10 @@ export async function restoreWork(
       refused: { code: 'restore-key-missing', message: `${source.id} ${missing}.`, hint },
     };
   }
-  const earlier =
-    source.id === OWN || newHost !== undefined ? undefined : await earlierAddress(host, record, source.id);
-  if (earlier !== undefined) {
+  const then = source.id === OWN || newHost !== undefined ? [] : await mastersThen(host, record, source.id);
+  const earlier = masterNamed(then, here.hostname)?.address ?? here.address;
+  // The DaemonSet would not accept the node as that master.
+  if (earlier !== here.address) {
     const message = `In ${source.id}, ${here.hostname} has the address ${earlier}, but this host has ${here.address}.`;
     const hint = `Choose a later snapshot. Or restore this one on a prepared host that has the name ${here.hostname} and the address ${earlier}.`;
     return { stages: [], refused: { code: 'restore-other-address', message, hint } };
@@ -145,6 +146,7 @@ export async function restoreWork(
   const { known } = await findSources(host, record, args.snapshot === OWN ? undefined : args.snapshot);
   const attempt = await attemptFor(host, source, known);
   const lost = settings.others.map(({ hostname }) => hostname).join(', ');
+  const removed = removedNotes(record, then);
   const after = [
     `etcd has one voter, ${here.hostname}. ${source.loss}`,
     ...(lost === ''
@@ -152,6 +154,7 @@ export async function restoreWork(
       : [
           `${lost} must not come back with their old disks. Replace each with a newly installed host: run \`kube-el7-install prepare\` there, then the command that \`kube-el7-install join-command\` prints here, then \`kube-el7-install readd-member\` here.`,
         ]),
+    ...removed,
     ...restoreNotes(attempt),
     ...(newHost?.renews === true
       ? [`${here.hostname} renews the cluster's certificates automatically.`]
@@ -171,24 +174,8 @@ export async function restoreWork(
     stages: stageSequence(renewal, ...restoreStages(record, source, { attempt })),
     observers: [etcdMembers([here, ...settings.others])],
     summarize: () => summaryOf(host, settings, here, after),
-    notes: [diagnosis.summary, source.loss, ...restoreNotes(attempt)],
+    notes: [diagnosis.summary, source.loss, ...removed, ...restoreNotes(attempt)],
   };
-}
-
-/** This master's address in a snapshot, if it was another one then: the DaemonSet would not accept the node as that master. */
-async function earlierAddress(
-  host: HostReader,
-  record: ClusterRecord,
-  path: string,
-): Promise<string | undefined> {
-  const { settings, here } = record;
-  // A hardened cluster encrypts the stored files.
-  if (!storesFiles(record) || settings.hardened) return undefined;
-  if ((await unfinishedAttempt(host))?.source === path) return undefined;
-  const stored = await mastersIn(host, settings, path);
-  if ('unusable' in stored) return undefined;
-  const own = masterNamed(stored, here.hostname);
-  return own?.address === here.address ? undefined : own?.address;
 }
 
 /** The summary after readd-member. */

@@ -1,7 +1,10 @@
+import { storesFiles, type ClusterRecord } from '../../cluster/record';
 import { storedFrom, type StoredMaster } from '../../cluster/stored';
+import { listed } from '../../engine/format';
 import type { HostReader } from '../../engine/host';
 import type { Settings } from '../../inputs/settings';
 import { masterSecret, MASTERS_NAMESPACE } from '../../kubernetes/master-secret';
+import { unfinishedAttempt } from './attempt';
 import { valuesIn } from './opened';
 import { fieldAt } from './wal/codec';
 
@@ -30,6 +33,30 @@ export async function mastersIn(
         unusable:
           "it contains no master's files: the cluster had only one master, or was not fully installed",
       };
+}
+
+/** The same before a restore of this cluster; [] if that is unknown, or the restore has begun already. */
+export async function mastersThen(
+  host: HostReader,
+  record: ClusterRecord,
+  snapshot: string,
+): Promise<readonly StoredMaster[]> {
+  // A hardened cluster encrypts the stored files.
+  if (!storesFiles(record) || record.settings.hardened) return [];
+  if ((await unfinishedAttempt(host))?.source === snapshot) return [];
+  const stored = await mastersIn(host, record.settings, snapshot);
+  return 'unusable' in stored ? [] : stored;
+}
+
+/** What to do about the masters that were removed after a snapshot: its restore brings their nodes and records back. */
+export function removedNotes({ masters }: ClusterRecord, then: readonly StoredMaster[]): readonly string[] {
+  const names = then
+    .filter(one => !masters.some(({ hostname }) => masterNamed(then, hostname) === one))
+    .map(({ hostname }) => hostname);
+  if (names.length === 0) return [];
+  return [
+    `The snapshot is from before the removal of ${listed(names)}. After the restore, run \`kube-el7-install masters remove ${names.join(' ')}\` again.`,
+  ];
 }
 
 /** One of those masters. The name of its Secret has room for only a part of a long hostname. */

@@ -1,19 +1,33 @@
 import { beforeAll, expect, it } from 'vitest';
 import { recordOf } from '../../../source/cluster/record';
+import { etcd } from '../../../source/commands/install/steps/etcd';
+import { addRecipe } from '../../../source/commands/masters/recipe';
+import { restoreWork } from '../../../source/commands/readd/recipe';
 import { renewalWork } from '../../../source/commands/renew/recipe';
-import { KEPT_KUBEADM_CONFIG, PKI } from '../../../source/hosts/paths';
+import {
+  ETCD_CLUSTER_MANIFEST,
+  KEPT_KUBEADM_CONFIG,
+  KUBELET_CONFIG,
+  PKI,
+  TILLER_CA,
+  TILLER_SERVER,
+} from '../../../source/hosts/paths';
 import type { Arguments } from '../../../source/installer';
-import { apply } from '../../support/apply';
+import { KEPT_TILLER } from '../../../source/kubernetes/master-files';
+import { apply, perform, planAndApply } from '../../support/apply';
+import { MASTERS } from '../install/etcd-host';
 import type { Installed } from '../readd/installed';
+import { openedWith, stored } from '../rebuild/stored-secret';
 import { certified } from '../renew/certified';
 import { RenewHost } from '../renew/renew-host';
 import { backSteps, steps, UpgradeHost } from '../upgrade/upgrade-host';
-import { remove, threeMasters } from './grow-host';
+import { remove, stepsOf, threeMasters } from './grow-host';
 
+let made: Installed;
 let left: Installed;
 
 beforeAll(async () => {
-  const made = await certified({ age: 100 });
+  made = await certified({ age: 100 });
   const host = threeMasters(made);
   await remove(host, ['master2', 'master3']);
   left = { ...made, secrets: host.secrets };
@@ -51,3 +65,54 @@ it('the last of several masters stores its renewed certificates', async () => {
   expect(host.text(path)).not.toBe(before);
   expect(host.kept('master1', path)).toBe(host.text(path));
 }, 600_000);
+
+it('the last of several masters records an upgrade even if the cluster stores no files for it', async () => {
+  const host = alone(new UpgradeHost(left));
+  const all = await steps(host);
+  host.secrets.clear();
+  await apply(
+    all.filter(({ id }) => id === 'upgrade-master-master1'),
+    host,
+  );
+  expect((await recordOf(host)).settings.kubeVersion).toBe('1.20.15');
+});
+
+it('an installation that changes the etcd of the last of several masters stores that manifest first', async () => {
+  const host = alone(new RenewHost(left));
+  const { settings, here } = await recordOf(host);
+  const image = '10.0.0.5:5000/etcd:3.5.9-0';
+  host
+    .put(KUBELET_CONFIG, 'kind: KubeletConfiguration\n')
+    .answer(/^docker info /, '{"CgroupDriver":"systemd"}');
+  host.put('/var/lib/etcd/member/wal/0.wal', '');
+  const step = etcd({ ...settings, images: { ...settings.images, etcd: image } }, here);
+  const [first, ...others] = step.plan(await step.probe(host));
+  if (first?.kind !== 'merge') throw new Error('nothing is stored');
+  await perform(first, host);
+  expect(host.secrets.get('master1')?.get('etcd-cluster.yaml')).toContain(`image: ${image}`);
+  expect(others).toContainEqual(expect.objectContaining({ path: ETCD_CLUSTER_MANIFEST }));
+});
+
+it('a master that is added gets the files of a tiller that was installed on the last of several', async () => {
+  const host = threeMasters(made);
+  await remove(host, ['master2', 'master3']);
+  for (const path of [TILLER_CA, TILLER_SERVER].flatMap(one => [one.certPath, one.keyPath]))
+    host.put(path, path);
+  host.nodes.set('master2', '10.0.0.2');
+  const all = await stepsOf(host, addRecipe, 'master2');
+  await planAndApply(all.slice(0, all.findIndex(({ id }) => id === 'enroll-master2') + 1), host);
+  expect(host.kept('master2', `${KEPT_TILLER}/tiller.crt`)).toBe(TILLER_SERVER.certPath);
+});
+
+it('a restore from before the removal says which masters to remove again', async () => {
+  const secrets = MASTERS.map(
+    ({ hostname, address }) =>
+      [`/registry/secrets/kube-system/kube-el7-install-master-${hostname}`, stored({ address })] as const,
+  );
+  const opened = openedWith(Object.fromEntries(secrets));
+  const host = alone(new RenewHost(left)).answer(/^sh -c [^]*# Starts etcd with a copy/, opened);
+  const sources = [{ id: '/a.db', revision: 1, time: '', bytes: 1, loss: '' }];
+  const args = { snapshot: '/a.db', acceptDataLoss: true } as Arguments;
+  const { notes } = await restoreWork(host, await recordOf(host), { summary: '', sources }, args);
+  expect(notes?.join(' ')).toContain('`kube-el7-install masters remove master2 master3`');
+});

@@ -35,6 +35,7 @@ import { fromYaml, toYaml, fillTemplate } from '../../../kubernetes/yaml';
 import { runtime } from '../../../runtime';
 import { dataLost, isLost } from './etcd-create';
 import { cgroupDriver } from './kubeadm-config';
+import { storeEtcdManifest } from './store-masters';
 
 const HEALTHY_TIMEOUT_MS = 10 * 60_000;
 
@@ -76,8 +77,9 @@ export function etcd(settings: Settings, master: Master): Step {
         isMet(host, condition),
         memberFault(host, settings, master),
       ]);
+      const restarts = files.some(one => one.kind === 'write' && one.path === ETCD_CLUSTER_MANIFEST);
       return {
-        files,
+        files: [...(restarts ? await storeEtcdManifest(host, settings, master) : []), ...files],
         healthy,
         running: !healthy && (await kubeletRuns(host)),
         fault,

@@ -12,12 +12,15 @@ import { sha256 } from '../../../engine/digest';
 import type { FailureReport } from '../../../engine/failure';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
+import { KEPT_KUBEADM_CONFIG } from '../../../hosts/paths';
 import { namesOf, type Master } from '../../../inputs/master';
 import type { Settings } from '../../../inputs/settings';
 import { allMasters } from '../../../kubernetes/api-endpoint';
+import { withImage } from '../../../kubernetes/etcd-version';
 import { type Part, ownCopy } from '../../../kubernetes/master-files';
 import { askNode, hasFiles, nodeShows } from '../../../kubernetes/master-node';
 import { MASTERS_NAMESPACE, masterSecret } from '../../../kubernetes/master-secret';
+import { withEtcdTuning } from '../../../kubernetes/timings';
 import { handVipOver } from './hand-vip-over';
 import { storeSecret } from './manifest-step';
 import { evidenceOn } from './master-condition';
@@ -193,6 +196,24 @@ export async function addressChangeOf(
   const known = stored.files.filter(({ path, sum }) => sums.has(path) || sum !== '');
   const list = withSums(known, sums);
   return { files, texts: {}, list };
+}
+
+/**
+ * Gives the stored etcd manifest of the last of several masters the image and tuning of the settings. A lost manifest is restored
+ * from it, and an older etcd cannot read the data. Nothing for a master without stored files, or without an API.
+ */
+export async function storeEtcdManifest(
+  host: HostReader,
+  settings: Settings,
+  here: Master,
+): Promise<readonly Change[]> {
+  if ((await host.stat(KEPT_KUBEADM_CONFIG)) === undefined) return [];
+  const stored = await readStored(host, apiAccess(here), here.hostname);
+  const before = stored?.values.get('etcd-cluster.yaml')?.toString('utf8');
+  if (stored === undefined || before === undefined) return [];
+  const text = withEtcdTuning(withImage(before, settings.images.etcd), settings);
+  const change = { files: [], texts: { 'etcd-cluster.yaml': text }, list: stored.files };
+  return text === before ? [] : [storeChange(here, here, change)];
 }
 
 /** Whether the cluster already has all of it. */

@@ -84,11 +84,14 @@ async function desiredFor(host: HostReader, { settings, after }: Lineup, here: M
 
 /** The files that this host has for repairs are the same on all masters. */
 async function entriesFor(host: HostReader, { settings, after }: Lineup, master: Master) {
-  const tiller = settings.tiller || (await host.stat(KEPT_TILLER)) !== undefined;
+  const hasCopies = (await host.stat(KEPT_TILLER)) !== undefined;
+  const tiller = settings.tiller || hasCopies;
   const entries = masterEntries({ ...settings, tiller }, after, after.indexOf(master), 'end');
   return entries.map(entry => {
     const { key, secret, file } = entry;
     if (file?.path === KEEPALIVED_MANIFEST) return { key, secret, source: entry.source };
+    // tiller was installed while this was the only master.
+    if (!hasCopies && file?.path.startsWith(KEPT_TILLER) === true) return entry;
     return file?.path.startsWith(KEPT) === true ? { ...entry, source: file.path } : entry;
   });
 }

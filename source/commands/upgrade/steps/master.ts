@@ -5,8 +5,9 @@ import { apiserverHealthy } from '../../../cluster/etcd-health';
 import { listOf, storedFor, type StoredMaster } from '../../../cluster/stored';
 import { unmet } from '../../../engine/condition';
 import { sha256 } from '../../../engine/digest';
-import type { Question } from '../../../engine/change';
+import { write, type Change, type Question } from '../../../engine/change';
 import type { HostReader } from '../../../engine/host';
+import { Secret } from '../../../engine/secret';
 import { step, type Step } from '../../../engine/step';
 import { escapeRegExp } from '../../../engine/format';
 import { readOptionalText, readText } from '../../../hosts/ask';
@@ -36,6 +37,8 @@ import { awaitAll } from '../../renew/steps/control-plane';
 import { restartEtcd } from '../../renew/steps/etcd-pod';
 import { upgradedRecord, type Upgrade } from '../upgrade';
 
+const NOTHING = { own: [], change: undefined, due: false, taken: true, awaited: [] } as const;
+
 /**
  * Stores the files that kubeadm has written here as those of a master, with its address. The DaemonSet there writes them,
  * and the kubelet starts the new pods. A lost master gets them when it is replaced.
@@ -52,15 +55,15 @@ export function upgradeMaster(upgrade: Upgrade, master: Master): Step {
     probe: async host => {
       const stored = await storedFor(host, apiAccess(here), hostname);
       if (stored === undefined || stored.files.length === 0)
-        return { change: undefined, due: false, taken: true, awaited: [] };
+        return { ...NOTHING, own: isHere ? await recordHere(host, upgrade) : [] };
       const change = await changeOf(host, upgrade, master, stored);
       const away = !isHere && (await whyNotFromHere(host, upgrade, master)) !== undefined;
       // Its files were edited manually, so none is updated: no other component may become newer than its apiserver.
-      if (away && (await runsOld(host, master, settings.kubeVersion)))
-        return { change: undefined, due: false, taken: true, awaited: [] };
+      if (away && (await runsOld(host, master, settings.kubeVersion))) return NOTHING;
       const node = await askNode(host, apiAccess(here), hostname);
       const conditions = isHere || away ? [] : runsNew(upgrade, master);
       return {
+        own: [],
         change,
         due: !isStored(stored, change),
         // The DaemonSet there has written what is stored; true for a master that does not answer.
@@ -68,9 +71,9 @@ export function upgradeMaster(upgrade: Upgrade, master: Master): Step {
         awaited: await unmet(host, conditions),
       };
     },
-    plan: ({ change, due, taken, awaited }) =>
+    plan: ({ own, change, due, taken, awaited }) =>
       change === undefined
-        ? []
+        ? own
         : [
             due && awaited.length > 0 ? handVipOver(upgrade, master) : [],
             due ? storeChange(here, master, change) : [],
@@ -87,6 +90,13 @@ export function upgradeMaster(upgrade: Upgrade, master: Master): Step {
       };
     },
   });
+}
+
+/** Without stored files, as after a restore from before there were several masters, no DaemonSet writes this host's record. */
+async function recordHere(host: HostReader, upgrade: Upgrade): Promise<readonly Change[]> {
+  const before = await readText(host, KEPT_KUBEADM_CONFIG);
+  const text = upgradedRecord(before, upgrade);
+  return text === before ? [] : [write(KEPT_KUBEADM_CONFIG, new Secret(text), 0o600)];
 }
 
 /** Manifests that have the new version already stay as they are: an operator may have changed them there. */
