@@ -1,9 +1,9 @@
 import { ETCD_DATA, ETCD_LOG, ETCD_PKI } from '../hosts/paths';
 import type { Master } from '../inputs/master';
 import type { EtcdTimings, Settings } from '../inputs/settings';
-import { etcdFacts, imageIn } from './etcd-version';
+import { etcdFacts, imageIn, withImage } from './etcd-version';
 import { nodeCritical } from './served';
-import { etcdTimingFlags, etcdTimingsIn, etcdTuningFlags } from './timings';
+import { etcdTimingFlags, etcdTimingsIn, etcdTuningFlags, withEtcdTuning } from './timings';
 import { DIRECT, ROOT } from './objects';
 import { toYaml } from './yaml';
 
@@ -249,4 +249,9 @@ export function asksOthers(manifest: string): boolean {
 /** The apiserver's manifest with only the local member. */
 export function askingOwn(manifest: string): string {
   return manifest.replace(SERVERS, `$1${OWN_ETCD}`);
+}
+
+/** A stored manifest with the image, timings and quota that apply now: an older etcd cannot read the data. */
+export function withEtcdSettings(manifest: string, settings: Settings): string {
+  return withEtcdTuning(withImage(manifest, settings.images.etcd), settings);
 }

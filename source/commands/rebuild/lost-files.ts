@@ -7,6 +7,7 @@ import { Secret } from '../../engine/secret';
 import type { Step } from '../../engine/step';
 import { ETCD_CLUSTER_MANIFEST, CONTROL_PLANE_MANIFESTS } from '../../hosts/paths';
 import { waitingText } from '../restore/data';
+import { ETCD_MANIFEST_KEY } from '../../kubernetes/master-secret';
 
 /** A file of a lost master, as it is written on its new host. */
 export interface LostFile {
@@ -24,7 +25,7 @@ export function filesOf({ files, values }: StoredMaster): readonly LostFile[] {
       text: CONTROL_PLANE_MANIFESTS.includes(path) ? waitingText(text(key)) : text(key),
       mode: Number.parseInt(mode, 8),
     })),
-    { path: ETCD_CLUSTER_MANIFEST, text: text('etcd-cluster.yaml'), mode: 0o600 },
+    { path: ETCD_CLUSTER_MANIFEST, text: text(ETCD_MANIFEST_KEY), mode: 0o600 },
   ];
 }
 

@@ -7,7 +7,13 @@ import type { Master } from '../../../inputs/master';
 import type { Settings } from '../../../inputs/settings';
 import { askApi, dataIn } from '../../../kubernetes/api';
 import { etcdCopy, keyOf, masterFilesOf, type MasterFile, type Part } from '../../../kubernetes/master-files';
-import { MASTERS_NAMESPACE, masterSecret, parseTurn, TURN_KEY } from '../../../kubernetes/master-secret';
+import {
+  ETCD_MANIFEST_KEY,
+  MASTERS_NAMESPACE,
+  masterSecret,
+  parseTurn,
+  TURN_KEY,
+} from '../../../kubernetes/master-secret';
 import { labelOf } from '../../../kubernetes/names';
 import { hasAppliedCopy, pathOf, type KubeObject } from '../../../kubernetes/objects';
 import { markIn, withMark } from '../../../kubernetes/renewal-mark';
@@ -149,7 +155,7 @@ export async function compareSecret(
       ([key, value]) =>
         data[key] === value ||
         (key === 'etcd-init.yaml' && !waits) ||
-        (key === 'etcd-cluster.yaml' && isMarked(Buffer.from(value, 'base64').toString('utf8'), text(key))),
+        (key === ETCD_MANIFEST_KEY && isMarked(Buffer.from(value, 'base64').toString('utf8'), text(key))),
     );
   return same ? { state: 'same', digest: sha256(text('files')) } : { state: 'other' };
 }

@@ -16,11 +16,10 @@ import { KEPT_KUBEADM_CONFIG } from '../../../hosts/paths';
 import { namesOf, type Master } from '../../../inputs/master';
 import type { Settings } from '../../../inputs/settings';
 import { allMasters } from '../../../kubernetes/api-endpoint';
-import { withImage } from '../../../kubernetes/etcd-version';
+import { withEtcdSettings } from '../../../kubernetes/etcd-manifests';
 import { type Part, ownCopy } from '../../../kubernetes/master-files';
 import { askNode, hasFiles, nodeShows } from '../../../kubernetes/master-node';
-import { MASTERS_NAMESPACE, masterSecret } from '../../../kubernetes/master-secret';
-import { withEtcdTuning } from '../../../kubernetes/timings';
+import { ETCD_MANIFEST_KEY, MASTERS_NAMESPACE, masterSecret } from '../../../kubernetes/master-secret';
 import { handVipOver } from './hand-vip-over';
 import { storeSecret } from './manifest-step';
 import { evidenceOn } from './master-condition';
@@ -198,10 +197,7 @@ export async function addressChangeOf(
   return { files, texts: {}, list };
 }
 
-/**
- * Gives the stored etcd manifest of the last of several masters the image and tuning of the settings. A lost manifest is restored
- * from it, and an older etcd cannot read the data. Nothing for a master without stored files, or without an API.
- */
+/** Updates this master's stored etcd manifest to the settings. No change if it has none, or the API does not answer. */
 export async function storeEtcdManifest(
   host: HostReader,
   settings: Settings,
@@ -209,10 +205,10 @@ export async function storeEtcdManifest(
 ): Promise<readonly Change[]> {
   if ((await host.stat(KEPT_KUBEADM_CONFIG)) === undefined) return [];
   const stored = await readStored(host, apiAccess(here), here.hostname);
-  const before = stored?.values.get('etcd-cluster.yaml')?.toString('utf8');
+  const before = stored?.values.get(ETCD_MANIFEST_KEY)?.toString('utf8');
   if (stored === undefined || before === undefined) return [];
-  const text = withEtcdTuning(withImage(before, settings.images.etcd), settings);
-  const change = { files: [], texts: { 'etcd-cluster.yaml': text }, list: stored.files };
+  const text = withEtcdSettings(before, settings);
+  const change = { files: [], texts: { [ETCD_MANIFEST_KEY]: text }, list: stored.files };
   return text === before ? [] : [storeChange(here, here, change)];
 }
 

@@ -27,11 +27,15 @@ import { step, type Step } from '../../../engine/step';
 import { KEEPALIVED_MANIFEST, KEPT_KUBEADM_CONFIG, MASTERS, KUBEADM_CONFIG } from '../../../hosts/paths';
 import type { Master } from '../../../inputs/master';
 import { peerAddress, peerUrl } from '../../../kubernetes/etcd-cluster';
-import { etcdPod, hasLearners, podFacts, WAITING_KIND } from '../../../kubernetes/etcd-manifests';
-import { withImage } from '../../../kubernetes/etcd-version';
+import {
+  etcdPod,
+  hasLearners,
+  podFacts,
+  WAITING_KIND,
+  withEtcdSettings,
+} from '../../../kubernetes/etcd-manifests';
 import { ownCopy, CONFIG_WITHOUT_TOKEN, ownDirectories } from '../../../kubernetes/master-files';
-import { attemptOf, masterSecret } from '../../../kubernetes/master-secret';
-import { withEtcdTuning } from '../../../kubernetes/timings';
+import { attemptOf, ETCD_MANIFEST_KEY, masterSecret } from '../../../kubernetes/master-secret';
 import { toYaml } from '../../../kubernetes/yaml';
 import { mastersCurrent } from '../../install/steps/masters-daemon';
 import { isStored, addressChangeOf, storeChange, type StoredChange } from '../../install/steps/store-masters';
@@ -83,17 +87,13 @@ async function changeOf(host: HostReader, readd: Readd, due: Due, stored: Stored
   );
   const first = stored.address !== due.master.address;
   const addresses = [...addressesSince(due.recorded.address, stored), due.master.address];
-  const cluster = stored.values.get('etcd-cluster.yaml')?.toString('utf8') ?? '';
+  const cluster = stored.values.get(ETCD_MANIFEST_KEY)?.toString('utf8') ?? '';
   return {
     ...change,
     texts: {
       address: due.master.address,
       ...(first ? { [ADDRESSES_KEY]: addresses.join(' ') } : {}),
-      // etcd's image, timings and quota may have changed since the manifest was stored. An older etcd cannot read the data.
-      'etcd-cluster.yaml': withEtcdTuning(
-        withImage(withNewAddresses(cluster, readd.addressChanges), readd.settings.images.etcd),
-        readd.settings,
-      ),
+      [ETCD_MANIFEST_KEY]: withEtcdSettings(withNewAddresses(cluster, readd.addressChanges), readd.settings),
       // Its etcd has started with the stored one.
       ...(attemptOf(stored.turn) !== undefined && !first
         ? {}

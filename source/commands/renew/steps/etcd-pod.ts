@@ -12,16 +12,13 @@ import type { Master } from '../../../inputs/master';
 import { askApi, listCondition, type Pod } from '../../../kubernetes/api';
 import { quorumOf, quorumText } from '../../../kubernetes/etcd-cluster';
 import { masterJob, deleteJob, jobPath } from '../../../kubernetes/master-job';
-import { MASTERS_NAMESPACE } from '../../../kubernetes/master-secret';
+import { ETCD_MANIFEST_KEY, MASTERS_NAMESPACE } from '../../../kubernetes/master-secret';
 import { jobOf } from '../../../kubernetes/names';
 import { toYaml } from '../../../kubernetes/yaml';
 import { handVipOver } from '../../install/steps/hand-vip-over';
 import { create } from '../../install/steps/manifest-step';
 import { storeChange } from '../../install/steps/store-masters';
 import { POD_TIMEOUT_MS } from './control-plane';
-
-/** The key in a master's Secret for the manifest that restores its etcd. */
-const STORED = 'etcd-cluster.yaml';
 
 /** A change to the manifest of a member. */
 export interface ManifestChange {
@@ -60,7 +57,7 @@ export function restartEtcd(record: ClusterRecord, master: Master, { id, what, c
         runs: await isMet(host, etcdRuns(record, master, what, change)),
         hasJob: !isHere && (await askApi(host, apiAccess(here), jobPath(job))).kind === 'found',
         own: texts.find(({ text }) => /^kind: Pod$/m.test(text)),
-        stored: found?.values.get(STORED)?.toString('utf8'),
+        stored: found?.values.get(ETCD_MANIFEST_KEY)?.toString('utf8'),
         files: found?.files ?? [],
       };
     },
@@ -69,7 +66,7 @@ export function restartEtcd(record: ClusterRecord, master: Master, { id, what, c
       const kept =
         renewed === undefined || renewed === stored
           ? []
-          : [storeChange(here, master, { files: [], texts: { [STORED]: renewed }, list: files })];
+          : [storeChange(here, master, { files: [], texts: { [ETCD_MANIFEST_KEY]: renewed }, list: files })];
       if (runs) return [kept, hasJob ? [awaitVoters(masters), deleteJob(job)] : []];
       const apiserver = apiserverHealthy(`the apiserver on ${hostname} is healthy`, master);
       const restarted = etcdRuns(record, master, what, change);
