@@ -23,7 +23,7 @@ import { summarize } from '../install/summary';
 import { restoreStages } from '../restore';
 import { unfinishedAttempt, attemptFor } from '../restore/attempt';
 import { decryptionOf } from '../restore/encryption';
-import { masterNamed, mastersThen, removedNotes } from '../restore/snapshot-masters';
+import { masterNamed, savedMasters, removedNotes } from '../restore/snapshot-masters';
 import { findSources } from '../restore/sources';
 import { giveUpStages } from '../restore/steps/restore-give-up';
 import { restoreNotes } from '../restore/steps/restore-start';
@@ -135,8 +135,8 @@ export async function restoreWork(
       refused: { code: 'restore-key-missing', message: `${source.id} ${missing}.`, hint },
     };
   }
-  const then = source.id === OWN || newHost !== undefined ? [] : await mastersThen(host, record, source.id);
-  const earlier = masterNamed(then, here.hostname)?.address ?? here.address;
+  const saved = source.id === OWN || newHost !== undefined ? [] : await savedMasters(host, record, source.id);
+  const earlier = masterNamed(saved, here.hostname)?.address ?? here.address;
   // The DaemonSet would not accept the node as that master.
   if (earlier !== here.address) {
     const message = `In ${source.id}, ${here.hostname} has the address ${earlier}, but this host has ${here.address}.`;
@@ -146,7 +146,7 @@ export async function restoreWork(
   const { known } = await findSources(host, record, args.snapshot === OWN ? undefined : args.snapshot);
   const attempt = await attemptFor(host, source, known);
   const lost = settings.others.map(({ hostname }) => hostname).join(', ');
-  const removed = removedNotes(record, then);
+  const removed = removedNotes(record, saved);
   const after = [
     `etcd has one voter, ${here.hostname}. ${source.loss}`,
     ...(lost === ''

@@ -129,7 +129,7 @@ async function ownAmong(host: HostReader, masters: readonly StoredMaster[]) {
   if (own === undefined)
     return problem('hostname', name, 'is not that of a master in the snapshot', `one of ${known}`);
   return assigned.some(({ address }) => address === own.address)
-    ? { ...own, hostname: name }
+    ? own
     : problem('address', assigned.map(({ address }) => address).join(', '), NOT_ITS, own.address);
 }
 

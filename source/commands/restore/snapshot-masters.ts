@@ -35,8 +35,8 @@ export async function mastersIn(
       };
 }
 
-/** The same before a restore of this cluster; [] if that is unknown, or the restore has begun already. */
-export async function mastersThen(
+/** The masters in a snapshot that is about to be restored; [] if they cannot be read, or the restore has begun. */
+export async function savedMasters(
   host: HostReader,
   record: ClusterRecord,
   snapshot: string,
@@ -49,19 +49,18 @@ export async function mastersThen(
 }
 
 /** What to do about the masters that were removed after a snapshot: its restore brings their nodes and records back. */
-export function removedNotes({ masters }: ClusterRecord, then: readonly StoredMaster[]): readonly string[] {
-  const names = then
-    .filter(one => !masters.some(({ hostname }) => masterNamed(then, hostname) === one))
-    .map(({ hostname }) => hostname);
+export function removedNotes({ masters }: ClusterRecord, saved: readonly StoredMaster[]): readonly string[] {
+  const current = new Set(masters.map(({ hostname }) => hostname));
+  const names = saved.map(({ hostname }) => hostname).filter(name => !current.has(name));
   if (names.length === 0) return [];
   return [
     `The snapshot is from before the removal of ${listed(names)}. After the restore, run \`kube-el7-install masters remove ${names.join(' ')}\` again.`,
   ];
 }
 
-/** One of those masters. The name of its Secret has room for only a part of a long hostname. */
+/** One of those masters. A Secret's name has room for any name of a node: 63 characters at most. */
 export function masterNamed(masters: readonly StoredMaster[], name: string): StoredMaster | undefined {
-  return masters.find(({ hostname }) => masterSecret('') + hostname === masterSecret(name));
+  return masters.find(({ hostname }) => hostname === name);
 }
 
 /** The `data` of a Secret as the apiserver stores it: runtime.Unknown.raw, which is a Secret, whose second field is a map. */
