@@ -111,6 +111,8 @@ export interface Diagnosis {
   readonly retryForS?: number;
   /** The best first; only if the quorum is lost. */
   readonly sources?: readonly RestoreSource[];
+  /** The id of the source that the command line names. */
+  readonly requested?: string;
 }
 
 export const CONDITION_WORDS: Readonly<Record<MemberCondition, string>> = {

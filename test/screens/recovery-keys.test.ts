@@ -204,6 +204,10 @@ describe('on the screen for a lost quorum', () => {
     ]);
   });
 
+  it('the snapshot that the command line names is selected first', () => {
+    expect(choiceOf(recovery({ ...lost, requested: snapshot.id }))?.source).toBe(snapshot.id);
+  });
+
   it("all letters, including q, y and c, are input while the cluster's name is typed", () => {
     const [next, effects] = after(typing, ...keys('q', 'y', 'c', 'b', 'r', 's'));
     expect([choiceOf(next)?.name.value, effects]).toEqual(['qycbrs', []]);

@@ -27,8 +27,8 @@ export function ticked(state: ScreensState): Next {
   return looks(state) && asking === undefined && state.now - at >= RECHECK_MS ? recheck(state) : [state];
 }
 
-/** The screen for a lost quorum, with a selected source: the one with this id, otherwise the first. */
-export function restoreScreen({ sources = [] }: Diagnosis, id?: string): ScreenOf<'restore'> {
+/** The screen for a lost quorum, with a selected source: the one with this id or from the command line, otherwise the first. */
+export function restoreScreen({ sources = [], requested }: Diagnosis, id = requested): ScreenOf<'restore'> {
   const source = sources.find(one => one.id === id) ?? sources[0];
   const choice = source && { source: source.id, typing: false, name: textField('') };
   return { kind: 'restore', top: 0, ...(choice === undefined ? {} : { choice }) };

@@ -56,6 +56,7 @@ export async function examine(
     readd: [],
     willDo: RESTORED,
     sources,
+    ...(also === undefined ? {} : { requested: also }),
     ...(mayGiveUp ? { mayGiveUp: true } : {}),
   };
 }

@@ -53,6 +53,11 @@ describe('if the quorum is lost', () => {
     expect(notes?.join(' ')).toContain('Lost: everything after revision 500');
   });
 
+  it('the diagnosis says which snapshot was named', async () => {
+    expect(await examine(lost(), SNAPSHOT)).toMatchObject({ requested: SNAPSHOT });
+    expect(await examine(lost())).not.toHaveProperty('requested');
+  });
+
   it("a new host with a copy of a master's files also gets the certificate timer", async () => {
     const firstStep = async (host: ReaddHost) =>
       (await recoveryWork(host, given({ acceptDataLoss: true, snapshot: SNAPSHOT }))).stages[0]?.steps[0]?.id;
