@@ -23,7 +23,7 @@ import { summarize } from '../install/summary';
 import { restoreStages } from '../restore';
 import { unfinishedAttempt, attemptFor } from '../restore/attempt';
 import { decryptionOf } from '../restore/encryption';
-import { masterNamed, savedMasters, removedNotes } from '../restore/snapshot-masters';
+import { masterNamed, savedMasters } from '../restore/snapshot-masters';
 import { findSources } from '../restore/sources';
 import { giveUpStages } from '../restore/steps/restore-give-up';
 import { restoreNotes } from '../restore/steps/restore-start';
@@ -135,7 +135,8 @@ export async function restoreWork(
       refused: { code: 'restore-key-missing', message: `${source.id} ${missing}.`, hint },
     };
   }
-  const saved = source.id === OWN || newHost !== undefined ? [] : await savedMasters(host, record, source.id);
+  const { masters: saved = [], notes: aboutMasters = [] } =
+    source.id === OWN || newHost !== undefined ? {} : await savedMasters(host, record, source.id);
   const earlier = masterNamed(saved, here.hostname)?.address ?? here.address;
   // The DaemonSet would not accept the node as that master.
   if (earlier !== here.address) {
@@ -146,7 +147,6 @@ export async function restoreWork(
   const { known } = await findSources(host, record, args.snapshot === OWN ? undefined : args.snapshot);
   const attempt = await attemptFor(host, source, known);
   const lost = settings.others.map(({ hostname }) => hostname).join(', ');
-  const removed = removedNotes(record, saved);
   const after = [
     `etcd has one voter, ${here.hostname}. ${source.loss}`,
     ...(lost === ''
@@ -154,7 +154,7 @@ export async function restoreWork(
       : [
           `${lost} must not come back with their old disks. Replace each with a newly installed host: run \`kube-el7-install prepare\` there, then the command that \`kube-el7-install join-command\` prints here, then \`kube-el7-install readd-member\` here.`,
         ]),
-    ...removed,
+    ...aboutMasters,
     ...restoreNotes(attempt),
     ...(newHost?.renews === true
       ? [`${here.hostname} renews the cluster's certificates automatically.`]
@@ -174,7 +174,7 @@ export async function restoreWork(
     stages: stageSequence(renewal, ...restoreStages(record, source, { attempt })),
     observers: [etcdMembers([here, ...settings.others])],
     summarize: () => summaryOf(host, settings, here, after),
-    notes: [diagnosis.summary, source.loss, ...removed, ...restoreNotes(attempt)],
+    notes: [diagnosis.summary, source.loss, ...aboutMasters, ...restoreNotes(attempt)],
   };
 }
 

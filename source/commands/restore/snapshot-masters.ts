@@ -35,21 +35,27 @@ export async function mastersIn(
       };
 }
 
-/** The masters in a snapshot that is about to be restored; [] if they cannot be read, or the restore has begun. */
+/** The masters in a snapshot that is about to be restored, and what the operator must know about them. None once the restore has begun. */
 export async function savedMasters(
   host: HostReader,
   record: ClusterRecord,
   snapshot: string,
-): Promise<readonly StoredMaster[]> {
+): Promise<{ readonly masters?: readonly StoredMaster[]; readonly notes?: readonly string[] }> {
   // A hardened cluster encrypts the stored files.
-  if (!storesFiles(record) || record.settings.hardened) return [];
-  if ((await unfinishedAttempt(host))?.source === snapshot) return [];
-  const stored = await mastersIn(host, record.settings, snapshot);
-  return 'unusable' in stored ? [] : stored;
+  if (!storesFiles(record) || record.settings.hardened) return {};
+  if ((await unfinishedAttempt(host))?.source === snapshot) return {};
+  const masters = await mastersIn(host, record.settings, snapshot);
+  return 'unusable' in masters
+    ? {
+        notes: [
+          `The snapshot's masters and addresses were not compared with the present ones: ${masters.unusable}.`,
+        ],
+      }
+    : { masters, notes: removedNotes(record, masters) };
 }
 
 /** What to do about the masters that were removed after a snapshot: its restore brings their nodes and records back. */
-export function removedNotes({ masters }: ClusterRecord, saved: readonly StoredMaster[]): readonly string[] {
+function removedNotes({ masters }: ClusterRecord, saved: readonly StoredMaster[]): readonly string[] {
   const current = new Set(masters.map(({ hostname }) => hostname));
   const names = saved.map(({ hostname }) => hostname).filter(name => !current.has(name));
   if (names.length === 0) return [];

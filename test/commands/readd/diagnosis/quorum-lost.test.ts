@@ -53,6 +53,13 @@ describe('if the quorum is lost', () => {
     expect(notes?.join(' ')).toContain('Lost: everything after revision 500');
   });
 
+  it("the notes say so if there is no room to read the snapshot's masters", async () => {
+    const host = lost().answer(/^sh -c [^]*# Starts etcd with a copy/, { code: 9, stdout: '685 600\n' });
+    const { stages, notes } = await recoveryWork(host, given({ acceptDataLoss: true, snapshot: SNAPSHOT }));
+    expect(stages.length).toBeGreaterThan(0);
+    expect(notes?.join(' ')).toMatch(/were not compared .* needs 685 MiB/);
+  });
+
   it('the diagnosis says which snapshot was named', async () => {
     expect(await examine(lost(), SNAPSHOT)).toMatchObject({ requested: SNAPSHOT });
     expect(await examine(lost())).not.toHaveProperty('requested');
