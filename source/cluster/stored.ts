@@ -88,6 +88,9 @@ export function storedFrom(values: StoredMaster['values'], hostname: string): St
   };
 }
 
+/** The key of the manifest from which a master's etcd is restored. */
+export const ETCD_MANIFEST_KEY = 'etcd-cluster.yaml';
+
 /** The key for the addresses that a master's files were stored for since its replacement began, oldest first, separated by spaces. */
 export const ADDRESSES_KEY = 'addresses';
 

@@ -18,9 +18,6 @@ export function masterSecretPath(hostname: string): string {
 /** The key of the Secret with the instruction for etcd's pod on that master. */
 export const TURN_KEY = 'etcd-turn';
 
-/** The key of the manifest from which that master's etcd is restored. */
-export const ETCD_MANIFEST_KEY = 'etcd-cluster.yaml';
-
 /** The key with the version whose upgrade was taken back: its control plane is replaced by an older one, which is refused otherwise. */
 export const TAKEN_BACK_KEY = 'taken-back';
 

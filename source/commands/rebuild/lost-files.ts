@@ -1,13 +1,12 @@
 import { posix } from 'node:path';
 import { write } from '../../engine/change';
 import { desiredStep, type Desired } from '../../changes/desired';
-import type { StoredMaster } from '../../cluster/stored';
+import { ETCD_MANIFEST_KEY, type StoredMaster } from '../../cluster/stored';
 import type { HostReader } from '../../engine/host';
 import { Secret } from '../../engine/secret';
 import type { Step } from '../../engine/step';
 import { ETCD_CLUSTER_MANIFEST, CONTROL_PLANE_MANIFESTS } from '../../hosts/paths';
 import { waitingText } from '../restore/data';
-import { ETCD_MANIFEST_KEY } from '../../kubernetes/master-secret';
 
 /** A file of a lost master, as it is written on its new host. */
 export interface LostFile {

@@ -1,5 +1,5 @@
 import { apiAccess } from '../../../cluster/access';
-import { listOf, type StoredFile } from '../../../cluster/stored';
+import { ETCD_MANIFEST_KEY, listOf, type StoredFile } from '../../../cluster/stored';
 import type { Change, Filling } from '../../../engine/change';
 import { sha256 } from '../../../engine/digest';
 import type { HostReader } from '../../../engine/host';
@@ -7,13 +7,7 @@ import type { Master } from '../../../inputs/master';
 import type { Settings } from '../../../inputs/settings';
 import { askApi, dataIn } from '../../../kubernetes/api';
 import { etcdCopy, keyOf, masterFilesOf, type MasterFile, type Part } from '../../../kubernetes/master-files';
-import {
-  ETCD_MANIFEST_KEY,
-  MASTERS_NAMESPACE,
-  masterSecret,
-  parseTurn,
-  TURN_KEY,
-} from '../../../kubernetes/master-secret';
+import { MASTERS_NAMESPACE, masterSecret, parseTurn, TURN_KEY } from '../../../kubernetes/master-secret';
 import { labelOf } from '../../../kubernetes/names';
 import { hasAppliedCopy, pathOf, type KubeObject } from '../../../kubernetes/objects';
 import { markIn, withMark } from '../../../kubernetes/renewal-mark';

@@ -6,7 +6,13 @@ import {
   withSums,
   type MasterChanges,
 } from '../../../cluster/address-change';
-import { listOf, readStored, type StoredFile, type StoredMaster } from '../../../cluster/stored';
+import {
+  ETCD_MANIFEST_KEY,
+  listOf,
+  readStored,
+  type StoredFile,
+  type StoredMaster,
+} from '../../../cluster/stored';
 import { type Change, type Question, type Filling, until } from '../../../engine/change';
 import { sha256 } from '../../../engine/digest';
 import type { FailureReport } from '../../../engine/failure';
@@ -19,7 +25,7 @@ import { allMasters } from '../../../kubernetes/api-endpoint';
 import { withEtcdSettings } from '../../../kubernetes/etcd-manifests';
 import { type Part, ownCopy } from '../../../kubernetes/master-files';
 import { askNode, hasFiles, nodeShows } from '../../../kubernetes/master-node';
-import { ETCD_MANIFEST_KEY, MASTERS_NAMESPACE, masterSecret } from '../../../kubernetes/master-secret';
+import { MASTERS_NAMESPACE, masterSecret } from '../../../kubernetes/master-secret';
 import { handVipOver } from './hand-vip-over';
 import { storeSecret } from './manifest-step';
 import { evidenceOn } from './master-condition';

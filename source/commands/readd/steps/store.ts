@@ -12,6 +12,7 @@ import {
 import { clusterConfiguration, writeClusterConfiguration } from '../../../cluster/configuration';
 import { etcdView, type EtcdView } from '../../../cluster/etcd-view';
 import {
+  ETCD_MANIFEST_KEY,
   ADDRESSES_KEY,
   addressesSince,
   readStored,
@@ -35,7 +36,7 @@ import {
   withEtcdSettings,
 } from '../../../kubernetes/etcd-manifests';
 import { ownCopy, CONFIG_WITHOUT_TOKEN, ownDirectories } from '../../../kubernetes/master-files';
-import { attemptOf, ETCD_MANIFEST_KEY, masterSecret } from '../../../kubernetes/master-secret';
+import { attemptOf, masterSecret } from '../../../kubernetes/master-secret';
 import { toYaml } from '../../../kubernetes/yaml';
 import { mastersCurrent } from '../../install/steps/masters-daemon';
 import { isStored, addressChangeOf, storeChange, type StoredChange } from '../../install/steps/store-masters';

@@ -1,7 +1,7 @@
 import { apiAccess } from '../../../cluster/access';
 import { apiserverHealthy, awaitVoters, withQuorum } from '../../../cluster/etcd-health';
 import { storesFiles, type ClusterRecord } from '../../../cluster/record';
-import { storedFor } from '../../../cluster/stored';
+import { ETCD_MANIFEST_KEY, storedFor } from '../../../cluster/stored';
 import { isMet } from '../../../engine/condition';
 import { until, write } from '../../../engine/change';
 import type { HostReader } from '../../../engine/host';
@@ -12,7 +12,7 @@ import type { Master } from '../../../inputs/master';
 import { askApi, listCondition, type Pod } from '../../../kubernetes/api';
 import { quorumOf, quorumText } from '../../../kubernetes/etcd-cluster';
 import { masterJob, deleteJob, jobPath } from '../../../kubernetes/master-job';
-import { ETCD_MANIFEST_KEY, MASTERS_NAMESPACE } from '../../../kubernetes/master-secret';
+import { MASTERS_NAMESPACE } from '../../../kubernetes/master-secret';
 import { jobOf } from '../../../kubernetes/names';
 import { toYaml } from '../../../kubernetes/yaml';
 import { handVipOver } from '../../install/steps/hand-vip-over';
