@@ -204,10 +204,6 @@ describe('on the screen for a lost quorum', () => {
     ]);
   });
 
-  it('the snapshot that the command line names is selected first', () => {
-    expect(choiceOf(recovery({ ...lost, requested: snapshot.id }))?.source).toBe(snapshot.id);
-  });
-
   it("all letters, including q, y and c, are input while the cluster's name is typed", () => {
     const [next, effects] = after(typing, ...keys('q', 'y', 'c', 'b', 'r', 's'));
     expect([choiceOf(next)?.name.value, effects]).toEqual(['qycbrs', []]);
@@ -243,7 +239,8 @@ describe('on the screen for a lost quorum', () => {
     expect([choiceOf(next), effects]).toMatchObject([{ source: 'member', typing: true }, []]);
   });
 
-  it('the source stays selected after returning from its plan', () => {
+  it('a source is selected if the command line names it, and after returning from its plan', () => {
+    expect(choiceOf(recovery({ ...lost, requested: snapshot.id }))?.source).toBe(snapshot.id);
     const shown = after(state, ...keys('down', 'c'))[0];
     expect(choiceOf(after(shown, key('b'))[0])).toMatchObject({ source: snapshot.id, typing: false });
   });
