@@ -6,6 +6,8 @@ export interface EtcdCause {
   readonly damaged?: boolean;
   /** Other programs print it too, so it counts only in etcd's log. */
   readonly common?: boolean;
+  /** A healthy etcd logs it too. Unless the line is fatal, it counts only if etcd has not got past it. */
+  readonly passing?: boolean;
 }
 
 const REPAIR =
@@ -37,6 +39,8 @@ export const CAUSES: readonly EtcdCause[] = [
     pattern:
       /file already locked|failed to open database: (?:bolt: )?timeout|is flocked by another|holds the file lock|waiting for the lock|database file is locked/,
     code: 'etcd-locked',
+    // etcd says so for any database that takes ten seconds to open (etcdserver/backend.go).
+    passing: true,
     what: 'another etcd process is using its data',
     hint: 'Check `ps -C etcd -o pid,args` and `fuser -v /var/lib/etcd/member/snap/db`, and stop the wrong one.',
   },
@@ -92,6 +96,14 @@ export const CAUSES: readonly EtcdCause[] = [
     hint: 'Check `ls -la /var/lib/etcd /var/lib/etcd/member`: the line names it. Move it elsewhere.',
   },
   {
+    // "resource busy" means that the WAL has its own disk, which is not mounted (etcd-manifests.ts).
+    // A running etcd lists its directories every 30 s, and exits if they are gone (etcdserver/server.go, purgeFile).
+    pattern: /has already been bootstrapped|create WAL.*resource busy|failed to purge .*no such file/i,
+    code: 'etcd-data-gone',
+    what: 'it is a member of the cluster, but its own data is gone',
+    hint: 'Restore its disk if possible. Otherwise, run `kube-el7-install readd-member` on another master. For a new cluster: move an old /var/lib/etcd elsewhere on every master, and run again.',
+  },
+  {
     pattern: /snapshot file doesn't exist|failed to find database snapshot file|of the backend is missing/,
     code: 'etcd-database-missing',
     what: 'its database is missing, or is older than its log',
@@ -139,13 +151,6 @@ export const CAUSES: readonly EtcdCause[] = [
     what: "its snapshot of raft's state is damaged",
     hint: REPAIR,
     damaged: true,
-  },
-  {
-    // "resource busy" means that the WAL has its own disk, which is not mounted (etcd-manifests.ts).
-    pattern: /has already been bootstrapped|create WAL.*resource busy/i,
-    code: 'etcd-data-gone',
-    what: 'it is a member of the cluster, but its own data is gone',
-    hint: 'Restore its disk if possible. Otherwise, run `kube-el7-install readd-member` on another master. For a new cluster: move an old /var/lib/etcd elsewhere on every master, and run again.',
   },
   {
     pattern: /cluster ID mismatch/i,

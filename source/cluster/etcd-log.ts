@@ -30,6 +30,8 @@ const DEADLY =
   /^(?:panic: |fatal error: |unexpected fault address|runtime: out of memory|flag provided but|invalid value |error verifying flags)/;
 /** Go's stack trace, which does not contain the cause. */
 const TRACE = /^(?:\[signal |goroutine \d+ |\s|\S+\(.*\)$|created by |exit status )/;
+/** A healthy etcd logs this for each old log file that it still needs (fileutil/purge.go, since 3.4.22 and 3.5.6). */
+const ROUTINE = /failed to lock file/;
 const NESTED = /invalid memory address/;
 /** A Go runtime error does not say where it occurred. PLACE matches a line of its stack trace outside of Go's own packages. */
 const RUNTIME_ERROR = /^panic: runtime error: /;
@@ -73,12 +75,17 @@ const LOOK = 'Fix the cause that its last line shows, then check again.';
 /** The latest line with a known cause; more specific causes come first. Damage counts only in a fatal line, because etcd also logs damage that it repaired. */
 function first(lines: readonly Line[], causes: readonly EtcdCause[]): EtcdLogCause | undefined {
   for (const cause of causes) {
-    const found = [...lines]
-      .reverse()
-      .find(({ text, deadly }) => (deadly || cause.damaged !== true) && cause.pattern.test(text));
+    const counts = (line: Line): boolean =>
+      line.deadly || (cause.damaged !== true && (cause.passing !== true || isWaiting(lines, line)));
+    const found = [...lines].reverse().find(line => cause.pattern.test(line.text) && counts(line));
     if (found !== undefined) return causeOf(cause, found.text);
   }
   return undefined;
+}
+
+/** Whether etcd has logged nothing after this line, except that it waits. */
+function isWaiting(lines: readonly Line[], line: Line): boolean {
+  return lines.slice(lines.indexOf(line) + 1).every(({ text }) => text.includes('waiting for it to'));
 }
 
 function causeOf({ code, what, hint, damaged = false }: EtcdCause, line: string): EtcdLogCause {
@@ -95,7 +102,7 @@ function linesOf(log: string): readonly Line[] {
 }
 
 function lineOf(text: string): readonly Line[] {
-  if (text === '') return [];
+  if (text === '' || ROUTINE.test(text)) return [];
   if (text.startsWith('{')) return jsonLine(text);
   const [, level, message] = CAPNSLOG.exec(text) ?? [];
   if (message !== undefined) return level === 'D' ? [] : [{ text: message, deadly: level === 'C' }];

@@ -8,6 +8,14 @@ function logOf(name: string): string {
   return readFileSync(join(__dirname, '../fixtures/etcd-logs', `${name}.log`), 'utf8');
 }
 
+/** Logged every 30 s by a healthy etcd with more than five log files. */
+const IN_USE = '{"level":"warn","msg":"failed to lock file","error":"fileutil: file already locked"}';
+/** Logged after ten seconds, whether the database is locked or only large. */
+const SLOW = [
+  '2026-11-30 12:57:50.47 W | etcdserver: another etcd process is using "/x/db" and holds the file lock, or loading backend file is taking >10 seconds',
+  '2026-11-30 12:57:50.47 W | etcdserver: waiting for it to exit before starting...',
+].join('\n');
+
 describe('the cause of an etcd failure', () => {
   it.each([
     ['nosnap-3.4', 'etcd-database-missing', /snapshot file doesn't exist/],
@@ -187,6 +195,13 @@ describe('the cause of an etcd failure', () => {
       'etcd-not-a-member',
       false,
     ],
+    [SLOW, 'etcd-locked', false],
+    [
+      `${IN_USE}\n2026-11-30 12:58:20.47 C | etcdserver: failed to purge snap file open /x/snap: no such file or directory`,
+      'etcd-data-gone',
+      false,
+    ],
+    [`${SLOW}\npanic: something that nobody knows yet`, 'etcd-ended', false],
     ['panic: something that nobody knows yet', 'etcd-ended', false],
   ])('is recognized from %s', (log, code, damaged) => {
     expect(etcdLogCause(log)).toMatchObject({ code, damaged });
@@ -241,6 +256,8 @@ describe('the cause of an etcd failure', () => {
     '2026-11-30 12:57:50.47 I | etcdserver: repaired WAL error (unexpected EOF)',
     '2026-11-30 12:57:50.47 W | snap: cannot rename broken snapshot file x.snap to x.snap.broken: crc mismatch',
     '{"level":"warn","msg":"failed to read a snap file","error":"snap: empty snapshot"}',
+    IN_USE,
+    `${SLOW}\n2026-11-30 12:58:02.11 I | etcdserver: recovered store from snapshot at index 10001`,
   ])('is not reported for a line that etcd recovers from: %s', line => {
     expect(etcdLogCause(line)).toBeUndefined();
   });
