@@ -41,6 +41,16 @@ export async function readStored(
   return storedIn(await ask(host, access, hostname), hostname);
 }
 
+/** The same, but 'absent' if the API says that there are none. */
+export async function findStored(
+  host: HostReader,
+  access: ApiAccess,
+  hostname: string,
+): Promise<StoredMaster | 'absent' | undefined> {
+  const answer = await ask(host, access, hostname);
+  return answer.kind === 'absent' ? 'absent' : storedIn(answer, hostname);
+}
+
 /**
  * The same for a step, which must not treat a missing answer as absence; undefined if there are none.
  * Throws the Failure "cluster-silent" after half a minute without an answer.
@@ -104,10 +114,15 @@ export function addressesSince(recorded: string, stored: StoredMaster): readonly
   return [...new Set([recorded, ...since, stored.address])].filter(address => address !== '');
 }
 
+/** Whether the files include the cluster's record, which an installation stores last. */
+export function hasRecord({ files }: StoredMaster): boolean {
+  return files.some(({ path }) => path === KEPT_KUBEADM_CONFIG);
+}
+
 /** Adds this host's record if the cluster has none, as after a restore from a snapshot of an unfinished installation. */
 export async function withRecord(host: HostReader, stored: StoredMaster): Promise<StoredMaster> {
   const path = KEPT_KUBEADM_CONFIG;
-  if (stored.files.some(file => file.path === path)) return stored;
+  if (hasRecord(stored)) return stored;
   const text = (await host.read(path)) ?? (await host.read(CONFIG_WITHOUT_TOKEN));
   if (text === undefined) return stored;
   const key = keyOf(path);

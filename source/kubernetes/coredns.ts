@@ -190,10 +190,18 @@ function hostsOf(pods: readonly Pod[], condition = 'Ready'): readonly string[] {
     .flatMap(({ spec }) => spec?.nodeName ?? []);
 }
 
-/** The same, read from the cluster; undefined without an answer. */
-export async function dnsHosts(host: HostReader, access: ApiAccess): Promise<readonly string[] | undefined> {
+/**
+ * The same, read from the cluster; undefined without an answer. Only `nodes` count, if they are known: the pods of a deleted node
+ * stay Ready for up to a minute (pkg/controller/podgc).
+ */
+export async function dnsHosts(
+  host: HostReader,
+  access: ApiAccess,
+  nodes: Promise<readonly Node[] | undefined>,
+): Promise<readonly string[] | undefined> {
   const pods = items(await askApi(host, access, `${PODS}?labelSelector=${encodeURIComponent(LABEL)}`));
-  return pods && hostsOf(pods as readonly Pod[]);
+  const names = (await nodes)?.map(({ metadata }) => metadata.name);
+  return pods && hostsOf(pods as readonly Pod[]).filter(name => names?.includes(name) ?? true);
 }
 
 /** The condition that one replica is ready, and another one on another host is ready too, or was when that host last reported. */

@@ -42,6 +42,7 @@ export const CODES = {
   'pod-restarts': 'warning',
   'registry-silent': 'warning',
   'image-missing': 'warning',
+  'files-not-stored': 'warning',
   'files-differ': 'warning',
   'object-missing': 'warning',
   'node-address': 'warning',

@@ -8,18 +8,22 @@ export const installRecipe: Recipe = {
     return [...checks(settings, 'install'), ...checksOver(settings, others)];
   },
   async work(settings, host) {
-    const [{ stages }, { masterHere }, { summarize }, { planNotes }, { etcdMembers }, { masters }] =
-      await Promise.all([
-        import('./index'),
-        import('../../inputs/own-address'),
-        import('./summary'),
-        import('./summary'),
-        import('../../cluster/observers/etcd-members'),
-        import('../../cluster/observers/masters'),
-      ]);
+    const [
+      { stages, storeLastMaster },
+      { masterHere },
+      { summarize, planNotes },
+      { etcdMembers },
+      { masters },
+    ] = await Promise.all([
+      import('./index'),
+      import('../../inputs/own-address'),
+      import('./summary'),
+      import('../../cluster/observers/etcd-members'),
+      import('../../cluster/observers/masters'),
+    ]);
     const master = await masterHere(host, settings);
     return {
-      stages: stages(settings, master),
+      stages: stages(settings, master, await storeLastMaster(host, settings, master)),
       observers: [
         etcdMembers([master, ...settings.others]),
         ...(settings.others.length === 0 ? [] : [masters(settings, master)]),

@@ -32,13 +32,14 @@ const ROLE = 'node-role.kubernetes.io/';
 
 /** The information for the operator at the end, read from the host and the cluster. */
 export async function summarize(host: HostReader, settings: Settings, master: Master): Promise<Summary> {
+  const asked = askNodes(host, apiAccess(master));
   const [nodeList = [], certificates, hash, endpoint, holder, on] = await Promise.all([
-    askNodes(host, apiAccess(master)),
+    asked,
     expiries(host, settings),
     caHash(host),
     joinEndpoint(host, settings, master),
     vipHolder(host, settings, master),
-    dnsHosts(host, apiAccess(master)),
+    dnsHosts(host, apiAccess(master), asked),
   ]);
   const nodes = nodeList.map(shown);
   const ready = nodes.filter(({ status }) => status === 'Ready').length;

@@ -11,13 +11,11 @@ import { etcdSwap } from '../install/steps/etcd-swap';
 import { etcdctl } from '../install/steps/etcdctl';
 import { clusterInfo, joinCommand, joinToken } from '../install/steps/join';
 import { endLease, takeLease } from '../install/steps/lease';
-import { masterFiles } from '../install/steps/master-files';
-import { mastersDaemon } from '../install/steps/masters-daemon';
 import { isNamed, kubeProxies, flannel } from '../install/steps/pod-network';
 import { otherMaster } from '../install/steps/other-masters';
 import { ownEtcd } from '../install/steps/own-etcd';
 import { pullImages } from '../install/steps/pull-images';
-import { storeMasters } from '../install/steps/store-masters';
+import { storeSingleMaster } from '../install/steps/store-single-master';
 import { swapsEnd } from '../install/steps/swap-job';
 import { verifyCluster } from '../install/steps/verify-cluster';
 import { verifyEtcd } from '../install/steps/verify-etcd';
@@ -52,7 +50,7 @@ export function additionStages(readd: Readd, alone: boolean): readonly Stage[] {
       title: `Prepare the cluster for ${names}`,
       steps: sequence(
         takeLease(readd, 'masters add'),
-        alone ? firstOfSeveral(readd) : [],
+        alone ? storeSingleMaster(settings, here) : [],
         ...masters.map(one => enroll(lineup, here, one)),
         readdProgram(readd),
         joinToken(settings, here),
@@ -134,17 +132,6 @@ export function vipStage({ settings, here }: Readd): Stage {
       vipRecord(alone, here),
     ),
   };
-}
-
-/** Gives a single master the cluster objects that an installation with several masters creates. */
-function firstOfSeveral({ settings, here }: Readd): readonly Step[] {
-  const alone = { ...settings, others: [] };
-  return sequence(
-    masterFiles(alone, here),
-    storeMasters(alone, here, 'begin'),
-    mastersDaemon(alone, here),
-    storeMasters(alone, here, 'end'),
-  );
 }
 
 /** Removes masters one at a time, and then from everything that names them; the cluster's record is updated last. */

@@ -20,11 +20,11 @@ import { recordedSettings, summaryOf, withHolder } from '../readd/recipe';
 import { apiAccess } from '../../cluster/access';
 import { etcdMembers } from '../../cluster/observers/etcd-members';
 import { masters } from '../../cluster/observers/masters';
-import { storedFor } from '../../cluster/stored';
+import { hasRecord, storedFor } from '../../cluster/stored';
 import { check, fatal, ok, type Check, refusing } from '../../engine/check';
 import { stageSequence } from '../../engine/schedule';
 import { listed } from '../../engine/format';
-import { KEPT_KUBEADM_CONFIG, KUBELET_CONF, SNAPSHOTS } from '../../hosts/paths';
+import { KUBELET_CONF, SNAPSHOTS } from '../../hosts/paths';
 import { apiEndpoint, localEndpoint } from '../../kubernetes/api-endpoint';
 import { spare } from '../../kubernetes/etcd-cluster';
 import { askNodes } from '../../kubernetes/master-node';
@@ -32,7 +32,15 @@ import { keepalivedRestarts } from '../readd/check';
 import { survey } from '../readd/diagnosis/survey';
 import type { Readd } from '../readd/plan';
 import { additionStages, removalEnd, removalStages, verifyStage, vipStage } from '.';
-import { additionOf, BEFORE_REMOVING, recordWith, removalOf, type Planned, type Removal } from './plan';
+import {
+  additionOf,
+  BEFORE_REMOVING,
+  recordWith,
+  removalOf,
+  removedNotes,
+  type Planned,
+  type Removal,
+} from './plan';
 import { neededFiles } from './needed-files';
 import { enrolledOnly } from './steps/enroll';
 
@@ -231,7 +239,7 @@ async function additionWork(host: HostReader, settings: Settings, args: Argument
     storedFor(host, apiAccess(readd.here), readd.here.hostname),
     recordOf(host),
   ]);
-  const alone = stored?.files.some(({ path }) => path === KEPT_KUBEADM_CONFIG) !== true;
+  const alone = stored === undefined || !hasRecord(stored);
   const stages = args.words === undefined ? [verifyStage(readd)] : additionStages(readd, alone);
   const left = args.answers.vip === undefined ? [] : await nodesLeft(host, readd);
   if (before.vip !== undefined) return workOf(host, readd, { stages, notes }, left);
@@ -260,21 +268,16 @@ async function removalWork(host: HostReader, args: Arguments): Promise<Work> {
     const done = [`${listed(args.words ?? [])}: already removed.`];
     return workOf(host, readd, { stages: removalEnd(planned), notes: done }, done);
   }
-  const names = listed(order.masters.map(({ hostname }) => hostname));
-  const left = listed(alive.map(({ hostname }) => hostname));
-  const rest =
-    alive.length === 0
-      ? `${names} must not come back with the old disk: its kubelet would register again. If it still runs, run \`kube-el7-install reset\` there.`
-      : `Afterwards, run \`kube-el7-install reset\` on ${left}: the rest of its control plane still runs there.`;
+  const rest = removedNotes(order.masters, alive);
   const renewal = await takeOverRenewal(host, readd.settings, readd.here);
   return workOf(
     host,
     readd,
     {
       stages: removalStages({ ...planned, readd }, renewal.steps),
-      notes: [...notes, ...renewal.notes, rest],
+      notes: [...notes, ...renewal.notes, ...rest],
     },
-    [rest],
+    rest,
   );
 }
 

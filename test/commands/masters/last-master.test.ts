@@ -1,12 +1,15 @@
 import { beforeAll, expect, it } from 'vitest';
 import { recordOf } from '../../../source/cluster/record';
 import { etcd } from '../../../source/commands/install/steps/etcd';
+import { storeLastMaster } from '../../../source/commands/install/steps/store-single-master';
+import { removedNotes } from '../../../source/commands/masters/plan';
 import { addRecipe } from '../../../source/commands/masters/recipe';
 import { restoreWork } from '../../../source/commands/readd/recipe';
 import { renewalWork } from '../../../source/commands/renew/recipe';
 import {
   ETCD_CLUSTER_MANIFEST,
   KEPT_KUBEADM_CONFIG,
+  KUBEADM_CONFIG,
   KUBELET_CONFIG,
   PKI,
   TILLER_CA,
@@ -91,6 +94,25 @@ it('an installation that changes the etcd of the last of several masters stores 
   await perform(first, host);
   expect(host.secrets.get('master1')?.get('etcd-cluster.yaml')).toContain(`image: ${image}`);
   expect(others).toContainEqual(expect.objectContaining({ path: ETCD_CLUSTER_MANIFEST }));
+});
+
+it('an installation stores the files of the last of several masters again, but only if they are missing', async () => {
+  const host = alone(new RenewHost(left));
+  const { settings, here } = await recordOf(host);
+  expect(await storeLastMaster(host, settings, here)).toEqual([]);
+  host.secrets.clear();
+  host.turns.clear();
+  host.put(KUBEADM_CONFIG, host.text(KEPT_KUBEADM_CONFIG) ?? '');
+  await apply(await storeLastMaster(host, settings, here), host);
+  expect(host.kept('master1', `${PKI}/ca.key`)).toBe(host.text(`${PKI}/ca.key`));
+  expect(host.turns.get('master1')).toBe('cluster');
+  expect(await storeLastMaster(host, settings, here)).toEqual([]);
+});
+
+it('the removal of a dead and a running master says what to do about each', () => {
+  const [, dead, running] = MASTERS;
+  const notes = removedNotes(MASTERS.slice(1), MASTERS.slice(2));
+  expect(notes.map(note => note.match(/master\d/g))).toEqual([[running.hostname], [dead.hostname]]);
 });
 
 it('a master that is added gets the files of a tiller that was installed on the last of several', async () => {

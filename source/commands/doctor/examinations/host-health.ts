@@ -1,6 +1,7 @@
 import { apiAccess } from '../../../cluster/access';
 import { aboutCopies, manifestCopies, manifestsWithProxy } from '../../../cluster/manifest-copies';
-import { listOf, readStored, type StoredMaster } from '../../../cluster/stored';
+import { storesFiles } from '../../../cluster/record';
+import { findStored, listOf, type StoredMaster } from '../../../cluster/stored';
 import type { HostReader } from '../../../engine/host';
 import { sha256 } from '../../../engine/digest';
 import type { Nested } from '../../../engine/nested';
@@ -9,6 +10,7 @@ import { listed } from '../../../engine/format';
 import { readUnit, type Unit } from '../../../hosts/ask';
 import { masterReport } from '../../../kubernetes/master-node';
 import { MASTERS_SELECTOR } from '../../../kubernetes/master-objects';
+import { masterSecret } from '../../../kubernetes/master-secret';
 import { runtime } from '../../../runtime';
 import { diskSpace } from '../../install/checks/disk-space';
 import { kernel } from '../../install/checks/kernel';
@@ -174,6 +176,8 @@ interface Drift {
   readonly changed: readonly string[];
   /** The master has not received the latest files yet. */
   readonly outdated: boolean;
+  /** The cluster has no Secret for it. */
+  readonly absent?: true;
 }
 
 /** Whether each master has the files that the cluster stores to repair it. */
@@ -185,8 +189,10 @@ export const files = examination<readonly Drift[]>({
     if (found === undefined) return undefined;
     const drifts = await Promise.all(
       record.masters.map(async ({ hostname: name }): Promise<readonly Drift[]> => {
-        const stored = await readStored(host, apiAccess(record.here), name);
-        if (stored === undefined) return [];
+        const stored = await findStored(host, apiAccess(record.here), name);
+        if (stored === 'absent' && storesFiles(record))
+          return [{ name, missing: [], changed: [], outdated: true, absent: true }];
+        if (stored === undefined || stored === 'absent') return [];
         const node = found.find(({ metadata }) => metadata.name === name);
         const report = node && masterReport(node);
         const own = name === record.here.hostname ? await compared(host, stored) : undefined;
@@ -203,7 +209,8 @@ export const files = examination<readonly Drift[]>({
     if (differ.length === 0) {
       return all.length === 0 ? [] : well('all masters match their stored files');
     }
-    return differ.map(({ name, missing, changed }) => {
+    return differ.map(({ name, missing, changed, absent }) => {
+      if (absent) return notStored(name);
       const what = [
         ...(missing.length === 0 ? [] : [`missing: ${missing.join(', ')}`]),
         ...(changed.length === 0 ? [] : [`changed: ${changed.join(', ')}`]),
@@ -218,6 +225,14 @@ export const files = examination<readonly Drift[]>({
     });
   },
 });
+
+function notStored(name: string): Found {
+  return problem(
+    'files-not-stored',
+    `The cluster lacks the Secret ${masterSecret(name)} with the files of ${name}. Without it, that master cannot be repaired, replaced or upgraded.`,
+    'Run `kube-el7-install` again on the first master: it stores them again.',
+  );
+}
 
 async function compared(
   host: HostReader,

@@ -177,9 +177,12 @@ export const objects = examination<ReadObjects>({
 export const dns = examination({
   id: 'dns',
   title: 'DNS',
-  read: async (host, { record: { here, settings } }) => {
+  read: async (host, { record: { here, settings }, nodes }) => {
     const access = apiAccess(here);
-    const [placement, hosts] = await Promise.all([readPlacement(host, access), dnsHosts(host, access)]);
+    const [placement, hosts] = await Promise.all([
+      readPlacement(host, access),
+      dnsHosts(host, access, nodes),
+    ]);
     if (hosts === undefined) return undefined;
     return { placement, hosts, other: hosts.length === 0 && (await otherDnsAnswers(host, settings, here)) };
   },

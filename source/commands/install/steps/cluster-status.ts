@@ -21,7 +21,7 @@ export function clusterStatus(settings: Settings, master: Master, left: readonly
   const all = allMasters(settings, master);
   return step({
     id: 'cluster-status',
-    title: "Add the masters to kubeadm's ClusterStatus",
+    title: `${left.length === 0 ? 'Add the masters to' : 'Update the masters in'} kubeadm's ClusterStatus`,
     probe: async host => {
       const [status, joined] = await Promise.all([readStatus(host, master), joinedOf(host, master, all)]);
       return {
