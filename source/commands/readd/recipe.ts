@@ -148,7 +148,8 @@ export async function restoreWork(
   const attempt = await attemptFor(host, source, known);
   const lost = settings.others.map(({ hostname }) => hostname).join(', ');
   const after = [
-    `etcd has one voter, ${here.hostname}. ${source.loss}`,
+    `etcd has one voter, ${here.hostname}.`,
+    source.loss,
     ...(lost === ''
       ? []
       : [

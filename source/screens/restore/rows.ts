@@ -11,7 +11,7 @@ import { fieldRow } from '../frame/text-field';
 import { listRows, MARK, type ListItem } from '../list/list';
 import { examinedRows, diagnosisRows, noticeRows, verdictRows } from '../recovery/rows';
 import type { RestoreChoice, ScreenOf, ScreensState } from '../state';
-import { shorten, textWidth, wrap } from '../terminal/width';
+import { fit, shorten, textWidth, wrap } from '../terminal/width';
 
 /** The number of visible sources. */
 const LISTED = 3;
@@ -31,14 +31,19 @@ function sourceText(source: RestoreSource): string {
   return `${sourceName(source)}: revision ${source.revision}, ${utc(source.time)} UTC${size}`;
 }
 
-function sourceItem(source: RestoreSource, columns: number): ListItem {
-  const end = figures(source);
-  return { text: `${shorten(sourceName(source), columns - textWidth(end) - MARK - 3)}   ${end}` };
+/** The names in one column, and the figures in another. */
+function sourceItems(sources: readonly RestoreSource[], columns: number): readonly ListItem[] {
+  const widest = (textOf: (source: RestoreSource) => string): number =>
+    Math.max(...sources.map(source => textWidth(textOf(source))));
+  const width = Math.min(widest(sourceName), columns - widest(figures) - MARK - 3);
+  return sources.map(source => ({
+    text: `${fit(shorten(sourceName(source), width), width)}   ${figures(source)}`,
+  }));
 }
 
 function sourceRows(sources: readonly RestoreSource[], chosen: string, columns: number): readonly Row[] {
   const marked = sources.findIndex(({ id }) => id === chosen);
-  const items = sources.map(source => sourceItem(source, columns));
+  const items = sourceItems(sources, columns);
   const rest = sources.length - LISTED;
   const more = rest > 0 ? ` (${marked + 1} of ${sources.length})` : '';
   return [
@@ -57,6 +62,10 @@ function gone(found: Diagnosis): string {
       .map(({ name }) => name)
       .filter(name => name !== found.here),
   );
+}
+
+function isSingle({ members }: Diagnosis): boolean {
+  return members.length === 1;
 }
 
 function neverBack(found: Diagnosis): string {
@@ -85,8 +94,8 @@ export function lostRows(state: ScreensState, { choice }: ScreenOf<'restore'>): 
     return [
       [{ text: ` ✘ The cluster ${found.cluster} is about to be restored`, bold: true, tone: 'bad' }],
       ...row('From', sourceText(source)),
-      ...row('Loss', source.loss),
-      ...row('Lost hosts', neverBack(found)),
+      ...row('Data', source.loss),
+      ...(isSingle(found) ? [] : row('Lost hosts', neverBack(found))),
       ...diagnosisRows({ ...found, summary: '', quorum: [], willDo: willDo(found) }, columns).slice(1),
     ];
   }
@@ -99,17 +108,15 @@ export function lostRows(state: ScreensState, { choice }: ScreenOf<'restore'>): 
   ];
 }
 
-function promptRows(
-  { name, notice }: RestoreChoice,
-  { cluster }: Diagnosis,
-  columns: number,
-): readonly Row[] {
+function promptRows({ name, notice }: RestoreChoice, found: Diagnosis, columns: number): readonly Row[] {
+  const { cluster } = found;
+  const only = isSingle(found) ? 'etcd cannot be repaired' : 'they are lost for good';
   const armed = name.value === cluster;
   const below = armed ? '▲ enter starts the restore, with the loss shown above' : (notice ?? '');
   return [
     [
       {
-        text: shorten(` Only if they are lost for good: type the cluster's name, ${cluster}`, columns),
+        text: shorten(` Only if ${only}: type the cluster's name, ${cluster}`, columns),
         bold: true,
       },
     ],

@@ -237,7 +237,8 @@ export function endRows(state: ScreensState): readonly Row[] {
   const { changed = 0, unchanged = 0, ms = 0, summary } = run.end ?? {};
   const room = size.columns - END_LABEL - 1;
   const row = (label: string, lines: readonly string[]) => labelledRows(label, lines, END_LABEL);
-  const notes = summary?.notes ?? state.notes ?? [];
+  // The loss has a row of its own.
+  const notes = (summary?.notes ?? state.notes ?? []).filter(note => note !== restored?.loss);
   const after = next(state);
   return [
     ...wrap(`✔ ${title(state)}`, size.columns - 2).map((text): Row => [
@@ -246,7 +247,7 @@ export function endRows(state: ScreensState): readonly Row[] {
     ...row('Run', [`${count(changed, 'step')} changed, ${unchanged} unchanged, ${clock(ms)}`]),
     ...(run.members.length === 0 ? [] : memberRows(run, size.columns)),
     ...(restored === undefined ? [] : row('From', wrap(sourceName(restored), room))),
-    ...(restored === undefined ? [] : row('Loss', wrap(restored.loss, room))),
+    ...(restored === undefined ? [] : row('Data', wrap(restored.loss, room))),
     ...row('Changed', changed === 0 ? [] : changedLines(run.changed, room)),
     ...row(
       'Notes',
