@@ -120,8 +120,8 @@ export interface Installer {
     settings: Settings,
     listener: Listener,
   ): Promise<{ readonly fatal: number; readonly warnings: number }>;
-  /** The state of etcd's members, and the possible repairs; undefined if this host is not a master. */
-  examine?(): Promise<Diagnosis | undefined>;
+  /** The state of etcd's members, and the possible repairs; undefined if this host is not a master. `onProgress` gets its slow parts. */
+  examine?(onProgress?: (text: string) => void): Promise<Diagnosis | undefined>;
   plan(settings: Settings): Promise<Plan>;
   run(settings: Settings, options: RunOptions): ReturnType<Follow>;
 }

@@ -74,6 +74,12 @@ export interface FileStat {
   readonly size: number;
 }
 
+export interface QueryOptions {
+  readonly timeoutMs?: number;
+  /** A large file that determines the result. The host may return an earlier success while that file is unchanged. */
+  readonly cachedFor?: string;
+}
+
 /** The interface for probes and checks: a host that can be read, but not changed. */
 export interface HostReader {
   /** The name for messages, e.g. "master1". */
@@ -85,7 +91,7 @@ export interface HostReader {
   /** Sorted names in a directory, undefined if there is none. */
   list(path: string): Promise<readonly string[] | undefined>;
   /** Runs a command that changes nothing. Never throws because of the command: check its exit code. */
-  query(command: Command, options?: { readonly timeoutMs?: number }): Promise<CommandResult>;
+  query(command: Command, options?: QueryOptions): Promise<CommandResult>;
   request(request: HttpRequest): Promise<HttpOutcome>;
 }
 

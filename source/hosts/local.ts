@@ -11,7 +11,9 @@ import type {
   Host,
   HttpOutcome,
   HttpRequest,
+  QueryOptions,
 } from '../engine/host';
+import { cachedQuery } from './file-cache';
 import { localRequest } from './local-request';
 import { runProgram } from './program';
 import { syncDirectory } from '../engine/sync';
@@ -55,9 +57,10 @@ export class LocalHost implements Host {
     return (await unlessAbsent(path, readdir(path)))?.sort();
   }
 
-  query(command: Command, options: { readonly timeoutMs?: number } = {}): Promise<CommandResult> {
+  query(command: Command, { timeoutMs = QUERY_MS, cachedFor }: QueryOptions = {}): Promise<CommandResult> {
     const signal = this.#signal === undefined ? {} : { signal: this.#signal };
-    return runProgram(command, { timeoutMs: options.timeoutMs ?? QUERY_MS, run: this.#run, ...signal });
+    const query = () => runProgram(command, { timeoutMs, run: this.#run, ...signal });
+    return cachedFor === undefined ? query() : cachedQuery(cachedFor, command, query);
   }
 
   request(request: HttpRequest): Promise<HttpOutcome> {

@@ -42,6 +42,8 @@ export type Overlay =
 export interface Examination {
   /** The start of the current check; absent if none is running. */
   readonly asking?: number;
+  /** What the first check is reading, after it has found the quorum lost. */
+  readonly progress?: string;
   readonly found?: Diagnosis;
   readonly at?: number;
   /** This host is not a master, so it cannot check etcd. */
@@ -209,6 +211,7 @@ export type Action =
   | { readonly type: 'loaded'; readonly settings: Settings }
   | { readonly type: 'not-loaded'; readonly problems: readonly Problem[] }
   | { readonly type: 'checked' }
+  | { readonly type: 'examining'; readonly progress: string }
   /** The state of etcd's members; without a diagnosis or a reason, this host is not a master. */
   | { readonly type: 'examined'; readonly found?: Diagnosis; readonly reason?: string; readonly now: number }
   | { readonly type: 'health'; readonly found?: Health; readonly reason?: string; readonly now: number }

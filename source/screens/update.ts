@@ -7,7 +7,7 @@ import { listed } from './menu/listing';
 import { refused } from './menu/prompt';
 import { pressed as pressedOverlay } from './overlay/keys';
 import { openPlan } from './plan/tree';
-import { examined, recheck, ticked } from './recovery/refresh';
+import { examined, examining, recheck, ticked } from './recovery/refresh';
 import { stopped, stoppedAtOnce } from './run/keys';
 import {
   failureAsked,
@@ -82,6 +82,8 @@ export function update(state: ScreensState, action: Action): Next {
       return [unready(state, { problems: action.problems })];
     case 'checked':
       return checked(state);
+    case 'examining':
+      return examining(state, action);
     case 'examined':
       return examined(state, action);
     case 'health':

@@ -25,6 +25,14 @@ describe.each([
 ])('recovery at %i by %i', (columns, rows) => {
   const file = (name: string) => `frames/recovery-${name}-${columns}x${rows}.txt`;
 
+  it('shows which snapshot it is reading', async () => {
+    const screens = examining({ columns, rows }, () => new Promise(() => undefined));
+    await screens.sees('Checking every etcd member');
+    screens.installer.onProgress?.('Verifying snapshot 2 of 7');
+    await screens.sees('Verifying snapshot 2 of 7');
+    expect(screens.frame).toContain('etcd has no quorum');
+  });
+
   it('shows each phase of replacing a member: host down, new host joined, run, summary', async () => {
     let answer: (found: Diagnosis) => void = () => undefined;
     const first = new Promise<Diagnosis>(resolve => {

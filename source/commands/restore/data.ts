@@ -2,8 +2,8 @@ import { etcdRequest } from '../../cluster/access';
 import { memberStatus } from '../../cluster/etcd-answers';
 import { etcdctlFor, parseVerdict } from '../../cluster/etcdctl';
 import type { ClusterRecord } from '../../cluster/record';
-import type { HostReader } from '../../engine/host';
-import { ask, readOptionalText, readText } from '../../hosts/ask';
+import type { HostReader, QueryOptions } from '../../engine/host';
+import { readOptionalText, readText } from '../../hosts/ask';
 import {
   CLUSTER_CA,
   ETCD_CLUSTER_MANIFEST,
@@ -135,6 +135,11 @@ export function unhide(hidden: string): Change {
 /** For a large snapshot on a slow disk. */
 const VERIFY_MS = 10 * 60_000;
 
+/** The restore screen looks for sources every five seconds, and a run three times. Each file is read only the first time. */
+function wholeFile(path: string): QueryOptions {
+  return { timeoutMs: VERIFY_MS, cachedFor: path };
+}
+
 export type Snapshot =
   | {
       readonly path: string;
@@ -147,13 +152,6 @@ export type Snapshot =
       readonly foreign?: true;
     }
   | { readonly path: string; readonly rejected: string };
-
-/** Finds all snapshots on this host, and verifies each completely. */
-export async function snapshots(host: HostReader, record: ClusterRecord): Promise<readonly Snapshot[]> {
-  const found: Snapshot[] = [];
-  for (const path of await snapshotPaths(host)) found.push(await snapshot(host, record, path));
-  return found;
-}
 
 /** The paths of all snapshots on this host, verified or not. */
 export async function snapshotPaths(host: HostReader): Promise<readonly string[]> {
@@ -185,7 +183,7 @@ export async function snapshot(host: HostReader, record: ClusterRecord, path: st
   const ca = (await readText(host, CLUSTER_CA.certPath)).match(OF_CERTIFICATE) ?? [];
   const sums = await host.query(
     { file: 'sh', args: ['-c', SUMS, 'sh', ca.join('\n'), `${MEMBER}/snap/db`, path] },
-    { timeoutMs: VERIFY_MS },
+    wholeFile(path),
   );
   const [sum, kept, magic = '', origin] = sums.stdout.trim().split('\n');
   if (/^(?:1f8b|504b|fd37|425a|28b5|0422|894c)/.test(magic))
@@ -193,9 +191,10 @@ export async function snapshot(host: HostReader, record: ClusterRecord, path: st
   const isWhole = sums.code === 0 && /^[0-9a-f]{64}$/.test(sum ?? '') && sum === kept;
   if (!isWhole && !isUnsigned(found.size))
     return rejected('it is damaged or truncated: the checksum at its end does not match its content');
-  const status = await host.query(etcdctl(directory, 'snapshot', 'status', path, '--write-out=json'), {
-    timeoutMs: VERIFY_MS,
-  });
+  const status = await host.query(
+    etcdctl(directory, 'snapshot', 'status', path, '--write-out=json'),
+    wholeFile(path),
+  );
   const verdict = status.code === 0 ? parseVerdict(status.stdout) : undefined;
   if (verdict === undefined)
     return rejected(`it cannot be read: ${status.stderr.trim().split('\n').at(-1)?.slice(0, 200) ?? ''}`);
@@ -263,6 +262,7 @@ export const RESTORE_ID = `${RESTORED_ANNOTATION}.\\{2,3\\}[0-9]\\{8\\}T[0-9]\\{
 
 /** The id of the latest restore that a database or snapshot knows of; empty if there was none. */
 export async function lastRestoreIn(host: HostReader, path: string): Promise<string> {
-  const { stdout } = await ask(host, 'grep', ['-a', '-o', '-e', RESTORE_ID, '--', path], VERIFY_MS);
+  const args = ['-a', '-o', '-e', RESTORE_ID, '--', path];
+  const { stdout } = await host.query({ file: 'grep', args, env: { LC_ALL: 'C' } }, wholeFile(path));
   return (stdout.match(/\d{8}T\d{6}Z$/gm) ?? []).sort().at(-1) ?? '';
 }

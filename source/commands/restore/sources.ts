@@ -3,7 +3,7 @@ import type { ClusterRecord } from '../../cluster/record';
 import type { HostReader } from '../../engine/host';
 import { listed } from '../../engine/format';
 import { memberDirectory } from './attempt';
-import { lastRestoreIn, ownData, snapshot, snapshots, type OwnData, type Snapshot } from './data';
+import { lastRestoreIn, ownData, snapshot, snapshotPaths, type OwnData, type Snapshot } from './data';
 
 /** The usable sources of a restore, and the unusable ones with the reason. */
 export interface FoundSources {
@@ -24,17 +24,22 @@ const UNKNOWN = 20_000;
 
 /**
  * Finds the sources on this host from which a lost cluster can be restored.
- * Reads only, and needs no quorum. `also` is a snapshot in another directory.
+ * Reads only, and needs no quorum. `also` is a snapshot in another directory. `onProgress` gets what is being read.
  */
 export async function findSources(
   host: HostReader,
   record: ClusterRecord,
   also?: string,
+  onProgress?: (text: string) => void,
 ): Promise<FoundSources> {
+  onProgress?.("Opening a copy of this host's etcd data");
   const own = await ownData(host, record);
-  const found = [...(await snapshots(host, record))];
-  if (also !== undefined && !found.some(({ path }) => path === also))
-    found.push(await snapshot(host, record, also));
+  const paths = [...new Set([...(await snapshotPaths(host)), ...(also === undefined ? [] : [also])])];
+  const found: Snapshot[] = [];
+  for (const path of paths) {
+    onProgress?.(`Verifying snapshot ${found.length + 1} of ${paths.length}`);
+    found.push(await snapshot(host, record, path));
+  }
   const usable = found.flatMap(one => ('rejected' in one ? [] : [one]));
   const all = [...memberSource(own, record), ...usable.map(one => snapshotSource(one, own))];
   const earlier = await beforeLastRestore(host, all);

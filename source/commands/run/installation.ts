@@ -97,11 +97,12 @@ export async function openInstaller(
       if ('settings' in loaded) useRuntime(loaded.settings.runtime);
       return loaded;
     },
-    examine: async () =>
+    examine: async onProgress =>
       (await import('../readd/diagnosis/examine')).examine(
         host,
         args.snapshot,
         args.command === 'readd-member' ? args.words : undefined,
+        onProgress,
       ),
     async versionsOnOffer() {
       const { versionsAtSite } = await import('../install/checks/offer');

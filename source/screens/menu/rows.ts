@@ -63,7 +63,7 @@ function illText(found: Diagnosis, fits: (text: string) => boolean): string {
 }
 
 function etcdRows({ hostState, examination, now }: ScreensState, columns: number): readonly Row[] {
-  const { found, asking, failed, none } = examination ?? {};
+  const { found, asking, failed, none, progress } = examination ?? {};
   if (none === true || hostState?.kind !== 'master' || hostState.other !== undefined) return [];
   const room = columns - LABEL - 1;
   const row = (text: string, lines: number, tone?: 'good' | 'bad' | 'warning') =>
@@ -71,7 +71,7 @@ function etcdRows({ hostState, examination, now }: ScreensState, columns: number
   if (failed !== undefined) return row(`▲ not known: ${failed}`, 2, 'warning');
   if (found === undefined) {
     const since = asking === undefined ? '' : `, for ${durationText(Math.max(0, now - asking))}`;
-    return row(`● checking its members${since}`, 1);
+    return row(`● ${progress === undefined ? 'checking its members' : `no quorum. ${progress}`}${since}`, 1);
   }
   if (found.verdict === 'whole')
     return row(`✔ ${count(found.members.length, 'member')}, all healthy`, 1, 'good');

@@ -45,6 +45,12 @@ function screenFor({ screen }: ScreensState, found: Diagnosis | undefined): Scre
   return kept ? screen : { ...restoreScreen(found), top: screen.top };
 }
 
+/** Later checks show no progress: the last result stays visible, and their files are cached. */
+export function examining(state: ScreensState, { progress }: Extract<Action, { type: 'examining' }>): Next {
+  const { examination = {} } = state;
+  return [examination.found === undefined ? { ...state, examination: { ...examination, progress } } : state];
+}
+
 /** A result has arrived. After a failed check, the last result stays visible. */
 export function examined(state: ScreensState, action: Extract<Action, { type: 'examined' }>): Next {
   const { found, reason, now } = action;

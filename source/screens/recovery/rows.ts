@@ -114,8 +114,15 @@ export function ageText(now: number, { asking, at }: Pick<Examination, 'asking' 
     : `checked ${durationText(Math.max(0, now - at))} ago`;
 }
 
+const ASKING_MEMBERS =
+  'The installer asks each member at its own address for its state and its member list, and the apiserver here for the nodes and their addresses. It waits a few seconds for members that do not answer. Nothing is changed.';
+
+const READING_SOURCES =
+  'etcd has no quorum, so the installer looks for data to restore from. It reads each file completely, which can take minutes for a large cluster. Nothing is changed.';
+
 /** What is being checked if there is no result yet, or why there is none. */
-function unknownRows({ asking, none, failed }: Examination, now: number, columns: number): readonly Row[] {
+function unknownRows(examination: Examination, now: number, columns: number): readonly Row[] {
+  const { asking, none, failed, progress } = examination;
   const room = columns - 2;
   if (none === true) {
     const text =
@@ -124,12 +131,11 @@ function unknownRows({ asking, none, failed }: Examination, now: number, columns
   }
   if (failed !== undefined) return [];
   const since = asking === undefined ? '' : `, for ${durationText(Math.max(0, now - asking))}`;
-  const what =
-    'The installer asks each member at its own address for its state and its member list, and the apiserver here for the nodes and their addresses. It waits a few seconds for members that do not answer. Nothing is changed.';
+  const what = progress === undefined ? ASKING_MEMBERS : READING_SOURCES;
   return [
     [
       { text: ' ● ', tone: 'accent' },
-      { text: `Checking every etcd member${since}`, bold: true },
+      { text: `${progress ?? 'Checking every etcd member'}${since}`, bold: true },
     ],
     [],
     ...wrap(what, columns - 4).map(line => plain(`   ${line}`)),

@@ -118,7 +118,9 @@ export async function perform(
 
 async function examine(installer: Installer, session: Performer): Promise<void> {
   try {
-    const found = await installer.examine?.();
+    const found = await installer.examine?.(progress => {
+      session.dispatch({ type: 'examining', progress });
+    });
     session.dispatch({ type: 'examined', now: session.now(), ...(found === undefined ? {} : { found }) });
   } catch (error) {
     session.dispatch({ type: 'examined', now: session.now(), reason: messageOf(error) });

@@ -43,6 +43,13 @@ describe('the search for restore sources', () => {
     expect(sources[1]?.loss).toContain('before the cluster was last restored');
   });
 
+  it('reports each file before it reads it, and a named snapshot only once', async () => {
+    const host = withSnapshot(new RestoreHost(recordOf(3)));
+    const texts: string[] = [];
+    await findSources(host, host.record, SNAPSHOT, text => texts.push(text));
+    expect(texts.slice(1)).toEqual(['Verifying snapshot 1 of 1']);
+  });
+
   it('reads the data files if etcd does not run', async () => {
     const host = new RestoreHost(recordOf(3)).drop(CLUSTER);
     const { sources } = await findSources(host, host.record);

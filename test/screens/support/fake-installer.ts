@@ -191,8 +191,12 @@ export class FakeInstaller implements Installer {
     return last?.type === 'preflight-finished' ? last : { fatal: 0, warnings: 0 };
   }
 
-  examine(): Promise<Diagnosis | undefined> {
+  /** That of the latest examination. */
+  onProgress: ((text: string) => void) | undefined;
+
+  examine(onProgress?: (text: string) => void): Promise<Diagnosis | undefined> {
     this.calls.push('examine');
+    this.onProgress = onProgress;
     const next = this.diagnoses.length > 1 ? this.diagnoses.shift() : this.diagnoses[0];
     return typeof next === 'function' ? next() : Promise.resolve(next);
   }

@@ -18,6 +18,7 @@ export async function examine(
   host: HostReader,
   also?: string,
   only?: readonly string[],
+  onProgress?: (text: string) => void,
 ): Promise<Diagnosis | undefined> {
   const record = await readRecord(host);
   if (record === undefined) return undefined;
@@ -35,7 +36,7 @@ export async function examine(
   if (unfinished?.rollsBack !== undefined) return rollingBack(diagnosis, unfinished, mayGiveUp);
   const there = mayGiveUp ? await findLivePeers(host, record) : undefined;
   if (there?.healthy === true || (there?.answering ?? []).length > 0) return givenUp(diagnosis, there);
-  const { sources, rejected } = await findSources(host, record, also === OWN ? undefined : also);
+  const { sources, rejected } = await findSources(host, record, also === OWN ? undefined : also, onProgress);
   const unusable = rejected
     .map(({ id, reason }) => `${id === OWN ? "This host's own etcd data" : id} cannot be used: ${reason}.`)
     .join(' ');
@@ -54,7 +55,7 @@ export async function examine(
     summary,
     hint,
     readd: [],
-    willDo: RESTORED,
+    willDo: [...RESTORED, ...(record.masters.length > 1 ? [REPLACED] : [])],
     sources,
     ...(also === undefined ? {} : { requested: also }),
     ...(mayGiveUp ? { mayGiveUp: true } : {}),
@@ -119,5 +120,6 @@ const RESTORED = [
   'create a cluster of one member from the source, with a new identity',
   'make the apiserver here use only that member',
   'start the control plane, and verify that it works',
-  'afterwards, replace each lost master: new disk, join, then run this again',
 ];
+
+const REPLACED = 'afterwards, replace each lost master: new disk, join, then run this again';
