@@ -234,6 +234,10 @@ export const causes = (): readonly Cause[] => [
     hint: 'Copy it from another master or a backup, or remove the flag that names it from the manifest in /etc/kubernetes/manifests. Then run again.',
   },
   ...nodeCauses(),
+];
+
+/** Messages that many causes lead to. They count only if no other is known. */
+export const generalCauses: readonly Cause[] = [
   {
     pattern: /CrashLoopBackOff/,
     message: 'A container exits again and again soon after its start.',

@@ -34,6 +34,22 @@ export const CAUSES: readonly EtcdCause[] = [
     what: "its data differs from another member's",
     hint: 'Run `kube-el7-install readd-member` on another master: it compares the data of all members, and replaces the one that differs from the majority.',
   },
+  // These come before the causes for damaged data, because a flag's name may contain their words.
+  {
+    // etcd 3.4 and later (pkg/flags/flag.go, verifyEnv).
+    pattern: /conflicting environment variable/,
+    code: 'etcd-flag',
+    common: true,
+    what: 'its image sets a variable that contradicts a flag in its manifest',
+    hint: 'Set ETCD_IMAGE to an image that sets no ETCD_ variables (Env in its configuration), and run again.',
+  },
+  {
+    pattern: /flag provided but not defined|invalid value .* for flag|error verifying flags/,
+    code: 'etcd-flag',
+    common: true,
+    what: 'its manifest has a flag that it does not know',
+    hint: 'The image contains another version of etcd than its tag says. Compare `etcd --version` in the image with the tag.',
+  },
   // This comes before the causes for damaged data, because etcd first says that it cannot open its data, and only then why.
   {
     pattern:
@@ -160,8 +176,7 @@ export const CAUSES: readonly EtcdCause[] = [
     hint: 'To keep the cluster, run `kube-el7-install readd-member` on one of its masters: it finds the member with the wrong data. For a new cluster: move /var/lib/etcd elsewhere on the host whose data is not needed any more, and run again.',
   },
   {
-    pattern:
-      /cannot fetch cluster info|could not retrieve cluster information|could not get cluster response/,
+    pattern: /cannot fetch cluster info|could not retrieve cluster information/,
     code: 'etcd-no-company',
     what: 'it has no data yet, and no other member answers',
     hint: 'Check that the other masters run, and that port 2380 is open between them.',
@@ -194,20 +209,5 @@ export const CAUSES: readonly EtcdCause[] = [
     common: true,
     what: 'a certificate is missing, has expired, or is the wrong one',
     hint: 'The line shows which one. Check `openssl x509 -noout -text -in /etc/kubernetes/pki/etcd/server.crt` and the clocks of the masters.',
-  },
-  {
-    // etcd 3.4 and later (pkg/flags/flag.go, verifyEnv).
-    pattern: /conflicting environment variable/,
-    code: 'etcd-flag',
-    common: true,
-    what: 'its image sets a variable that contradicts a flag in its manifest',
-    hint: 'Set ETCD_IMAGE to an image that sets no ETCD_ variables (Env in its configuration), and run again.',
-  },
-  {
-    pattern: /flag provided but not defined|invalid value .* for flag|error verifying flags/,
-    code: 'etcd-flag',
-    common: true,
-    what: 'its manifest has a flag that it does not know',
-    hint: 'The image contains another version of etcd than its tag says. Compare `etcd --version` in the image with the tag.',
   },
 ];

@@ -4,7 +4,8 @@ import { logMessage, withoutBreaks } from '../engine/log-line';
 import { shortened } from '../engine/secret-shapes';
 import { kubectl } from '../kubernetes/api';
 import { runtime } from '../runtime';
-import { causes } from './causes';
+import type { Cause } from '../runtime/runtime';
+import { causes, generalCauses } from './causes';
 import { etcdCause, etcdLogCause, withoutTrace, type EtcdLogCause } from './etcd-log';
 
 /** Go's stack traces of a large program have some thousand lines. */
@@ -42,18 +43,32 @@ const LONGEST = 239;
 
 /** Errors in the kubelet's log that do not indicate a problem. */
 const NOISE =
-  /summary_sys_containers|aws_credentials|cri_stats_provider|network not ready|has not yet been|orphaned pod|Nameserver limits|node \\?"[^"]+" not found/i;
+  /summary_sys_containers|aws_credentials|cri_stats_provider|failed to collect filesystem stats|network not ready|has not yet been|orphaned pod|Nameserver limits|node \\?"[^"]+" not found/i;
 
-/** The message and the hint for known lines; undefined if there is no match. */
-export function explain(lines: readonly string[]): Pick<FailureReport, 'message' | 'hint'> | undefined {
+/** A server logs these for any client with an outdated certificate, and for a port scan, while it works. */
+const ABOUT_CLIENT = /Unable to authenticate the request|rejected connection/;
+
+type Explanation = Pick<FailureReport, 'message' | 'hint'>;
+
+/** The message and the hint for known lines, with the most specific cause; undefined if there is no match. */
+export function explain(lines: readonly string[]): Explanation | undefined {
   const messages = lines.map(logMessage);
-  for (const { pattern, message, hint } of causes()) {
+  const own = messages.filter(line => !ABOUT_CLIENT.test(line));
+  const ofEtcd = etcdCause(lines.join('\n'));
+  return (
+    firstCause(causes(), own) ??
+    (ofEtcd && { message: sentence(ofEtcd), hint: ofEtcd.hint }) ??
+    firstCause([...causes(), ...generalCauses], messages)
+  );
+}
+
+function firstCause(known: readonly Cause[], messages: readonly string[]): Explanation | undefined {
+  for (const { pattern, message, hint } of known) {
     const found = messages.map(line => pattern.exec(line)).find(match => match !== null);
     const path = found?.groups?.['path'] ?? '';
     if (found) return { message: message.replace('PATH', path), hint: hint.replace('PATH', path) };
   }
-  const ofEtcd = etcdCause(lines.join('\n'));
-  return ofEtcd === undefined ? undefined : { message: sentence(ofEtcd), hint: ofEtcd.hint };
+  return undefined;
 }
 
 /** "etcd does not run: its log is damaged." */

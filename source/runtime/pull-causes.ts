@@ -88,7 +88,9 @@ export const pullCauses = (runtime: string): readonly Cause[] => [
     hint: 'Use docker before 25 (yum downgrade docker-ce-24.0.9 docker-ce-cli-24.0.9), and run again.',
   },
   {
-    pattern: /server gave HTTP response to HTTPS client|first record does not look like a TLS handshake/,
+    pattern: new RegExp(
+      `server gave HTTP response to HTTPS client|${REGISTRY}first record does not look like a TLS handshake`,
+    ),
     message: `An image cannot be pulled: the registry uses plain HTTP, but ${runtime} expects HTTPS.`,
     hint: 'Set DOCKER_REGISTRY_PLAIN_HTTP=yes if that is intended, and run again.',
   },

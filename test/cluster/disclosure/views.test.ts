@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { causes } from '../../../source/cluster/causes';
+import { causes, generalCauses } from '../../../source/cluster/causes';
 import { CAUSES } from '../../../source/cluster/etcd-causes';
 import {
   fstabView,
@@ -221,9 +221,12 @@ spec:
 });
 
 describe('the redacted output of programs', () => {
-  it.each([...causes(), ...CAUSES].map(({ hint }) => hint))('leaves a hint unchanged: %s', hint => {
-    expect(shownText(hint)).toBe(hint);
-  });
+  it.each([...causes(), ...generalCauses, ...CAUSES].map(({ hint }) => hint))(
+    'leaves a hint unchanged: %s',
+    hint => {
+      expect(shownText(hint)).toBe(hint);
+    },
+  );
 
   it('shows the value of a flag only if it is known to be harmless', () => {
     const shown = shownText(
