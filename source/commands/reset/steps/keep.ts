@@ -70,11 +70,25 @@ export function keepFiles({ path }: Keeping): Step {
 
 const COPY_MS = 10 * 60_000;
 
+/**
+ * Hard links take neither time nor space; another file system needs a copy. "/." follows a link to the directory,
+ * whose files are deleted afterwards.
+ */
+export const LINK_OR_COPY = `for how in --link --sparse=auto; do
+  rm -rf --one-file-system "$2" && cp --archive "$how" "$1/." "$2" && exit
+done`;
+
+/** For a week of large snapshots. */
+const COPY_SNAPSHOTS_MS = 2 * 60 * 60_000;
+
 /** A copy gets its final name only when it is complete. */
 function copyWhole(source: string, to: string): readonly Change[] {
   const part = `${to}.part`;
+  const title = `Copy ${source} to ${to}`;
   return [
-    run(`Copy ${source} to ${to}`, ['cp', '--archive', '--no-target-directory', source, part], COPY_MS),
+    source === SNAPSHOTS
+      ? run(title, ['sh', '-c', LINK_OR_COPY, 'sh', source, part], COPY_SNAPSHOTS_MS)
+      : run(title, ['cp', '--archive', '--no-target-directory', source, part], COPY_MS),
     flushPaths('Sync it to disk', [part], COPY_MS),
     run(`Mark it as complete: ${to}`, ['mv', '--no-target-directory', part, to], COPY_MS),
   ];
