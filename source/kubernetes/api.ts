@@ -40,6 +40,9 @@ export async function askApi(
   }
 }
 
+/** For a list of all namespaces, which may have thousands of objects. The apiserver itself gives up after a minute (--request-timeout). */
+export const LONG_LIST = { timeoutMs: 70_000 } as const;
+
 /** The items of a list, undefined if the answer is not a list. The caller specifies their type. */
 export function items(answer: ApiAnswer): readonly unknown[] | undefined {
   if (answer.kind !== 'found') return undefined;

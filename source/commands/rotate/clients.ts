@@ -6,20 +6,24 @@ import type { HostReader } from '../../engine/host';
 import { listed } from '../../engine/format';
 import { CLUSTER_CA } from '../../hosts/paths';
 import type { Master } from '../../inputs/master';
-import { askApi, items, type Pod } from '../../kubernetes/api';
+import { askApi, items, LONG_LIST, type Pod } from '../../kubernetes/api';
 
 const TOKEN = '/var/run/secrets/kubernetes.io/serviceaccount';
 
 /**
  * The namespaces with pods that have a token for the API,
- * and started before the CAs were published: a client reads CAs only when it starts.
+ * and started before the CAs were published: a client reads CAs only when it starts. Undefined if pods cannot be listed.
  */
-export async function namespacesBehind(host: HostReader, here: Master): Promise<readonly string[]> {
+export async function namespacesBehind(
+  host: HostReader,
+  here: Master,
+): Promise<readonly string[] | undefined> {
   const [answer, ca] = await Promise.all([
-    askApi(host, apiAccess(here), '/api/v1/pods'),
+    askApi(host, apiAccess(here), '/api/v1/pods?fieldSelector=status.phase%3DRunning', LONG_LIST),
     host.read(CLUSTER_CA.certPath),
   ]);
-  const pods = (items(answer) ?? []) as readonly Pod[];
+  const pods = items(answer) as readonly Pod[] | undefined;
+  if (pods === undefined) return undefined;
   const began = ({ status }: Pod): number => Date.parse(status?.startTime ?? '');
   const mark = trustMark(ca ?? '');
   // The cluster's own pods are restarted once the CAs are published.
@@ -37,7 +41,7 @@ export async function namespacesBehind(host: HostReader, here: Master): Promise<
 }
 
 /** How to restart them. */
-export function restartText(namespaces: readonly string[]): string {
+export function restartText(namespaces: readonly string[] = ['every namespace']): string {
   return `Restart those that use the API, in ${listed(namespaces)}: kubectl rollout restart deployment,daemonset,statefulset --namespace NAMESPACE (before 1.15, delete their pods)`;
 }
 
@@ -46,6 +50,12 @@ export const clients = check('clients', 'Pods with the old CA', async host => {
   const record = await readRecord(host);
   const signsNext = commonPhase(await authoritiesOn(host)) === 'trust';
   const behind = record !== undefined && signsNext ? await namespacesBehind(host, record.here) : [];
+  if (behind === undefined) {
+    return warning(
+      'the pods could not be listed: those that started before the new CA was published lose API access in this run, until they restart',
+      restartText(),
+    );
+  }
   return behind.length === 0
     ? ok('none loses API access in this run')
     : warning(

@@ -124,7 +124,7 @@ function workOf(host: HostReader, rotation: Rotation, stages: readonly Stage[]):
         summarize(host, settings, here),
         phase === 'trust' ? namespacesBehind(host, here) : [],
       ]);
-      const restart = behind.length === 0 ? [] : [`Some pods know only the old CA. ${restartText(behind)}`];
+      const restart = behind?.length === 0 ? [] : [`Some pods know only the old CA. ${restartText(behind)}`];
       const [first = here] = rotation.masters;
       const root = first.hostname === here.hostname ? [] : [rootKubeconfig(first)];
       return { ...summary, notes: [...AFTER[phase], ...root, ...restart] };

@@ -10,7 +10,7 @@ import { object, parseObject, text } from '../../engine/json';
 import { fromYaml } from '../../kubernetes/yaml';
 import { ownKubectl } from '../install/steps/join-other';
 import { apiAccess } from '../../cluster/access';
-import { askApi, items, type Metadata } from '../../kubernetes/api';
+import { askApi, items, LONG_LIST, type Metadata } from '../../kubernetes/api';
 
 /** What kubeadm writes by itself, of 1.10 to 1.26 (cmd/kubeadm/app/phases/controlplane/manifests.go). */
 const OF_KUBEADM = new Set(
@@ -136,7 +136,7 @@ export function masterNames({ facts, kubeVersion }: Settings): Check {
     const none = ok(`they also fit the masters of ${kubeVersion}`);
     if (labels.length + taints.length === 0) return none;
     const answers = await Promise.all(
-      KINDS.map(kind => askApi(host, apiAccess(here), `/apis/apps/v1/${kind}`)),
+      KINDS.map(kind => askApi(host, apiAccess(here), `/apis/apps/v1/${kind}`, LONG_LIST)),
     );
     const left = answers
       .flatMap(answer => (items(answer) ?? []) as readonly Workload[])
@@ -151,10 +151,12 @@ export function masterNames({ facts, kubeVersion }: Settings): Check {
         );
       })
       .map(({ metadata: { namespace = '', name } }) => `${namespace}/${name}`);
-    if (left.length === 0) return none;
+    const isKnown = answers.every(({ kind }) => kind !== 'silent');
+    if (left.length === 0 && isKnown) return none;
     const [label = ''] = facts.masterLabels;
+    const which = isKnown ? `${listed(left)} will` : 'the workloads could not be listed, and some may';
     return warning(
-      `${listed(left)} will not run on masters any more: ${kubeVersion} uses different labels and taints there`,
+      `${which} not run on masters any more: ${kubeVersion} uses different labels and taints there`,
       `Before the upgrade, change them to select and tolerate ${label}, which masters already have as a label.`,
     );
   });

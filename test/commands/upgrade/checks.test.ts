@@ -75,6 +75,12 @@ it.each([
   if (level === 'warning') expect(finding?.message).toContain('site/ingress');
 });
 
+it('the check for pods on masters warns if workloads cannot be listed', async () => {
+  const host = new UpgradeHost(installed).respond(/\/apis\/apps\/v1\/deployments$/, { error: 'no answer' });
+  const [finding] = await masterNames(settingsAt(installed.settings, '1.24.17')).run(host);
+  expect(finding?.level).toBe('warning');
+});
+
 it.each([
   ['1.23.17', '--network-plugin=cni', 'ok'],
   ['1.24.17', '--network-plugin=cni', 'fatal'],
