@@ -24,6 +24,7 @@ import {
 import type { Master } from '../../../inputs/master';
 import type { Settings, EtcdTimings } from '../../../inputs/settings';
 import { allMasters } from '../../../kubernetes/api-endpoint';
+import { hardened } from '../../../kubernetes/benchmark';
 import {
   etcdManifests,
   firstEtcdManifest,
@@ -172,6 +173,8 @@ export function kubeletAlone(settings: Settings, master: Master, driver: string)
     cgroupDriver: driver,
     readOnlyPort: 0,
     staticPodPath: STATIC_PODS,
+    // A pod gets this limit only when its cgroup is created (pkg/kubelet/cm, EnsureExists).
+    ...(settings.hardened ? { podPidsLimit: hardened('kubelet')['podPidsLimit'] } : {}),
   };
   const flags = [
     `--pod-infra-container-image=${settings.images.pause}`,
