@@ -41,6 +41,14 @@ export function offline(...args: readonly string[]): Command {
   return { file: ETCDCTL, args, env: { ETCDCTL_API: '3' } };
 }
 
+/** A busy disk, or a copy through the apiserver. */
+const SLOW_BYTES_PER_MS = 10_000;
+
+/** The time limit in milliseconds for reading or writing that many bytes of a database: a minute, plus the time at 10 MB/s. */
+export function transferLimitMs(bytes: number): number {
+  return 60_000 + Math.floor(bytes / SLOW_BYTES_PER_MS);
+}
+
 /** The output of `snapshot status`. */
 export interface Verdict {
   readonly hash: number;

@@ -46,11 +46,11 @@ export function verdictCheck(flags: ReaddFlags, pauseMs = PAUSE_MS): Check {
 /** Examines etcd's members, and repeats that while the state may improve by itself. */
 export async function settled(
   host: HostReader,
-  { snapshot, words }: ReaddFlags,
+  { snapshot, words, acceptDataLoss }: ReaddFlags,
   pauseMs = PAUSE_MS,
 ): Promise<Diagnosis | undefined> {
   for (let waitedMs = 0; ; waitedMs += pauseMs) {
-    const diagnosis = await examine(host, snapshot, words);
+    const diagnosis = await examine(host, snapshot, words, { chosen: acceptDataLoss === true });
     if (waitedMs >= (diagnosis?.retryForS ?? 0) * 1000) return diagnosis;
     await delay(pauseMs);
   }

@@ -144,7 +144,7 @@ export async function restoreWork(
     const hint = `Choose a later snapshot. Or restore this one on a prepared host that has the name ${here.hostname} and the address ${earlier}.`;
     return { stages: [], refused: { code: 'restore-other-address', message, hint } };
   }
-  const { known } = await findSources(host, record, args.snapshot === OWN ? undefined : args.snapshot);
+  const { known, estimated } = await findSources(host, record, source.id, { chosen: true });
   const attempt = await attemptFor(host, source, known);
   const lost = settings.others.map(({ hostname }) => hostname).join(', ');
   const after = [
@@ -156,7 +156,7 @@ export async function restoreWork(
           `${lost} must not come back with their old disks. Replace each with a newly installed host: run \`kube-el7-install prepare\` there, then the command that \`kube-el7-install join-command\` prints here, then \`kube-el7-install readd-member\` here.`,
         ]),
     ...aboutMasters,
-    ...restoreNotes(attempt),
+    ...restoreNotes(attempt, estimated),
     ...(newHost?.renews === true
       ? [`${here.hostname} renews the cluster's certificates automatically.`]
       : []),
@@ -175,7 +175,7 @@ export async function restoreWork(
     stages: stageSequence(renewal, ...restoreStages(record, source, { attempt })),
     observers: [etcdMembers([here, ...settings.others])],
     summarize: () => summaryOf(host, settings, here, after),
-    notes: [diagnosis.summary, source.loss, ...aboutMasters, ...restoreNotes(attempt)],
+    notes: [diagnosis.summary, source.loss, ...aboutMasters, ...restoreNotes(attempt, estimated)],
   };
 }
 

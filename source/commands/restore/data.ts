@@ -1,6 +1,6 @@
 import { etcdRequest } from '../../cluster/access';
 import { memberStatus } from '../../cluster/etcd-answers';
-import { etcdctlFor, parseVerdict } from '../../cluster/etcdctl';
+import { etcdctlFor, parseVerdict, transferLimitMs } from '../../cluster/etcdctl';
 import type { ClusterRecord } from '../../cluster/record';
 import type { HostReader, QueryOptions } from '../../engine/host';
 import { readOptionalText, readText } from '../../hosts/ask';
@@ -17,8 +17,6 @@ import { memberDirectory, MEMBER, COPIED_SNAPSHOTS } from './attempt';
 import { opened } from './opened';
 import { droppedEntries, type Entries, logIn } from './wal/log';
 import { run, type Change } from '../../engine/change';
-
-const STATUS_MS = 60_000;
 
 /** This host's own etcd data, as reported by etcd after it opened a copy; or why it cannot be used, with what is known anyway. */
 export type OwnData =
@@ -68,8 +66,11 @@ export async function ownData(host: HostReader, record: ClusterRecord): Promise<
 export async function revisionOf(host: HostReader, record: ClusterRecord, database: string) {
   const etcdctl = await etcdctlFor(host, record);
   const directory = database.slice(0, database.lastIndexOf('/'));
+  // No longer than its size needs: etcdctl waits for as long as an etcd has the file open.
+  const timeoutMs = transferLimitMs((await host.stat(database))?.size ?? 0);
   const looked = await host.query(etcdctl(directory, 'snapshot', 'status', database, '--write-out=json'), {
-    timeoutMs: STATUS_MS,
+    timeoutMs,
+    cachedFor: database,
   });
   return looked.code === 0 ? parseVerdict(looked.stdout)?.revision : undefined;
 }
@@ -161,6 +162,11 @@ export async function snapshotPaths(host: HostReader): Promise<readonly string[]
   return all.flat().filter(path => path.endsWith('.db'));
 }
 
+/** The file with the hash and the revision that a snapshot had when it was saved. */
+export function verdictPath(snapshot: string): string {
+  return snapshot.replace(/\.db$/, '.json');
+}
+
 /**
  * Whether a file of this size is a database without the checksum of a snapshot:
  * it has whole pages (etcd clientv3/snapshot, hasChecksum).
@@ -200,7 +206,7 @@ export async function snapshot(host: HostReader, record: ClusterRecord, path: st
     return rejected(`it cannot be read: ${status.stderr.trim().split('\n').at(-1)?.slice(0, 200) ?? ''}`);
   // Other programs have databases of the same format.
   if (!isWhole && verdict.revision === 0) return rejected("it is not a copy of etcd's database");
-  const beside = await host.read(path.replace(/\.db$/, '.json'));
+  const beside = await host.read(verdictPath(path));
   const noted = parseVerdict(beside?.toString('utf8'));
   if (beside !== undefined && (noted?.hash !== verdict.hash || noted.revision !== verdict.revision))
     return rejected('its hash or revision differs from what was recorded when it was taken');

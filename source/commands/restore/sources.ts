@@ -1,9 +1,19 @@
 import { OWN, type RestoreSource } from '../../cluster/diagnosis';
+import { parseVerdict } from '../../cluster/etcdctl';
 import type { ClusterRecord } from '../../cluster/record';
 import type { HostReader } from '../../engine/host';
 import { listed } from '../../engine/format';
+import { readOptionalText } from '../../hosts/ask';
 import { memberDirectory } from './attempt';
-import { lastRestoreIn, ownData, snapshot, snapshotPaths, type OwnData, type Snapshot } from './data';
+import {
+  lastRestoreIn,
+  ownData,
+  snapshot,
+  snapshotPaths,
+  verdictPath,
+  type OwnData,
+  type Snapshot,
+} from './data';
 
 /** The usable sources of a restore, and the unusable ones with the reason. */
 export interface FoundSources {
@@ -12,6 +22,16 @@ export interface FoundSources {
   readonly rejected: readonly { readonly id: string; readonly reason: string }[];
   /** The highest revision that a client may have seen, as far as this host knows. */
   readonly known: number;
+  /** `known` is only an estimate, because this host's own etcd does not show its revision. */
+  readonly estimated: boolean;
+}
+
+/** How sources are searched for. */
+export interface SearchOptions {
+  /** The source is already chosen, so snapshots that were saved with a lower revision are not read. */
+  readonly chosen?: boolean;
+  /** Gets what is being read. */
+  readonly onProgress?: ((text: string) => void) | undefined;
 }
 
 /** The revision of this host's own etcd, if it is known. */
@@ -24,22 +44,17 @@ const UNKNOWN = 20_000;
 
 /**
  * Finds the sources on this host from which a lost cluster can be restored.
- * Reads only, and needs no quorum. `also` is a snapshot in another directory. `onProgress` gets what is being read.
+ * Reads only, and needs no quorum. `named` is the id of a source, which may be a snapshot in another directory.
  */
 export async function findSources(
   host: HostReader,
   record: ClusterRecord,
-  also?: string,
-  onProgress?: (text: string) => void,
+  named?: string,
+  options: SearchOptions = {},
 ): Promise<FoundSources> {
-  onProgress?.("Opening a copy of this host's etcd data");
+  options.onProgress?.("Opening a copy of this host's etcd data");
   const own = await ownData(host, record);
-  const paths = [...new Set([...(await snapshotPaths(host)), ...(also === undefined ? [] : [also])])];
-  const found: Snapshot[] = [];
-  for (const path of paths) {
-    onProgress?.(`Verifying snapshot ${found.length + 1} of ${paths.length}`);
-    found.push(await snapshot(host, record, path));
-  }
+  const found = await verified(host, record, { ...options, named, own });
   const usable = found.flatMap(one => ('rejected' in one ? [] : [one]));
   const all = [...memberSource(own, record), ...usable.map(one => snapshotSource(one, own))];
   const earlier = await beforeLastRestore(host, all);
@@ -56,7 +71,36 @@ export async function findSources(
       ...found.flatMap(one => ('rejected' in one ? [{ id: one.path, reason: one.rejected }] : [])),
     ],
     known: Math.max(0, ...revisions) + ('unusable' in own ? UNKNOWN : 0),
+    estimated: own.revision === undefined,
   };
+}
+
+/** Verifies the named snapshot, and then the others on this host. Each is read completely. */
+async function verified(
+  host: HostReader,
+  record: ClusterRecord,
+  {
+    named,
+    own,
+    chosen,
+    onProgress,
+  }: SearchOptions & { readonly named: string | undefined; readonly own: Revision },
+): Promise<readonly Snapshot[]> {
+  const first = named === undefined || named === OWN ? [] : [named];
+  const paths = [...new Set([...first, ...(await snapshotPaths(host))])];
+  const found: Snapshot[] = [];
+  let highest = own.revision ?? 0;
+  for (const [at, path] of paths.entries()) {
+    if (chosen === true && named !== undefined && path !== named) {
+      const saved = parseVerdict(await readOptionalText(host, verdictPath(path)));
+      if (saved !== undefined && saved.revision <= highest) continue;
+    }
+    onProgress?.(`Verifying snapshot ${at + 1} of ${paths.length}`);
+    const one = await snapshot(host, record, path);
+    if (path === named && 'revision' in one) highest = Math.max(highest, one.revision);
+    found.push(one);
+  }
+  return found;
 }
 
 /**

@@ -102,7 +102,7 @@ export async function openInstaller(
         host,
         args.snapshot,
         args.command === 'readd-member' ? args.words : undefined,
-        onProgress,
+        { onProgress },
       ),
     async versionsOnOffer() {
       const { versionsAtSite } = await import('../install/checks/offer');

@@ -46,7 +46,7 @@ describe('the search for restore sources', () => {
   it('reports each file before it reads it, and a named snapshot only once', async () => {
     const host = withSnapshot(new RestoreHost(recordOf(3)));
     const texts: string[] = [];
-    await findSources(host, host.record, SNAPSHOT, text => texts.push(text));
+    await findSources(host, host.record, SNAPSHOT, { onProgress: text => texts.push(text) });
     expect(texts.slice(1)).toEqual(['Verifying snapshot 1 of 1']);
   });
 

@@ -8,6 +8,7 @@ import {
   type Purpose,
   type Findings,
 } from '../../../engine/check';
+import type { FailureReport } from '../../../engine/failure';
 import type { HostReader } from '../../../engine/host';
 import { ask, lines } from '../../../hosts/ask';
 import { runtime } from '../../../runtime';
@@ -57,11 +58,31 @@ export const upgradeSpace = check('disk-space', 'Disk space', async host => {
   const { rootDirectory: images = runtime.rootDirectory, pool } = info ?? {};
   const snapshot = database?.size ?? 0;
   const needs: readonly Need[] = [
-    { path: SNAPSHOTS, least: snapshot + GIB / 4, comfortable: snapshot + 2 * GIB },
+    { path: SNAPSHOTS, least: snapshot + RESERVE, comfortable: snapshot + 2 * GIB },
     { path: images, pool, least: GIB, comfortable: 3 * GIB, evictionPercent: 15 },
   ];
   return Promise.all(needs.map(need => judge(host, need)));
 });
+
+/** What must stay free beside a snapshot: etcd allocates its log in files of 64 MB, and exits if it cannot. */
+const RESERVE = GIB / 4;
+
+/** Why a snapshot of this host's etcd must not be saved: it would fill the disk. A database smaller than the reserve is not checked. */
+export async function noRoomForSnapshot(host: HostReader): Promise<FailureReport | undefined> {
+  const { size = 0 } = (await host.stat(`${ETCD_DATA}/member/snap/db`)) ?? {};
+  if (size < RESERVE) return undefined;
+  const { level, message, fix } = await judge(host, {
+    path: SNAPSHOTS,
+    least: size + RESERVE,
+    comfortable: 0,
+  });
+  if (level !== 'fatal') return undefined;
+  return {
+    code: 'snapshot-no-room',
+    message: `A snapshot of etcd would fill the disk: ${message}.`,
+    hint: `${fix ?? ''} \`kube-el7-install snapshot list\` shows older snapshots. Then run this again.`,
+  };
+}
 
 /** yum notices only after all downloads that /usr is full. What it installs there is about 400 MiB. */
 async function forPackages(host: HostReader): Promise<Findings> {

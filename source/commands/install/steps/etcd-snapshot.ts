@@ -1,6 +1,7 @@
 import { etcdctlCommand, ETCDCTL_LONG } from '../../../cluster/access';
 import { parseVerdict, type Verdict } from '../../../cluster/etcdctl';
 import { type Change, directory, write } from '../../../engine/change';
+import { Failure } from '../../../engine/failure';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
 import { stamp } from '../../../engine/format';
@@ -8,6 +9,7 @@ import { readOptionalText, readText } from '../../../hosts/ask';
 import { SNAPSHOT_PROGRAM, SNAPSHOTS } from '../../../hosts/paths';
 import type { Master } from '../../../inputs/master';
 import { templateText } from '../../../kubernetes/yaml';
+import { noRoomForSnapshot } from '../checks/disk-space';
 import { newMember, observeAddition, type MemberAddition } from './member-addition';
 
 /** How many snapshots are kept in addition to a new one. */
@@ -79,8 +81,9 @@ async function noted(host: HostReader, name: string): Promise<Verdict | undefine
 /** Reads the whole file: if the content differs, it belongs to someone else. */
 async function isAsNoted(host: HostReader, master: Master, name: string): Promise<boolean> {
   const wanted = await noted(host, name);
-  const command = etcdctlCommand(master, 'snapshot', 'status', `${SNAPSHOTS}/${name}.db`, '--write-out=json');
-  const found = await host.query(command, { timeoutMs: VERIFY_MS });
+  const path = `${SNAPSHOTS}/${name}.db`;
+  const command = etcdctlCommand(master, 'snapshot', 'status', path, '--write-out=json');
+  const found = await host.query(command, { timeoutMs: VERIFY_MS, cachedFor: path });
   const is = found.code === 0 ? parseVerdict(found.stdout) : undefined;
   return is !== undefined && is.hash === wanted?.hash && is.revision === wanted.revision;
 }
@@ -166,9 +169,13 @@ export function saveBefore(
       const saved = verifiedSnapshots(files);
       const since = latest ? (saved.at(-1) ?? '').slice(0, STAMP_LENGTH) : '';
       const there = saved.some(one => one.endsWith(name) && one >= since && isFresh(one, now, recentMs));
-      return { there, now, old: await (there ? cutOff(host, files) : oldSnapshots(host, here)) };
+      const old = await (there ? cutOff(host, files) : oldSnapshots(host, here));
+      return { there, now, old, lack: there ? undefined : await noRoomForSnapshot(host) };
     },
-    plan: ({ there, now, old }) => (there ? removals(old) : saveSnapshot(here, `${stamp(now)}-${name}`, old)),
+    plan: ({ there, now, old, lack }) => {
+      if (lack !== undefined) throw new Failure(lack);
+      return there ? removals(old) : saveSnapshot(here, `${stamp(now)}-${name}`, old);
+    },
   });
 }
 

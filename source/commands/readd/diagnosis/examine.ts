@@ -6,7 +6,7 @@ import type { HostReader } from '../../../engine/host';
 import { listed } from '../../../engine/format';
 import { continuedBy, unfinishedAttempt, progressOf, type Attempt } from '../../restore/attempt';
 import { findLivePeers, type LivePeers } from '../../restore/opened';
-import { findSources } from '../../restore/sources';
+import { findSources, type SearchOptions } from '../../restore/sources';
 import { survey } from './survey';
 import { verdictOf } from './verdict';
 
@@ -18,7 +18,7 @@ export async function examine(
   host: HostReader,
   also?: string,
   only?: readonly string[],
-  onProgress?: (text: string) => void,
+  search: SearchOptions = {},
 ): Promise<Diagnosis | undefined> {
   const record = await readRecord(host);
   if (record === undefined) return undefined;
@@ -36,7 +36,7 @@ export async function examine(
   if (unfinished?.rollsBack !== undefined) return rollingBack(diagnosis, unfinished, mayGiveUp);
   const there = mayGiveUp ? await findLivePeers(host, record) : undefined;
   if (there?.healthy === true || (there?.answering ?? []).length > 0) return givenUp(diagnosis, there);
-  const { sources, rejected } = await findSources(host, record, also === OWN ? undefined : also, onProgress);
+  const { sources, rejected } = await findSources(host, record, also, search);
   const unusable = rejected
     .map(({ id, reason }) => `${id === OWN ? "This host's own etcd data" : id} cannot be used: ${reason}.`)
     .join(' ');

@@ -5,7 +5,7 @@ import {
   runningVersions,
   type Running,
 } from '../../../cluster/control-plane-version';
-import { snapshotProgram } from '../../../cluster/etcdctl';
+import { snapshotProgram, transferLimitMs } from '../../../cluster/etcdctl';
 import { recordOf } from '../../../cluster/record';
 import { readStored, storedFor } from '../../../cluster/stored';
 import { type Findings, refusing } from '../../../engine/check';
@@ -25,6 +25,8 @@ import type { Readd } from '../plan';
 /** An interrupted run that continues uses its first snapshot. */
 const FRESH_MS = 30 * 60_000;
 const COPY_TIMEOUT_MS = 10 * 60_000;
+/** snapshot.sh sends the file, computes three checksums, and one more before it deletes an old copy. */
+const COPY_PASSES = 5;
 
 /** The copy goes through the DaemonSet's pod, which an interrupted run may just have replaced. */
 const WHILE_RESTARTING = {
@@ -59,19 +61,21 @@ export function readdCopy(readd: Readd, second: Master): Step {
     probe: async host => {
       const saved = verifiedSnapshots((await host.list(SNAPSHOTS)) ?? []);
       const name = saved.filter(one => one.endsWith(suffix(readd))).at(-1);
-      if (name === undefined) return { snapshot: undefined, copied: false };
+      if (name === undefined) return { snapshot: undefined, copied: false, size: 0 };
+      const { size = 0 } = (await host.stat(`${SNAPSHOTS}/${name}.db`)) ?? {};
+      // It reads the file here, and then the one there.
       const { code } = await host.query(snapshotProgram('check', second.hostname, `${SNAPSHOTS}/${name}`), {
-        timeoutMs: 60_000,
+        timeoutMs: transferLimitMs(2 * size),
       });
-      return { snapshot: name, copied: code === 0 };
+      return { snapshot: name, copied: code === 0, size };
     },
-    plan: ({ snapshot = 'SNAPSHOT', copied }) =>
+    plan: ({ snapshot = 'SNAPSHOT', copied, size }) =>
       copied
         ? []
         : run(
             `Copy ${SNAPSHOTS}/${snapshot}.db to ${second.hostname}, and compare`,
             snapshotProgram('copy', second.hostname, `${SNAPSHOTS}/${snapshot}`),
-            COPY_TIMEOUT_MS,
+            Math.max(COPY_TIMEOUT_MS, transferLimitMs(COPY_PASSES * size)),
             { retry: WHILE_RESTARTING },
           ),
   });

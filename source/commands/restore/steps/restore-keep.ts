@@ -4,13 +4,14 @@ import { memberStatus } from '../../../cluster/etcd-answers';
 import { offline } from '../../../cluster/etcdctl';
 import type { ClusterRecord } from '../../../cluster/record';
 import { run, until, type Change, directory, write, service } from '../../../engine/change';
-import type { FailureReport } from '../../../engine/failure';
+import { Failure, type FailureReport } from '../../../engine/failure';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
 import { kubeletRuns, readOptionalText } from '../../../hosts/ask';
 import { RESTORE, SNAPSHOTS } from '../../../hosts/paths';
 import { apiRequest } from '../../../kubernetes/api';
 import { runtime } from '../../../runtime';
+import { noRoomForSnapshot } from '../../install/checks/disk-space';
 import { attemptText, awaitAlone, isInPlace, type Attempt, restorePaths, WORK } from '../attempt';
 import { ETCD_MANIFESTS, HIDDEN, kindOf, waitingText, type Kind, controlPlaneOn } from '../data';
 import { findLivePeers, refuseLivePeers, type LivePeers } from '../opened';
@@ -58,24 +59,26 @@ export function restoreSafety(record: ClusterRecord, attempt: Attempt): Step {
       inPlace: await isInPlace(host, attempt.id),
       runs: (await memberStatus(host, record.settings, record.here)) !== undefined,
       saved: (await host.stat(`${name}.db`)) !== undefined && (await host.stat(`${name}.json`)) !== undefined,
+      lack: await noRoomForSnapshot(host),
     }),
-    plan: ({ inPlace, runs, saved }) =>
-      inPlace || saved || !runs
-        ? []
-        : [
-            directory(SNAPSHOTS, 0o700),
-            run(
-              `Save a snapshot of etcd to ${name}.db`,
-              etcdctlCommand(record.here, 'snapshot', 'save', ETCDCTL_LONG.flag, `${name}.db`),
-              ETCDCTL_LONG.timeoutMs,
-            ),
-            run(
-              'Verify the snapshot',
-              offline('snapshot', 'status', `${name}.db`, '--write-out=json'),
-              ETCDCTL_LONG.timeoutMs,
-              { keepOutput: { path: `${name}.json`, mode: 0o600 } },
-            ),
-          ],
+    plan: ({ inPlace, runs, saved, lack }) => {
+      if (inPlace || saved || !runs) return [];
+      if (lack !== undefined) throw new Failure(lack);
+      return [
+        directory(SNAPSHOTS, 0o700),
+        run(
+          `Save a snapshot of etcd to ${name}.db`,
+          etcdctlCommand(record.here, 'snapshot', 'save', ETCDCTL_LONG.flag, `${name}.db`),
+          ETCDCTL_LONG.timeoutMs,
+        ),
+        run(
+          'Verify the snapshot',
+          offline('snapshot', 'status', `${name}.db`, '--write-out=json'),
+          ETCDCTL_LONG.timeoutMs,
+          { keepOutput: { path: `${name}.json`, mode: 0o600 } },
+        ),
+      ];
+    },
   });
 }
 

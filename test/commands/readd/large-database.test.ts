@@ -1,0 +1,87 @@
+import { beforeAll, describe, expect, it } from 'vitest';
+import { saveBefore } from '../../../source/commands/install/steps/etcd-snapshot';
+import type { Readd } from '../../../source/commands/readd/plan';
+import { restoreWork } from '../../../source/commands/readd/recipe';
+import { readdCopy } from '../../../source/commands/readd/steps/save';
+import { findSources } from '../../../source/commands/restore/sources';
+import type { Command, FileStat, QueryOptions } from '../../../source/engine/host';
+import { SNAPSHOTS } from '../../../source/hosts/paths';
+import type { Arguments } from '../../../source/installer';
+import { FakeHost } from '../../support/fake-host';
+import { MASTERS } from '../install/etcd-host';
+import { RestoreHost, SNAPSHOT, withSnapshot } from '../restore/restore-host';
+import { recorded, recordOf } from './diagnosis/recorded';
+
+const GB = 10 ** 9;
+const DATABASE = '/var/lib/etcd/member/snap/db';
+const [here, second] = MASTERS;
+
+beforeAll(recorded);
+
+/** A host whose databases have 8 GB, and which records the time limits of its queries. */
+class LargeHost extends FakeHost {
+  readonly limits: number[] = [];
+
+  override async stat(path: string): Promise<FileStat | undefined> {
+    const found = await super.stat(path);
+    return found && /[./]db$/.test(path) ? { ...found, size: 8 * GB } : found;
+  }
+
+  override query(command: Command, { timeoutMs = 0 }: QueryOptions = {}) {
+    this.limits.push(timeoutMs);
+    return super.query(command);
+  }
+}
+
+describe('a database of 8 GB', () => {
+  it('gets enough time to be copied and compared at 50 MB/s', async () => {
+    const name = `${SNAPSHOTS}/20261125T170000Z-before-adding-master4`;
+    const host = new LargeHost()
+      .put(`${name}.db`, '')
+      .put(`${name}.json`, '')
+      .answer(/^sh -c /, { code: 1 });
+    const step = readdCopy({ snapshot: 'before-adding-master4' } as Readd, second);
+    const [copy] = step.plan(await step.probe(host));
+    const passMs = (8 * GB) / 50_000;
+    expect(host.limits[0]).toBeGreaterThan(2 * passMs);
+    expect(copy?.kind === 'run' && copy.timeoutMs).toBeGreaterThan(5 * passMs);
+  });
+
+  it('is not saved if that would fill the disk', async () => {
+    const step = saveBefore(here, 'save', 'before-x', 1);
+    const planned = async (free: number) => {
+      const host = new LargeHost().put(DATABASE, '').answer(/^df /, `header\n${100 * GB} ${free} 9 9 /var\n`);
+      return step.plan(await step.probe(host));
+    };
+    await expect(planned(8 * GB)).rejects.toThrow(/would fill the disk.*on \/var/);
+    expect(await planned(9 * GB)).not.toEqual([]);
+  });
+});
+
+describe('a restore from a chosen snapshot', () => {
+  it('reads only the other snapshots that may have a higher revision', async () => {
+    const host = withSnapshot(new RestoreHost(recordOf(3)));
+    const other = (revision: number): string => `${SNAPSHOTS}/${revision}.db`;
+    for (const revision of [400, 950])
+      host
+        .put(other(revision), `revision ${revision}`)
+        .put(`${SNAPSHOTS}/${revision}.json`, `{"hash":7,"revision":${revision}}`);
+    const { sources, known } = await findSources(host, host.record, SNAPSHOT, { chosen: true });
+    expect([sources.map(({ id }) => id), known]).toEqual([[other(950), 'member', SNAPSHOT], 950]);
+    expect(host.calls.filter(({ what }) => what.includes(other(400)))).toEqual([]);
+  });
+
+  it("says to restart the kubelets only if etcd's last revision is unknown", async () => {
+    const notesOf = async (host: RestoreHost): Promise<string | undefined> => {
+      const { sources } = await findSources(host, host.record);
+      const args = { snapshot: SNAPSHOT, acceptDataLoss: true } as Arguments;
+      return (await restoreWork(host, host.record, { summary: '', sources }, args)).notes?.join(' ');
+    };
+    const single = (): RestoreHost => withSnapshot(new RestoreHost(recordOf(1)));
+    const lost = single()
+      .drop(DATABASE)
+      .respond(/:23(?:79|81)\//, { error: 'connect ECONNREFUSED' });
+    expect(await notesOf(single())).not.toContain('restart the kubelet');
+    expect(await notesOf(lost)).toContain('restart the kubelet');
+  });
+});
