@@ -103,7 +103,7 @@ export class RestoreHost extends FakeHost {
     this.answer(/^sh -c ! cat \/proc\/net\/tcp/, () =>
       this.etcd === undefined && !this.runs(APISERVER) ? {} : { code: 1 },
     )
-      .answer(/^systemctl is-active/, {})
+      .answer(/^systemctl (?:is-active|restart kubelet)/, {})
       .answer(/^stat --format=%Y/, '1795629577\n')
       .answer(/^stat --format=%n/, { code: 1 })
       .answer(/^grep -a -o /, { code: 1 })

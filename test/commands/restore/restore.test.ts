@@ -55,6 +55,13 @@ describe('a restore', () => {
     }
   }
 
+  it("restarts the kubelet before etcd's manifest is back, which ends the back-off of crashed pods", async () => {
+    const host = new RestoreHost(recordOf(1));
+    await apply(await stagesFor(host, 'member'), host);
+    const next = host.executed[host.executed.indexOf('systemctl restart kubelet.service') + 1];
+    expect(next).toMatch(/^mv -f -T \S+\/\.etcd-init\.yaml /);
+  });
+
   it('does not change an apiserver manifest that already uses the local etcd', async () => {
     const host = new RestoreHost(recordOf(3));
     const path = '/etc/kubernetes/manifests/kube-apiserver.yaml';

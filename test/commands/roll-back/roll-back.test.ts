@@ -46,7 +46,7 @@ function three(then: Readonly<Record<string, (text: string) => string>> = {}): G
     .put(SNAPSHOT, 'a snapshot')
     .answer(SUMS, WHOLE)
     .answer(/etcdctl snapshot status /, '{"hash":7,"revision":900}')
-    .answer(/^systemctl is-active/, {})
+    .answer(/^systemctl (?:is-active|restart kubelet)/, {})
     .answer(/^docker image inspect/, 'sha256:1\n')
     .answer(/^sh -c [^]*# Starts etcd with a copy/, openedWith(secrets))
     .answer(/^stat --format=%Y/, '1795629577\n')

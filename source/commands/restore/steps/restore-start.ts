@@ -5,7 +5,7 @@ import { apiserverHealthy, awaitVoters } from '../../../cluster/etcd-health';
 import { withEvidence } from '../../../cluster/evidence';
 import type { ClusterRecord } from '../../../cluster/record';
 import { isMet } from '../../../engine/condition';
-import { run, until, type Change, write, remove } from '../../../engine/change';
+import { run, until, type Change, write, remove, service } from '../../../engine/change';
 import { Failure } from '../../../engine/failure';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
@@ -35,6 +35,12 @@ import {
 } from '../data';
 
 const HEALTHY_MS = 10 * 60_000;
+
+/**
+ * etcd and the apiserver have usually crashed many times. The kubelet would wait up to five minutes before it starts
+ * each again, and it keeps that delay only in memory (pkg/kubelet/kuberuntime, doBackOff).
+ */
+const END_BACK_OFF = service('restart', 'kubelet.service');
 
 interface Observed {
   /** Other masters whose etcd is a cluster of its own: it was restored there at the same time. */
@@ -76,7 +82,7 @@ export function restoreStart(record: ClusterRecord): Step {
       // It may have more members later, so check their number only here.
       if (back.length === 0 && observed.healthy && observed.members !== undefined) return [];
       if (back.length > 0 && observed.restored.length > 0) throw secondCluster(observed.restored, here);
-      return [back, until(healthy, HEALTHY_MS), awaitAlone(here)];
+      return [back.length === 0 ? [] : END_BACK_OFF, back, until(healthy, HEALTHY_MS), awaitAlone(here)];
     },
     diagnose: (host, failure) => withEvidence(host, failure, ['etcd-init', 'etcd-cluster']),
   });
