@@ -44,7 +44,8 @@ export async function ownData(host: HostReader, record: ClusterRecord): Promise<
   ]);
   const unusable = async (reason: string): Promise<OwnData> => {
     const revision = running ?? (file === undefined ? undefined : await revisionOf(host, record, database));
-    return { unusable: reason, ...(revision === undefined ? {} : { revision }) };
+    // An etcd that finds no data creates an empty database before it exits.
+    return { unusable: reason, ...(revision === undefined || revision === 0 ? {} : { revision }) };
   };
   if (file === undefined) return unusable(`${database} does not exist`);
   if ('damage' in log) return unusable(`its log in ${directory}/wal is damaged or missing: ${log.damage}`);

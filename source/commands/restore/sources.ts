@@ -10,6 +10,7 @@ import {
   ownData,
   snapshot,
   snapshotPaths,
+  timeOf,
   verdictPath,
   type OwnData,
   type Snapshot,
@@ -28,7 +29,7 @@ export interface FoundSources {
 
 /** How sources are searched for. */
 export interface SearchOptions {
-  /** The source is already chosen, so snapshots that were saved with a lower revision are not read. */
+  /** The source is already chosen, so older snapshots are not read, unless it is unusable. */
   readonly chosen?: boolean;
   /** Gets what is being read. */
   readonly onProgress?: ((text: string) => void) | undefined;
@@ -84,23 +85,28 @@ async function verified(
     own,
     chosen,
     onProgress,
-  }: SearchOptions & { readonly named: string | undefined; readonly own: Revision },
+  }: SearchOptions & { readonly named: string | undefined; readonly own: OwnData },
 ): Promise<readonly Snapshot[]> {
   const first = named === undefined || named === OWN ? [] : [named];
   const paths = [...new Set([...first, ...(await snapshotPaths(host))])];
   const found: Snapshot[] = [];
-  let highest = own.revision ?? 0;
+  let source: Age | undefined = named === OWN && !('unusable' in own) ? own : undefined;
   for (const [at, path] of paths.entries()) {
-    if (chosen === true && named !== undefined && path !== named) {
-      const saved = parseVerdict(await readOptionalText(host, verdictPath(path)));
-      if (saved !== undefined && saved.revision <= highest) continue;
-    }
+    if (chosen === true && source !== undefined && (await isOlder(host, path, source))) continue;
     onProgress?.(`Verifying snapshot ${at + 1} of ${paths.length}`);
     const one = await snapshot(host, record, path);
-    if (path === named && 'revision' in one) highest = Math.max(highest, one.revision);
+    if (path === named && 'revision' in one) source = one;
     found.push(one);
   }
   return found;
+}
+
+type Age = Pick<RestoreSource, 'revision' | 'time'>;
+
+/** Whether a snapshot was saved before a source, and with no higher revision. Then it says nothing about that source. */
+async function isOlder(host: HostReader, path: string, { revision, time }: Age): Promise<boolean> {
+  const saved = parseVerdict(await readOptionalText(host, verdictPath(path)));
+  return saved !== undefined && saved.revision <= revision && (await timeOf(host, path)) <= time;
 }
 
 /**

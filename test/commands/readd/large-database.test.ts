@@ -59,16 +59,28 @@ describe('a database of 8 GB', () => {
 });
 
 describe('a restore from a chosen snapshot', () => {
-  it('reads only the other snapshots that may have a higher revision', async () => {
+  const [older, higher, later] = ['20261124T000000Z', '20261124T000001Z', '20261125T175500Z'].map(
+    time => `${SNAPSHOTS}/${time}-scheduled.db`,
+  );
+  const found = async (named: string): Promise<readonly string[]> => {
     const host = withSnapshot(new RestoreHost(recordOf(3)));
-    const other = (revision: number): string => `${SNAPSHOTS}/${revision}.db`;
-    for (const revision of [400, 950])
+    for (const [path = '', revision] of [
+      [older, 400],
+      [higher, 950],
+      [later, 300],
+    ] as const)
       host
-        .put(other(revision), `revision ${revision}`)
-        .put(`${SNAPSHOTS}/${revision}.json`, `{"hash":7,"revision":${revision}}`);
-    const { sources, known } = await findSources(host, host.record, SNAPSHOT, { chosen: true });
-    expect([sources.map(({ id }) => id), known]).toEqual([[other(950), 'member', SNAPSHOT], 950]);
-    expect(host.calls.filter(({ what }) => what.includes(other(400)))).toEqual([]);
+        .put(path, `revision ${revision}`)
+        .put(path.replace('.db', '.json'), `{"hash":7,"revision":${revision}}`);
+    return (await findSources(host, host.record, named, { chosen: true })).sources.map(({ id }) => id);
+  };
+
+  it('skips the snapshots that are older and have a lower revision', async () => {
+    expect(await found(SNAPSHOT)).toEqual([higher, 'member', SNAPSHOT, later]);
+  });
+
+  it('lists all others if the named one is unusable', async () => {
+    expect(await found('/mistyped.db')).toContain(older);
   });
 
   it("says to restart the kubelets only if etcd's last revision is unknown", async () => {

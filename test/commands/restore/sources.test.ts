@@ -50,6 +50,16 @@ describe('the search for restore sources', () => {
     expect(texts.slice(1)).toEqual(['Verifying snapshot 1 of 1']);
   });
 
+  it('does not take the empty database that etcd leaves after a loss of its data for the last state', async () => {
+    const host = withSnapshot(new RestoreHost(recordOf(1)))
+      .drop(CLUSTER)
+      .drop(INIT);
+    host.drop(`/var/lib/etcd/member/${LOG_FILE}`);
+    host.answer(/snapshot status \S+snap\/db /, '{"hash":1,"revision":0}');
+    const { sources, estimated } = await findSources(host, host.record);
+    expect([sources[0]?.loss, estimated]).toEqual([expect.stringContaining('not known how much'), true]);
+  });
+
   it('reads the data files if etcd does not run', async () => {
     const host = new RestoreHost(recordOf(3)).drop(CLUSTER);
     const { sources } = await findSources(host, host.record);
