@@ -182,6 +182,6 @@ async function silentKeepalived(
   };
   const { seen = [] } = await withEvidence(host, { ...report, seen: [] }, ['keepalived']);
   // The kubelet also logs failed connections to the VIP; those are the symptom, not the cause.
-  const cause = explain(seen.filter(one => !/dial tcp|i\/o timeout/.test(one)).reverse());
+  const cause = explain(seen.filter(one => !/dial tcp|i\/o timeout/.test(one)));
   return { ...report, ...cause, seen: [...(failure.seen ?? []), ...seen, line] };
 }

@@ -50,9 +50,9 @@ const ABOUT_CLIENT = /Unable to authenticate the request|rejected connection/;
 
 type Explanation = Pick<FailureReport, 'message' | 'hint'>;
 
-/** The message and the hint for known lines, with the most specific cause; undefined if there is no match. */
+/** The message and the hint for known lines, oldest first: the most specific cause, from its latest line; undefined if there is no match. */
 export function explain(lines: readonly string[]): Explanation | undefined {
-  const messages = lines.map(logMessage);
+  const messages = lines.map(logMessage).reverse();
   const own = messages.filter(line => !ABOUT_CLIENT.test(line));
   const ofEtcd = etcdCause(lines.join('\n'));
   return (
@@ -94,9 +94,7 @@ export async function withEvidence(
   if (EXPLAINED.includes(failure.code))
     return { ...failure, seen: seen.map(line => shortened(line, LONGEST)) };
   const { message = failure.message, hint = failure.hint } =
-    logCause === undefined
-      ? (explain([...seen].reverse()) ?? {})
-      : { message: sentence(logCause), hint: logCause.hint };
+    logCause === undefined ? (explain(seen) ?? {}) : { message: sentence(logCause), hint: logCause.hint };
   return {
     ...failure,
     message,

@@ -44,6 +44,12 @@ describe('a line that a healthy program logs', () => {
   });
 });
 
+it('a running etcd whose last line is about the lock of its database still waits for it', () => {
+  const waits = '{"level":"info","msg":"db file is flocked by another process, or taking too long"}';
+  expect(explain(['etcd-cluster: Up 2 minutes', waits])?.message).toContain('another etcd process');
+  expect(explain([waits, '{"level":"info","msg":"opened backend db"}'])).toBeUndefined();
+});
+
 it('an unknown flag of etcd is no damage, whatever its name', () => {
   const log = 'flag provided but not defined: -experimental-backend-bbolt-freelist-type';
   expect(etcdLogCause(log)).toMatchObject({ code: 'etcd-flag', damaged: false });

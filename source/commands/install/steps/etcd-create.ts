@@ -68,7 +68,7 @@ export function etcdCreate(settings: Settings, master: Master): Step {
 function withCause(failure: FailureReport): FailureReport {
   if (failure.code !== 'command-failed') return failure;
   const hint = 'Fix the cause that the last lines show, then run again. The log has the full output.';
-  return { ...failure, hint, ...explain([...(failure.seen ?? [])].reverse()) };
+  return { ...failure, hint, ...explain(failure.seen ?? []) };
 }
 
 /** If other masters are members of the old cluster, a new one here would be a second, empty one. */

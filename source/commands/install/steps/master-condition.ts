@@ -131,7 +131,7 @@ export async function masterEvidence(
 ): Promise<FailureReport> {
   const log = await podLines(host, node.metadata.name);
   const lines = [...(failure.seen ?? []), ...reported(node), ...log];
-  const { message = failure.message, hint = failure.hint } = explain([...lines].reverse()) ?? {};
+  const { message = failure.message, hint = failure.hint } = explain(lines) ?? {};
   return {
     ...failure,
     message,

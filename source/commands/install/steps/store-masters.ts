@@ -62,12 +62,18 @@ const STEPS = {
   end: { id: 'store-masters-again', title: 'Update the stored files of the other masters' },
 } as const;
 
+const OWN_TITLES = {
+  begin: "Store this master's files in the cluster",
+  end: "Store the cluster's record with them",
+} as const;
+
 /** Stores each master's PKI, configuration and manifests in its own Secret, so that a master can be created and repaired without this host. */
 export function storeMasters(settings: Settings, master: Master, part: Part): Step {
   const all = allMasters(settings, master);
   const daemon = mastersDaemon(settings, master);
   return step({
     ...STEPS[part],
+    ...(all.length === 1 ? { title: OWN_TITLES[part] } : {}),
     probe: async host => {
       const masters = await Promise.all(
         all.map((one, index) => look(host, master, one, masterEntries(settings, all, index, part))),
