@@ -1,3 +1,4 @@
+import { insisting } from '../../cluster/insisting';
 import { check, fatal, ok, warning, type Check, type Finding } from '../../engine/check';
 import type { HostReader } from '../../engine/host';
 import { listed } from '../../engine/format';
@@ -108,8 +109,9 @@ function silent(address: string, started: boolean): Finding {
 export function clients(settings: Settings): Check {
   const { name, rootDirectory } = formerRuntime();
   return check('clients', `Pods that use ${name}`, async host => {
-    const { access, hostname } = await readMigration(host, settings);
-    const { pods } = await readPods(host, access, hostname, settings);
+    const { access, hostname, started } = await readMigration(host, settings);
+    const api = started ? host : insisting(host, { unlessDown: true });
+    const { pods } = await readPods(api, access, hostname, settings);
     const using = pods.filter(({ spec }) =>
       spec?.volumes?.some(
         ({ hostPath }) =>

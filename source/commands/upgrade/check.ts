@@ -162,9 +162,15 @@ export function removedApis({ facts, kubeVersion }: Settings): Check {
         host.request({ ...apiRequest(apiAccess(master), '/metrics'), timeoutMs: 30_000 }),
       ),
     );
-    const used = answers.flatMap(answer =>
-      'status' in answer && answer.status === 200 ? [...answer.body.matchAll(DEPRECATED)] : [],
+    const pages = answers.flatMap(answer =>
+      'status' in answer && answer.status === 200 ? [answer.body] : [],
     );
+    if (pages.length === 0)
+      return warning(
+        `no apiserver reports whether clients use API versions that ${kubeVersion} removes`,
+        MIGRATE,
+      );
+    const used = pages.flatMap(page => [...page.matchAll(DEPRECATED)]);
     const hasPolicies = items(await askApi(host, apiAccess(here), POLICIES))?.length !== 0;
     const removed = used.flatMap(([, labels = '']) => {
       const label = (name: string): string => new RegExp(`(?:^|,)${name}="([^"]*)"`).exec(labels)?.[1] ?? '';

@@ -2,6 +2,7 @@ import { withAddonImages } from '../../cluster/addon-images';
 import { expireMetadata, onlyBundleOn, PASS_EXCLUDES } from '../../changes/yum';
 import { apiAccess } from '../../cluster/access';
 import { runningVersions } from '../../cluster/control-plane-version';
+import { insisting } from '../../cluster/insisting';
 import { readRecord, type ClusterRecord } from '../../cluster/record';
 import type { HostReader } from '../../engine/host';
 import { listed } from '../../engine/format';
@@ -96,9 +97,9 @@ export function startedWith(
   return oldest === undefined ? undefined : factsFor(oldest);
 }
 
-/** The nodes of the cluster; [] if the API does not answer. */
+/** The nodes of the cluster; [] if the apiserver here does not run. Throws if it runs, but does not answer. */
 export async function nodesOf(host: HostReader, { here }: ClusterRecord): Promise<readonly Node[]> {
-  return (await askNodes(host, apiAccess(here))) ?? [];
+  return (await askNodes(insisting(host, { unlessDown: true }), apiAccess(here))) ?? [];
 }
 
 /** "1.20.2" */

@@ -111,6 +111,7 @@ export class DoctorHost extends ReaddHost {
         return this.runs(name) ? answer(body) : { error: 'connect ECONNREFUSED' };
       })
       .respond(/^https:\/\/10\.0\.0\.100:6443\//, answer('ok'))
+      .respond(/\/proxy\/metrics$/, answer('kubelet_certificate_manager_client_ttl_seconds 3.1e+07\n'))
       .respond(/:6443\/version$/, answer({ gitVersion: `v${this.installed.settings.kubeVersion}` }))
       .respond(new RegExp(`10\\.0\\.0\\.1:6443${SYSTEM}/pods$`), () => answer({ items: this.systemPods }))
       .respond(/pods\?labelSelector=k8s-app/, () => answer({ items: this.dnsPods }))

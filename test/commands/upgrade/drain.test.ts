@@ -29,8 +29,13 @@ it.each([
     body: JSON.stringify({ items }),
   });
   const status = { conditions: [{ type: 'Ready', status: 'True' }] };
+  // A busy apiserver refuses the first request, which must not count as a cluster without nodes.
+  const busy = changes === 0 ? [] : [{ ...answer([]), status: 429 }];
   const host = new FakeHost()
-    .respond(/\/api\/v1\/nodes$/, answer(nodes.map(name => ({ metadata: { name }, status }))))
+    .respond(
+      /\/api\/v1\/nodes$/,
+      () => busy.shift() ?? answer(nodes.map(name => ({ metadata: { name }, status }))),
+    )
     .respond(/\/api\/v1\/pods\?/, answer(pods.map(pod => ({ ...pod, status: { phase: 'Running' } }))));
   const settings = await settingsWith();
   const upgrade: Upgrade = { here, masters: [here], settings, before: settings };

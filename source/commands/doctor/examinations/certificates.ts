@@ -7,6 +7,7 @@ import {
   type ListedCertificate,
 } from '../../../cluster/certificate-list';
 import { lastRenewal, type AutomaticRenewal } from '../../../cluster/renewals';
+import { listed } from '../../../engine/format';
 import { RENEWAL_TIMER } from '../../../hosts/paths';
 import type { Code } from '../codes';
 import { examination, notice, orWell, problem, type Found } from '../examination';
@@ -22,7 +23,7 @@ export const certificates = examination<Certificates & { readonly now: Date }>({
     ]);
     return { ...all, ...(rotation === undefined ? {} : { rotation }), now };
   },
-  judge: ({ certificates: all, renewals, rotation, now }) => {
+  judge: ({ certificates: all, renewals, rotation, unknown, now }) => {
     const of = (status: ListedCertificate['status']) => all.filter(one => one.status === status);
     const renewed = lastRenewal(renewals);
     const found = orWell(
@@ -49,11 +50,16 @@ export const certificates = examination<Certificates & { readonly now: Date }>({
               'Run `kube-el7-install certs rotate-ca`: it continues, and shows the plan first.',
             ),
       ],
-      `none expires before ${all[0]?.expires.slice(0, 10) ?? 'long'}`,
+      `none expires before ${all[0]?.expires.slice(0, 10) ?? 'long'}${unknownText(unknown)}`,
     );
     return [found, renewed === undefined ? [] : notice(`auto-renewed ${renewed}`)];
   },
 });
+
+function unknownText(hosts: readonly string[]): string {
+  if (hosts.length === 0) return '';
+  return `; not all are known on ${hosts.length > 3 ? `${hosts.length} hosts` : listed(hosts)}`;
+}
 
 /** A check is due every day, and after a host was off, at its next boot. */
 const SILENT_MS = 3 * 24 * 60 * 60_000;

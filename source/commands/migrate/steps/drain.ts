@@ -1,3 +1,4 @@
+import { insisting } from '../../../cluster/insisting';
 import { run, until, type Change } from '../../../engine/change';
 import { step, type Step } from '../../../engine/step';
 import { KUBECTL_TIMEOUT_MS, listCondition, WHILE_UNANSWERED, type Pod } from '../../../kubernetes/api';
@@ -23,7 +24,7 @@ export function drain({ hostname, access, settings }: Migration): Step {
     id: 'migrate-drain',
     title: `Move the pods of ${hostname} to other nodes`,
     probe: async host => {
-      const { own, elsewhere, pods } = await readPods(host, access, hostname, settings);
+      const { own, elsewhere, pods } = await readPods(insisting(host), access, hostname, settings);
       return {
         noted: own?.metadata.annotations?.[MIGRATES] !== undefined,
         cordoned: own?.spec?.unschedulable === true,
@@ -52,7 +53,10 @@ export function uncordon({ hostname, access }: Migration): Step {
   return step({
     id: 'migrate-uncordon',
     title: `Let pods run on ${hostname} again`,
-    probe: async host => (await askNode(host, access, hostname))?.metadata.annotations?.[MIGRATES],
+    probe: async host =>
+      (await askNode(insisting(host, { unlessDown: true }), access, hostname))?.metadata.annotations?.[
+        MIGRATES
+      ],
     plan: noted =>
       noted === undefined
         ? []

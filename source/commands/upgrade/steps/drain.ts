@@ -1,4 +1,5 @@
 import { apiAccess } from '../../../cluster/access';
+import { insisting } from '../../../cluster/insisting';
 import type { Change } from '../../../engine/change';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
@@ -8,6 +9,7 @@ import {
   askApi,
   items,
   kubectl,
+  LONG_LIST,
   WHILE_UNANSWERED,
   type ApiAccess,
   type Node,
@@ -16,6 +18,7 @@ import {
 import { askNodes, isReady } from '../../../kubernetes/master-node';
 import { roleLabels } from '../../../versions/table';
 import type { Upgrade } from '../upgrade';
+import { readKept } from './backup';
 
 /** Marks a node that this program has drained, so that nodes that an operator has cordoned stay cordoned. */
 const MARK = 'kube-el7-install/drained';
@@ -37,7 +40,9 @@ export function drainWorker({ here, settings }: Upgrade, { hostname }: Master): 
     id: `upgrade-drain-${hostname}`,
     title: `Move the pods of ${hostname} to other nodes`,
     probe: async host => {
-      const { own, elsewhere, pods } = await readPods(host, apiAccess(here), hostname, settings);
+      // The plan for an interrupted upgrade is shown while the apiserver may be down.
+      const api = insisting(host, { unlessDown: (await readKept(host)) !== undefined });
+      const { own, elsewhere, pods } = await readPods(api, apiAccess(here), hostname, settings);
       const upgraded = own?.status.nodeInfo?.kubeletVersion === `v${settings.kubeVersion}`;
       const cordoned = own?.spec?.unschedulable === true;
       const left = pods.filter(isMovable);
@@ -63,7 +68,7 @@ export function drainWorker({ here, settings }: Upgrade, { hostname }: Master): 
   });
 }
 
-/** A node with its pods, and whether a worker could take them. */
+/** A node with its pods, and whether a worker could take them; none of that without an answer. */
 export async function readPods(
   host: HostReader,
   access: ApiAccess,
@@ -75,8 +80,8 @@ export async function readPods(
   readonly pods: readonly Pod[];
 }> {
   const [nodes, pods] = await Promise.all([
-    askApi(host, access, '/api/v1/nodes'),
-    askApi(host, access, `/api/v1/pods?fieldSelector=spec.nodeName%3D${hostname}`),
+    askApi(host, access, '/api/v1/nodes', LONG_LIST),
+    askApi(host, access, `/api/v1/pods?fieldSelector=spec.nodeName%3D${hostname}`, LONG_LIST),
   ]);
   const all = (items(nodes) ?? []) as readonly Node[];
   const own = all.find(({ metadata }) => metadata.name === hostname);
@@ -90,7 +95,7 @@ export function uncordon({ here }: Upgrade, worker?: Master): Step {
     id: worker === undefined ? 'upgrade-uncordon' : `upgrade-uncordon-${worker.hostname}`,
     title: `Let pods run on ${worker?.hostname ?? 'drained workers'} again`,
     probe: async host => {
-      const nodes = (await askNodes(host, apiAccess(here))) ?? [];
+      const nodes = (await askNodes(insisting(host, { unlessDown: true }), apiAccess(here))) ?? [];
       const drained = nodes.filter(({ metadata }) => metadata.annotations?.[MARK] !== undefined);
       const names = drained.map(({ metadata }) => metadata.name);
       return worker === undefined ? names : names.filter(name => name === worker.hostname);
