@@ -6,7 +6,7 @@ import { makeCertificate, type MadeCertificate } from '../../../source/pki/make'
 import { FakeHost, type Answer } from '../../support/fake-host';
 import { mergeInto } from '../../support/merge-patch';
 import { changeDns, COMPONENTS, DNS_CHANGE, hasPod, initObjects } from './kubeadm-stand-in';
-import { nodesOf, PATHS, podsOf, renewalTimer, preflightError, runPhase } from './kubeadm-stand-in';
+import { nodesOf, PATHS, podsOf, renewalTimer, runPhase } from './kubeadm-stand-in';
 
 export const MASTER = { hostname: 'master1', address: '10.0.0.1' };
 const PKI = '/etc/kubernetes/pki';
@@ -59,7 +59,7 @@ export class ClusterHost extends FakeHost {
       .answer(/^sh -c docker cp .* kube-el7-install-etcdctl /, () => (this.put(ETCDCTL, 'a program'), {}))
       .answer(`chmod 0755 ${ETCDCTL}`, () => (this.put(ETCDCTL, 'a program', 0o755), {}))
       .answer(`${ETCDCTL} version`, () => (this.text(ETCDCTL) === undefined ? { code: 127 } : {}))
-      .answer('systemctl is-active --quiet kubelet.service', () => ({ code: this.state.etcd ? 0 : 3 }))
+      .answer('systemctl is-active --quiet kubelet.service', { code: 3 })
       .answer(/^sh -c ! grep -q/, () => ({ code: Number(hasPod(this, 'etcd-init')) }))
       .answer(/^systemctl (re)?start kubelet\.service$/, () => this.#startKubelet())
       .answer(/^kubeadm \w+ phase certs all --config /, () => this.#certificates())
@@ -176,20 +176,19 @@ export class ClusterHost extends FakeHost {
     return {};
   }
 
-  #controlPlane(): Answer {
-    for (const name of COMPONENTS) this.put(`/etc/kubernetes/manifests/${name}.yaml`, 'kind: Pod\n', 0o600);
-    this.state.apiserver = true;
-    return {};
-  }
-
   #init({ args }: Command): Answer {
-    const skipped = args.flatMap(one => /^--skip-phases=(.*)/.exec(one)?.[1]?.split(',') ?? []);
-    const error = skipped.includes('preflight') ? undefined : preflightError(this, this.state.etcd, args);
-    if (error !== undefined) return error;
+    const passed = args.join(' ');
+    for (const name of COMPONENTS) {
+      const manifest = this.text(`/etc/kubernetes/manifests/${name}.yaml`);
+      const check = `FileAvailable--etc-kubernetes-manifests-${name}.yaml`;
+      if (manifest !== undefined && !passed.includes(check)) return { code: 1, stderr: `[ERROR ${check}]` };
+    }
+    if (!this.state.etcd) return { code: 1, stderr: '[ERROR ExternalEtcdVersion]: connection refused' };
     if (this.told().endpoint !== undefined && !this.hasVip())
       return { code: 1, stderr: '[kubelet-check] timed out waiting for the condition' };
     this.put('/var/lib/kubelet/config.yaml', 'kind: KubeletConfiguration\n');
-    if (!skipped.includes('control-plane')) this.#controlPlane();
+    for (const name of COMPONENTS) this.put(`/etc/kubernetes/manifests/${name}.yaml`, 'kind: Pod\n', 0o600);
+    this.state.apiserver = true;
     const made = initObjects.slice(0, this.initObjects);
     for (const [path, object] of made) this.state.objects.set(path, object);
     const token = `bootstrap-token-${this.text('/var/lib/kube-el7-install/bootstrap-token')?.slice(0, 6)}`;
@@ -204,8 +203,6 @@ export class ClusterHost extends FakeHost {
     const [, , kind = '', name = ''] = args;
     const configuration = this.text(args.at(-1) ?? '');
     if (configuration === undefined) return { code: 1, stderr: 'no configuration' };
-    if (kind === 'preflight') return preflightError(this, this.state.etcd, args) ?? {};
-    if (kind === 'control-plane' && name === 'all') return this.#controlPlane();
     if (kind === 'control-plane')
       this.put(`/etc/kubernetes/manifests/kube-${name}.yaml`, 'kind: Pod\n', 0o600);
     else if (kind === 'kubelet-start')

@@ -4,7 +4,7 @@ import { kubeadmInit } from '../../../source/commands/install/steps/kubeadm-init
 import { verifyCluster } from '../../../source/commands/install/steps/verify-cluster';
 import { loadBalancer, keepalived } from '../../../source/commands/install/steps/vip';
 import type { Change } from '../../../source/engine/change';
-import { ETCD_CLUSTER_MANIFEST, JOIN_WORKER } from '../../../source/hosts/paths';
+import { JOIN_WORKER } from '../../../source/hosts/paths';
 import type { Settings } from '../../../source/inputs/settings';
 import { OWN_ETCD } from '../../../source/kubernetes/etcd-manifests';
 import { kubeadmConfig } from '../../../source/kubernetes/kubeadm-config';
@@ -120,9 +120,11 @@ describe('the load balancer', () => {
 });
 
 describe('kubeadm init', () => {
-  const planned = async (settings: Settings, on = new FakeHost()): Promise<readonly Change[]> => {
+  const planned = async (settings: Settings): Promise<readonly Change[]> => {
     const step = kubeadmInit(settings, MASTER);
-    const bare = on.respond(/^https:/, { error: 'connect ECONNREFUSED' }).answer(/^docker info/, { code: 1 });
+    const bare = new FakeHost()
+      .respond(/^https:/, { error: 'connect ECONNREFUSED' })
+      .answer(/^docker info/, { code: 1 });
     return step.plan(await step.probe(bare));
   };
   const runs = (changes: readonly Change[]): readonly string[] =>
@@ -130,25 +132,10 @@ describe('kubeadm init', () => {
 
   it.each([1, 3])('runs its own preflight checks, with %d masters', async count => {
     const one = await settingsOf({ vip: '10.0.0.100' });
-    const [first] = runs(await planned(count === 1 ? one : three));
-    expect(first).toMatch(/^init phase preflight --ignore-preflight-errors=Port-10250,ImagePull --config /);
-  });
-
-  it('restarts the kubelet only after the apiserver has started', async () => {
-    const changes = await planned(three);
-    expect(changes.map(({ kind }) => kind)).toEqual(['run', 'run', 'await', 'run', 'await']);
-    expect(runs(changes).slice(1)).toEqual([
-      expect.stringMatching(/^init phase control-plane all /),
-      expect.stringMatching(/^init --config=.* --skip-phases=preflight,control-plane$/),
-    ]);
-  });
-
-  it("starts the control plane itself if etcd's kubelet has ended", async () => {
-    const on = new FakeHost()
-      .put(ETCD_CLUSTER_MANIFEST, 'kind: Pod\n')
-      .answer('systemctl is-active --quiet kubelet.service', { code: 3 });
-    expect(runs(await planned(three, on))).toEqual([
-      expect.stringMatching(/^init --config=.* --ignore-preflight-errors=Port-10250,ImagePull$/),
+    expect(runs(await planned(count === 1 ? one : three))).toEqual([
+      expect.stringMatching(
+        /^init --config=\S+ --skip-token-print --ignore-preflight-errors=Port-10250,ImagePull$/,
+      ),
     ]);
   });
 

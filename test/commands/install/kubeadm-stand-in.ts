@@ -143,20 +143,6 @@ function marked(object: object, taints: readonly object[], asNew: boolean): obje
   };
 }
 
-/** The failure of kubeadm's preflight checks, if any. */
-export function preflightError(
-  host: FakeHost,
-  etcdRuns: boolean,
-  args: readonly string[],
-): Answer | undefined {
-  for (const name of COMPONENTS) {
-    const check = `FileAvailable--etc-kubernetes-manifests-${name}.yaml`;
-    const exists = host.text(`/etc/kubernetes/manifests/${name}.yaml`) !== undefined;
-    if (exists && !args.join(' ').includes(check)) return { code: 1, stderr: `[ERROR ${check}]` };
-  }
-  return etcdRuns ? undefined : { code: 1, stderr: '[ERROR ExternalEtcdVersion]: connection refused' };
-}
-
 /** Runs one phase as kubeadm does: what is there of its objects is written over. */
 export function runPhase(objects: Map<string, object>, words: string, configuration: string): Answer {
   const made = PHASES[words];

@@ -140,7 +140,7 @@ export function allTrials(until = Infinity, matching?: string, passes = PASSES):
 
 /** A short selection for every change of the program. The seed selects the entries to kill at. */
 export function shortTrials(seed: number): readonly Trial[] {
-  const also = /^change-started packages: |^wait-started (?:etcd: |kubeadm-init: the apiserver has started)/;
+  const also = /^change-started packages: |^wait-started etcd: /;
   const outputs = [
     'output cluster-certificates: [kubeconfig] Writing',
     'output kubeadm-init: [upload-config] Storing',
@@ -149,7 +149,7 @@ export function shortTrials(seed: number): readonly Trial[] {
   return [
     kill(
       'short-kill',
-      `kill -9 right after each 40th entry, one master (from entry ${String(some.from)}), while packages are installed, while etcd and the apiserver are awaited, and in the midst of kubeadm`,
+      `kill -9 right after each 40th entry, one master (from entry ${String(some.from)}), while packages are installed, while etcd is awaited, and in the midst of kubeadm`,
       { shape: 'one master', when: 'after' },
       some,
     ),

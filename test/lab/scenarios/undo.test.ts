@@ -33,8 +33,8 @@ describe('undo, and reset of the installation that follows', () => {
     const before = await hostState(master);
     const installer = InstallUnderWay.start(master);
     await installer.reaches(
-      'the start of the control plane',
-      event => event.type === 'wait-started' && event.step === 'kubeadm-init',
+      'the middle of kubeadm init',
+      event => event.type === 'output' && event.line.includes('[kubeconfig] Writing'),
     );
     await installer.kill();
     const undone = await install(master, 'undo --yes --output json');

@@ -6,15 +6,8 @@ import { remove, run, until, type Change, service, write } from '../../../engine
 import type { HostReader } from '../../../engine/host';
 import { Failure } from '../../../engine/failure';
 import { step, type Step } from '../../../engine/step';
-import { isFinished, kubeletRuns } from '../../../hosts/ask';
-import {
-  STATE,
-  KUBEADM_CONFIG,
-  KUBELET_CONFIG,
-  STATIC_PODS,
-  CONTROL_PLANE,
-  ETCD_CLUSTER_MANIFEST,
-} from '../../../hosts/paths';
+import { isFinished } from '../../../hosts/ask';
+import { STATE, KUBEADM_CONFIG, KUBELET_CONFIG, STATIC_PODS, CONTROL_PLANE } from '../../../hosts/paths';
 import type { Master } from '../../../inputs/master';
 import type { Settings } from '../../../inputs/settings';
 import { kubectl, runKubectl, WHILE_UNANSWERED } from '../../../kubernetes/api';
@@ -78,8 +71,6 @@ interface Observed {
   readonly configuration: Change;
   /** Another master on which a cluster is being created at the same time, with what answers there. */
   readonly rival: string | undefined;
-  /** The kubelet that started etcd has ended since. */
-  readonly stalled: boolean;
 }
 
 /**
@@ -100,16 +91,7 @@ export function kubeadmInit(settings: Settings, master: Master): Step {
       const missing = found && unmadeObjects(found, settings);
       const isFirst = !finished && local.absent.length === filesOf(settings).length;
       const rival = isFirst ? await rivalOf(host, settings) : undefined;
-      const stalled =
-        isFirst && (await host.stat(ETCD_CLUSTER_MANIFEST)) !== undefined && !(await kubeletRuns(host));
-      return {
-        ...local,
-        finished: finished || found?.networked === true,
-        missing,
-        configuration,
-        rival,
-        stalled,
-      };
+      return { ...local, finished: finished || found?.networked === true, missing, configuration, rival };
     },
     plan: observed =>
       observed.finished ? planFinished(observed, master, settings) : plan(observed, master, settings),
@@ -131,7 +113,7 @@ async function rivalOf(host: HostReader, { others }: Settings): Promise<string |
 
 function plan(observed: Observed, master: Master, settings: Settings): readonly Change[] {
   const { timings, facts } = settings;
-  const { broken, absent, missing, rival, stalled } = observed;
+  const { broken, absent, missing, rival } = observed;
   if (rival !== undefined) {
     throw new Failure({
       code: 'renewal-elsewhere',
@@ -143,10 +125,6 @@ function plan(observed: Observed, master: Master, settings: Settings): readonly 
   if (broken.length === 0 && missing?.length === 0) return [];
   // Whether an earlier kubeadm got far enough for its own checks to fail on its files.
   const started = absent.length < filesOf(settings).length;
-  if (!started && !stalled && !facts.oldKubeadm) {
-    const rest = init(false, ['--skip-phases=preflight,control-plane'], timeoutMs);
-    return [...startControlPlane(settings, master), rest, awaitApi(master)];
-  }
   const ignored = [...PASSED, ...(started ? traces : [])];
   const passing = [
     // kubeadm 1.8 cannot ignore single checks, and 1.9 at first not with a configuration file.
@@ -156,22 +134,6 @@ function plan(observed: Observed, master: Master, settings: Settings): readonly 
   ];
   const dns = facts.earlyKubeadm ? replaceKubeDns(settings) : [];
   return [...broken.map(remove), init(started, passing, timeoutMs), ...dns, awaitApi(master)];
-}
-
-/**
- * Lets the kubelet that runs etcd start the control plane. `kubeadm init` then works while kube-controller-manager starts, which takes over ten seconds.
- * It must not begin earlier: it restarts the kubelet, which may then start a container twice.
- */
-function startControlPlane({ facts, timings }: Settings, master: Master): readonly Change[] {
-  const phase = (title: string, ...words: readonly string[]): Change =>
-    run(title, [...phaseCommand(facts, ...words), '--config', KUBEADM_CONFIG], TIMEOUT_MS, {
-      undo: [{ kind: 'cluster' }],
-    });
-  return [
-    phase("Run kubeadm's preflight checks", 'preflight', `--ignore-preflight-errors=${PASSED.join(',')}`),
-    phase("Write the control plane's manifests", 'control-plane', 'all'),
-    until(apiserverHealthy('the apiserver has started', master), timings.controlPlaneSeconds * 1000),
-  ];
 }
 
 /** Before the node has a network, so that kube-dns never starts, and its images are never pulled. */
