@@ -10,8 +10,8 @@ import { object, parseObject, text } from '../../engine/json';
 import { fromYaml } from '../../kubernetes/yaml';
 import { ownKubectl } from '../install/steps/join-other';
 import { apiAccess } from '../../cluster/access';
-import { insisting } from '../../cluster/insisting';
 import { askApi, items, LONG_LIST, type Metadata } from '../../kubernetes/api';
+import { apiHost } from './steps/backup';
 
 /** What kubeadm writes by itself, of 1.10 to 1.26 (cmd/kubeadm/app/phases/controlplane/manifests.go). */
 const OF_KUBEADM = new Set(
@@ -42,7 +42,7 @@ const FIX =
 export const ownFlags = check('own-flags', 'Control plane flags', async host => {
   const { here } = await recordOf(host);
   const [configuration = '', ...manifests] = await Promise.all([
-    clusterConfiguration(insisting(host, { unlessDown: true }), here),
+    clusterConfiguration(await apiHost(host), here),
     ...CONTROL_PLANE_MANIFESTS.map(path => readText(host, path)),
   ]);
   // From kubeadm.k8s.io/v1beta4 on, which 1.31 stores, a flag is not a key, but a name in a list.
@@ -74,7 +74,7 @@ const PLUGINS: Readonly<Record<string, string>> = {
 export function lostPlugins({ kubeVersion }: Settings): Check {
   return check('admission-plugins', 'Admission plugins', async host => {
     const { here } = await recordOf(host);
-    const configuration = (await clusterConfiguration(insisting(host, { unlessDown: true }), here)) ?? '';
+    const configuration = (await clusterConfiguration(await apiHost(host), here)) ?? '';
     const enabled = [...configuration.matchAll(/(?:-admission-plugins|admission-control): *(.*)$/gm)];
     const names = enabled.flatMap(([, value = '']) => value.match(/\w+/g) ?? []);
     const lost = Object.entries(PLUGINS)

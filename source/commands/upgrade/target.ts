@@ -2,7 +2,6 @@ import { withAddonImages } from '../../cluster/addon-images';
 import { expireMetadata, onlyBundleOn, PASS_EXCLUDES } from '../../changes/yum';
 import { apiAccess } from '../../cluster/access';
 import { runningVersions } from '../../cluster/control-plane-version';
-import { insisting } from '../../cluster/insisting';
 import { readRecord, type ClusterRecord } from '../../cluster/record';
 import type { HostReader } from '../../engine/host';
 import { listed } from '../../engine/format';
@@ -18,6 +17,7 @@ import type { VersionFacts } from '../../versions/facts';
 import { compareVersions, factsFor } from '../../versions/table';
 import { registryOf } from '../install/prepare/runtime';
 import { recordedSettings } from '../readd/recipe';
+import { apiHost } from './steps/backup';
 import { settingsAt } from './upgrade';
 
 /** The recorded settings at the version that was given, else that of the bundle, or the newest patch release in the yum repositories. */
@@ -97,9 +97,9 @@ export function startedWith(
   return oldest === undefined ? undefined : factsFor(oldest);
 }
 
-/** The nodes of the cluster; [] if the apiserver here does not run. Throws if it runs, but does not answer. */
+/** The nodes of the cluster; [] if the apiserver here is down, or fails during an unfinished upgrade. Otherwise, no answer throws. */
 export async function nodesOf(host: HostReader, { here }: ClusterRecord): Promise<readonly Node[]> {
-  return (await askNodes(insisting(host, { unlessDown: true }), apiAccess(here))) ?? [];
+  return (await askNodes(await apiHost(host), apiAccess(here))) ?? [];
 }
 
 /** "1.20.2" */

@@ -44,6 +44,14 @@ function expectOld(host: UpgradeHost, at: string): void {
     expect(specOf(host, path), `${path}, ${at}`).toEqual(specOf(before, path));
 }
 
+it('an upgrade can be reverted while the new apiserver runs, but fails its requests', async () => {
+  const host = new UpgradeHost(installed);
+  const all = await steps(host);
+  await apply(all.slice(0, all.findIndex(({ id }) => id === 'upgrade-kubeadm') + 1), host);
+  host.respond(/\/api\/v1\/nodes$/, { status: 500, headers: {}, body: '', roundTripMs: 1 });
+  expect(await backSteps(host)).not.toEqual([]);
+});
+
 it.each(['1.20.15', '1.21.14'])(
   'an upgrade to %s can be reverted from any point until the cluster has recorded the new version',
   async version => {

@@ -49,14 +49,15 @@ export function drain({ hostname, access, settings }: Migration): Step {
 }
 
 /** Lets pods run on the node again, unless an operator had cordoned it before. */
-export function uncordon({ hostname, access }: Migration): Step {
+export function uncordon({ hostname, access, started }: Migration): Step {
   return step({
     id: 'migrate-uncordon',
     title: `Let pods run on ${hostname} again`,
-    probe: async host =>
-      (await askNode(insisting(host, { unlessDown: true }), access, hostname))?.metadata.annotations?.[
-        MIGRATES
-      ],
+    probe: async host => {
+      // The plan of an interrupted run is shown while its pods are stopped, perhaps the only apiserver.
+      const api = started ? host : insisting(host, { unlessDown: true });
+      return (await askNode(api, access, hostname))?.metadata.annotations?.[MIGRATES];
+    },
     plan: noted =>
       noted === undefined
         ? []

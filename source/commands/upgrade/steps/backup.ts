@@ -4,6 +4,7 @@ import { apiAccess } from '../../../cluster/access';
 import { manifestVersion } from '../../../cluster/control-plane-version';
 import { apiserverHealthy } from '../../../cluster/etcd-health';
 import { withEvidence } from '../../../cluster/evidence';
+import { insisting } from '../../../cluster/insisting';
 import { isMet, unmet } from '../../../engine/condition';
 import { type Change, type Question, directory, write } from '../../../engine/change';
 import { Failure } from '../../../engine/failure';
@@ -72,6 +73,11 @@ export async function lostManifests(
     }),
   );
   return found.flat();
+}
+
+/** The host for requests that a decision depends on. An unfinished upgrade may have broken the apiserver here, and must go on or back without it. */
+export async function apiHost(host: HostReader, { unlessDown = true } = {}): Promise<HostReader> {
+  return (await readKept(host)) === undefined ? insisting(host, { unlessDown }) : host;
 }
 
 /** Backs up what kubeadm replaces, so that the upgrade can be reverted. An interrupted upgrade already has this backup. */

@@ -1,5 +1,4 @@
 import { apiAccess } from '../../../cluster/access';
-import { insisting } from '../../../cluster/insisting';
 import type { Change } from '../../../engine/change';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
@@ -18,7 +17,7 @@ import {
 import { askNodes, isReady } from '../../../kubernetes/master-node';
 import { roleLabels } from '../../../versions/table';
 import type { Upgrade } from '../upgrade';
-import { readKept } from './backup';
+import { apiHost } from './backup';
 
 /** Marks a node that this program has drained, so that nodes that an operator has cordoned stay cordoned. */
 const MARK = 'kube-el7-install/drained';
@@ -40,8 +39,7 @@ export function drainWorker({ here, settings }: Upgrade, { hostname }: Master): 
     id: `upgrade-drain-${hostname}`,
     title: `Move the pods of ${hostname} to other nodes`,
     probe: async host => {
-      // The plan for an interrupted upgrade is shown while the apiserver may be down.
-      const api = insisting(host, { unlessDown: (await readKept(host)) !== undefined });
+      const api = await apiHost(host, { unlessDown: false });
       const { own, elsewhere, pods } = await readPods(api, apiAccess(here), hostname, settings);
       const upgraded = own?.status.nodeInfo?.kubeletVersion === `v${settings.kubeVersion}`;
       const cordoned = own?.spec?.unschedulable === true;
@@ -95,7 +93,7 @@ export function uncordon({ here }: Upgrade, worker?: Master): Step {
     id: worker === undefined ? 'upgrade-uncordon' : `upgrade-uncordon-${worker.hostname}`,
     title: `Let pods run on ${worker?.hostname ?? 'drained workers'} again`,
     probe: async host => {
-      const nodes = (await askNodes(insisting(host, { unlessDown: true }), apiAccess(here))) ?? [];
+      const nodes = (await askNodes(await apiHost(host), apiAccess(here))) ?? [];
       const drained = nodes.filter(({ metadata }) => metadata.annotations?.[MARK] !== undefined);
       const names = drained.map(({ metadata }) => metadata.name);
       return worker === undefined ? names : names.filter(name => name === worker.hostname);
