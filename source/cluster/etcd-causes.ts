@@ -7,7 +7,7 @@ export interface EtcdCause {
   /** Other programs print it too, so it counts only in etcd's log. */
   readonly common?: boolean;
   /** A healthy etcd logs it too. Unless the line is fatal, it counts only if etcd has not got past it. */
-  readonly passing?: boolean;
+  readonly transient?: boolean;
 }
 
 const REPAIR =
@@ -56,7 +56,7 @@ export const CAUSES: readonly EtcdCause[] = [
       /file already locked|failed to open database: (?:bolt: )?timeout|is flocked by another|holds the file lock|waiting for the lock|database file is locked/,
     code: 'etcd-locked',
     // etcd says so for any database that takes ten seconds to open (etcdserver/backend.go).
-    passing: true,
+    transient: true,
     what: 'another etcd process is using its data',
     hint: 'Check `ps -C etcd -o pid,args` and `fuser -v /var/lib/etcd/member/snap/db`, and stop the wrong one.',
   },

@@ -76,7 +76,7 @@ const LOOK = 'Fix the cause that its last line shows, then check again.';
 function first(lines: readonly Line[], causes: readonly EtcdCause[]): EtcdLogCause | undefined {
   for (const cause of causes) {
     const counts = (line: Line): boolean =>
-      line.deadly || (cause.damaged !== true && (cause.passing !== true || isWaiting(lines, line)));
+      line.deadly || (cause.damaged !== true && (cause.transient !== true || isWaiting(lines, line)));
     const found = [...lines].reverse().find(line => cause.pattern.test(line.text) && counts(line));
     if (found !== undefined) return causeOf(cause, found.text);
   }

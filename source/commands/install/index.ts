@@ -34,10 +34,12 @@ import { verifyEtcd } from './steps/verify-etcd';
 import { loadBalancer, keepalived } from './steps/vip';
 import { vipObjects } from './steps/vip-objects';
 
-export { storeLastMaster } from './steps/store-single-master';
-
-/** All steps of an installation, in order. Start reading here. `restored` stores the last of several masters again. */
-export function stages(settings: Settings, master: Master, restored: readonly Step[] = []): readonly Stage[] {
+/** All steps of an installation, in order. Start reading here. `lastMaster` stores the last of several masters again. */
+export function stages(
+  settings: Settings,
+  master: Master,
+  lastMaster: readonly Step[] = [],
+): readonly Stage[] {
   const prepared = prepareSteps(settings);
   const images = imagesAndCertificates(settings, master, prepared);
   const etcds = etcdSteps(settings, master, images);
@@ -59,7 +61,7 @@ export function stages(settings: Settings, master: Master, restored: readonly St
   // Runs again to include what was created in parallel to the control plane, such as tiller's PKI.
   const storedAgain = after(
     [clients.administrator, masters.ready, masters.status, tillers.certificates],
-    settings.others.length === 0 ? restored : [storeMasters(settings, master, 'end')],
+    settings.others.length === 0 ? lastMaster : [storeMasters(settings, master, 'end')],
   );
   // The apiserver here must answer until that is verified.
   const swaps = [...masters.swaps.slice(0, -1), ...after(storedAgain, masters.swaps.slice(-1))];

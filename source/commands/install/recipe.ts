@@ -9,13 +9,15 @@ export const installRecipe: Recipe = {
   },
   async work(settings, host) {
     const [
-      { stages, storeLastMaster },
+      { stages },
+      { storeLastMaster },
       { masterHere },
       { summarize, planNotes },
       { etcdMembers },
       { masters },
     ] = await Promise.all([
       import('./index'),
+      import('./steps/store-single-master'),
       import('../../inputs/own-address'),
       import('./summary'),
       import('../../cluster/observers/etcd-members'),

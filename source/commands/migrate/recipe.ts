@@ -1,4 +1,4 @@
-import { insisting } from '../../cluster/insisting';
+import { requiringApi } from '../../cluster/required-answers';
 import { check, fatal, ok, warning, type Check, type Finding } from '../../engine/check';
 import type { HostReader } from '../../engine/host';
 import { listed } from '../../engine/format';
@@ -110,7 +110,7 @@ export function clients(settings: Settings): Check {
   const { name, rootDirectory } = formerRuntime();
   return check('clients', `Pods that use ${name}`, async host => {
     const { access, hostname, started } = await readMigration(host, settings);
-    const api = started ? host : insisting(host, { unlessDown: true });
+    const api = started ? host : requiringApi(host, { unlessDown: true });
     const { pods } = await readPods(api, access, hostname, settings);
     const using = pods.filter(({ spec }) =>
       spec?.volumes?.some(

@@ -1,7 +1,7 @@
 import type { Inverse } from '../../changes/undo/entry';
 import { nextToUndo, readUndoRuns, type Undoing } from '../../changes/undo/read';
 import { apiAccess } from '../../cluster/access';
-import { listing } from '../../cluster/insisting';
+import { requiringRuntime } from '../../cluster/required-answers';
 import { readMembership } from '../../cluster/membership';
 import { readRole, otherText } from '../../cluster/role';
 import { check, fatal, ok, warning, type Check, type Finding } from '../../engine/check';
@@ -128,7 +128,7 @@ async function notOurs(host: HostReader, { cluster, targets }: Undoing): Promise
   }
   const takes = targets.some(({ host: there, inverse }) => there === undefined && isUnderNode(inverse));
   const others = targets.some(({ host: there, inverse }) => there === undefined && endsRuntime(inverse))
-    ? await runtime.containers.others(listing(host, runtime))
+    ? await runtime.containers.others(requiringRuntime(host, runtime))
     : [];
   if (others.length > 0) {
     return fatal(

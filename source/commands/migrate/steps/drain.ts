@@ -1,4 +1,4 @@
-import { insisting } from '../../../cluster/insisting';
+import { requiringApi } from '../../../cluster/required-answers';
 import { run, until, type Change } from '../../../engine/change';
 import { step, type Step } from '../../../engine/step';
 import { KUBECTL_TIMEOUT_MS, listCondition, WHILE_UNANSWERED, type Pod } from '../../../kubernetes/api';
@@ -24,7 +24,7 @@ export function drain({ hostname, access, settings }: Migration): Step {
     id: 'migrate-drain',
     title: `Move the pods of ${hostname} to other nodes`,
     probe: async host => {
-      const { own, elsewhere, pods } = await readPods(insisting(host), access, hostname, settings);
+      const { own, elsewhere, pods } = await readPods(requiringApi(host), access, hostname, settings);
       return {
         noted: own?.metadata.annotations?.[MIGRATES] !== undefined,
         cordoned: own?.spec?.unschedulable === true,
@@ -55,7 +55,7 @@ export function uncordon({ hostname, access, started }: Migration): Step {
     title: `Let pods run on ${hostname} again`,
     probe: async host => {
       // The plan of an interrupted run is shown while its pods are stopped, perhaps the only apiserver.
-      const api = started ? host : insisting(host, { unlessDown: true });
+      const api = started ? host : requiringApi(host, { unlessDown: true });
       return (await askNode(api, access, hostname))?.metadata.annotations?.[MIGRATES];
     },
     plan: noted =>

@@ -1,6 +1,6 @@
 import { areVoters, awaitVoters, withQuorum } from '../../../cluster/etcd-health';
 import { withEvidence } from '../../../cluster/evidence';
-import { listing } from '../../../cluster/insisting';
+import { requiringRuntime } from '../../../cluster/required-answers';
 import type { ClusterRecord } from '../../../cluster/record';
 import { unmet } from '../../../engine/condition';
 import { run, type Change, until, type Question, service, write } from '../../../engine/change';
@@ -50,11 +50,9 @@ export function stopPods(): Step {
     id: 'migrate-stop',
     title: `Stop all pods of ${former.name}`,
     probe: async host => {
-      const left = await former.containers.left(listing(host, former));
-      return {
-        left,
-        ids: left ? (await former.containers.ofPods(listing(host, former))).map(({ id }) => id) : [],
-      };
+      const asked = requiringRuntime(host, former);
+      const left = await former.containers.left(asked);
+      return { left, ids: left ? (await former.containers.ofPods(asked)).map(({ id }) => id) : [] };
     },
     plan: ({ left, ids }) =>
       left
@@ -85,7 +83,7 @@ export function retire(): Step {
     id: 'migrate-retire',
     title: `Disable ${former.name}`,
     probe: async host => {
-      const others = await former.containers.others(listing(host, former));
+      const others = await former.containers.others(requiringRuntime(host, former));
       const units = await Promise.all(
         former.spareUnits.map(async unit => ({ unit, state: await readUnit(host, unit) })),
       );

@@ -4,7 +4,7 @@ import { apiAccess } from '../../../cluster/access';
 import { manifestVersion } from '../../../cluster/control-plane-version';
 import { apiserverHealthy } from '../../../cluster/etcd-health';
 import { withEvidence } from '../../../cluster/evidence';
-import { insisting } from '../../../cluster/insisting';
+import { requiringApi } from '../../../cluster/required-answers';
 import { isMet, unmet } from '../../../engine/condition';
 import { type Change, type Question, directory, write } from '../../../engine/change';
 import { Failure } from '../../../engine/failure';
@@ -77,7 +77,7 @@ export async function lostManifests(
 
 /** The host for requests that a decision depends on. An unfinished upgrade may have broken the apiserver here, and must go on or back without it. */
 export async function apiHost(host: HostReader, { unlessDown = true } = {}): Promise<HostReader> {
-  return (await readKept(host)) === undefined ? insisting(host, { unlessDown }) : host;
+  return (await readKept(host)) === undefined ? requiringApi(host, { unlessDown }) : host;
 }
 
 /** Backs up what kubeadm replaces, so that the upgrade can be reverted. An interrupted upgrade already has this backup. */

@@ -8,16 +8,16 @@ import type { Runtime } from '../runtime/runtime';
 const PAUSE_MS = 1000;
 const DOWN = /ECONNREFUSED|EHOSTUNREACH/;
 
-interface Patience {
+interface RetryOptions {
   /** An apiserver that does not run is no error: an interrupted run may have stopped it, or another check reports it. */
   readonly unlessDown?: boolean;
   readonly withinMs?: number;
 }
 
 /** A host that repeats a request until the API answers, for half a minute. Then the request throws the Failure "cluster-silent". */
-export function insisting(
+export function requiringApi(
   host: HostReader,
-  { unlessDown = false, withinMs = 30_000 }: Patience = {},
+  { unlessDown = false, withinMs = 30_000 }: RetryOptions = {},
 ): HostReader {
   return replacing(host, {
     request: async request => {
@@ -46,7 +46,10 @@ function silenceOf(answer: HttpOutcome): string | undefined {
 }
 
 /** A host for listing containers. If a query fails although the runtime is active, it throws the Failure "runtime-silent". */
-export function listing(host: HostReader, { name, unit }: Pick<Runtime, 'name' | 'unit'>): HostReader {
+export function requiringRuntime(
+  host: HostReader,
+  { name, unit }: Pick<Runtime, 'name' | 'unit'>,
+): HostReader {
   return replacing(host, {
     query: async (command, options) => {
       const result = await host.query(command, options);

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { insisting } from '../../source/cluster/insisting';
+import { requiringApi } from '../../source/cluster/required-answers';
 import { stopPods } from '../../source/commands/migrate/steps/pods';
 import type { HttpOutcome } from '../../source/engine/host';
 import { useRuntime } from '../../source/runtime';
@@ -12,7 +12,7 @@ describe('a request that a decision depends on', () => {
   it('is repeated after a busy apiserver has refused it', async () => {
     const answers = [answer(429), answer(200)];
     const host = new FakeHost().respond(/nodes/, () => answers.shift() ?? answer(500));
-    expect(await insisting(host).request(REQUEST)).toMatchObject({ status: 200 });
+    expect(await requiringApi(host).request(REQUEST)).toMatchObject({ status: 200 });
   });
 
   it.each([
@@ -20,7 +20,7 @@ describe('a request that a decision depends on', () => {
     ['connect ECONNREFUSED 10.0.0.1:6443', false, true],
     ['connect ECONNREFUSED 10.0.0.1:6443', true, false],
   ])('after "%s", with unlessDown %s, fails: %s', async (error, unlessDown, fails) => {
-    const host = insisting(new FakeHost().respond(/nodes/, { error }), { unlessDown, withinMs: 0 });
+    const host = requiringApi(new FakeHost().respond(/nodes/, { error }), { unlessDown, withinMs: 0 });
     await (fails
       ? expect(host.request(REQUEST)).rejects.toThrow('/api/v1/nodes')
       : expect(host.request(REQUEST)).resolves.toEqual({ error }));
