@@ -55,7 +55,7 @@ export async function findSources(
 ): Promise<FoundSources> {
   options.onProgress?.("Opening a copy of this host's etcd data");
   const own = await ownData(host, record);
-  const found = await verified(host, record, { ...options, named, own });
+  const found = await verified(host, record, own, { ...options, named });
   const usable = found.flatMap(one => ('rejected' in one ? [] : [one]));
   const all = [...memberSource(own, record), ...usable.map(one => snapshotSource(one, own))];
   const earlier = await beforeLastRestore(host, all);
@@ -80,12 +80,8 @@ export async function findSources(
 async function verified(
   host: HostReader,
   record: ClusterRecord,
-  {
-    named,
-    own,
-    chosen,
-    onProgress,
-  }: SearchOptions & { readonly named: string | undefined; readonly own: OwnData },
+  own: OwnData,
+  { named, chosen, onProgress }: SearchOptions & { readonly named: string | undefined },
 ): Promise<readonly Snapshot[]> {
   const first = named === undefined || named === OWN ? [] : [named];
   const paths = [...new Set([...first, ...(await snapshotPaths(host))])];

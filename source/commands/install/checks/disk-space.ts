@@ -17,6 +17,8 @@ import { nearestDirectory } from './directory';
 import { ETCD_DATA, SNAPSHOTS } from '../../../hosts/paths';
 
 const GIB = 1024 ** 3;
+/** What must stay free beside a snapshot: etcd allocates its log in files of 64 MB, and exits if it cannot. */
+const RESERVE = GIB / 4;
 /** The minimum number of free inodes: enough for the files in Kubernetes' images. */
 const LEAST_INODES = 20_000;
 /** The kubelet's default for evicting pods. */
@@ -63,9 +65,6 @@ export const upgradeSpace = check('disk-space', 'Disk space', async host => {
   ];
   return Promise.all(needs.map(need => judge(host, need)));
 });
-
-/** What must stay free beside a snapshot: etcd allocates its log in files of 64 MB, and exits if it cannot. */
-const RESERVE = GIB / 4;
 
 /** Why a snapshot of this host's etcd must not be saved: it would fill the disk. A database smaller than the reserve is not checked. */
 export async function noRoomForSnapshot(host: HostReader): Promise<FailureReport | undefined> {

@@ -74,9 +74,8 @@ const COPY_MS = 10 * 60_000;
  * Hard links take neither time nor space; another file system needs a copy. "/." follows a link to the directory,
  * whose files are deleted afterwards.
  */
-export const LINK_OR_COPY = `for how in --link --sparse=auto; do
-  rm -rf --one-file-system "$2" && cp --archive "$how" "$1/." "$2" && exit
-done`;
+export const LINK_OR_COPY = `clear() { rm -rf --one-file-system "$1"; }
+clear "$2" && cp --archive --link "$1/." "$2" 2>/dev/null || { clear "$2" && cp --archive "$1/." "$2"; }`;
 
 /** For a week of large snapshots. */
 const COPY_SNAPSHOTS_MS = 2 * 60 * 60_000;

@@ -118,17 +118,18 @@ const MOST = 100_000;
 const AT_ONCE = 16;
 const TIMEOUT_MS = 60 * 60_000;
 
-const RESTART =
-  'Afterwards, restart the kubelet on every node, then everything that watches the API: until then, they';
+const RESTART = 'Afterwards, restart the kubelet on every node, then everything that watches the API';
 
 /** What an operator has to do if the revision cannot be raised far enough, or if the one that clients have seen is only `estimated`. */
 export function restoreNotes(attempt: Attempt, estimated = false): readonly string[] {
   if (goalOf(attempt) === undefined) {
     return [
-      `etcd's revision goes back from ${attempt.known} to ${attempt.revision}, which is too far to raise it again. ${RESTART} receive no changes.`,
+      `etcd's revision goes back from ${attempt.known} to ${attempt.revision}, which is too far to raise it again. ${RESTART}: until then, they receive no changes.`,
     ];
   }
-  return estimated ? [`etcd's last revision is not known. ${RESTART} may receive no changes.`] : [];
+  return estimated
+    ? [`etcd's last revision is not known. ${RESTART}: until then, they may receive no changes.`]
+    : [];
 }
 
 /** The target for etcd's revision; undefined if it is too far away. */
