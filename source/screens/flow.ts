@@ -2,7 +2,15 @@ import { EMPTY_RUN, without } from '../engine/view/run-types';
 import { listed } from '../engine/format';
 import type { Offer, OpenChanges, Opening, NextAction } from './offers';
 import { recheck, restoreScreen } from './recovery/refresh';
-import { RUN_SCREEN, uncovered, type Action, type Next, type ScreensState, commandOf } from './state';
+import {
+  RUN_SCREEN,
+  uncovered,
+  type Action,
+  type Next,
+  type Screen,
+  type ScreensState,
+  commandOf,
+} from './state';
 import { openWizard } from './wizard/answers';
 
 export function openedWith(state: ScreensState, opening: Opening, offers: readonly Offer[]): ScreensState {
@@ -17,6 +25,12 @@ export function openedWith(state: ScreensState, opening: Opening, offers: readon
     case 'plan':
       return { ...open, screen: { kind: 'loading', nextAction: 'check' }, command: opening.command };
   }
+}
+
+/** The screen for the last diagnosis, if any; `source` is selected if the quorum is lost. */
+function diagnosisScreen({ examination }: ScreensState, source?: string): Screen {
+  const found = examination?.found;
+  return found?.verdict === 'quorum-lost' ? restoreScreen(found, source) : { kind: 'recovery', top: 0 };
 }
 
 /** Resets the state of the previous command. */
@@ -43,12 +57,8 @@ export function goOn(state: ScreensState, nextAction: NextAction): Next {
 export function before(state: ScreensState): ScreensState | undefined {
   const { command, hostState, examination, aim } = state;
   if (command === 'readd-member' && examination !== undefined) {
-    const lost = examination.found?.verdict === 'quorum-lost' ? examination.found : undefined;
     const chosen = aim !== undefined && 'restored' in aim ? aim.restored.id : undefined;
-    return {
-      ...cleared(state),
-      screen: lost === undefined ? { kind: 'recovery', top: 0 } : restoreScreen(lost, chosen),
-    };
+    return { ...cleared(state), screen: diagnosisScreen(state, chosen) };
   }
   return hostState === undefined ? undefined : { ...cleared(state), screen: { kind: 'menu' } };
 }
@@ -65,7 +75,7 @@ export function installed(state: ScreensState, action: Extract<Action, { type: '
     case 'wizard':
       return [{ ...state, screen: { kind: 'wizard' }, wizard: openWizard(action.defaults) }];
     case 'examine':
-      return recheck({ ...state, screen: { kind: 'recovery', top: 0 } });
+      return recheck({ ...state, screen: diagnosisScreen(state) });
     default:
       return [state, { kind: 'load' }];
   }

@@ -146,6 +146,13 @@ describe('the menu', () => {
     await screens.sees('▸ 4 Reset this host');
   });
 
+  it('opens the sources of a restore at once, without waiting for the next check', async () => {
+    const screens = await menu({}, lost, () => new Promise(() => undefined)).sees('1 Restore the cluster');
+    screens.press('enter');
+    await screens.sees('etcd has no quorum');
+    expect(screens.frame).toContain('Sources for the restore');
+  });
+
   it('says that etcd accepts no writes if the quorum is lost', async () => {
     const screens = await menu({}, lost).sees('etcd accepts no writes');
     await expect(screens.frame).toMatchFileSnapshot('frames/menu-lost.txt');
