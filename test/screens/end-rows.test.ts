@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import { attachedState } from '../../source/screens/state';
 import { endRows } from '../../source/screens/summary/rows';
+import { lost } from './support/diagnoses';
 
 it.each([
   ['prepare', 1, 'master1 is prepared'],
@@ -11,4 +12,21 @@ it.each([
   const end = { outcome: 'succeeded', changed, unchanged: 0, ms: 1 } as const;
   const [first = []] = endRows({ ...state, run: { ...state.run, command, host: 'master1', end } });
   expect(first.map(part => part.text).join('')).toContain(text);
+});
+
+it.each([
+  [1, false],
+  [3, true],
+])('a restored cluster of %i masters is told to replace the others: %s', (masters, told) => {
+  const state = attachedState('p', { columns: 80, rows: 24 }, 0);
+  const [restored] = lost.sources ?? [];
+  if (restored === undefined) throw new Error('there is no source');
+  const end = { outcome: 'succeeded', changed: 1, unchanged: 0, ms: 1 } as const;
+  const rows = endRows({
+    ...state,
+    aim: { restored },
+    examination: { found: { ...lost, members: lost.members.slice(0, masters) } },
+    run: { ...state.run, command: 'readd-member', end },
+  });
+  expect(JSON.stringify(rows).includes('Replace the other masters')).toBe(told);
 });

@@ -222,7 +222,7 @@ function next(state: ScreensState): string | undefined {
     case 'reset':
       return 'You can install it again (kube-el7-install), or join it to a cluster.';
     case 'readd-member':
-      return restoredBy(state) === undefined
+      return restoredBy(state) === undefined || state.examination?.found?.members.length === 1
         ? undefined
         : 'A single member tolerates no failure. Replace the other masters: reset or reinstall each, prepare it, join it (kube-el7-install join-command), then run kube-el7-install readd-member here.';
     default:
