@@ -17,7 +17,7 @@ import { cachedQuery } from './file-cache';
 import { localRequest } from './local-request';
 import { runProgram } from './program';
 import { syncDirectory } from '../engine/sync';
-import { isTemporaryOf } from './paths';
+import { replacedBy } from './paths';
 
 const QUERY_MS = 30_000;
 
@@ -135,7 +135,7 @@ export class LocalHost implements Host {
 /** Temporary files of a run that was killed while it wrote this file. */
 async function removeLeftovers(directory: string, name: string): Promise<void> {
   for (const other of await readdir(directory)) {
-    if (isTemporaryOf(name, other)) await rm(`${directory}/${other}`, { force: true });
+    if (replacedBy(other) === name) await rm(`${directory}/${other}`, { force: true });
   }
 }
 

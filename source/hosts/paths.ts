@@ -151,10 +151,9 @@ export const TILLER_SERVER = pairAt(`${PKI}/tiller/tiller`);
 /** The paths that Helm 2 uses (pkg/helm/helmpath). */
 export const HELM_CLIENT: Pair = { certPath: `${HELM_HOME}/cert.pem`, keyPath: `${HELM_HOME}/key.pem` };
 
-/** Whether a file name is the temporary one of a file: `.NAME.` and twelve hexadecimal digits. */
-export function isTemporaryOf(name: string, other: string): boolean {
-  const between = other.startsWith(`.${name}.`) ? other.slice(name.length + 2) : '';
-  return /^[0-9a-f]{12}\.new$/.test(between);
+/** The name of the file that a temporary one will replace (`.NAME.`, twelve hexadecimal digits, `.new`); undefined for other names. */
+export function replacedBy(temporary: string): string | undefined {
+  return /^\.(.+)\.[0-9a-f]{12}\.new$/s.exec(temporary)?.[1];
 }
 
 /** The base of relative paths. If the working directory was deleted, the program continues, because few paths are relative. */

@@ -61,6 +61,15 @@ describe('the inverse of a change', () => {
     expect(await inverses(new FakeHost(), { ...run, undo: [] })).toEqual([]);
   });
 
+  it('for a new cluster does not restore the temporary file of a step that runs in parallel', async () => {
+    const half = '/etc/kubernetes/pki/etcd/.ca.key.0ae1491b568e.new';
+    const sites = '/etc/kubernetes/pki/.ca.key.new';
+    const host = new FakeHost({ [half]: 'a key', [sites]: "the site's" });
+    const found = await inverses(host, { ...write, path: '/etc/kubernetes/manifests/etcd-init.yaml' });
+    const restored = found.flatMap(one => (one.kind === 'path' && one.former.was === 'file' ? one.path : []));
+    expect(restored).toEqual([sites]);
+  });
+
   it("for a new cluster removes the cluster and restores the site's own files", async () => {
     const files = { '/etc/kubernetes/pki/ca.crt': "the site's", '/var/lib/kubelet/config.json': '{}' };
     const host = new FakeHost(files);

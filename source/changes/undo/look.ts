@@ -3,7 +3,7 @@ import type { Change, Content, Undo, PerformableChange } from '../../engine/chan
 import { sha256 } from '../../engine/digest';
 import type { HostReader } from '../../engine/host';
 import { isFinished, readUnit } from '../../hosts/ask';
-import { KUBERNETES, STATIC_PODS } from '../../hosts/paths';
+import { KUBERNETES, replacedBy, STATIC_PODS } from '../../hosts/paths';
 import { runtime } from '../../runtime';
 import { contentBytes } from '../fill-template';
 import { serviceCommand } from '../perform';
@@ -170,8 +170,9 @@ async function madeByPrograms(host: HostReader): Promise<readonly Found[]> {
   return found.filter(({ inverse }) => inverse.kind === 'path' && inverse.former.was === 'absent');
 }
 
+/** Without temporary files: a step that runs in parallel may be writing one, such as a key. */
 async function filesBelow(host: HostReader, directory: string): Promise<readonly string[]> {
-  const names = (await host.list(directory)) ?? [];
+  const names = ((await host.list(directory)) ?? []).filter(name => replacedBy(name) === undefined);
   const below = await Promise.all(
     names.map(async name => {
       const one = `${directory}/${name}`;

@@ -4,7 +4,7 @@ import type { EventStream } from '../../engine/events';
 import { failureIn, messageOf } from '../../engine/failure';
 import type { HostReader, Host } from '../../engine/host';
 import type { Unfinished } from '../../engine/journal';
-import { isTemporaryOf } from '../../hosts/paths';
+import { replacedBy } from '../../hosts/paths';
 import type { Settings } from '../../inputs/settings';
 
 const AT_ONCE = 4;
@@ -117,7 +117,7 @@ async function leftBeside(host: Host, path: string): Promise<readonly string[]> 
   const directory = posix.dirname(path);
   const names = (await host.list(directory)) ?? [];
   return names
-    .filter(name => isTemporaryOf(posix.basename(path), name))
+    .filter(name => replacedBy(name) === posix.basename(path))
     .map(name => posix.join(directory, name));
 }
 
