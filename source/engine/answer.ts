@@ -73,6 +73,11 @@ function nextIn(lines: readonly string[], at: number): string {
   );
 }
 
+/** A line of a program's output for people: the message of a JSON object, such as etcd's log lines; other lines stay as they are. */
+export function withoutJson(line: string): string {
+  return (line.startsWith('{"') ? inJson(line) : undefined) ?? line;
+}
+
 function inJson(text: string): string | undefined {
   if (!/^[{[]/.test(text)) return undefined;
   try {

@@ -1,3 +1,4 @@
+import { withoutJson } from '../engine/answer';
 import type { Finding } from '../engine/check';
 import type { Event, Listener, MasterStatus, MemberStatus, StageOutline } from '../engine/event';
 import { masterWords, memberState } from '../engine/view/run-types';
@@ -81,7 +82,7 @@ class PlainLines {
       case 'change-started':
         return [`do    ${this.title(event.step)}: ${event.change.title}`];
       case 'output':
-        return [`      | ${event.line}`];
+        return [`      | ${withoutJson(event.line)}`];
       case 'wait-started':
         this.#waits.set(event.step, 0);
         return [`wait  until ${event.title}, at most ${duration(event.timeoutMs)}`];

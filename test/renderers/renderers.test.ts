@@ -1,5 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { EventBody } from '../../source/engine/event';
+import { applyEvent } from '../../source/engine/view/run';
+import { EMPTY_RUN } from '../../source/engine/view/run-types';
 import { jsonListener, duration, plainListener } from '../../source/renderers/plain';
 import { failureLines, problemsText } from '../../source/renderers/texts';
 import { events, everything } from './events';
@@ -30,6 +32,27 @@ describe('JSON output', () => {
 
 describe('plain output', () => {
   const text = plain(everything);
+
+  it.each([
+    [
+      '{"level":"info","ts":1.7e9,"caller":"v3_snapshot.go:296","msg":"restoring snapshot"}',
+      'restoring snapshot',
+    ],
+    ['{"hash":7,"revision":900}', 'hash: 7, revision: 900'],
+    ['[1]', '[1]'],
+    ['{"cut', '{"cut'],
+  ])('and the screens show the output %s as %s', (line, shown) => {
+    const before = everything.slice(
+      0,
+      everything.findIndex(({ type }) => type === 'output'),
+    );
+    const bodies = [...before, { type: 'output', step: 'swap', stream: 'stderr', line } as const];
+    expect(plain(bodies)).toContain(`| ${shown}\n`);
+    const steps = events(bodies)
+      .reduce(applyEvent, EMPTY_RUN)
+      .stages.flatMap(stage => stage.steps);
+    expect(steps.flatMap(({ output }) => output)).toEqual([shown]);
+  });
 
   it('reports checks, steps, waits, failures and the summary', () => {
     for (const part of [

@@ -1,3 +1,4 @@
+import { withoutJson } from '../answer';
 import type { ChangeSummary } from '../change';
 import type { StepOutline, Event } from '../event';
 import {
@@ -153,7 +154,7 @@ export function applyStepEvent(step: StepState, event: StepEvent, at: number): S
     case 'step-withdrawn':
       return { ...without(step, 'wait'), rollback: { changes: event.changes, done: 0 } };
     case 'output':
-      return { ...step, output: [...step.output.slice(1 - KEPT_LINES), clean(event.line)] };
+      return { ...step, output: [...step.output.slice(1 - KEPT_LINES), clean(withoutJson(event.line))] };
     case 'wait-started':
     case 'wait-progress':
     case 'wait-finished': {
