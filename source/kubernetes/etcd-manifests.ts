@@ -91,15 +91,21 @@ const alive = {
   ...TRIES,
 };
 
-/** kubeadm's values (cmd/kubeadm/app/util/staticpod): eight failures before a member is restarted, four minutes for its start. */
+/**
+ * etcd may read its whole database before it serves the metrics, and a restart begins that again. kubeadm's four minutes
+ * are too short for the largest recommended database, 8 GiB, on a disk that reads 10 MB/s.
+ */
+const START_SECONDS = 20 * 60;
+
+/** Eight failures before a member is restarted, like in kubeadm (cmd/kubeadm/app/util/staticpod). */
 function probes({ startupProbe }: EtcdPodSpec): object {
   const liveness = { ...alive, failureThreshold: 8 };
   return startupProbe
     ? {
         livenessProbe: { ...liveness, initialDelaySeconds: 10 },
-        startupProbe: { ...alive, failureThreshold: 24 },
+        startupProbe: { ...alive, failureThreshold: START_SECONDS / TRIES.periodSeconds },
       }
-    : { livenessProbe: { ...liveness, initialDelaySeconds: 240 } };
+    : { livenessProbe: { ...liveness, initialDelaySeconds: START_SECONDS } };
 }
 
 /**

@@ -132,7 +132,7 @@ describe("etcd's manifests", () => {
         expect(
           (patience?.initialDelaySeconds ?? 0) +
             (patience?.periodSeconds ?? 0) * (patience?.failureThreshold ?? 0),
-        ).toBeGreaterThanOrEqual(240);
+        ).toBeGreaterThan((8 * 2 ** 30) / 10e6); // 8 GiB at 10 MB/s.
       }
     },
   );
