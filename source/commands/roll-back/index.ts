@@ -16,6 +16,7 @@ import type { Arguments, Recipe, Work } from '../../installer';
 import { WAITING_KIND } from '../../kubernetes/etcd-manifests';
 import { TAKEN_BACK_KEY } from '../../kubernetes/master-secret';
 import { latestVersion } from '../../versions/table';
+import { noRoomForSnapshot } from '../install/checks/disk-space';
 import { otherRun } from '../install/checks/other-run';
 import { noRotation } from '../install/checks/rotation';
 import { endLease, takeLease } from '../install/steps/lease';
@@ -154,6 +155,9 @@ async function planRollBack(host: HostReader, target: Target): Promise<Planned<R
   if ('code' in source) return { refusal: source };
   if (stopped && unfinished !== undefined)
     return { record, source, attempt: unfinished, shrink: [], notes: [] };
+  // Before the restore is recorded: afterwards, it has to be continued or given up.
+  const lack = unfinished === undefined ? await noRoomForSnapshot(host) : undefined;
+  if (lack !== undefined) return { refusal: lack };
   const takenBack = latestVersion(reverted, await storedTakenBack(host, record));
   const attempt: Attempt = unfinished ?? {
     ...(await attemptFor(host, source, source.known)),

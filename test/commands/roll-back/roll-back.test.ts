@@ -94,6 +94,13 @@ describe('the check before a rollback', () => {
     expect(await findings(three().answer(SUMS, sums))).toEqual([expect.stringContaining(why)]);
   });
 
+  it('refuses if a snapshot of the present data would fill the disk', async () => {
+    const host = three().answer(/^df /, `header\n${1e11} ${8e9} 9 9 /var\n`);
+    const stat = host.stat.bind(host);
+    host.stat = async path => (path === DATABASE ? { kind: 'file', mode: 0o600, size: 8e9 } : stat(path));
+    expect(await findings(host)).toEqual([expect.stringMatching(/^fatal: .*would fill the disk/)]);
+  });
+
   it('refuses during an upgrade, also in the plan', async () => {
     const host = three().put(`${BEFORE_UPGRADE}/kept.json`, '{}');
     expect(await findings(host)).toEqual([expect.stringMatching(/^fatal: An upgrade was started/)]);
