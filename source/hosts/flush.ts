@@ -20,3 +20,9 @@ export const FLUSH_FUNCTIONS = `flush() ${flush('"$1"')}\nflush_tree() { ${flush
 export function flushPaths(title: string, paths: readonly string[], timeoutMs: number): Change {
   return run(title, ['sh', '-c', flushTree('"$@"'), 'sh', ...paths], timeoutMs, { undo: [] });
 }
+
+/** Writes those of the files and directories to disk that exist, without the contents of directories: others may be changing them. */
+export function flushExisting(title: string, paths: readonly string[], timeoutMs: number): Change {
+  const script = `for one; do [ ! -e "$one" ] || ${flush('"$one"')} || exit; done`;
+  return run(title, ['sh', '-c', script, 'sh', ...new Set(paths)], timeoutMs, { undo: [] });
+}

@@ -1,10 +1,11 @@
+import { posix } from 'node:path';
 import { LARGE } from '../../changes/undo/look';
-import type { Undoing } from '../../changes/undo/read';
+import type { Target, Undoing } from '../../changes/undo/read';
 import type { Membership } from '../../cluster/membership';
 import type { HostReader } from '../../engine/host';
 import { sequence, stageSequence } from '../../engine/schedule';
 import type { Stage } from '../../engine/step';
-import { KEPT } from '../../hosts/paths';
+import { ETCD_DATA, KEPT, KUBERNETES, PKI, STATIC_PODS } from '../../hosts/paths';
 import type { Settings } from '../../inputs/settings';
 import { runtime } from '../../runtime';
 import { runsFromCopy } from '../install/steps/automatic-renewal';
@@ -63,10 +64,19 @@ export async function undoStages(
       steps: sequence(
         ...hosts.map(one => directories(targets, one)),
         resetState === undefined ? [] : endKeeping(resetState.keeping),
-        markUndone(runs),
+        markUndone(runs, changedDirectories(targets)),
       ),
     },
   );
+}
+
+/** The directories on this host in which something is restored or deleted. */
+function changedDirectories(targets: readonly Target[]): readonly string[] {
+  return targets.flatMap(({ host, inverse }) => {
+    if (host !== undefined) return [];
+    if (inverse.kind === 'cluster') return [KUBERNETES, STATIC_PODS, PKI, ETCD_DATA];
+    return inverse.kind === 'path' ? posix.dirname(inverse.path) : [];
+  });
 }
 
 /** Also undefined if it is too large for memory: then programs compare and restore it. */

@@ -214,6 +214,9 @@ function isUpgrade({ runs }: Undoing): boolean {
   return runs[0]?.command === 'upgrade';
 }
 
+/** The programs that yum replaces. It does not sync them to disk. */
+const DOWNGRADED = ['kubelet', 'kubeadm', 'kubectl'].map(name => `/usr/bin/${name}`);
+
 /** Reverts an unfinished upgrade, with all runs that continued it. */
 export async function undoUpgrade(host: HostReader, withData = false): ReturnType<Recipe['work']> {
   const upgrades = (await readUndoRuns(host)).filter(
@@ -224,7 +227,7 @@ export async function undoUpgrade(host: HostReader, withData = false): ReturnTyp
     since => {
       const first = upgrades.findIndex(({ time }) => time <= since);
       const runs = upgrades.slice(0, Math.max(first, 0) + 1).map(({ run }) => run);
-      return sequence(markUndone(runs), forgetBefore);
+      return sequence(markUndone(runs, DOWNGRADED), forgetBefore);
     },
     withData,
   );

@@ -171,7 +171,7 @@ export class ResetHost extends EtcdHost {
       .answer(/^(?:cp --archive |sh -c clear\(\) )/, ({ args }) => this.#copy(args, true))
       .answer(/^mv --no-target-directory /, ({ args }) => this.#copy(args, false))
       .answer(/^touch --no-create /)
-      .answer(/^(sync$|sh -c find .* conv=fsync )/)
+      .answer(/^sh -c (?:find|for one;) .* conv=fsync /)
       .answer('systemctl daemon-reload')
       .answer(/^rpm -qf /, { code: 1 })
       .answer(/^rmdir /, ({ args }) => (this.drop(args.at(-1) ?? ''), {}));

@@ -49,6 +49,17 @@ describe('the preparation of a host', () => {
     expect(host.modes().filter(([path]) => path.startsWith(`${UNDO}/run1/`))).toEqual([]);
   });
 
+  it('is reverted durably without sync, which waits for a file server that is down', async () => {
+    const host = fresh();
+    await applyRecorded(await steps(), host, recordOn(host, 'run1'));
+    await applyRecorded(await undoSteps(host), host, undefined);
+    const lines = host.executed;
+    const moved = lines.findIndex(line => /^mv .* \/etc\/fstab$/.test(line));
+    expect(lines[moved - 1]).toMatch(/conv=fsync .* \/etc\/\.kube-el7-install-undo\.new$/);
+    expect(lines.slice(moved).filter(line => /conv=fsync .* \/etc(?: |$)/.test(line))).toHaveLength(1);
+    expect(lines).not.toContain('sync');
+  });
+
   it('is reverted completely even if both the run and the undo are interrupted', async () => {
     const all = await steps();
     const reference = fresh();
@@ -180,7 +191,7 @@ it('removes the copy of the program that a finished installation has kept, once'
   const node = `${KEPT_PROGRAM}/runtime/bin/node`;
   const host = new Undoable();
   host
-    .answer(/^sh -c /, () => (host.put(node, 'copied'), {}))
+    .answer(/^sh -c set -e/, () => (host.put(node, 'copied'), {}))
     .answer(`test -d ${KEPT_PROGRAM}`, () => ({ code: host.text(node) === undefined ? 1 : 0 }))
     .answer(`rm -rf ${KEPT_PROGRAM}`, () => (host.drop(node), {}));
   await applyRecorded([keepProgram()], host, recordOn(host, 'run1'));

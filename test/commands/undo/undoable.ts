@@ -42,7 +42,7 @@ export class Undoable extends El7 {
       .answer(/^mv --force --no-target-directory /, ({ args }) => this.#move(args))
       .answer(/^rmdir -- /, ({ args }) => (this.drop(args[1] ?? ''), {}))
       .answer(/^rm --recursive --force /, ({ args }) => (this.#removeTree(args.at(-1) ?? ''), {}))
-      .answer(/^sync$|^sh -c find .* conv=fsync /)
+      .answer(/^sh -c (?:find|for one;) .* conv=fsync /)
       .answer(/NetworkManager\.Reload /)
       .answer(/^systemctl show --property=NeedDaemonReload /, 'NeedDaemonReload=no\n')
       .answer(/^systemctl (stop|disable) /, ({ args: [action, unit = ''] }) => {

@@ -2,6 +2,7 @@ import type { Target } from '../../../changes/undo/read';
 import { run, type Change, write } from '../../../engine/change';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
+import { flushExisting } from '../../../hosts/flush';
 import { UNDO } from '../../../hosts/paths';
 import { removeTree } from '../../reset/kept';
 
@@ -34,8 +35,11 @@ async function emptyOnes(host: HostReader, paths: readonly string[]): Promise<re
   return [...gone];
 }
 
-/** Marks the runs as reverted, the oldest first, after everything is synced to disk; then the saved copies of their files are deleted. */
-export function markUndone(runs: readonly string[]): Step {
+/**
+ * Marks the runs as reverted, the oldest first; then the saved copies of their files are deleted.
+ * `changed` are the files and directories that are synced to disk before, if they exist.
+ */
+export function markUndone(runs: readonly string[], changed: readonly string[]): Step {
   return step({
     id: 'undo-end',
     title: 'Record that it was reverted',
@@ -54,11 +58,12 @@ export function markUndone(runs: readonly string[]): Step {
         open: found.flat().sort(),
       };
     },
-    plan: ({ open }) => (open.length === 0 ? [] : [sync, open.flatMap(mark)]),
+    plan: ({ open }) =>
+      open.length === 0
+        ? []
+        : [flushExisting('Sync the changes to disk', changed, 120_000), open.flatMap(mark)],
   });
 }
-
-const sync: Change = run('Sync everything to disk', ['sync'], 120_000);
 
 function mark(id: string): readonly Change[] {
   return [

@@ -76,6 +76,8 @@ function file({ path, bytes, kept }: FormerPath, mode: number): readonly Change[
       ['install', '-D', `--mode=0${mode.toString(8)}`, '--no-target-directory', kept, half],
       LARGE_MS,
     ),
+    // Otherwise a power cut could leave an empty /etc/fstab.
+    flushPaths('Sync it to disk', [half], LARGE_MS),
     run(`Restore ${path}`, ['mv', '--force', '--no-target-directory', half, path], LARGE_MS),
   ];
 }
