@@ -69,7 +69,7 @@ export class ClusterHost extends FakeHost {
         this.#give(args.at(-3) === 'create', args.at(-1) ?? ''),
       )
       .answer(/^kubeadm init --config=/, command => this.#init(command))
-      .answer(/^(sh -c find .* conv=fsync .*|systemctl daemon-reload)$/)
+      .answer(/^(sh -c (find|for one;) .* conv=fsync .*|systemctl daemon-reload)$/)
       .answer(/^kubectl .* apply --filename /, ({ args }) => this.#apply(args.at(-1) ?? ''))
       .answer(/^kubectl .* patch configmap cluster-info .* --patch /, ({ args }) => {
         const { data } = JSON.parse(args.at(-1) ?? '') as { readonly data: object };

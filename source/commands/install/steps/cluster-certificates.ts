@@ -6,7 +6,7 @@ import type { HostReader } from '../../../engine/host';
 import { Secret } from '../../../engine/secret';
 import { step, type Step } from '../../../engine/step';
 import { isFinished, readOptionalText } from '../../../hosts/ask';
-import { flushPaths } from '../../../hosts/flush';
+import { flushExisting } from '../../../hosts/flush';
 import {
   KUBEADM_CONFIG,
   KUBERNETES,
@@ -68,11 +68,14 @@ function plan({ files, publicKey, used }: Observed, settings: Settings): readonl
     ...(publicKey === undefined || removed.some(change => 'path' in change && change.path === SA_PUBLIC)
       ? []
       : [write(SA_PUBLIC, publicKey, 0o600)]),
-    ...(incomplete ? makeAll(settings) : []),
+    ...(incomplete ? makeAll(settings, files) : []),
   ];
 }
 
-function makeAll({ facts }: Settings): readonly Change[] {
+/** From 1.29 on. */
+const SUPER_ADMIN = `${KUBERNETES}/super-admin.conf`;
+
+function makeAll({ facts }: Settings, files: KubeadmFiles['files']): readonly Change[] {
   const phase = (name: string, title: string): Change =>
     run(title, [...phaseCommand(facts, name, 'all'), '--config', KUBEADM_CONFIG], 120_000, {
       undo: [{ kind: 'cluster' }],
@@ -80,7 +83,12 @@ function makeAll({ facts }: Settings): readonly Change[] {
   return [
     phase('certs', "Create the control plane's certificates"),
     phase('kubeconfig', "Create the control plane's kubeconfigs"),
-    flushPaths('Sync them to disk', [KUBERNETES], 120_000),
+    // Not the whole directory: steps that run in parallel rename their temporary files there.
+    flushExisting(
+      'Sync them to disk',
+      [...files.flatMap(({ paths }) => paths), SUPER_ADMIN, PKI, KUBERNETES],
+      120_000,
+    ),
   ];
 }
 
