@@ -3,7 +3,7 @@ import type { Stage, Step } from '../../engine/step';
 import type { Master } from '../../inputs/master';
 import type { Settings } from '../../inputs/settings';
 import { prepareSteps } from './prepare';
-import { renewalProgram, renewalTimer } from './steps/automatic-renewal';
+import { renewalProgram, renewalStart } from './steps/automatic-renewal';
 import {
   administrator,
   administratorCertificate,
@@ -51,7 +51,7 @@ export function stages(
   };
   const clients = clientSteps(settings, master, plane);
   const network = networkSteps(settings, master, { ...images, ...plane });
-  const tillers = tillerSteps(settings, master, { ...images, ...plane });
+  const tillers = tillerSteps(settings, master, { ...images, ...plane }, network);
   const masters = otherMasters(settings, master, { ...tools, ...plane, ...clients, ...network });
   // Runs in parallel to the following steps: moving all replicas takes a minute, and the verification waits for it.
   const spread = after(
@@ -96,7 +96,10 @@ export function stages(
     }),
     stage('renewal', 'Automatic renewal of certificates', {
       // The timer reloads systemd twice, so it waits: while the masters join, a small host needs that CPU time for its apiserver.
-      timer: after([plane.daemon, plane.lostObjects, masters.grow.slice(-1)], renewalTimer(settings)),
+      timer: after(
+        [plane.daemon, plane.lostObjects, masters.grow.slice(-1)],
+        sequence(...renewalStart(settings, master)),
+      ),
       // Last, because it copies a hundred megabytes, which would delay etcd on a slow disk.
       program: after(verified, sequence(...renewalProgram(settings, master))),
     }),
@@ -218,6 +221,7 @@ function tillerSteps(
   settings: Settings,
   master: Master,
   { init, addonImages, configuration }: Images & ControlPlane,
+  network: ReturnType<typeof networkSteps>,
 ) {
   if (!settings.tiller) return { certificates: [], home: [], secret: [], deployed: [] };
   const certificates = after([configuration], tillerCertificates(settings));
@@ -226,7 +230,8 @@ function tillerSteps(
     certificates,
     home: after([certificates], helmHome(settings)),
     secret,
-    deployed: after([secret, addonImages], tiller(settings, master)),
+    // Its Service gets any free address, which could be CLUSTER_DNS.
+    deployed: after([secret, addonImages, network.clusterDns], tiller(settings, master)),
   };
 }
 

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import {
   keepProgram,
   renewalProgram,
-  renewalTimer,
+  renewalStart,
 } from '../../../source/commands/install/steps/automatic-renewal';
 import { LAUNCHER } from '../../../source/hosts/paths';
 import type { Node } from '../../../source/kubernetes/api';
@@ -55,7 +55,7 @@ it.each([
 it('disables automatic renewal on this host and on the masters that have it', async () => {
   const settings = await settingsOf({ ...TOLD, text: 'DOCKER_REGISTRY=r:5000\nCERTIFICATE_RENEWAL=no\n' });
   const host = cluster({ master1: 'T 0 -', master2: 'T 0 -', master3: undefined });
-  await apply([renewalTimer(settings), ...renewalProgram(settings, MASTERS[0])], host);
+  await apply([...renewalStart(settings, MASTERS[0]), ...renewalProgram(settings, MASTERS[0])], host);
   expect(annotated(host)).toEqual([`master1 master2 --overwrite ${RENEWAL}=off`]);
   expect(host.text(`${UNIT}.timer`)).toBeUndefined();
 });
@@ -63,8 +63,10 @@ it('disables automatic renewal on this host and on the masters that have it', as
 it('enables automatic renewal again, also on masters where it was disabled', async () => {
   const host = cluster({ master1: 'off', master2: 'off', master3: 'T 0 -' });
   const settings = await settingsOf(TOLD);
-  await apply([renewalTimer(settings), ...renewalProgram(settings, MASTERS[0])], host);
+  await apply([...renewalStart(settings, MASTERS[0]), ...renewalProgram(settings, MASTERS[0])], host);
   expect(annotated(host)).toEqual([`master1 master2 --overwrite ${RENEWAL}-`]);
   expect(host.text(`${UNIT}.timer`)).toContain('OnCalendar=*-*-* 01:30:00\n');
-  expect(host.executed).toContain('systemctl restart kube-el7-install-renewal.timer');
+  // A timer that fires at once would find it still disabled, and remove itself.
+  const started = host.executed.indexOf('systemctl restart kube-el7-install-renewal.timer');
+  expect(started).toBeGreaterThan(host.executed.findIndex(line => line.includes(' annotate ')));
 });

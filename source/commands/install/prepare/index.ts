@@ -22,7 +22,9 @@ export function prepareSteps(settings: Settings): readonly Step[] {
   const set = after([loaded], sysctls());
   // After the packages, because the service's flags are known only then.
   const configured = after([installed], runtimeConfiguration(settings));
-  const runs = after([permissive, set, configured], runtimeService(settings));
+  const opened = firewalld(settings);
+  // docker 20.10 reloads firewalld at its first start (setupDockerZone), which drops rules that are not permanent yet.
+  const runs = after([permissive, set, configured, opened], runtimeService(settings));
   return parallel(
     offered,
     installed,
@@ -30,7 +32,7 @@ export function prepareSteps(settings: Settings): readonly Step[] {
     swap(),
     loaded,
     set,
-    firewalld(settings),
+    opened,
     networkManager(),
     settings.facts.vxlanChecksums ? after([installed], vxlanChecksums()) : [],
     nameResolution(settings),

@@ -31,9 +31,14 @@ export function renewalTimer(settings: Settings): Step {
     : endRenewal();
 }
 
+/** The timer, after the renewal is allowed again: a check that finds it switched off removes the timer and the program. */
+export function renewalStart(settings: Settings, master: Master): readonly Step[] {
+  return [...(settings.renewsCertificates ? [renewalSwitch(settings, master)] : []), renewalTimer(settings)];
+}
+
 /** Installs the renewal program, which copies itself to the other masters; or turns the renewal off on all masters. */
 export function renewalProgram(settings: Settings, master: Master): readonly Step[] {
-  return [...(settings.renewsCertificates ? [keepProgram()] : []), renewalSwitch(settings, master)];
+  return [settings.renewsCertificates ? keepProgram() : renewalSwitch(settings, master)];
 }
 
 /** Sets up the renewal on a master that has no timer and stays while others leave. Otherwise, only their next nightly check would set it up. */
