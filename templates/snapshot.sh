@@ -5,7 +5,7 @@
 #   snapshot.sh copy|check PLACE SNAPSHOT               PLACE is a master, /a/directory, or [user@]host:/a/directory
 #   snapshot.sh reach PLACE                             check that copies can be written there
 # SNAPSHOT is a path without its extension: .db is etcd's data, .json its hash and revision, .sha256 the checksum by which this script recognizes its own files.
-# Environment: COPY_TO (a PLACE), KEEP (the number of scheduled snapshots to keep), DAYS (their maximum age), PATIENCE (seconds to wait for etcd to start).
+# Environment: COPY_TO (a PLACE), KEEP (the number of scheduled snapshots to keep), DAYS (their maximum age), PATIENCE (seconds to wait for etcd to start). For tests: ROOT.
 set -u
 umask 077
 export ETCDCTL_API=3
@@ -51,23 +51,25 @@ find_place() {
   esac
 }
 
-# room BYTES: fails unless a tenth of the disk stays free. With less, the kubelet evicts pods.
+# room BYTES: fails unless 15 % of the disk stays free. With less on the disk of the images, the kubelet evicts pods.
 room() {
   # The name of a file server's share may have spaces.
   free=$(there 'df -Pk "$1"' sh "$to" </dev/null | sed -n 's/^.* \([0-9][0-9]*\)  *[0-9][0-9]*  *\([0-9][0-9]*\)  *[0-9-][0-9]*%\{0,1\} .*$/\1 \2/p' | {
     read -r size free
-    echo $((free - size / 10))
+    echo $((free - size * 15 / 100))
   })
   need=$(($1 / 1024 + 1))
   [ "$free" -ge "$need" ] ||
-    fail "not enough disk space in $place: the snapshot needs $((need / 1024 + 1)) MiB, and $((free > 0 ? free / 1024 : 0)) MiB are available if a tenth of the disk stays free"
+    fail "not enough disk space in $place: the snapshot needs $((need / 1024 + 1)) MiB, and $((free > 0 ? free / 1024 : 0)) MiB are available if 15 % of the disk stays free"
 }
 
 # Keeps $name and the latest others of its kind. Those with a later time are the oldest: the clock was wrong then.
 # Deletes only unchanged files of this script: each has its checksum next to it.
 # Of those that are only too old, two at most: if the clock jumps ahead, all of them seem to be.
 # Those with a higher revision stay: etcd has lost data since, or was started with the wrong data.
+# The source of an unfinished restore stays, too.
 thin_out() {
+  restored=$(sed -n 's|.*"source":"[^"]*/\([^"/]*\)\.db".*|\1|p' "${ROOT:-}/var/lib/kube-el7-install/restore.json" 2>/dev/null)
   there 'cd "$1" || exit
   revision() {
     text=
@@ -80,7 +82,7 @@ thin_out() {
     one=${sum%.sha256} had=$(revision "${sum%.sha256}")
     if [ "${had:-0}" -gt "${now:-${had:-0}}" ]; then
       echo "kept $one.db: it has revision $had, and etcd has only $now now" >&2
-    elif [ -f "$one.db" ] && [ ! -L "$one.db" ] && [ -f "$sum" ] && [ ! -L "$sum" ] && [ "$one" != "$3" ]; then
+    elif [ -f "$one.db" ] && [ ! -L "$one.db" ] && [ -f "$sum" ] && [ ! -L "$sum" ] && [ "$one" != "$3" ] && [ "$one" != "$7" ]; then
       if [ "$one" \> "$3" ]; then echo "0 $one"; else echo "1 $one"; fi
     fi
   done | sort -r | {
@@ -93,7 +95,7 @@ thin_out() {
     for old in $many ${1:-} ${2:-}; do
       if [ "$(sha256sum <"$old.db")" = "$(cat "$old.sha256")" ]; then rm -f "$old.db" "$old.json" "$old.sha256"; fi
     done
-  }' sh "$to" "$kind" "$name" "$keep" "$oldest" "$former" </dev/null
+  }' sh "$to" "$kind" "$name" "$keep" "$oldest" "$former" "$restored" </dev/null
 }
 
 # Which snapshots are deleted after $name was saved, and how many are kept. Those from `snapshot save` are never deleted.

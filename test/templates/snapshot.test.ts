@@ -11,6 +11,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
+import { attemptText } from '../../source/commands/restore/attempt';
 import { temporaryDirectory } from '../support/temporary-directory';
 
 const PROGRAM = join(__dirname, '../../templates/snapshot.sh');
@@ -105,13 +106,23 @@ describe.each(shells)('the script that saves an etcd snapshot, in %s', (...shell
     expect(existsSync(own) ? readdirSync(own) : ['.lock']).toEqual(['.lock']);
   });
 
-  it('leaves a tenth of the disk free', () => {
+  it('leaves 15 % of the disk free', () => {
     writeFileSync(join(root, 'size'), String(2 ** 50));
     const { status, stderr } = save();
     expect(status).toBe(1);
-    expect(stderr).toMatch(/the snapshot needs 1073741825 MiB, and \d+ MiB are available if a tenth/);
+    expect(stderr).toMatch(/the snapshot needs 1073741825 MiB, and \d+ MiB are available if 15 %/);
     expect(readdirSync(own)).toEqual(['.lock']);
   });
+
+  // busybox runs its own df.
+  if (file !== 'busybox')
+    it.each([
+      [149_000, 1],
+      [151_000, 0],
+    ])('with %d of a million blocks free exits with %d', (free, code) => {
+      writeFileSync(join(root, 'free'), String(free));
+      expect(save().status).toBe(code);
+    });
 
   it('removes the leftovers of an interrupted run, and nothing else', () => {
     mkdirSync(join(own, '.saving'), { recursive: true });
@@ -191,6 +202,17 @@ describe.each(shells)('the script that saves an etcd snapshot, in %s', (...shell
     expect(scheduled().status).toBe(0);
     expect(snapshotsIn(own)).toHaveLength(2);
     expect(snapshotsIn(own)[0]).toBe('20260112T000000Z-scheduled-vip.example-7.db');
+  });
+
+  it('keeps the snapshot that is being restored', () => {
+    const names = [10, 11, 12].map(day => `202601${day}T000000Z-scheduled-vip.example-7`);
+    for (const name of names) saved(own, name);
+    const state = join(root, 'var/lib/kube-el7-install');
+    mkdirSync(state, { recursive: true });
+    const attempt = { id: 'x', source: `${own}/${names[0] ?? ''}.db`, revision: 1, known: 1, own: '' };
+    writeFileSync(join(state, 'restore.json'), attemptText(attempt));
+    expect(scheduled({ ROOT: root }).status).toBe(0);
+    expect(snapshotsIn(own).slice(0, -1)).toEqual([names[0], names[2]].map(name => `${name ?? ''}.db`));
   });
 
   it('removes expired snapshots oldest first, and not all at once, in case the clock jumped', () => {
