@@ -695,7 +695,7 @@ later() {
   ({
     sleep "$2"
     echo "$1"
-  } >&3 &)
+  } >&3 &) || exit 1
 }
 
 came() {
@@ -780,6 +780,13 @@ settle() {
   pauses=${pauses#* }
 }
 
+# vital FUNCTION: ends the container if that process ends, as after a lack of memory. Otherwise the pod would run, but notice no change.
+vital() {
+  ("$1")
+  say "$1 has ended: exiting, to be restarted" >&2
+  kill $$
+}
+
 mkdir -p "$work"
 introduce
 # Old versions of kubectl keep their cache in HOME.
@@ -791,13 +798,13 @@ say "manages the master files of $NODE ($HOST_IP)"
 rm -f "$work/events" "$work/notes"
 mkfifo "$work/events" "$work/notes"
 exec 3<>"$work/events" 4<>"$work/notes"
-watch_secret >&3 &
+vital watch_secret >&3 &
 inotify=
 # Up to Kubernetes 1.24, this runs in kube-proxy's image, with dash and GNU coreutils (kubernetes/release, images/build/debian-iptables); later in flannel's, with busybox.
 if tail --version 2>/dev/null | grep -q coreutils; then
   inotify=yes
   say 'files: watched by tail (inotify)'
-  hear_files >&3 &
+  vital hear_files >&3 &
 else
   say "files: this image's tail has no inotify, so they are checked every $slow s"
 fi

@@ -1,4 +1,4 @@
-import { cpSync, mkdirSync, renameSync, utimesSync } from 'node:fs';
+import { cpSync, mkdirSync, readFileSync, renameSync, utimesSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { afterEach, describe, expect, it } from 'vitest';
@@ -31,6 +31,18 @@ async function quiet(): Promise<number> {
 const waking = shells.filter(shell => !shell.includes('busybox'));
 
 describe.each(waking)('make-master.sh with inotify, in %s', shell => {
+  it('exits if the process that watches the Secret is killed', async () => {
+    await settled(shell);
+    const parentOf = (pid: number) =>
+      Number(/^PPid:\s+(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]);
+    // kubectl runs in a pipeline of that process.
+    const watcher = parentOf(parentOf(Number(trial.text('run/watching'))));
+    expect(trial.exited).toBe(false);
+    process.kill(watcher, 'SIGKILL');
+    await trial.until(() => trial.exited);
+    expect(trial.output).toContain('watch_secret has ended');
+  });
+
   it('starts no programs while nothing changes', async () => {
     await settled(shell);
     expect(trial.output).toContain('files: watched by tail (inotify)');

@@ -194,14 +194,22 @@ export class MasterTrial {
     });
     child.stdout.on('data', (bytes: Buffer) => (this.output += bytes.toString()));
     child.stderr.on('data', (bytes: Buffer) => (this.output += bytes.toString()));
+    child.once('close', () => {
+      if (this.#child === child) this.#child = undefined;
+    });
     this.#child = child;
+  }
+
+  /** Whether the script's first process has exited, which ends a container. */
+  get exited(): boolean {
+    return this.#child?.exitCode !== null;
   }
 
   /** Kills the script and all its child processes. */
   async kill(): Promise<void> {
     const child = this.#child;
     this.#child = undefined;
-    if (child?.pid === undefined || child.exitCode !== null) return;
+    if (child?.pid === undefined) return;
     const ended = new Promise(resolve => child.once('close', resolve));
     process.kill(-child.pid, 'SIGKILL');
     await ended;
