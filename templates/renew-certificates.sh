@@ -19,7 +19,8 @@ machine=$(cat "${ROOT:-}/etc/machine-id")
 node=$(hostname | tr '[:upper:]' '[:lower:]')
 read -r made _ <"$program/made"
 
-kubectl() { command kubectl --kubeconfig /etc/kubernetes/admin.conf --cache-dir /run/kube-el7-install/kubectl "$@"; }
+# A check that hangs, as when the master that receives the program loses power, would keep the timer from starting another.
+kubectl() { timeout 20m kubectl --kubeconfig /etc/kubernetes/admin.conf --cache-dir /run/kube-el7-install/kubectl "$@"; }
 time_now() { date -u +%Y-%m-%dT%H:%M:%SZ; }
 
 # annotation NODE: the one that this script writes.

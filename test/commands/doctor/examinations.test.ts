@@ -197,11 +197,17 @@ describe('certificates', () => {
     });
     const found = certificates.judge({
       ...{ certificates: [], unknown: [], automatic: true, now: NOW },
-      renewals: [checked('master1', '19'), checked('master2', '19', false), checked('master3', '12')],
+      renewals: [
+        checked('master1', '19'),
+        checked('master2', '19', false),
+        checked('master3', '12'),
+        checked('master4', '31'),
+      ],
     });
-    expect(codes(found)).toEqual(['certificate-renewal', 'certificate-renewal']);
+    expect(codes(found)).toEqual(Array(3).fill('certificate-renewal'));
     expect(found[0]?.message).toMatch(/failed on master2 .*disk full$/);
     expect(found[1]?.message).toMatch(/^master3 has not checked/);
+    expect(found[2]?.message).toMatch(/^master4 .* in the future/);
   });
 });
 

@@ -59,7 +59,9 @@ describe('snapshot schedule', () => {
     const host = await new SnapshotHost().recorded();
     const { steps, found } = await planOf(scheduleRecipe, host, flags);
     await apply(steps, host);
-    expect(host.text(TIMER)).toContain('OnCalendar=*-*-* 00,06,12,18:00:00\nPersistent=true\n');
+    expect(host.text(TIMER)).toContain(
+      'OnCalendar=*-*-* 00,06,12,18:00:00\nPersistent=true\nOnUnitActiveSec=26h\n',
+    );
     const service = host.text(SERVICE) ?? '';
     expect(service).toContain('Environment=KEEP=28\nEnvironment=DAYS=30\nEnvironment=COPY_TO=/backup\n');
     expect(service).toContain(`ExecStart=/bin/sh ${PROGRAM} scheduled ${SNAPSHOTS} 10.0.0.100 /var/lib/`);

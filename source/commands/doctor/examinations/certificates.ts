@@ -73,11 +73,20 @@ function renewalProblem(
     const message = `The automatic renewal of certificates failed on ${hostname} (${checked}).${why}`;
     return problem('certificate-renewal', message, 'Fix the cause. Then run `kube-el7-install certs renew`.');
   }
-  if (now.getTime() - Date.parse(checked) < SILENT_MS) return [];
+  const ageMs = now.getTime() - Date.parse(checked);
+  const timer = posix.basename(RENEWAL_TIMER);
+  if (ageMs < -SILENT_MS) {
+    return problem(
+      'certificate-renewal',
+      `${hostname} last checked its certificates at ${checked}, which is in the future. Its timer waits for that date.`,
+      `On ${hostname}, check the clock. Then run \`systemctl restart ${timer}\`.`,
+    );
+  }
+  if (ageMs < SILENT_MS) return [];
   return problem(
     'certificate-renewal',
     `${hostname} has not checked its certificates since ${checked}, so it does not renew them automatically.`,
-    `On ${hostname}, see \`systemctl status ${posix.basename(RENEWAL_TIMER)}\`.`,
+    `On ${hostname}, see \`systemctl status ${timer}\`.`,
   );
 }
 

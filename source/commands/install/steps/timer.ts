@@ -17,6 +17,12 @@ export function unitFile(path: string, what: string, lines: readonly string[]): 
   return write(path, text, 0o644);
 }
 
+/**
+ * After a run with a clock that was ahead, systemd 219 waits for that date (timer.c, systemd#6036). This starts the service anyway; 26 hours are more
+ * than any day. Not for a service with conditions: before RHEL 7.8, the timer would loop while they fail (systemd-rhel7, commit fe81f6f734).
+ */
+const AFTER_CLOCK_JUMP = 'OnUnitActiveSec=26h';
+
 /** The units of a timer that runs a program: `when` is an OnCalendar expression, `program` the lines of its service, and `conditions` must hold for it to start. */
 export function timerUnits(
   { timer }: Pick<Named, 'timer'>,
@@ -29,7 +35,13 @@ export function timerUnits(
     unitFile(timer.replace(/timer$/, 'service'), what, [...conditions, '', '[Service]', ...program]),
     unitFile(timer, what, [
       '',
-      ...['[Timer]', `OnCalendar=${when}`, 'Persistent=true', ''],
+      ...[
+        '[Timer]',
+        `OnCalendar=${when}`,
+        'Persistent=true',
+        ...(conditions.length === 0 ? [AFTER_CLOCK_JUMP] : []),
+        '',
+      ],
       ...['[Install]', 'WantedBy=timers.target'],
     ]),
   ];
