@@ -157,6 +157,7 @@ describe('an undo record', () => {
     const changes = await putBack(host, wanted, join(directory, 'aside'));
     expect(changes).toMatchObject([
       { title: `Restore the previous ${path} from ${kept}` },
+      { title: 'Sync it to disk' },
       { title: `Restore ${path}` },
     ]);
     for (const change of changes) await changesOn(host).perform(change as PerformableChange, silent);
