@@ -32,7 +32,7 @@ import { whyNotFromHere } from '../renew/due';
 import { renewControlPlane, renewEnd } from '../renew/steps/control-plane';
 import { restartEtcd } from '../renew/steps/etcd-pod';
 import { renewFiles, renewStored } from '../renew/steps/others';
-import { renewOwn } from '../renew/steps/own';
+import { renewOwn, ROTATING } from '../renew/steps/own';
 import { NO_RECORD, renewalOn } from '../renew/recipe';
 import { clients, namespacesBehind, restartText } from './clients';
 import { type Rotation, aheadOf } from './rotation';
@@ -66,7 +66,8 @@ export async function rotationWork(host: HostReader, args: Arguments): Promise<W
   const record = await readRecord(host);
   if (record === undefined) return refusal(NO_RECORD);
   if (commonPhase(await authoritiesOn(host)) === undefined) return refusal(FOREIGN);
-  const { renewal, started } = await renewalOn(host, record, args);
+  const { renewal, started: renewing } = await renewalOn(host, record, args);
+  const started = renewing || (await host.stat(ROTATING)) !== undefined;
   let nodes = await reachedNodes(host, record);
   // An interrupted run may still be restarting etcd or a kubelet.
   for (let tries = 1; started && 'code' in nodes && tries < TRIES; tries += 1) {

@@ -1,5 +1,6 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { rotationPhase } from '../../../source/cluster/authorities';
+import { renewalWork } from '../../../source/commands/renew/recipe';
 import { rotationWork } from '../../../source/commands/rotate/recipe';
 import { Secret } from '../../../source/engine/secret';
 import {
@@ -150,6 +151,24 @@ describe('CAs are replaced', () => {
         expect(notes?.[0], at).toContain(run);
       }
     }
+  }, 600_000);
+
+  it('by repeating a phase that was killed at its end, also after the nightly renewal', async () => {
+    const host = cluster();
+    await rotate(host);
+    const killed = rotate(host, (_, step) => {
+      if (step.id === 'renew-end') throw new Error('killed');
+    });
+    await expect(killed).rejects.toThrow('killed');
+    const { stages } = await renewalWork(host, { command: 'certs renew' } as Arguments);
+    await apply(
+      stages.flatMap(({ steps }) => steps),
+      host,
+    );
+    await rotate(host);
+    expect([await rotationPhase(host), await host.list(RENEWAL)]).toEqual(['sign', []]);
+    await rotate(host);
+    expect(await rotationPhase(host)).toBeUndefined();
   }, 600_000);
 
   it('only if all nodes are Ready, because an absent node would lose access', async () => {

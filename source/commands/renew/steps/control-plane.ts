@@ -7,7 +7,7 @@ import { isMet, unmet } from '../../../engine/condition';
 import { until, type Question, type PlannedChanges, write } from '../../../engine/change';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
-import { readText } from '../../../hosts/ask';
+import { present, readText } from '../../../hosts/ask';
 import {
   CLUSTER_CA,
   CLUSTER_SIGNER,
@@ -22,7 +22,7 @@ import { withMark } from '../../../kubernetes/renewal-mark';
 import { handVipOver } from '../../install/steps/hand-vip-over';
 import { podRestarted, podShows } from '../../install/steps/master-condition';
 import { isDue, type Renewal, whyNotFromHere } from '../due';
-import { MARK } from './own';
+import { MARK, ROTATING } from './own';
 
 /** On slow hosts, a pod takes minutes to stop and start. */
 export const POD_TIMEOUT_MS = 10 * 60_000;
@@ -155,12 +155,13 @@ function handshake(question: Question, shows: string | undefined): Question {
 
 /** Checks that all restarted pods are Ready, and completes the renewal. */
 export function renewEnd(renewal: Renewal): Step {
-  const { here, settings, blocked } = renewal;
+  const { here, settings, blocked, choice } = renewal;
+  const marks = choice.rotation === undefined ? [MARK] : [MARK, ROTATING];
   return step({
     id: 'renew-end',
     title: 'Check the control plane on all masters',
     probe: async host => {
-      const started = (await host.stat(MARK)) !== undefined;
+      const started = (await present(host, marks)).length > 0;
       // An interrupted run may not have removed the pairs that it copied into other files.
       const left = ((await host.list(RENEWAL)) ?? []).filter(name => /\.(crt|key)$/.test(name));
       if (!started || blocked) return { started, left, renewed: [] };
@@ -175,7 +176,7 @@ export function renewEnd(renewal: Renewal): Step {
       started
         ? [
             awaitAll(renewed.flatMap(one => readyPods(here, one))),
-            [...left.map(name => `${RENEWAL}/${name}`), MARK].map(
+            [...left.map(name => `${RENEWAL}/${name}`), ...marks].map(
               path => ({ kind: 'remove', path, product: true }) as const,
             ),
           ]

@@ -24,6 +24,8 @@ interface Due {
 
 /** Exists during a renewal. It triggers the restart of pods that read their certificates only at startup. */
 export const MARK = `${RENEWAL}/begun`;
+/** Exists during a run of `certs rotate-ca`. The nightly renewal may complete an interrupted one's MARK, but leaves this file. */
+export const ROTATING = `${RENEWAL}/rotating`;
 
 /** Renews this host's own files with the local CAs, so it needs neither the API nor etcd. */
 export function renewOwn(renewal: Renewal): Step {

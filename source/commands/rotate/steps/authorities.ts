@@ -19,7 +19,7 @@ import { runKubectl } from '../../../kubernetes/api';
 import { askNodes } from '../../../kubernetes/master-node';
 import { CA_MINUTES } from '../../../pki/holds';
 import { certificateFacts, keyFor } from '../../../pki/parse';
-import { begin } from '../../renew/steps/own';
+import { begin, ROTATING } from '../../renew/steps/own';
 import { certificatesAt, type Rotation } from '../rotation';
 
 interface Observed extends Authority {
@@ -66,6 +66,7 @@ export function rotateAuthorities(rotation: Rotation): Step {
           ? []
           : [directory(RENEWAL, 0o700), write(LEAVING, cluster.certificates.join(''), 0o600)],
         begin(rotation),
+        write(ROTATING, `${phase}\n`, 0o600),
         due.map(one => [signer(one, phase), changesOf(one, phase)]),
       ];
     },
