@@ -52,8 +52,8 @@ export function upgradeStages(upgrade: Upgrade, lost: readonly Master[]): readon
         pullImages('etcd', `etcd's images for ${settings.kubeVersion}`, settings),
         pullImages('control-plane', `the images of ${settings.kubeVersion}`, settings),
         restoreLost(upgrade),
-        // A renewal elsewhere would store manifests of the version before.
-        changes ? takeLease(upgrade, 'upgrade') : [],
+        // A renewal elsewhere would store manifests of the version before. A new kubelet may restart its master's etcd.
+        changes || upgrade.startedWith !== undefined ? takeLease(upgrade, 'upgrade') : [],
         upgradeKubeadm(settings),
         upgradeApply(upgrade),
       ),

@@ -76,7 +76,7 @@ const ETCD = ['upgrade-save', 'lease', ...[1, 3, 2].map(at => `upgrade-etcd-mast
 it.each([
   ['upgrades etcd', '1.21.14', OLD, OLD, ETCD],
   ["upgrades the other masters' etcd", '1.21.14', NEW, OLD, ETCD],
-  ['leaves an upgraded etcd alone', '1.21.14', NEW, NEW, []],
+  ['leaves an upgraded etcd alone', '1.21.14', NEW, NEW, ['lease']],
   ["leaves the site's etcd alone once it is finished", '1.22.17', OLD, OLD, []],
 ])('an upgrade to the version that is already recorded %s', async (_, kubelet, own, others, left) => {
   const host = master2();
