@@ -51,16 +51,17 @@ find_place() {
   esac
 }
 
-# room BYTES: fails unless 15 % of the disk stays free. With less on the disk of the images, the kubelet evicts pods.
+# room BYTES PERCENT: fails unless that much of the disk stays free. The kubelet evicts pods below 15 % on the disk of the images, and below 10 % on its own.
 room() {
+  percent=$2
   # The name of a file server's share may have spaces.
   free=$(there 'df -Pk "$1"' sh "$to" </dev/null | sed -n 's/^.* \([0-9][0-9]*\)  *[0-9][0-9]*  *\([0-9][0-9]*\)  *[0-9-][0-9]*%\{0,1\} .*$/\1 \2/p' | {
     read -r size free
-    echo $((free - size * 15 / 100))
+    echo $((free - size * percent / 100))
   })
   need=$(($1 / 1024 + 1))
   [ "$free" -ge "$need" ] ||
-    fail "not enough disk space in $place: the snapshot needs $((need / 1024 + 1)) MiB, and $((free > 0 ? free / 1024 : 0)) MiB are available if 15 % of the disk stays free"
+    fail "not enough disk space in $place: the snapshot needs $((need / 1024 + 1)) MiB, and $((free > 0 ? free / 1024 : 0)) MiB are available if $percent % of the disk stays free"
 }
 
 # Keeps $name and the latest others of its kind. Those with a later time are the oldest: the clock was wrong then.
@@ -134,7 +135,8 @@ copy() {
     rm -f "$half"
     [ -e "$old.db" ] || rm -f "$old.json"
   done' sh "$to" "$kind" </dev/null || fail "$to on $place cannot be created"
-  room "$(wc -c <"$from.db")"
+  # Less, because the replacement of a master needs this copy, and a file server has no pods.
+  room "$(wc -c <"$from.db")" 10
   for end in json db; do
     there "$flush_there"'; umask 077; cat >"$1/.$2.half" && flush "$1/.$2.half" && mv -f "$1/.$2.half" "$1/$2"' sh "$to" "$name.$end" <"$from.$end" || {
       there 'rm -f "$1/.$2.half"' sh "$to" "$name.$end" </dev/null
@@ -180,7 +182,7 @@ save() {
     rm -f "$to/${one%.db}.json" "$to/${one%.db}.sha256"
   done
   rm -rf "$half"
-  room "$(field dbSize)"
+  room "$(field dbSize)" 15
   mkdir "$half" || fail "$half cannot be created"
   said=$({
     "$@" snapshot save --command-timeout=900s "$half/$name.db" >/dev/null &&
