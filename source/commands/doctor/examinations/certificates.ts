@@ -79,7 +79,8 @@ function renewalProblem(
     return problem(
       'certificate-renewal',
       `${hostname} last checked its certificates at ${checked}, which is in the future. Its timer waits for that date.`,
-      `On ${hostname}, check the clock. Then run \`systemctl restart ${timer}\`.`,
+      // Before RHEL 7.9, a restart alone reads that date from the stamp again (systemd-rhel7, commit 016f8f9305).
+      `On ${hostname}, check the clock. Then run \`rm -f /var/lib/systemd/timers/stamp-${timer}; systemctl restart ${timer}\`. The next check clears this warning.`,
     );
   }
   if (ageMs < SILENT_MS) return [];
