@@ -22,9 +22,19 @@ another_is_well() {
     well 2 "$one" &
     asked="$asked $!"
   done
-  for one in $asked; do wait "$one" && return 0; done
+  for one in $asked; do
+    wait "$one"
+    case $? in
+    0) return 0 ;;
+    # Its certificate is not valid for this host, which cannot serve the API then either.
+    60) clock_is_behind && return 0 ;;
+    esac
+  done
   return 1
 }
+
+# Succeeds if this script seems to be from the future, as after a boot with an empty battery of the hardware clock.
+clock_is_behind() { echo >"$work/now" && [ "$0" -nt "$work/now" ]; }
 
 # Without its address, as after a DHCP lease has ended, a master hears no other one, and keepalived takes the VIP. It does not notice
 # that itself if unicast_src_ip is set (netlink_if_address_filter in keepalived_netlink.c, 2.0.20).

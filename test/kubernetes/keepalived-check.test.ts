@@ -1,5 +1,14 @@
 import { spawnSync } from 'node:child_process';
-import { chmodSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  copyFileSync,
+  utimesSync,
+  existsSync,
+  mkdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { join, resolve } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { temporaryDirectory } from '../support/temporary-directory';
@@ -8,8 +17,8 @@ const CHECK = resolve('templates/keepalived-check.sh');
 /** Missing shells are skipped. So is busybox: it would run its built-in `sleep` instead of the fake. */
 const SHELLS = ['sh', 'dash', 'bash'].filter(shell => spawnSync(shell, ['-c', 'exit 0']).status === 0);
 const OTHERS = ['10.0.0.2', '10.0.0.3'];
-/** curl's exit codes: connection refused, HTTP error, timeout. */
-const [REFUSED, ILL, SLOW] = [7, 22, 28];
+/** curl's exit codes: connection refused, HTTP error, timeout, invalid certificate. */
+const [REFUSED, ILL, SLOW, INVALID] = [7, 22, 28, 60];
 
 let folder: string;
 
@@ -55,8 +64,8 @@ function ran(): readonly string[] {
 }
 
 /** Whether the check tells keepalived that this master may hold the VIP. */
-function check(shell: string, others = OTHERS): boolean {
-  const { status, stderr } = spawnSync(shell, [CHECK, ...others], {
+function check(shell: string, others = OTHERS, script = CHECK): boolean {
+  const { status, stderr } = spawnSync(shell, [script, ...others], {
     env: { PATH: `${join(folder, 'bin')}:/usr/bin:/bin`, WORK: join(folder, 'work') },
     encoding: 'utf8',
   });
@@ -134,6 +143,20 @@ describe.each(SHELLS)("keepalived's check, in %s", shell => {
     program('ip', '');
     expect(may()).toBe(false);
     expect(check(shell, [])).toBe(true);
+  });
+
+  it('releases the VIP if no certificate is valid because the clock here is behind', () => {
+    const script = join(folder, 'check.sh');
+    copyFileSync(CHECK, script);
+    const writtenIn = (year: number): boolean => {
+      utimesSync(script, new Date(year, 0), new Date(year, 0));
+      return check(shell, OTHERS, script);
+    };
+    own(REFUSED);
+    for (const one of OTHERS) answers(one, INVALID);
+    expect([writtenIn(2020), writtenIn(2037)]).toEqual([true, false]);
+    for (const one of OTHERS) answers(one, SLOW);
+    expect(writtenIn(2037)).toBe(true);
   });
 
   it('keeps the VIP if all apiservers recover at the same time', () => {
