@@ -95,7 +95,7 @@ describe('the check before a rollback', () => {
   });
 
   it('refuses if a snapshot of the present data would fill the disk', async () => {
-    const host = three().answer(/^df /, `header\n${1e11} ${8e9} 9 9 /var\n`);
+    const host = three().answer(/^df /, 'header\n100000000000 8000000000 9 9 /var\n');
     const stat = host.stat.bind(host);
     host.stat = async path => (path === DATABASE ? { kind: 'file', mode: 0o600, size: 8e9 } : stat(path));
     expect(await findings(host)).toEqual([expect.stringMatching(/^fatal: .*would fill the disk/)]);
