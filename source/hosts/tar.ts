@@ -23,13 +23,16 @@ export function tarHeader({ name, size, mode, seconds }: TarEntry): Buffer {
   block.write(octal(0, 8), 116, 'latin1');
   block.write(octal(size, 12), 124, 'latin1');
   block.write(octal(seconds, 12), 136, 'latin1');
-  block.write(' '.repeat(8), 148, 'latin1');
   block.write('0', 156, 'latin1');
   block.write('ustar\0' + '00', 257, 'latin1');
   block.write(folder, 345, LONGEST_FOLDER, 'latin1');
-  const sum = block.reduce((total, byte) => total + byte, 0);
-  block.write(`${octal(sum, 7)}\0 `, 148, 'latin1');
+  block.write(`${octal(checksumOf(block), 7)}\0 `, 148, 'latin1');
   return block;
+}
+
+/** The sum of a header's bytes, with spaces in the place of the checksum itself. */
+export function checksumOf(header: Buffer): number {
+  return header.reduce((total, byte, at) => total + (at >= 148 && at < 156 ? 0x20 : byte), 0);
 }
 
 function octal(value: number, width: number): string {

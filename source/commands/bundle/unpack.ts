@@ -91,10 +91,10 @@ const STOP_SERVING = revert(
   '',
 );
 
-/** The digests are verified before the bundle replaces an earlier one. */
+/** The digests are verified before the bundle replaces an earlier one. They do not cover owners and modes. */
 const UNPACK = `set -e; umask 077
 rm -rf "$2.new"; mkdir -p "$2.new"
-tar -x -f "$1" -C "$2.new"
+tar -x --no-same-owner --no-same-permissions -f "$1" -C "$2.new"
 cd "$2.new"; sha256sum --check --quiet ${SUMS}; cd /
 ${flushTree('"$2.new"')}
 rm -rf "$2"; mv "$2.new" "$2"; ${flush('"${2%/*}"')}`;

@@ -1,7 +1,7 @@
 import { open, type FileHandle } from 'node:fs/promises';
 import { Failure } from '../../engine/failure';
 import { list, object, parseObject, text } from '../../engine/json';
-import { TAR_BLOCK } from '../../hosts/tar';
+import { checksumOf, TAR_BLOCK } from '../../hosts/tar';
 import { blobsOf } from '../../registry/content';
 import { digestOf } from '../../registry/manifest';
 import { bytesOf, digestOfPart, NAME, blobPath, ROLE } from './archive-writer';
@@ -72,19 +72,37 @@ export async function openArchive(path: string): Promise<Archive> {
   }
 }
 
-/** Where each file of a tar archive begins, by its name. */
+/**
+ * Where each file of a tar archive begins, by its name. A signature covers these files only, so whatever `tar` could
+ * unpack differently is listed under a name that no list of digests has.
+ */
 async function placesIn(file: FileHandle): Promise<ReadonlyMap<string, TarSpan>> {
   const places = new Map<string, TarSpan>();
   const header = Buffer.alloc(TAR_BLOCK);
   for (let at = 0; ;) {
     const { bytesRead } = await file.read(header, 0, TAR_BLOCK, at);
-    const [name, folder] = [textAt(header, 0, 100), textAt(header, 345, 500)];
-    const size = Number.parseInt(header.toString('latin1', 124, 136), 8);
-    if (bytesRead < TAR_BLOCK || name === '' || !(size >= 0)) return places;
-    const place = (folder === '' ? name : `${folder}/${name}`).replace(/^\.\//, '');
-    places.set(places.has(place) ? `${place} (again)` : place, { begin: at + TAR_BLOCK, size });
-    at += TAR_BLOCK + Math.ceil(size / TAR_BLOCK) * TAR_BLOCK;
+    if (bytesRead < TAR_BLOCK || header.every(byte => byte === 0)) return places;
+    const size = octalAt(header, 124, 136);
+    const begin = at + TAR_BLOCK;
+    // tar continues after such a header.
+    if (size === undefined || octalAt(header, 148, 156) !== checksumOf(header))
+      return places.set(`(unreadable data at byte ${at})`, { begin, size: 0 });
+    // Other formats have no directory at this offset.
+    const folder = textAt(header, 257, 263) === 'ustar' ? textAt(header, 345, 500) : '';
+    const name = `${folder === '' ? '' : `${folder}/`}${textAt(header, 0, 100)}`.replace(/^\.\//, '');
+    const isFile = ['0', ''].includes(textAt(header, 156, 157));
+    places.set(places.has(name) ? `${name} (again)` : isFile ? name : `${name} (not a file)`, {
+      begin,
+      size,
+    });
+    at = begin + Math.ceil(size / TAR_BLOCK) * TAR_BLOCK;
   }
+}
+
+/** Undefined for the other encodings of GNU tar, such as base 256. */
+function octalAt(header: Buffer, from: number, to: number): number | undefined {
+  const [, digits] = /^ *([0-7]+)[ \0]*$/.exec(header.toString('latin1', from, to)) ?? [];
+  return digits === undefined ? undefined : Number.parseInt(digits, 8);
 }
 
 function textAt(header: Buffer, from: number, to: number): string {

@@ -1,4 +1,4 @@
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -9,6 +9,7 @@ import { unpackRecipe } from '../../../source/commands/bundle/unpack';
 import { ArchiveWriter } from '../../../source/commands/images/archive-writer';
 import { LocalHost } from '../../../source/hosts/local';
 import { BUNDLE_KEY } from '../../../source/hosts/paths';
+import { checksumOf, tarHeader } from '../../../source/hosts/tar';
 import { settings as settingsOf } from '../../inputs/load-settings';
 import { FakeHost } from '../../support/fake-host';
 import { given } from '../run/ports';
@@ -101,6 +102,29 @@ it('bundle verify rejects a file added after signing, even under an existing nam
   expect(await verified('more.tar', 'rsa.pub')).toEqual([1, damaged]);
   execFileSync('tar', ['-rf', 'rsa.tar', 'rsa.pub', '--transform=s/rsa.pub/sbom.json/'], { cwd: directory });
   expect(await verified('rsa.tar', 'rsa.pub')).toEqual([1, expect.stringMatching(/^DAMAGED {2}sbom\.json/)]);
+});
+
+const entry = (name: string, change: (header: Buffer) => void = () => undefined): Buffer => {
+  const header = tarHeader({ name, size: 4, mode: 0o755, seconds: 0 });
+  change(header);
+  header.write(`${checksumOf(header).toString(8).padStart(6, '0')}\0 `, 148, 'latin1');
+  return Buffer.concat([header, Buffer.from('evil'.padEnd(512, '\0'))]);
+};
+
+it.each([
+  [
+    'with its size in base 256',
+    entry('sbom.json', header => header.write('\x80\0\0\0\0\0\0\0\0\0\0\x04', 124, 'latin1')),
+  ],
+  ['after a block that is no header', Buffer.concat([Buffer.alloc(512, 'x'), entry('sbom.json')])],
+  ['after an entry without a name', Buffer.concat([entry(''), entry('sbom.json')])],
+])('bundle verify rejects a file that tar would unpack %s', async (_, added) => {
+  rmSync(at('forged.tar'), { force: true });
+  await bundle('forged.tar', 'rsa.key');
+  const genuine = readFileSync(at('forged.tar'));
+  writeFileSync(at('forged.tar'), Buffer.concat([genuine.subarray(0, -1024), added, Buffer.alloc(1024)]));
+  expect(String(spawnSync('tar', ['-xOf', at('forged.tar'), 'sbom.json']).stdout)).toBe('{}evil');
+  expect(await verified('forged.tar', 'rsa.pub')).toEqual([1, expect.stringMatching(/^DAMAGED /)]);
 });
 
 it('signing needs an unencrypted private key that only its owner can read', async () => {
