@@ -122,7 +122,13 @@ compare() {
 }
 
 # A copy is on disk before older ones are deleted. The dd of another system may not have conv=fsync.
-flush_there='flush() { for path; do dd if=/dev/null conv=fsync 1<"$path" 2>/dev/null || :; done; }'
+# Another user may be able to write to the directory, so no file or link that already has the name is written to.
+writing='umask 077
+flush() { for path; do dd if=/dev/null conv=fsync 1<"$path" 2>/dev/null || :; done; }
+create() {
+  rm -f "$1" || return
+  if dd conv=excl status=none </dev/null 2>/dev/null; then dd of="$1" bs=1M conv=excl status=none; else (set -C; cat >"$1"); fi
+}'
 
 copy() {
   [ -f "$from.db" ] || fail "$from.db is not there"
@@ -138,12 +144,12 @@ copy() {
   # Less, because the replacement of a master needs this copy, and a file server has no pods.
   room "$(wc -c <"$from.db")" 10
   for end in json db; do
-    there "$flush_there"'; umask 077; cat >"$1/.$2.half" && flush "$1/.$2.half" && mv -f "$1/.$2.half" "$1/$2"' sh "$to" "$name.$end" <"$from.$end" || {
+    there "$writing"'; create "$1/.$2.half" && flush "$1/.$2.half" && mv -f "$1/.$2.half" "$1/$2"' sh "$to" "$name.$end" <"$from.$end" || {
       there 'rm -f "$1/.$2.half"' sh "$to" "$name.$end" </dev/null
       fail "$name.$end could not be copied to $place"
     }
   done
-  there "$flush_there"'; cd "$1" && umask 077 && sha256sum <"$2.db" >"$2.sha256" && flush "$2.sha256" .' sh "$to" "$name" </dev/null
+  there "$writing"'; cd "$1" && sha256sum <"$2.db" | create "$2.sha256" && flush "$2.sha256" .' sh "$to" "$name" </dev/null
   compare
   [ -z "$keep" ] || thin_out
 }

@@ -78,6 +78,16 @@ describe.each(shells)('the script that copies a snapshot, in %s', shell => {
     expect(readFileSync(join(root, 'asked'), 'utf8')).toContain('spec.nodeName=master2');
   });
 
+  it('does not write to a file or a link that somebody has put there', () => {
+    mkdirSync(copies, { recursive: true });
+    writeFileSync(join(copies, `.${NAME}.db.half`), '', { mode: 0o644 });
+    writeFileSync(join(root, 'shadow'), 'untouched');
+    symlinkSync(join(root, 'shadow'), join(copies, `${NAME}.sha256`));
+    expect(run('copy').status).toBe(0);
+    expect(statSync(join(copies, `${NAME}.db`)).mode & 0o777).toBe(0o600);
+    expect(readFileSync(join(root, 'shadow'), 'utf8')).toBe('untouched');
+  });
+
   it('detects a truncated or altered copy, and copies it again', () => {
     run('copy');
     writeFileSync(join(copies, `${NAME}.db`), 'half');
@@ -108,7 +118,7 @@ describe.each(shells)('the script that copies a snapshot, in %s', shell => {
 
   it('writes a copy to disk before it gets its name, and before an earlier one is deleted', () => {
     for (const day of [21, 22, 23, 24]) copied(`202611${day}T000000Z-before-x`);
-    const dd = `#!/bin/sh\nflushed=$(readlink /proc/$$/fd/1)\necho "\${flushed##*/} $(ls ${copies} | grep -c 'db$')" >>${root}/flushed\n`;
+    const dd = `#!/bin/sh\n[ "$1" = if=/dev/null ] || exit 1\nflushed=$(readlink /proc/$$/fd/1)\necho "\${flushed##*/} $(ls ${copies} | grep -c 'db$')" >>${root}/flushed\n`;
     writeFileSync(join(root, 'dd'), dd, { mode: 0o755 });
     expect(run('copy')).toMatchObject({ status: 0, stderr: '' });
     expect(readFileSync(join(root, 'flushed'), 'utf8').trim().split('\n')).toEqual([
