@@ -225,32 +225,6 @@ export function roomComes(access: ApiAccess, room: Omit<Room, 'usable'>): Questi
   });
 }
 
-/** kubeadm's line in CoreDNS's configuration (cmd/kubeadm/app/phases/addons/dns/manifests.go). Up to 1.13 it has "proxy", which CoreDNS then also knows as "forward". */
-const FORWARD = /^( *)(?:forward|proxy) \. \/etc\/resolv\.conf(?: \{\s*max_concurrent \d+\s*\})?\n/m;
-const LOOP = /^( *)loop\n/m;
-const NO_LOOP = /^( *)# loop\n/m;
-const MARK = '# kube-el7-install:';
-const MARKED = /^( *)# kube-el7-install: [^\n]*\n(?: *forward \. [^\n]*\n)?/m;
-
-/**
- * Returns the Corefile with these servers, with kubeadm's line for `undefined`, and unchanged if an operator edited that line.
- * Without servers it forwards nothing, because CoreDNS would exit (plugin/pkg/parse, plugin/loop).
- */
-export function withUpstream(corefile: string, upstream: readonly string[] | undefined): string {
-  const ours = MARKED.exec(corefile);
-  const place = ours ?? FORWARD.exec(corefile);
-  if (place === null || (ours === null && upstream === undefined)) return corefile;
-  const [whole, indent = '    '] = place;
-  const put = (lines: readonly string[]): string =>
-    corefile.replace(whole, () => lines.map(line => `${indent}${line}\n`).join(''));
-  if (upstream === undefined) return put(['forward . /etc/resolv.conf']).replace(NO_LOOP, '$1loop\n');
-  if (upstream.length > 0) {
-    const why = `${MARK} pods cannot use all servers of /etc/resolv.conf on the first master`;
-    return put([why, `forward . ${upstream.join(' ')}`]).replace(NO_LOOP, '$1loop\n');
-  }
-  return put([`${MARK} the first master has no DNS server that pods can use`]).replace(LOOP, '$1# loop\n');
-}
-
 export function imageOf({ spec }: Deployment): string | undefined {
   return spec?.template?.spec?.containers?.[0]?.image;
 }
@@ -265,34 +239,3 @@ export function onDns(title: string, verb: string, ...words: readonly string[]):
     'kube-system',
   ]);
 }
-
-/** kubeadm's own Corefile in 1.11 to 1.31, with single blanks (cmd/kubeadm/app/phases/addons/dns/manifests.go). */
-const OF_KUBEADM = new RegExp(
-  [
-    ...[
-      '\\.:53 \\{ errors health (?:\\{ lameduck 5s \\} )?(?:ready )?kubernetes \\S+ in-addr\\.arpa ip6\\.arpa',
-    ],
-    ...[
-      '\\{ pods insecure (?:upstream )?fallthrough in-addr\\.arpa ip6\\.arpa (?:ttl 30 )?\\} prometheus :9153',
-    ],
-    ...[
-      '(?:proxy|forward) \\. /etc/resolv\\.conf (?:\\{ max_concurrent 1000 \\} )?cache 30 loop reload loadbalance \\}',
-    ],
-  ].join(' '),
-);
-
-/** Whether nobody has changed it since kubeadm created it. */
-export function isKubeadms(corefile: string): boolean {
-  const text = corefile.trim().replace(/\s+/g, ' ');
-  return OF_KUBEADM.exec(text)?.[0] === text;
-}
-
-/** Converts a Corefile for CoreDNS 1.5 and later: `proxy` becomes `forward`. Removes obsolete options, which make 1.7 exit (its release notes). */
-export function withoutRemoved(corefile: string): string {
-  return corefile
-    .replace(/^[ \t]+(?:upstream|resyncperiod)\b.*\n/gm, '')
-    .replace(/^([ \t]+)proxy /gm, '$1forward ');
-}
-
-/** For a plan before kubeadm has created one. */
-export const COREFILE_TO_COME = '.:53 {\n    forward . /etc/resolv.conf\n    loop\n}\n';

@@ -22,12 +22,11 @@ import {
   readPlacement,
   roomComes,
   type Placement,
-  COREFILE_TO_COME,
   imageOf,
   onDns,
-  withUpstream,
   type Deployment,
 } from '../../../kubernetes/coredns';
+import { COREFILE_TO_COME, withUpstream } from '../../../kubernetes/corefile';
 import { DNS_JOB, DNS_JOB_PATH, dnsJobObjects, ROOM_TO_COME } from '../../../kubernetes/dns-job';
 import { allMasters } from '../../../kubernetes/api-endpoint';
 import { COREDNS } from '../../../kubernetes/kubeadm-config';

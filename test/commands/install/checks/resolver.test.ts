@@ -4,7 +4,7 @@ import { nameResolution } from '../../../../source/commands/install/prepare/netw
 import { corefile } from '../../../../source/commands/install/steps/dns';
 import { Secret } from '../../../../source/engine/secret';
 import type { Settings } from '../../../../source/inputs/settings';
-import { withUpstream } from '../../../../source/kubernetes/coredns';
+import { withUpstream } from '../../../../source/kubernetes/corefile';
 import { readResolver, upstreamOf } from '../../../../source/kubernetes/resolver';
 import { fromYaml } from '../../../../source/kubernetes/yaml';
 import { settings as load } from '../../../inputs/load-settings';
