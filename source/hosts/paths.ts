@@ -36,6 +36,8 @@ export const RUNTIME_MIGRATION = `${STATE}/runtime-migration`;
 export const KUBERNETES = '/etc/kubernetes';
 /** kubeadm's kubeconfig for the cluster's administrator; only masters have it. */
 export const ADMIN_CONF = `${KUBERNETES}/admin.conf`;
+/** From 1.29 on: the kubeconfig that bypasses RBAC. */
+export const SUPER_ADMIN_CONF = `${KUBERNETES}/super-admin.conf`;
 /** The kubelet's kubeconfig, which exists after its node has joined. */
 export const KUBELET_CONF = `${KUBERNETES}/kubelet.conf`;
 /** The flags with which kubeadm starts the kubelet. */

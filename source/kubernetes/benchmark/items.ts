@@ -11,6 +11,7 @@ import {
   KUBERNETES,
   PKI,
   STATIC_PODS,
+  SUPER_ADMIN_CONF,
 } from '../../hosts/paths';
 import {
   api,
@@ -73,9 +74,7 @@ export const PROGRAMS: Readonly<Record<string, readonly Item[]>> = {
     ...both("the pod network's configuration", '/etc/cni/net.d/.+'),
     access("etcd's data", ETCD_DATA, () => 0o700),
     never("A user of its own for etcd's data", 'etcd runs in a pod, as root.'),
-    ...both('admin.conf', `(?:${ADMIN_CONF}|${KUBERNETES}/super-admin.conf)`, minor =>
-      minor >= 22 ? 0o600 : 0o644,
-    ),
+    ...both('admin.conf', `(?:${ADMIN_CONF}|${SUPER_ADMIN_CONF})`, minor => (minor >= 22 ? 0o600 : 0o644)),
     ...both('scheduler.conf', `${KUBERNETES}/scheduler.conf`),
     ...both('controller-manager.conf', `${KUBERNETES}/controller-manager.conf`),
     owner('the PKI', `${PKI}(?:/.*)?`),

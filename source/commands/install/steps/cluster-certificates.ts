@@ -16,6 +16,7 @@ import {
   MASTERS,
   PKI,
   ADMIN_KUBECONFIG,
+  SUPER_ADMIN_CONF,
   pairAt,
 } from '../../../hosts/paths';
 import type { Master } from '../../../inputs/master';
@@ -72,9 +73,6 @@ function plan({ files, publicKey, used }: Observed, settings: Settings): readonl
   ];
 }
 
-/** From 1.29 on. */
-const SUPER_ADMIN = `${KUBERNETES}/super-admin.conf`;
-
 function makeAll({ facts }: Settings, files: KubeadmFiles['files']): readonly Change[] {
   const phase = (name: string, title: string): Change =>
     run(title, [...phaseCommand(facts, name, 'all'), '--config', KUBEADM_CONFIG], 120_000, {
@@ -86,7 +84,7 @@ function makeAll({ facts }: Settings, files: KubeadmFiles['files']): readonly Ch
     // Not the whole directory: steps that run in parallel rename their temporary files there.
     flushExisting(
       'Sync them to disk',
-      [...files.flatMap(({ paths }) => paths), SUPER_ADMIN, PKI, KUBERNETES],
+      [...files.flatMap(({ paths }) => paths), SUPER_ADMIN_CONF, PKI, KUBERNETES],
       120_000,
     ),
   ];

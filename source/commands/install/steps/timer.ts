@@ -31,19 +31,14 @@ export function timerUnits(
   program: readonly string[],
   conditions: readonly string[] = [],
 ): readonly Desired[] {
+  const times = [
+    `OnCalendar=${when}`,
+    'Persistent=true',
+    ...(conditions.length === 0 ? [AFTER_CLOCK_JUMP] : []),
+  ];
   return [
     unitFile(timer.replace(/timer$/, 'service'), what, [...conditions, '', '[Service]', ...program]),
-    unitFile(timer, what, [
-      '',
-      ...[
-        '[Timer]',
-        `OnCalendar=${when}`,
-        'Persistent=true',
-        ...(conditions.length === 0 ? [AFTER_CLOCK_JUMP] : []),
-        '',
-      ],
-      ...['[Install]', 'WantedBy=timers.target'],
-    ]),
+    unitFile(timer, what, ['', '[Timer]', ...times, '', '[Install]', 'WantedBy=timers.target']),
   ];
 }
 

@@ -6,7 +6,14 @@ import { until, write, service } from '../../../engine/change';
 import { step, type Step } from '../../../engine/step';
 import { stamp } from '../../../engine/format';
 import { readText } from '../../../hosts/ask';
-import { ADMIN_CONF, APISERVER_MANIFEST, KUBEADM_CONFIG, KUBELET_CONF, PKI } from '../../../hosts/paths';
+import {
+  ADMIN_CONF,
+  APISERVER_MANIFEST,
+  KUBEADM_CONFIG,
+  KUBELET_CONF,
+  PKI,
+  SUPER_ADMIN_CONF,
+} from '../../../hosts/paths';
 import type { Master } from '../../../inputs/master';
 import type { Settings } from '../../../inputs/settings';
 import { apiEndpoint } from '../../../kubernetes/api-endpoint';
@@ -56,7 +63,7 @@ export function vipApiserver(settings: Settings, here: Master): Step {
 export function vipKubeconfigs(settings: Settings, here: Master): Step {
   const server = apiEndpoint(settings, here);
   // If the run is interrupted before the kubelet's restart, the kubelet uses the apiserver on its own host until its next start.
-  const paths = [ADMIN_CONF, ADMIN_CONF.replace('admin', 'super-admin'), KUBELET_CONF];
+  const paths = [ADMIN_CONF, SUPER_ADMIN_CONF, KUBELET_CONF];
   const rewritten = rewriteStep(
     { id: 'vip-kubeconfigs', title: 'Write the VIP to the kubeconfigs' },
     paths,
