@@ -3,7 +3,7 @@ import type { Stage, Step } from '../../engine/step';
 import type { Master } from '../../inputs/master';
 import type { Settings } from '../../inputs/settings';
 import { prepareSteps } from './prepare';
-import { renewalProgram, renewalStart } from './steps/automatic-renewal';
+import { renewalSteps } from './steps/automatic-renewal';
 import {
   administrator,
   administratorCertificate,
@@ -72,6 +72,7 @@ export function stages(
     swaps.slice(-1),
   );
   const verified = verifySteps(settings, master, before);
+  const renewal = renewalSteps(settings, master);
   return [
     { id: 'prepare', title: 'Prepare host', steps: prepared },
     ...prepareOtherStages(settings, clients.joinCommand),
@@ -96,12 +97,9 @@ export function stages(
     }),
     stage('renewal', 'Automatic renewal of certificates', {
       // The timer reloads systemd twice, so it waits: while the masters join, a small host needs that CPU time for its apiserver.
-      timer: after(
-        [plane.daemon, plane.lostObjects, masters.grow.slice(-1)],
-        sequence(...renewalStart(settings, master)),
-      ),
+      timer: after([plane.daemon, plane.lostObjects, masters.grow.slice(-1)], sequence(...renewal.early)),
       // Last, because it copies a hundred megabytes, which would delay etcd on a slow disk.
-      program: after(verified, sequence(...renewalProgram(settings, master))),
+      program: after(verified, sequence(...renewal.last)),
     }),
   ].filter(({ steps }) => steps.length > 0);
 }

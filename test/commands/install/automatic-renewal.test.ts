@@ -1,9 +1,5 @@
 import { expect, it } from 'vitest';
-import {
-  keepProgram,
-  renewalProgram,
-  renewalStart,
-} from '../../../source/commands/install/steps/automatic-renewal';
+import { keepProgram, renewalSteps } from '../../../source/commands/install/steps/automatic-renewal';
 import { LAUNCHER } from '../../../source/hosts/paths';
 import type { Node } from '../../../source/kubernetes/api';
 import { settings as settingsOf } from '../../inputs/load-settings';
@@ -55,7 +51,7 @@ it.each([
 it('disables automatic renewal on this host and on the masters that have it', async () => {
   const settings = await settingsOf({ ...TOLD, text: 'DOCKER_REGISTRY=r:5000\nCERTIFICATE_RENEWAL=no\n' });
   const host = cluster({ master1: 'T 0 -', master2: 'T 0 -', master3: undefined });
-  await apply([...renewalStart(settings, MASTERS[0]), ...renewalProgram(settings, MASTERS[0])], host);
+  await apply(Object.values(renewalSteps(settings, MASTERS[0])).flat(), host);
   expect(annotated(host)).toEqual([`master1 master2 --overwrite ${RENEWAL}=off`]);
   expect(host.text(`${UNIT}.timer`)).toBeUndefined();
 });
@@ -63,7 +59,7 @@ it('disables automatic renewal on this host and on the masters that have it', as
 it('enables automatic renewal again, also on masters where it was disabled', async () => {
   const host = cluster({ master1: 'off', master2: 'off', master3: 'T 0 -' });
   const settings = await settingsOf(TOLD);
-  await apply([...renewalStart(settings, MASTERS[0]), ...renewalProgram(settings, MASTERS[0])], host);
+  await apply(Object.values(renewalSteps(settings, MASTERS[0])).flat(), host);
   expect(annotated(host)).toEqual([`master1 master2 --overwrite ${RENEWAL}-`]);
   expect(host.text(`${UNIT}.timer`)).toContain('OnCalendar=*-*-* 01:30:00\n');
   // A timer that fires at once would find it still disabled, and remove itself.

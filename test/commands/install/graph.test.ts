@@ -20,6 +20,11 @@ describe('the order of steps', () => {
     for (const [name, stages] of await graphs()) expect(() => new Schedule(stages), name).not.toThrow();
   });
 
+  it("deploys tiller only when CLUSTER_DNS is taken, since tiller's Service gets any free address", async () => {
+    const text = 'DOCKER_REGISTRY=10.0.0.5:5000\nTILLER=yes\nCLUSTER_DNS=10.96.0.53\n';
+    expect(transitive(stages(await settings({ text }), MASTER)).get('tiller')).toContain('cluster-dns');
+  });
+
   it('is the same in every version, even if a step in between does not exist', async () => {
     const minors = MINORS.filter(minor => factsFor(`${minor}.0`)?.severalMasters);
     const orders = await Promise.all(minors.map(async minor => [minor, await orderFor(minor)] as const));

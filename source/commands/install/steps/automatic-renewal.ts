@@ -31,14 +31,15 @@ export function renewalTimer(settings: Settings): Step {
     : endRenewal();
 }
 
-/** The timer, after the renewal is allowed again: a check that finds it switched off removes the timer and the program. */
-export function renewalStart(settings: Settings, master: Master): readonly Step[] {
-  return [...(settings.renewsCertificates ? [renewalSwitch(settings, master)] : []), renewalTimer(settings)];
-}
-
-/** Installs the renewal program, which copies itself to the other masters; or turns the renewal off on all masters. */
-export function renewalProgram(settings: Settings, master: Master): readonly Step[] {
-  return [settings.renewsCertificates ? keepProgram() : renewalSwitch(settings, master)];
+/**
+ * The steps of an installation that turn the renewal on or off, on all masters. `early` runs before the cluster is verified, `last` after it.
+ * The switch is on before the timer starts: a check that finds it off removes the timer and the program.
+ */
+export function renewalSteps(settings: Settings, master: Master): Record<'early' | 'last', readonly Step[]> {
+  const [timer, switched] = [renewalTimer(settings), renewalSwitch(settings, master)];
+  return settings.renewsCertificates
+    ? { early: [switched, timer], last: [keepProgram()] }
+    : { early: [timer], last: [switched] };
 }
 
 /** Sets up the renewal on a master that has no timer and stays while others leave. Otherwise, only their next nightly check would set it up. */
