@@ -22,7 +22,7 @@ const CONFIGURATIONS = ['/etc/etcd/etcd.conf', '/etc/etcd.env', '/etc/default/et
 const UNIT = /etcd.*\.service$/;
 const RUNS_ETCD = /^ExecStart=(?:.*\\\n)*.*\betcd2?(?:-wrapper)?(?:["'\s]|$)/m;
 /** A file in YAML, and one with variables, which a unit may name. */
-const CONFIG_FILE = /(?:^\s*ETCD_CONFIG_FILE=|--?config-file[= ])["']?(\/[^"'\s\\]+)/m;
+const CONFIG_FILE = /(?:^\s*(?:Environment=.*)?ETCD_CONFIG_FILE=|--?config-file[= ])["']?(\/[^"'\s\\]+)/m;
 const ENVIRONMENT_FILE = /^EnvironmentFile=-?(\/\S+)/gm;
 /** etcd's own data in the default directory, and the installer's files next to it. */
 const OURS = /^(member|member\.before-.*|kube-el7-install-.*)$/;
@@ -70,17 +70,35 @@ async function firstUnit(
 ): Promise<{ readonly name: string; readonly text: string } | undefined> {
   for (const folder of UNIT_FOLDERS) {
     for (const name of ((await host.list(folder)) ?? []).filter(one => UNIT.test(one))) {
-      const text = await readText(host, `${folder}/${name}`);
+      const files = [`${folder}/${name}`, ...(await dropIns(host, name))];
+      const text = (await Promise.all(files.map(path => readText(host, path)))).join('\n');
       if (RUNS_ETCD.test(text)) return { name, text };
     }
   }
   return undefined;
 }
 
+async function dropIns(host: HostReader, unit: string): Promise<readonly string[]> {
+  const found = UNIT_FOLDERS.map(async folder => {
+    const names = (await host.list(`${folder}/${unit}.d`)) ?? [];
+    return names.filter(name => name.endsWith('.conf')).map(name => `${folder}/${unit}.d/${name}`);
+  });
+  return (await Promise.all(found)).flat();
+}
+
+/** The mount points at and below `member` in a data directory, the deepest first. It cannot be renamed or removed then. */
+export async function memberMounts(host: HostReader, directory = ETCD_DATA): Promise<readonly string[]> {
+  const points = (await readText(host, '/proc/mounts')).split('\n').map(line => line.split(' ')[1] ?? '');
+  return points
+    .filter(point => `${point}/`.startsWith(`${directory}/member/`))
+    .sort()
+    .reverse();
+}
+
 function directoryIn(text: string): readonly string[] {
   const found = [
     ...text.matchAll(
-      /(?:^\s*(?:export\s+)?ETCD_DATA_DIR=|--data-dir[= ]|^data-dir:\s*)["']?(\/[^"'\s\\]+)/gm,
+      /(?:^\s*(?:export\s+|Environment=.*)?ETCD_DATA_DIR=|--data-dir[= ]|^data-dir:\s*)["']?(\/[^"'\s\\]+)/gm,
     ),
   ];
   return found.map(([, directory = '']) => directory.replace(/\/+$/, ''));
