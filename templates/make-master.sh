@@ -473,6 +473,11 @@ start() {
       again=yes
       return
     fi
+    # mv would take the mount along, and the next boot would mount the old data over the new.
+    if grep -q " $data/member[ /]" "${ROOT:-}/proc/mounts" 2>/dev/null; then
+      etcd_state='refused: a disk is mounted in /var/lib/etcd/member; remove it from /etc/fstab, and reboot'
+      return
+    fi
     if [ -e "$data/member" ]; then
       aside=$data/member.before-$attempt
       [ -e "$aside" ] && aside=$aside.$(date +%s)

@@ -63,6 +63,15 @@ describe.each(shells)("etcd's turn in make-master.sh, in %s", shell => {
     expect(trial.text(`${MEMBER}.before-a2/of-a1`)).toBe('');
   });
 
+  it('does not move data aside in which a disk is mounted', async () => {
+    startTrial(shell);
+    trial.write(`${MEMBER}/wal/0.wal`, '');
+    trial.write('/proc/mounts', `/dev/sdb ${trial.root}${MEMBER}/wal xfs rw 0 0\n`);
+    trial.turn('start a1');
+    await trial.until(() => trial.report.etcd?.startsWith('refused: a disk is mounted') === true);
+    expect(trial.text(`${MEMBER}/wal/0.wal`)).toBe('');
+  });
+
   it('does not restart a member that has lost its data', async () => {
     startTrial(shell);
     trial.turn('start a1');

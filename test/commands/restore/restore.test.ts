@@ -55,6 +55,16 @@ describe('a restore', () => {
     }
   }
 
+  it("is refused before etcd stops if etcd's log is a mount point", async () => {
+    const host = new RestoreHost(recordOf(1));
+    host.put(
+      '/proc/mounts',
+      '/dev/sdb /var/lib/etcd xfs rw 0 0\n/dev/sdc /var/lib/etcd/member/wal xfs rw 0 0\n',
+    );
+    await expect(apply(await stagesFor(host, 'member'), host)).rejects.toThrow('member/wal is a mount point');
+    expect(await unfinishedAttempt(host)).toBeUndefined();
+  });
+
   it("restarts the kubelet before etcd's manifest is back, which ends the back-off of crashed pods", async () => {
     const host = new RestoreHost(recordOf(1));
     await apply(await stagesFor(host, 'member'), host);

@@ -1,3 +1,4 @@
+import { memberMounts } from '../../../cluster/etcd-data';
 import { apiAccess, ETCDCTL_LONG, etcdctlCommand } from '../../../cluster/access';
 import { withView, yamlView } from '../../../cluster/disclosure/files';
 import { memberStatus } from '../../../cluster/etcd-answers';
@@ -27,8 +28,11 @@ export function restoreBegin(record: ClusterRecord, attempt: Attempt): Step {
       // The data has already been replaced: members that come back now find another cluster.
       inPlace: await isInPlace(host, attempt.id),
       written: (await readOptionalText(host, RESTORE)) === attemptText(attempt),
+      mounts: await memberMounts(host),
     }),
     plan: observed => {
+      const [mount] = observed.mounts;
+      if (mount !== undefined && !observed.inPlace) throw mounted(mount);
       if (!observed.inPlace && !isIntended(attempt, observed.livePeers))
         refuseLivePeers(observed.livePeers, record, observed.written);
       if (observed.written) return [];
@@ -38,6 +42,15 @@ export function restoreBegin(record: ClusterRecord, attempt: Attempt): Step {
         write(RESTORE, attemptText(attempt), 0o600),
       ];
     },
+  });
+}
+
+/** A rename would take the mount along, and the next boot would mount the old data over the new. */
+function mounted(path: string): Failure {
+  return new Failure({
+    code: 'restore-mount-point',
+    message: `${path} is a mount point, so etcd's data cannot be moved aside.`,
+    hint: `Nothing was replaced. Stop the kubelet and etcd's container, and remove ${path} from /etc/fstab. Run \`cp -a ${path} ${path}.copy && umount ${path} && mv -T ${path}.copy ${path}\`, start the kubelet, and run this again.`,
   });
 }
 
