@@ -1,4 +1,6 @@
 import { dirname } from 'node:path';
+import { memberMounts } from '../../../cluster/etcd-data';
+import { aboutCopies, manifestCopies } from '../../../cluster/manifest-copies';
 import { readRole, type Role, otherFix, otherText } from '../../../cluster/role';
 import { manifestNames } from '../../../cluster/static-pods';
 import { check, fatal, type Check, type Purpose, type Findings, orOk } from '../../../engine/check';
@@ -39,7 +41,8 @@ export function leftovers(settings: Settings, purpose: Purpose): Check {
       [
         await otherVersion(host, settings),
         purpose === 'install' ? await otherMaster(host, role) : [],
-        await otherNetwork(host),
+        await otherNetwork(host, role),
+        role.kind === 'master' ? [] : await mountedMember(host),
         // Running programs are not remains.
         ['nothing', 'prepared'].includes(role.kind)
           ? await networkOfBefore(host, settings)
@@ -58,7 +61,11 @@ function otherFound(role: Role): string {
 async function otherMaster(host: HostReader, role: Role): Promise<Findings> {
   const reset = 'Remove it (kube-el7-install reset), or use another host.';
   const ours = role.maker === 'ours';
-  const foreign = (await manifestNames(host)).filter(name => !ours || !OURS.includes(name));
+  // A site may add static pods of its own to a master that is in use.
+  const inUse = ours && role.kind === 'master';
+  const foreign = inUse ? [] : (await manifestNames(host)).filter(name => !ours || !OURS.includes(name));
+  const copies = inUse ? await manifestCopies(host) : [];
+  const { what, fix } = aboutCopies(copies);
   const [kubelet] = ours || role.kind !== 'worker' ? [] : role.evidence;
   const fresh = ['nothing', 'prepared'].includes(role.kind);
   // The installation would replace unusable CAs that the site provided or that were left over, even if their key exists nowhere else.
@@ -69,6 +76,7 @@ async function otherMaster(host: HostReader, role: Role): Promise<Findings> {
     foreign.length === 0
       ? []
       : fatal(`${STATIC_PODS} has pods of another installation: ${foreign.join(', ')}`, reset),
+    copies.length === 0 ? [] : fatal(what, fix),
     kubelet === undefined ? [] : fatal(`this host is already a node of another cluster (${kubelet})`, reset),
     // After `rm -r /etc/kubernetes`, the kubelet prefers its old certificate to the one that kubeadm init creates (kubeadm#2500).
     fresh && (await host.stat(KUBELET_CLIENT)) !== undefined
@@ -105,8 +113,18 @@ async function otherVersion(host: HostReader, settings: Settings): Promise<Findi
   );
 }
 
-/** The kubelet uses the first configuration by name. */
-async function otherNetwork(host: HostReader): Promise<Findings> {
+async function mountedMember(host: HostReader): Promise<Findings> {
+  const [mount] = await memberMounts(host);
+  if (mount === undefined) return [];
+  return fatal(
+    `${mount} is a mount point, but etcd's data must be on one file system, where it can be renamed`,
+    `Unmount it and remove it from /etc/fstab. To give etcd a disk of its own, mount that at ${ETCD_DATA}.`,
+  );
+}
+
+/** The kubelet uses the first configuration by name. On a node that is in use, that is the site's choice. */
+async function otherNetwork(host: HostReader, { kind }: Role): Promise<Findings> {
+  if (kind === 'master' || kind === 'worker') return [];
   const before = ((await host.list(CNI_NETWORKS)) ?? []).filter(
     name => /\.(conf|conflist|json)$/.test(name) && name < FLANNEL_NETWORK,
   );

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { leftovers } from '../../../../source/commands/install/checks/leftovers';
 import { ports } from '../../../../source/commands/install/checks/ports';
-import { KUBEADM_CONFIG, PKI } from '../../../../source/hosts/paths';
+import { ETCD_CLUSTER_ID, KUBEADM_CONFIG, PKI } from '../../../../source/hosts/paths';
 import { KUBEADM_FILES, ourEtcd } from '../../../cluster/kubeadm-host';
 import { make } from '../../../support/certificates';
 import { FakeHost } from '../../../support/fake-host';
@@ -142,6 +142,22 @@ describe('leftovers', () => {
     expect(await levels(check, host)).toEqual(['ok']);
   });
 
+  it("accepts the site's own network and static pods on a finished master, but no copy of a manifest", async () => {
+    const pod = (name: string): string => `kind: Pod\nmetadata:\n  name: ${name}\n`;
+    const host = new El7({
+      [ETCD_CLUSTER_ID]: 'c1\n',
+      [`${MANIFESTS}/etcd-init.yaml`]: '',
+      [`${MANIFESTS}/kube-scheduler.yaml`]: pod('kube-scheduler'),
+      [`${MANIFESTS}/haproxy.yaml`]: pod('haproxy'),
+      '/etc/cni/net.d/10-calico.conflist': '',
+    });
+    expect(await levels(check, host)).toEqual(['ok']);
+    host.put(`${MANIFESTS}/kube-scheduler.yaml.bak`, pod('kube-scheduler'));
+    expect(await found(check, host)).toMatchObject([
+      { level: 'fatal', fix: `mv ${MANIFESTS}/kube-scheduler.yaml.bak /root/` },
+    ]);
+  });
+
   it('ignores an unrelated etcd whose directory only starts with /var/lib/etcd', async () => {
     const files = { '/etc/etcd/etcd.conf': 'ETCD_DATA_DIR=/var/lib/etcd-patroni\n' };
     const host = new El7({ ...files, '/var/lib/etcd-patroni/member/wal/0.wal': '' });
@@ -160,6 +176,7 @@ describe('leftovers', () => {
     ['a node of another cluster', { '/etc/kubernetes/kubelet.conf': '' }],
     ["another etcd's data", { '/var/lib/etcd/member/wal/0.wal': '' }],
     ['a network that comes first', { '/etc/cni/net.d/05-other.conf': '' }],
+    ["a disk for etcd's log", { '/proc/mounts': '/dev/sdb /var/lib/etcd/member/wal xfs rw 0 0\n' }],
   ])('%s', async (_, files) => {
     expect(await levels(check, new El7(files))).toEqual(['fatal']);
   });
