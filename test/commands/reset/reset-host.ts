@@ -168,7 +168,7 @@ export class ResetHost extends EtcdHost {
         for (const path of args.slice(args.indexOf('--') + 1)) this.#empty(path, false);
         return {};
       })
-      .answer(/^(?:cp --archive |sh -c clear\(\) )/, ({ args }) => this.#copy(args, true))
+      .answer(/^(?:cp --archive |sh -c (?:clear\(\)|set -e; rm) )/, ({ args }) => this.#copy(args, true))
       .answer(/^mv --no-target-directory /, ({ args }) => this.#copy(args, false))
       .answer(/^touch --no-create /)
       .answer(/^sh -c (?:find|for one;) .* conv=fsync /)

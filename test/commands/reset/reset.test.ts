@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { departure } from '../../../source/commands/reset/check';
 import { clearState } from '../../../source/commands/reset/steps/clear';
-import { ETCD_CLUSTER_ID, LAUNCHER } from '../../../source/hosts/paths';
+import { ETCD_CLUSTER_ID, HELM_HOME, LAUNCHER, TILLER_CA } from '../../../source/hosts/paths';
 import { apply } from '../../support/apply';
 import { KEPT, reset, ResetHost, resetSteps } from './reset-host';
 
@@ -140,17 +140,38 @@ describe('the reset of one of three masters', () => {
     expect(host.executed.some(command => command.includes('snapshot'))).toBe(false);
   });
 
-  it("deletes the cluster's snapshots, but not an operator's files next to them", async () => {
-    const host = new ResetHost();
-    const [own, ...ours] = [
-      'nightly.db',
-      '20261120T000000Z-scheduled-10.0.0.100-7.db',
-      '20261120T000000Z-before-master2.json',
-      'last-scheduled',
-    ].map(name => `/var/lib/kube-el7-install/snapshots/${name}`);
-    for (const path of [own, ...ours]) host.put(path ?? '', 'data');
+  it("deletes the cluster's snapshots, but not those of an operator or of another cluster", async () => {
+    const directory = '/var/lib/kube-el7-install/snapshots';
+    const host = new ResetHost().put(ETCD_CLUSTER_ID, 'c1\n');
+    const pair = (name: string) => ['db', 'json'].map(end => `20261120T000000Z-${name}.${end}`);
+    const foreign = [
+      ...['nightly.db', '20261120T000000Z-before-christmas.db'],
+      ...['my-copy', 'scheduled-prod2-9f3a'].flatMap(pair),
+    ];
+    const ours = ['last-scheduled', ...['saved', 'before-master2', 'scheduled-10.0.0.100-c1'].flatMap(pair)];
+    for (const name of [...foreign, ...ours]) host.put(`${directory}/${name}`, 'data');
     await apply(await resetSteps(host, false), host);
-    expect([own, ...ours].map(path => host.text(path ?? ''))).toEqual(['data', ...ours.map(() => undefined)]);
+    expect([...((await host.list(directory)) ?? [])].sort()).toEqual(foreign.sort());
+  });
+
+  it.each([
+    ["this cluster's tiller", 'ours', []],
+    ['another cluster', 'theirs', ['ca.pem', 'cert.pem', 'key.pem']],
+  ])("removes root's certificate for Helm only if it is ours: that for %s", async (_, ca, left) => {
+    const host = new ResetHost().put(TILLER_CA.certPath, 'ours');
+    const names = ['ca.pem', 'cert.pem', 'key.pem'];
+    for (const name of names) host.put(`${HELM_HOME}/${name}`, ca);
+    await reset(host);
+    expect(names.filter(name => host.text(`${HELM_HOME}/${name}`) !== undefined)).toEqual(left);
+  });
+
+  it("empties and unmounts a disk with etcd's log before it removes the data", async () => {
+    const log = '/var/lib/etcd/member/wal';
+    const host = new ResetHost().put('/proc/mounts', `/dev/sdb ${log} xfs rw 0 0\n`);
+    host.answer(`umount ${log}`, () => (host.put('/proc/mounts', ''), {}));
+    await reset(host);
+    const programs = host.executed.filter(line => / \/var\/lib\/etcd\/member(\/wal|$)/.test(line));
+    expect(programs.map(line => line.split(' ')[0])).toEqual(['find', 'umount', 'rm']);
   });
 });
 
@@ -212,7 +233,7 @@ it('reset keeps a kubelet directory that is a link to another disk', async () =>
   host.drop('/etc/cni/net.d/10-flannel.conflist');
   for (const [path] of host.modes()) if (path.startsWith('/var/lib/kubelet/')) host.drop(path);
   await host.link('/var/lib/kubelet', '/data/kubelet');
-  const step = clearState();
+  const step = clearState('');
   const removed = step.plan(await step.probe(host)).flatMap(change => {
     return change.kind === 'run' && change.command.file === 'rmdir' ? change.command.args : [];
   });
@@ -230,7 +251,7 @@ it.each([
 ])('reset removes the launcher, but no other program of that name: %j', async (text, removed) => {
   const host = new ResetHost().answer(/^rpm -qf /, { code: 1 });
   await host.write(LAUNCHER, Buffer.from(text), 0o755);
-  const step = clearState();
+  const step = clearState('');
   const changes = step.plan(await step.probe(host));
   expect(changes.flatMap(one => (one.kind === 'remove' && one.path === LAUNCHER ? [one.path] : []))).toEqual(
     removed,

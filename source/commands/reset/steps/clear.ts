@@ -10,8 +10,6 @@ import {
   ETCD_CLUSTER_ID,
   ETCDCTL,
   FLANNEL_SUBNET,
-  HELM_CLIENT,
-  HELM_HOME,
   JOIN_TOKEN,
   JOIN_WORKER,
   KEEPALIVED,
@@ -55,15 +53,13 @@ const FILES = [
   ...[RESTORE, RUNTIME_MIGRATION],
   ...['kubeadm-check', 'kubeadm-join'].map(name => `${STATE}/${name}.yaml`),
 ];
-const HELM_FILES = [`${HELM_HOME}/ca.pem`, HELM_CLIENT.certPath, HELM_CLIENT.keyPath];
 const TREES = [
   ...(runsFromCopy ? [] : [KEPT_PROGRAM]),
+  // Copies that were interrupted.
+  ...['new', 'received'].map(end => `${KEPT_PROGRAM}.${end}`),
   ...[MASTERS, MANIFESTS, BEFORE_UPGRADE, RENEWAL, ETCDCTL.slice(0, ETCDCTL.lastIndexOf('/'))],
   ...[KEEPALIVED, '/etc/kubernetes/kube-el7-install', '/run/kube-el7-install'],
 ];
-/** Operators have files of their own next to the snapshots. */
-const OUR_SNAPSHOTS =
-  /^(?:\d{8}T\d{6}Z-.+\.(?:db|db\.part|json|sha256|begun)|\.leader-saved|last-scheduled|\.lock|\.saving)$/;
 const ADMIN_DIRECTORY = ADMIN_KUBECONFIG.slice(0, ADMIN_KUBECONFIG.lastIndexOf('/'));
 const directories = (): readonly string[] => [
   ...[PKI, ...runtime.podDirectories, '/var/lib/cni', '/var/lib/kubelet'],
@@ -75,14 +71,13 @@ const REMOVE_MS = 5 * 60_000;
 const BEFORE = `${ADMIN_KUBECONFIG}.before-kube-el7-install`;
 
 /** Deletes the installer's own files of the cluster; journals, logs and kept data stay. */
-export function clearState(): Step {
+export function clearState(clusterId: string): Step {
   return step({
     id: 'clear-state',
     title: 'Remove tokens, configuration and manifests of the cluster',
     probe: async host => {
-      const [files, helm, trees, launcher, text, before] = await Promise.all([
+      const [files, trees, launcher, text, before] = await Promise.all([
         present(host, FILES),
-        present(host, HELM_FILES),
         present(host, TREES),
         readText(host, LAUNCHER),
         readText(host, ADMIN_KUBECONFIG),
@@ -90,15 +85,10 @@ export function clearState(): Step {
       ]);
       // Other clusters that somebody has added to it stay.
       const ours = /^current-context: administrator@kubernetes$/m.test(text) && !hasOthers(text);
-      const saved = (await host.list(SNAPSHOTS))?.filter(name => OUR_SNAPSHOTS.test(name)) ?? [];
+      const saved = ownSnapshots((await host.list(SNAPSHOTS)) ?? [], clusterId);
       const snapshots = saved.map(name => `${SNAPSHOTS}/${name}`);
       return {
-        // Only the installer creates all three.
-        files: [
-          ...files,
-          ...(helm.length === HELM_FILES.length ? helm : []),
-          ...(isLauncher(launcher) && !runsFromCopy ? [LAUNCHER] : []),
-        ],
+        files: [...files, ...(isLauncher(launcher) && !runsFromCopy ? [LAUNCHER] : [])],
         trees,
         snapshots,
         kubeconfig: ours,
@@ -121,6 +111,19 @@ export function clearState(): Step {
       kubeconfig ? (before ? putBack : remove(ADMIN_KUBECONFIG)) : [],
       (before ? directories.filter(path => path !== ADMIN_DIRECTORY) : directories).map(removeEmpty),
     ],
+  });
+}
+
+const OF_SCHEDULE = ['.leader-saved', 'last-scheduled', '.lock', '.saving'];
+const SNAPSHOT =
+  /^(\d{8}T\d{6}Z-(?:saved|before-.+?|scheduled-.+-(\w+)))\.(?:db|db\.part|json|sha256|begun)$/;
+
+/** Operators and other clusters may keep snapshots here, too. Ours have a hash or a mark next to them; scheduled ones have the cluster's ID. */
+function ownSnapshots(files: readonly string[], clusterId: string): readonly string[] {
+  return files.filter(file => {
+    const [, name, id = clusterId] = SNAPSHOT.exec(file) ?? [];
+    if (name === undefined) return OF_SCHEDULE.includes(file);
+    return id === clusterId && ['json', 'sha256', 'begun'].some(end => files.includes(`${name}.${end}`));
   });
 }
 

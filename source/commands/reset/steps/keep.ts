@@ -1,6 +1,6 @@
 import { ETCDCTL_LONG, etcdctlOver, type EtcdAccess } from '../../../cluster/access';
 import { askMember } from '../../../cluster/etcd-answers';
-import { isMemberData } from '../../../cluster/etcd-data';
+import { isMemberData, memberMounts } from '../../../cluster/etcd-data';
 import type { Membership } from '../../../cluster/membership';
 import { run, type Change, type PlannedChanges } from '../../../engine/change';
 import { step, type Step } from '../../../engine/step';
@@ -8,6 +8,7 @@ import { flushPaths } from '../../../hosts/flush';
 import { KUBEADM_CONFIG, KUBERNETES, SNAPSHOTS } from '../../../hosts/paths';
 import type { Master } from '../../../inputs/master';
 import { type Keeping, removeTree } from '../kept';
+import { empty } from './node-files';
 
 /** The snapshot of a reset, and the result of its verification. */
 function snapshotOf({ path }: Keeping): { readonly data: string; readonly status: string } {
@@ -77,6 +78,12 @@ const COPY_MS = 10 * 60_000;
 export const LINK_OR_COPY = `clear() { rm -rf --one-file-system "$1"; }
 clear "$2" && cp --archive --link "$1/." "$2" 2>/dev/null || { clear "$2" && cp --archive "$1/." "$2"; }`;
 
+/** The directory and its subdirectories that are emptied may be links to another disk: their content is copied, not the link. */
+export const COPY_KUBERNETES = `set -e; rm -rf --one-file-system "$2"; cp --archive "$1/." "$2"
+for name in pki manifests; do
+  if [ -L "$1/$name" ] && [ -d "$1/$name" ]; then rm "$2/$name"; cp --archive "$1/$name/." "$2/$name"; fi
+done`;
+
 /** For a week of large snapshots. */
 const COPY_SNAPSHOTS_MS = 2 * 60 * 60_000;
 
@@ -84,10 +91,13 @@ const COPY_SNAPSHOTS_MS = 2 * 60 * 60_000;
 function copyWhole(source: string, to: string): readonly Change[] {
   const part = `${to}.part`;
   const title = `Copy ${source} to ${to}`;
+  const script = { [SNAPSHOTS]: LINK_OR_COPY, [KUBERNETES]: COPY_KUBERNETES }[source];
+  const copy =
+    script === undefined
+      ? (['cp', '--archive', '--no-target-directory'] as const)
+      : (['sh', '-c', script, 'sh'] as const);
   return [
-    source === SNAPSHOTS
-      ? run(title, ['sh', '-c', LINK_OR_COPY, 'sh', source, part], COPY_SNAPSHOTS_MS)
-      : run(title, ['cp', '--archive', '--no-target-directory', source, part], COPY_MS),
+    run(title, [...copy, source, part], source === SNAPSHOTS ? COPY_SNAPSHOTS_MS : COPY_MS),
     flushPaths('Sync it to disk', [part], COPY_MS),
     run(`Mark it as complete: ${to}`, ['mv', '--no-target-directory', part, to], COPY_MS),
   ];
@@ -100,6 +110,8 @@ interface Observed {
   readonly saved: boolean;
   /** The current entries of the directory. */
   readonly kept: readonly string[];
+  /** Disks that are mounted in etcd's data. */
+  readonly mounts: readonly string[];
 }
 
 /** Deletes etcd's data if a snapshot is kept; otherwise moves it to the kept data, like everything else in the directory. */
@@ -112,18 +124,25 @@ export function etcdData(keeping: Keeping, directory: string): Step {
       names: ((await host.list(directory)) ?? []).filter(isMemberData),
       saved: (await host.stat(data)) !== undefined && (await host.stat(status)) !== undefined,
       kept: (await host.list(`${keeping.path}/etcd`)) ?? [],
+      mounts: await memberMounts(host, directory),
     }),
     plan: observed => plan(keeping, directory, observed),
   });
 }
 
-function plan({ path, keeps }: Keeping, directory: string, { names, saved, kept }: Observed): PlannedChanges {
+function plan(
+  { path, keeps }: Keeping,
+  directory: string,
+  { names, saved, kept, mounts }: Observed,
+): PlannedChanges {
   const aside = (name: string): readonly Change[] =>
     kept.includes(name) ? [] : copyWhole(`${directory}/${name}`, `${path}/etcd/${name}`);
   const moved = keeps ? names.filter(name => name !== 'member' || !saved) : [];
   return [
     moved.length === 0 ? [] : ({ kind: 'directory', path: `${path}/etcd`, mode: 0o700 } as const),
     moved.flatMap(aside),
+    // Emptied first, because the next boot mounts it again.
+    mounts.flatMap(mount => [empty(mount), run(`Unmount ${mount}`, ['umount', mount], 60_000)]),
     names.map(name => removeTree(`${directory}/${name}`, `Remove ${directory}/${name}`)),
   ];
 }

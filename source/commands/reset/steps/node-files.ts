@@ -2,8 +2,16 @@ import { remove, run, type Change } from '../../../engine/change';
 import type { FailureReport } from '../../../engine/failure';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
-import { readUnit, present } from '../../../hosts/ask';
-import { KEEPALIVED, KUBERNETES, PKI, STATIC_PODS } from '../../../hosts/paths';
+import { readText, readUnit, present } from '../../../hosts/ask';
+import {
+  HELM_CLIENT,
+  HELM_HOME,
+  KEEPALIVED,
+  KUBERNETES,
+  PKI,
+  STATIC_PODS,
+  TILLER_CA,
+} from '../../../hosts/paths';
 import { runtime } from '../../../runtime';
 
 const KUBELET = '/var/lib/kubelet';
@@ -28,6 +36,7 @@ interface Observed {
   /** The existing ones of the above. */
   readonly full: readonly string[];
   readonly kubeconfigs: readonly string[];
+  readonly helm: readonly string[];
 }
 
 /**
@@ -46,11 +55,24 @@ export function nodeFiles(): Step {
         present(host, KUBECONFIGS),
       ]);
       const ids = left ? (await runtime.containers.ofPods(host)).map(({ id }) => id) : [];
-      return { runs: service.active === 'active', containers: { left, ids }, full, kubeconfigs };
+      return {
+        runs: service.active === 'active',
+        containers: { left, ids },
+        full,
+        kubeconfigs,
+        helm: await helmFiles(host),
+      };
     },
     plan,
     diagnose: (_, failure) => Promise.resolve(ofBusyVolumes(failure)),
   });
+}
+
+/** Root's certificate for this cluster's tiller. The paths are Helm's defaults, so they may also hold that for another cluster. */
+async function helmFiles(host: HostReader): Promise<readonly string[]> {
+  const ca = `${HELM_HOME}/ca.pem`;
+  const [trusted, own] = await Promise.all([readText(host, ca), readText(host, TILLER_CA.certPath)]);
+  return own !== '' && trusted === own ? present(host, [HELM_CLIENT.keyPath, HELM_CLIENT.certPath, ca]) : [];
 }
 
 function ofBusyVolumes(failure: FailureReport): FailureReport {
@@ -62,9 +84,15 @@ function ofBusyVolumes(failure: FailureReport): FailureReport {
   };
 }
 
-function plan({ runs, containers, full, kubeconfigs }: Observed): readonly Change[] {
+function plan({ runs, containers, full, kubeconfigs, helm }: Observed): readonly Change[] {
   if (!containers.left && full.length === 0 && kubeconfigs.length === 0) return [];
-  return [...(runs ? endPods(containers.ids) : []), unmount, ...full.map(empty), ...kubeconfigs.map(remove)];
+  return [
+    ...(runs ? endPods(containers.ids) : []),
+    unmount,
+    ...helm.map(remove),
+    ...full.map(empty),
+    ...kubeconfigs.map(remove),
+  ];
 }
 
 function endPods(ids: readonly string[]): readonly Change[] {
@@ -90,7 +118,8 @@ const UNMOUNT = [
 ].join('\n');
 const unmount: Change = run(`Unmount the pods' volumes below ${KUBELET}`, ['sh', '-c', UNMOUNT], 60_000);
 
-function empty(path: string): Change {
+/** Deletes the content of a directory, except on other file systems. */
+export function empty(path: string): Change {
   return run(
     `Empty ${path}`,
     {
