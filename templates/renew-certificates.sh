@@ -1,7 +1,7 @@
 #!/bin/sh
 # Renews certificates in the last third of their life. kube-el7-install-renewal.timer runs it on each master.
 #   renew-certificates.sh           renew them, and copy this program to the masters that do not have it
-#   renew-certificates.sh received  start the timer, on a master that has just received the program
+#   renew-certificates.sh received  install the program that another master has sent, and start the timer
 # The result is in $last, and in an annotation of this host's node: CHECKED EXIT-CODE RENEWED PROGRAM MACHINE, then the program's last lines.
 # Environment: SPREAD (seconds): the masters begin at different moments in this time. For tests: ROOT.
 set -u
@@ -9,6 +9,7 @@ umask 077
 
 state=${ROOT:-}/var/lib/kube-el7-install
 program=$state/program
+incoming=$state/program.received
 last=$state/last-renewal
 units=${ROOT:-}/etc/systemd/system/kube-el7-install-renewal
 timer=${units##*/}.timer
@@ -17,7 +18,6 @@ certificate=${ROOT:-}/etc/kubernetes/pki/apiserver.crt
 launcher=${ROOT:-}/usr/bin/kube-el7-install
 machine=$(cat "${ROOT:-}/etc/machine-id")
 node=$(hostname | tr '[:upper:]' '[:lower:]')
-read -r made _ <"$program/made"
 
 # A check that hangs, as when the master that receives the program loses power, would keep the timer from starting another.
 kubectl() { timeout 20m kubectl --kubeconfig /etc/kubernetes/admin.conf --cache-dir /run/kube-el7-install/kubectl "$@"; }
@@ -36,12 +36,18 @@ $2"
   kubectl annotate node "$node" --request-timeout=30s --overwrite "$mark=$text" >/dev/null 2>&1
 }
 
+# run_program DIRECTORY ARGUMENT...
 run_program() {
-  for main in "$program/dist/start.cjs" "$program/dist/kube-el7-install.cjs"; do
+  directory=$1
+  shift
+  for main in "$directory/dist/start.cjs" "$directory/dist/kube-el7-install.cjs"; do
     [ ! -f "$main" ] || break
   done
-  env -u NODE_OPTIONS -u NODE_PATH "$program/runtime/bin/node" "$main" "$@"
+  env -u NODE_OPTIONS -u NODE_PATH "$directory/runtime/bin/node" "$main" "$@"
 }
+
+# EL7's sync would also wait for a file server that is down.
+flush() { find "$@" -type f -exec sh -c 'for one; do dd if=/dev/null conv=fsync status=none 1<"$one" || exit; done' sh {} +; }
 
 # A program of this name that npm or somebody else has put there stays.
 has_launcher() { [ "$(sed -n 2p "$launcher" 2>/dev/null)" = "$(sed -n 2p "$program/templates/launcher.sh")" ]; }
@@ -53,21 +59,24 @@ has_launcher() { [ "$(sed -n 2p "$launcher" 2>/dev/null)" = "$(sed -n 2p "$progr
 send() {
   pod=kube-el7-install-program-$(echo "$1" | cksum | cut -d ' ' -f 1)
   kubectl delete pod "$pod" --namespace kube-system --ignore-not-found >/dev/null || return 1
-  # Last, the file that names the version: without it, a program that was cut off on the way is sent again.
+  unpack="umask 077; rm -rf $incoming; mkdir -p $incoming && tar -x -C $incoming && test -s $incoming$program/made"
+  # Last, the file that names the version: tar takes an archive that is cut off between two files as complete.
   tar -c -C / "${units#/}.service" "${units#/}.timer" $(ls -d "$program"/* | sed -e 's|^/||' -e '/\/made$/d') "${program#/}/made" 2>/dev/null |
     kubectl run "$pod" --namespace kube-system --image "$2" --restart Never --rm --stdin --quiet --pod-running-timeout 3m --overrides '{"apiVersion": "v1", "spec": {
       "nodeName": "'"$1"'", "hostPID": true, "hostNetwork": true, "tolerations": [{"operator": "Exists"}], "automountServiceAccountToken": false,
       "containers": [{"name": "receive", "image": "'"$2"'", "imagePullPolicy": "IfNotPresent", "stdin": true, "stdinOnce": true,
         "securityContext": {"privileged": true},
-        "command": ["sh", "-c", "PATH=$PATH:/proc/1/root/usr/sbin exec chroot /proc/1/root \"$@\"", "sh", "/bin/sh", "-c", "umask 077; tar -x -C / && exec sh '"$program"'/templates/renew-certificates.sh received"]}]}}'
+        "command": ["sh", "-c", "PATH=$PATH:/proc/1/root/usr/sbin exec chroot /proc/1/root \"$@\"", "sh", "/bin/sh", "-c", "'"$unpack && exec sh $incoming$program"'/templates/renew-certificates.sh received"]}]}}'
 }
 
 # Masters that joined later, or whose host was replaced, have no program; others have an older one.
 # A clone of the same image may have the machine ID of the host that it replaces. Then only the missing checks show that.
 share() {
   overdue=$(date -u -d '3 days ago' +%Y-%m-%dT%H:%M:%SZ)
-  masters=$(kubectl get pods --namespace kube-system --selector app=kube-el7-install-masters --request-timeout=30s \
-    -o go-template='{{range .items}}{{.spec.nodeName}} {{(index .spec.containers 0).image}}{{"\n"}}{{end}}') || return 0
+  # Not from its pods: any kubelet can create a pod with their label. A single master has no DaemonSet.
+  terms=.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms
+  masters=$(kubectl get daemonset kube-el7-install-masters --namespace kube-system --request-timeout=30s \
+    -o go-template='{{with $pod := .spec.template.spec}}{{range '$terms'}}{{index (index .matchFields 0).values 0}} {{(index $pod.containers 0).image}}{{"\n"}}{{end}}{{end}}' 2>/dev/null) || return 0
   failed=
   while read -r other image; do
     case $other in '' | "$node") continue ;; esac
@@ -92,31 +101,41 @@ END
 renewed=$(sed -n '1s/^[^ ]* [0-9]* \([^ ]*\) .*/\1/p' "$last" 2>/dev/null)
 renewed=${renewed:--}
 
+# The installed program stays until the new one is complete and starts.
 if [ "${1:-}" = received ]; then
-  said=$(run_program --version 2>&1) || {
+  trap 'rm -rf "$incoming"' EXIT
+  read -r made _ <"$incoming$program/made" || exit 1
+  said=$(run_program "$incoming$program" --version 2>&1) || {
     note 1 "The program that another master has copied here does not start: $(echo "$said" | head -n 1). Run kube-el7-install from the archive, which includes Node.js."
     exit 0
   }
+  # Until the result is noted, the program is sent again.
+  flush "$incoming$program" && rm -rf "$program" && mv "$incoming$program" "$program" || exit 1
+  # Copied, because mv would keep the SELinux label of /var/lib, and systemd could not read them.
+  install -m 644 "$incoming$units.service" "$incoming$units.timer" "${units%/*}" || exit 1
   if [ ! -e "$launcher" ] || has_launcher; then install -D -m 755 "$program/templates/launcher.sh" "$launcher"; fi
-  # Until the result is noted, the program is sent again. EL7's sync would also wait for a file server that is down.
-  find "$program" "$units.service" "$units.timer" "$launcher" -type f \
-    -exec sh -c 'for one; do dd if=/dev/null conv=fsync status=none 1<"$one" || exit; done' sh {} + || exit 1
+  flush "$units.service" "$units.timer" "$launcher" || exit 1
   systemctl daemon-reload && systemctl enable "$timer" && systemctl restart "$timer" || exit 1
   note 0 ''
   exit 0
 fi
 
+read -r made _ <"$program/made"
 sleep $(($(echo "$node" | cksum | cut -d ' ' -f 1) % ${SPREAD:-1}))
 if [ "$(annotation "$node" 2>/dev/null)" = off ]; then
   echo 'switched off by an operator'
   systemctl disable "$timer"
-  if has_launcher; then rm -f "$launcher"; fi
-  rm -rf "$units.timer" "$units.service" "$last" "$program"
+  # doctor's timer runs the same program.
+  if [ ! -e "${units%-*}-doctor.timer" ]; then
+    if has_launcher; then rm -f "$launcher"; fi
+    rm -rf "$program"
+  fi
+  rm -rf "$units.timer" "$units.service" "$last" "$incoming"
   systemctl stop "$timer"
   exit 0
 fi
 before=$(cksum <"$certificate")
-said=$(run_program certs renew --yes --output plain 2>&1)
+said=$(run_program "$program" certs renew --yes --output plain 2>&1)
 code=$?
 echo "$said"
 # One master renews the certificates of all. Where another one does so, or is upgraded, this one has nothing to do, which is no failure.

@@ -1,8 +1,18 @@
 import { spawnSync } from 'node:child_process';
-import { chmodSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  cpSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { dirname, join } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { justEnded, refusalBy } from '../../source/commands/install/steps/lease-object';
+import { DOCTOR_TIMER } from '../../source/hosts/paths';
 import { temporaryDirectory } from '../support/temporary-directory';
 
 const PROGRAM = join(__dirname, '../../templates/renew-certificates.sh');
@@ -15,7 +25,7 @@ shift 4
 case "$*" in
 'get node '*machineID*) echo "machine-of-$3 $([ -e "$TRIAL/away" ] && echo Unknown || echo True)" ;;
 'get node '*) cat "$TRIAL/nodes/$3" 2>/dev/null; exit 0 ;;
-'get pods '*) printf 'master1 r/kube-proxy:v1\\nmaster2 r/kube-proxy:v1\\nmaster3 r/kube-proxy:v1\\n' ;;
+'get daemonset '*) printf 'master1 r/kube-proxy:v1\\nmaster2 r/kube-proxy:v1\\nmaster3 r/kube-proxy:v1\\n' ;;
 'annotate node '*) for last; do :; done; echo "\${last#*=}" >"$TRIAL/nodes/$3" ;;
 'delete pod '*) ;;
 'run '*)
@@ -54,6 +64,7 @@ beforeEach(() => {
   write(`${STATE}/program/dist/start.cjs`, '');
   write(`${STATE}/program/templates/launcher.sh`, '#!/bin/sh\n# ours\n');
   write(`${STATE}/program/made`, '20261201T000000Z sum\n');
+  cpSync(PROGRAM, join(root, STATE, 'program/templates/renew-certificates.sh'));
   for (const end of ['service', 'timer']) write(`${UNITS}.${end}`, '');
   // master2 has this program already, master3 an older one.
   const output = (name: string, made: string) =>
@@ -63,11 +74,22 @@ beforeEach(() => {
 });
 
 describe.each(['dash', 'bash'])('the program that renews certificates automatically, in %s', shell => {
-  const run = (...words: readonly string[]) =>
-    spawnSync(shell, [PROGRAM, ...words], {
+  const inShell = (words: readonly string[], input?: Buffer) =>
+    spawnSync(shell, words, {
       env: { PATH: `${root}/bin:${process.env['PATH'] ?? ''}`, ROOT: root, TRIAL: root },
       encoding: 'utf8',
+      ...(input === undefined ? {} : { input }),
     });
+  const run = () => inShell([PROGRAM]);
+
+  /** Sends the program. The result runs the pod's command on this same host, with the first bytes of the archive. */
+  const send = () => {
+    run();
+    const { spec } = JSON.parse(read('overrides')) as { spec: { containers: [{ command: string[] }] } };
+    const archive = readFileSync(join(root, 'sent.tar'));
+    return (length = (all: Buffer) => all.length) =>
+      inShell(['-c', spec.containers[0].command.at(-1) ?? ''], archive.subarray(0, length(archive)));
+  };
 
   it('records the time of a renewal, and keeps it if a later check renews nothing', () => {
     write('due', '');
@@ -90,8 +112,6 @@ describe.each(['dash', 'bash'])('the program that renews certificates automatica
     const files = spawnSync('tar', ['-tf', join(root, 'sent.tar')], { encoding: 'utf8' }).stdout;
     expect(files).toContain(`${STATE}/program/runtime/bin/node`);
     expect(files).toContain(`${UNITS}.timer`);
-    // If the copy is interrupted before this file, the master counts as outdated and gets it again.
-    expect(files.trim().split('\n').at(-1)).toMatch(/program\/made$/);
     write('nodes/master3', read('nodes/master2').replace('machine-of-master2', 'machine-of-master3'));
     write('nodes/master2', read('nodes/master2').replace('machine-of-master2', 'another'));
     rmSync(join(root, 'overrides'));
@@ -151,6 +171,16 @@ describe.each(['dash', 'bash'])('the program that renews certificates automatica
     );
   });
 
+  it("keeps the program for doctor's timer if the renewal is switched off", () => {
+    write('nodes/master1', 'off\n');
+    write(DOCTOR_TIMER, '');
+    run();
+    expect([`${UNITS}.timer`, `${STATE}/program`].map(path => existsSync(join(root, path)))).toEqual([
+      false,
+      true,
+    ]);
+  });
+
   it('stays switched off if an operator does that during a check', () => {
     write('meanwhile', 'off\n');
     run();
@@ -159,20 +189,42 @@ describe.each(['dash', 'bash'])('the program that renews certificates automatica
 
   it('keeps a program of the same name that somebody else installed', () => {
     write('usr/bin/kube-el7-install', '#!/bin/sh\n# of npm\n');
-    run('received');
+    send()();
     write('nodes/master1', 'off\n');
     run();
     expect(read('usr/bin/kube-el7-install')).toBe('#!/bin/sh\n# of npm\n');
   });
 
-  it('starts its timer on a master that received it, unless its Node.js does not run there', () => {
-    run('received');
+  it('replaces the whole program on a master that received it, and starts the timer', () => {
+    const receive = send();
+    write(`${STATE}/program/made`, '20260101T000000Z older\n');
+    write(`${STATE}/program/dist/older.cjs`, '');
+    rmSync(join(root, `${UNITS}.timer`));
+    expect(receive().status).toBe(0);
+    expect(readdirSync(join(root, STATE, 'program/dist'))).toEqual(['start.cjs']);
+    expect(readdirSync(join(root, STATE))).toEqual(['last-renewal', 'program']);
+    expect(existsSync(join(root, `${UNITS}.timer`))).toBe(true);
     expect(read('usr/bin/kube-el7-install')).toBe('#!/bin/sh\n# ours\n');
     expect(read('units')).toContain('enable kube-el7-install-renewal.timer');
     expect(read('nodes/master1')).toMatch(/^\S+Z 0 - 20261201T000000Z machine-of-master1\n/);
-    rmSync(join(root, 'units'));
+  });
+
+  it.each([
+    ['in a file', (all: Buffer) => all.indexOf('"$TRIAL/started"')],
+    ['between two files', (all: Buffer) => 512 * Math.floor(all.lastIndexOf('program/made\0') / 512)],
+  ])('keeps the installed program if the copy is cut off %s', (_, length) => {
+    const receive = send();
+    write(`${STATE}/program/runtime/bin/node`, 'installed');
+    expect(receive(length).status).not.toBe(0);
+    expect(read(`${STATE}/program/runtime/bin/node`)).toBe('installed');
+  });
+
+  it('keeps the installed program if the Node.js of the new one does not run there', () => {
+    const receive = send();
+    write(`${STATE}/program/runtime/bin/node`, 'installed');
     write('failing', '');
-    run('received');
+    receive();
+    expect(read(`${STATE}/program/runtime/bin/node`)).toBe('installed');
     expect(existsSync(join(root, 'units'))).toBe(false);
     expect(read('nodes/master1')).toContain('does not start');
   });

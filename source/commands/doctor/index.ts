@@ -1,4 +1,3 @@
-import { relative } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { clusterName, recordOf } from '../../cluster/record';
 import { messageOf } from '../../engine/failure';
@@ -7,7 +6,6 @@ import { sequence } from '../../engine/schedule';
 import { LocalHost } from '../../hosts/local';
 import { DOCTOR_TIMER, KEPT_PROGRAM } from '../../hosts/paths';
 import type { Arguments, Recipe } from '../../installer';
-import { packageRoot, programFile } from '../../package-root';
 import { root } from '../install/checks/root';
 import { keepProgram } from '../install/steps/automatic-renewal';
 import { startTimer, timerUnits } from '../install/steps/timer';
@@ -158,7 +156,8 @@ export const timerRecipe: Recipe = {
 
 /** Only the first line goes to the journal: the result in one sentence. */
 function started({ metrics }: Arguments): string {
-  const program = `${KEPT_PROGRAM}/${relative(packageRoot, programFile)}`;
+  // The copy may be replaced later, and the archive and the npm package have different files.
+  const launcher = `${KEPT_PROGRAM}/templates/launcher.sh`;
   const flags = metrics === undefined ? '' : ` --metrics "${metrics}"`;
-  return `ExecStart=/bin/sh -c '${KEPT_PROGRAM}/runtime/bin/node ${program} doctor${flags} | head -n 1'`;
+  return `ExecStart=/bin/sh -c 'sh ${launcher} doctor${flags} | head -n 1'`;
 }

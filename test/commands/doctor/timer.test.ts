@@ -21,7 +21,7 @@ it('the timer runs doctor hourly from the installed copy, and --off removes it',
   await apply(await stepsFor({}), host);
   expect(host.text(`${UNIT}.timer`)).toContain('OnCalendar=hourly\n');
   expect(host.text(`${UNIT}.service`)).toMatch(
-    /^ExecStart=\/bin\/sh -c '\S+\/program\/runtime\/bin\/node \S+ doctor --metrics "\/srv\/cluster\.prom" \| head -n 1'$/m,
+    /^ExecStart=\/bin\/sh -c 'sh \S+\/program\/templates\/launcher\.sh doctor --metrics "\/srv\/cluster\.prom" \| head -n 1'$/m,
   );
   await apply(await stepsFor({ off: true }), host);
   expect(host.text(`${UNIT}.timer`)).toBeUndefined();
