@@ -1,10 +1,11 @@
 import type { FailureReport } from '../engine/failure';
 import type { HostReader } from '../engine/host';
-import { askApi } from '../kubernetes/api';
+import { askApi, items, type Pod } from '../kubernetes/api';
 import { compareVersions } from '../versions/table';
 import { apiAccess } from './access';
 import { CONTROL_PLANE_MANIFESTS } from '../hosts/paths';
 import type { Master } from '../inputs/master';
+import { tagOf } from '../inputs/images';
 import { readText } from '../hosts/ask';
 import { clusterConfiguration } from './configuration';
 import { imageIn } from '../kubernetes/etcd-version';
@@ -56,6 +57,21 @@ function at(where: string, text: string | undefined): Running | undefined {
 /** The latest version; undefined if no control plane runs. */
 export function newestOf(running: readonly Running[]): Running | undefined {
   return [...running].sort((one, other) => compareVersions(other.version, one.version))[0];
+}
+
+/** The masters that an unfinished upgrade has left with an older apiserver, and the latest version; undefined if there are none. */
+export async function notUpgraded(
+  host: HostReader,
+  here: Master,
+): Promise<{ readonly hostnames: readonly string[]; readonly version: string } | undefined> {
+  const path = '/api/v1/namespaces/kube-system/pods?labelSelector=component%3Dkube-apiserver';
+  const pods = (items(await askApi(host, apiAccess(here), path)) ?? []) as readonly Pod[];
+  const running = pods.flatMap(
+    ({ spec }) => at(spec?.nodeName ?? '', tagOf(spec?.containers[0]?.image ?? '')) ?? [],
+  );
+  const version = newestOf(running)?.version ?? '';
+  const hostnames = running.filter(one => one.version !== version).map(({ where }) => where);
+  return hostnames.length === 0 ? undefined : { hostnames, version };
 }
 
 /** Why a control plane of that version must not be written to this cluster; undefined if it is allowed. */

@@ -6,6 +6,7 @@ import {
   certificatesIn,
   readerOf,
 } from '../../cluster/certificates';
+import { notUpgraded } from '../../cluster/control-plane-version';
 import type { ClusterRecord } from '../../cluster/record';
 import { readStored, storedFor, type StoredMaster } from '../../cluster/stored';
 import type { CertificateSpec } from '../../engine/change';
@@ -201,7 +202,24 @@ export function markFor({ manifests }: KeptMaster, own: string, { mark }: Renewa
   return here > before ? here : mark;
 }
 
-/** Why a master's files cannot be renewed from here, in words for an operator; undefined where they can. */
+/**
+ * Why a renewal skips another master; undefined if it does not. The DaemonSet writes no manifest that is older than
+ * the running control plane, so during an upgrade a master with the old version renews its own certificates.
+ */
+export async function whySkipped(
+  host: HostReader,
+  renewal: Renewal,
+  master: Master,
+): Promise<string | undefined> {
+  const reason = await whyNotFromHere(host, renewal, master);
+  if (reason !== undefined || renewal.choice.rotation !== undefined) return reason;
+  const old = await notUpgraded(host, renewal.here);
+  return old?.hostnames.includes(master.hostname) === true
+    ? `it has not been upgraded to v${old.version} yet`
+    : undefined;
+}
+
+/** Why a master's files cannot be changed from here, in words for an operator; undefined where they can. */
 export async function whyNotFromHere(
   host: HostReader,
   { here }: Pick<Renewal, 'here'>,

@@ -28,7 +28,7 @@ import { tillerSecretStep } from '../install/steps/tiller';
 import { summarize } from '../install/summary';
 import { recordedSettings } from '../readd/recipe';
 import { authorities, clock, secretKeys } from './check';
-import { isDue, withNext, type Renewal, keptFor, whyNotFromHere } from './due';
+import { isDue, withNext, type Renewal, keptFor, whySkipped } from './due';
 import { renewControlPlane, renewEnd } from './steps/control-plane';
 import { renewFiles, renewStored } from './steps/others';
 import { MARK, renewKubelet, renewOwn } from './steps/own';
@@ -54,7 +54,7 @@ export async function renewalWork(host: HostReader, args: Arguments): Promise<Wo
   const settings = { ...record.settings, tiller: record.settings.tiller || takesTiller };
   const { renewal, started, due } = await renewalOn(host, { ...record, settings }, args);
   const others = renewal.blocked ? [] : record.settings.others;
-  const why = await Promise.all(others.map(one => whyNotFromHere(host, renewal, one)));
+  const why = await Promise.all(others.map(one => whySkipped(host, renewal, one)));
   // A master that is down for months must not cause a run every day.
   const reached = others.filter((_, at) => why[at] === undefined);
   const [left, kept] = await Promise.all([
@@ -149,7 +149,7 @@ async function leftOf(host: HostReader, renewal: Renewal): Promise<readonly stri
     ];
   }
   const why = await Promise.all(
-    settings.others.map(async other => ({ other, reason: await whyNotFromHere(host, renewal, other) })),
+    settings.others.map(async other => ({ other, reason: await whySkipped(host, renewal, other) })),
   );
   return why.flatMap(({ other: { hostname }, reason }) =>
     reason === undefined

@@ -1,6 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { apiAccess } from '../../cluster/access';
 import { authoritiesOn, commonPhase, rotationPhase, type Phase, trustMark } from '../../cluster/authorities';
+import { notUpgraded } from '../../cluster/control-plane-version';
 import { readRecord, storesFiles, type ClusterRecord } from '../../cluster/record';
 import { fatal } from '../../engine/check';
 import type { FailureReport } from '../../engine/failure';
@@ -104,7 +105,13 @@ async function reachedNodes(host: HostReader, { here, settings }: ClusterRecord)
     const reason = await whyNotFromHere(host, { here }, other);
     if (reason !== undefined) return masterAway(other.hostname, reason);
   }
-  return nodes;
+  const old = await notUpgraded(host, here);
+  if (old === undefined) return nodes;
+  return {
+    code: 'rotation-waits',
+    message: `The upgrade to v${old.version} has not finished on ${listed(old.hostnames)}.`,
+    hint: `Nothing was changed. Run \`kube-el7-install upgrade ${old.version}\` first.`,
+  };
 }
 
 /** Whether something is left to do in a run that was interrupted, or for a node that has joined since. */

@@ -51,6 +51,14 @@ export class RenewHost extends ReaddHost {
     return copy;
   }
 
+  /** Makes the API list the apiservers' pods with these tags, in the order of the masters. */
+  apiserversOf(...tags: readonly string[]): void {
+    const items = MASTERS.map(({ hostname: nodeName }, at) => ({
+      spec: { nodeName, containers: [{ image: `r:5000/kube-apiserver:${tags[at] ?? ''}` }] },
+    }));
+    this.respond(/component%3Dkube-apiserver$/, answer(JSON.stringify({ items })));
+  }
+
   /** A file on a master's disk. For another master, this is the stored file, which it applies at once. */
   disk(hostname: string, path: string): string {
     if (hostname === this.here.hostname) return this.text(path) ?? '';

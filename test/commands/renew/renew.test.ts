@@ -202,6 +202,16 @@ describe('certificates are renewed', () => {
     expect(daysLeft(host, 'master2')[0]).toBe(25);
     expect(daysLeft(host, 'master3')).toEqual([365, 365]);
   });
+
+  it('except on a master that an unfinished upgrade has not reached, which would not write its manifests', async () => {
+    const host = new RenewHost(old);
+    host.apiserversOf('v1.20.15', 'v1.20.2', 'v1.20.15');
+    const { notes } = await renewalWork(host, { command: 'certs renew' } as Arguments);
+    expect(notes).toEqual([expect.stringMatching(/^master2 .* not been upgraded to v1\.20\.15 /)]);
+    await renew(host);
+    expect(daysLeft(host, 'master2')[0]).toBe(25);
+    expect(daysLeft(host, 'master3')).toEqual([365, 365]);
+  });
 });
 
 describe('certificates that have all expired', () => {

@@ -171,6 +171,21 @@ describe('CAs are replaced', () => {
     expect(await rotationPhase(host)).toBeUndefined();
   }, 600_000);
 
+  it('only after an upgrade has finished on all masters', async () => {
+    const host = cluster();
+    host.apiserversOf('v1.21.2', 'v1.21.2', 'v1.20.2');
+    const { refused } = await rotationWork(host, { command: 'certs rotate-ca' } as Arguments);
+    expect(refused?.message).toBe('The upgrade to v1.21.2 has not finished on master3.');
+  });
+
+  it('whatever annotation a worker gives its own node', async () => {
+    const marked = (name: string) => [
+      { metadata: { name, annotations: { [TRUST_ANNOTATION]: 'ca-1' } }, status: {} },
+    ];
+    expect(await rotationPhase(cluster(), marked('master2'), MASTERS)).toBe('end');
+    expect(await rotationPhase(cluster(), marked('worker1'), MASTERS)).toBeUndefined();
+  });
+
   it('only if all nodes are Ready, because an absent node would lose access', async () => {
     const host = cluster();
     host.away.add('worker1');

@@ -21,7 +21,7 @@ import type { Master } from '../../../inputs/master';
 import { withMark } from '../../../kubernetes/renewal-mark';
 import { handVipOver } from '../../install/steps/hand-vip-over';
 import { podRestarted, podShows } from '../../install/steps/master-condition';
-import { isDue, type Renewal, whyNotFromHere } from '../due';
+import { isDue, type Renewal, whySkipped } from '../due';
 import { MARK, ROTATING } from './own';
 
 /** On slow hosts, a pod takes minutes to stop and start. */
@@ -167,7 +167,7 @@ export function renewEnd(renewal: Renewal): Step {
       if (!started || blocked) return { started, left, renewed: [] };
       const others = await Promise.all(
         settings.others.map(async other =>
-          (await whyNotFromHere(host, renewal, other)) === undefined ? [other] : [],
+          (await whySkipped(host, renewal, other)) === undefined ? [other] : [],
         ),
       );
       return { started, left, renewed: [here, ...others.flat()] };

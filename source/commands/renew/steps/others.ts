@@ -34,7 +34,7 @@ import {
   keptFor,
   markFor,
   needsRestart,
-  whyNotFromHere,
+  whySkipped,
   type KeptMaster,
 } from '../due';
 import { awaitAll, conditionsOf, restartedBy, shownBy } from './control-plane';
@@ -46,7 +46,7 @@ export function renewFiles(renewal: Renewal, master: Master): Step {
     id: `renew-files-${hostname}`,
     title: `Create new certificates for ${hostname}`,
     probe: async host => {
-      if ((await whyNotFromHere(host, renewal, master)) !== undefined) return [];
+      if ((await whySkipped(host, renewal, master)) !== undefined) return [];
       const kept = await keptFor(host, renewal, master);
       if (kept === undefined || !needsRestart(kept)) return [];
       const own = kept.due.filter(({ file }) => file.source !== file.path);
@@ -100,7 +100,7 @@ export function renewStored(renewal: Renewal, master: Master): Step {
     id: `renew-store-${hostname}`,
     title: isHere ? `Store ${hostname}'s new certificates` : `Renew the certificates on ${hostname}`,
     probe: async host => {
-      const left = isHere ? undefined : await whyNotFromHere(host, renewal, master);
+      const left = isHere ? undefined : await whySkipped(host, renewal, master);
       // While the plan is shown, this host may still have expired certificates, and its API cannot answer.
       const own = isHere ? await certificatesOn(host, new Date()) : [];
       const expired = own.some(one => isInvalid(one) && isDue(one, renewal.choice));
