@@ -3,7 +3,9 @@ import type { HostReader } from '../engine/host';
 import { sha256 } from '../engine/digest';
 import { readText } from '../hosts/ask';
 import { CLUSTER_CA, ETCD_CA, FRONT_PROXY_CA, type Pair } from '../hosts/paths';
+import type { Master } from '../inputs/master';
 import type { Node } from '../kubernetes/api';
+import { ofMasters } from '../kubernetes/master-node';
 import { certificateFacts, certificatesIn } from '../pki/parse';
 
 /** The CAs that are replaced, all of them together. */
@@ -61,13 +63,16 @@ export function trustMark(content: string | Buffer): string {
   return `ca-${sha256(content).slice(0, 16)}`;
 }
 
-/** The phase of the replacement that is under way; undefined if there is none. Without nodes, by the files of this host alone. */
+/** The phase of the replacement that is under way; undefined if there is none. Without the masters' nodes, by the files of this host alone. */
 export async function rotationPhase(
   host: HostReader,
   nodes: readonly Node[] = [],
+  masters: readonly Master[] = [],
 ): Promise<Phase | undefined> {
   const phase = commonPhase(await authoritiesOn(host));
-  const annotated = nodes.some(({ metadata }) => metadata.annotations?.[TRUST_ANNOTATION] !== undefined);
+  const annotated = ofMasters(nodes, masters).some(
+    ({ metadata }) => metadata.annotations?.[TRUST_ANNOTATION] !== undefined,
+  );
   return phase === 'end' && !annotated ? undefined : phase;
 }
 

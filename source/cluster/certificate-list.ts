@@ -91,7 +91,7 @@ export async function allCertificates(host: HostReader, now: Date): Promise<Cert
     ),
     unknown: [...new Set(silent.map(({ hostname }) => hostname))].sort(),
     automatic: record?.settings.renewsCertificates ?? false,
-    renewals: record === undefined ? [] : await automaticRenewals(host, apiAccess(record.here)),
+    renewals: record === undefined ? [] : await automaticRenewals(host, record),
   };
 }
 

@@ -1,8 +1,9 @@
 import type { HostReader } from '../engine/host';
 import { hostnameOf, readText } from '../hosts/ask';
 import { LAST_RENEWAL } from '../hosts/paths';
-import type { ApiAccess } from '../kubernetes/api';
-import { askNodes } from '../kubernetes/master-node';
+import { askNodes, ofMasters } from '../kubernetes/master-node';
+import { apiAccess } from './access';
+import type { ClusterRecord } from './record';
 
 /** The annotation of a master's node with its last check for certificates to renew; renew-certificates.sh writes it. */
 export const RENEWAL_ANNOTATION = 'kube-el7-install/renewal';
@@ -23,9 +24,10 @@ export interface AutomaticRenewal {
 /** The last checks of all masters; without the API, this host's own. Empty if certificates are not renewed automatically, or no check was due yet. */
 export async function automaticRenewals(
   host: HostReader,
-  access: ApiAccess,
+  { here, masters }: Pick<ClusterRecord, 'here' | 'masters'>,
 ): Promise<readonly AutomaticRenewal[]> {
-  const nodes = await askNodes(host, access);
+  const found = await askNodes(host, apiAccess(here));
+  const nodes = found && ofMasters(found, masters);
   const own = async () => [[await hostnameOf(host), await readText(host, LAST_RENEWAL)] as const];
   const all =
     nodes?.map(({ metadata: { name, annotations } }) => [name, annotations?.[RENEWAL_ANNOTATION]] as const) ??

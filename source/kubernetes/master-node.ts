@@ -51,6 +51,14 @@ export function hasFiles(node: Node | undefined, digest: string | undefined): bo
  */
 export const MIGRATES = 'kube-el7-install/runtime-migration';
 
+/** The nodes of these masters. A worker's kubelet can give its own node any annotation, so only these count. */
+export function ofMasters(
+  nodes: readonly Node[],
+  masters: readonly { readonly hostname: string }[],
+): readonly Node[] {
+  return nodes.filter(({ metadata }) => masters.some(({ hostname }) => hostname === metadata.name));
+}
+
 /** The nodes of the cluster; undefined if its API does not answer. */
 export async function askNodes(host: HostReader, access: ApiAccess): Promise<readonly Node[] | undefined> {
   return items(await askApi(host, access, '/api/v1/nodes')) as readonly Node[] | undefined;

@@ -85,7 +85,7 @@ export async function rotationWork(host: HostReader, args: Arguments): Promise<W
       rotation: { signer: phase === 'end' ? CLUSTER_CA.certPath : CLUSTER_SIGNER },
     },
   });
-  const last = await rotationPhase(host, nodes);
+  const last = await rotationPhase(host, nodes, renewal.masters);
   if (last !== undefined && !(await hasNextStarted(host))) {
     const stages = rotationStages(to(last));
     if (started || (await isPending(host, stages))) return workOf(host, to(last), stages);

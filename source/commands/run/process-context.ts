@@ -1,6 +1,7 @@
 import type { DaemonOptions } from '../../daemon/daemon-installer';
 import { Failure } from '../../engine/failure';
 import type { HostReader } from '../../engine/host';
+import { clean } from '../../engine/view/stage';
 import { settleLeftovers } from '../../hosts/orphans';
 import { LocalHost } from '../../hosts/local';
 import { LOGS, RUN_DIRECTORY, STATE, homeOf } from '../../hosts/paths';
@@ -88,12 +89,12 @@ export function requireRoot({ root }: Pick<ProcessContext, 'root'>, why: string)
   });
 }
 
-/** Prints what a command has found: one JSON object, or lines. */
+/** Prints what a command has found: one JSON object, or lines. Those may quote a node, so they get no control characters. */
 export function printResult(
   { output }: Arguments,
   { print }: Pick<ProcessContext, 'print'>,
   found: object,
   lines: readonly string[],
 ): void {
-  print(output === 'json' ? `${JSON.stringify(found)}\n` : `${lines.join('\n')}\n`);
+  print(output === 'json' ? `${JSON.stringify(found)}\n` : `${lines.map(clean).join('\n')}\n`);
 }

@@ -1,5 +1,5 @@
 import { beforeAll, describe, expect, it } from 'vitest';
-import { rotationPhase } from '../../../source/cluster/authorities';
+import { rotationPhase, TRUST_ANNOTATION } from '../../../source/cluster/authorities';
 import { renewalWork } from '../../../source/commands/renew/recipe';
 import { rotationWork } from '../../../source/commands/rotate/recipe';
 import { Secret } from '../../../source/engine/secret';

@@ -16,10 +16,10 @@ import { examination, notice, orWell, problem, type Found } from '../examination
 export const certificates = examination<Certificates & { readonly now: Date }>({
   id: 'certificates',
   title: 'Certificates',
-  read: async (host, { now, nodes }) => {
+  read: async (host, { now, nodes, record }) => {
     const [all, rotation] = await Promise.all([
       allCertificates(host, now),
-      nodes.then(found => rotationPhase(host, found)),
+      nodes.then(found => rotationPhase(host, found, record.masters)),
     ]);
     return { ...all, ...(rotation === undefined ? {} : { rotation }), now };
   },

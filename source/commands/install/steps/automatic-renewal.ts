@@ -14,7 +14,7 @@ import type { Master } from '../../../inputs/master';
 import type { Settings } from '../../../inputs/settings';
 import { runKubectl } from '../../../kubernetes/api';
 import { allMasters } from '../../../kubernetes/api-endpoint';
-import { askNodes } from '../../../kubernetes/master-node';
+import { askNodes, ofMasters } from '../../../kubernetes/master-node';
 import { templateText } from '../../../kubernetes/yaml';
 import { packageRoot, programFile } from '../../../package-root';
 import { DAY_MINUTES } from '../../../pki/holds';
@@ -49,7 +49,11 @@ export async function takeOverRenewal(
   here: Master,
 ): Promise<{ readonly steps: readonly Step[]; readonly notes: readonly string[] }> {
   const nodes = settings.renewsCertificates ? undefined : await askNodes(host, apiAccess(here));
-  const marks = nodes?.flatMap(({ metadata }) => metadata.annotations?.[RENEWAL_ANNOTATION] ?? []);
+  const marks =
+    nodes &&
+    ofMasters(nodes, allMasters(settings, here)).flatMap(
+      ({ metadata }) => metadata.annotations?.[RENEWAL_ANNOTATION] ?? [],
+    );
   if (marks === undefined || marks.includes(RENEWAL_OFF)) return { steps: [], notes: [] };
   if (marks.length === 0) {
     const note = `${here.hostname} does not renew certificates automatically. If the cluster was installed today with automatic renewal, wait until tomorrow to remove its first master: it sets up the renewal on the others overnight.`;
