@@ -14,7 +14,7 @@ export const TILLER_SELECTOR = 'app=helm,name=tiller';
 /** The port of tiller's Service, for gRPC over TLS. */
 export const TILLER_PORT = 44134;
 
-/** tiller as deployed by `helm init --tiller-tls --tiller-tls-verify` (Helm 2, cmd/helm/installer), with tolerations for a cluster with only a master. */
+/** tiller as deployed by `helm init --tiller-tls --tiller-tls-verify` (Helm 2, cmd/helm/installer), but only on masters. */
 export function tillerObjects({ images, facts }: Pick<Settings, 'images' | 'facts'>): readonly KubeObject[] {
   return [
     {
@@ -54,6 +54,9 @@ export function tillerSecret(values: Readonly<Record<'tls.crt' | 'tls.key' | 'ca
   };
 }
 
+/** The labels and taints of a master, before and after 1.24. */
+const ROLES = ['master', 'control-plane'].map(role => `node-role.kubernetes.io/${role}`);
+
 function deploymentObject(image: string, osLabel: string): KubeObject {
   const env = (name: string, value: string): object => ({ name, value });
   const probe = (path: string, periodSeconds: number): object => ({
@@ -75,11 +78,15 @@ function deploymentObject(image: string, osLabel: string): KubeObject {
           serviceAccountName: 'tiller',
           automountServiceAccountToken: true,
           nodeSelector: { [osLabel]: 'linux' },
-          tolerations: ['master', 'control-plane'].map(role => ({
-            key: `node-role.kubernetes.io/${role}`,
-            operator: 'Exists',
-            effect: 'NoSchedule',
-          })),
+          // The kubelet that runs it can read its token, which is that of cluster-admin.
+          affinity: {
+            nodeAffinity: {
+              requiredDuringSchedulingIgnoredDuringExecution: {
+                nodeSelectorTerms: ROLES.map(key => ({ matchExpressions: [{ key, operator: 'Exists' }] })),
+              },
+            },
+          },
+          tolerations: ROLES.map(key => ({ key, operator: 'Exists', effect: 'NoSchedule' })),
           containers: [
             {
               name: 'tiller',

@@ -121,8 +121,18 @@ interface Workload {
 /** What decides on which nodes a pod may run. */
 interface PodScheduling {
   readonly nodeSelector?: Readonly<Record<string, string>>;
-  readonly affinity?: { readonly nodeAffinity?: object };
+  readonly affinity?: {
+    readonly nodeAffinity?: {
+      readonly requiredDuringSchedulingIgnoredDuringExecution?: {
+        readonly nodeSelectorTerms?: readonly object[];
+      };
+    };
+  };
   readonly tolerations?: readonly { readonly key?: string }[];
+}
+
+function mentions(selection: object, labels: readonly string[]): boolean {
+  return labels.some(name => JSON.stringify(selection).includes(`"${name}"`));
 }
 
 /**
@@ -143,11 +153,14 @@ export function masterNames({ facts, kubeVersion }: Settings): Check {
       .flatMap(answer => (items(answer) ?? []) as readonly Workload[])
       .filter(({ spec }) => {
         const { nodeSelector, affinity, tolerations = [] } = spec?.template?.spec ?? {};
-        const selected = JSON.stringify([nodeSelector, affinity?.nodeAffinity]);
+        // The terms are alternatives.
+        const terms =
+          affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms ?? [];
+        const isKept = terms.some(term => mentions(term, facts.masterLabels) && !mentions(term, labels));
         const tolerated = tolerations.map(({ key }) => key);
         const some = before.facts.masterTaints.some(name => tolerated.includes(name));
         return (
-          labels.some(name => selected.includes(`"${name}"`)) ||
+          mentions([nodeSelector, isKept ? {} : affinity?.nodeAffinity], labels) ||
           (some && !tolerated.includes(undefined) && taints.some(name => !tolerated.includes(name)))
         );
       })

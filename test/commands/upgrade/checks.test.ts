@@ -58,10 +58,18 @@ it.each([
 
 const OLD = 'node-role.kubernetes.io/master';
 const NEW = 'node-role.kubernetes.io/control-plane';
+const selecting = (...keys: readonly string[]) => {
+  const nodeSelectorTerms = keys.map(key => ({ matchExpressions: [{ key, operator: 'Exists' }] }));
+  return {
+    affinity: { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms } } },
+  };
+};
 it.each([
   ['1.23.17', { nodeSelector: { [OLD]: '' } }, 'ok'],
   ['1.24.17', { nodeSelector: { [OLD]: '' } }, 'warning'],
   ['1.24.17', { nodeSelector: { [NEW]: '' }, tolerations: [{ key: OLD }, { key: NEW }] }, 'ok'],
+  ['1.24.17', selecting(OLD), 'warning'],
+  ['1.24.17', selecting(OLD, NEW), 'ok'],
   ['1.24.17', { tolerations: [{ key: OLD }] }, 'warning'],
   ['1.24.17', { tolerations: [{ key: OLD }, { operator: 'Exists' }] }, 'ok'],
 ])('the check for pods that will not run on the masters of %s: %j is %s', async (version, spec, level) => {
