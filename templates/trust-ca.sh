@@ -21,11 +21,11 @@ fail() {
   exit 1
 }
 
-# The process that systemd has started.
+# The process that systemd has started. Any user's program can have that name and parent.
 kubelet() {
   for one in "$proc"/[0-9]*; do
     read -r id name _ parent _ <"$one/stat" || continue
-    [ "$name/$parent" != '(kubelet)/1' ] || echo "$id"
+    [ "$name/$parent" != '(kubelet)/1' ] || grep -q '^Uid:.[1-9]' "$one/status" || echo "$id"
   done 2>/dev/null
 }
 

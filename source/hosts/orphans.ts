@@ -63,6 +63,9 @@ async function commandOfOurs(pid: string): Promise<string | undefined> {
     // A container's processes are visible here, but belong to another installer.
     const [its, own] = await Promise.all([pid, 'self'].map(one => readlink(`/proc/${one}/ns/pid`)));
     if (its !== own) return undefined;
+    // Any user can set that variable.
+    const [, user] = /^Uid:\s+(\d+)/m.exec(await readFile(`/proc/${pid}/status`, 'latin1')) ?? [];
+    if (Number(user) !== process.getuid()) return undefined;
     const stat = await readFile(`/proc/${pid}/stat`, 'latin1');
     if (/^\d+ \(.*\) [ZX]/s.test(stat)) return undefined;
     return (await readFile(`/proc/${pid}/cmdline`, 'utf8')).split('\0').join(' ').trim();

@@ -69,11 +69,12 @@ export const DIRECTORY = `set -e; d=$1; umask 022; mkdir -p "$1"; chmod "$2" "$1
 
 export const REMOVE = `set -e; [ -e "$1" ] || [ -L "$1" ] || exit 0; rm -f "$1"; d=$(dirname "$1"); ${DURABLE}`;
 
-/** Waits for the running programs of other runs than $2, which are marked with the variable $1, for $3 seconds at most; then prints them. */
+/** Waits for this user's programs of other runs than $2, which are marked with the variable $1, for $3 seconds at most; then prints them. */
 export const SETTLE = `
 left() {
   for f in $(grep -lzs "^$1=" /proc/[0-9]*/environ); do
     grep -qzxsF "$1=$2" "$f" && continue
+    grep -qs "^Uid:.$(id -u)[^0-9]" "\${f%environ}status" || continue
     tr '\\0' ' ' 2>/dev/null <"\${f%environ}cmdline" && echo
   done
 }

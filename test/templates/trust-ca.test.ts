@@ -45,6 +45,9 @@ describe.each(SHELLS.map(shell => [shell.join(' '), shell] as const))('trust-ca.
     mkdirSync(at(`proc/${pid}`));
     writeFileSync(at(`proc/${pid}/stat`), `${pid} (kubelet) S 1 0\n`);
     writeFileSync(at('proc/7/stat'), '7 (kubelet) S 9 0\n');
+    mkdirSync(at('proc/4194305'));
+    writeFileSync(at('proc/4194305/stat'), '4194305 (kubelet) S 1 0\n');
+    writeFileSync(at('proc/4194305/status'), 'Uid:\t1000\t1000\t1000\t1000\n');
     const restarted = new Promise<void>(resolve => {
       kubelet.on('exit', () => {
         rmSync(at(`proc/${pid}`), { recursive: true, force: true });
