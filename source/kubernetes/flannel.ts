@@ -52,15 +52,20 @@ export async function keepingNetwork(
   return objects;
 }
 
-/** Whether a site has replaced flannel with another pod network, such as calico: then flannel does not come back. An upgrade deletes only the DaemonSet for a moment. */
+/** Whether a site has replaced flannel with another pod network, such as calico: then flannel does not come back. */
 export async function isReplaced(host: HostReader, access: ApiAccess): Promise<boolean> {
   const files = (await host.list(CNI_NETWORKS)) ?? [];
-  const others = POD_NETWORKS.filter(({ name }) => name !== NAME);
-  if (!files.some(file => others.some(({ configuration }) => configuration.test(file)))) return false;
+  const isOther = (file = ''): boolean =>
+    POD_NETWORKS.some(({ name, configuration }) => name !== NAME && configuration.test(file));
+  if (!files.some(file => isOther(file))) return false;
+  // Calico's migration deletes only the DaemonSet. So does an upgrade, for a moment: then the kubelet still uses flannel's file.
+  const [used] = files.filter(file => /\.(conf|conflist|json)$/.test(file)).sort();
   const answers = await Promise.all(
     NAMESPACES.flatMap(namespace => [
       askFlannel(host, access, namespace),
-      askApi(host, access, `/api/v1/namespaces/${namespace}/configmaps/${CONFIG}`),
+      ...(isOther(used)
+        ? []
+        : [askApi(host, access, `/api/v1/namespaces/${namespace}/configmaps/${CONFIG}`)]),
     ]),
   );
   return answers.every(({ kind }) => kind === 'absent');

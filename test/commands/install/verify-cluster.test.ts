@@ -123,11 +123,13 @@ describe('the verification of a finished cluster', () => {
     host.put('/etc/cni/net.d/10-calico.conflist', '{}');
     expect(await awaited()).toEqual([]);
     for (const path of [...host.state.objects.keys()])
-      if (/kube-flannel-(ds|cfg)$/.test(path)) host.state.objects.delete(path);
+      if (path.endsWith('kube-flannel-ds')) host.state.objects.delete(path);
     // The stand-in knows no other network that makes its node Ready.
     expect(await awaited()).toEqual(['node master1 is Ready', 'coredns runs']);
     const network = flannel(settings, MASTER);
     expect(network.plan(await network.probe(host))).toEqual([]);
+    // The kubelet would not use this one.
+    host.put('/etc/cni/net.d/10-flannel.conflist', '{}').put('/etc/cni/net.d/10-weave.conflist', '{}');
     host.drop('/etc/cni/net.d/10-calico.conflist');
     expect(network.plan(await network.probe(host))).not.toEqual([]);
   });
