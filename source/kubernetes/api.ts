@@ -154,6 +154,7 @@ export interface Pod {
   readonly metadata: Metadata;
   readonly spec?: {
     readonly nodeName?: string;
+    readonly tolerations?: readonly { readonly key?: string; readonly effect?: string }[];
     readonly containers: readonly Container[];
     readonly initContainers?: readonly Container[];
     readonly volumes?: readonly { readonly hostPath?: { readonly path: string } }[];

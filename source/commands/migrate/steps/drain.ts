@@ -10,9 +10,13 @@ import type { Migration } from '../migration';
 /** A PodDisruptionBudget may refuse an eviction for ever. */
 const PATIENCE_MS = 10 * 60_000;
 
-/** Like `kubectl drain`, except that a pod without a controller stays: it is started again here. */
-function leaves(pod: Pod): boolean {
-  return isMovable(pod) && hasController(pod);
+/** Like `kubectl drain`, except for pods without a controller, and those that could come back despite the cordon: they are started again here. */
+export function leaves(pod: Pod): boolean {
+  const ignoresCordon = pod.spec?.tolerations?.some(
+    ({ key = '', effect = 'NoSchedule' }) =>
+      ['', 'node.kubernetes.io/unschedulable'].includes(key) && effect === 'NoSchedule',
+  );
+  return isMovable(pod) && hasController(pod) && ignoresCordon !== true;
 }
 
 /**
