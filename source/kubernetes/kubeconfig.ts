@@ -42,15 +42,23 @@ function dataField(name: string): RegExp {
   return new RegExp(`^([ -]*${name}-data: *['"]?)([^'"\\s]*)`, 'm');
 }
 
-/** How kubeadm calls the cluster, and the installer root's user. */
-const OURS = /^[ -]*name: *['"]?(?:kubernetes|administrator)['"]?$/m;
+/** How the installer calls root's user. */
+const USER = 'administrator';
+
+/** The cluster that root's user is for. Those of kubeadm all have the same name, so whoever merges two of them renames them. */
+function clusterName(text: string): unknown {
+  const contexts = list(object(fromYaml(text)?.[0])['contexts']).map(one => object(object(one)['context']));
+  return contexts.find(({ user }) => user === USER)?.['cluster'] ?? 'kubernetes';
+}
 
 /** A kubeconfig before, in and after the entry that has a field: somebody may have added other clusters, so ours counts, or else the first one. */
 function around(text: string, field: RegExp): readonly [string, string, string] {
   const [indent = ''] = /^ *(?=- )/m.exec(text) ?? [];
   const entries = text.split(new RegExp(`^(?=${indent}- )`, 'm'));
   const having = entries.filter(one => field.test(one));
-  const at = entries.indexOf(having.find(one => OURS.test(one)) ?? having[0] ?? '');
+  const names = having.length > 1 ? [USER, clusterName(text)] : [];
+  const ours = having.find(one => names.includes(/^[ -]*name: *['"]?([^'"\n]*)/m.exec(one)?.[1]));
+  const at = entries.indexOf(ours ?? having[0] ?? '');
   return [entries.slice(0, at).join(''), entries[at] ?? '', entries.slice(at + 1).join('')];
 }
 

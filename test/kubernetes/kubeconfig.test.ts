@@ -31,16 +31,22 @@ it.each([
   expect(renewed).toBe(form(written('both', 'another one', 'its key')));
 });
 
-it('leaves clusters and users that somebody added to a kubeconfig unchanged', () => {
+it.each([
+  ['dev', 'kubernetes'],
+  ['dev', 'prod'],
+  ['kubernetes', 'prod'],
+])('leaves the added cluster %s and its user unchanged if ours is called %s', (name, ours) => {
   const other = { 'certificate-authority-data': 'b3RoZXI=', server: 'https://dev' };
   const user = { 'client-certificate-data': 'b3RoZXI=', 'client-key-data': 'b3RoZXI=' };
   const own = kubeconfigTemplate('administrator', 'https://10.0.0.1:6443') as Record<string, object[]>;
   const merged = (ca: string, pair: string): string =>
     toYaml({
       ...own,
-      clusters: [{ cluster: other, name: 'dev' }, ...(own['clusters'] ?? [])],
+      clusters: [{ cluster: other, name: '{{other}}' }, ...(own['clusters'] ?? [])],
       users: [{ name: 'a', user }, ...(own['users'] ?? [])],
     })
+      .replace(/(name|cluster): kubernetes$/gm, `$1: ${ours}`)
+      .replace('{{other}}', name)
       .replace('{{ca}}', base64(ca))
       .replace('{{certificate}}', base64(pair))
       .replace('{{key}}', base64(pair));
