@@ -1,4 +1,5 @@
 import type { ClusterRecord } from '../../cluster/record';
+import { readStaticPods } from '../../cluster/static-pods';
 import type { HostReader } from '../../engine/host';
 import { listed } from '../../engine/format';
 import { readText } from '../../hosts/ask';
@@ -16,11 +17,19 @@ export async function decryptionOf(
 ): Promise<{ readonly missing?: string; readonly unusable?: string }> {
   const secrets = await valuesIn(host, record, path, '/registry/secrets/kube-system/');
   if ('unusable' in secrets) return secrets;
-  const keys = missingKeys([...secrets.values()], await readText(host, ENCRYPTION_CONFIG));
+  const configuration = (await encryptionConfigOf(host)) ?? ENCRYPTION_CONFIG;
+  const keys = missingKeys([...secrets.values()], await readText(host, configuration));
   if (keys.length === 0) return {};
   return {
-    missing: `has Secrets that are encrypted with the key ${listed(keys)}, which ${ENCRYPTION_CONFIG} does not have any more`,
+    missing: `has Secrets that are encrypted with the key ${listed(keys)}, which ${configuration} does not have any more`,
   };
+}
+
+/** The file with the apiserver's encryption keys; undefined if it encrypts nothing. An operator may have set that up after the installation. */
+export async function encryptionConfigOf(host: HostReader): Promise<string | undefined> {
+  const [apiserver] = (await readStaticPods(host)).apiserver;
+  const path = apiserver?.flags.get('encryption-provider-config');
+  return path === undefined ? undefined : apiserver?.onHost(path);
 }
 
 /** The names of keys that values are encrypted with, and that a configuration lacks. A value begins with "k8s:enc:PROVIDER:v1:NAME:". */

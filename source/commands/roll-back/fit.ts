@@ -7,7 +7,7 @@ import { readText } from '../../hosts/ask';
 import { CLUSTER_CA, ETCD_CA } from '../../hosts/paths';
 import { APISERVER_KEY } from '../../kubernetes/master-files';
 import { filesOf, withFiles, type LostFile } from '../rebuild/lost-files';
-import { decryptionOf } from '../restore/encryption';
+import { decryptionOf, encryptionConfigOf } from '../restore/encryption';
 import { masterNamed, mastersIn } from '../restore/snapshot-masters';
 
 const LATER = 'Choose a later snapshot: `kube-el7-install snapshot list` shows those on this host.';
@@ -18,8 +18,8 @@ const LATER = 'Choose a later snapshot: `kube-el7-install snapshot list` shows t
  */
 export async function fitOf(host: HostReader, record: ClusterRecord, path: string): Promise<Findings> {
   const { settings, here } = record;
-  // A single master stores no files, and a hardened cluster encrypts them.
-  if (!storesFiles(record) || settings.hardened) {
+  // A single master stores no files, and encrypted ones cannot be read.
+  if (!storesFiles(record) || settings.hardened || (await encryptionConfigOf(host)) !== undefined) {
     const { missing, unusable } = await decryptionOf(host, record, path);
     if (unusable !== undefined) return fatal(`${path} cannot be used: ${unusable}`, LATER);
     if (missing !== undefined)

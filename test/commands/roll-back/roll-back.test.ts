@@ -115,6 +115,21 @@ describe('the check before a rollback', () => {
     expect(await findings(host)).toEqual([expect.stringMatching(/^fatal: An upgrade is not finished/)]);
   });
 
+  it('accepts a snapshot with Secrets that an operator has had encrypted', async () => {
+    const host = three().answer(
+      /^sh -c [^]*# Starts etcd with a copy/,
+      openedWith({ a: Buffer.from('k8s:enc:aescbc:v1:key1:x') }),
+    );
+    const record = await currentRecord(host);
+    const command = ['kube-apiserver', '--encryption-provider-config=/etc/kubernetes/enc/enc.yaml'];
+    host.put(
+      APISERVER_MANIFEST,
+      JSON.stringify({ kind: 'Pod', spec: { containers: [{ image: 'kube-apiserver', command }] } }),
+    );
+    host.put('/etc/kubernetes/enc/enc.yaml', '- name: key1\n');
+    expect(await fitOf(host, record, SNAPSHOT)).toMatchObject({ level: 'warning' });
+  });
+
   it('refuses a snapshot whose Secrets need a key that was removed', async () => {
     const host = three().answer(
       /^sh -c [^]*# Starts etcd with a copy/,
