@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import type { HostReader } from '../engine/host';
 import { quorumOf } from '../kubernetes/etcd-cluster';
 import { reasonIn } from '../engine/answer';
@@ -38,7 +39,33 @@ export async function compareHashes(
   const newest = await askAll(host, settings, masters);
   const revision = Math.min(...newest.flatMap(one => ('hash' in one ? [one.revision] : [])));
   const same = newest.every(one => !('hash' in one) || one.revision === revision);
-  return comparison(same ? newest : await askAll(host, settings, masters, revision), revision);
+  const compared = comparison(same ? newest : await askAll(host, settings, masters, revision), revision);
+  const drift = compared.silent.some(({ reason }) => OTHER_HISTORY.test(reason)) && drifted(newest);
+  // If anything has changed meanwhile, a member may only have been late.
+  return drift && isDeepStrictEqual(await askAll(host, settings, masters), newest) ? drift : compared;
+}
+
+const OTHER_START = 'its history starts at another revision';
+const OTHER_HISTORY = new RegExp(`${OTHER_START}|revision has been compacted`);
+
+/**
+ * Groups members by their latest state, if a quorum has the same one. The revision of a member with wrong data may have
+ * drifted so far that it has none in common with the others (etcd#13766, etcd#16106). Pure.
+ */
+function drifted(answers: readonly Answered[]): Comparison | undefined {
+  const hashes = answers.filter((one): one is MemberHash => 'hash' in one);
+  const stateOf = ({ revision, compacted, hash }: MemberHash): string => `${revision} ${compacted} ${hash}`;
+  const groups = [...new Set(hashes.map(stateOf))]
+    .map(state => hashes.filter(one => stateOf(one) === state))
+    .sort((one, other) => other.length - one.length);
+  const [largest = []] = groups;
+  const [first] = largest;
+  if (first === undefined || largest.length < quorumOf(answers.length)) return undefined;
+  return {
+    groups: groups.map(group => group.map(({ name }) => name)),
+    revision: first.revision,
+    silent: answers.filter(one => 'reason' in one),
+  };
 }
 
 type Answered = MemberHash | { readonly name: string; readonly reason: string };
@@ -95,9 +122,7 @@ export function comparison(answers: readonly Answered[], revision: number): Comp
     ...(comparable.length === 0 ? {} : { revision }),
     silent: [
       ...answers.flatMap(one => ('reason' in one ? [one] : [])),
-      ...hashes
-        .filter(one => one.compacted !== compacted)
-        .map(({ name }) => ({ name, reason: 'its history starts at another revision' })),
+      ...hashes.filter(one => one.compacted !== compacted).map(({ name }) => ({ name, reason: OTHER_START })),
     ],
   };
 }

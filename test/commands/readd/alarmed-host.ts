@@ -26,6 +26,8 @@ export class AlarmedHost extends ReaddHost {
   readonly databases = new Map<string, Database>();
   /** By hostname: the hash of a member's data. */
   readonly hashes = new Map<string, number>();
+  /** By hostname: the latest and the compact revision of a member that does not have the usual ones. */
+  readonly revisions = new Map<string, () => readonly [number, number]>();
   /** What was written, refused, or done to etcd, in order. */
   readonly deeds: string[] = [];
 
@@ -146,8 +148,15 @@ export class AlarmedHost extends ReaddHost {
     const name = this.#nameAt(args.join(' '));
     if (!this.runs(name))
       return { code: 1, stderr: 'Failed to get the hash of endpoint: context deadline exceeded\n' };
+    const [revision, compacted] = this.revisions.get(name)?.() ?? [4711, 4000];
+    if (Number(/--rev=(\d+)/.exec(args.join(' '))?.[1] ?? revision) <= compacted)
+      return {
+        code: 1,
+        stderr:
+          'Failed to get the hash of endpoint x (etcdserver: mvcc: required revision has been compacted)\n',
+      };
     const [memberId, hash] = [this.#idOf(name), this.hashes.get(name) ?? 0];
-    return `[{"Endpoint":"x","HashKV":{"header":{"member_id":${memberId},"revision":4711},"hash":${hash},"compact_revision":4000}}]\n`;
+    return `[{"Endpoint":"x","HashKV":{"header":{"member_id":${memberId},"revision":${revision}},"hash":${hash},"compact_revision":${compacted}}}]\n`;
   }
 
   #compact(): Answer {

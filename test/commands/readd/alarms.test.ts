@@ -195,6 +195,20 @@ describe('etcd members whose data differs', () => {
     },
   );
 
+  it.each([
+    [3000, 2900],
+    [4600, 3900],
+    [9000, 8000],
+  ])('are found if one has drifted to revision %i, compacted at %i', async (revision, compacted) => {
+    const host = corrupt();
+    host.revisions.set('master3', () => [revision, compacted]);
+    expect(await examine(host)).toMatchObject({ verdict: 'readd', readd: ['master3'] });
+    // A member that is catching up is not replaced.
+    let reached = revision;
+    host.revisions.set('master3', () => [(reached += 1), compacted]);
+    expect((await examine(host))?.readd).toEqual([]);
+  });
+
   it('are repaired by a second run if the first one is killed', () => killedAnywhere(corrupt));
 
   it('are left unchanged if no majority agrees, and each data set is named', async () => {
