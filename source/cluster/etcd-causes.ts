@@ -144,7 +144,7 @@ export const CAUSES: readonly EtcdCause[] = [
   },
   {
     pattern:
-      /proto: (?:Record|HardState|Entry|Snapshot|Metadata)\b|proto: (?:wrong wireType|illegal tag|integer overflow|illegal wireType)|slice bounds out of range(?!.*, in (?:bb?olt|mvcc|backend)$)/i,
+      /proto: (?:Record|HardState|Entry|Snapshot|Metadata)\b|proto: (?:wrong wireType|illegal tag|integer overflow|illegal wireType)|makeslice.*, in wal$|slice bounds out of range(?!.*, in (?:bb?olt|mvcc|backend)$)/i,
     code: 'etcd-log-damaged',
     common: true,
     what: 'its log is damaged',

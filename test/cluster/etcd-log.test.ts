@@ -223,6 +223,7 @@ describe('the cause of an etcd failure', () => {
       'go.etcd.io/etcd/server/v3/wal.(*decoder).decodeRecord(0xc0)',
       'etcd-log-damaged',
     ],
+    ['makeslice: len out of range', 'go.etcd.io/etcd/wal.(*decoder).decodeRecord(0xc0)', 'etcd-log-damaged'],
     ['index out of range', 'go.etcd.io/etcd/embed.(*Etcd).serve(0xc0)', 'etcd-ended'],
   ])('is recognized from the stack frame of a Go runtime error: %s in %s', (error, frame, code) => {
     const trace = [

@@ -17,6 +17,16 @@ describe('a line that a healthy program logs', () => {
     expect(await withEvidence(host, failure, [])).toEqual(failure);
   });
 
+  it("is no cause: an error from the kubelet's start, long before the failure", async () => {
+    const old =
+      'E1130 12:57:50.470000 1 reflector.go:138] dial tcp 10.0.0.100:6443: connect: no route to host';
+    const host = new FakeHost().answer(/^journalctl/, ({ args }) =>
+      args.includes('--since=-2min') ? '' : old,
+    );
+    const failure = { code: 'timed-out', message: 'It took too long.' };
+    expect(await withEvidence(host, failure, [])).toEqual(failure);
+  });
+
   it('is no fault of the registry: a port scan of etcd', () => {
     const error = 'tls: first record does not look like a TLS handshake';
     expect(
