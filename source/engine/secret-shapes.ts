@@ -11,7 +11,7 @@ const SECRET_NAME = new RegExp(
 );
 /** Names that only refer to a secret: its path, name, duration or type. */
 const ABOUT_SECRET =
-  /(?:file|path|dir|directory|stdin|name|names|ttl|expiration|duration|mode|modes|type|kind|url|urls|issuer|audiences?|size|count|enabled?|controllers?|hash|hashes|usages?|refs?)$|^-*(?:enable|disable|use)[-_]|^(?:automount|enable)[A-Z]|authorization[-_.]?(?:mode|webhook)|authentication|(?:reject|rotate|delete)[-_]|token[-_](?!secret|pass|value|key|r[ow]$|\d+$)/i;
+  /(?:file|path|dir|directory|stdin|name|names|ttl|expiration|duration|mode|modes|type|kind|url|urls|issuer|audiences?|size|count|enabled?|controllers?|hash|hashes|usages?|refs?)$|^-*(?:enable|disable|use)[-_]|^(?:automount|enable)[A-Z]|authorization[-_.]?(?:mode|webhook)|authentication(?!.*(?:password|passwd|secret|token|key)$)|(?:reject|rotate|delete)[-_]|token-(?!secret|pass|value|key|r[ow]$|\d+$)|token_(?:ids?|endpoint|uri|header|length|timeout|expir\w+|lifetime|interval)$/i;
 
 /** The same in the middle of a name, as in userPin. */
 const SECRET_PART = /[a-z](?:Pin|PIN|Otp|OTP)(?:Code|Value)?$/;

@@ -81,3 +81,19 @@ it('recognizes PIN and OTP as words of a name, but not inside other words', () =
     false,
   ]);
 });
+
+it('takes a name for a secret even if it has a word that also occurs in harmless names', () => {
+  const secret = [
+    'AUTHENTICATION_PASSWORD',
+    'spring.ldap.authentication.password',
+    'ACCESS_TOKEN_PROD',
+    'GITHUB_TOKEN_CI',
+  ];
+  const harmless = [
+    'authentication-kubeconfig',
+    'token-id',
+    'enable-bootstrap-token-auth',
+    'skip-token-print',
+  ];
+  expect([...secret, ...harmless].filter(isSecretName)).toEqual(secret);
+});
