@@ -94,7 +94,7 @@ export async function ownAddress(
     if (found !== undefined) return found;
   }
   // Several addresses prove nothing: on EL7, a hostname that no other source knows resolves to all of the host's addresses (nss-myhostname).
-  const routed = known((await readRoute(host, ANYWHERE)).source, 'the default route');
+  const routed = known((await readRoute(host, ANYWHERE)).source, DEFAULT_ROUTE);
   const others = candidates.filter(({ address }) => address !== routed?.address);
   const isShared = routed?.address === SHARED && others.length > 0 && (await isVirtualBox(host));
   if (routed !== undefined && !isShared) return routed;
@@ -105,6 +105,9 @@ export async function ownAddress(
     : { candidates: rest };
 }
 
+/** The origin of an address that is only a guess. */
+export const DEFAULT_ROUTE = 'the default route';
+
 /** The address of each machine of VirtualBox, and so of Vagrant, behind its NAT, where they do not reach each other. */
 const SHARED = '10.0.2.15';
 
@@ -113,7 +116,7 @@ async function isVirtualBox(host: HostReader): Promise<boolean> {
 }
 
 /** Reserved for documentation (RFC 5737): looking up its route sends no packets. */
-const ANYWHERE = '192.0.2.1';
+export const ANYWHERE = '192.0.2.1';
 
 /** An additional address: a secondary one in its network, or a VIP with its own network. */
 function isBeside(one: Assigned, all: readonly Assigned[]): boolean {

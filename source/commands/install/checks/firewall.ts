@@ -2,7 +2,7 @@ import { check, fatal, ok, warning, type Check, type Findings } from '../../../e
 import type { HostReader } from '../../../engine/host';
 import { ask, lines, readUnit } from '../../../hosts/ask';
 import type { Settings } from '../../../inputs/settings';
-import { missingRules, readFirewall } from '../prepare/firewalld';
+import { cardsLeftClosed, missingRules, readFirewall } from '../prepare/firewalld';
 
 /**
  * The chains that the cluster's packets pass, each with a pattern for a rule's interface, which may be the cluster's.
@@ -106,11 +106,20 @@ async function filter(host: HostReader, settings: Settings, saved: string): Prom
     const state = await ask(host, 'firewall-cmd', ['--state']);
     if (state.code !== 0) return silent(state.stderr);
     const missing = missingRules(settings, await readFirewall(host, settings));
-    if (missing.length === 0) return ok('firewalld is active, and everything needed is open');
-    return warning(
-      `firewalld is active; it will be configured to allow ${[...new Set(missing.map(rule => rule.opens))].join(', ')}`,
-      'No action is needed if your policy permits that. Otherwise, do not install on this host.',
-    );
+    return [
+      missing.length === 0
+        ? ok('firewalld is active, and everything needed is open')
+        : warning(
+            `firewalld is active; it will be configured to allow ${[...new Set(missing.map(rule => rule.opens))].join(', ')}`,
+            'No action is needed if your policy permits that. Otherwise, do not install on this host.',
+          ),
+      (await cardsLeftClosed(host, settings)).map(({ device, address }) =>
+        warning(
+          `the ports stay closed on ${device} (${address}), which is in another zone than the default route`,
+          'If this host reaches the masters there, set NODE_SUBNET to that network.',
+        ),
+      ),
+    ];
   }
   if (firewalld.file === 'enabled') {
     return warning(

@@ -7,6 +7,7 @@ import type { HostReader } from '../../../engine/host';
 import { readText, readUnit } from '../../../hosts/ask';
 import { readAddresses, readNeighbours, readRoute } from '../../../hosts/ip';
 import { KEEPALIVED } from '../../../hosts/paths';
+import { ANYWHERE } from '../../../inputs/own-address';
 import type { Vip } from '../../../inputs/settings';
 import { probeTcp, pings } from './probe-tcp';
 
@@ -38,10 +39,13 @@ export async function ownerOf(
     if (entry === undefined) return { kind: 'nobody' };
     const { hardware, state } = entry;
     if (['REACHABLE', 'PERMANENT', 'NOARP'].includes(state)) {
+      // The owner of a VIP answers for its own address, too.
+      const others = entries.filter(one => one.address !== address && one.hardware === hardware);
+      const { gateway } = others.length === 1 ? await readRoute(host, ANYWHERE) : {};
       return {
         kind: 'somebody',
         hardware,
-        forOthers: entries.some(one => one.address !== address && one.hardware === hardware),
+        forOthers: others.length > 1 || others.some(one => one.address === gateway),
       };
     }
     if (state === 'FAILED' && (before === 'FAILED' || before === 'INCOMPLETE')) return { kind: 'nobody' };

@@ -2,8 +2,8 @@ import { run, type Change, revert } from '../../../engine/change';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
 import { ask, lines, readUnit } from '../../../hosts/ask';
-import { readAddresses, readRoute } from '../../../hosts/ip';
-import { assignedTo, cardOf, isIn, isInside, type Own } from '../../../inputs/own-address';
+import { readAddresses, readRoute, type Assigned } from '../../../hosts/ip';
+import { assignedTo, cardOf, DEFAULT_ROUTE, isIn, isInside, type Own } from '../../../inputs/own-address';
 import type { Settings } from '../../../inputs/settings';
 
 type Where = 'now' | 'at boot';
@@ -61,6 +61,16 @@ async function zonesOf(host: HostReader, settings: Settings): Promise<readonly s
     ...(await zonesFrom(host, hosts)),
   ];
   return [...new Set(found)];
+}
+
+/** The other interfaces whose zones are not opened, if only the default route suggests which one the cluster uses. A kubelet later chooses by its route to the API. */
+export async function cardsLeftClosed(host: HostReader, settings: Settings): Promise<readonly Assigned[]> {
+  const card = await cardOf(host, settings);
+  if (!('from' in card) || card.from !== DEFAULT_ROUTE) return [];
+  const others = (await assignedTo(host)).filter(({ device }) => device !== card.device);
+  const opened = others.length === 0 ? [] : await zonesOf(host, settings);
+  const zones = await Promise.all(others.map(({ device }) => zoneOf(host, device)));
+  return others.filter((_, at) => ![...opened, 'trusted'].includes(zones[at] ?? ''));
 }
 
 /**

@@ -27,6 +27,7 @@ function free(files: ConstructorParameters<typeof FakeHost>[0] = {}): FakeHost {
     .answer('ip -4 -o addr show', '1: lo    inet 127.0.0.1/8\n2: eth0    inet 10.0.0.1/24 scope global\n')
     .answer(/^ping -c 1 -W 1 /, { code: 1 })
     .answer('ip -4 neigh show', neighbours())
+    .answer('ip -4 -o route get 192.0.2.1', '192.0.2.1 via 10.0.0.254 dev eth0 src 10.0.0.1\n')
     .answer('ip -4 -o route get 10.0.0.100', '10.0.0.100 dev eth0 src 10.0.0.1 uid 0 \\    cache \n')
     .respond(/^https:\/\/10\.0\.0\.100:6443\//, UNREACHABLE);
 }
@@ -113,6 +114,11 @@ describe('vip', () => {
 
   it.each([
     ['a host that drops everything', 'lladdr 52:54:00:00:00:09 REACHABLE', 'fatal'],
+    [
+      'a host whose own address is known, too',
+      'lladdr 52:54:00:00:00:09 REACHABLE\n10.0.0.9 dev eth0 lladdr 52:54:00:00:00:09 STALE',
+      'fatal',
+    ],
     ['a router that answers for every address', 'lladdr 52:54:00:00:00:fe REACHABLE', 'warning'],
     [
       'one that was there some time ago, and nobody tells of any more',
