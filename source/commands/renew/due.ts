@@ -236,7 +236,13 @@ export async function whyNotFromHere(
   if ('error' in etcd) return `its etcd does not answer (${etcd.error})`;
   const renewed = [...CERTIFICATE_PLACES.map(({ path }) => path), ...CONTROL_PLANE_MANIFESTS];
   const changed = report.changed.filter(path => renewed.includes(path));
-  return changed.length === 0
-    ? undefined
-    : `files on it differ from those that the cluster stores for it (${changed.join(', ')})`;
+  return changed.length === 0 ? undefined : `${EDITED} (${changed.join(', ')})`;
+}
+
+const EDITED = 'files on it differ from those that the cluster stores for it';
+
+/** What to do if edited files are the reason from `whyNotFromHere`; undefined for other reasons. */
+export function editedFix(reason: string): string | undefined {
+  if (!reason.startsWith(EDITED)) return undefined;
+  return 'To keep an edit of a manifest, make it on the master where the cluster was installed, and run the installer there: it stores the edit for all masters. Then move the files away, on one master at a time: the stored ones are put back.';
 }

@@ -16,7 +16,7 @@ import { askNodes, isHeard, nodeReady, refusalOf } from '../../kubernetes/master
 import { compareVersions, factsFor } from '../../versions/table';
 import { judge } from '../install/checks/kubelet-flags';
 import { readFlags, SYSCONFIG } from '../install/prepare/kubelet-arguments';
-import { whyNotFromHere } from '../renew/due';
+import { editedFix, whyNotFromHere } from '../renew/due';
 import { lostManifests, readKept } from './steps/backup';
 import { kubeletOf } from './target';
 import type { Upgrade } from './upgrade';
@@ -93,12 +93,19 @@ export function mastersWell(settings: Settings): Check {
             `the upgrade does not wait for ${master.hostname}: ${fault}`,
             leftFix(master, settings, record.settings),
           )
-        : fatal(
-            `${master.hostname} is not healthy: ${fault}`,
-            'See kube-el7-install doctor, and repair it before the upgrade.',
-          );
+        : notWell(master, fault);
     });
   });
+}
+
+function notWell({ hostname }: Master, fault: string): Finding {
+  const fix = editedFix(fault);
+  return fix === undefined
+    ? fatal(
+        `${hostname} is not healthy: ${fault}`,
+        'See kube-el7-install doctor, and repair it before the upgrade.',
+      )
+    : fatal(`${hostname} cannot be upgraded: ${fault}`, fix);
 }
 
 /** What is wrong with a master's etcd, apiserver or node; undefined if nothing is. */

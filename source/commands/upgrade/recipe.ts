@@ -42,7 +42,7 @@ export const upgradeRecipe: Recipe = {
       return host === undefined ? [] : [ssh(host, node, [ownSettings, theirPackages, keptFlags(settings)])];
     });
     const here = [
-      ...[mastersWell(settings), ownFlags, lostPlugins(settings), removedApis(settings)],
+      ...[mastersWell(settings), ownFlags, ownSettings, lostPlugins(settings), removedApis(settings)],
       ...[masterNames(settings), keptFlags(settings), upgradeSpace, packages(settings), images(settings)],
     ];
     return [root, otherRun, noRotation, ...here, ...there];

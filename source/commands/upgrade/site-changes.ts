@@ -12,13 +12,14 @@ import { ownKubectl } from '../install/steps/join-other';
 import { apiAccess } from '../../cluster/access';
 import { askApi, items, LONG_LIST, type Metadata } from '../../kubernetes/api';
 import { apiHost } from './steps/backup';
+import { readKept } from './steps/backup';
 
 /** What kubeadm writes by itself, of 1.10 to 1.26 (cmd/kubeadm/app/phases/controlplane/manifests.go). */
 const OF_KUBEADM = new Set(
   `address admission-control advertise-address allocate-node-cidrs allow-privileged authentication-kubeconfig
   authorization-kubeconfig authorization-mode bind-address client-ca-file cluster-cidr cluster-name cluster-signing-cert-file
   cluster-signing-key-file controllers enable-admission-plugins enable-bootstrap-token-auth endpoint-reconciler-type etcd-cafile
-  etcd-certfile etcd-keyfile etcd-servers feature-gates insecure-port kubeconfig kubelet-client-certificate kubelet-client-key
+  etcd-certfile etcd-keyfile etcd-servers insecure-port kubeconfig kubelet-client-certificate kubelet-client-key
   kubelet-preferred-address-types leader-elect node-cidr-mask-size port proxy-client-cert-file proxy-client-key-file
   requestheader-allowed-names requestheader-client-ca-file requestheader-extra-headers-prefix requestheader-group-headers
   requestheader-username-headers root-ca-file secure-port service-account-issuer service-account-key-file
@@ -26,9 +27,10 @@ const OF_KUBEADM = new Set(
   tls-private-key-file use-service-account-credentials`.split(/\s+/),
 );
 
-/** Flags to whose value others are often added. */
+/** Flags whose value sites often change. */
 const VALUES: Readonly<Record<string, string>> = {
   'authorization-mode': 'Node,RBAC',
+  'bind-address': '127.0.0.1',
   'enable-admission-plugins': 'NodeRestriction',
 };
 
@@ -95,6 +97,9 @@ export function lostPlugins({ kubeVersion }: Settings): Check {
 export const ownSettings = check('own-settings', "The kubelet's settings", async host => {
   const { stdout: version } = await ask(host, 'kubelet', ['--version']);
   const name = factsFor(/v([\d.]+)/.exec(version)?.[1] ?? '')?.kubeletConfig ?? '';
+  // kubeadm replaces the file long before the kubelet is upgraded.
+  if ((await readKept(host)) !== undefined)
+    return ok('this upgrade has started here, and has saved the earlier ones');
   const [here, answer] = await Promise.all([
     readText(host, KUBELET_CONFIG),
     host.query(ownKubectl('get', 'configmap', name, '--namespace=kube-system', '--output=json')),

@@ -23,6 +23,9 @@ beforeAll(async () => {
 it.each([
   ['--tls-cert-file=x', 'ok'],
   ['--service-node-port-range=1-65535', 'warning'],
+  ['--feature-gates=RemoveSelfLink=false', 'warning'],
+  ['--bind-address=0.0.0.0', 'warning'],
+  ['--bind-address=127.0.0.1', 'ok'],
   ['--enable-admission-plugins=NodeRestriction,PodSecurityPolicy', 'warning'],
   ['--encryption-provider-config=/etc/kubernetes/x.yaml', 'fatal'],
   ['--audit-log-path=/x', 'ok'],
