@@ -62,13 +62,15 @@ export function newestOf(running: readonly Running[]): Running | undefined {
 /** The masters that an unfinished upgrade has left with an older apiserver, and the latest version; undefined if there are none. */
 export async function notUpgraded(
   host: HostReader,
-  here: Master,
+  { here, masters }: { readonly here: Master; readonly masters: readonly Master[] },
 ): Promise<{ readonly hostnames: readonly string[]; readonly version: string } | undefined> {
   const path = '/api/v1/namespaces/kube-system/pods?labelSelector=component%3Dkube-apiserver';
   const pods = (items(await askApi(host, apiAccess(here), path)) ?? []) as readonly Pod[];
-  const running = pods.flatMap(
-    ({ spec }) => at(spec?.nodeName ?? '', tagOf(spec?.containers[0]?.image ?? '')) ?? [],
-  );
+  // Any kubelet can create a pod with that label.
+  const running = masters.flatMap(({ hostname }) => {
+    const pod = pods.find(({ spec }) => spec?.nodeName === hostname);
+    return at(hostname, tagOf(pod?.spec?.containers[0]?.image ?? '')) ?? [];
+  });
   const version = newestOf(running)?.version ?? '';
   const hostnames = running.filter(one => one.version !== version).map(({ where }) => where);
   return hostnames.length === 0 ? undefined : { hostnames, version };

@@ -1,3 +1,4 @@
+import { isIPv4 } from 'node:net';
 import * as v from 'valibot';
 import type { Question } from '../engine/change';
 import { Failure } from '../engine/failure';
@@ -73,8 +74,9 @@ export async function askNode(host: HostReader, access: ApiAccess, name: string)
 /** The address of a node: the recorded one if the node has it (kubernetes pkg/kubelet/nodestatus/setters.go, NodeAddress), otherwise its first IPv4 address. */
 export function internalAddress(node: Node, known: string): string | undefined {
   const all = (node.status.addresses ?? []).filter(({ type }) => type === 'InternalIP');
+  // The apiserver accepts any text here, and it may end up in a command.
   const addresses = all.map(({ address }) => address);
-  return addresses.includes(known) ? known : addresses.find(address => !address.includes(':'));
+  return addresses.includes(known) ? known : addresses.find(address => isIPv4(address));
 }
 
 /** Whether a node's kubelet reports. If it stops, the cluster shows the last state for 40 s, then Unknown (kube-controller-manager --node-monitor-grace-period). */

@@ -1,6 +1,9 @@
 import { expect, it } from 'vitest';
+import { notUpgraded } from '../../source/cluster/control-plane-version';
 import { automaticRenewals, RENEWAL_ANNOTATION } from '../../source/cluster/renewals';
+import { logCauseOf } from '../../source/commands/readd/diagnosis/conditions';
 import { printResult } from '../../source/commands/run/process-context';
+import { internalAddress } from '../../source/kubernetes/master-node';
 import { given } from '../commands/run/ports';
 import { FakeHost } from '../support/fake-host';
 
@@ -16,6 +19,37 @@ it("a worker's annotation is not taken for a renewal", async () => {
 
 it("escape codes in a node's text do not reach the terminal", () => {
   let printed = '';
-  printResult(given, { print: text => (printed += text) }, {}, ['worker1  v1.20.2\x1b[2J\x1b]0;x\x07']);
-  expect(printed).toBe('worker1  v1.20.2\n');
+  printResult(given, { print: text => (printed += text) }, {}, ['worker1  v1.20.2\x1b[2J\x1b]0;x\x07\ra\nb']);
+  expect(printed).toBe('worker1  v1.20.2 a b\n');
+});
+
+it("a node's address is used only if it is one", () => {
+  const addresses = [{ type: 'InternalIP', address: '10.0.0.9 $(reboot)' }];
+  expect(internalAddress({ ...node('worker1'), status: { addresses } }, '')).toBeUndefined();
+});
+
+const answer = (body: object) => ({ status: 200, headers: {}, roundTripMs: 1, body: JSON.stringify(body) });
+
+it("a worker's pod is not taken for an apiserver", async () => {
+  const pod = (nodeName: string, tag: string) => ({
+    spec: { nodeName, containers: [{ image: `x:${tag}` }] },
+  });
+  const items = [pod('master1', 'v1.20.2'), pod('worker1', 'v9.9.9')];
+  const host = new FakeHost().respond(/pods/, answer({ items }));
+  expect(await notUpgraded(host, { here, masters: [here] })).toBeUndefined();
+});
+
+it.each([
+  ['master2', 'etcd-log-damaged'],
+  ['worker1', undefined],
+])("the log of a pod with the name of master2's etcd on %s gives the cause %s", async (nodeName, code) => {
+  const host = new FakeHost()
+    .answer(/ logs etcd-cluster-master2 /, '')
+    .answer(/ logs etcd-init-master2 /, 'panic: walpb: crc mismatch\n')
+    .respond(/pods\/etcd-init-master2$/, answer({ spec: { nodeName } }));
+  const ready = { ...node('master2'), status: { conditions: [{ type: 'Ready', status: 'True' }] } };
+  const second = { hostname: 'master2', address: '10.0.0.2' };
+  expect((await logCauseOf(host, here, second, { answer: { healthy: false }, node: ready }))?.code).toBe(
+    code,
+  );
 });

@@ -213,7 +213,7 @@ export async function whySkipped(
 ): Promise<string | undefined> {
   const reason = await whyNotFromHere(host, renewal, master);
   if (reason !== undefined || renewal.choice.rotation !== undefined) return reason;
-  const old = await notUpgraded(host, renewal.here);
+  const old = await notUpgraded(host, renewal);
   return old?.hostnames.includes(master.hostname) === true
     ? `it has not been upgraded to v${old.version} yet`
     : undefined;

@@ -96,5 +96,9 @@ export function printResult(
   found: object,
   lines: readonly string[],
 ): void {
-  print(output === 'json' ? `${JSON.stringify(found)}\n` : `${lines.map(clean).join('\n')}\n`);
+  print(
+    output === 'json'
+      ? `${JSON.stringify(found)}\n`
+      : `${lines.map(line => clean(line.replace(/[\r\n]/g, ' '))).join('\n')}\n`,
+  );
 }

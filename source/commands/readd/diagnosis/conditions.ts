@@ -1,3 +1,4 @@
+import { apiAccess } from '../../../cluster/access';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ExaminedMember, MemberCondition } from '../../../cluster/diagnosis';
 import type { MemberAnswer } from '../../../cluster/etcd-answers';
@@ -7,7 +8,7 @@ import { compareHashes, majorityOf, type Comparison } from '../../../cluster/has
 import type { ClusterRecord } from '../../../cluster/record';
 import type { HostReader } from '../../../engine/host';
 import type { Master } from '../../../inputs/master';
-import type { Node } from '../../../kubernetes/api';
+import { askApi, type Node, type Pod } from '../../../kubernetes/api';
 import { fullnessText, memberOf, type EtcdMember, type EtcdAlarm } from '../../../kubernetes/etcd-cluster';
 import { type MasterReport, isReady } from '../../../kubernetes/master-node';
 import { attemptOf, type EtcdTurn } from '../../../kubernetes/master-secret';
@@ -253,8 +254,14 @@ export async function logCauseOf(
   if (answer.healthy) return undefined;
   if (hostname === here.hostname) return answer.roundTripMs === undefined ? ownLogCause(host) : undefined;
   if (node === undefined || !isReady(node)) return undefined;
-  const logs = await Promise.all(PODS.map(pod => podLog(host, staticPodOf(pod, hostname), TAIL)));
-  return logs.map(etcdLogCause).find(logCause => logCause !== undefined);
+  const causes = PODS.map(pod => staticPodOf(pod, hostname)).map(async name => {
+    const logCause = etcdLogCause(await podLog(host, name, TAIL));
+    const pod =
+      logCause && (await askApi(host, apiAccess(here), `/api/v1/namespaces/kube-system/pods/${name}`));
+    // Any kubelet can create a pod with a name that is free.
+    return pod?.kind === 'found' && (pod.body as Pod).spec?.nodeName !== hostname ? undefined : logCause;
+  });
+  return (await Promise.all(causes)).find(logCause => logCause !== undefined);
 }
 
 /** A restarted etcd gets about five seconds to exit again. */
