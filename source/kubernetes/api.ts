@@ -183,6 +183,7 @@ export interface Node {
     readonly conditions?: readonly StatusCondition[];
     readonly nodeInfo?: {
       readonly kubeletVersion?: string;
+      readonly operatingSystem?: string;
       /** "docker://20.10.24" */
       readonly containerRuntimeVersion?: string;
     };

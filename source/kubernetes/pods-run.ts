@@ -8,7 +8,7 @@ export interface Workload {
 }
 
 /** How to recognize its pods: by the name that the controllers generate (that of a Deployment's ReplicaSet ends in a hash). */
-function isOwn({ kind, name }: Workload, { name: own, generateName = '' }: Metadata): boolean {
+export function isOwn({ kind, name }: Workload, { name: own, generateName = '' }: Metadata): boolean {
   switch (kind) {
     case 'DaemonSet':
       return generateName === `${name}-`;

@@ -1,14 +1,12 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { apiAccess } from '../../cluster/access';
 import { authoritiesOn, commonPhase, rotationPhase, type Phase, trustMark } from '../../cluster/authorities';
-import { notUpgraded } from '../../cluster/control-plane-version';
 import { readRecord, storesFiles, type ClusterRecord } from '../../cluster/record';
 import { fatal } from '../../engine/check';
 import type { FailureReport } from '../../engine/failure';
 import type { HostReader } from '../../engine/host';
 import { sequence, stageSequence } from '../../engine/schedule';
 import type { Stage, Step } from '../../engine/step';
-import { listed, stamp } from '../../engine/format';
+import { stamp } from '../../engine/format';
 import {
   ADMIN_CONF,
   ADMIN_KUBECONFIG,
@@ -19,7 +17,6 @@ import {
 } from '../../hosts/paths';
 import type { Master } from '../../inputs/master';
 import type { Arguments, Recipe, Work } from '../../installer';
-import { askNodes, isReady } from '../../kubernetes/master-node';
 import { MARK_ANNOTATION, markingScript, withMark } from '../../kubernetes/renewal-mark';
 import { otherRun } from '../install/checks/other-run';
 import { root } from '../install/checks/root';
@@ -29,13 +26,13 @@ import { summarize } from '../install/summary';
 import { keepalivedRestarts } from '../readd/check';
 import { recordedSettings } from '../readd/recipe';
 import { authorities, clock } from '../renew/check';
-import { whyNotFromHere } from '../renew/due';
 import { renewControlPlane, renewEnd } from '../renew/steps/control-plane';
 import { restartEtcd } from '../renew/steps/etcd-pod';
 import { renewFiles, renewStored } from '../renew/steps/others';
 import { renewOwn, ROTATING } from '../renew/steps/own';
 import { NO_RECORD, renewalOn } from '../renew/recipe';
 import { clients, namespacesBehind, restartText } from './clients';
+import { reachedNodes } from './nodes';
 import { type Rotation, aheadOf } from './rotation';
 import { hasNextStarted, rotateAuthorities, rotateEnd } from './steps/authorities';
 import { rotateKeepalived } from './steps/keepalived';
@@ -95,25 +92,6 @@ export async function rotationWork(host: HostReader, args: Arguments): Promise<W
   return workOf(host, next, rotationStages(next));
 }
 
-/** All nodes, if each of them can be given other CAs now. */
-async function reachedNodes(host: HostReader, { here, settings }: ClusterRecord) {
-  const nodes = await askNodes(host, apiAccess(here));
-  if (nodes === undefined) return SILENT;
-  const away = nodes.filter(node => !isReady(node)).map(({ metadata }) => metadata.name);
-  if (away.length > 0) return nodesAway(away);
-  for (const other of settings.others) {
-    const reason = await whyNotFromHere(host, { here }, other);
-    if (reason !== undefined) return masterAway(other.hostname, reason);
-  }
-  const old = await notUpgraded(host, here);
-  if (old === undefined) return nodes;
-  return {
-    code: 'rotation-waits',
-    message: `The upgrade to v${old.version} has not finished on ${listed(old.hostnames)}.`,
-    hint: `Nothing was changed. Run \`kube-el7-install upgrade ${old.version}\` first.`,
-  };
-}
-
 /** Whether something is left to do in a run that was interrupted, or for a node that has joined since. */
 async function isPending(host: HostReader, stages: readonly Stage[]): Promise<boolean> {
   for (const one of stages.flatMap(({ steps }) => steps)) {
@@ -142,7 +120,7 @@ function workOf(host: HostReader, rotation: Rotation, stages: readonly Stage[]):
 
 /** The installation wrote root's kubeconfig, and the cluster does not store it. */
 function rootKubeconfig({ hostname }: Master): string {
-  return `Root's kubeconfig on ${hostname} was not changed. Run there: cp ${ADMIN_CONF} ${ADMIN_KUBECONFIG}`;
+  return `Root's kubeconfig on ${hostname} was not changed. Run there: cp --backup=numbered ${ADMIN_CONF} ${ADMIN_KUBECONFIG}. Other clusters that you had added stay in the backup.`;
 }
 
 const RERUN_HINT = 'kube-el7-install certs rotate-ca';
@@ -151,6 +129,7 @@ const BEFORE: Readonly<Record<Phase, readonly string[]>> = {
   trust: [
     'Run 1 of 3: new CAs are trusted beside the old ones, which still sign.',
     "It replaces the CAs of the cluster, of etcd and of the front proxy. Tiller's CAs and those that you created yourself are not changed.",
+    'Somebody who has the key of an old CA and reaches the API or etcd can read the new keys. Keep them out until run 3 is complete.',
   ],
   sign: ['Run 2 of 3: the new CAs sign all certificates again. The old ones are still trusted.'],
   end: [
@@ -181,33 +160,11 @@ function refusal(refused: FailureReport): Work {
   return { stages: [], refused, notes: [refused.message] };
 }
 
-const SILENT: FailureReport = {
-  code: 'cluster-silent',
-  message: 'The apiserver on this host does not answer, and CAs are replaced only while everything works.',
-  hint: 'Nothing was changed. See kube-el7-install doctor.',
-};
-
 const FOREIGN: FailureReport = {
   code: 'ca-foreign',
   message: `A file of a CA on this host, such as ${CLUSTER_CA.certPath}, has no certificate, or several that this installer has not put there.`,
   hint: 'Nothing was changed. Leave one certificate in each: the CA that signs. Or replace these CAs by hand: see "Manual Rotation of CA Certificates" in the Kubernetes documentation.',
 };
-
-function masterAway(hostname: string, reason: string): FailureReport {
-  return {
-    code: 'rotation-waits',
-    message: `${hostname} cannot receive the new CAs: ${reason}.`,
-    hint: `Nothing was changed. Repair ${hostname}, or replace it (kube-el7-install readd-member), and run the same command again.`,
-  };
-}
-
-function nodesAway(names: readonly string[]): FailureReport {
-  return {
-    code: 'rotation-waits',
-    message: `${listed(names)}: not Ready. Each node must receive the CAs, or it loses access to the cluster.`,
-    hint: 'Nothing was changed. Start these nodes, or delete them (kubectl delete node) and join them again later. Then run the same command again.',
-  };
-}
 
 /**
  * One of the three phases in Kubernetes' page on the manual rotation of CA certificates. Each renews the certificates:

@@ -105,7 +105,11 @@ export class RotateHost extends RenewHost {
         const { spec } = this.objects.get(PROXY) as { readonly spec: { readonly template: object } };
         const { metadata } = spec.template as { readonly metadata: object };
         const pod = { ...metadata, name: 'kube-proxy-x', generateName: 'kube-proxy-' };
-        return answer({ items: [{ metadata: pod, spec: { nodeName: 'master1' } }] });
+        // A site's own workload, which nothing restarts.
+        const similar = { name: 'coredns-autoscaler-5f-x', generateName: 'coredns-autoscaler-5f-' };
+        return answer({
+          items: [pod, similar].map(one => ({ metadata: one, spec: { nodeName: 'master1' } })),
+        });
       })
       .respond(/component%3Detcd/, ({ url }) => {
         const mark = this.#etcdMark(/nodeName%3D(master\d)/.exec(url)?.[1] ?? '');
@@ -251,9 +255,10 @@ export class RotateHost extends RenewHost {
   }
 
   #annotate(args: readonly string[]): object {
-    if (args.includes('--all')) this.told.clear();
-    const value = args.at(-1)?.split('=')[1] ?? '';
-    for (const name of args.filter(one => this.nodes.has(one))) this.told.set(name, value);
+    const value = args.at(-1)?.split('=')[1];
+    for (const name of args.filter(one => this.nodes.has(one)))
+      if (value === undefined) this.told.delete(name);
+      else this.told.set(name, value);
     return {};
   }
 

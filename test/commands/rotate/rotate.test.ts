@@ -186,6 +186,24 @@ describe('CAs are replaced', () => {
     expect(await rotationPhase(cluster(), marked('worker1'), MASTERS)).toBeUndefined();
   });
 
+  it('only without edited manifests, and the hint keeps the edit', async () => {
+    const host = cluster();
+    host.edited.set('master2', ['/etc/kubernetes/manifests/kube-apiserver.yaml']);
+    const { refused } = await rotationWork(host, { command: 'certs rotate-ca' } as Arguments);
+    expect(refused?.hint).toContain('it stores the edit for all masters');
+  });
+
+  it('only without a node that runs Windows', async () => {
+    const status = {
+      conditions: [{ type: 'Ready', status: 'True' }],
+      nodeInfo: { operatingSystem: 'windows' },
+    };
+    const body = JSON.stringify({ items: [{ metadata: { name: 'win1' }, status }] });
+    const host = cluster().respond(/v1\/nodes$/, { status: 200, headers: {}, roundTripMs: 1, body });
+    const { refused } = await rotationWork(host, { command: 'certs rotate-ca' } as Arguments);
+    expect(refused?.message).toMatch(/^win1: .* Windows/);
+  });
+
   it('only if all nodes are Ready, because an absent node would lose access', async () => {
     const host = cluster();
     host.away.add('worker1');

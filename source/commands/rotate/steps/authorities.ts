@@ -16,7 +16,7 @@ import { step, type Step } from '../../../engine/step';
 import { readText } from '../../../hosts/ask';
 import { CLUSTER_CA, CLUSTER_SIGNER, PKI, RENEWAL, type Pair } from '../../../hosts/paths';
 import { runKubectl } from '../../../kubernetes/api';
-import { askNodes } from '../../../kubernetes/master-node';
+import { askNodes, ofMasters } from '../../../kubernetes/master-node';
 import { CA_MINUTES } from '../../../pki/holds';
 import { certificateFacts, keyFor } from '../../../pki/parse';
 import { begin, ROTATING } from '../../renew/steps/own';
@@ -129,21 +129,27 @@ function withSuccessor({ pair, certificates }: Authority): PlannedChanges {
 }
 
 /** Ends the replacement: from then on, the next run begins another one. */
-export function rotateEnd({ here }: Rotation): Step {
+export function rotateEnd({ here, masters }: Rotation): Step {
   return step({
     id: 'rotate-end',
     title: 'Complete the replacement of the CAs',
     probe: async host => {
       const nodes = (await askNodes(host, apiAccess(here))) ?? [];
-      return nodes.some(({ metadata }) => metadata.annotations?.[TRUST_ANNOTATION] !== undefined);
+      const annotated = nodes.filter(
+        ({ metadata }) => metadata.annotations?.[TRUST_ANNOTATION] !== undefined,
+      );
+      // The masters come last: only their annotations show that this run is unfinished.
+      const last = ofMasters(annotated, masters);
+      const groups = [annotated.filter(node => !last.includes(node)), last].filter(group => group.length > 0);
+      return groups.map(group => group.map(({ metadata }) => metadata.name));
     },
-    plan: annotated =>
-      annotated
-        ? runKubectl(
-            'Delete the records of which CAs the nodes trust',
-            ['annotate', 'nodes', '--all', `${TRUST_ANNOTATION}-`],
-            { undo: [] },
-          )
-        : [],
+    plan: groups =>
+      groups.map(names =>
+        runKubectl(
+          'Delete the records of which CAs the nodes trust',
+          ['annotate', 'nodes', ...names, `${TRUST_ANNOTATION}-`],
+          { undo: [] },
+        ),
+      ),
   });
 }

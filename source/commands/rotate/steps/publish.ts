@@ -10,6 +10,7 @@ import { patchObject, askApi, listCondition, type Metadata, type Pod } from '../
 import { FLANNEL_DAEMON } from '../../../kubernetes/flannel';
 import { COREDNS, PROXY } from '../../../kubernetes/kubeadm-config';
 import { MASTERS_DAEMON_PATH } from '../../../kubernetes/master-objects';
+import { isOwn } from '../../../kubernetes/pods-run';
 import { served } from '../../../kubernetes/served';
 import { objectTitle } from '../../install/steps/manifest-step';
 import { awaitAll, POD_TIMEOUT_MS } from '../../renew/steps/control-plane';
@@ -96,15 +97,19 @@ async function workloadPatches(host: HostReader, rotation: Rotation, mark: strin
 function ownPods(rotation: Rotation, mark: string): readonly Question[] {
   const parts = workloadsOf(rotation).map(path => path.split('/').reverse());
   return [...new Set(parts.map(([, , namespace = '']) => namespace))].map(namespace => {
-    const names = parts.filter(([, , one]) => one === namespace).map(([name = '']) => name);
+    const workloads = parts
+      .filter(([, , one]) => one === namespace)
+      .map(
+        ([name = '', kind]) => ({ name, kind: kind === 'daemonsets' ? 'DaemonSet' : 'Deployment' }) as const,
+      );
     const path = `/api/v1/namespaces/${namespace}/pods`;
-    const title = `the pods of ${names.join(', ')} have restarted`;
+    const title = `the pods of ${workloads.map(({ name }) => name).join(', ')} have restarted`;
     return listCondition(title, apiAccess(rotation.here), { path }, pods => {
       const before = (pods as readonly Pod[]).find(
-        ({ metadata: { generateName = '', annotations }, status }) =>
-          names.some(name => generateName.startsWith(`${name}-`)) &&
+        ({ metadata, status }) =>
+          workloads.some(one => isOwn(one, metadata)) &&
           !['Failed', 'Succeeded'].includes(status?.phase ?? '') &&
-          annotations?.[TRUST_ANNOTATION] !== mark,
+          metadata.annotations?.[TRUST_ANNOTATION] !== mark,
       );
       return before && `${before.metadata.name} has not been replaced yet`;
     });

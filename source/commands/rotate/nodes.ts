@@ -1,0 +1,59 @@
+import { apiAccess } from '../../cluster/access';
+import { notUpgraded } from '../../cluster/control-plane-version';
+import type { ClusterRecord } from '../../cluster/record';
+import type { FailureReport } from '../../engine/failure';
+import { listed } from '../../engine/format';
+import type { HostReader } from '../../engine/host';
+import { askNodes, isReady } from '../../kubernetes/master-node';
+import { editedFix, whyNotFromHere } from '../renew/due';
+
+/** All nodes, if each of them can be given other CAs now. */
+export async function reachedNodes(host: HostReader, { here, masters, settings }: ClusterRecord) {
+  const nodes = await askNodes(host, apiAccess(here));
+  if (nodes === undefined) return SILENT;
+  const away = nodes.filter(node => !isReady(node)).map(({ metadata }) => metadata.name);
+  if (away.length > 0) return nodesAway(away);
+  const windows = nodes.filter(({ status }) => status.nodeInfo?.operatingSystem === 'windows');
+  if (windows.length > 0) return notLinux(windows.map(({ metadata }) => metadata.name));
+  for (const other of settings.others) {
+    const reason = await whyNotFromHere(host, { here }, other);
+    if (reason !== undefined) return masterAway(other.hostname, reason);
+  }
+  const old = await notUpgraded(host, { here, masters });
+  if (old === undefined) return nodes;
+  return {
+    code: 'rotation-waits',
+    message: `The upgrade to v${old.version} has not finished on ${listed(old.hostnames)}.`,
+    hint: `Nothing was changed. Run \`kube-el7-install upgrade ${old.version}\` first.`,
+  };
+}
+
+const SILENT: FailureReport = {
+  code: 'cluster-silent',
+  message: 'The apiserver on this host does not answer, and CAs are replaced only while everything works.',
+  hint: 'Nothing was changed. See kube-el7-install doctor.',
+};
+
+function masterAway(hostname: string, reason: string): FailureReport {
+  return {
+    code: 'rotation-waits',
+    message: `${hostname} cannot receive the new CAs: ${reason}.`,
+    hint: `Nothing was changed. ${editedFix(reason) ?? `Repair ${hostname}, or replace it (kube-el7-install readd-member), and run the same command again.`}`,
+  };
+}
+
+function nodesAway(names: readonly string[]): FailureReport {
+  return {
+    code: 'rotation-waits',
+    message: `${listed(names)}: not Ready. Each node must receive the CAs, or it loses access to the cluster.`,
+    hint: 'Nothing was changed. Start these nodes, or delete them (kubectl delete node) and join them again later. Then run the same command again.',
+  };
+}
+
+function notLinux(names: readonly string[]): FailureReport {
+  return {
+    code: 'rotation-waits',
+    message: `${listed(names)}: the Job that gives a kubelet the CAs does not run on Windows.`,
+    hint: 'Nothing was changed. Drain and delete these nodes (kubectl delete node), and join them again after the third run.',
+  };
+}
