@@ -177,7 +177,7 @@ export const LAYERS: readonly Layer[] = [
   {
     name: 'commands/doctor',
     imports:
-      'engine hosts versions inputs runtime changes registry kubernetes cluster installer.ts renderers package-root.ts commands/install commands/reset commands/restore commands/readd commands/run commands/snapshot',
+      'engine hosts versions inputs runtime changes registry kubernetes cluster installer.ts renderers commands/install commands/reset commands/restore commands/readd commands/run commands/snapshot',
     holds:
       'the checks of a running cluster: `examinations` has them by subject, `codes.ts` lists the problems that they report',
   },

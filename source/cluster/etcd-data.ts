@@ -86,10 +86,14 @@ async function dropIns(host: HostReader, unit: string): Promise<readonly string[
   return (await Promise.all(found)).flat();
 }
 
-/** The mount points at and below `member` in a data directory, the deepest first. It cannot be renamed or removed then. */
-export async function memberMounts(host: HostReader, directory = ETCD_DATA): Promise<readonly string[]> {
-  const points = (await readText(host, '/proc/mounts')).split('\n').map(line => line.split(' ')[1] ?? '');
-  return points
+/** The mount points at and below `member` in a data directory, the deepest first. It cannot be renamed or removed then. `table` has the format of fstab. */
+export async function memberMounts(
+  host: HostReader,
+  directory = ETCD_DATA,
+  table = '/proc/mounts',
+): Promise<readonly string[]> {
+  return [...(await readText(host, table)).matchAll(/^[ \t]*[^#\s]\S*[ \t]+(\S+)/gm)]
+    .map(([, point = '']) => point)
     .filter(point => `${point}/`.startsWith(`${directory}/member/`))
     .sort()
     .reverse();

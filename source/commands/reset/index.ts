@@ -148,7 +148,7 @@ export function takeDown(
         nodeFiles(),
         data === undefined ? [] : etcdData(keeping, data),
         podNetwork(networksOf(settings, role)),
-        clearState(membership.clusterId),
+        clearState(keeping.clusterId),
       ),
     },
   ];

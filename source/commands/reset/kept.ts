@@ -18,6 +18,8 @@ export interface Keeping {
   readonly keeps: boolean;
   /** The data directory of the removed etcd, as recorded by an interrupted run: its manifest may be gone by now. */
   readonly data?: string;
+  /** The ID of that etcd's cluster; empty if it is not known. */
+  readonly clusterId: string;
   /** The directories of earlier resets that were abandoned. They stay, but nothing continues them. */
   readonly abandoned: readonly string[];
 }
@@ -28,6 +30,7 @@ export const RESET = 'reset';
 const UNFINISHED = 'unfinished';
 const LEFT = 'left-etcd';
 const DATA = 'etcd-data';
+const CLUSTER_ID = 'etcd-cluster-id';
 
 /** How long what a reset has kept counts as current, while the host's etcd is still there. */
 const FRESH_MS = 10 * 60_000;
@@ -46,7 +49,13 @@ export async function findKeeping(
   for (const name of (await host.list(KEPT)) ?? [])
     if ((await readText(host, `${KEPT}/${name}/${UNFINISHED}`)).trim() === purpose)
       open.push(`${KEPT}/${name}`);
-  const fresh = { path: `${KEPT}/${stamp(now)}`, started: false, left: false, keeps };
+  const fresh = {
+    path: `${KEPT}/${stamp(now)}`,
+    started: false,
+    left: false,
+    keeps,
+    clusterId: membership.clusterId,
+  };
   const path = open.at(-1);
   if (path === undefined) return { ...fresh, abandoned: [] };
   const left = (await host.stat(`${path}/${LEFT}`)) !== undefined;
@@ -57,7 +66,16 @@ export async function findKeeping(
     return { ...fresh, started, left: started && left && membership.members === undefined, abandoned: open };
   }
   const data = (await readText(host, `${path}/${DATA}`)).trim();
-  return { path, started: true, left, keeps, abandoned: open.slice(0, -1), ...(data === '' ? {} : { data }) };
+  const clusterId = (await readText(host, `${path}/${CLUSTER_ID}`)).trim() || membership.clusterId;
+  return {
+    path,
+    started: true,
+    left,
+    keeps,
+    clusterId,
+    abandoned: open.slice(0, -1),
+    ...(data === '' ? {} : { data }),
+  };
 }
 
 /** Whether the host has been in use since that reset, in the same cluster or in a new one: then it has data that was not kept. */
@@ -68,7 +86,11 @@ function isOutdated({ role, members, mine }: Membership, left: boolean, ageMs: n
 }
 
 /** Records that the reset has started, so that the next run continues it. */
-export function beginKeeping({ path, keeps, abandoned }: Keeping, purpose: string, data?: string): Step {
+export function beginKeeping(
+  { path, keeps, clusterId, abandoned }: Keeping,
+  purpose: string,
+  data?: string,
+): Step {
   const mark = `${path}/${UNFINISHED}`;
   return step({
     id: 'keep-begin',
@@ -81,6 +103,7 @@ export function beginKeeping({ path, keeps, abandoned }: Keeping, purpose: strin
             directory(KEPT, 0o700),
             directory(path, 0o700),
             data === undefined ? [] : write(`${path}/${DATA}`, `${data}\n`, 0o600),
+            clusterId === '' ? [] : write(`${path}/${CLUSTER_ID}`, `${clusterId}\n`, 0o600),
             write(mark, `${purpose}\n`, 0o600),
           ],
       marks.filter(one => one !== mark).map(remove),
@@ -101,7 +124,7 @@ export function endKeeping({ path, keeps }: Keeping): Step {
     probe: async host => (await host.stat(keeps ? `${path}/${UNFINISHED}` : path)) !== undefined,
     plan: open => {
       if (!open) return [];
-      const notes = [LEFT, DATA, UNFINISHED].map((name): Change => remove(`${path}/${name}`));
+      const notes = [LEFT, DATA, CLUSTER_ID, UNFINISHED].map((name): Change => remove(`${path}/${name}`));
       return keeps ? notes : removeTree(path, `Remove ${path}`);
     },
   });

@@ -150,6 +150,9 @@ describe('the reset of one of three masters', () => {
     ];
     const ours = ['last-scheduled', ...['saved', 'before-master2', 'scheduled-10.0.0.100-c1'].flatMap(pair)];
     for (const name of [...foreign, ...ours]) host.put(`${directory}/${name}`, 'data');
+    // A run that is continued cannot ask for the cluster's ID any more.
+    await apply((await resetSteps(host, false)).slice(0, 1), host);
+    host.drop(ETCD_CLUSTER_ID);
     await apply(await resetSteps(host, false), host);
     expect([...((await host.list(directory)) ?? [])].sort()).toEqual(foreign.sort());
   });

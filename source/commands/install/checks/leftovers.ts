@@ -114,7 +114,7 @@ async function otherVersion(host: HostReader, settings: Settings): Promise<Findi
 }
 
 async function mountedMember(host: HostReader): Promise<Findings> {
-  const [mount] = await memberMounts(host);
+  const [mount] = [...(await memberMounts(host)), ...(await memberMounts(host, ETCD_DATA, '/etc/fstab'))];
   if (mount === undefined) return [];
   return fatal(
     `${mount} is a mount point, but etcd's data must be on one file system, where it can be renamed`,

@@ -123,6 +123,8 @@ function ownSnapshots(files: readonly string[], clusterId: string): readonly str
   return files.filter(file => {
     const [, name, id = clusterId] = SNAPSHOT.exec(file) ?? [];
     if (name === undefined) return OF_SCHEDULE.includes(file);
+    // A restore that is cut off leaves its snapshot without either.
+    if (name.endsWith('Z-before-restore')) return true;
     return id === clusterId && ['json', 'sha256', 'begun'].some(end => files.includes(`${name}.${end}`));
   });
 }

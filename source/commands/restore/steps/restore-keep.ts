@@ -50,7 +50,7 @@ function mounted(path: string): Failure {
   return new Failure({
     code: 'restore-mount-point',
     message: `${path} is a mount point, so etcd's data cannot be moved aside.`,
-    hint: `Nothing was replaced. Stop the kubelet and etcd's container, and remove ${path} from /etc/fstab. Run \`cp -a ${path} ${path}.copy && umount ${path} && mv -T ${path}.copy ${path}\`, start the kubelet, and run this again.`,
+    hint: `Nothing was replaced. Stop the kubelet and etcd's container, and remove ${path} from /etc/fstab. Run \`cp -a ${path} ${path}.copy && umount ${path} && mv -T ${path}.copy ${path}\`, and start the kubelet. If the other masters have that mount, do the same there, one at a time. Then run this again.`,
   });
 }
 

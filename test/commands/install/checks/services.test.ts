@@ -176,6 +176,10 @@ describe('leftovers', () => {
     ['a node of another cluster', { '/etc/kubernetes/kubelet.conf': '' }],
     ["another etcd's data", { '/var/lib/etcd/member/wal/0.wal': '' }],
     ['a network that comes first', { '/etc/cni/net.d/05-other.conf': '' }],
+    [
+      "a disk for etcd's log that the next boot mounts",
+      { '/etc/fstab': 'LABEL=wal\t/var/lib/etcd/member/wal xfs defaults 0 0\n' },
+    ],
     ["a disk for etcd's log", { '/proc/mounts': '/dev/sdb /var/lib/etcd/member/wal xfs rw 0 0\n' }],
   ])('%s', async (_, files) => {
     expect(await levels(check, new El7(files))).toEqual(['fatal']);
