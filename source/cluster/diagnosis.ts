@@ -149,8 +149,8 @@ export function illMembers({ members }: Diagnosis): readonly ExaminedMember[] {
 export const VERDICT_WORDS: Readonly<Record<Diagnosis['verdict'], string>> = {
   whole: 'All members are healthy: there is nothing to do',
   readd: 'A repair is possible now',
-  wait: 'Something else has to be done first',
-  refused: 'Not now: it would leave too few members',
+  wait: 'No member can be replaced yet',
+  refused: 'Refused: etcd would lose its quorum',
   'give-up': 'A restore was started, but other members are back: it can be aborted',
   'quorum-lost': 'etcd has no quorum, so it accepts no writes',
 };

@@ -112,7 +112,7 @@ export const FLAGS = {
     value: 'PUBLIC',
     help: 'with bundle verify: check the signature with this public key (default: /etc/kube-el7-install/bundle.pub, if it exists)',
   },
-  'keep-nothing': { help: 'with reset: keep neither a snapshot of etcd nor the keys' },
+  'keep-nothing': { help: 'with reset: keep neither snapshots of etcd nor the keys' },
   speed: { value: 'N', help: 'with replay: play N times as fast as recorded' },
   step: { help: 'with replay: advance one event per keypress' },
   help: { short: 'h', help: 'print this help; after a command, only its own' },

@@ -68,7 +68,7 @@ describe.each([
   });
 
   it('explains a refused repair and how to make it possible, and does not run it', async () => {
-    const screens = await examining({ columns, rows }, refused).sees('Not now');
+    const screens = await examining({ columns, rows }, refused).sees('Refused:');
     await expect(screens.frame).toMatchFileSnapshot(file('refused'));
     screens.press('y');
     await screens.sees('y has no effect: too few members would be left');
@@ -93,7 +93,7 @@ describe.each([
         examinedMember('m3', 'absent', { role: 'none', detail: 'it is not an etcd member' }),
       ],
     };
-    const screens = await examining({ columns, rows }, long).sees('Not now');
+    const screens = await examining({ columns, rows }, long).sees('Refused:');
     await expect(screens.frame).toMatchFileSnapshot(file('long'));
   });
 

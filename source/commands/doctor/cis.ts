@@ -156,9 +156,9 @@ function fieldOf(document: unknown, field: string): string | undefined {
 }
 
 const GROUPS = {
-  fails: 'DOES NOT HOLD',
-  judge: 'FOR YOU TO JUDGE',
-  holds: 'HOLDS',
+  fails: 'FAIL',
+  judge: 'MANUAL REVIEW',
+  holds: 'PASS',
   'not-applicable': 'NOT APPLICABLE',
 } as const;
 

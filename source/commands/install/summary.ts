@@ -141,7 +141,7 @@ export function planNotes(settings: Settings): readonly string[] {
 
 /** With three masters, two continue. */
 const RESTARTED_OF_TWO =
-  'With two masters, etcd needs both members. At the end, each is restarted once, and the API accepts no writes for those seconds.';
+  'With two masters, etcd needs both members. At the end, the second one is restarted once, and the API accepts no writes for those seconds.';
 
 function endpointNote(settings: Settings, vip: Vip, master: Master, holder: Master | undefined): string {
   const endpoint = `The API is at ${apiEndpoint(settings, master)}`;

@@ -254,7 +254,7 @@ async function nodesLeft(host: HostReader, { settings, here }: Readd): Promise<r
   const names = nodes.map(({ metadata }) => metadata.name).filter(name => name !== here.hostname);
   if (names.length === 0) return [];
   return [
-    `The kubelets on ${listed(names)} have the address of ${here.hostname}, which works only while that host runs. When the VIP answers, run this as root on each of them; their pods keep running:`,
+    `The kubelets on ${listed(names)} connect directly to ${here.hostname}, so they lose the API if it is down. When the VIP answers, run this as root on each of them; their pods keep running:`,
     `sed -i 's|${localEndpoint(here)}|${apiEndpoint(settings, here)}|' ${KUBELET_CONF} && systemctl restart kubelet`,
   ];
 }

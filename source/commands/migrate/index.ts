@@ -109,7 +109,7 @@ function verifySteps({ settings, record }: Migration): readonly Step[] {
 
 const begin: Step = step({
   id: 'migrate-begin',
-  title: 'Note that the pods of this node are stopped',
+  title: 'Record that the migration has started',
   probe: async host => (await host.stat(MARK)) !== undefined,
   plan: noted => (noted ? [] : write(MARK, `${runtime.name}\n`, 0o600)),
 });

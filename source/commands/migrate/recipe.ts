@@ -97,7 +97,7 @@ function silent(address: string, started: boolean): Finding {
   return started
     ? warning(
         'the cluster does not answer, because an interrupted run stopped pods here',
-        'Nothing: this run continues it.',
+        'No action is needed: this run continues it.',
       )
     : fatal(
         `the apiserver at ${address} does not answer`,

@@ -95,7 +95,7 @@ function givingUp({ summary, mayGiveUp, willDo, verdict }: Diagnosis): Finding {
     ? {
         level: 'warning',
         message: summary,
-        fix: `The restore is aborted: ${(verdict === 'give-up' ? willDo : []).join('; ') || 'the hidden files are restored'}.`,
+        fix: `The restore is aborted: ${(verdict === 'give-up' ? willDo : []).join('; ') || 'the manifests are enabled again'}.`,
       }
     : {
         level: 'fatal',

@@ -66,7 +66,7 @@ const PLAN = 'Check the plan first (reset --plan): Kubernetes is completely remo
 function otherData({ own: { hostname } }: Membership): Finding {
   return warning(
     `etcd on ${hostname} has data from a different cluster than the other masters`,
-    `Nothing, if that cluster is not needed. ${hostname} is removed from the cluster of the other masters, and its data is kept, unless you use --keep-nothing.`,
+    `No action is needed if you no longer need that cluster. ${hostname} is removed from the cluster of the other masters, and its data is kept, unless you use --keep-nothing.`,
   );
 }
 
@@ -105,7 +105,7 @@ function findings(membership: Membership, flags: ResetFlags): Findings {
     case 'leaves': {
       const note = quorumNote(found.figures.votersAfter);
       return [
-        ok(`a master that the others do not need: ${figuresText(found.figures)}`),
+        ok(`etcd keeps its quorum without this master: ${figuresText(found.figures)}`),
         note === undefined ? [] : warning(note, putBack(membership)),
       ];
     }

@@ -181,7 +181,7 @@ export function refuseLivePeers(
     code: 'quorum-not-lost',
     message: `etcd's peer port answers on ${names}, so the quorum may come back by itself. A restore would create a second cluster.`,
     hint: started
-      ? 'Nothing has been replaced yet: abort the restore with `kube-el7-install readd-member` here. The hidden files are restored, and etcd here continues with the others.'
+      ? 'Nothing has been replaced yet: abort the restore with `kube-el7-install readd-member` here. The manifests are enabled again, and etcd here continues with the others.'
       : `Check etcd's log there, and start it if possible: then nothing is lost. Only if its data there cannot be saved, stop etcd on ${names} for good, and run this again.`,
   });
 }

@@ -39,7 +39,7 @@ async function wayBack(host: HostReader): Promise<Back | Finding> {
   // The copies are removed once the cluster has recorded the new version.
   if (record === undefined || kept?.from !== record.settings.kubeVersion) {
     return fatal(
-      'the last run here upgraded the cluster, which cannot be reverted: all masters have the new version, or the upgrade was started on another master',
+      'the last run here upgraded the cluster, which cannot be reverted: the new version is recorded, or the upgrade was started on another master',
       'If the upgrade is not complete, run it again: it continues. To revert it, run undo where it was started.',
     );
   }

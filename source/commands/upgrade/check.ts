@@ -85,7 +85,7 @@ export function mastersWell(settings: Settings): Check {
       if (master === here && cutOff.length > 0) {
         return warning(
           `an interrupted upgrade has removed ${listed(cutOff)}`,
-          'Nothing: it is restored first.',
+          'No action is needed: it is restored first.',
         );
       }
       return started && master !== here

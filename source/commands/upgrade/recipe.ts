@@ -83,7 +83,7 @@ export function notesBefore({ before, settings, here }: Upgrade): readonly strin
           `Each host pulls from its own bundle. Before you continue, copy the bundle to ${namesOf([...others, ...workers])}, and run there: kube-el7-install bundle unpack FILE`,
         ]
       : []),
-    `Until all masters are upgraded, \`kube-el7-install undo\` reverts it. Before anything else, a snapshot of etcd is saved in ${SNAPSHOTS}.`,
+    `Until the new version is recorded, \`kube-el7-install undo\` reverts it. Before anything else, a snapshot of etcd is saved in ${SNAPSHOTS}.`,
   ];
 }
 

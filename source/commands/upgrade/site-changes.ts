@@ -149,7 +149,7 @@ export function masterNames({ facts, kubeVersion }: Settings): Check {
     const { here, settings: before } = await recordOf(host);
     const labels = before.facts.masterLabels.filter(name => !facts.masterLabels.includes(name));
     const taints = facts.masterTaints.filter(name => !before.facts.masterTaints.includes(name));
-    const none = ok(`they also fit the masters of ${kubeVersion}`);
+    const none = ok(`none depends on a label or taint that changes in ${kubeVersion}`);
     if (labels.length + taints.length === 0) return none;
     const answers = await Promise.all(
       KINDS.map(kind => askApi(host, apiAccess(here), `/apis/apps/v1/${kind}`, LONG_LIST)),

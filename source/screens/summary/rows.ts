@@ -193,7 +193,7 @@ function title(state: ScreensState): string {
     case 'certs renew':
       return nothing ? 'No certificate needed to be renewed' : 'The certificates are renewed';
     case 'certs rotate-ca':
-      return 'This run of the replacement of the CAs is complete';
+      return 'This run of the CA rotation is complete';
     case 'upgrade':
       return nothing ? 'Kubernetes was up to date' : 'Kubernetes is upgraded';
     case 'readd-member':

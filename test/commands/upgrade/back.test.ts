@@ -69,7 +69,7 @@ it.each(['1.20.15', '1.21.14'])(
     const [finding] = await upgradeBack(whole);
     expect(finding).toMatchObject({
       level: 'fatal',
-      message: expect.stringContaining('all masters have the new version') as string,
+      message: expect.stringContaining('the new version is recorded') as string,
     });
   },
   600_000,

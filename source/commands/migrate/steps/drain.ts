@@ -73,7 +73,9 @@ export function uncordon({ hostname, access, started }: Migration): Step {
 }
 
 function note(hostname: string, annotation: string): Change {
-  const title = `${annotation.endsWith('-') ? 'Remove the note' : 'Note'} that ${hostname} is being moved to another runtime`;
+  const title = annotation.endsWith('-')
+    ? `Remove the migration's annotation from ${hostname}`
+    : `Annotate ${hostname} as being migrated`;
   return byNode(title, 'annotate', 'node', hostname, '--overwrite', annotation);
 }
 

@@ -37,7 +37,7 @@ function restoreGiveUp(record: ClusterRecord, attempt: Attempt): Step {
   const { masters } = record;
   return step({
     id: 'restore-give-up',
-    title: 'Restore the hidden files, and start etcd here with its own data',
+    title: 'Enable the manifests again, and start etcd here with its existing data',
     probe: async host => {
       const [note, progress, hidden, controlPlane, kubelet, { answering, elsewhere = [] }] =
         await Promise.all([

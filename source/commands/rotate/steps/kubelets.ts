@@ -160,7 +160,7 @@ function manifestOf(
 
 function deleteAll(path: string): Change {
   return run(
-    'Delete the Jobs, and the certificates that they had',
+    'Delete the Jobs and their copies of the certificates',
     kubectl('delete', '--ignore-not-found', '--filename', path),
     POD_TIMEOUT_MS,
     { retry: WHILE_UNANSWERED, undo: [] },

@@ -53,7 +53,7 @@ export function drainWorker({ here, settings }: Upgrade, { hostname }: Master): 
             cordoned
               ? []
               : run(
-                  `Note that ${hostname} is drained`,
+                  `Annotate ${hostname} as drained`,
                   'annotate',
                   'node',
                   hostname,
@@ -101,7 +101,7 @@ export function uncordon({ here }: Upgrade, worker?: Master): Step {
     plan: drained =>
       drained.flatMap(name => [
         run(`Uncordon ${name}`, 'uncordon', name),
-        run(`Remove the note on ${name}`, 'annotate', 'node', name, `${MARK}-`),
+        run(`Remove the drain's annotation from ${name}`, 'annotate', 'node', name, `${MARK}-`),
       ]),
   });
 }
