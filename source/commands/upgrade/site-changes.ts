@@ -2,7 +2,7 @@ import { clusterConfiguration } from '../../cluster/configuration';
 import { check, fatal, ok, warning, type Check } from '../../engine/check';
 import { listed } from '../../engine/format';
 import { readText, ask } from '../../hosts/ask';
-import { STATIC_PODS, CONTROL_PLANE_MANIFESTS, KUBELET_CONFIG } from '../../hosts/paths';
+import { STATIC_PODS, CONTROL_PLANE, CONTROL_PLANE_MANIFESTS, KUBELET_CONFIG } from '../../hosts/paths';
 import type { Settings } from '../../inputs/settings';
 import { compareVersions, factsFor } from '../../versions/table';
 import { recordOf } from '../../cluster/record';
@@ -12,6 +12,7 @@ import { ownKubectl } from '../install/steps/join-other';
 import { apiAccess } from '../../cluster/access';
 import { askApi, items, LONG_LIST, type Metadata } from '../../kubernetes/api';
 import { apiHost } from './steps/backup';
+import { configuredFlags } from './configured-flags';
 import { readKept } from './steps/backup';
 
 /** What kubeadm writes by itself, of 1.10 to 1.26 (cmd/kubeadm/app/phases/controlplane/manifests.go). */
@@ -34,6 +35,8 @@ const VALUES: Readonly<Record<string, string>> = {
   'enable-admission-plugins': 'NodeRestriction',
 };
 
+const FLAG = /^--([\w-]+)(?:=([^\s"']*))?/;
+
 /** Without these, the apiserver does not find or cannot read what etcd has. */
 const OF_DATA = /^(?:(?:experimental-)?encryption-provider-config|etcd-prefix)$/;
 
@@ -47,16 +50,17 @@ export const ownFlags = check('own-flags', 'Control plane flags', async host => 
     clusterConfiguration(await apiHost(host), here),
     ...CONTROL_PLANE_MANIFESTS.map(path => readText(host, path)),
   ]);
-  // From kubeadm.k8s.io/v1beta4 on, which 1.31 stores, a flag is not a key, but a name in a list.
-  const keys = configuration.matchAll(/^ +(?:- name: +)?["']?([\w-]+)["']?(?::|$)/gm);
-  const known = new Set([...keys].map(([, name]) => name));
-  const own = manifests
-    .flatMap(text => [...text.matchAll(/^ +- ["']?--([\w-]+)(?:=([^\s"']*))?/gm)])
-    .filter(([, name = '', value]) => !OF_KUBEADM.has(name) || (VALUES[name] ?? value) !== value)
-    .map(([, name = '']) => name)
-    .filter(name => !known.has(name));
+  const configured = configuredFlags(configuration);
+  const own = CONTROL_PLANE.flatMap((program, at) => {
+    const known = (configured.get(program) ?? []).map(flag => FLAG.exec(flag)?.[0]);
+    return [...(manifests[at] ?? '').matchAll(/^ +- ["']?(--.*)/gm)].flatMap(([, word = '']) => {
+      const [flag, name = '', value] = FLAG.exec(word) ?? [];
+      const isKubeadms = OF_KUBEADM.has(name) && (VALUES[name] ?? value) === value;
+      return flag === undefined || isKubeadms || known.includes(flag) ? [] : [name];
+    });
+  });
   if (configuration === '' || own.length === 0) return ok("kubeadm's configuration has all of them");
-  const what = `the upgrade would remove what only the manifests in ${STATIC_PODS} have: ${listed([...new Set(own)].map(name => `--${name}`))}`;
+  const what = `the upgrade would remove or reset what only the manifests in ${STATIC_PODS} have: ${listed([...new Set(own)].map(name => `--${name}`))}`;
   return own.some(name => OF_DATA.test(name))
     ? fatal(`${what}; the apiserver could not read the cluster's data any more`, FIX)
     : warning(what, FIX);

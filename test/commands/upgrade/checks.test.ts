@@ -29,6 +29,7 @@ it.each([
   ['--enable-admission-plugins=NodeRestriction,PodSecurityPolicy', 'warning'],
   ['--encryption-provider-config=/etc/kubernetes/x.yaml', 'fatal'],
   ['--audit-log-path=/x', 'ok'],
+  ['--audit-log-path=/y', 'warning'],
 ])('the check for flags that an upgrade would drop from the manifests: %s is %s', async (flag, level) => {
   const host = new UpgradeHost(installed);
   host.put(

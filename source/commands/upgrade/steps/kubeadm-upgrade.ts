@@ -23,6 +23,7 @@ import { askFlannel, isNotMoved, FLANNEL_DAEMON } from '../../../kubernetes/flan
 import { COREDNS, PROXY } from '../../../kubernetes/kubeadm-config';
 import { CONFIG_WITHOUT_TOKEN } from '../../../kubernetes/master-files';
 import { toYaml, fromYaml } from '../../../kubernetes/yaml';
+import { configuredFlags } from '../configured-flags';
 import { upgradedConfiguration, upgradedRecord, type Upgrade } from '../upgrade';
 import { handVipOver } from '../../install/steps/hand-vip-over';
 import { HIDE_DNS, stopsKubeadm } from './dns';
@@ -199,20 +200,12 @@ export async function withFlannelLeft(host: HostReader, upgrade: Upgrade): Promi
   return isLeft ? { ...upgrade, flannelLeft: 'kube-system' } : upgrade;
 }
 
-const PROGRAMS = {
-  apiServer: 'kube-apiserver',
-  controllerManager: 'kube-controller-manager',
-  scheduler: 'kube-scheduler',
-} as const;
-
 /**
  * Tests the site's flags with the new programs before anything is replaced. A program does not start with a removed flag or feature gate,
  * and kubeadm would wait five minutes for it. With --version, the programs parse all flags and exit.
  */
 function tryFlags({ settings }: Upgrade, configuration: string): readonly Change[] {
-  const [document] = fromYaml(configuration) ?? [];
-  return Object.entries(PROGRAMS).flatMap(([part, program]) => {
-    const flags = flagsOf(object(object(document)[part])['extraArgs']);
+  return [...configuredFlags(configuration)].flatMap(([program, flags]) => {
     if (flags.length === 0) return [];
     const command = runtime.containers.run(
       {
@@ -228,12 +221,4 @@ function tryFlags({ settings }: Upgrade, configuration: string): readonly Change
     );
     return [run(`Have ${program} ${settings.kubeVersion} read its flags`, command, 120_000, { undo: [] })];
   });
-}
-
-/** A map, or from kubeadm.k8s.io/v1beta4 on a list. */
-function flagsOf(document: unknown): readonly string[] {
-  const pairs = Array.isArray(document)
-    ? document.filter(isObject).map(one => [text(one['name']), one['value']] as const)
-    : Object.entries(object(document));
-  return pairs.map(([name, value]) => `--${name}=${String(value)}`);
 }

@@ -1,0 +1,30 @@
+import { isObject, object, text } from '../../engine/json';
+import { fromYaml } from '../../kubernetes/yaml';
+
+const PROGRAMS = {
+  apiServer: 'kube-apiserver',
+  controllerManager: 'kube-controller-manager',
+  scheduler: 'kube-scheduler',
+} as const;
+
+type Program = (typeof PROGRAMS)[keyof typeof PROGRAMS];
+
+/** The flags that kubeadm's ClusterConfiguration adds to each program of the control plane, as "--name=value". */
+export function configuredFlags(configuration: string): ReadonlyMap<Program, readonly string[]> {
+  const document = object(fromYaml(configuration)?.[0]);
+  return new Map(
+    Object.entries(PROGRAMS).map(([part, program]) => [
+      program,
+      // The second form is that before kubeadm.k8s.io/v1beta1.
+      flagsOf(object(document[part])['extraArgs'] ?? document[`${part}ExtraArgs`]),
+    ]),
+  );
+}
+
+/** A map, or from kubeadm.k8s.io/v1beta4 on a list. */
+function flagsOf(document: unknown): readonly string[] {
+  const pairs = Array.isArray(document)
+    ? document.filter(isObject).map(one => [text(one['name']), one['value']] as const)
+    : Object.entries(object(document));
+  return pairs.map(([name, value]) => `--${name}=${String(value)}`);
+}
