@@ -62,9 +62,20 @@ function around(text: string, field: RegExp): readonly [string, string, string] 
   return [entries.slice(0, at).join(''), entries[at] ?? '', entries.slice(at + 1).join('')];
 }
 
-/** Whether somebody has added other clusters to a kubeconfig. */
+/** Whether somebody has added other clusters or users to a kubeconfig. */
 export function hasOthers(text: string): boolean {
-  return (text.match(/^[ -]*server: /gm) ?? []).length > 1;
+  return (
+    (text.match(/^[ -]*server: /gm) ?? []).length > 1 || list(object(fromYaml(text)?.[0])['users']).length > 1
+  );
+}
+
+/** Whether a kubeconfig is the installer's own for the cluster with these CAs (PEM). All of its clusters use the same names. */
+export function isOnlyOurs(text: string, authorities: string): boolean {
+  return (
+    text.includes(`current-context: ${USER}@kubernetes\n`) &&
+    !hasOthers(text) &&
+    trustedCas(text) === authorities
+  );
 }
 
 function valueOf(text: string, name: string): string | undefined {

@@ -16,6 +16,7 @@ import { etcdctl } from '../install/steps/etcdctl';
 import { departure, stillNeeded } from './check';
 import { endKeeping, findKeeping, RESET, type Keeping, beginKeeping } from './kept';
 import { clearState, endChecks, endSchedule, podNetwork, type Networks } from './steps/clear';
+import { rootCredentials } from './steps/credentials';
 import { etcdData, keepEtcd, keepFiles } from './steps/keep';
 import { leaveEtcd, deleteNode, waitAgain } from './steps/leave';
 import { nodeFiles } from './steps/node-files';
@@ -145,6 +146,7 @@ export function takeDown(
         stopKubelet(),
         stopKeepalived(),
         others.length + external.length === 0 || isReplaced ? [] : deleteNode(membership),
+        rootCredentials(),
         nodeFiles(),
         data === undefined ? [] : etcdData(keeping, data),
         podNetwork(networksOf(settings, role)),

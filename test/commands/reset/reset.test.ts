@@ -1,7 +1,13 @@
 import { describe, expect, it } from 'vitest';
 import { departure } from '../../../source/commands/reset/check';
 import { clearState } from '../../../source/commands/reset/steps/clear';
-import { ETCD_CLUSTER_ID, HELM_HOME, LAUNCHER, TILLER_CA } from '../../../source/hosts/paths';
+import {
+  ADMIN_KUBECONFIG,
+  ETCD_CLUSTER_ID,
+  HELM_HOME,
+  LAUNCHER,
+  TILLER_CA,
+} from '../../../source/hosts/paths';
 import { apply } from '../../support/apply';
 import { KEPT, reset, ResetHost, resetSteps } from './reset-host';
 
@@ -166,6 +172,16 @@ describe('the reset of one of three masters', () => {
     for (const name of names) host.put(`${HELM_HOME}/${name}`, ca);
     await reset(host);
     expect(names.filter(name => host.text(`${HELM_HOME}/${name}`) !== undefined)).toEqual(left);
+  });
+
+  it.each([
+    ['is for another cluster of this installer', (text: string) => text.replace('b3Vy', 'b3RoZXI=')],
+    ['has another user', (text: string) => `${text}users:\n- name: administrator\n- name: ci\n`],
+  ])("keeps root's kubeconfig if it %s", async (_, change) => {
+    const host = new ResetHost();
+    const text = change(host.text(ADMIN_KUBECONFIG) ?? '');
+    await reset(host.put(ADMIN_KUBECONFIG, text));
+    expect(host.text(ADMIN_KUBECONFIG)).toBe(text);
   });
 
   it("empties and unmounts a disk with etcd's log before it removes the data", async () => {

@@ -24,7 +24,7 @@ import { addressNumber, addressText, aligned, parseNetwork } from '../../../inpu
 import type { Settings } from '../../../inputs/settings';
 import { allMasters, certSans, apiEndpoint } from '../../../kubernetes/api-endpoint';
 import { phaseCommand } from '../../../kubernetes/kubeadm-config';
-import { hasOthers, kubeconfigTemplate } from '../../../kubernetes/kubeconfig';
+import { isOnlyOurs, kubeconfigTemplate } from '../../../kubernetes/kubeconfig';
 import { ownCopy, ownDirectories } from '../../../kubernetes/master-files';
 import { toYaml } from '../../../kubernetes/yaml';
 import { shortcomings } from '../../../pki/holds';
@@ -245,27 +245,24 @@ export function administrator(settings: Settings, master: Master): Step {
       return {
         // Somebody has added other clusters, or chosen a namespace.
         complete: text !== undefined && parts.every(part => text.includes(part)),
-        // It has other clusters.
-        foreign: text !== undefined && (!text.includes(`current-context: ${CONTEXT}`) || hasOthers(text)),
+        foreign: text !== undefined && !isOnlyOurs(text, files[0]?.toString('utf8') ?? ''),
         changes: await difference(host, desired),
       };
     },
     plan: ({ complete, foreign, changes }) =>
-      complete ? [] : [...(foreign ? [keepForeign] : []), ...changes],
+      complete ? [] : [...(foreign ? [keepForeign(ADMIN_KUBECONFIG)] : []), ...changes],
   });
 }
 
-const CONTEXT = `${ADMINISTRATOR_NAME}@kubernetes`;
-
-const keepForeign: Change = run(
-  `Keep the existing kubeconfig as ${ADMIN_KUBECONFIG}.before-kube-el7-install`,
-  [
-    'cp',
-    '--preserve=mode',
-    '--backup=numbered',
-    ADMIN_KUBECONFIG,
-    `${ADMIN_KUBECONFIG}.before-kube-el7-install`,
-  ],
-  10_000,
-  { undo: [{ kind: 'paths', paths: [`${ADMIN_KUBECONFIG}.before-kube-el7-install`] }] },
-);
+/** Copies an operator's file before it is replaced. */
+export function keepForeign(path: string): Change {
+  const copy = `${path}.before-kube-el7-install`;
+  return run(
+    `Keep the existing file as ${copy}`,
+    ['cp', '--preserve=mode', '--backup=numbered', path, copy],
+    10_000,
+    {
+      undo: [{ kind: 'paths', paths: [copy] }],
+    },
+  );
+}

@@ -3,7 +3,7 @@ import { Failure } from '../../../engine/failure';
 import type { HostReader } from '../../../engine/host';
 import { apiEndpoint, certSans, localEndpoint } from '../../../kubernetes/api-endpoint';
 import { kubeconfigShortcoming } from '../../../kubernetes/kubeconfig';
-import { certificateFacts, isSignedBy, parseCertificate, parseKey } from '../../../pki/parse';
+import { certificateFacts, certificatesIn, isSignedBy, parseCertificate, parseKey } from '../../../pki/parse';
 import type { Master } from '../../../inputs/master';
 import type { Settings } from '../../../inputs/settings';
 import { isFinished, readOptionalText } from '../../../hosts/ask';
@@ -152,10 +152,18 @@ async function readSigned(
   names: readonly string[] = [],
 ): Promise<KubeadmFile> {
   const { certificate, reason } = await readPair(host, pair);
+  if (certificate !== undefined && (await isOfSite(host, certificate)))
+    return stateOf([pair.certPath, pair.keyPath], reason);
   return stateOf(
     [pair.certPath, pair.keyPath],
     reason ?? (certificate && signatureShortcoming(certificate, ca, names)),
   );
+}
+
+/** Whether another CA in ca.crt than the cluster's own has signed it: then an operator has put it there, or the CAs are being replaced. */
+async function isOfSite(host: HostReader, certificate: X509Certificate): Promise<boolean> {
+  const [, ...added] = certificatesIn((await readOptionalText(host, CLUSTER_CA.certPath)) ?? '');
+  return added.some(ca => isSignedBy(certificate, ca));
 }
 
 function signatureShortcoming(

@@ -1,5 +1,5 @@
 import { posix } from 'node:path';
-import { type Desired, desiredStep } from '../../../changes/desired';
+import { type Desired, desiredStep, difference } from '../../../changes/desired';
 import { apiAccess } from '../../../cluster/access';
 import { withEvidence } from '../../../cluster/evidence';
 import { isMet } from '../../../engine/condition';
@@ -16,7 +16,7 @@ import type { HostReader, Command } from '../../../engine/host';
 import { list, object } from '../../../engine/json';
 import { Secret } from '../../../engine/secret';
 import { type Step, step } from '../../../engine/step';
-import { readText } from '../../../hosts/ask';
+import { present, readText } from '../../../hosts/ask';
 import { HELM_CLIENT, HELM_HOME, type Pair, TILLER_CA, TILLER_SERVER } from '../../../hosts/paths';
 import type { Master } from '../../../inputs/master';
 import type { Settings } from '../../../inputs/settings';
@@ -27,6 +27,7 @@ import { podsRun } from '../../../kubernetes/pods-run';
 import { TILLER_SELECTOR, tillerObjects, tillerSecret, TILLER_PORT } from '../../../kubernetes/tiller';
 import { fromYaml, toYaml } from '../../../kubernetes/yaml';
 import { CA_MINUTES } from '../../../pki/holds';
+import { keepForeign } from './cluster-certificates';
 import { manifestStep, storeSecret } from './manifest-step';
 
 /** Deploys the server side of Helm 2; from Kubernetes 1.17 on only on request, because Helm 3 does not need it. */
@@ -114,11 +115,24 @@ export async function fromKeptCopies(host: HostReader, pairs: readonly Pair[]): 
 /** tiller's own CA and its certificates: the client certificate gives full access to the cluster, so no other CA signs it. */
 export function tillerCertificates(settings: Settings): Step {
   const desired = tillerPki(settings).map((certificate): Desired => ({ kind: 'certificate', certificate }));
-  return desiredStep(
-    { id: 'tiller-certificates', title: 'Create the certificates of tiller and Helm' },
-    desired,
-  );
+  return step({
+    id: 'tiller-certificates',
+    title: 'Create the certificates of tiller and Helm',
+    probe: async host => {
+      const [changes, trusted, own, files] = await Promise.all([
+        difference(host, desired),
+        readText(host, HELM_CA),
+        readText(host, TILLER_CA.certPath),
+        present(host, [HELM_CA, HELM_CLIENT.certPath, HELM_CLIENT.keyPath]),
+      ]);
+      // These are Helm's default paths, so they may be for another cluster.
+      return { changes, foreign: changes.length > 0 && trusted !== '' && trusted !== own ? files : [] };
+    },
+    plan: ({ changes, foreign }) => [foreign.map(keepForeign), changes],
+  });
 }
+
+const HELM_CA = `${HELM_HOME}/ca.pem`;
 
 /** The specifications, the CA first. */
 function tillerPki(settings: Settings): readonly CertificateSpec[] {
@@ -163,14 +177,14 @@ async function wanted(host: HostReader, helmRepository: string): Promise<readonl
   return [
     ...folders.map((name): Desired => directory(`${HELM_HOME}/${name}`, 0o755)),
     write(
-      `${HELM_HOME}/ca.pem`,
+      HELM_CA,
       {
         template: '{{ca}}',
         files: { ca: { path: TILLER_CA.certPath, encoding: 'text', secret: false } },
       },
       0o644,
     ),
-    ...((await hasStable(host, helmRepository)) ? [] : [file(REPOSITORIES, repositories(helmRepository))]),
+    ...repositoriesFile(await readText(host, REPOSITORIES), helmRepository),
     // `helm serve` changes it: an existing one belongs to the operator.
     ...((await host.stat(LOCAL_INDEX)) === undefined ? [file(LOCAL_INDEX, localIndex)] : []),
     { kind: 'link', path: `${HELM_HOME}/repository/cache/local-index.yaml`, target: LOCAL_INDEX },
@@ -181,14 +195,11 @@ function file(path: string, content: object): Desired {
   return write(path, toYaml(content), 0o644);
 }
 
-/** An operator adds repositories, and Helm rewrites the file: it is correct as long as stable is HELM_REPO. */
-async function hasStable(host: HostReader, url: string): Promise<boolean> {
-  const [document] = fromYaml(await readText(host, REPOSITORIES)) ?? [];
-  const known = list(object(document)['repositories']).map(object);
-  return known.some(one => one['name'] === 'stable' && one['url'] === url);
-}
-
-function repositories(url: string): object {
+/** An operator adds repositories, with their passwords, and Helm rewrites the file: only stable is set, to HELM_REPO. */
+function repositoriesFile(text: string, url: string): readonly Desired[] {
+  const document = object(fromYaml(text)?.[0]);
+  const known = list(document['repositories']).map(object);
+  if (known.some(one => one['name'] === 'stable' && one['url'] === url)) return [];
   const entry = (name: string, address: string): object => ({
     name,
     url: address,
@@ -199,11 +210,12 @@ function repositories(url: string): object {
     username: '',
     password: '',
   });
-  return {
-    apiVersion: 'v1',
-    generated: GENERATED,
-    repositories: [entry('stable', url), entry('local', 'http://127.0.0.1:8879/charts')],
-  };
+  if (known.length === 0) {
+    const repositories = [entry('stable', url), entry('local', 'http://127.0.0.1:8879/charts')];
+    return [file(REPOSITORIES, { apiVersion: 'v1', generated: GENERATED, repositories })];
+  }
+  const repositories = [entry('stable', url), ...known.filter(one => one['name'] !== 'stable')];
+  return [write(REPOSITORIES, new Secret(toYaml({ ...document, repositories })), 0o600)];
 }
 
 const localIndex = { apiVersion: 'v1', entries: {}, generated: GENERATED };

@@ -1,10 +1,12 @@
-import { desiredStep, type Desired, rewriteStep } from '../../../changes/desired';
+import { difference, type Desired, rewriteStep } from '../../../changes/desired';
 import { endpointHealthy, silentEndpoint } from '../../../cluster/etcd-health';
 import { withVip } from '../../../cluster/lineup';
 import { isMet } from '../../../engine/condition';
+import { certificatesOn } from '../../../cluster/certificates';
 import { until, write, service } from '../../../engine/change';
 import { step, type Step } from '../../../engine/step';
-import { stamp } from '../../../engine/format';
+import { Failure } from '../../../engine/failure';
+import { listed, stamp } from '../../../engine/format';
 import { readText } from '../../../hosts/ask';
 import {
   ADMIN_CONF,
@@ -27,9 +29,30 @@ import { POD_TIMEOUT_MS } from '../../renew/steps/control-plane';
 export function vipCertificate(settings: Settings, here: Master): Step {
   const certificate = apiserverCertificate(settings, here, `${PKI}/apiserver`);
   const desired: readonly Desired[] = [{ kind: 'certificate', certificate }];
-  return desiredStep({ id: 'vip-certificate', title: "Add the VIP to the apiserver's certificate" }, host =>
-    withSiteNames(host, desired),
-  );
+  return step({
+    id: 'vip-certificate',
+    title: "Add the VIP to the apiserver's certificate",
+    probe: async host => {
+      const found = (await certificatesOn(host, new Date())).find(
+        ({ place }) => place.path === certificate.certPath,
+      );
+      const changes = await difference(host, await withSiteNames(host, desired));
+      if (found === undefined || found.ours) return { changes, missing: [] };
+      const names = [...found.facts.dnsNames, ...found.facts.addresses];
+      return {
+        changes: [],
+        missing: [...certificate.dnsNames, ...certificate.addresses].filter(name => !names.includes(name)),
+      };
+    },
+    plan: ({ changes, missing }) => {
+      if (missing.length === 0) return changes;
+      throw new Failure({
+        code: 'ca-foreign',
+        message: `${certificate.certPath} is signed by another CA than the cluster's, and does not name ${listed(missing)}.`,
+        hint: 'Have your CA issue it with these names, put it there, and run the same command again.',
+      });
+    },
+  });
 }
 
 /** Restarts the apiserver, which before 1.17 reads its certificate only at the start, and waits until it answers at the VIP. */

@@ -3,7 +3,6 @@ import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
 import { ask, readText, present } from '../../../hosts/ask';
 import {
-  ADMIN_KUBECONFIG,
   BEFORE_UPGRADE,
   BOOTSTRAP_TOKEN,
   DOCTOR_TIMER,
@@ -30,7 +29,6 @@ import {
   STATE,
 } from '../../../hosts/paths';
 import type { Settings } from '../../../inputs/settings';
-import { hasOthers } from '../../../kubernetes/kubeconfig';
 import { podRoutes, withoutCluster } from '../../../kubernetes/pod-networks';
 import { runtime } from '../../../runtime';
 import { isLauncher, runsFromCopy } from '../../install/steps/automatic-renewal';
@@ -60,15 +58,13 @@ const TREES = [
   ...[MASTERS, MANIFESTS, BEFORE_UPGRADE, RENEWAL, ETCDCTL.slice(0, ETCDCTL.lastIndexOf('/'))],
   ...[KEEPALIVED, '/etc/kubernetes/kube-el7-install', '/run/kube-el7-install'],
 ];
-const ADMIN_DIRECTORY = ADMIN_KUBECONFIG.slice(0, ADMIN_KUBECONFIG.lastIndexOf('/'));
 const directories = (): readonly string[] => [
   ...[PKI, ...runtime.podDirectories, '/var/lib/cni', '/var/lib/kubelet'],
   // The packages do not have them.
   ...runtime.networkDirectories,
-  ...[SNAPSHOTS, ADMIN_DIRECTORY],
+  SNAPSHOTS,
 ];
 const REMOVE_MS = 5 * 60_000;
-const BEFORE = `${ADMIN_KUBECONFIG}.before-kube-el7-install`;
 
 /** Deletes the installer's own files of the cluster; journals, logs and kept data stay. */
 export function clearState(clusterId: string): Step {
@@ -76,28 +72,22 @@ export function clearState(clusterId: string): Step {
     id: 'clear-state',
     title: 'Remove tokens, configuration and manifests of the cluster',
     probe: async host => {
-      const [files, trees, launcher, text, before] = await Promise.all([
+      const [files, trees, launcher] = await Promise.all([
         present(host, FILES),
         present(host, TREES),
         readText(host, LAUNCHER),
-        readText(host, ADMIN_KUBECONFIG),
-        host.stat(BEFORE),
       ]);
-      // Other clusters that somebody has added to it stay.
-      const ours = /^current-context: administrator@kubernetes$/m.test(text) && !hasOthers(text);
       const saved = ownSnapshots((await host.list(SNAPSHOTS)) ?? [], clusterId);
       const snapshots = saved.map(name => `${SNAPSHOTS}/${name}`);
       return {
         files: [...files, ...(isLauncher(launcher) && !runsFromCopy ? [LAUNCHER] : [])],
         trees,
         snapshots,
-        kubeconfig: ours,
-        before: before !== undefined,
         // Directories that are useless when empty: they belong to no package, and are not mount points.
-        directories: await unneeded(host, ours ? [...snapshots, ADMIN_KUBECONFIG] : snapshots),
+        directories: await unneeded(host, snapshots),
       };
     },
-    plan: ({ files, trees, snapshots, kubeconfig, before, directories }) => [
+    plan: ({ files, trees, snapshots, directories }) => [
       files.map(remove),
       files.includes(KUBELET_ALONE) ? reload : [],
       trees.map(path => removeTree(path, `Remove ${path}`)),
@@ -108,8 +98,7 @@ export function clearState(clusterId: string): Step {
             ['rm', '--recursive', '--force', '--', ...snapshots],
             REMOVE_MS,
           ),
-      kubeconfig ? (before ? putBack : remove(ADMIN_KUBECONFIG)) : [],
-      (before ? directories.filter(path => path !== ADMIN_DIRECTORY) : directories).map(removeEmpty),
+      directories.map(removeEmpty),
     ],
   });
 }
@@ -139,7 +128,6 @@ async function unneeded(host: HostReader, removed: readonly string[]): Promise<r
       ?.map(name => `${path}/${name}`)
       .filter(one => !found.includes(one) && !removed.includes(one));
     if (left?.length !== 0 || mounts.includes(` ${path} `)) continue;
-    if (path === ADMIN_DIRECTORY && !removed.includes(ADMIN_KUBECONFIG)) continue;
     // A link to another disk is the site's.
     if ((await host.stat(path))?.kind !== 'directory') continue;
     if ((await ask(host, 'rpm', ['-qf', path])).code !== 0) found.push(path);
@@ -147,17 +135,11 @@ async function unneeded(host: HostReader, removed: readonly string[]): Promise<r
   return found;
 }
 
-function removeEmpty(path: string): Change {
+export function removeEmpty(path: string): Change {
   return run(`Remove the empty directory ${path}`, ['rmdir', '--', path], 10_000);
 }
 
 const reload: Change = service('reload-units', 'kubelet.service');
-
-const putBack: Change = run(
-  `Restore the previous ${ADMIN_KUBECONFIG}`,
-  ['mv', '--force', '--no-target-directory', BEFORE, ADMIN_KUBECONFIG],
-  10_000,
-);
 
 /** Ends the schedule of snapshots; those that it has saved stay. */
 export function endSchedule(): Step {

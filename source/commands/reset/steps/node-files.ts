@@ -2,7 +2,7 @@ import { remove, run, type Change } from '../../../engine/change';
 import type { FailureReport } from '../../../engine/failure';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
-import { readText, readUnit, present } from '../../../hosts/ask';
+import { readUnit, present } from '../../../hosts/ask';
 import {
   HELM_CLIENT,
   HELM_HOME,
@@ -36,7 +36,6 @@ interface Observed {
   /** The existing ones of the above. */
   readonly full: readonly string[];
   readonly kubeconfigs: readonly string[];
-  readonly helm: readonly string[];
 }
 
 /**
@@ -60,19 +59,11 @@ export function nodeFiles(): Step {
         containers: { left, ids },
         full,
         kubeconfigs,
-        helm: await helmFiles(host),
       };
     },
     plan,
     diagnose: (_, failure) => Promise.resolve(ofBusyVolumes(failure)),
   });
-}
-
-/** Root's certificate for this cluster's tiller. The paths are Helm's defaults, so they may also hold that for another cluster. */
-async function helmFiles(host: HostReader): Promise<readonly string[]> {
-  const ca = `${HELM_HOME}/ca.pem`;
-  const [trusted, own] = await Promise.all([readText(host, ca), readText(host, TILLER_CA.certPath)]);
-  return own !== '' && trusted === own ? present(host, [HELM_CLIENT.keyPath, HELM_CLIENT.certPath, ca]) : [];
 }
 
 function ofBusyVolumes(failure: FailureReport): FailureReport {
@@ -84,15 +75,9 @@ function ofBusyVolumes(failure: FailureReport): FailureReport {
   };
 }
 
-function plan({ runs, containers, full, kubeconfigs, helm }: Observed): readonly Change[] {
+function plan({ runs, containers, full, kubeconfigs }: Observed): readonly Change[] {
   if (!containers.left && full.length === 0 && kubeconfigs.length === 0) return [];
-  return [
-    ...(runs ? endPods(containers.ids) : []),
-    unmount,
-    ...helm.map(remove),
-    ...full.map(empty),
-    ...kubeconfigs.map(remove),
-  ];
+  return [...(runs ? endPods(containers.ids) : []), unmount, ...full.map(empty), ...kubeconfigs.map(remove)];
 }
 
 function endPods(ids: readonly string[]): readonly Change[] {
