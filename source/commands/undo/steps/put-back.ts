@@ -36,7 +36,9 @@ export async function putBack(
       const read = { file: 'readlink', args: ['--', path] };
       const same =
         stat?.kind === 'link' && (await host.query(read)).stdout.replace(/\n$/, '') === former.target;
-      return same ? [] : [{ kind: 'link', path, target: former.target }];
+      return same
+        ? []
+        : [...(await setAside(host, wanted, stat, aside)), { kind: 'link', path, target: former.target }];
     }
     case 'directory':
       return stat?.kind === 'directory' && stat.mode === former.mode ? [] : [directory(path, former.mode)];
