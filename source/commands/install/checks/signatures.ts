@@ -21,13 +21,8 @@ export async function signatures(
     if (options === undefined) continue;
     const names = coming.filter(({ repository }) => repository === id).map(({ name }) => name);
     if (isYes(options.get('gpgcheck') ?? main?.get('gpgcheck'))) {
-      const fault = await keyFault(host, options.get('gpgkey') ?? '');
-      if (fault === undefined) continue;
       findings.push(
-        fatal(
-          `repository ${id} has gpgcheck=1, but ${fault}, so yum will reject ${names.join(', ')}`,
-          `Import the key that signs these packages: rpm --import FILE; or set gpgkey= in the configuration of ${id}.`,
-        ),
+        ...(await keyFindings(host, settings, { id, names, gpgkey: options.get('gpgkey') ?? '' })),
       );
       continue;
     }
@@ -50,13 +45,31 @@ export async function signatures(
 }
 
 /** yum imports gpgkey itself if rpm does not have the key yet. It is unknown which key signs which package. */
-async function keyFault(host: HostReader, gpgkey: string): Promise<string | undefined> {
-  if ((await ask(host, 'rpm', ['-q', 'gpg-pubkey'])).code === 0) return undefined;
+async function keyFindings(
+  host: HostReader,
+  { yumUnsigned }: Settings,
+  { id, names, gpgkey }: { readonly id: string; readonly names: readonly string[]; readonly gpgkey: string },
+): Promise<readonly Finding[]> {
   const keys = gpgkey.split(/[\s,]+/).filter(key => key !== '');
-  if (keys.length === 0) return 'there is no key to check signatures with';
+  const fix = `Import the key that signs these packages: rpm --import FILE; or set gpgkey= in the configuration of ${id}.`;
+  const open = keys.find(key => /^(http|ftp):/i.test(key));
+  if (open !== undefined && yumUnsigned !== true) {
+    return [
+      warning(
+        `yum downloads the key of ${id} unencrypted from ${open}: whoever controls the network can replace it, and then ${names.join(', ')}`,
+        'Use a file:// or https URL for the key. If this is intended, set YUM_REPOSITORY_UNSIGNED=yes.',
+      ),
+    ];
+  }
   for (const key of keys) {
     const path = /^file:\/\/(\/.*)$/.exec(key)?.[1];
-    if (path === undefined || path.includes('$') || (await host.stat(path)) !== undefined) return undefined;
+    if (path === undefined || path.includes('$') || (await host.stat(path)) !== undefined) return [];
   }
-  return `its key ${keys.join(', ')} is not on this host`;
+  const fault =
+    keys.length === 0
+      ? 'there is no key to check signatures with'
+      : `its key ${keys.join(', ')} is not on this host`;
+  const what = `repository ${id} has gpgcheck=1, but ${fault}, so yum will reject ${names.join(', ')}`;
+  if ((await ask(host, 'rpm', ['-q', 'gpg-pubkey'])).code !== 0) return [fatal(what, fix)];
+  return keys.length === 0 ? [] : [warning(`${what} unless rpm has that key already`, fix)];
 }

@@ -32,8 +32,19 @@ describe('signatures', () => {
     ['https with any certificate', 'baseurl=https://mirror/el7\nsslverify=0', '', 'warning'],
     ['https with any certificate by default', 'baseurl=https://mirror/el7', 'sslverify=False', 'warning'],
     ['a file', 'baseurl=file:///srv/el7\ngpgcheck=0', '', undefined],
-    ['checked', 'baseurl=http://mirror/el7\ngpgcheck=1\ngpgkey=http://mirror/key', '', undefined],
-    ['checked by default', 'baseurl=http://mirror/el7\ngpgkey=http://mirror/key', 'gpgcheck=True', undefined],
+    ['checked', 'baseurl=http://mirror/el7\ngpgcheck=1\ngpgkey=https://mirror/key', '', undefined],
+    [
+      'checked by default',
+      'baseurl=http://mirror/el7\ngpgkey=https://mirror/key',
+      'gpgcheck=True',
+      undefined,
+    ],
+    [
+      'a key that anybody can replace',
+      'baseurl=http://mirror/el7\ngpgcheck=1\ngpgkey=http://mirror/key',
+      '',
+      'warning',
+    ],
     ['no key', 'baseurl=http://mirror/el7\ngpgcheck=1', '', 'fatal'],
     [
       'a key that is not there',
@@ -49,6 +60,9 @@ describe('signatures', () => {
   it('need no gpgkey if rpm already has a key', async () => {
     const known = host('baseurl=http://mirror/el7\ngpgcheck=1').answer('rpm -q gpg-pubkey', 'gpg-pubkey-1\n');
     expect(await levels(check, known)).toEqual(['ok']);
+    // That key may be the distribution's.
+    known.put('/etc/yum.repos.d/site.repo', '[site]\ngpgcheck=1\ngpgkey=file:///etc/pki/mistyped\n');
+    expect(await levels(check, known)).toEqual(['ok', 'warning']);
   });
 
   it('cause no warning if the settings allow unsigned packages', async () => {
@@ -61,7 +75,7 @@ describe('signatures', () => {
     const findings = await found(packages(withUrl), asking({ first: { code: 1, stdout } }));
     expect(findings[1]).toMatchObject({ level: 'warning' });
     expect(findings[1]?.fix).toContain('YUM_REPOSITORY_GPGKEY');
-    const signed = await settingsWith({ yumRepository: URL, yumGpgKey: 'http://10.0.0.5/key' });
+    const signed = await settingsWith({ yumRepository: URL, yumGpgKey: 'https://10.0.0.5/key' });
     expect(await levels(packages(signed), asking({ first: { code: 1, stdout } }))).toEqual(['ok']);
   });
 });
