@@ -51,7 +51,9 @@ export async function takenAddresses(host: HostReader, settings: Settings): Prom
     readText(host, FLANNEL_SUBNET),
     ...SERVERS.map(([path]) => readText(host, path)),
   ]);
-  const interfaces = listed.filter(({ device }) => device !== 'lo' && !isOfCluster(device));
+  const interfaces = listed.filter(
+    ({ device, address }) => !address.startsWith('127.') && !isOfCluster(device),
+  );
   const devices = interfaces.map(({ device }) => device);
   const own = await runtime.ownNetwork(host, devices);
   const known = [
@@ -61,16 +63,20 @@ export async function takenAddresses(host: HostReader, settings: Settings): Prom
     ...routesOf(routed.stdout, settings, /^FLANNEL_NETWORK=(\S+)$/m.exec(subnet)?.[1]),
     ...SERVERS.flatMap(([path, what, line], at) =>
       [...(files[at] ?? '').matchAll(line)].flatMap(([, address = '']) =>
-        networkOf(`${address}/32`, `the ${what} server of ${path}`),
+        networkOf(`${address}/32`, `the ${what} server of ${path}`, what === 'DNS' ? undefined : 'host'),
       ),
     ),
   ];
   const planned = (own?.networks ?? []).map(one => networkOf(one, own?.what ?? '', 'planned'));
-  const free = planned.find(([one]) => one && known.every(({ network }) => !overlap(network, one.network)));
+  // docker avoids routes and DNS servers, and knows of no other hosts (libnetwork netutils, FindAvailableNetwork).
+  const avoided = known.filter(({ role }) => role !== 'host');
+  const free = planned.find(([one]) => one && avoided.every(({ network }) => !overlap(network, one.network)));
+  const [, gateway] = /^default via (\S+)/m.exec(routed.stdout) ?? [];
   return [
     ...known,
     ...((planned.length === 1 ? planned[0] : free) ?? []),
     ...(await hostsOf(host, settings)),
+    ...(gateway === undefined ? [] : networkOf(`${gateway}/32`, 'the default gateway', 'host')),
   ];
 }
 

@@ -12,11 +12,14 @@ export function networks(settings: Settings): Check {
   return check('networks', 'Networks', async host => {
     const taken = await takenAddresses(host, settings);
     const running = await clusterRuns(host);
+    // Both suggestions may be followed.
+    const pods = { smallest: 22, others: [serviceSubnet], taken, running };
+    const others = [podSubnet, suggestion(podSubnet, pods) ?? ''];
     return orOk(
       [
         hidden(taken, [podSubnet, serviceSubnet]),
-        judge('POD_SUBNET', podSubnet, { smallest: 22, other: serviceSubnet, taken, running }),
-        judge('SERVICE_SUBNET', serviceSubnet, { smallest: 28, other: podSubnet, taken, running }),
+        judge('POD_SUBNET', podSubnet, pods),
+        judge('SERVICE_SUBNET', serviceSubnet, { smallest: 28, others, taken, running }),
       ],
       `POD_SUBNET ${podSubnet} and SERVICE_SUBNET ${serviceSubnet} overlap with no other network that this host knows`,
     );
@@ -59,13 +62,26 @@ async function clusterRuns(host: HostReader): Promise<boolean> {
 interface Beside {
   /** The longest prefix that the variable allows. */
   readonly smallest: number;
-  /** The cluster's other network. */
-  readonly other: string;
+  /** The cluster's other network, as it is and as it may become. */
+  readonly others: readonly string[];
   readonly taken: readonly Taken[];
   readonly running: boolean;
 }
 
-function judge(name: string, value: string, { smallest, other, taken, running }: Beside): Findings {
+/** A free network to use instead; undefined if this one overlaps with nothing. With `narrow`, it may be a part of a wider one. */
+function suggestion(value: string, { smallest, others, taken }: Beside, narrow = true): string | undefined {
+  const network = parseNetwork(value);
+  if (network === undefined || !taken.some(one => overlap(one.network, network))) return undefined;
+  const freeOf = (some: readonly Network[]): string | undefined => {
+    const rest = [...some, ...others.map(parseNetwork)].filter(one => one !== undefined);
+    return freeNetwork(network.prefix, smallest, rest);
+  };
+  const free = freeOf(taken.map(one => one.network));
+  return narrow ? (free ?? freeOf(taken.flatMap(one => needed(one, network)))) : free;
+}
+
+function judge(name: string, value: string, beside: Beside): Findings {
+  const { taken, running } = beside;
   const network = parseNetwork(value);
   if (network === undefined) return [];
   const over = taken.filter(one => overlap(one.network, network));
@@ -78,13 +94,8 @@ function judge(name: string, value: string, { smallest, other, taken, running }:
       'A cluster cannot change its networks: move the other network, or create the cluster again.',
     );
   }
-  const freeOf = (some: readonly Network[]): string | undefined => {
-    const rest = [...some, parseNetwork(other)].filter(one => one !== undefined);
-    return freeNetwork(network.prefix, smallest, rest);
-  };
-  const free = freeOf(taken.map(one => one.network));
   if (inside.length > 0) {
-    const next = free ?? freeOf(taken.flatMap(one => needed(one, network)));
+    const next = suggestion(value, beside);
     return fatal(
       `${name} ${value} overlaps with ${whats(inside)}`,
       next === undefined
@@ -93,6 +104,7 @@ function judge(name: string, value: string, { smallest, other, taken, running }:
     );
   }
   if (over.length === 0) return [];
+  const free = suggestion(value, beside, false);
   return warning(
     `${name} ${value} is a part of ${whats(over)}: the cluster cannot reach hosts of the site with addresses in ${value}`,
     `If there are such hosts, set ${name} to another network${free === undefined ? '' : `: ${name}=${free}`}.`,

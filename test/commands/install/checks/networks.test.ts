@@ -46,6 +46,24 @@ const PODS = '10.244.0.0/16';
 const NETWORK = /^POD_SUBNET 10\.244\.0\.0\/16 overlaps with /;
 
 describe('networks', () => {
+  it.each<[string, Site, object]>([
+    ['an address on lo', { addresses: ['lo 10.96.0.1/32'] }, {}],
+    ['the default gateway', {}, { podSubnet: '10.1.0.128/25' }],
+  ])('refuses a network with %s', async (_, given, more) => {
+    expect(await levels(networks({ ...settings, ...more }), site(given))).toEqual(['fatal']);
+  });
+
+  it('suggests two networks that do not overlap with each other', async () => {
+    const routes = ['10.0.0.0/8', '172.16.0.0/12', '192.168.0.0/16'].map(
+      one => `${one} via 10.1.0.254 dev eth0`,
+    );
+    const findings = await found(networks(settings), site({ routes }));
+    const [pods, services] = findings.map(({ fix = '' }) =>
+      parseNetwork(/=([\d./]+\d)/.exec(fix)?.[1] ?? ''),
+    );
+    expect(pods && services && overlap(pods, services)).toBe(false);
+  });
+
   it.each<[string, Site, string]>([
     ['an interface', { addresses: ['eth1 10.244.3.7/24'] }, 'the network of eth1 (10.244.3.0/24)'],
     [
