@@ -1,3 +1,4 @@
+import { isSecretName } from '../engine/secret-shapes';
 import { MASK } from '../engine/secret';
 import type { Problem } from '../inputs/settings';
 import { nearest, shownProblem } from '../inputs/variables-file';
@@ -53,7 +54,11 @@ export class Reader {
     if (name === undefined) {
       const near = nearest(flag.replace(/^\W+(no-)?/, ''), LIKELY);
       const right = near === undefined ? 'one of the flags in --help' : `--${near}, if you meant that`;
-      this.wrong(flag.slice(0, 60), value === undefined ? '' : MASK, 'is not a flag of this program', right);
+      // As in `docker login -pPASSWORD`.
+      const isJoined = /^-p./.test(flag) && near === undefined;
+      const shown = isJoined ? '-p' : flag.slice(0, 60);
+      this.wrong(shown, value === undefined && !isJoined ? '' : MASK, 'is not a flag of this program', right);
+      if (value === undefined && isSecretName(flag) && /^-[^-]./.test(rest[0] ?? '')) rest.shift();
       if (value !== undefined || rest[0]?.startsWith('-') !== false) return;
       if (near !== undefined && flagOf(near).value !== undefined) rest.shift();
       else this.hide(rest[0]);

@@ -51,6 +51,9 @@ function overriding(raw: RawVariables): Map<VariableName, Value> {
 /** Its value is never repeated, because its meaning is unknown. */
 function unknown(name: string, value: string, where: string): Problem {
   const wrong = 'is not a known variable';
+  // A password in base64, wrapped onto a line of its own, reads as a name with its padding.
+  if (/^=?$/.test(value) && /^(?=.*[a-z])(?=.*[A-Z])[A-Za-z0-9]{8,}$/.test(name))
+    return { field: MASK, value: '', where, wrong, right: 'NAME=value, on one line' };
   return { field: name, value: value === '' ? '' : MASK, where, wrong, right: meant(name) };
 }
 
