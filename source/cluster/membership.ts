@@ -41,8 +41,6 @@ export interface Membership {
   readonly alarms: readonly EtcdAlarm[];
   /** Whether etcd here has the data of another cluster than the other masters. The other fields then describe their cluster. */
   readonly strange: boolean;
-  /** The ID of the cluster's etcd, in hexadecimal; empty if it is not recorded and etcd here does not answer. */
-  readonly clusterId: string;
   /** Why this installer cannot reset this host. */
   readonly beyond?: string;
 }
@@ -78,9 +76,6 @@ export async function readMembership(host: HostReader): Promise<Membership> {
     hostname: one.address,
   }));
   const { answers, alarms } = await askMembers(host, asking, access);
-  const recorded = (await readText(host, ETCD_CLUSTER_ID)).trim();
-  const clusterId =
-    recorded === '' && ours && asks && !strange ? ((await clusterIdOf(host, own)) ?? '') : recorded;
   const beyond = role.beyond ?? unknownEtcd(role, mine);
   return {
     own,
@@ -93,7 +88,6 @@ export async function readMembership(host: HostReader): Promise<Membership> {
     answers,
     alarms,
     strange,
-    clusterId,
     ...(beyond === undefined ? {} : { beyond }),
   };
 }

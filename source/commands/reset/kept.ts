@@ -1,10 +1,11 @@
+import { clusterIdOf } from '../../cluster/etcd-data';
 import type { Membership } from '../../cluster/membership';
 import { run, type Change, directory, write, remove } from '../../engine/change';
 import type { HostReader } from '../../engine/host';
 import { step, type Step } from '../../engine/step';
 import { stamp } from '../../engine/format';
 import { present, readText, readUnit } from '../../hosts/ask';
-import { KEPT } from '../../hosts/paths';
+import { ETCD_CLUSTER_ID, KEPT } from '../../hosts/paths';
 import { timeOf } from '../../kubernetes/renewal-mark';
 
 /** Where one reset stores the data that it keeps. */
@@ -49,12 +50,13 @@ export async function findKeeping(
   for (const name of (await host.list(KEPT)) ?? [])
     if ((await readText(host, `${KEPT}/${name}/${UNFINISHED}`)).trim() === purpose)
       open.push(`${KEPT}/${name}`);
+  const known = await knownClusterId(host, membership);
   const fresh = {
     path: `${KEPT}/${stamp(now)}`,
     started: false,
     left: false,
     keeps,
-    clusterId: membership.clusterId,
+    clusterId: known,
   };
   const path = open.at(-1);
   if (path === undefined) return { ...fresh, abandoned: [] };
@@ -66,7 +68,7 @@ export async function findKeeping(
     return { ...fresh, started, left: started && left && membership.members === undefined, abandoned: open };
   }
   const data = (await readText(host, `${path}/${DATA}`)).trim();
-  const clusterId = (await readText(host, `${path}/${CLUSTER_ID}`)).trim() || membership.clusterId;
+  const clusterId = (await readText(host, `${path}/${CLUSTER_ID}`)).trim() || known;
   return {
     path,
     started: true,
@@ -76,6 +78,13 @@ export async function findKeeping(
     abandoned: open.slice(0, -1),
     ...(data === '' ? {} : { data }),
   };
+}
+
+/** Only the first master records the ID; the others ask their etcd. */
+async function knownClusterId(host: HostReader, { own, role, strange }: Membership): Promise<string> {
+  const recorded = (await readText(host, ETCD_CLUSTER_ID)).trim();
+  if (recorded !== '' || strange || role.maker !== 'ours' || role.kind !== 'master') return recorded;
+  return (await clusterIdOf(host, own)) ?? '';
 }
 
 /** Whether the host has been in use since that reset, in the same cluster or in a new one: then it has data that was not kept. */

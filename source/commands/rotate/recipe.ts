@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { authoritiesOn, commonPhase, rotationPhase, type Phase, trustMark } from '../../cluster/authorities';
-import { readRecord, storesFiles, type ClusterRecord } from '../../cluster/record';
+import { readRecord, storesFiles } from '../../cluster/record';
 import { fatal } from '../../engine/check';
 import type { FailureReport } from '../../engine/failure';
 import type { HostReader } from '../../engine/host';

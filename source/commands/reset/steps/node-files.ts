@@ -3,15 +3,7 @@ import type { FailureReport } from '../../../engine/failure';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
 import { readUnit, present } from '../../../hosts/ask';
-import {
-  HELM_CLIENT,
-  HELM_HOME,
-  KEEPALIVED,
-  KUBERNETES,
-  PKI,
-  STATIC_PODS,
-  TILLER_CA,
-} from '../../../hosts/paths';
+import { KEEPALIVED, KUBERNETES, PKI, STATIC_PODS } from '../../../hosts/paths';
 import { runtime } from '../../../runtime';
 
 const KUBELET = '/var/lib/kubelet';

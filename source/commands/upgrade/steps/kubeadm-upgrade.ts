@@ -22,12 +22,11 @@ import { imageIn } from '../../../kubernetes/etcd-version';
 import { askFlannel, isNotMoved, FLANNEL_DAEMON } from '../../../kubernetes/flannel';
 import { COREDNS, PROXY } from '../../../kubernetes/kubeadm-config';
 import { CONFIG_WITHOUT_TOKEN } from '../../../kubernetes/master-files';
-import { toYaml, fromYaml } from '../../../kubernetes/yaml';
+import { toYaml } from '../../../kubernetes/yaml';
 import { configuredFlags } from '../configured-flags';
 import { upgradedConfiguration, upgradedRecord, type Upgrade } from '../upgrade';
 import { handVipOver } from '../../install/steps/hand-vip-over';
 import { HIDE_DNS, stopsKubeadm } from './dns';
-import { isObject, object, text } from '../../../engine/json';
 import { runtime } from '../../../runtime';
 
 /** kubeadm waits up to five minutes for each of three pods, and pulls images before (cmd/kubeadm/app/phases/upgrade/staticpods.go). */
