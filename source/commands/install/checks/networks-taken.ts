@@ -58,7 +58,11 @@ export async function takenAddresses(host: HostReader, settings: Settings): Prom
   const own = await runtime.ownNetwork(host, devices);
   const known = [
     ...interfaces.flatMap(({ device, address, prefix }) =>
-      networkOf(`${address}/${prefix}`, `the network of ${device}`, isInside(device) ? 'bridge' : undefined),
+      networkOf(
+        `${address}/${prefix}`,
+        `the network of ${device}`,
+        device !== 'lo' && isInside(device) ? 'bridge' : undefined,
+      ),
     ),
     ...routesOf(routed.stdout, settings, /^FLANNEL_NETWORK=(\S+)$/m.exec(subnet)?.[1]),
     ...SERVERS.flatMap(([path, what, line], at) =>

@@ -57,7 +57,7 @@ async function keyFindings(
     return [
       warning(
         `yum downloads the key of ${id} unencrypted from ${open}: whoever controls the network can replace it, and then ${names.join(', ')}`,
-        'Use a file:// or https URL for the key. If this is intended, set YUM_REPOSITORY_UNSIGNED=yes.',
+        'Copy the key to the host and name it with file://, or use an https URL.',
       ),
     ];
   }

@@ -53,6 +53,11 @@ describe('networks', () => {
     expect(await levels(networks({ ...settings, ...more }), site(given))).toEqual(['fatal']);
   });
 
+  it("accepts a server's address on lo, as with anycast", async () => {
+    const host = site({ addresses: ['lo 10.7.0.1/32'], names: { 'registry.site': '10.7.0.1' } });
+    expect(await levels(networks(settings), host)).toEqual(['ok']);
+  });
+
   it('suggests two networks that do not overlap with each other', async () => {
     const routes = ['10.0.0.0/8', '172.16.0.0/12', '192.168.0.0/16'].map(
       one => `${one} via 10.1.0.254 dev eth0`,
