@@ -69,12 +69,15 @@ export function hasOthers(text: string): boolean {
   );
 }
 
-/** Whether a kubeconfig is the installer's own for the cluster with these CAs (PEM). All of its clusters use the same names. */
-export function isOnlyOurs(text: string, authorities: string): boolean {
-  return (
-    text.includes(`current-context: ${USER}@kubernetes\n`) &&
-    !hasOthers(text) &&
-    trustedCas(text) === authorities
+/**
+ * Whether a kubeconfig is the installer's own for this cluster; all of its clusters use the same names. Its first CA or its client
+ * certificate must be in `known`: the PEM text of the cluster's CAs and of the administrator's certificate.
+ */
+export function isOnlyOurs(text: string, known: string): boolean {
+  if (!text.includes(`current-context: ${USER}@kubernetes\n`) || hasOthers(text)) return false;
+  const [ca] = (trustedCas(text) ?? '').split('-----END');
+  return [ca, clientCertificate(text)?.toString('utf8')].some(
+    pem => pem !== undefined && pem !== '' && known.includes(pem),
   );
 }
 

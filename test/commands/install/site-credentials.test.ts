@@ -55,9 +55,9 @@ it("does not replace an apiserver's certificate from the site's own CA", async (
     (await readKubeadmFiles(host, settings, MASTER)).files.find(({ paths }) => paths.includes(pair.certPath))
       ?.state;
   expect(await state()).toBe('good');
-  host.put(CLUSTER_CA.certPath, own.cert);
-  expect(await state()).toBe('broken');
   const step = vipCertificate(settings, MASTER);
   const observed = await step.probe(host);
   expect(() => step.plan(observed)).toThrow(/signed by another CA .* does not name/);
+  host.put(CLUSTER_CA.certPath, own.cert);
+  expect(await state()).toBe('broken');
 });

@@ -184,6 +184,12 @@ describe('the reset of one of three masters', () => {
     expect(host.text(ADMIN_KUBECONFIG)).toBe(text);
   });
 
+  it("removes root's kubeconfig also if the site has added a CA since", async () => {
+    const host = new ResetHost().put('/etc/kubernetes/pki/ca.crt', 'our, and that of the site');
+    await reset(host);
+    expect(host.text(ADMIN_KUBECONFIG)).toBeUndefined();
+  });
+
   it("empties and unmounts a disk with etcd's log before it removes the data", async () => {
     const log = '/var/lib/etcd/member/wal';
     const host = new ResetHost().put('/proc/mounts', `/dev/sdb ${log} xfs rw 0 0\n`);

@@ -245,7 +245,7 @@ export function administrator(settings: Settings, master: Master): Step {
       return {
         // Somebody has added other clusters, or chosen a namespace.
         complete: text !== undefined && parts.every(part => text.includes(part)),
-        foreign: text !== undefined && !isOnlyOurs(text, files[0]?.toString('utf8') ?? ''),
+        foreign: text !== undefined && !isOnlyOurs(text, files.slice(0, 2).join('')),
         changes: await difference(host, desired),
       };
     },
@@ -254,9 +254,14 @@ export function administrator(settings: Settings, master: Master): Step {
   });
 }
 
+/** Where an operator's file is kept. */
+export function copyOf(path: string): string {
+  return `${path}.before-kube-el7-install`;
+}
+
 /** Copies an operator's file before it is replaced. */
 export function keepForeign(path: string): Change {
-  const copy = `${path}.before-kube-el7-install`;
+  const copy = copyOf(path);
   return run(
     `Keep the existing file as ${copy}`,
     ['cp', '--preserve=mode', '--backup=numbered', path, copy],

@@ -27,7 +27,7 @@ import { podsRun } from '../../../kubernetes/pods-run';
 import { TILLER_SELECTOR, tillerObjects, tillerSecret, TILLER_PORT } from '../../../kubernetes/tiller';
 import { fromYaml, toYaml } from '../../../kubernetes/yaml';
 import { CA_MINUTES } from '../../../pki/holds';
-import { keepForeign } from './cluster-certificates';
+import { copyOf, keepForeign } from './cluster-certificates';
 import { manifestStep, storeSecret } from './manifest-step';
 
 /** Deploys the server side of Helm 2; from Kubernetes 1.17 on only on request, because Helm 3 does not need it. */
@@ -123,7 +123,7 @@ export function tillerCertificates(settings: Settings): Step {
         difference(host, desired),
         readText(host, HELM_CA),
         readText(host, TILLER_CA.certPath),
-        present(host, [HELM_CA, HELM_CLIENT.certPath, HELM_CLIENT.keyPath]),
+        notCopied(host, [HELM_CA, HELM_CLIENT.certPath, HELM_CLIENT.keyPath]),
       ]);
       // These are Helm's default paths, so they may be for another cluster.
       return { changes, foreign: changes.length > 0 && trusted !== '' && trusted !== own ? files : [] };
@@ -133,6 +133,12 @@ export function tillerCertificates(settings: Settings): Step {
 }
 
 const HELM_CA = `${HELM_HOME}/ca.pem`;
+
+/** An interrupted run may have copied a file, and then replaced it. */
+async function notCopied(host: HostReader, paths: readonly string[]): Promise<readonly string[]> {
+  const found = await present(host, [...paths, ...paths.map(copyOf)]);
+  return paths.filter(path => found.includes(path) && !found.includes(copyOf(path)));
+}
 
 /** The specifications, the CA first. */
 function tillerPki(settings: Settings): readonly CertificateSpec[] {

@@ -37,7 +37,7 @@ export function vipCertificate(settings: Settings, here: Master): Step {
         ({ place }) => place.path === certificate.certPath,
       );
       const changes = await difference(host, await withSiteNames(host, desired));
-      if (found === undefined || found.ours) return { changes, missing: [] };
+      if (found === undefined || (found.ours && !found.outdated)) return { changes, missing: [] };
       const names = [...found.facts.dnsNames, ...found.facts.addresses];
       return {
         changes: [],

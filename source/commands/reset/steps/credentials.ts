@@ -3,11 +3,19 @@ import { remove, run, type Change } from '../../../engine/change';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
 import { present, readText } from '../../../hosts/ask';
-import { ADMIN_KUBECONFIG, CLUSTER_CA, HELM_CLIENT, HELM_HOME, TILLER_CA } from '../../../hosts/paths';
+import {
+  ADMIN_KUBECONFIG,
+  ADMINISTRATOR,
+  CLUSTER_CA,
+  HELM_CLIENT,
+  HELM_HOME,
+  TILLER_CA,
+} from '../../../hosts/paths';
 import { isOnlyOurs } from '../../../kubernetes/kubeconfig';
+import { copyOf } from '../../install/steps/cluster-certificates';
 import { removeEmpty } from './clear';
 
-const BEFORE = `${ADMIN_KUBECONFIG}.before-kube-el7-install`;
+const BEFORE = copyOf(ADMIN_KUBECONFIG);
 const DIRECTORY = posix.dirname(ADMIN_KUBECONFIG);
 
 /** Removes root's credentials for this cluster. They are recognized by its CAs, so this step comes before those are deleted. */
@@ -28,19 +36,21 @@ async function helmFiles(host: HostReader): Promise<readonly string[]> {
 }
 
 async function kubeconfigChanges(host: HostReader): Promise<readonly Change[]> {
-  const [text, ca, found, names, directory] = await Promise.all([
+  const [text, ca, own, mounts, found, names, directory] = await Promise.all([
     readText(host, ADMIN_KUBECONFIG),
     readText(host, CLUSTER_CA.certPath),
+    readText(host, ADMINISTRATOR.certPath),
+    readText(host, '/proc/mounts'),
     present(host, [CLUSTER_CA.keyPath, BEFORE]),
     host.list(DIRECTORY),
     host.stat(DIRECTORY),
   ]);
   // On a worker, an operator has put it there.
-  if (!found.includes(CLUSTER_CA.keyPath) || !isOnlyOurs(text, ca)) return [];
+  if (!found.includes(CLUSTER_CA.keyPath) || !isOnlyOurs(text, ca + own)) return [];
   if (found.includes(BEFORE)) {
     const command = ['mv', '--force', '--no-target-directory', BEFORE, ADMIN_KUBECONFIG] as const;
     return [run(`Restore the previous ${ADMIN_KUBECONFIG}`, command, 10_000)];
   }
-  const isLast = names?.length === 1 && directory?.kind === 'directory';
+  const isLast = names?.length === 1 && directory?.kind === 'directory' && !mounts.includes(` ${DIRECTORY} `);
   return [remove(ADMIN_KUBECONFIG), ...(isLast ? [removeEmpty(DIRECTORY)] : [])];
 }
