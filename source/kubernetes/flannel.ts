@@ -4,7 +4,7 @@ import type { HostReader } from '../engine/host';
 import { object, parseObject, text } from '../engine/json';
 import { askApi, type ApiAccess } from './api';
 import { DIRECT, type KubeObject } from './objects';
-import { POD_NETWORKS } from './pod-networks';
+import { isCniConfiguration, POD_NETWORKS } from './pod-networks';
 import { CNI_NETWORKS } from '../hosts/paths';
 import { asServed, nodeCritical } from './served';
 
@@ -59,7 +59,7 @@ export async function isReplaced(host: HostReader, access: ApiAccess): Promise<b
     POD_NETWORKS.some(({ name, configuration }) => name !== NAME && configuration.test(file));
   if (!files.some(file => isOther(file))) return false;
   // Calico's migration deletes only the DaemonSet. So does an upgrade, for a moment: then the kubelet still uses flannel's file.
-  const [used] = files.filter(file => /\.(conf|conflist|json)$/.test(file)).sort();
+  const [used] = files.filter(isCniConfiguration).sort();
   const answers = await Promise.all(
     NAMESPACES.flatMap(namespace => [
       askFlannel(host, access, namespace),

@@ -136,3 +136,8 @@ export function podRoutes(routes: string, podSubnet: string): readonly string[] 
       return route !== undefined && route.prefix >= pods.prefix && contains(aligned(pods), route.first);
     });
 }
+
+/** Whether the kubelet reads a file in /etc/cni/net.d; not calico-kubeconfig or 10-calico.conflist.rpmsave, for example. */
+export function isCniConfiguration(name: string): boolean {
+  return /\.(conf|conflist|json)$/.test(name);
+}

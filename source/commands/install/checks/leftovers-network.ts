@@ -5,7 +5,12 @@ import { readAddresses, type Assigned } from '../../../hosts/ip';
 import { CNI_NETWORKS, FLANNEL_SUBNET } from '../../../hosts/paths';
 import { isIn } from '../../../inputs/own-address';
 import type { Settings } from '../../../inputs/settings';
-import { withoutCluster, isOfCluster, POD_NETWORKS } from '../../../kubernetes/pod-networks';
+import {
+  withoutCluster,
+  isCniConfiguration,
+  isOfCluster,
+  POD_NETWORKS,
+} from '../../../kubernetes/pod-networks';
 import { runtime } from '../../../runtime';
 
 export const FLANNEL_NETWORK = '10-flannel.conflist';
@@ -34,17 +39,15 @@ export async function networkOfBefore(host: HostReader, settings: Settings): Pro
   const ofNetworks = (files ?? []).filter(name =>
     POD_NETWORKS.some(({ name: of, configuration }) => of !== 'flannel' && configuration.test(name)),
   );
-  // The kubelet reads no others, such as calico-kubeconfig and 10-calico.conflist.rpmsave.
-  const isRead = (name: string): boolean => /\.(conf|conflist|json)$/.test(name);
-  const configurations = ofNetworks.filter(isRead);
+  const configurations = ofNetworks.filter(isCniConfiguration);
   const others = (files ?? []).filter(
-    name => isRead(name) && name > FLANNEL_NETWORK && !configurations.includes(name),
+    name => isCniConfiguration(name) && name > FLANNEL_NETWORK && !configurations.includes(name),
   );
   const chains = rules.code === 0 && withoutCluster(rules.stdout, settings.podSubnet) !== undefined;
   const data = [
     ...quiet,
     ...(files ?? [])
-      .filter(name => name === FLANNEL_NETWORK || (ofNetworks.includes(name) && !isRead(name)))
+      .filter(name => name === FLANNEL_NETWORK || (ofNetworks.includes(name) && !isCniConfiguration(name)))
       .map(name => `${CNI_NETWORKS}/${name}`),
   ];
   const what = [...data, ...(chains ? ['iptables rules of kube-proxy or pods'] : [])];

@@ -17,6 +17,7 @@ import {
   STATIC_PODS,
 } from '../../../hosts/paths';
 import type { Settings } from '../../../inputs/settings';
+import { isCniConfiguration } from '../../../kubernetes/pod-networks';
 import { readInstalled } from '../prepare/packages';
 import { unusableCas } from '../steps/kubeadm-files';
 import { bridgeFault, FLANNEL_NETWORK, networkOfBefore } from './leftovers-network';
@@ -126,7 +127,7 @@ async function mountedMember(host: HostReader): Promise<Findings> {
 async function otherNetwork(host: HostReader, { kind }: Role): Promise<Findings> {
   if (kind === 'master' || kind === 'worker') return [];
   const before = ((await host.list(CNI_NETWORKS)) ?? []).filter(
-    name => /\.(conf|conflist|json)$/.test(name) && name < FLANNEL_NETWORK,
+    name => isCniConfiguration(name) && name < FLANNEL_NETWORK,
   );
   if (before.length === 0) return [];
   return fatal(
