@@ -152,6 +152,7 @@ export const TILLER_CA = pairAt(`${PKI}/tiller/ca`);
 export const TILLER_SERVER = pairAt(`${PKI}/tiller/tiller`);
 /** The paths that Helm 2 uses (pkg/helm/helmpath). */
 export const HELM_CLIENT: Pair = { certPath: `${HELM_HOME}/cert.pem`, keyPath: `${HELM_HOME}/key.pem` };
+export const HELM_CA = `${HELM_HOME}/ca.pem`;
 
 /** The name of the file that a temporary one will replace (`.NAME.`, twelve hexadecimal digits, `.new`); undefined for other names. */
 export function replacedBy(temporary: string): string | undefined {

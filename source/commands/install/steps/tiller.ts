@@ -17,7 +17,7 @@ import { list, object } from '../../../engine/json';
 import { Secret } from '../../../engine/secret';
 import { type Step, step } from '../../../engine/step';
 import { present, readText } from '../../../hosts/ask';
-import { HELM_CLIENT, HELM_HOME, type Pair, TILLER_CA, TILLER_SERVER } from '../../../hosts/paths';
+import { HELM_CA, HELM_CLIENT, HELM_HOME, type Pair, TILLER_CA, TILLER_SERVER } from '../../../hosts/paths';
 import type { Master } from '../../../inputs/master';
 import type { Settings } from '../../../inputs/settings';
 import { askApi, runKubectl, dataIn } from '../../../kubernetes/api';
@@ -131,8 +131,6 @@ export function tillerCertificates(settings: Settings): Step {
     plan: ({ changes, foreign }) => [foreign.map(keepForeign), changes],
   });
 }
-
-const HELM_CA = `${HELM_HOME}/ca.pem`;
 
 /** An interrupted run may have copied a file, and then replaced it. */
 async function notCopied(host: HostReader, paths: readonly string[]): Promise<readonly string[]> {

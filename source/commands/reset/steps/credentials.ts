@@ -7,8 +7,8 @@ import {
   ADMIN_KUBECONFIG,
   ADMINISTRATOR,
   CLUSTER_CA,
+  HELM_CA,
   HELM_CLIENT,
-  HELM_HOME,
   TILLER_CA,
 } from '../../../hosts/paths';
 import { isOnlyOurs } from '../../../kubernetes/kubeconfig';
@@ -30,9 +30,10 @@ export function rootCredentials(): Step {
 
 /** Root's certificate for this cluster's tiller. The paths are Helm's defaults, so they may also hold that for another cluster. */
 async function helmFiles(host: HostReader): Promise<readonly string[]> {
-  const ca = `${HELM_HOME}/ca.pem`;
-  const [trusted, own] = await Promise.all([readText(host, ca), readText(host, TILLER_CA.certPath)]);
-  return own !== '' && trusted === own ? present(host, [HELM_CLIENT.keyPath, HELM_CLIENT.certPath, ca]) : [];
+  const [trusted, own] = await Promise.all([readText(host, HELM_CA), readText(host, TILLER_CA.certPath)]);
+  return own !== '' && trusted === own
+    ? present(host, [HELM_CLIENT.keyPath, HELM_CLIENT.certPath, HELM_CA])
+    : [];
 }
 
 async function kubeconfigChanges(host: HostReader): Promise<readonly Change[]> {
