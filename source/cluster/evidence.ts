@@ -142,7 +142,7 @@ export async function podLines(host: HostReader, pod: string): Promise<readonly 
 async function kubeletErrors(host: HostReader): Promise<readonly string[]> {
   const journal = await host.query({
     file: 'journalctl',
-    // A present cause is logged again and again. No --lines: a trace has hundreds, and systemd 219 would print the first ones.
+    // A present cause is logged again and again. No --lines: a trace has hundreds, and systemd 219 would print the first ones (systemd#1477).
     args: ['--unit', 'kubelet', '--since=-2min', '--no-pager', '--output', 'cat'],
   });
   const errors = withoutBreaks(journal.stdout)

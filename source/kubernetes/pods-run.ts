@@ -8,7 +8,7 @@ export interface Workload {
 }
 
 /** How to recognize its pods: by the name that the controllers generate (that of a Deployment's ReplicaSet ends in a hash). */
-export function isOwn({ kind, name }: Workload, { name: own, generateName = '' }: Metadata): boolean {
+export function isPodOf({ kind, name }: Workload, { name: own, generateName = '' }: Metadata): boolean {
   switch (kind) {
     case 'DaemonSet':
       return generateName === `${name}-`;
@@ -40,7 +40,7 @@ function isNonEmpty(text: string | undefined): text is string {
 
 /** One ready pod is sufficient; evicted, failed and finished pods stay in the list until someone deletes them. */
 function lackIn(pods: readonly Pod[], workload: Workload): string | undefined {
-  const lacks = pods.filter(({ metadata }) => isOwn(workload, metadata)).map(lackOf);
+  const lacks = pods.filter(({ metadata }) => isPodOf(workload, metadata)).map(lackOf);
   if (lacks.includes(undefined)) return undefined;
   const last = lacks.at(-1);
   return last === undefined ? `${workload.name} has no pod yet` : `${workload.name} is not ready: ${last}`;

@@ -10,7 +10,7 @@ import { patchObject, askApi, listCondition, type Metadata, type Pod } from '../
 import { FLANNEL_DAEMON } from '../../../kubernetes/flannel';
 import { COREDNS, PROXY } from '../../../kubernetes/kubeadm-config';
 import { MASTERS_DAEMON_PATH } from '../../../kubernetes/master-objects';
-import { isOwn } from '../../../kubernetes/pods-run';
+import { isPodOf } from '../../../kubernetes/pods-run';
 import { served } from '../../../kubernetes/served';
 import { objectTitle } from '../../install/steps/manifest-step';
 import { awaitAll, POD_TIMEOUT_MS } from '../../renew/steps/control-plane';
@@ -107,7 +107,7 @@ function ownPods(rotation: Rotation, mark: string): readonly Question[] {
     return listCondition(title, apiAccess(rotation.here), { path }, pods => {
       const before = (pods as readonly Pod[]).find(
         ({ metadata, status }) =>
-          workloads.some(one => isOwn(one, metadata)) &&
+          workloads.some(one => isPodOf(one, metadata)) &&
           !['Failed', 'Succeeded'].includes(status?.phase ?? '') &&
           metadata.annotations?.[TRUST_ANNOTATION] !== mark,
       );
