@@ -153,6 +153,9 @@ function conditionOf(
   const isAbandoned = member !== undefined && member === abandoned(seen, common);
   if (dataGone || (isAbandoned && ELSEWHERE.test(node?.report?.etcd ?? '')))
     return ['wiped', "its node has joined, but etcd's data is gone"];
+  // The DaemonSet's pod notices a moved directory only at its next check.
+  if (member !== undefined && logCause?.code === 'etcd-data-gone' && !answer.healthy)
+    return ['wiped', causeText(logCause)];
   // The new host has not reported yet.
   if (isAbandoned) return ['unreachable', silence(seen)];
   if (member === undefined && common.members.length === 0)

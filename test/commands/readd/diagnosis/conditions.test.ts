@@ -204,6 +204,16 @@ describe('the condition of a master that', () => {
       },
     ],
     [
+      'has lost its directory, which its host has not reported yet',
+      {
+        answer: SILENT,
+        node: node(),
+        logCause: etcdLogCause('panic: failed to purge wal file: open /x: no such file') as EtcdLogCause,
+      },
+      {},
+      { condition: 'wiped', detail: expect.stringContaining('failed to purge') as string, outgoing: 'a3' },
+    ],
+    [
       'has said that its disk is full',
       { answer: SILENT, logCause: etcdLogCause('panic: write /x: no space left on device') as EtcdLogCause },
       {},
