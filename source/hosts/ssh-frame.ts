@@ -6,8 +6,11 @@ import { PATH, RUN_VARIABLE } from './program';
 /** A word that every shell passes unchanged, short enough for old versions of csh; in groups of four base64 characters, no part is only padding. */
 const WORD = 400;
 
-/** Decodes its words and runs them as a command. Within single quotes, it contains nothing that is special in csh, fish or zsh: no "!", backslash or line break. */
-const UNPACK = `umask 022; PATH="$PATH:/usr/sbin:/usr/bin:/sbin:/bin"; eval "$(printf %s "$@" | base64 -d)"`;
+/**
+ * Decodes its words and runs them as a command. Within single quotes, it contains nothing that is special in csh, fish or zsh: no "!", backslash or line break.
+ * It leaves the user's home: on NFS, root may not enter that, and `find` then fails.
+ */
+const UNPACK = `cd /; umask 022; PATH="$PATH:/usr/sbin:/usr/bin:/sbin:/bin"; eval "$(printf %s "$@" | base64 -d)"`;
 
 /**
  * Separates the output of a command on another host from that of the login shell: sshd passes every

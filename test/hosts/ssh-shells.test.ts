@@ -69,7 +69,7 @@ describe.each(SHELLS)('a login shell: %s', (_, login) => {
       onLine: (stream, line) => seen.push(`${stream} ${line}`),
     });
     expect(seen).toEqual(['stdout a', 'stdout b']);
-    expect((await host.query(script('umask'))).stdout).toBe('0022\n');
+    expect((await host.query(script('umask; pwd'))).stdout).toBe('0022\n/\n');
     await close();
   });
 });
