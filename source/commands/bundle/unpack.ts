@@ -1,3 +1,4 @@
+import { stat } from 'node:fs/promises';
 import { posix } from 'node:path';
 import { readRecord } from '../../cluster/record';
 import { run, removeDirectory, revert, service } from '../../engine/change';
@@ -30,6 +31,7 @@ import { targetFault } from '../../versions/skew';
 import { compareVersions, factsFor } from '../../versions/table';
 import { openArchive } from '../images/archive-reader';
 import { fromSystem } from '../images/copies';
+import { roomFor } from '../install/checks/disk-space';
 import { root } from '../install/checks/root';
 import { startTimer, unitFile } from '../install/steps/timer';
 import { settingsAt } from '../upgrade/upgrade';
@@ -49,7 +51,7 @@ import {
 export const unpackRecipe: Recipe = {
   command: 'bundle unpack',
   settings,
-  checks: (_, __, args) => [root, isBundle(fileOf(args))],
+  checks: (_, __, args) => [root, isBundle(fileOf(args)), room(fileOf(args))],
   work: (_, __, args) =>
     Promise.resolve({
       stages: [
@@ -78,6 +80,18 @@ function isBundle(file: string): Check {
       : 'this host accepts bundles without a signature';
     const signature = fault === undefined ? ok(accepted) : fatal(fault.message, fault.fix);
     return [ok(`${file} has ${sumsOf(sums).size} files`), signature, await fits(host, file)];
+  });
+}
+
+/** The new bundle is unpacked beside the earlier one, usually on etcd's file system. */
+function room(file: string): Check {
+  return check('disk-space', 'Disk space', async host => {
+    const [found, there] = await Promise.all([
+      stat(file).catch(fromSystem),
+      readText(host, `${BUNDLE}/${SUMS}`),
+    ]);
+    const isUnpacked = there !== '' && there === (await signedSums(host, file)).sums;
+    return isUnpacked ? ok('it is already unpacked') : roomFor(host, BUNDLE, found.size);
   });
 }
 
@@ -119,7 +133,7 @@ const STOP_SERVING = revert(
  * $3 is the digest of a signed list: another user may be able to replace the file after its signature was verified.
  */
 const UNPACK = `set -e; umask 077
-rm -rf "$2.new"; mkdir -p "$2.new"
+rm -rf "$2.new"; mkdir -p "$2.new"; trap 'rm -rf "$2.new"' EXIT
 tar -x --no-same-owner --no-same-permissions -f "$1" -C "$2.new"
 cd "$2.new"
 if [ -n "$3" ]; then

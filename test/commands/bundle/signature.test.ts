@@ -161,6 +161,17 @@ it('a host that has a public key unpacks only bundles with a valid signature', a
   expect(await levels('added.tar')).toEqual(['ok', 'fatal', 'ok']);
 });
 
+it('a bundle is not unpacked if it would fill the disk', async () => {
+  await bundle('large.tar');
+  const commandLine = { ...given, command: 'bundle unpack', words: [at('large.tar')] };
+  const checks = await unpackRecipe.checks(await settingsOf({}), new Map(), commandLine);
+  const levelWith = async (free: number) => {
+    const host = new FakeHost().answer(/^df /, `Size Avail\n${2 ** 34} ${free} 0 0 /var\n`);
+    return (await checks.find(({ id }) => id === 'disk-space')?.run(host))?.[0]?.level;
+  };
+  expect([await levelWith(2 ** 28), await levelWith(2 ** 32)]).toEqual(['fatal', 'ok']);
+});
+
 it.each([
   ['stays', 'signed.tar', 0],
   ['is replaced by another bundle', 'other.tar', 1],
@@ -180,7 +191,8 @@ it.each([
   const [change] = await plan('signed.tar');
   const [, script, , , , digest] = change?.kind === 'run' ? change.command.args : [];
   const ran = spawnSync('sh', ['-c', String(script), 'sh', at(unpacked), at('out'), String(digest)]);
-  expect([ran.status, existsSync(at('out/sbom.json'))]).toEqual([status, status === 0]);
+  const left = ['out/sbom.json', 'out.new'].map(name => existsSync(at(name)));
+  expect([ran.status, ...left]).toEqual([status, status === 0, false]);
 });
 
 const FORGED: Readonly<Record<string, () => Promise<void>>> = {

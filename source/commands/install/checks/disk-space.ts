@@ -49,6 +49,7 @@ export function diskSpace(purpose: Purpose): Check {
     return [
       await Promise.all(needs.map(need => judge(host, need))),
       await forPackages(host),
+      await forLogs(host),
       await thinPools(host),
     ];
   });
@@ -110,6 +111,18 @@ async function forPackages(host: HostReader): Promise<Findings> {
   if ((await host.stat('/usr/bin/kubelet')) !== undefined) return [];
   const found = await judge(host, { path: '/usr', least: GIB / 2, comfortable: GIB });
   return found.level === 'ok' ? [] : found;
+}
+
+/** Hardened hosts have a small file system for logs, which the kubelet does not watch. If it is full, no pod starts. */
+async function forLogs(host: HostReader): Promise<Findings> {
+  if ((await host.stat('/var/log')) === undefined) return [];
+  const found = await judge(host, { path: '/var/log', least: 0, comfortable: GIB });
+  return found.level === 'ok' ? [] : found;
+}
+
+/** Whether files of this size fit at a path, on a host whose pods and etcd may use the same file system. */
+export function roomFor(host: HostReader, path: string, bytes: number): Promise<Finding> {
+  return judge(host, { path, least: bytes + RESERVE, comfortable: bytes + 2 * GIB });
 }
 
 interface Space {

@@ -234,3 +234,14 @@ describe('disk-latency', () => {
     expect(await levels(diskLatency, host({ code: 0, stdout: el7('0.1') }))).toEqual(['fatal']);
   });
 });
+
+it('warns of a file system for logs that is nearly full', async () => {
+  const host = new FakeHost({ '/var/log/messages': '' })
+    .answer(/^(docker|systemctl|lvs) /, { code: 127 })
+    .answer(
+      /^df /,
+      ({ args }) => `Size\n${64 * GIB} ${args.at(-1) === '/var/log' ? GIB / 4 : 32 * GIB} 0 0 /x\n`,
+    );
+  const problems = (await found(diskSpace('install'), host)).filter(({ level }) => level !== 'ok');
+  expect(problems.map(({ message }) => message)).toEqual([expect.stringContaining('for /var/log')]);
+});
