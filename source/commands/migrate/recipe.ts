@@ -57,7 +57,7 @@ async function notes(host: HostReader, { record, hostname, started, migrated }: 
     others.length > 0
       ? `${former.name} stays enabled, because it also runs ${listed(others)}.`
       : `${former.name} stays installed with its images, but is disabled. To go back: kube-el7-install runtime migrate ${former.name}`,
-    `When you no longer need to go back, remove ${former.name}'s package and its data: ${former.remains.join(', ')}`,
+    `When you no longer need to go back, remove ${former.name}'s package without its dependencies (yum remove --setopt=clean_requirements_on_remove=0), and its data: ${former.remains.join(', ')}`,
     `Once all nodes use ${runtime.name}, set CONTAINER_RUNTIME=${runtime.name} in your variables file. New nodes use this setting.`,
   ];
 }

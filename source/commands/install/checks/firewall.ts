@@ -95,7 +95,7 @@ async function filter(host: HostReader, settings: Settings, saved: string): Prom
   const ownRules = (whose: string) => [
     warning(
       `${whose}, which the installer does not change`,
-      `Make sure that they allow TCP 6443, 10250, 2379-2381, UDP 8472 and IP protocol 112 from and to the other hosts, and forward ${settings.podSubnet}.`,
+      `Make sure that they allow TCP 6443, 10250, 2379-2381, UDP 8472 and IP protocol 112 from and to the other hosts, and ${settings.podSubnet} in INPUT, OUTPUT and FORWARD.`,
     ),
   ];
   const rules = forOurPorts(saved);
