@@ -38,5 +38,7 @@ export async function withAddonImages(host: HostReader, record: ClusterRecord): 
       if (role !== undefined && /^[^@]+:[^:/@]+$/.test(image)) images[role] = image;
     }
   }
-  return { ...record, settings: { ...settings, images } };
+  // Its certificates stay after a site has deleted it.
+  const tiller = settings.tiller && answers[1]?.kind !== 'absent';
+  return { ...record, settings: { ...settings, images, tiller } };
 }

@@ -99,3 +99,11 @@ it.each([
   expect(ids.filter(id => /^(upgrade-(save|etcd-.*)|lease)$/.test(id))).toEqual(left);
   expect(settings.images.etcd.endsWith(NEW)).toBe(kubelet !== '1.22.17');
 });
+
+it("an upgrade does not need tiller's image after the site has deleted tiller", async () => {
+  const host = master2();
+  const needsIt = async () => settingsIn(await upgradedSettings(host, given('1.20.15'))).tiller;
+  expect(await needsIt()).toBe(true);
+  host.objects.delete('/apis/apps/v1/namespaces/kube-system/deployments/tiller-deploy');
+  expect(await needsIt()).toBe(false);
+});
