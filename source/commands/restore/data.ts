@@ -187,7 +187,7 @@ export async function snapshot(host: HostReader, record: ClusterRecord, path: st
   if (found.kind !== 'file') return rejected('it is a directory or a link: name the file itself');
   const etcdctl = await etcdctlFor(host, record);
   const directory = path.slice(0, path.lastIndexOf('/'));
-  const ca = (await readText(host, CLUSTER_CA.certPath)).match(OF_CERTIFICATE) ?? [];
+  const ca = (await readText(host, CLUSTER_CA.certPath)).replace(/\r/g, '').match(OF_CERTIFICATE) ?? [];
   const reading = wholeFile(path, found.size);
   const sums = await host.query(
     { file: 'sh', args: ['-c', SUMS, 'sh', ca.join('\n'), `${ETCD_MEMBER}/snap/db`, path] },
@@ -212,9 +212,8 @@ export async function snapshot(host: HostReader, record: ClusterRecord, path: st
     return rejected(`it cannot be read: ${status.stderr.trim().split('\n').at(-1)?.slice(0, 200) ?? ''}`);
   // Other programs have databases of the same format.
   if (!isWhole && verdict.revision === 0) return rejected("it is not a copy of etcd's database");
-  const beside = await host.read(verdictPath(path));
-  const noted = parseVerdict(beside?.toString('utf8'));
-  if (beside !== undefined && (noted?.hash !== verdict.hash || noted.revision !== verdict.revision))
+  const noted = parseVerdict(await readText(host, verdictPath(path)));
+  if (noted !== undefined && (noted.hash !== verdict.hash || noted.revision !== verdict.revision))
     return rejected('its hash or revision differs from what was recorded when it was taken');
   const { revision } = verdict;
   const time = await timeOf(host, path);

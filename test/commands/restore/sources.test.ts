@@ -82,6 +82,11 @@ describe('the search for restore sources', () => {
     expect(known).toBe(20_900);
   });
 
+  it('accepts a whole snapshot if the record beside it is empty', async () => {
+    const host = withSnapshot(new RestoreHost(recordOf(3))).put(SNAPSHOT.replace('.db', '.json'), '');
+    expect((await findSources(host, host.record)).rejected).toEqual([]);
+  });
+
   it('rejects the database file of another program', async () => {
     const host = withSnapshot(new RestoreHost(recordOf(3)), 'damaged, revision 0'.padStart(4096));
     const { rejected } = await findSources(host, host.record);
@@ -202,7 +207,11 @@ describe('the search for restore sources', () => {
     };
     for (const [name, text] of Object.entries(files))
       writeFileSync(join(directory, name), `${text} ${'x'.repeat(32)}`);
-    const host = withSnapshot(new RestoreHost(recordOf(3))).put('/etc/kubernetes/pki/ca.crt', cert);
+    const host = withSnapshot(new RestoreHost(recordOf(3))).put(
+      '/etc/kubernetes/pki/ca.crt',
+      // As a CA that was made on Windows.
+      cert.replace(/\r?\n/g, '\r\n'),
+    );
     host.answer(/^sh -c set -e\nhead /, ({ args }) => {
       const name = /\/root\/(.*)$/.exec(args.at(-1) ?? '')?.[1] ?? 'ours.db';
       const output = execFileSync('sh', [...args.slice(0, -2), join(directory, 'own'), join(directory, name)])
