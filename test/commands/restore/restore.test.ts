@@ -258,3 +258,9 @@ function expectRestored(host: RestoreHost, revision: number): void {
     .filter(([path]) => /kube-el7-install-restore\/|\/restore\.json|\.etcd-init/.test(path));
   expect([left, host.container]).toEqual([[], false]);
 }
+
+it('a restore names a damaged manifest, instead of waiting for its pod', async () => {
+  const host = withSnapshot(new RestoreHost(recordOf(1))).put(APISERVER, '\0\0\0');
+  const restored = apply(await stagesFor(host, SNAPSHOT), host);
+  await expect(restored).rejects.toMatchObject({ report: { code: 'file-missing' } });
+});

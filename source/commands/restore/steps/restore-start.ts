@@ -21,7 +21,7 @@ import {
 import { namesOf, type Master } from '../../../inputs/master';
 import { kubectl, askApi, runKubectl, type Metadata } from '../../../kubernetes/api';
 import { parseMembers } from '../../../kubernetes/etcd-cluster';
-import { etcdManifests, runningText } from '../../../kubernetes/etcd-manifests';
+import { etcdManifests, isPodManifest, runningText } from '../../../kubernetes/etcd-manifests';
 import { etcdFacts } from '../../../kubernetes/etcd-version';
 import { type Attempt, awaitAlone, restorePaths, WORK } from '../attempt';
 import {
@@ -207,7 +207,7 @@ export function restoreControlPlane(record: ClusterRecord, attempt: Attempt): St
     }),
     plan: ({ texts, healthy: isHealthy }) => {
       const writes = texts.flatMap(({ path, text }): readonly Change[] => {
-        if (text === undefined || text === '') throw missing(path);
+        if (text === undefined || !isPodManifest(runningText(text))) throw missing(path);
         const content = wanted(path, text);
         return content === text ? [] : [write(path, withView(content, yamlView), 0o600)];
       });
@@ -235,7 +235,7 @@ export function restoreControlPlane(record: ClusterRecord, attempt: Attempt): St
 function missing(path: string): Failure {
   return new Failure({
     code: 'file-missing',
-    message: `${path} does not exist, so the control plane cannot be started.`,
+    message: `${path} is missing or damaged, so the control plane cannot be started.`,
     hint: 'Copy it from another master or a backup, and run this again: it continues.',
   });
 }
