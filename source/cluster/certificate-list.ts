@@ -8,6 +8,7 @@ import { rotationPhase, type Phase } from './authorities';
 import {
   certificatesIn,
   certificatesOn,
+  damagedOn,
   readerOf,
   certificateStatus,
   type FoundCertificate,
@@ -36,6 +37,8 @@ export interface Certificates {
   readonly certificates: readonly ListedCertificate[];
   /** Hosts whose list is incomplete, because the API or their kubelet does not answer. */
   readonly unknown: readonly string[];
+  /** This host's files whose certificate or key cannot be read; absent if there are none. */
+  readonly damaged?: readonly string[];
   /** How far the replacement of the CAs is, if one is under way. */
   readonly rotation?: Phase;
   /** Whether this host renews certificates automatically. */
@@ -46,10 +49,11 @@ export interface Certificates {
 
 /** Lists the certificates of the cluster: this host's from its files, the other masters' from their stored files, and the kubelets' from a connection to each. */
 export async function allCertificates(host: HostReader, now: Date): Promise<Certificates> {
-  const [record, name, own] = await Promise.all([
+  const [record, name, own, damaged] = await Promise.all([
     readRecord(host),
     hostnameOf(host),
     certificatesOn(host, now),
+    damagedOn(host),
   ]);
   const others = await Promise.all(
     (record?.settings.others ?? []).map(async ({ hostname }) => {
@@ -92,6 +96,7 @@ export async function allCertificates(host: HostReader, now: Date): Promise<Cert
   const rotation = await rotationPhase(host);
   return {
     ...(rotation === undefined ? {} : { rotation }),
+    ...(damaged.length === 0 ? {} : { damaged }),
     certificates: [...rows.values(), ...elsewhere.flatMap(one => kubeletRow(one, ca, minutes, now))].sort(
       (a, b) => (a.expires < b.expires ? -1 : 1),
     ),

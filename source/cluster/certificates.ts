@@ -1,4 +1,6 @@
 import type { X509Certificate } from 'node:crypto';
+import type { FailureReport } from '../engine/failure';
+import { listed } from '../engine/format';
 import type { HostReader } from '../engine/host';
 import {
   ADMIN_CONF,
@@ -28,6 +30,7 @@ import {
   certificatesIn as certificatesOf,
   isSignedBy,
   parseCertificate,
+  parseKey,
   type CertificateFacts,
 } from '../pki/parse';
 import type { StoredMaster } from './stored';
@@ -124,6 +127,56 @@ export async function certificatesIn(
 /** The same for the files of a host. */
 export function certificatesOn(host: HostReader, now: Date): Promise<readonly FoundCertificate[]> {
   return certificatesIn(path => host.read(path), now);
+}
+
+/** The files of this host that exist, but whose certificate or key cannot be read, as after a power cut. */
+export async function damagedOn(host: HostReader): Promise<readonly string[]> {
+  const unless = async (path: string, isWhole: (content: Buffer) => unknown) => {
+    const content = await host.read(path);
+    return content === undefined || isWhole(content) ? [] : [path];
+  };
+  const found = CERTIFICATE_PLACES.flatMap(({ path, form }) => [
+    unless(path, form === 'kubeconfig' ? isKubeconfig : parseCertificate),
+    ...(form === 'pair' ? [unless(pairOf(path).keyPath, parseKey)] : []),
+  ]);
+  return (await Promise.all(found)).flat();
+}
+
+/** It need not have a certificate of its own: it may name a file, or have a token. */
+function isKubeconfig(content: Buffer): boolean {
+  const pem = clientCertificate(content.toString());
+  return pem === undefined ? /[^\s\0]/.test(content.toString()) : parseCertificate(pem) !== undefined;
+}
+
+export const REPLACE_DAMAGED =
+  'Copy each from a backup. With several masters, you can delete it instead: the stored file is written again.';
+
+/** Why etcd on this host cannot be reached, whether it runs or not; undefined if its certificates can be used. */
+export async function etcdCertificateFault(host: HostReader, now: Date): Promise<FailureReport | undefined> {
+  const places = CERTIFICATE_PLACES.filter(({ path, ca }) => ca !== undefined && path.startsWith(ETCD_PKI));
+  const needed = [ETCD_CA.certPath, ...places.flatMap(({ path }) => [path, pairOf(path).keyPath])];
+  const parsed = await Promise.all(
+    needed.map(async path =>
+      (path.endsWith('.key') ? parseKey : parseCertificate)((await host.read(path)) ?? ''),
+    ),
+  );
+  const unusable = needed.filter((_, at) => parsed[at] === undefined);
+  const invalid = (await certificatesOn(host, now)).find(one => places.includes(one.place) && isInvalid(one));
+  const fault = (what: string, hint: string): FailureReport => ({
+    code: 'etcd-certificate',
+    message: `This host cannot tell whether etcd works, because ${what}.`,
+    hint: `${hint} Then check again: etcd's data may need no repair.`,
+  });
+  if (unusable.length > 0)
+    return fault(
+      `${listed(unusable)} ${unusable.length === 1 ? 'is' : 'are'} missing or damaged`,
+      REPLACE_DAMAGED,
+    );
+  if (invalid === undefined) return undefined;
+  return fault(
+    `${invalid.place.path} ${invalid.status === 'expired' ? 'has expired' : 'is not valid yet'}`,
+    "Check the clock. If it is correct, run `kube-el7-install certs renew --all`. Without etcd, that run fails, but only after it has renewed this host's files.",
+  );
 }
 
 /** Reads a master's files as the cluster keeps them. */

@@ -1,6 +1,6 @@
 import { PHASE_TEXTS } from '../cluster/authorities';
 import { allCertificates, type Certificates, type ListedCertificate } from '../cluster/certificate-list';
-import { NOT_VALID_YET } from '../cluster/certificates';
+import { NOT_VALID_YET, REPLACE_DAMAGED } from '../cluster/certificates';
 import { lastRenewal } from '../cluster/renewals';
 import { Failure } from '../engine/failure';
 import { LocalHost } from '../hosts/local';
@@ -10,7 +10,7 @@ import { table } from '../renderers/texts';
 import { EXIT } from './run/headless';
 import { printResult, type ProcessContext, requireRoot } from './run/process-context';
 
-/** Prints all certificates that this host can list. Returns 1 if one has expired or expires soon. */
+/** Prints all certificates that this host can list. Returns 1 if one is damaged, has expired or expires soon. */
 export async function certs(args: Arguments, context: ProcessContext): Promise<number> {
   requireRoot(context, 'Only root can read all certificates: some are in files that also contain a key.');
   const now = new Date();
@@ -23,7 +23,8 @@ export async function certs(args: Arguments, context: ProcessContext): Promise<n
     });
   }
   printResult(args, context, found, certificateLines(found, now));
-  return found.certificates.every(({ status }) => status === 'valid') ? EXIT.done : EXIT.failed;
+  const isValid = found.damaged === undefined && found.certificates.every(({ status }) => status === 'valid');
+  return isValid ? EXIT.done : EXIT.failed;
 }
 
 const INVALID: Readonly<Partial<Record<string, string>>> = { expired: 'EXPIRED', 'not-valid-yet': 'NOT YET' };
@@ -32,7 +33,7 @@ const LONGEST = { use: 24, issuer: 16 } as const;
 
 /** The list as text, in 80 columns. */
 export function certificateLines(all: Certificates, now: Date): readonly string[] {
-  const { certificates, unknown, rotation } = all;
+  const { certificates, unknown, rotation, damaged } = all;
   const masters = [...new Set(certificates.flatMap(({ use, hosts }) => (use === 'kubelet' ? [] : hosts)))];
   const short = withoutDomain(certificates.flatMap(({ hosts }) => hosts));
   const cells = certificates.map(row => [
@@ -54,6 +55,7 @@ export function certificateLines(all: Certificates, now: Date): readonly string[
   return [
     ...table([titles, ...cells.map(row => [...row.slice(0, 4), end(row[4] ?? '', room)])]),
     ...(due.length === 0 ? [] : ['', ...dueLines(due, certificates.length)]),
+    ...(damaged === undefined ? [] : damagedLines(damaged)),
     ...foreign.map(({ path, issuer }) => `${path} was signed by ${issuer}, not by the CA on that host.`),
     ...(unknown.length === 0 ? [] : wrappedUnknown(unknown)),
     ...(rotation === undefined
@@ -80,6 +82,15 @@ function renewalLines({ automatic, renewals }: Certificates): readonly string[] 
       `The last attempt on ${hostname} failed (${checked}):`,
       ...output.map(line => `  ${line}`),
     ]),
+  ];
+}
+
+function damagedLines(paths: readonly string[]): readonly string[] {
+  return [
+    '',
+    'These files are damaged:',
+    ...paths.map(path => `  ${path}`),
+    ...REPLACE_DAMAGED.split(/(?<=[.:]) /),
   ];
 }
 

@@ -46,6 +46,15 @@ describe('the certificates of all masters', () => {
     });
   });
 
+  it("name this host's files that cannot be read", async () => {
+    const damaged = ['/etc/kubernetes/pki/etcd/peer.key', '/etc/kubernetes/pki/apiserver.crt'];
+    const spoiled = damaged.reduce((all, path) => all.put(path, '\0\0'), host());
+    const found = await allCertificates(spoiled.put('/etc/kubernetes/scheduler.conf', ''), later(0));
+    expect(found.damaged).toEqual([...damaged, '/etc/kubernetes/scheduler.conf']);
+    expect(certificateLines(found, later(0))).toContain(`  ${damaged[0] ?? ''}`);
+    expect(await allCertificates(host(), later(0))).not.toHaveProperty('damaged');
+  });
+
   it.each([
     [234, 'valid'],
     [236, 'expiring'],

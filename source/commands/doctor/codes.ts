@@ -11,6 +11,7 @@ export const CODES = {
   'runtime-down': 'fatal',
   'kubelet-down': 'fatal',
   'certificate-expired': 'fatal',
+  'certificate-damaged': 'fatal',
   'api-silent': 'fatal',
   'vip-silent': 'fatal',
   'vip-owner': 'fatal',

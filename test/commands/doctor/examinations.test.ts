@@ -163,6 +163,11 @@ describe('certificates', () => {
     ...{ ca: false, matchesCa: true, expires, status },
   });
 
+  it('are reported if they are damaged', () => {
+    const read = { certificates: [], renewals: [], automatic: true, unknown: [], now: NOW };
+    expect(codes(certificates.judge({ ...read, damaged: ['/x.key'] }))).toEqual(['certificate-damaged']);
+  });
+
   it('are reported if they expire soon, and if they have expired', () => {
     const fine = listed('valid', '2027-12-19T00:00:00.000Z');
     const judge = (all: readonly ListedCertificate[], renewals: readonly AutomaticRenewal[] = []) =>

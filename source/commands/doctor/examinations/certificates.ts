@@ -6,6 +6,7 @@ import {
   type Certificates,
   type ListedCertificate,
 } from '../../../cluster/certificate-list';
+import { REPLACE_DAMAGED } from '../../../cluster/certificates';
 import { lastRenewal, type AutomaticRenewal } from '../../../cluster/renewals';
 import { listed } from '../../../engine/format';
 import { RENEWAL_TIMER } from '../../../hosts/paths';
@@ -23,11 +24,14 @@ export const certificates = examination<Certificates & { readonly now: Date }>({
     ]);
     return { ...all, ...(rotation === undefined ? {} : { rotation }), now };
   },
-  judge: ({ certificates: all, renewals, rotation, unknown, now }) => {
+  judge: ({ certificates: all, renewals, rotation, unknown, damaged, now }) => {
     const of = (status: ListedCertificate['status']) => all.filter(one => one.status === status);
     const renewed = lastRenewal(renewals);
     const found = orWell(
       [
+        damaged === undefined
+          ? []
+          : problem('certificate-damaged', `These files are damaged: ${listed(damaged)}.`, REPLACE_DAMAGED),
         report('certificate-expired', 'have expired, and connections that need them fail', of('expired')),
         report(
           'certificate-expiring',

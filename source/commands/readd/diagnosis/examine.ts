@@ -1,3 +1,4 @@
+import { etcdCertificateFault } from '../../../cluster/certificates';
 import { OWN, type Diagnosis } from '../../../cluster/diagnosis';
 import { dataFault, MOUNT_AGAIN } from '../../../cluster/etcd-data';
 import { readRecord } from '../../../cluster/record';
@@ -32,6 +33,10 @@ export async function examine(
   // Missing data can be restored. With wrong data, this host knows neither the members nor what they have.
   if (fault !== undefined && fault.code !== 'etcd-data-missing') return misled(diagnosis, fault);
   if (diagnosis.verdict !== 'quorum-lost' && unfinished === undefined) return diagnosis;
+  // A restore would stop a cluster that may be healthy.
+  const hasData = unfinished === undefined && fault === undefined;
+  const blind = hasData ? await etcdCertificateFault(host, new Date()) : undefined;
+  if (blind !== undefined) return misled(diagnosis, blind);
   const mayGiveUp = unfinished !== undefined && (await progressOf(host, unfinished)) !== 'replaced';
   if (unfinished?.rollsBack !== undefined) return rollingBack(diagnosis, unfinished, mayGiveUp);
   const there = mayGiveUp ? await findLivePeers(host, record) : undefined;

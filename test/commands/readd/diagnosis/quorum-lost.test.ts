@@ -1,4 +1,4 @@
-import { beforeAll, describe, expect, it } from 'vitest';
+import { beforeAll, describe, expect, it, vi } from 'vitest';
 import type { Arguments } from '../../../../source/installer';
 import { sourceOf, verdictCheck } from '../../../../source/commands/readd/check';
 import { examine } from '../../../../source/commands/readd/diagnosis/examine';
@@ -42,6 +42,23 @@ describe('if the quorum is lost', () => {
       expect(findings.at(-1)?.level).toBe('fatal');
       expect((await recoveryWork(lost(), given(more))).stages).toEqual([]);
     }
+  });
+
+  const PKI = '/etc/kubernetes/pki/etcd';
+  it.each<readonly [string, (host: ReaddHost) => unknown, RegExp]>([
+    ['damaged', host => host.put(`${PKI}/healthcheck-client.key`, '\0\0\0'), /client\.key is missing or/],
+    ['missing', host => host.drop(`${PKI}/server.crt`), /server\.crt is missing or damaged/],
+    ['expired', () => vi.setSystemTime(Date.now() + 400 * 86_400_000), /has expired.* certs renew/],
+  ])("no restore is offered while one of etcd's certificates or keys is %s", async (_, spoil, text) => {
+    const host = lost().put('/var/lib/etcd/member/wal/0000000000000000-0000000000000000.wal', '');
+    for (const end of ['crt', 'key'])
+      host.put(`${PKI}/healthcheck-client.${end}`, host.text(`${PKI}/peer.${end}`) ?? '');
+    const args = given({ acceptDataLoss: true, snapshot: SNAPSHOT, planOnly: true });
+    expect((await recoveryWork(host, args)).refused).toBeUndefined();
+    spoil(host);
+    const { stages, refused } = await recoveryWork(host, args).finally(() => vi.useRealTimers());
+    expect(stages).toEqual([]);
+    expect(`${refused?.message ?? ''} ${refused?.hint ?? ''}`).toMatch(text);
   });
 
   it('the named snapshot is restored, and the notes say what is lost', async () => {
