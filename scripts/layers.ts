@@ -102,8 +102,13 @@ export const LAYERS: readonly Layer[] = [
     holds: 'the removal of a host from its cluster',
   },
   {
+    name: 'commands/renew',
+    imports: 'engine pki hosts versions inputs changes kubernetes cluster installer.ts commands/install',
+    holds: 'renewing the certificates of all masters, or only of this one if the cluster is unavailable',
+  },
+  {
     name: 'commands/restore',
-    imports: 'engine hosts inputs runtime kubernetes cluster commands/install',
+    imports: 'engine hosts inputs runtime kubernetes cluster commands/install commands/renew',
     holds:
       "the restore of a cluster that lost its quorum, from a survivor's data or a snapshot; `wal` reads etcd's log",
   },
@@ -119,12 +124,6 @@ export const LAYERS: readonly Layer[] = [
     imports:
       'engine hosts inputs runtime changes cluster installer.ts commands/install commands/restore commands/readd',
     holds: 'the creation of a master on a new host from a snapshot, for a cluster that has lost all masters',
-  },
-  {
-    name: 'commands/renew',
-    imports:
-      'engine pki hosts versions inputs changes kubernetes cluster installer.ts commands/install commands/readd',
-    holds: 'renewing the certificates of all masters, or only of this one if the cluster is unavailable',
   },
   {
     name: 'commands/rotate',
@@ -153,13 +152,13 @@ export const LAYERS: readonly Layer[] = [
   {
     name: 'commands/snapshot',
     imports:
-      'engine hosts inputs runtime changes kubernetes cluster installer.ts renderers commands/install commands/reset commands/restore commands/readd commands/run',
+      'engine hosts inputs runtime changes kubernetes cluster installer.ts renderers commands/install commands/reset commands/restore commands/run',
     holds: 'the snapshots of etcd: save, list, verify, schedule',
   },
   {
     name: 'commands/upgrade',
     imports:
-      'engine hosts versions inputs runtime changes kubernetes cluster installer.ts commands/install commands/reset commands/readd commands/renew commands/restore commands/snapshot commands/roll-back',
+      'engine hosts versions inputs runtime changes kubernetes cluster installer.ts commands/install commands/reset commands/renew commands/restore commands/snapshot commands/roll-back',
     holds: 'upgrading Kubernetes: the masters, etcd, and the other nodes',
   },
   {

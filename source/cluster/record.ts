@@ -20,6 +20,7 @@ import {
 import type { Fault } from '../inputs/fields';
 import { defaultName } from '../inputs/images';
 import { runtimeHere } from '../inputs/container-runtime';
+import type { Loaded } from '../inputs/load';
 import type { Master } from '../inputs/master';
 import { OWN_TIMINGS } from '../inputs/timings';
 import type { ImageName, Settings, Vip } from '../inputs/settings';
@@ -243,5 +244,25 @@ async function vipOf(
     carrier: manifest === '' && address === undefined ? 'load-balancer' : 'keepalived',
     routerId: number('virtual_router_id') ?? 0,
     vrrpVersion: number('vrrp_version') === 2 ? 2 : 3,
+  };
+}
+
+/** The cluster's recorded settings. The operands must be names of its masters. */
+export async function recordedSettings(
+  host: HostReader,
+  args: { readonly command: string; readonly words?: readonly string[] | undefined },
+): Promise<Loaded> {
+  const record = await recordOf(host);
+  const known = record.masters.map(({ hostname }) => hostname);
+  const unknown = (args.words ?? []).filter(name => !known.includes(name.toLowerCase()));
+  if (unknown.length === 0) return { settings: record.settings };
+  return {
+    problems: unknown.map(value => ({
+      field: 'master',
+      value: value.slice(0, 60),
+      where: 'command line',
+      wrong: 'is not a master of this cluster',
+      right: `one or more of ${known.join(', ')}${args.command === 'readd-member' ? ', or none to check all' : ''}`,
+    })),
   };
 }

@@ -1,5 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { clusterName, recordOf } from '../../cluster/record';
+import { recordedSettings, clusterName, recordOf } from '../../cluster/record';
 import { messageOf } from '../../engine/failure';
 import type { HostReader } from '../../engine/host';
 import { sequence } from '../../engine/schedule';
@@ -9,7 +9,6 @@ import type { Arguments, Recipe } from '../../installer';
 import { root } from '../install/checks/root';
 import { keepProgram } from '../install/steps/automatic-renewal';
 import { startTimer, timerUnits } from '../install/steps/timer';
-import { recordedSettings } from '../readd/recipe';
 import { endChecks } from '../reset/steps/clear';
 import { EXIT } from '../run/headless';
 import { printResult, type ProcessContext, requireRoot } from '../run/process-context';

@@ -1,4 +1,4 @@
-import { readRecord, recordOf } from '../../cluster/record';
+import { recordedSettings, readRecord, recordOf } from '../../cluster/record';
 import type { HostReader } from '../../engine/host';
 import { hostnameOf } from '../../hosts/ask';
 import { imageFault } from '../../inputs/images';
@@ -16,7 +16,7 @@ import { noRotation } from '../install/checks/rotation';
 import { vip } from '../install/checks/vip';
 import { takeOverRenewal } from '../install/steps/automatic-renewal';
 import { verifiedSnapshots } from '../install/steps/etcd-snapshot';
-import { recordedSettings, summaryOf, withHolder } from '../readd/recipe';
+import { summaryOf, withHolder } from '../readd/recipe';
 import { apiAccess } from '../../cluster/access';
 import { etcdMembers } from '../../cluster/observers/etcd-members';
 import { masters } from '../../cluster/observers/masters';

@@ -3,7 +3,7 @@ import { OWN, type Diagnosis } from '../../cluster/diagnosis';
 import { etcdMembers } from '../../cluster/observers/etcd-members';
 import { masters } from '../../cluster/observers/masters';
 import { vipHolder } from '../../cluster/membership';
-import { readRecord, recordOf, type ClusterRecord } from '../../cluster/record';
+import { recordedSettings, readRecord, recordOf, type ClusterRecord } from '../../cluster/record';
 import { warning } from '../../engine/check';
 import type { Summary } from '../../engine/event';
 import type { FailureReport } from '../../engine/failure';
@@ -239,20 +239,3 @@ async function withoutWorkers(host: HostReader, args: Arguments): Promise<Loaded
 
 const NEW_WORKER =
   'a master. To replace a worker, run `kube-el7-install prepare` on its new host, and then the command that `kube-el7-install join-command` prints here';
-
-/** The cluster's recorded settings. The operands must be names of its masters. */
-export async function recordedSettings(host: HostReader, args: Arguments): Promise<Loaded> {
-  const record = await recordOf(host);
-  const known = record.masters.map(({ hostname }) => hostname);
-  const unknown = (args.words ?? []).filter(name => !known.includes(name.toLowerCase()));
-  if (unknown.length === 0) return { settings: record.settings };
-  return {
-    problems: unknown.map(value => ({
-      field: 'master',
-      value: value.slice(0, 60),
-      where: 'command line',
-      wrong: 'is not a master of this cluster',
-      right: `one or more of ${known.join(', ')}${args.command === 'readd-member' ? ', or none to check all' : ''}`,
-    })),
-  };
-}

@@ -6,7 +6,7 @@ import {
   NOT_VALID_YET,
   type FoundCertificate,
 } from '../../cluster/certificates';
-import { readRecord, storesFiles, type ClusterRecord } from '../../cluster/record';
+import { recordedSettings, readRecord, storesFiles, type ClusterRecord } from '../../cluster/record';
 import type { Summary } from '../../engine/event';
 import type { HostReader } from '../../engine/host';
 import { sequence, stageSequence } from '../../engine/schedule';
@@ -26,7 +26,6 @@ import { root } from '../install/checks/root';
 import { endLease, takeLease } from '../install/steps/lease';
 import { tillerSecretStep } from '../install/steps/tiller';
 import { summarize } from '../install/summary';
-import { recordedSettings } from '../readd/recipe';
 import { authorities, clock, secretKeys } from './check';
 import { isDue, withNext, type Renewal, keptFor, whySkipped } from './due';
 import { renewControlPlane, renewEnd } from './steps/control-plane';

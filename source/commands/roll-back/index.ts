@@ -3,7 +3,7 @@ import { runningVersions, type Running } from '../../cluster/control-plane-versi
 import type { RestoreSource } from '../../cluster/diagnosis';
 import { memberStatus } from '../../cluster/etcd-answers';
 import { etcdMembers } from '../../cluster/observers/etcd-members';
-import { recordOf, type ClusterRecord } from '../../cluster/record';
+import { recordedSettings, recordOf, type ClusterRecord } from '../../cluster/record';
 import { readStored } from '../../cluster/stored';
 import { check, fatal, ok, refusing, warning, type Check } from '../../engine/check';
 import type { FailureReport } from '../../engine/failure';
@@ -25,7 +25,7 @@ import { removalOf, type Planned } from '../masters/plan';
 import { leaveEtcd } from '../masters/steps/leave';
 import { survey } from '../readd/diagnosis/survey';
 import { readdOut } from '../readd/steps/remove-member';
-import { recordedSettings, summaryOf } from '../readd/recipe';
+import { summaryOf } from '../readd/recipe';
 import { restoreStages } from '../restore';
 import {
   attemptFor,

@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { authoritiesOn, commonPhase, rotationPhase, type Phase, trustMark } from '../../cluster/authorities';
-import { readRecord, storesFiles } from '../../cluster/record';
+import { recordedSettings, readRecord, storesFiles } from '../../cluster/record';
 import { fatal } from '../../engine/check';
 import type { FailureReport } from '../../engine/failure';
 import type { HostReader } from '../../engine/host';
@@ -24,7 +24,6 @@ import { endLease, takeLease } from '../install/steps/lease';
 import { masterCopies } from '../install/steps/master-files';
 import { summarize } from '../install/summary';
 import { keepalivedRestarts } from '../readd/check';
-import { recordedSettings } from '../readd/recipe';
 import { authorities, clock } from '../renew/check';
 import { renewControlPlane, renewEnd } from '../renew/steps/control-plane';
 import { restartEtcd } from '../renew/steps/etcd-pod';

@@ -1,4 +1,4 @@
-import { type ClusterRecord, recordOf } from '../../cluster/record';
+import { recordedSettings, type ClusterRecord, recordOf } from '../../cluster/record';
 import type { ShownValue } from '../../engine/event';
 import type { HostReader } from '../../engine/host';
 import { sequence } from '../../engine/schedule';
@@ -13,7 +13,6 @@ import { sameRuntime } from '../install/checks/same-runtime';
 import { ssh } from '../install/checks/ssh';
 import { etcdctl } from '../install/steps/etcdctl';
 import { onOther } from '../install/steps/join-other';
-import { recordedSettings } from '../readd/recipe';
 import { endSchedule } from '../reset/steps/clear';
 import { placeProblems, readSchedule, scheduleOf, startSchedule, saveNow } from './scheduled';
 import { snapshotProgram } from '../../cluster/etcdctl';
