@@ -4,6 +4,7 @@ import { sequence, stageSequence } from '../../engine/schedule';
 import type { Stage, Step } from '../../engine/step';
 import { etcdctl } from '../install/steps/etcdctl';
 import { tillerSecretStep } from '../install/steps/tiller';
+import { renewExpired } from '../renew/steps/own';
 import type { Attempt } from './attempt';
 import { restoreAdmins } from './steps/restore-admins';
 import { restoreAlarms } from './steps/restore-alarms';
@@ -31,6 +32,7 @@ export function restoreStages(
       steps: sequence(
         etcdctl(record.settings),
         restoreBegin(record, attempt),
+        renewExpired(record),
         restoreSafety(record, attempt),
         restoreKubelet(record),
         beforeStop,

@@ -148,7 +148,7 @@ const AFTER: Readonly<Record<Phase, readonly string[]>> = {
   ],
   end: [
     'The old CAs are removed. For new workers, print the join command again: kube-el7-install join-command.',
-    'You cannot roll back to earlier snapshots. Save a new one: kube-el7-install snapshot save.',
+    'You cannot roll back to earlier snapshots. Save a new one: kube-el7-install snapshot save. If you keep copies of /etc/kubernetes and /var/lib/kube-el7-install, copy them again.',
   ],
 };
 

@@ -1,11 +1,12 @@
 import { X509Certificate } from 'node:crypto';
 import { beforeAll, describe, expect, it } from 'vitest';
-import { certificatesIn } from '../../../source/cluster/certificates';
+import { certificatesIn, certificatesOn } from '../../../source/cluster/certificates';
 import { recordOf } from '../../../source/cluster/record';
 import type { Readd } from '../../../source/commands/readd/plan';
 import { readdFiles, readdStore } from '../../../source/commands/readd/steps/store';
 import { restoreWork } from '../../../source/commands/readd/recipe';
 import { renewalWork } from '../../../source/commands/renew/recipe';
+import { RENEWAL_STARTED, renewExpired } from '../../../source/commands/renew/steps/own';
 import { restoreKeys } from '../../../source/commands/restore/steps/restore-keys';
 import { sha256 } from '../../../source/engine/digest';
 import { CLUSTER_CA, ENCRYPTION_CONFIG, PKI } from '../../../source/hosts/paths';
@@ -38,6 +39,17 @@ function restored(host: RenewHost, snapshot: Installed, { hostname }: { hostname
   host.secrets.set(hostname, new Map(snapshot.secrets.get(hostname)));
   return host;
 }
+
+it('a restore renews the certificates of this host only if they have expired', async () => {
+  const statuses = async (host: RenewHost) => {
+    const found = await certificatesOn(host, new Date());
+    return new Set(found.filter(one => one.place.ca && one.place.use !== 'kubelet').map(one => one.status));
+  };
+  const [late, ended] = [new RenewHost(expiring), new RenewHost(await certified({ age: 400 }))];
+  for (const host of [late, ended]) await apply([renewExpired(await recordOf(host))], host);
+  expect([await statuses(late), await statuses(ended)]).toEqual([new Set(['expiring']), new Set(['valid'])]);
+  expect(await ended.stat(RENEWAL_STARTED)).toBeUndefined();
+});
 
 describe('after a restore', () => {
   async function planned(host: RenewHost, own: readonly string[] = []) {

@@ -1,5 +1,6 @@
 import { posix } from 'node:path';
 import { certificatesOn, pairOf, type FoundCertificate } from '../../../cluster/certificates';
+import type { ClusterRecord } from '../../../cluster/record';
 import {
   type Change,
   type Template,
@@ -8,6 +9,8 @@ import {
   service,
   write,
 } from '../../../engine/change';
+import { Failure } from '../../../engine/failure';
+import { stamp } from '../../../engine/format';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
 import { readText } from '../../../hosts/ask';
@@ -33,6 +36,20 @@ export function renewOwn(renewal: Renewal): Step {
     title: 'Renew the certificates on this host',
     probe: host => dueOn(host, renewal, ({ place }) => place.use !== 'kubelet'),
     plan: due => (due.length === 0 ? [] : [begin(renewal), due.map(one => renewed(one, renewal))]),
+  });
+}
+
+/** For a restore from old files: with an expired certificate, etcd or the control plane would not start. No pod is restarted. */
+export function renewExpired(record: ClusterRecord): Step {
+  const now = new Date();
+  const choice = { all: false, since: now, lateAt: now, minutes: record.settings.certificateMinutes };
+  const renewal = { ...record, choice, mark: stamp(now), blocked: false };
+  return step({
+    id: 'renew-expired',
+    title: 'Renew the expired certificates on this host',
+    probe: host =>
+      dueOn(host, renewal, ({ place, status }) => status === 'expired' && place.use !== 'kubelet'),
+    plan: due => (due.length === 0 ? [] : [directory(RENEWAL, 0o700), due.map(one => renewed(one, renewal))]),
   });
 }
 
@@ -74,6 +91,7 @@ async function dueOn(host: HostReader, { choice }: Renewal, chosen: (found: Foun
 function renewed({ found, around }: Due, { choice, mark }: Renewal): PlannedChanges {
   const { path, form } = found.place;
   if (form === 'pair') return { kind: 'certificate', certificate: renewedSpec(found, choice.minutes) };
+  if (form === 'kubeconfig' && !around.includes('{{key}}')) throw withoutKey(path);
   // Root's kubeconfig has the administrator's pair, which has a file of its own.
   if (form === 'kubeconfig' && found.facts.commonName === ADMINISTRATOR_NAME)
     return write(path, filled(around, ADMINISTRATOR, 'base64'), 0o600);
@@ -88,6 +106,14 @@ function renewed({ found, around }: Due, { choice, mark }: Renewal): PlannedChan
     form === 'kubelet' ? ({ kind: 'link', path, target: written } as const) : [],
     [made.certPath, made.keyPath].map(one => ({ kind: 'remove', path: one, product: true }) as const),
   ];
+}
+
+function withoutKey(path: string): Failure {
+  return new Failure({
+    code: 'kubeconfig-without-key',
+    message: `${path} cannot be renewed: it has client-certificate-data, but no client-key-data.`,
+    hint: 'Put its key there as client-key-data, or copy the file from a backup. Then run this again.',
+  });
 }
 
 function filled(template: string, { certPath, keyPath }: Pair, encoding: 'text' | 'base64'): Template {
