@@ -138,7 +138,7 @@ export function takeDown(
       // An etcd that has just started stops when it is instructed to wait, so it must leave first.
       steps:
         leaves || keeping.left
-          ? sequence(handVipOver(), leaveEtcd(keeping, membership), keepEtcdStopped(own))
+          ? sequence(handVipOver(), leaveEtcd(keeping, membership), keepEtcdStopped(membership))
           : [],
     },
     {

@@ -208,7 +208,7 @@ export class ResetHost extends EtcdHost {
   #node(args: readonly string[]): Answer {
     const name = args[args.indexOf('node') + 1] ?? '';
     const found = this.apiAnswers && this.nodes.includes(name);
-    return found ? this.nodeAddress : { code: 1, stderr: 'not found' };
+    return found ? this.nodeAddress : { code: 1, stderr: 'Error from server (NotFound)' };
   }
 
   #restore(input: string): Answer {

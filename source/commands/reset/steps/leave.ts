@@ -16,6 +16,7 @@ import { ADMIN_CONF } from '../../../hosts/paths';
 import type { Master } from '../../../inputs/master';
 import { assignedTo } from '../../../inputs/own-address';
 import { kubectl } from '../../../kubernetes/api';
+import { localEndpoint } from '../../../kubernetes/api-endpoint';
 import type { EtcdMember } from '../../../kubernetes/etcd-cluster';
 import { giveTurn, masterSecret, parseTurn, TURN_KEY } from '../../../kubernetes/master-secret';
 import { KUBE_SYSTEM } from '../../../kubernetes/names';
@@ -96,20 +97,22 @@ function quorumCost({ hostname }: Master, figures: Figures): FailureReport {
 const PATIENCE = '--request-timeout=10s';
 
 /** Instructs the DaemonSet kube-el7-install-masters not to start etcd here again; not if the cluster does not answer. */
-export function keepEtcdStopped({ hostname }: Master): Step {
+export function keepEtcdStopped(membership: Membership): Step {
+  const { hostname } = membership.own;
   return step({
     id: 'leave-turn',
     title: 'Keep etcd stopped here if the host joins again',
     probe: async host => {
-      const text = await askCluster(host, [
+      const found = await askCluster(host, membership, [
         ...['get', 'secret', masterSecret(hostname), '--namespace', KUBE_SYSTEM],
         ...['--output', `jsonpath=found:{.data.${TURN_KEY}}`],
       ]);
-      const [, turn] = /^found:(.*)$/m.exec(text ?? '') ?? [];
-      if (turn === undefined) return false;
-      return turn === '' || parseTurn(Buffer.from(turn, 'base64').toString('utf8')).kind !== 'wait';
+      const [, turn] = /^found:(.*)$/m.exec(found?.text ?? '') ?? [];
+      if (turn === undefined) return undefined;
+      const due = turn === '' || parseTurn(Buffer.from(turn, 'base64').toString('utf8')).kind !== 'wait';
+      return due ? found?.server : undefined;
     },
-    plan: due => (due ? giveTurn(hostname, { kind: 'wait' }) : []),
+    plan: server => (server === undefined ? [] : sentTo(server, giveTurn(hostname, { kind: 'wait' }))),
   });
 }
 
@@ -119,34 +122,49 @@ const NODE_ADDRESSES = '{.status.addresses[?(@.type=="InternalIP")].address}';
  * Deletes this host's Node object after the kubelet has stopped, so that it is not created again.
  * Skips that if the cluster does not answer, or if another host has taken over the Node.
  */
-export function deleteNode({ own: { hostname }, role }: Membership): Step {
+export function deleteNode(membership: Membership): Step {
+  const { hostname } = membership.own;
   return step({
     id: 'leave-node',
     title: `Delete the node ${hostname}, if the cluster answers`,
     probe: async host => {
       const [found, assigned] = await Promise.all([
-        askCluster(host, ['get', 'node', hostname, `--output=jsonpath=${NODE_ADDRESSES}`]),
+        askCluster(host, membership, ['get', 'node', hostname, `--output=jsonpath=${NODE_ADDRESSES}`]),
         assignedTo(host),
       ]);
       // Its node may still have the address that it had as a member.
-      const own = [role.etcd?.address, ...assigned.map(({ address }) => address)];
-      const addresses: readonly string[] = found?.match(/\b\d+(?:\.\d+){3}\b/g) ?? [];
-      return found !== undefined && (addresses.length === 0 || addresses.some(one => own.includes(one)));
+      const own = [membership.role.etcd?.address, ...assigned.map(({ address }) => address)];
+      const addresses: readonly string[] = found?.text.match(/\b\d+(?:\.\d+){3}\b/g) ?? [];
+      return addresses.length === 0 || addresses.some(one => own.includes(one)) ? found?.server : undefined;
     },
-    plan: there =>
-      there
+    plan: server =>
+      server !== undefined
         ? run(
             `kubectl delete node ${hostname}`,
-            kubectl('delete', 'node', hostname, '--ignore-not-found', '--timeout=60s'),
+            kubectl(...server, 'delete', 'node', hostname, '--ignore-not-found', '--timeout=60s'),
             90_000,
           )
         : [],
   });
 }
 
-/** The output of kubectl; undefined if there is no such object, or no answer. */
-async function askCluster(host: HostReader, args: readonly string[]): Promise<string | undefined> {
+/**
+ * The output of kubectl, and the flags for the apiserver that gave it; undefined if there is no such object, or no answer.
+ * The other masters come first: a load balancer may still send requests to the apiserver here, which has lost its etcd.
+ */
+async function askCluster(host: HostReader, { others, answers }: Membership, args: readonly string[]) {
   if ((await host.stat(ADMIN_CONF)) === undefined) return undefined;
-  const { code, stdout } = await host.query(kubectl(...args, PATIENCE), { timeoutMs: 20_000 });
-  return code === 0 ? stdout : undefined;
+  const healthy = others.filter(({ address }) => answers.get(address)?.healthy === true);
+  for (const server of [...healthy.map(one => [`--server=${localEndpoint(one)}`]), []]) {
+    const command = kubectl(...server, ...args, PATIENCE);
+    const { code, stdout, stderr } = await host.query(command, { timeoutMs: 20_000 });
+    if (code === 0) return { text: stdout, server };
+    if (stderr.includes('Error from server (NotFound)')) break;
+  }
+  return undefined;
+}
+
+function sentTo(server: readonly string[], change: Change): Change {
+  if (change.kind !== 'run') return change;
+  return { ...change, command: { ...change.command, args: [...server, ...change.command.args] } };
 }

@@ -1,0 +1,30 @@
+import { describe, expect, it } from 'vitest';
+import { reset, ResetHost } from './reset-host';
+
+describe('the reset of a master whose kubeconfig names a load balancer', () => {
+  /** Only the apiservers that match `answering` answer kubectl. */
+  function answeringOnly(answering: RegExp): ResetHost {
+    return new ResetHost().answer(({ file, args }) => file === 'kubectl' && !answering.test(args.join(' ')), {
+      code: 1,
+      stderr: 'Error from server (Timeout)',
+    });
+  }
+
+  it.each([
+    ['the load balancer still sends requests to this master', /--server=https:\/\/10\.0\.0\.[23]:6443 /],
+    ['only the last of the other apiservers answers', /--server=https:\/\/10\.0\.0\.3:6443 /],
+    ['only the load balancer reaches the others', /^(?!.*--server)/],
+  ])('deletes the node and keeps its etcd stopped if %s', async (_, answering) => {
+    const host = answeringOnly(answering);
+    await reset(host);
+    expect(host.nodes).toEqual(['master2', 'master3', 'worker1']);
+    expect(host.turns.get('master1')).toBe('wait');
+  });
+});
+
+it('reset asks no further apiserver once one has said that the node is gone', async () => {
+  const host = new ResetHost();
+  await reset(host);
+  const asked = host.calls.filter(({ what }) => /^kubectl .* get node /.test(what));
+  expect(asked.filter(({ what }) => !what.includes('--server=https://10.0.0.2:6443'))).toEqual([]);
+});
