@@ -91,6 +91,13 @@ export function recordedMasters({ apiServer, controlPlaneEndpoint }: Configurati
   });
 }
 
+/** Leaves out removed masters, which etcd's manifest still names. Only the record that all masters have is kept up to date. */
+export async function stillRecorded(host: HostReader, { kind }: Role, named: readonly Master[]) {
+  const recorded = recordedMasters(configurationIn(await readText(host, KEPT_KUBEADM_CONFIG)) ?? {});
+  if (kind !== 'master' || recorded.length === 0) return named;
+  return named.filter(({ address }) => recorded.some(one => one.address === address));
+}
+
 /** The key of kubeadm's configuration in its ConfigMap; the second one is that of kubeadm 1.11. */
 export const CONFIGURATION_KEYS = ['ClusterConfiguration', 'MasterConfiguration'] as const;
 

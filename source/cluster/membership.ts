@@ -15,7 +15,7 @@ import type { Settings } from '../inputs/settings';
 import { allMasters } from '../kubernetes/api-endpoint';
 import { type EtcdAlarm, memberOf, type EtcdMember, quorumOf } from '../kubernetes/etcd-cluster';
 import { OUR_ETCD, type EtcdAccess } from './access';
-import { readConfiguration, recordedMasters } from './configuration';
+import { readConfiguration, recordedMasters, stillRecorded } from './configuration';
 import { askMember, askMembers, type MemberAnswer } from './etcd-answers';
 import { clusterIdOf } from './etcd-data';
 import { listMembers } from './etcd-view';
@@ -69,7 +69,8 @@ export async function readMembership(host: HostReader): Promise<Membership> {
     members === undefined
       ? undefined
       : (memberHere(members, own, local) ?? (await memberByName(host, members, own, role, access)));
-  const others = members === undefined ? named : othersIn(members, self, ours);
+  const others =
+    members === undefined ? await stillRecorded(host, role, named) : othersIn(members, self, ours);
   // By address: masters without a known name use it as their name.
   const asking = (asks ? [...(strange ? [] : [own]), ...others] : []).map(one => ({
     ...one,

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { departure } from '../../../source/commands/reset/check';
+import { KEPT_KUBEADM_CONFIG, KUBEADM_CONFIG } from '../../../source/hosts/paths';
 import { ResetHost } from './reset-host';
 import { found } from '../install/checks/found';
 
@@ -44,6 +45,19 @@ describe('the reset of a host', () => {
     expect((await found(departure(unasked), host))[0]).toMatchObject({ level: 'fatal' });
     expect((await found(departure(unasked), host))[0]?.fix).toContain('--accept-data-loss');
     expect((await found(departure(accepting), host))[0]?.level).toBe('warning');
+  });
+
+  it.each([
+    [KEPT_KUBEADM_CONFIG, 'master1, 10.0.0.1, master2, 10.0.0.2', 'nor on 10.0.0.2 answers'],
+    [KEPT_KUBEADM_CONFIG, 'master1, 10.0.0.1', "master1 is the cluster's only master"],
+    // This copy is not updated when masters are added.
+    [KUBEADM_CONFIG, 'master1, 10.0.0.1', 'nor on 10.0.0.2, 10.0.0.3 answers'],
+  ])('names only current masters if no member answers, and %s lists %s', async (path, names, message) => {
+    const host = new ResetHost().put(path, `apiServer:\n  certSANs: [${names}]\n`);
+    for (const name of host.pods.keys()) host.broken.add(name);
+    const [finding] = await found(departure(unasked), host);
+    expect(finding?.level).toBe('fatal');
+    expect(finding?.message).toContain(message);
   });
 
   it('needs --accept-data-loss besides --yes if it is the only master', async () => {
