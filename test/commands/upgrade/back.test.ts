@@ -5,7 +5,14 @@ import { undoUpgrade } from '../../../source/commands/undo/recipe';
 import { backWork, upgradeBack } from '../../../source/commands/upgrade/back';
 import { readKept } from '../../../source/commands/upgrade/steps/backup';
 import type { Step } from '../../../source/engine/step';
-import { BEFORE_UPGRADE, KEPT_KUBEADM_CONFIG, RESTORE, SNAPSHOTS, UNDO } from '../../../source/hosts/paths';
+import {
+  BEFORE_UPGRADE,
+  KEPT_KUBEADM_CONFIG,
+  KUBELET_CONFIG,
+  RESTORE,
+  SNAPSHOTS,
+  UNDO,
+} from '../../../source/hosts/paths';
 import { COREDNS, KUBEADM_CONFIG_MAP, PROXY } from '../../../source/kubernetes/kubeadm-config';
 import { TAKEN_BACK_KEY } from '../../../source/kubernetes/master-secret';
 import { apply, momentsOf } from '../../support/apply';
@@ -74,6 +81,14 @@ it.each(['1.20.15', '1.21.14'])(
   },
   600_000,
 );
+
+it.each([0o600, 0o644])("undo keeps the mode of the kubelet's configuration: %i", async mode => {
+  const host = new UpgradeHost(installed).put(KUBELET_CONFIG, 'before', mode);
+  const all = await steps(host);
+  await apply(all.slice(0, all.findIndex(({ id }) => id === 'upgrade-apply') + 1), host);
+  await apply(await backSteps(host), host.put(KUBELET_CONFIG, 'after', mode));
+  expect([host.text(KUBELET_CONFIG), (await host.stat(KUBELET_CONFIG))?.mode]).toEqual(['before', mode]);
+});
 
 it('undo names the snapshot from before the upgrade, not one from a later run', async () => {
   const host = new UpgradeHost(installed);

@@ -12,7 +12,7 @@ import type { HostReader } from '../../../engine/host';
 import { parsed, list, parseObject } from '../../../engine/json';
 import { fits, text, time, type Infer } from '../../../engine/schema';
 import { step, type Step } from '../../../engine/step';
-import { readText } from '../../../hosts/ask';
+import { fileMode, readText } from '../../../hosts/ask';
 import { BEFORE_UPGRADE, KUBELET_CONFIG, CONTROL_PLANE, CONTROL_PLANE_MANIFESTS } from '../../../hosts/paths';
 import { askApi, runKubectl } from '../../../kubernetes/api';
 import {
@@ -159,7 +159,7 @@ async function objectsOf(host: HostReader, { here, before }: Upgrade): Promise<r
 }
 
 interface Observed {
-  readonly files: readonly { readonly path: string; readonly kept: string }[];
+  readonly files: readonly { readonly path: string; readonly kept: string; readonly mode?: number }[];
   /** The apiserver here is healthy, so that somebody may be using it. */
   readonly answers: boolean;
   readonly awaited: readonly Probe[];
@@ -175,7 +175,8 @@ export function restoreHere(back: Upgrade): Step {
       const files = await Promise.all(
         REPLACED.map(async path => {
           const [kept, now] = await Promise.all([readText(host, copyOf(path)), readText(host, path)]);
-          return kept === '' || kept === now ? [] : [{ path, kept }];
+          const own = path === KUBELET_CONFIG && now !== '' ? { mode: await fileMode(host, path) } : {};
+          return kept === '' || kept === now ? [] : [{ path, kept, ...own }];
         }),
       );
       const [answers, awaited] = await Promise.all([
@@ -193,9 +194,8 @@ export function restoreHere(back: Upgrade): Step {
   });
 }
 
-function putBack({ path, kept }: Observed['files'][number]): Change {
-  const content = { merged: kept, shown: 'as it was before the upgrade' };
-  return write(path, content, path === KUBELET_CONFIG ? 0o644 : 0o600);
+function putBack({ path, kept, mode = 0o600 }: Observed['files'][number]): Change {
+  return write(path, { merged: kept, shown: 'as it was before the upgrade' }, mode);
 }
 
 /** Lets an upgrade continue that was interrupted while kubeadm replaced a manifest. */
