@@ -6,6 +6,8 @@ import { Failure, fileReason } from '../engine/failure';
 import type { Command, CommandResult, Host } from '../engine/host';
 import { Secret } from '../engine/secret';
 import { commandLine } from '../engine/watch';
+import { fileMode } from '../hosts/ask';
+import { CLUSTER_CA } from '../hosts/paths';
 import { makeCertificate } from '../pki/make';
 import { parseKey } from '../pki/parse';
 import { contentBytes } from './fill-template';
@@ -224,8 +226,11 @@ async function certify(host: Host, spec: CertificateSpec, context: ChangeContext
   const kept = spec.usage === 'ca' ? await keyLeftAlone(host, spec) : undefined;
   const made = await makeCertificate(spec, { ...(issuer && { issuer }), ...(kept && { key: kept }) });
   context.secret(made.key);
+  // On a hardened host, only root may read certificates.
+  const like = (await host.stat(spec.certPath)) === undefined ? CLUSTER_CA.certPath : spec.certPath;
+  const mode = CERTIFICATE_MODE & (await fileMode(host, like));
   await host.write(spec.keyPath, Buffer.from(made.key.reveal()), KEY_MODE);
-  await host.write(spec.certPath, Buffer.from(made.cert), CERTIFICATE_MODE);
+  await host.write(spec.certPath, Buffer.from(made.cert), mode);
 }
 
 /** A CA's key without a certificate may have signed something, so it is used again instead of replaced. */

@@ -98,7 +98,7 @@ export function masterFilesOf(
     source: path,
   });
   const pairOf = (kind: typeof own, { certPath, keyPath }: Pair): readonly MasterFile[] => [
-    kind(certPath, 0o644, false),
+    kind(certPath, settings.hardened ? 0o600 : 0o644, false),
     kind(keyPath, 0o600, true),
   ];
   const kubeconfig = (path: string): MasterFile =>

@@ -1,7 +1,9 @@
 import { describe, expect, it } from 'vitest';
+import { desiredStep } from '../../../source/changes/desired';
 import { otherSettings } from '../../../source/commands/install/steps/created-with';
 import { hardeningFiles, kubeadmConfigFile } from '../../../source/commands/install/steps/kubeadm-config';
 import { Failure } from '../../../source/engine/failure';
+import { CLUSTER_CA, TILLER_CA, TILLER_SERVER } from '../../../source/hosts/paths';
 import { kubeadmConfig } from '../../../source/kubernetes/kubeadm-config';
 import { masterFilesOf } from '../../../source/kubernetes/master-files';
 import { fromYaml } from '../../../source/kubernetes/yaml';
@@ -89,4 +91,26 @@ it('reserved resources in another order do not count as other settings', () => {
     kubeadmConfig({ ...plain, systemReserved }, { ...MASTER, cgroupDriver: 'systemd' }),
   );
   expect(otherSettings(plain, now, [made])).toEqual([]);
+});
+
+it('the masters of a hardened cluster get certificates that only root can read', () => {
+  const modes = [plain, hardened].map(settings => {
+    const files = masterFilesOf(settings, [MASTER], 0, 'begin').filter(({ path }) => path.endsWith('.crt'));
+    return [...new Set(files.map(({ mode }) => mode))];
+  });
+  expect(modes).toEqual([[0o644], [0o600]]);
+});
+
+it("a new certificate gets the mode of the cluster's CA, and a renewed one keeps its own", async () => {
+  const host = new FakeHost()
+    .put(CLUSTER_CA.certPath, 'ours', 0o600)
+    .put(TILLER_SERVER.certPath, 'old', 0o640);
+  const common = { commonName: 'tiller', dnsNames: [], addresses: [], minutes: 1440 };
+  const step = desiredStep({ id: 'certificates', title: '' }, [
+    { kind: 'certificate', certificate: { ...common, ...TILLER_CA, usage: 'ca' } },
+    { kind: 'certificate', certificate: { ...common, ...TILLER_SERVER, usage: 'client', issuer: TILLER_CA } },
+  ]);
+  await apply([step], host);
+  const modes = new Map(host.modes());
+  expect([modes.get(TILLER_CA.certPath), modes.get(TILLER_SERVER.certPath)]).toEqual([0o600, 0o640]);
 });

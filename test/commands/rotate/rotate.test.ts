@@ -216,3 +216,16 @@ describe('CAs are replaced', () => {
     expect(host.changes).toEqual([]);
   });
 });
+
+it('the certificates of the CAs stay readable only by root', async () => {
+  const host = cluster();
+  for (const { certPath } of CAS) host.put(certPath, host.text(certPath) ?? '', 0o600);
+  const paths: readonly string[] = [CLUSTER_SIGNER, ...CAS.map(({ certPath }) => certPath)];
+  const modes = new Set<number>();
+  const { stages } = await rotationWork(host, { command: 'certs rotate-ca' } as Arguments);
+  const steps = stages.flatMap(stage => stage.steps).filter(({ id }) => id === 'rotate-authorities');
+  await apply(steps, host, change => {
+    if (change.kind === 'write' && paths.includes(change.path)) modes.add(change.mode);
+  });
+  expect([...modes]).toEqual([0o600]);
+});

@@ -11,6 +11,7 @@ import {
   KUBELET_BY_FLAGS,
   KUBELET_CONF,
   KUBELET_CONFIG,
+  PKI,
   STATE,
 } from '../../../hosts/paths';
 import type { Settings } from '../../../inputs/settings';
@@ -112,7 +113,7 @@ const NO_METADATA_TEXT = '[Service]\nEnvironment=AWS_EC2_METADATA_DISABLED=true\
 /** At each start, because packages, kubeadm and flannel write these files with mode 0644; the CIS benchmark for 1.24 and later wants 0600. */
 const HARDENED: Desired = write(
   '/etc/systemd/system/kubelet.service.d/10-kube-el7-install-modes.conf',
-  `[Service]\nExecStartPre=-/bin/sh -c 'chmod --quiet 600 ${KUBELET_CONFIG} ${CNI_NETWORKS}/* ${PACKAGED.join(' ')}'\n`,
+  `[Service]\nExecStartPre=-/bin/sh -c 'chmod --quiet 600 ${KUBELET_CONFIG} ${CNI_NETWORKS}/* ${PKI}/*.crt ${PKI}/*/*.crt ${PACKAGED.join(' ')}'\n`,
   0o644,
 );
 

@@ -13,7 +13,7 @@ import { Failure } from '../../../engine/failure';
 import type { HostReader } from '../../../engine/host';
 import { Secret } from '../../../engine/secret';
 import { step, type Step } from '../../../engine/step';
-import { readText } from '../../../hosts/ask';
+import { fileMode, readText } from '../../../hosts/ask';
 import { CLUSTER_CA, CLUSTER_SIGNER, PKI, RENEWAL, type Pair } from '../../../hosts/paths';
 import { runKubectl } from '../../../kubernetes/api';
 import { askNodes, ofMasters } from '../../../kubernetes/master-node';
@@ -25,6 +25,7 @@ import { certificatesAt, type Rotation } from '../rotation';
 interface Observed extends Authority {
   /** The keys of its CAs in the order of the phase; undefined if one is missing. */
   readonly keys: Secret | undefined;
+  readonly mode: number;
 }
 
 const TITLES: Readonly<Record<Phase, string>> = {
@@ -53,7 +54,8 @@ export function rotateAuthorities(rotation: Rotation): Step {
         (await authoritiesOn(host)).map(async one => {
           const text = await readText(host, one.pair.keyPath);
           const keys = certificatesAt(one, phase).map(pem => keyFor(new X509Certificate(pem), text));
-          return { ...one, keys: keys.includes(undefined) ? undefined : new Secret(keys.join('')) };
+          const mode = await fileMode(host, one.pair.certPath);
+          return { ...one, mode, keys: keys.includes(undefined) ? undefined : new Secret(keys.join('')) };
         }),
       ),
     plan: all => {
@@ -74,10 +76,10 @@ export function rotateAuthorities(rotation: Rotation): Step {
 }
 
 /** Written before the CA's own file: kube-controller-manager needs the signer as soon as that file has two certificates. */
-function signer(authority: Authority, phase: Phase): PlannedChanges {
+function signer(authority: Observed, phase: Phase): PlannedChanges {
   if (authority.pair !== CLUSTER_CA || phase === 'end') return [];
   const [content = ''] = certificatesAt(authority, phase);
-  return write(CLUSTER_SIGNER, content, 0o644);
+  return write(CLUSTER_SIGNER, content, authority.mode);
 }
 
 /** Writes the keys first: a signer looks for the key that matches the first certificate. */
@@ -93,11 +95,11 @@ function changesOf(authority: Observed, phase: Phase): PlannedChanges {
   }
   return [
     write(pair.keyPath, keys, 0o600),
-    write(pair.certPath, certificatesAt(authority, phase).join(''), 0o644),
+    write(pair.certPath, certificatesAt(authority, phase).join(''), authority.mode),
   ];
 }
 
-function withSuccessor({ pair, certificates }: Authority): PlannedChanges {
+function withSuccessor({ pair, certificates, mode }: Observed): PlannedChanges {
   const [own] = certificates;
   if (own === undefined) return [];
   const next = pairOf(`${RENEWAL}/${pair.certPath.slice(PKI.length + 1).replace('/', '-')}`);
@@ -123,7 +125,7 @@ function withSuccessor({ pair, certificates }: Authority): PlannedChanges {
       },
     },
     write(pair.keyPath, both('keyPath', true), 0o600),
-    write(pair.certPath, both('certPath', false), 0o644),
+    write(pair.certPath, both('certPath', false), mode),
     [next.certPath, next.keyPath].map(path => ({ kind: 'remove', path, product: true }) as const),
   ];
 }

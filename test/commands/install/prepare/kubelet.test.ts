@@ -30,6 +30,14 @@ describe('kubelet', () => {
     ]);
   });
 
+  it('restricts the certificates to root at each start, if the host is hardened', async () => {
+    const host = withKubelet();
+    await apply(kubelet({ ...settings, hardened: true }), host);
+    expect(host.text('/etc/systemd/system/kubelet.service.d/10-kube-el7-install-modes.conf')).toContain(
+      ' /etc/kubernetes/pki/*.crt /etc/kubernetes/pki/*/*.crt ',
+    );
+  });
+
   it('gets an enabled, running path unit that restarts it when its node joins', async () => {
     const host = withKubelet();
     const changes = await apply(kubelet(settings), host);
