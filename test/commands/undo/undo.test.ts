@@ -159,6 +159,16 @@ describe('several runs', () => {
   });
 });
 
+it('keeps a copy of an edited file before it restores the link that the file has replaced', async () => {
+  const host = new Undoable();
+  await host.link('/etc/a', '/run/a');
+  await applyRecorded([fileStep('a', '/etc/a', 'one\n')], host, recordOn(host, 'run1'));
+  host.put('/etc/a', 'changed by hand\n');
+  await applyRecorded(await undoSteps(host), host, undefined);
+  expect((await host.stat('/etc/a'))?.kind).toBe('link');
+  expect(host.text('/var/lib/kube-el7-install/kept/run1-changed-since/etc.a')).toBe('changed by hand\n');
+});
+
 describe('a cluster', () => {
   it('that was installed in several runs is reverted as one, but not past a reset', async () => {
     const manifest = fileStep('etcd', '/etc/kubernetes/manifests/etcd-init.yaml', 'kind: Pod\n');

@@ -7,6 +7,7 @@ import { readKept } from '../../../source/commands/upgrade/steps/backup';
 import type { Step } from '../../../source/engine/step';
 import {
   BEFORE_UPGRADE,
+  BUNDLE_REGISTRY,
   KEPT_KUBEADM_CONFIG,
   KUBELET_CONFIG,
   RESTORE,
@@ -88,6 +89,17 @@ it.each([0o600, 0o644])("undo keeps the mode of the kubelet's configuration: %i"
   await apply(all.slice(0, all.findIndex(({ id }) => id === 'upgrade-apply') + 1), host);
   await apply(await backSteps(host), host.put(KUBELET_CONFIG, 'after', mode));
   expect([host.text(KUBELET_CONFIG), (await host.stat(KUBELET_CONFIG))?.mode]).toEqual(['before', mode]);
+});
+
+it('undo says that the other hosts need the earlier bundle, only if the images come from bundles', async () => {
+  const host = new UpgradeHost(installed);
+  const all = await steps(host);
+  await apply(all.slice(0, all.findIndex(({ id }) => id === 'upgrade-apply') + 1), host);
+  const notes = async () => (await backWork(host, () => [])).notes?.join('\n');
+  expect(await notes()).not.toContain('bundle');
+  const record = host.text(KEPT_KUBEADM_CONFIG) ?? '';
+  host.put(KEPT_KUBEADM_CONFIG, record.replace(/^(imageRepository:) .*/m, `$1 ${BUNDLE_REGISTRY}`));
+  expect(await notes()).toContain('unpack the earlier one on all other masters and workers');
 });
 
 it('undo names the snapshot from before the upgrade, not one from a later run', async () => {
