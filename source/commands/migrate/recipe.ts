@@ -114,7 +114,7 @@ function silent(address: string, started: boolean): Finding {
 async function podsHere(host: HostReader, settings: Settings): Promise<readonly Pod[]> {
   const { access, hostname, started } = await readMigration(host, settings);
   const api = started ? host : requiringApi(host, { unlessDown: true });
-  return (await readPods(api, access, hostname, settings)).pods;
+  return readPods(api, access, hostname);
 }
 
 /** Pods that use the former runtime itself: builds through its socket, and agents that read logs in its directory. */

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { drainWorker, isSetAside } from '../../../source/commands/upgrade/steps/drain';
+import { drainWorker, isSetAside, uncordon } from '../../../source/commands/upgrade/steps/drain';
 import type { Upgrade } from '../../../source/commands/upgrade/upgrade';
 import type { Node } from '../../../source/kubernetes/api';
 import { FakeHost } from '../../support/fake-host';
@@ -9,6 +9,34 @@ import { settingsWith } from '../install/prepare/el7';
 const [here] = MASTERS;
 const controlled = (kind: string) => ({ metadata: { name: kind, ownerReferences: [{ kind, name: 'x' }] } });
 const alone = { metadata: { name: 'debug' } };
+
+/** Ready workers that all have these pods. `sent` collects the nodes that the API has answered with. */
+async function cluster(names: readonly string[], pods: readonly object[], isBusy = false) {
+  const answer = (body: object) => ({ status: 200, headers: {}, roundTripMs: 1, body: JSON.stringify(body) });
+  const status = { conditions: [{ type: 'Ready', status: 'True' }] };
+  const node = (name: string) => ({
+    metadata: { name },
+    spec: { unschedulable: name.startsWith('cordoned') },
+    status,
+  });
+  // A busy apiserver refuses the first request, which must not count as a cluster without nodes.
+  const busy = isBusy ? [{ ...answer({}), status: 429 }] : [];
+  const sent: string[] = [];
+  const host = new FakeHost()
+    .respond(/\/api\/v1\/nodes/, ({ url }) => {
+      const [, name, limit = names.length] = /nodes(?:\/(.*)|\?limit=(\d+))?$/.exec(url) ?? [];
+      const found = name === undefined ? names.slice(0, Number(limit)) : [name];
+      sent.push(...found);
+      return busy.shift() ?? answer(name === undefined ? { items: found.map(node) } : node(name));
+    })
+    .respond(
+      /\/api\/v1\/pods\?/,
+      answer({ items: pods.map(pod => ({ ...pod, status: { phase: 'Running' } })) }),
+    );
+  const settings = await settingsWith();
+  const upgrade: Upgrade = { here, masters: [here], settings, before: settings };
+  return { host, upgrade, sent };
+}
 
 it.each([
   [
@@ -25,23 +53,37 @@ it.each([
   ],
   ['leaves all where no other worker can take them', [controlled('ReplicaSet')], ['worker1'], 0],
 ])('draining a worker before its kubelet is upgraded: %s', async (_, pods, nodes, changes) => {
-  const answer = (items: readonly object[]) => ({
-    ...{ status: 200, headers: {}, roundTripMs: 1 },
-    body: JSON.stringify({ items }),
-  });
-  const status = { conditions: [{ type: 'Ready', status: 'True' }] };
-  // A busy apiserver refuses the first request, which must not count as a cluster without nodes.
-  const busy = changes === 0 ? [] : [{ ...answer([]), status: 429 }];
-  const host = new FakeHost()
-    .respond(
-      /\/api\/v1\/nodes$/,
-      () => busy.shift() ?? answer(nodes.map(name => ({ metadata: { name }, status }))),
-    )
-    .respond(/\/api\/v1\/pods\?/, answer(pods.map(pod => ({ ...pod, status: { phase: 'Running' } }))));
-  const settings = await settingsWith();
-  const upgrade: Upgrade = { here, masters: [here], settings, before: settings };
+  const { host, upgrade } = await cluster(nodes, pods, changes > 0);
   const step = drainWorker(upgrade, { hostname: 'worker1', address: '10.0.0.9' });
   expect(step.plan(await step.probe(host))).toHaveLength(changes);
+});
+
+const workers = (count: number): string[] => Array.from({ length: count }, (_, at) => `worker${at}`);
+
+it('the nodes that the plan reads for one worker do not grow with the cluster', async () => {
+  const readOf = async (count: number): Promise<number> => {
+    const { host, upgrade, sent } = await cluster(workers(count), [controlled('ReplicaSet')]);
+    const worker = { hostname: 'worker1', address: '10.0.0.9' };
+    for (const step of [drainWorker(upgrade, worker), uncordon(upgrade, worker)]) await step.probe(host);
+    return sent.length;
+  };
+  expect(await readOf(400)).toBe(await readOf(100));
+});
+
+it('a worker is drained if only the last of many can take its pods', async () => {
+  const names = [...workers(100).map(name => `cordoned-${name}`), 'worker1', 'worker2'];
+  const { host, upgrade } = await cluster(names, [controlled('ReplicaSet')]);
+  const step = drainWorker(upgrade, { hostname: 'worker1', address: '10.0.0.9' });
+  expect(step.plan(await step.probe(host))).toHaveLength(2);
+});
+
+it.each([
+  ['worker1', true],
+  ['cordoned', false],
+])("the pods of %s may come from the apiserver's cache: %s", async (hostname, isCached) => {
+  const { host, upgrade } = await cluster([hostname], []);
+  await drainWorker(upgrade, { hostname, address: '10.0.0.9' }).probe(host);
+  expect(host.calls.some(({ what }) => /pods\?.*resourceVersion=0/.test(what))).toBe(isCached);
 });
 
 it.each([

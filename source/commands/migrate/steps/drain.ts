@@ -4,7 +4,7 @@ import { step, type Step } from '../../../engine/step';
 import { KUBECTL_TIMEOUT_MS, listCondition, WHILE_UNANSWERED, type Pod } from '../../../kubernetes/api';
 import { askNode, MIGRATES } from '../../../kubernetes/master-node';
 import { ownKubectl } from '../../install/steps/join-other';
-import { hasController, isMovable, readPods } from '../../upgrade/steps/drain';
+import { hasController, hasOtherWorker, isMovable, readPods } from '../../upgrade/steps/drain';
 import type { Migration } from '../migration';
 
 /** A PodDisruptionBudget may refuse an eviction for ever. */
@@ -28,7 +28,12 @@ export function drain({ hostname, access, settings }: Migration): Step {
     id: 'migrate-drain',
     title: `Move the pods of ${hostname} to other nodes`,
     probe: async host => {
-      const { own, elsewhere, pods } = await readPods(requiringApi(host), access, hostname, settings);
+      const api = requiringApi(host);
+      const [own, elsewhere, pods] = await Promise.all([
+        askNode(api, access, hostname),
+        hasOtherWorker(api, access, hostname, settings),
+        readPods(api, access, hostname),
+      ]);
       return {
         noted: own?.metadata.annotations?.[MIGRATES] !== undefined,
         cordoned: own?.spec?.unschedulable === true,

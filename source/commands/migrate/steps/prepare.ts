@@ -19,7 +19,7 @@ export function systemImages({ settings, hostname, access }: Migration): Step {
   return pullStep(
     { id: 'migrate-images', title: `Pull the images of ${hostname}'s system pods with ${runtime.name}` },
     async host => {
-      const { pods } = await readPods(host, access, hostname, settings);
+      const pods = await readPods(host, access, hostname);
       const images = pods.filter(isSystem).flatMap(imagesOf);
       return [...new Set([...neededImages(settings), ...(await inManifests(host)), ...images])];
     },

@@ -14,7 +14,7 @@ import {
   type Node,
   type Pod,
 } from '../../../kubernetes/api';
-import { askNodes, isReporting, isReady } from '../../../kubernetes/master-node';
+import { askNode, askNodes, isReporting, isReady } from '../../../kubernetes/master-node';
 import { roleLabels } from '../../../versions/table';
 import type { Upgrade } from '../upgrade';
 import { apiHost } from './backup';
@@ -40,9 +40,14 @@ export function drainWorker({ here, settings }: Upgrade, { hostname }: Master): 
     title: `Move the pods of ${hostname} to other nodes`,
     probe: async host => {
       const api = await apiHost(host, { unlessDown: false });
-      const { own, elsewhere, pods } = await readPods(api, apiAccess(here), hostname, settings);
+      const own = await askNode(api, apiAccess(here), hostname);
       const upgraded = own?.status.nodeInfo?.kubeletVersion === `v${settings.kubeVersion}`;
       const cordoned = own?.spec?.unschedulable === true;
+      const [elsewhere, pods] = await Promise.all([
+        hasOtherWorker(api, apiAccess(here), hostname, settings),
+        // After a drain, the cache may still have its pods.
+        readPods(api, apiAccess(here), hostname, { cached: !cordoned }),
+      ]);
       const left = pods.filter(isMovable);
       const moves = elsewhere && left.every(hasController) && !(cordoned && left.length === 0);
       return { due: own !== undefined && !upgraded && moves, cordoned };
@@ -66,25 +71,29 @@ export function drainWorker({ here, settings }: Upgrade, { hostname }: Master): 
   });
 }
 
-/** A node with its pods, and whether a worker could take them; none of that without an answer. */
+/** The pods of a node; none without an answer. Unless `cached`, the apiserver reads all pods of the cluster from etcd for that. */
 export async function readPods(
   host: HostReader,
   access: ApiAccess,
   hostname: string,
+  { cached = false } = {},
+): Promise<readonly Pod[]> {
+  const path = `/api/v1/pods?fieldSelector=spec.nodeName%3D${hostname}${cached ? '&resourceVersion=0' : ''}`;
+  return (items(await askApi(host, access, path, LONG_LIST)) ?? []) as readonly Pod[];
+}
+
+/** Whether a worker could take the pods of a node. Usually one of the first nodes can, so that the whole list is not read for each node. */
+export async function hasOtherWorker(
+  host: HostReader,
+  access: ApiAccess,
+  hostname: string,
   { facts }: Settings,
-): Promise<{
-  readonly own?: Node | undefined;
-  readonly elsewhere: boolean;
-  readonly pods: readonly Pod[];
-}> {
-  const [nodes, pods] = await Promise.all([
-    askApi(host, access, '/api/v1/nodes', LONG_LIST),
-    askApi(host, access, `/api/v1/pods?fieldSelector=spec.nodeName%3D${hostname}`, LONG_LIST),
-  ]);
-  const all = (items(nodes) ?? []) as readonly Node[];
-  const own = all.find(({ metadata }) => metadata.name === hostname);
-  const elsewhere = all.some(one => one !== own && isOpen(one, roleLabels(facts)));
-  return { own, elsewhere, pods: (items(pods) ?? []) as readonly Pod[] };
+): Promise<boolean> {
+  const isIn = async (path: string): Promise<boolean> => {
+    const nodes = (items(await askApi(host, access, path, LONG_LIST)) ?? []) as readonly Node[];
+    return nodes.some(one => one.metadata.name !== hostname && isOpen(one, roleLabels(facts)));
+  };
+  return (await isIn('/api/v1/nodes?limit=20')) || isIn('/api/v1/nodes');
 }
 
 /** Lets pods run on a worker again, or on all, if this program has drained it. */
@@ -93,10 +102,12 @@ export function uncordon({ here }: Upgrade, worker?: Master): Step {
     id: worker === undefined ? 'upgrade-uncordon' : `upgrade-uncordon-${worker.hostname}`,
     title: `Let pods run on ${worker?.hostname ?? 'drained workers'} again`,
     probe: async host => {
-      const nodes = (await askNodes(await apiHost(host), apiAccess(here))) ?? [];
-      const drained = nodes.filter(({ metadata }) => metadata.annotations?.[MARK] !== undefined);
-      const names = drained.map(({ metadata }) => metadata.name);
-      return worker === undefined ? names : names.filter(name => name === worker.hostname);
+      const api = await apiHost(host);
+      const nodes =
+        worker === undefined
+          ? ((await askNodes(api, apiAccess(here))) ?? [])
+          : [await askNode(api, apiAccess(here), worker.hostname)];
+      return nodes.flatMap(one => (one?.metadata.annotations?.[MARK] === undefined ? [] : one.metadata.name));
     },
     plan: drained =>
       drained.flatMap(name => [
