@@ -88,6 +88,8 @@ export interface VersionFacts {
   readonly kubeletSkew: number;
   /** Whether kubeadm upgrades CoreDNS and kube-proxy only once all masters have the new version (cmd/kubeadm/app/phases/upgrade/postupgrade.go). */
   readonly addonsLast: boolean;
+  /** Whether kubeadm's upgrade uses timeoutForControlPlane for the startup probes (GetStaticPodSpecs in cmd/kubeadm/app/phases/controlplane). */
+  readonly upgradeKeepsTimeout: boolean;
   /** Whether kubeadm keeps a list of the masters' addresses in its ConfigMap (ClusterStatus). */
   readonly clusterStatus: boolean;
   /** The name of the ConfigMap with the kubelets' configuration; its Role is called "kubeadm:" and this name. */

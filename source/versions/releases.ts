@@ -77,6 +77,7 @@ export const OLDEST = {
   upgrades: false,
   kubeletSkew: 2,
   addonsLast: false,
+  upgradeKeepsTimeout: true,
   clusterStatus: false,
   scriptImage: 'kube-proxy',
   vxlanChecksums: false,
@@ -255,7 +256,7 @@ export const CHANGES: readonly (readonly [version: string, changed: Changed])[] 
   ['1.29.3', { tags: { etcd: '3.5.12-0' } }],
   ['1.29.9', { tags: { etcd: '3.5.15-0' } }],
   ['1.29.13', { tags: { etcd: '3.5.16-0' } }],
-  ['1.30.0', { supportEnded: '2025-07', tags: { etcd: '3.5.12-0' } }],
+  ['1.30.0', { supportEnded: '2025-07', tags: { etcd: '3.5.12-0' }, upgradeKeepsTimeout: false }],
   ['1.30.5', { tags: { etcd: '3.5.15-0', coredns: 'v1.11.3' } }],
   // kubeadm also accepts v1beta3 here, and only warns that v1beta4 is newer.
   ['1.31.0', { supportEnded: '2025-11', tags: { etcd: '3.5.15-0', pause: '3.10', coredns: 'v1.11.1' } }],

@@ -4,7 +4,7 @@ import { clusterConfiguration, writeClusterConfiguration } from '../../../cluste
 import { configuredVersion, manifestVersion } from '../../../cluster/control-plane-version';
 import { apiserverHealthy } from '../../../cluster/etcd-health';
 import { withEvidence } from '../../../cluster/evidence';
-import { run, until, type Change } from '../../../engine/change';
+import { directory, run, until, write, type Change } from '../../../engine/change';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
 import { readText } from '../../../hosts/ask';
@@ -14,9 +14,12 @@ import {
   CONTROL_PLANE,
   CONTROL_PLANE_MANIFESTS,
   KUBERNETES,
+  STATE,
 } from '../../../hosts/paths';
 import { tagOf } from '../../../inputs/images';
 import type { Master } from '../../../inputs/master';
+import type { Settings } from '../../../inputs/settings';
+import { OWN_TIMINGS } from '../../../inputs/timings';
 import { askApi, runKubectl } from '../../../kubernetes/api';
 import { imageIn } from '../../../kubernetes/etcd-version';
 import { askFlannel, isNotMoved, FLANNEL_DAEMON } from '../../../kubernetes/flannel';
@@ -82,7 +85,9 @@ export function upgradeApply(upgrade: Upgrade): Step {
 
 function apply({ here, settings }: Upgrade): readonly Change[] {
   const version = `v${settings.kubeVersion}`;
+  const patches = probePatches(settings);
   return [
+    ...patches,
     // Certificates are renewed by `certs renew`, on all masters alike.
     run(
       `kubeadm upgrade apply ${version}`,
@@ -91,10 +96,29 @@ function apply({ here, settings }: Upgrade): readonly Change[] {
         // Some versions prefer root's own kubeconfig, which may lead to another cluster (cmd/kubeadm/app/cmd/util, FindExistingKubeConfig).
         `--kubeconfig=${ADMIN_CONF}`,
         `--ignore-preflight-errors=${PASSED.join(',')}`,
+        ...(patches.length === 0 ? [] : [`--patches=${PATCHES}`]),
       ],
       APPLY_MS,
     ),
     until(apiserverHealthy(`the apiserver on ${here.hostname} is healthy`, here), API_MS),
+  ];
+}
+
+const PATCHES = `${STATE}/kubeadm-patches`;
+
+/** Keeps CONTROL_PLANE_TIMEOUT in the startup probes, which run every ten seconds (StartupProbe in cmd/kubeadm/app/util/staticpod). */
+function probePatches({ facts, timings: { controlPlaneSeconds } }: Settings): readonly Change[] {
+  if (facts.upgradeKeepsTimeout || controlPlaneSeconds === OWN_TIMINGS.controlPlaneSeconds) return [];
+  const startupProbe = { failureThreshold: Math.ceil(controlPlaneSeconds / 10) };
+  return [
+    directory(PATCHES, 0o700),
+    ...CONTROL_PLANE.map(name =>
+      write(
+        `${PATCHES}/${name}.json`,
+        JSON.stringify({ spec: { containers: [{ name, startupProbe }] } }),
+        0o600,
+      ),
+    ),
   ];
 }
 
