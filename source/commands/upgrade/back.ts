@@ -1,7 +1,7 @@
 import { posix } from 'node:path';
 import { etcdRequest } from '../../cluster/access';
 import { readRecord } from '../../cluster/record';
-import { fatal, ok, type Finding } from '../../engine/check';
+import { fatal, ok, refusing, type Finding } from '../../engine/check';
 import type { HostReader } from '../../engine/host';
 import { parseObject, text } from '../../engine/json';
 import { stageSequence } from '../../engine/schedule';
@@ -104,19 +104,18 @@ const ROLLING_BACK = fatal(
   'Continue it: kube-el7-install undo --roll-back-data',
 );
 
+const NO_SNAPSHOT = {
+  code: 'no-snapshot',
+  message: `The snapshot from before the upgrade is not in ${SNAPSHOTS} any more.`,
+  hint: 'Run undo without --roll-back-data. If you have a copy, then run: kube-el7-install snapshot restore FILE --roll-back-data',
+} as const;
+
 /** Whether the last upgrade can be reverted here. */
 export async function upgradeBack(host: HostReader, withData = false): Promise<readonly Finding[]> {
   if ((await rollingBack(host)) !== undefined) return withData ? otherRun.run(host) : [ROLLING_BACK];
   const found = await wayBack(host);
   if (!('back' in found)) return [found];
-  if (withData && (await snapshotBefore(host)) === undefined) {
-    return [
-      fatal(
-        `the snapshot from before the upgrade is not in ${SNAPSHOTS} any more`,
-        'Run undo without --roll-back-data. If you have a copy, then run: kube-el7-install snapshot restore FILE --roll-back-data',
-      ),
-    ];
-  }
+  if (withData && (await snapshotBefore(host)) === undefined) return [refusing(NO_SNAPSHOT)];
   const { before, settings } = found.back;
   const checks = await Promise.all(
     [otherRun, packages(settings), images(settings)].map(check => check.run(host)),
@@ -170,7 +169,10 @@ export async function backWork(
 
 /** The upgrade counts as reverted only at the end, so that the same command continues an interrupted run. */
 async function withRollBack(host: HostReader, first: Work, end: readonly Step[]): Promise<Work> {
-  const data = await rollBackWork(host, (await snapshotBefore(host)) ?? { path: '', reverted: '' });
+  const target = await snapshotBefore(host);
+  if (target === undefined)
+    return { stages: [], refused: NO_SNAPSHOT, notes: [`${NO_SNAPSHOT.message} ${NO_SNAPSHOT.hint}`] };
+  const data = await rollBackWork(host, target);
   if (data.refused !== undefined) return data;
   // The rollback ends the lease.
   const leased = first.stages.map(one => ({

@@ -121,6 +121,11 @@ it("undo refuses to revert etcd's data without the snapshot from before the upgr
   expect(await upgradeBack(host, true)).toMatchObject([
     { level: 'fatal', message: expect.stringContaining('is not in') as string },
   ]);
+  // The plan says the same.
+  expect(await backWork(host, () => [], true)).toMatchObject({
+    stages: [],
+    notes: [expect.stringMatching(/is not in .* Run undo without/)],
+  });
 });
 
 it("undo does not start the control plane while etcd's data is being reverted", async () => {
