@@ -158,7 +158,7 @@ export const LAYERS: readonly Layer[] = [
   {
     name: 'commands/upgrade',
     imports:
-      'engine hosts versions inputs runtime changes kubernetes cluster installer.ts commands/install commands/reset commands/renew commands/restore commands/snapshot commands/roll-back',
+      'engine hosts versions inputs runtime changes registry kubernetes cluster installer.ts commands/install commands/reset commands/renew commands/restore commands/snapshot commands/roll-back',
     holds: 'upgrading Kubernetes: the masters, etcd, and the other nodes',
   },
   {

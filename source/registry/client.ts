@@ -3,6 +3,7 @@ import { type ImageReference, DOCKER_IO, registryName } from '../inputs/images';
 import type { Registry } from '../inputs/settings';
 import { runtime } from '../runtime';
 import { isInsecure, type Puller, proxyFor } from '../runtime/puller';
+import type { Runtime } from '../runtime/runtime';
 import { Endpoint, type EndpointOptions, type OfferedImage } from './endpoint';
 import { Refusal, refusal, type PullProblem } from './refusal';
 
@@ -19,6 +20,8 @@ interface ClientOptions {
   readonly wantsLogin?: string;
   /** Whether images are pushed to it, too. */
   readonly pushes?: boolean;
+  /** The runtime of the host, if it may differ from the selected one. */
+  readonly by?: Runtime;
 }
 
 /** A client for one registry, through all addresses that docker would try. Tokens are kept only in memory. */
@@ -109,14 +112,14 @@ export class RegistryClient {
   }
 
   async #verified(registry: string, ca: string | undefined): Promise<EndpointOptions['manner']> {
-    const { problem, files, ...pair } = await runtime.images.certificates(this.host, registry, ca);
+    const { problem, files, ...pair } = await this.#images.certificates(this.host, registry, ca);
     if (problem !== undefined) throw refusal('registry', problem.reason, problem.fix);
     return { trust: { ...this.#rules, files }, ...pair };
   }
 
   #endpoint(base: string, manner: EndpointOptions['manner']): Endpoint {
     const { proxies } = this.puller;
-    const able = runtime.images.abilities(this.puller);
+    const able = this.#images.abilities(this.puller);
     return new Endpoint(this.host, {
       base,
       manner: {
@@ -137,8 +140,12 @@ export class RegistryClient {
     });
   }
 
+  get #images() {
+    return (this.options.by ?? runtime).images;
+  }
+
   get #rules() {
-    return runtime.images.abilities(this.puller).rules;
+    return this.#images.abilities(this.puller).rules;
   }
 }
 

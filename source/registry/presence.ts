@@ -39,8 +39,9 @@ export async function imagesFound(
   registry: Registry,
   images: readonly string[],
   pulling?: Puller,
+  by = runtime,
 ): Promise<readonly (PresentImage | MissingImage)[]> {
-  const puller = pulling ?? (await runtime.images.puller(host));
+  const puller = pulling ?? (await by.images.puller(host));
   const clients = new Map<string, RegistryClient>();
   const look = async (image: string): Promise<PresentImage | MissingImage> => {
     const reference = parseImage(image);
@@ -48,7 +49,7 @@ export async function imagesFound(
       return { image, registry: '', reason: reference.wrong, fix: `Name ${reference.right}.`, whole: false };
     }
     const { registry: name } = reference;
-    const client = clients.get(name) ?? new RegistryClient(host, name, registry, puller);
+    const client = clients.get(name) ?? new RegistryClient(host, name, registry, puller, { by });
     clients.set(name, client);
     const found = await client.find(reference);
     return 'whole' in found ? { ...found, image, registry: name } : { image, digest: found.digest };

@@ -9,13 +9,17 @@ import type { HostReader } from '../../engine/host';
 import { listed } from '../../engine/format';
 import { readText } from '../../hosts/ask';
 import { KUBELET_SYSCONFIG, BUNDLE_REGISTRY, APISERVER_MANIFEST } from '../../hosts/paths';
+import { runtimeHere } from '../../inputs/container-runtime';
 import { namesOf, type Master } from '../../inputs/master';
 import type { Settings } from '../../inputs/settings';
 import { apiRequest, askApi, items, type ApiAccess } from '../../kubernetes/api';
 import { kubeletVersionOf, askNodes, isReporting, nodeReady, refusalOf } from '../../kubernetes/master-node';
+import { imagesMissing } from '../../registry/presence';
+import { RUNTIMES } from '../../runtime';
 import { compareVersions, factsFor } from '../../versions/table';
 import { judge } from '../install/checks/kubelet-flags';
 import { readFlags } from '../install/prepare/kubelet-arguments';
+import { registryOf } from '../install/prepare/runtime';
 import { editedFix, whyNotFromHere } from '../renew/due';
 import { lostManifests, readKept } from './steps/backup';
 import type { Upgrade } from './upgrade';
@@ -215,6 +219,21 @@ export function keptFlags(settings: Settings): Check {
     const before = found(factsFor(`1.${minor - 1}.0`)).map(({ message }) => message);
     const lost = found().filter(({ level, message }) => level === 'fatal' && !before.includes(message));
     return lost.length > 0 ? lost : ok(`${settings.kubeVersion} has all of them`);
+  });
+}
+
+/**
+ * Whether another node can pull the new kube-proxy, with its own runtime, CAs and login. It only warns,
+ * because a node may get its images in another way.
+ */
+export function nodeImages({ images, registry: { address } }: Settings): Check {
+  return check('images', 'Images', async host => {
+    const by = RUNTIMES[await runtimeHere(host)];
+    const registry = await registryOf(host, { address, plainHttp: false }, by);
+    const missing = await imagesMissing(host, registry, [images['kube-proxy']], undefined, by);
+    return missing.map(({ image, reason, fix }) =>
+      warning(`${by.name} cannot pull ${image}: ${reason}`, fix),
+    );
   });
 }
 

@@ -19,7 +19,7 @@ import { noRotation } from '../install/checks/rotation';
 import { ssh } from '../install/checks/ssh';
 import { summarize } from '../install/summary';
 import { withSsh } from '../snapshot/recipe';
-import { keptFlags, mastersHealthy, removedApis, lostMasters, leftFix } from './check';
+import { keptFlags, mastersHealthy, nodeImages, removedApis, lostMasters, leftFix } from './check';
 import { upgradeStages } from '.';
 import { lostPlugins, migratableDns, ownFlags, ownSettings, masterNames } from './site-changes';
 import { haveNewAddons, withFlannelLeft } from './steps/kubeadm-upgrade';
@@ -38,9 +38,10 @@ export const upgradeRecipe: Recipe = {
   checks(settings, reached) {
     // Another node may have another container runtime than this host, and an upgrade installs none.
     const theirPackages = packages(settings, { withRuntime: false });
+    const theirs = [ownSettings, theirPackages, keptFlags(settings), nodeImages(settings)];
     const there = [...settings.others, ...(settings.workers ?? [])].flatMap(node => {
       const host = reached.get(node.hostname);
-      return host === undefined ? [] : [ssh(host, node, [ownSettings, theirPackages, keptFlags(settings)])];
+      return host === undefined ? [] : [ssh(host, node, theirs)];
     });
     const here = [
       ...[mastersHealthy(settings), ownFlags, ownSettings, lostPlugins(settings), removedApis(settings)],
