@@ -46,7 +46,7 @@ export function restoreStages(
         ...(source.id === OWN ? own : []),
         restoreData(record, attempt),
         restoreSwap(record, attempt),
-        restoreStart(record),
+        restoreStart(record, attempt),
         restoreAlarms(record),
         restoreRevision(record, attempt),
       ),

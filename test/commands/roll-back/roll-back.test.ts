@@ -181,6 +181,17 @@ describe('a rollback', () => {
     expect(host.objects.has(LEASE), at).toBe(false);
   }
 
+  it("has a plan that starts etcd again and counts from the snapshot's revision, and changes nothing", async () => {
+    const host = three().answer(/^sh -c ! cat \/proc\/net\/tcp/, { code: 1 });
+    const plans = new Map<string, string>();
+    for (const step of await allSteps(host))
+      plans.set(step.id, JSON.stringify(step.plan(await step.probe(host))));
+    expect(plans.get('restore-start')).toContain('etcd-cluster.yaml');
+    expect(plans.get('restore-control-plane')).toContain(APISERVER_MANIFEST);
+    expect(plans.get('restore-revision')).toContain('1858 times, until revision 1900');
+    expect(host.changes).toEqual([]);
+  });
+
   it('saves a snapshot, and then removes and stops the other members', async () => {
     const host = three();
     const changed = await apply(await untilStop(host), host);

@@ -23,7 +23,7 @@ import { kubectl, askApi, runKubectl, type Metadata } from '../../../kubernetes/
 import { parseMembers } from '../../../kubernetes/etcd-cluster';
 import { etcdManifests, isPodManifest, runningText } from '../../../kubernetes/etcd-manifests';
 import { etcdFacts } from '../../../kubernetes/etcd-version';
-import { type Attempt, awaitAlone, restorePaths, WORK } from '../attempt';
+import { type Attempt, awaitAlone, isInPlace, restorePaths, WORK } from '../attempt';
 import {
   controlPlaneOn,
   ETCD_MANIFESTS,
@@ -53,7 +53,7 @@ interface Observed {
 }
 
 /** Starts etcd with the new data, and waits until it leads as the only member. */
-export function restoreStart(record: ClusterRecord): Step {
+export function restoreStart(record: ClusterRecord, attempt: Attempt): Step {
   const { here } = record;
   // With an alarm in its data, it is not healthy yet.
   const healthy = etcdVotes(here);
@@ -62,16 +62,20 @@ export function restoreStart(record: ClusterRecord): Step {
     title: 'Start etcd with the restored data',
     probe: async host => {
       const others = record.masters.filter(({ hostname }) => hostname !== here.hostname);
-      const [hidden, kinds, isHealthy, members, counts] = await Promise.all([
+      const [stopped, texts, inPlace, isHealthy, members, counts] = await Promise.all([
         readOptionalText(host, ETCD_INIT_HIDDEN),
-        Promise.all(ETCD_MANIFESTS.map(async path => kindOf(await readOptionalText(host, path)))),
+        Promise.all(ETCD_MANIFESTS.map(path => readOptionalText(host, path))),
+        isInPlace(host, attempt.id),
         isMet(host, healthy),
         memberCount(host, here),
         Promise.all(others.map(other => memberCount(host, other))),
       ]);
+      const active = texts.find(text => kindOf(text) === 'pod');
+      // Only a plan sees the old data: its etcd will have been stopped.
+      const hidden = stopped ?? (inPlace ? undefined : active);
       return {
         restored: others.filter((_, at) => counts[at] === 1),
-        running: kinds.includes('pod'),
+        running: active !== undefined,
         healthy: isHealthy,
         ...(hidden === undefined ? {} : { hidden }),
         ...(members === undefined ? {} : { members }),
@@ -149,7 +153,9 @@ export function restoreRevision(record: ClusterRecord, attempt: Attempt): Step {
     id: 'restore-revision',
     title: "Raise etcd's revision above any that a client has seen",
     probe: async host => ({
-      revision: (await memberStatus(host, record.settings, record.here))?.revision,
+      revision: (await isInPlace(host, attempt.id))
+        ? (await memberStatus(host, record.settings, record.here))?.revision
+        : undefined,
       // A cluster with a quorum has accepted writes since the attempt began.
       last:
         attempt.rollsBack === undefined || (await host.stat(database)) === undefined
@@ -204,12 +210,13 @@ export function restoreControlPlane(record: ClusterRecord, attempt: Attempt): St
     probe: async host => ({
       texts: await controlPlaneOn(host),
       healthy: await isMet(host, healthy),
+      inPlace: await isInPlace(host, attempt.id),
     }),
-    plan: ({ texts, healthy: isHealthy }) => {
+    plan: ({ texts, healthy: isHealthy, inPlace }) => {
       const writes = texts.flatMap(({ path, text }): readonly Change[] => {
         if (text === undefined || !isPodManifest(runningText(text))) throw missing(path);
         const content = wanted(path, text);
-        return content === text ? [] : [write(path, withView(content, yamlView), 0o600)];
+        return inPlace && content === text ? [] : [write(path, withView(content, yamlView), 0o600)];
       });
       if (writes.length === 0 && isHealthy) return [];
       return [
