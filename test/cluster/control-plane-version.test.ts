@@ -107,6 +107,10 @@ describe('the check of the control plane version', () => {
       ['1.16.13', 'fatal', '1.16.14'],
       ['1.9.6', 'fatal', '1.9.7'],
       ['1.9.7', 'warning', '1.10.11'],
+      ['1.18.0', 'warning', '1.18.18'],
+      ['1.18.17', 'warning', '1.18.18'],
+      ['1.19.0', 'warning', '1.19.5'],
+      ['1.19.4', 'warning', '1.19.5'],
     ] as const) {
       const [finding] = await controlPlaneVersion({ ...loaded, kubeVersion }).run(fresh);
       expect(finding).toMatchObject({ level, fix: expect.stringContaining(`=${next},`) as string });

@@ -101,6 +101,13 @@ describe('the check before a rollback', () => {
     expect(await findings(host)).toEqual([expect.stringMatching(/^fatal: .*would fill the disk/)]);
   });
 
+  it('refuses if the restored data would fill the disk', async () => {
+    const host = three().answer(/^df /, 'header\n100000000000 8000000000 9 9 /var\n');
+    const stat = host.stat.bind(host);
+    host.stat = async path => (path === SNAPSHOT ? { kind: 'file', mode: 0o600, size: 8e9 } : stat(path));
+    expect(await findings(host)).toEqual([expect.stringMatching(/^fatal: The restore would fill the disk/)]);
+  });
+
   it('refuses during an upgrade, also in the plan', async () => {
     const host = three().put(`${BEFORE_UPGRADE}/kept.json`, '{}');
     expect(await findings(host)).toEqual([expect.stringMatching(/^fatal: An upgrade was started/)]);

@@ -71,7 +71,12 @@ it.each([
   ['1.18.20', '1.6.9', '.:53 {\n    hosts\n}\n', 'fatal'],
   ['1.18.20', '1.6.5', '.:53 {\n    hosts\n}\n', 'ok'],
   ['1.18.20', '1.6.9', OWN_COREFILE, 'ok'],
+  ['1.19.0', '1.8.4', '.:53 {\n    hosts\n}\n', 'fatal'],
+  ['1.19.4', '1.8.4', '.:53 {\n    hosts\n}\n', 'fatal'],
+  ['1.19.5', '1.8.4', '.:53 {\n    hosts\n}\n', 'ok'],
   ['1.19.16', '1.8.4', '.:53 {\n    hosts\n}\n', 'ok'],
+  ['1.20.0', '1.8.4', '.:53 {\n    hosts\n}\n', 'fatal'],
+  ['1.20.1', '1.8.4', '.:53 {\n    hosts\n}\n', 'ok'],
 ])('the check whether kubeadm %s can upgrade CoreDNS %s, case %#', async (version, tag, Corefile, level) => {
   const host = new UpgradeHost(installed);
   host.objects.set(COREDNS, {
