@@ -35,7 +35,8 @@ export function askCluster(host: HostReader, record: ClusterRecord, now: Date): 
     record,
     nodes: nodes.then(answer => items(answer) as readonly Node[] | undefined),
     pods: pods.then(lists => (lists.includes(undefined) ? undefined : (lists.flat() as readonly Pod[]))),
-    silence: nodes.then(silenceOf),
+    // The list of a large cluster may take too long, although the apiserver answers.
+    silence: askApi(host, access, `/api/v1/nodes/${record.here.hostname}`).then(silenceOf),
     metrics: etcdMetrics(host, record),
   };
 }
