@@ -6,6 +6,7 @@ import {
   MEMBER_ADD,
   MEMBER_PROMOTE,
   MEMBER_REMOVE,
+  WHILE_SILENT,
 } from '../../../source/commands/install/steps/member-addition';
 import { MASTERS } from './etcd-host';
 
@@ -55,6 +56,15 @@ describe("etcdctl's output for a membership change", () => {
       expect(already.test(text), text).toBe(false);
     }
   });
+
+  it.each(['connect: connection refused', 'connect: no route to host', 'i/o timeout'])(
+    'leads to a retry if etcdctl 3.3.10 cannot connect: %s',
+    reason => {
+      const retries = [MEMBER_ADD.retry, MEMBER_REMOVE.retry, LEAD_MOVE.retry, WHILE_SILENT];
+      for (const retry of retries)
+        expect(`Error: dial tcp 10.0.0.1:2379: ${reason}\n`).toMatch(new RegExp(retry.while));
+    },
+  );
 });
 
 describe('etcdctl', () => {

@@ -103,8 +103,11 @@ type Repetition = Required<Pick<Extract<Change, { kind: 'run' }>, 'retry' | 'alr
  * etcdctl's errors for a timeout. The change may still happen a moment later
  * (etcdserver/server.go, configure: it only stops waiting), so it is requested again, and etcd then reports that it is done.
  */
-const UNANSWERED =
-  'context deadline exceeded|etcdserver: (?:request timed out|leader changed|no leader)|transport is closing';
+const UNANSWERED = [
+  'context deadline exceeded|etcdserver: (?:request timed out|leader changed|no leader)|transport is closing',
+  // Before 3.3.14, a connection that times out is reported with the error of its dial (clientv3/client.go, newClient).
+  'Error: dial tcp ',
+].join('|');
 
 /**
  * etcd accepts a change of its members only after all voters have been connected for five seconds (etcdserver/server.go,
