@@ -33,7 +33,7 @@ export function isSystem({ metadata: { ownerReferences = [] } }: Pod): boolean {
   return ownerReferences.some(({ kind, name }) => kind === 'Node' || DAEMONS.includes(name));
 }
 
-function imagesOf({ spec }: Pod): readonly string[] {
+export function imagesOf({ spec }: Pod): readonly string[] {
   return [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])].map(({ image }) => image);
 }
 

@@ -1,0 +1,29 @@
+import { beforeEach, expect, it } from 'vitest';
+import { nodeSettings } from '../../../source/commands/migrate/migration';
+import { otherRegistries } from '../../../source/commands/migrate/recipe';
+import type { Settings } from '../../../source/inputs/settings';
+import type { Arguments } from '../../../source/installer';
+import { useRuntime } from '../../../source/runtime';
+import { MigratingHost } from './migrating-host';
+
+beforeEach(() => useRuntime('docker'));
+
+async function settingsOn(host: MigratingHost): Promise<Settings> {
+  const loaded = await nodeSettings(host, {} as Arguments);
+  if (!('settings' in loaded)) throw new Error(JSON.stringify(loaded.problems));
+  useRuntime(loaded.settings.runtime);
+  return loaded.settings;
+}
+
+function listing(spec: object) {
+  const body = JSON.stringify({ items: [{ metadata: { name: 'pod' }, spec }] });
+  return { status: 200, headers: {}, roundTripMs: 1, body };
+}
+
+it('runtime migrate warns of a registry that only an init container uses', async () => {
+  const host = new MigratingHost().put('/etc/docker/certs.d/apps.example.org/ca.crt', 'a CA');
+  const initContainers = [{ image: 'apps.example.org/init:1' }];
+  host.respond(/\/api\/v1\/pods\?/, listing({ initContainers, containers: [] }));
+  const [found] = await otherRegistries(await settingsOn(host)).run(host);
+  expect(found?.message).toContain('pods here use apps.example.org,');
+});
