@@ -1,13 +1,13 @@
 import * as v from 'valibot';
 import { apiAccess, etcdRequest } from '../../cluster/access';
 import type { RestoreSource } from '../../cluster/diagnosis';
-import { until, type Change } from '../../engine/change';
+import { remove, run, until, write, type Change } from '../../engine/change';
 import type { HostReader } from '../../engine/host';
 import { parsed } from '../../engine/json';
 import { fits, text, type Infer } from '../../engine/schema';
 import { stamp } from '../../engine/format';
 import { readOptionalText, readText } from '../../hosts/ask';
-import { ETCD_MEMBER, ETCD_DATA, RESTORE } from '../../hosts/paths';
+import { ETCD_MEMBER, ETCD_DATA, RESTORE, SNAPSHOTS } from '../../hosts/paths';
 import type { Master } from '../../inputs/master';
 import { apiRequest } from '../../kubernetes/api';
 
@@ -94,6 +94,33 @@ export function continuedBy({ source, rollsBack }: Attempt): string {
 
 export function attemptText(unfinished: Attempt): string {
   return `${JSON.stringify(unfinished)}\n`;
+}
+
+/**
+ * Renames the checksum of a scheduled snapshot in a shared directory: the schedules of other masters delete only
+ * those that have one (snapshot.sh). A directory that is read-only here does not stop the restore.
+ */
+function renameChecksum(title: string, source: string, ends: readonly [string, string]): readonly Change[] {
+  if (source.startsWith(`${SNAPSHOTS}/`) || !/Z-scheduled-[^/]+\.db$/.test(source)) return [];
+  const paths = ends.map(end => source.replace(/db$/, end));
+  return [run(title, ['sh', '-c', '[ ! -f "$1" ] || mv -f -T "$1" "$2" || :', 'sh', ...paths], 60_000)];
+}
+
+/** Records an attempt, and protects its source. */
+export function beginAttempt(begun: Attempt): readonly Change[] {
+  return [
+    ...renameChecksum(`Keep schedules from deleting ${begun.source}`, begun.source, ['sha256', 'restoring']),
+    write(RESTORE, attemptText(begun), 0o600),
+  ];
+}
+
+/** Ends an attempt. Its record is removed last, so that an interrupted run continues. */
+export function endAttempt({ source }: Attempt): readonly Change[] {
+  return [
+    ...renameChecksum(`Let schedules delete ${source} again`, source, ['restoring', 'sha256']),
+    run('Remove the working copies', ['rm', '-rf', WORK], 5 * 60_000),
+    remove(RESTORE),
+  ];
 }
 
 /** Whether this attempt's data has replaced etcd's. */

@@ -3,14 +3,14 @@ import { withView, yamlView } from '../../../cluster/disclosure/files';
 import { apiserverHealthy } from '../../../cluster/etcd-health';
 import { withEvidence } from '../../../cluster/evidence';
 import type { ClusterRecord } from '../../../cluster/record';
-import { run, until, type Change, type PlannedChanges, write, service, remove } from '../../../engine/change';
+import { run, until, type Change, type PlannedChanges, write, service } from '../../../engine/change';
 import { Failure, type FailureReport } from '../../../engine/failure';
 import { type Stage, step, type Step } from '../../../engine/step';
 import { kubeletRuns, readOptionalText } from '../../../hosts/ask';
 import { ETCD_INIT_HIDDEN, ETCD_MEMBER, RESTORE } from '../../../hosts/paths';
 import { quorumOf } from '../../../kubernetes/etcd-cluster';
 import { runningText } from '../../../kubernetes/etcd-manifests';
-import { continuedBy, progressOf, type Attempt, type Progress, restorePaths, WORK } from '../attempt';
+import { continuedBy, endAttempt, progressOf, type Attempt, type Progress, restorePaths } from '../attempt';
 import { kindOf, controlPlaneOn, unhide } from '../data';
 import { findLivePeers } from '../opened';
 
@@ -78,8 +78,7 @@ function plan(
     ),
     kubelet ? [] : service('start', 'kubelet.service'),
     quorum ? healthyAgain(here) : [],
-    run('Remove the working copies', ['rm', '-rf', WORK], 5 * 60_000),
-    remove(RESTORE),
+    endAttempt(attempt),
   ];
 }
 

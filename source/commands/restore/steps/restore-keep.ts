@@ -17,6 +17,7 @@ import { noRoomForRestore, noRoomForSnapshot } from '../../install/checks/disk-s
 import {
   attemptText,
   awaitAlone,
+  beginAttempt,
   isInPlace,
   memberDirectory,
   type Attempt,
@@ -53,7 +54,7 @@ export function restoreBegin(record: ClusterRecord, attempt: Attempt): Step {
         ...(observed.isNew ? [directory(ETCD_DATA, 0o700)] : []),
         directory(WORK, 0o700),
         directory(restorePaths(attempt.id).work, 0o700),
-        write(RESTORE, attemptText(attempt), 0o600),
+        beginAttempt(attempt),
       ];
     },
   });

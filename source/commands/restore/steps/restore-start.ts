@@ -5,7 +5,7 @@ import { silentEndpoint, apiserverHealthy, awaitVoters } from '../../../cluster/
 import { withEvidence } from '../../../cluster/evidence';
 import type { ClusterRecord } from '../../../cluster/record';
 import { isMet } from '../../../engine/condition';
-import { run, until, type Change, write, remove, service } from '../../../engine/change';
+import { run, until, type Change, write, service } from '../../../engine/change';
 import { Failure } from '../../../engine/failure';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
@@ -23,7 +23,7 @@ import { kubectl, askApi, runKubectl, type Metadata } from '../../../kubernetes/
 import { parseMembers } from '../../../kubernetes/etcd-cluster';
 import { etcdManifests, isPodManifest, runningText } from '../../../kubernetes/etcd-manifests';
 import { etcdFacts } from '../../../kubernetes/etcd-version';
-import { type Attempt, awaitAlone, isInPlace, restorePaths, WORK } from '../attempt';
+import { type Attempt, awaitAlone, endAttempt, isInPlace, restorePaths, WORK } from '../attempt';
 import {
   controlPlaneOn,
   ETCD_MANIFESTS,
@@ -272,9 +272,7 @@ export function restoreFinish(record: ClusterRecord, attempt: Attempt): Step {
               ...['annotate', 'namespace', 'kube-system', '--overwrite', `${RESTORED_ANNOTATION}=${note}`],
             ]),
           ] as const),
-      leftovers
-        ? ([run('Remove the working copies', ['rm', '-rf', WORK], 5 * 60_000), remove(RESTORE)] as const)
-        : [],
+      leftovers ? endAttempt(attempt) : [],
     ],
   });
 }
