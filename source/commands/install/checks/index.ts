@@ -10,6 +10,7 @@ import { controlPlaneVersion } from './control-plane-version';
 import { cpu } from './cpu';
 import { diskLatency } from './disk-latency';
 import { diskSpace } from './disk-space';
+import { edits } from './edits';
 import { etcd } from './etcd';
 import { firewall } from './firewall';
 import { hostname } from './hostname';
@@ -63,7 +64,9 @@ export function checks(settings: Settings, purpose: Purpose = 'install'): readon
     diskSpace(purpose),
     ...(purpose === 'install' ? [diskLatency] : []),
     leftovers(settings, purpose),
-    ...(purpose === 'install' ? [controlPlaneVersion(settings), noRotation, lostObjects(settings)] : []),
+    ...(purpose === 'install'
+      ? [controlPlaneVersion(settings), noRotation, lostObjects(settings), edits(settings)]
+      : []),
     packages(settings),
     images(settings),
     ...(purpose === 'install' ? [etcd(settings)] : []),

@@ -8,7 +8,7 @@ import { Failure, type FailureReport } from '../../../engine/failure';
 import type { HostReader } from '../../../engine/host';
 import { Secret } from '../../../engine/secret';
 import { step, type Step } from '../../../engine/step';
-import { isFinished, readText } from '../../../hosts/ask';
+import { isFinished, present, readText } from '../../../hosts/ask';
 import {
   KEEPALIVED,
   KEEPALIVED_CONFIGURATION,
@@ -38,13 +38,8 @@ export function keepalived(settings: Settings, master: Master): Step {
         directory(KEEPALIVED, 0o700),
         ...files,
       ];
-      // The last remaining master keeps its stored files: after a local change, it would not get later updates of them.
-      const isStored = settings.others.length === 0 && (await host.stat(KEPT_KUBEADM_CONFIG)) !== undefined;
       return {
-        changes:
-          isStored && (await host.stat(KEEPALIVED_MANIFEST)) !== undefined
-            ? []
-            : await difference(host, desired),
+        changes: (await keepsFiles(host, settings)) ? [] : await difference(host, desired),
         // The settings of keepalived in a finished cluster with several masters, if they differ: "virtual_router_id 51".
         other: await otherwise(host, settings),
       };
@@ -55,6 +50,13 @@ export function keepalived(settings: Settings, master: Master): Step {
     },
     diagnose: (host, failure) => withEvidence(host, failure, ['keepalived']),
   });
+}
+
+/** The last remaining master keeps its stored files: after a local change, it would not get later updates of them. */
+export async function keepsFiles(host: HostReader, { others }: Settings): Promise<boolean> {
+  return (
+    others.length === 0 && (await present(host, [KEPT_KUBEADM_CONFIG, KEEPALIVED_MANIFEST])).length === 2
+  );
 }
 
 /** A lost password file is written again from the configuration: a new password would separate the masters. */

@@ -20,6 +20,7 @@ describe('all checks', () => {
       'control-plane-version',
       'ca-rotation',
       'lost-objects',
+      'edits',
       'etcd',
     ]);
   });

@@ -1,0 +1,69 @@
+import { difference } from '../../../changes/desired';
+import { apiAccess } from '../../../cluster/access';
+import { check, ok, orOk, warning, type Check, type Findings } from '../../../engine/check';
+import { listed } from '../../../engine/format';
+import type { HostReader } from '../../../engine/host';
+import { isFinished, present } from '../../../hosts/ask';
+import type { Master } from '../../../inputs/master';
+import { masterHere } from '../../../inputs/own-address';
+import type { Settings } from '../../../inputs/settings';
+import { askApi } from '../../../kubernetes/api';
+import { allMasters } from '../../../kubernetes/api-endpoint';
+import { flannelObjects, isReplaced, keepingNetwork } from '../../../kubernetes/flannel';
+import { keepalivedFiles } from '../../../kubernetes/keepalived';
+import { marked, observeObjects, pathOf } from '../../../kubernetes/objects';
+import { keepsFiles } from '../steps/vip';
+
+/** What a run on a finished cluster overwrites. The plan shows the writes, but not that an edit is lost with them. */
+export function edits(settings: Settings): Check {
+  return check('edits', 'Edits', async host => {
+    if (!(await isFinished(host))) return ok('none: the cluster is new');
+    const master = await masterHere(host, settings);
+    const [objects, files] = await Promise.all([
+      ofFlannel(host, settings, master),
+      ofKeepalived(host, settings, master),
+    ]);
+    const own = settings.others.length === 0 ? ', VIP_ROUTER_ID or VRRP_VERSION' : '';
+    const plugin = settings.facts.flannel.cniPluginImage ? ' or FLANNEL_CNI_PLUGIN_IMAGE' : '';
+    return orOk(
+      [reverted(objects, `FLANNEL_IMAGE${plugin}`), reverted(files, `KEEPALIVED_IMAGE${own}`)],
+      'none found in flannel or keepalived',
+    );
+  });
+}
+
+function reverted(names: readonly string[], variables: string): Findings {
+  if (names.length === 0) return [];
+  return warning(
+    `${listed(names)} will be updated to match the settings, which reverts edits`,
+    `Instead of an edit, set ${variables}. Other edits have no variable: save them now, and repeat them after the run.`,
+  );
+}
+
+async function ofFlannel(host: HostReader, settings: Settings, master: Master): Promise<readonly string[]> {
+  const access = apiAccess(master);
+  if (await isReplaced(host, access)) return [];
+  const objects = await keepingNetwork(
+    host,
+    access,
+    settings.podSubnet,
+    flannelObjects(settings, master).map(marked),
+  );
+  const answers = await Promise.all(objects.map(one => askApi(host, access, pathOf(one))));
+  const existing = objects.filter((_, at) => answers[at]?.kind === 'found');
+  const observed = await observeObjects(host, access, existing);
+  return 'differing' in observed ? observed.differing : [];
+}
+
+async function ofKeepalived(
+  host: HostReader,
+  settings: Settings,
+  master: Master,
+): Promise<readonly string[]> {
+  if (await keepsFiles(host, settings)) return [];
+  const changes = await difference(host, keepalivedFiles(settings, allMasters(settings, master), 0));
+  return present(
+    host,
+    changes.flatMap(change => (change.kind === 'write' ? change.path : [])),
+  );
+}
