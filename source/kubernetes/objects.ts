@@ -1,5 +1,6 @@
 import type { HostReader } from '../engine/host';
 import { sha256 } from '../engine/digest';
+import { list as listOf, object as objectOf } from '../engine/json';
 import type { Master } from '../inputs/master';
 import { tenthAddress } from '../inputs/ipv4';
 import type { Settings } from '../inputs/settings';
@@ -64,7 +65,10 @@ export async function observeObjects(
     const answer = answers[index];
     if (answer?.kind === 'silent') return { unknown: answer.reason };
     // "DaemonSet kube-flannel-ds"
-    if (answer?.kind !== 'found' || !contains(answer.body, object))
+    if (
+      answer?.kind !== 'found' ||
+      !contains(answer.body, object, HASH in (object.metadata.annotations ?? {}))
+    )
       differing.push(`${object.kind} ${object.metadata.name}`);
   }
   return { differing };
@@ -79,19 +83,36 @@ export function pathOf(object: KubeObject): string {
   return `${group}${namespace === undefined ? '' : `/namespaces/${namespace}`}/${plural}/${name}`;
 }
 
-/** The API omits empty and false values, so those equal missing ones. */
-function contains(live: unknown, wanted: unknown): boolean {
+/** The lists in which `kubectl apply` keeps the items of others, with their keys (patchMergeKey in k8s.io/api, core/v1/types.go). */
+const MERGED = new Map([
+  ...['containers', 'initContainers', 'env', 'volumes'].map(name => [name, 'name'] as const),
+  ['volumeMounts', 'mountPath'],
+]);
+
+/** A field without the items that somebody has added to it, if it is such a list. */
+function withoutAdded(field: string, live: unknown, wanted: unknown): unknown {
+  const key = MERGED.get(field);
+  if (key === undefined || !Array.isArray(live)) return live;
+  return live.filter(item => listOf(wanted).some(one => objectOf(one)[key] === objectOf(item)[key]));
+}
+
+/** The API omits empty and false values, so those equal missing ones. `applied`: by `kubectl apply`, as marked objects are. */
+function contains(live: unknown, wanted: unknown, applied: boolean): boolean {
   if (live === undefined) return isEmpty(wanted);
   if (Array.isArray(wanted)) {
     const list: readonly unknown[] = wanted;
     return (
-      Array.isArray(live) && live.length === list.length && list.every((one, at) => contains(live[at], one))
+      Array.isArray(live) &&
+      live.length === list.length &&
+      list.every((one, at) => contains(live[at], one, applied))
     );
   }
   if (typeof wanted === 'object' && wanted !== null) {
     if (typeof live !== 'object' || live === null) return false;
     const found = live as Readonly<Record<string, unknown>>;
-    return Object.entries(wanted).every(([key, value]) => contains(found[key], value));
+    return Object.entries(wanted).every(([key, value]) =>
+      contains(applied ? withoutAdded(key, found[key], value) : found[key], value, applied),
+    );
   }
   return live === wanted;
 }

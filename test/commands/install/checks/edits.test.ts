@@ -59,3 +59,12 @@ it('does not warn about what is unchanged or missing', async () => {
   host.state.objects.delete(DAEMON);
   expect(await warnings(host.copy())).toBe('');
 });
+
+it.each([
+  ['env', { name: 'SITE', value: 'a' }],
+  ['volumeMounts', { name: 'cni', mountPath: '/site' }],
+])("accepts an addition to flannel's %s, which kubectl apply would not remove", async (list, added) => {
+  const host = withFlannel(`"${list}":[`, `"${list}":[${JSON.stringify(added)},`);
+  expect(await warnings(host)).toBe('');
+  expect(await apply([flannel(settings, MASTER)], host)).toEqual([]);
+});
