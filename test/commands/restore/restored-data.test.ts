@@ -3,12 +3,16 @@ import { recordOf } from '../../../source/cluster/record';
 import { restoreAdmins } from '../../../source/commands/restore/steps/restore-admins';
 import { restoreAlarms } from '../../../source/commands/restore/steps/restore-alarms';
 import { restoreKubelet } from '../../../source/commands/restore/steps/restore-kubelet';
+import { restoreExtract } from '../../../source/commands/restore/steps/restore-data';
+import { restoreControlPlane } from '../../../source/commands/restore/steps/restore-start';
 import type { Step } from '../../../source/engine/step';
 import { ADMIN_CONF, ADMINISTRATOR, CLUSTER_CA, pairAt } from '../../../source/hosts/paths';
 import { desiredStep } from '../../../source/changes/desired';
 import { describe as wording } from '../../../source/changes';
 import { factsFor } from '../../../source/versions/table';
+import { settings as settingsOf } from '../../inputs/load-settings';
 import { apply } from '../../support/apply';
+import { FakeHost } from '../../support/fake-host';
 import { AlarmedHost } from '../readd/alarmed-host';
 import { installed, type Installed } from '../readd/installed';
 
@@ -73,4 +77,27 @@ it('with kubeadm 1.11, the kubelet of a new host gets its flags and is started',
     .plan({ driver: 'systemd' })
     .map(change => wording(change).title);
   expect(titles.join('\n')).toMatch(/kubelet's flags\n.*restart kubelet/i);
+});
+
+const ATTEMPT = { id: '20261125T181553Z', source: 'member', revision: 7, known: 7, own: '' };
+
+it("etcd opens the copy of this host's data without a quota, so that a large one gets no alarm", async () => {
+  const extract = restoreExtract(await recordOf(new AlarmedHost(made)), ATTEMPT);
+  const [start] = extract.plan({ inPlace: false, leftover: false });
+  expect(start?.kind === 'run' && start.command.args).toContain('--quota-backend-bytes=-1');
+});
+
+it('a restore names the load balancer if that does not forward to the healthy apiserver', async () => {
+  const record = await recordOf(new AlarmedHost(made));
+  const settings = await settingsOf({ vip: 'elb.lab', platform: 'aws' });
+  const host = new FakeHost()
+    .respond(/:6443\//, { status: 200, headers: {}, body: 'ok', roundTripMs: 1 })
+    .respond(/elb\.lab/, { error: 'connect ETIMEDOUT' });
+  const failure = { code: 'timed-out', message: 'It took too long.' };
+  expect(await restoreControlPlane({ ...record, settings }, ATTEMPT).diagnose?.(host, failure)).toMatchObject(
+    {
+      code: 'endpoint-silent',
+      message: expect.stringContaining('the load balancer elb.lab does not forward') as string,
+    },
+  );
 });
