@@ -2,9 +2,12 @@ import { beforeAll, expect, it } from 'vitest';
 import { noRotation } from '../../../source/commands/install/checks/rotation';
 import { renewalWork } from '../../../source/commands/renew/recipe';
 import { rotationWork } from '../../../source/commands/rotate/recipe';
+import type { Rotation } from '../../../source/commands/rotate/rotation';
+import { rotateEnd } from '../../../source/commands/rotate/steps/authorities';
 import { CLUSTER_SIGNER, STATIC_PODS } from '../../../source/hosts/paths';
 import type { Arguments } from '../../../source/installer';
 import { apply } from '../../support/apply';
+import { MASTERS } from '../install/etcd-host';
 import type { Installed } from '../readd/installed';
 import { certified } from '../renew/certified';
 import { RotateHost } from './rotate-host';
@@ -33,4 +36,13 @@ it("during a CA rotation, install is refused and renewal sets the controller's s
   expect(await noRotation.run(host)).toMatchObject([{ level: 'fatal' }]);
   await run(renewalWork, ['renew-control-plane']);
   expect(host.text(`${STATIC_PODS}/kube-controller-manager.yaml`)).toContain(`-file=${CLUSTER_SIGNER}\n`);
+});
+
+it("the masters' annotations, which mark the last run as unfinished, are removed after the workers'", async () => {
+  const host = new RotateHost(installed, { trust: '', certificate: '' });
+  for (const name of host.nodes.keys()) host.told.set(name, 'mark');
+  const left: string[] = [];
+  const end = rotateEnd({ here: MASTERS[0], masters: MASTERS } as unknown as Rotation);
+  await apply([end], host, () => left.push([...host.told.keys()].join(' ')));
+  expect(left).toEqual(['master1 master2 master3 worker1', 'master1 master2 master3']);
 });
