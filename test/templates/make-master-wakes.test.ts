@@ -198,9 +198,12 @@ describe.each(shells)('the watch of the Secret, in %s', shell => {
     const here = join(trial.root, MANIFESTS, 'keepalived.yaml');
     const aside = join(trial.root, MANIFESTS, '.keepalived.yaml');
     renameSync(here, aside);
-    await setTimeout(1_500);
+    // The second repair shows that a whole check has run since. Both still use the old Secret.
+    for (const path of [ADMIN, APISERVER]) {
+      trial.drop(path);
+      await trial.until(() => trial.text(path) === trial.content(path, 'one'));
+    }
     expect(trial.has('one')).toBe(false);
-    expect(trial.text(ADMIN)).toBe(trial.content(ADMIN, 'one'));
     renameSync(aside, here);
     await trial.until(() => trial.text(ADMIN) === trial.content(ADMIN, 'two'));
     expect(trial.output).not.toContain('cannot be watched');
