@@ -2,13 +2,20 @@ import { OWN } from '../../../source/cluster/diagnosis';
 import { readMembership } from '../../../source/cluster/membership';
 import type { ClusterRecord } from '../../../source/cluster/record';
 import { stages, prepareStages, joinStages } from '../../../source/commands/install';
+import { additionStages, removalStages } from '../../../source/commands/masters';
+import { recordWith } from '../../../source/commands/masters/plan';
+import { migrationStages } from '../../../source/commands/migrate';
 import { readdStages } from '../../../source/commands/readd';
+import type { Renewal } from '../../../source/commands/renew/due';
+import { renewStages } from '../../../source/commands/renew/recipe';
 import { resetStages } from '../../../source/commands/reset';
 import { findKeeping, RESET } from '../../../source/commands/reset/kept';
 import { restoreStages } from '../../../source/commands/restore';
 import { attemptFor } from '../../../source/commands/restore/attempt';
+import { rotationStages } from '../../../source/commands/rotate/recipe';
 import { upgradeStages } from '../../../source/commands/upgrade';
 import { settingsAt } from '../../../source/commands/upgrade/upgrade';
+import { apiAccess } from '../../../source/cluster/access';
 import type { Stage } from '../../../source/engine/step';
 import type { Settings } from '../../../source/inputs/settings';
 import { settings as settingsOf, type Shortened } from '../../inputs/load-settings';
@@ -77,7 +84,32 @@ export async function graphs(): Promise<ReadonlyMap<string, readonly Stage[]>> {
     ['restore, from what etcd has here', restoreStages(record, { id: OWN }, { attempt })],
     ['restore, from a snapshot', restoreStages(record, { id: 'snapshot.db' }, { attempt })],
     ...upgrades(record),
+    ...(await maintenance(record)),
   ]);
+}
+
+async function maintenance(record: ClusterRecord): Promise<readonly (readonly [string, readonly Stage[]])[]> {
+  const { settings, here, masters } = record;
+  const renewal = { ...record, choice: {}, mark: 'mark', blocked: false } as Renewal;
+  const added = readdFor(record, { master2: { condition: 'wiped' }, master3: { condition: 'wiped' } });
+  const lineup = { settings, before: [here], after: masters };
+  const leaving = masters.slice(-1);
+  const rest = recordWith(record, masters.slice(0, -1));
+  const readd = { ...readdFor(rest, {}), lineup: { ...rest, before: masters, after: rest.masters } };
+  const order = { masters: leaving, voters: new Map([['master3', 3]]) };
+  const worker = { settings, hostname: 'node', access: apiAccess(here), started: false, migrated: false };
+  const host = new FakeHost().answer(/^systemctl show /, '');
+  return [
+    ['certs renew, three masters', renewStages(renewal)],
+    ['certs renew, without a quorum', renewStages({ ...renewal, blocked: true })],
+    ...(['trust', 'sign', 'end'] as const).map(
+      phase => [`certs rotate-ca, ${phase}`, rotationStages({ ...renewal, phase, nodes: [] })] as const,
+    ),
+    ['masters add, two to a single one', additionStages({ ...added, lineup }, true)],
+    ['masters remove, one of three', removalStages({ readd, record, order, alive: leaving }, [])],
+    ['runtime migrate, a master', await migrationStages(host, { ...worker, record })],
+    ['runtime migrate, a worker', await migrationStages(host, worker)],
+  ];
 }
 
 function upgrades(record: ClusterRecord): readonly (readonly [string, readonly Stage[]])[] {
