@@ -1,10 +1,13 @@
 import { CERTIFICATE_PLACES, certificatesIn, pairOf } from '../../../source/cluster/certificates';
 import { renewedSpec } from '../../../source/commands/renew/due';
+import { sha256 } from '../../../source/engine/digest';
 import { Secret } from '../../../source/engine/secret';
 import { CLUSTER_CA, KUBELET_CLIENT } from '../../../source/hosts/paths';
 import { withClientPair } from '../../../source/kubernetes/kubeconfig';
+import { masterSecret } from '../../../source/kubernetes/master-secret';
 import { makeCertificate, type MadeCertificate } from '../../../source/pki/make';
 import type { LabHost } from '../lab';
+import { kubectl } from './support';
 
 const year = 365 * 24 * 60;
 
@@ -44,4 +47,28 @@ export async function expire(host: LabHost, master = host): Promise<void> {
       await host.write(pairOf(place.path).keyPath, key.reveal(), 0o600);
     }
   }
+}
+
+/** The same for a master and for the files that the cluster stores for it, as an old snapshot has them. `other` is a healthy master. */
+export async function expireStored(host: LabHost, other: LabHost): Promise<void> {
+  const name = `secret ${masterSecret(host.name)} --namespace kube-system`;
+  const secret = JSON.parse(await kubectl(other, `get ${name} --output json`)) as {
+    readonly data: Record<string, string>;
+  };
+  await expire(host);
+  const lines = [];
+  for (const line of Buffer.from(secret.data['files'] ?? '', 'base64')
+    .toString()
+    .trim()
+    .split('\n')) {
+    const [sum = '', mode = '', key = '', path = ''] = line.split(' ');
+    const text = /^\/etc\/kubernetes\/(?:pki\/.*|[\w-]+\.conf)$/.test(path)
+      ? await host.read(path)
+      : undefined;
+    if (text !== undefined) secret.data[key] = Buffer.from(text).toString('base64');
+    lines.push(`${text === undefined ? sum : sha256(text)} ${mode} ${key} ${path}\n`);
+  }
+  secret.data['files'] = Buffer.from(lines.join('')).toString('base64');
+  await other.write('/root/expired.json', JSON.stringify(secret), 0o600);
+  await kubectl(other, 'replace --filename /root/expired.json');
 }

@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { until, type LabHost } from '../../lab';
+import { expire, expireStored } from '../expired';
 import { expectReportedLoss } from '../lost-quorum';
 import { installedCluster, type InstalledCluster } from '../replaced';
 import { complaint, install } from '../support';
@@ -16,16 +17,16 @@ const restore = 'snapshot restore /root/etcd.db --yes --output json';
  */
 async function loseAll(cluster: InstalledCluster, ...kept: readonly string[]): Promise<number> {
   const { masters, writer } = cluster;
-  const [first] = masters;
-  if (first === undefined) throw new Error('there is a master');
+  const [first, saver = first] = masters;
+  if (first === undefined || saver === undefined) throw new Error('there is a master');
   await writer.writesAfter(Date.now());
-  expect(complaint(await install(first, 'snapshot save --yes --output json'))).toBe('');
+  expect(complaint(await install(saver, 'snapshot save --yes --output json'))).toBe('');
   await writer.writesAfter(Date.now());
-  await first.succeed(
+  await saver.succeed(
     `cp $(ls -t ${snapshots}/*.db | head -n 1) /root/etcd.db && tar -czf /root/kept.tgz /root/etcd.db ${kept.join(' ')}`,
   );
   const backup = mkdtempSync(join(tmpdir(), 'kube-el7-lab-'));
-  copyFileSync(join(first.rootPath, 'root/kept.tgz'), join(backup, 'kept.tgz'));
+  copyFileSync(join(saver.rootPath, 'root/kept.tgz'), join(backup, 'kept.tgz'));
   await Promise.all(masters.map(host => host.powerCut()));
   const lostAt = Date.now();
   await cluster.lose(Object.fromEntries(masters.map(({ role }) => [role, 'wiped'] as const)));
@@ -46,12 +47,14 @@ async function expectRenewal(host: LabHost): Promise<void> {
 describe('a cluster that has lost all masters', () => {
   const cluster = installedCluster();
 
-  test('is restored on new hosts, from nothing but a copy of a snapshot', async () => {
-    const lostAt = await loseAll(cluster());
+  test('is restored on new hosts, from nothing but a snapshot whose certificates have expired', async () => {
     const first = cluster().lab.host('master1');
+    await expireStored(first, cluster().lab.host('master2'));
+    const lostAt = await loseAll(cluster());
     expect((await install(first, restore)).stderr).toContain('--accept-data-loss');
     expect(complaint(await install(first, `${restore} --accept-data-loss`))).toBe('');
     expect(await expectReportedLoss(cluster(), first, lostAt)).toBeGreaterThan(0);
+    expect(complaint(await install(first, 'certs renew --yes --output json'))).toBe('');
 
     const since = Date.now();
     await cluster().writeAnew();
@@ -71,9 +74,10 @@ describe('a single hardened master with containerd that was lost', () => {
     variables: { HARDENING: 'yes', CONTAINER_RUNTIME: 'containerd' },
   });
 
-  test('is restored from a snapshot and copies of its files', async () => {
+  test('is restored from a snapshot and copies of its files, whose certificates have expired', async () => {
     const lostAt = await loseAll(cluster(), '/etc/kubernetes', '/var/lib/kube-el7-install');
     const first = cluster().lab.host('master1');
+    await expire(first);
     expect(complaint(await install(first, `${restore} --accept-data-loss`))).toBe('');
     await expectReportedLoss(cluster(), first, lostAt);
     await expectRenewal(first);
