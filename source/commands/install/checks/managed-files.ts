@@ -6,8 +6,7 @@ import { KUBELET_SYSCONFIG } from '../../../hosts/paths';
 import type { Settings } from '../../../inputs/settings';
 import { runtime } from '../../../runtime';
 import { sysctls } from '../prepare/kernel';
-import { wantedArguments } from '../prepare/kubelet';
-import { withArguments } from '../prepare/kubelet-arguments';
+import { wantedSysconfig } from '../prepare/kubelet';
 import { nameResolution } from '../prepare/network';
 import { selinux } from '../prepare/selinux';
 import { swap } from '../prepare/swap';
@@ -64,6 +63,6 @@ async function configured(host: HostReader, settings: Settings): Promise<readonl
   const texts = await Promise.all(files.map(({ path }) => readText(host, path)));
   const edited = files.filter(({ content }, at) => typeof content === 'string' && content !== texts[at]);
   const flags = await readText(host, KUBELET_SYSCONFIG);
-  const isSet = withArguments(flags, wantedArguments(settings, undefined), false) === flags;
+  const isSet = (await wantedSysconfig(host, settings, flags)).content === flags;
   return present(host, [...edited.map(({ path }) => path), ...(isSet ? [] : [KUBELET_SYSCONFIG])]);
 }

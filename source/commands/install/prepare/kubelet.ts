@@ -132,10 +132,7 @@ export function kubelet(settings: Settings): Step {
     title: 'Configure the kubelet',
     probe: async host => {
       const text = await readToEdit(host, KUBELET_SYSCONFIG);
-      // A stopped runtime keeps the driver that it had when the file was written.
-      const driver = (await runtime.info(host))?.cgroupDriver ?? cgroupDriverOf(text);
-      const wanted = wantedArguments(settings, driver);
-      const content = withArguments(text, wanted, driver !== undefined);
+      const { wanted, content } = await wantedSysconfig(host, settings, text);
       if (content === undefined) throw openQuote();
       const reason = await kubeletRefusal(host, settings.kubeVersion, readFlags(content) ?? []);
       if (reason !== undefined) throw refusal(settings.kubeVersion, reason);
@@ -201,4 +198,12 @@ async function runningArguments(host: HostReader, pid: number): Promise<readonly
     .filter(argument => argument !== '');
   const ofCluster = [`--config=${KUBELET_CONFIG}`, `--kubeconfig=${KUBELET_CONF}`];
   return ofCluster.some(argument => found.includes(argument)) ? found : [];
+}
+
+/** The installer's flags, and the text of /etc/sysconfig/kubelet with them. That is undefined if it has an unclosed quote. */
+export async function wantedSysconfig(host: HostReader, settings: Settings, text: string) {
+  // A stopped runtime keeps the driver that it had when the file was written.
+  const driver = (await runtime.info(host))?.cgroupDriver ?? cgroupDriverOf(text);
+  const wanted = wantedArguments(settings, driver);
+  return { wanted, content: withArguments(text, wanted, driver !== undefined) };
 }

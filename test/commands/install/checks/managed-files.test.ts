@@ -1,8 +1,11 @@
 import { expect, it } from 'vitest';
 import { managedFiles } from '../../../../source/commands/install/checks/managed-files';
+import { wantedArguments } from '../../../../source/commands/install/prepare/kubelet';
+import { withArguments } from '../../../../source/commands/install/prepare/kubelet-arguments';
 import { El7, settingsWith } from '../prepare/el7';
 import { found } from './found';
 
+const KUBELET = '/etc/sysconfig/kubelet';
 const PUPPET = '# This file is managed by Puppet. DO NOT EDIT.\n';
 
 it('refuses to begin if a file that will be changed is immutable', async () => {
@@ -44,4 +47,15 @@ it.each([
   const [finding] = await found(managedFiles(await settingsWith()), host);
   expect(finding?.level).toBe(message === undefined ? 'ok' : 'warning');
   expect(finding?.message).toContain(message ?? 'no other program');
+});
+
+it('accepts an immutable /etc/sysconfig/kubelet that has its flags already', async () => {
+  const settings = await settingsWith();
+  const wanted = wantedArguments(settings, 'systemd');
+  const host = new El7({
+    '/etc/hosts': '127.0.0.1 localhost\n',
+    [KUBELET]: withArguments('', wanted, true) ?? '',
+  });
+  host.answer(/^lsattr /, ({ args }) => (args.includes(KUBELET) ? `----i--------e-- ${KUBELET}\n` : ''));
+  expect((await found(managedFiles(settings), host))[0]?.level).toBe('ok');
 });
