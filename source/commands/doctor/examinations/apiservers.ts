@@ -196,7 +196,9 @@ interface ReadVersions {
 export const versions = examination<ReadVersions>({
   id: 'versions',
   title: 'Versions',
-  read: async (host, { record, nodes, pods, metrics }) => {
+  read: async (host, { record, nodes, pods, metrics, silence }) => {
+    // Only the list has failed, so a second attempt may have it.
+    if ((await nodes) === undefined && (await silence) === undefined) return undefined;
     const [running, all = [], etcdMetrics, others = []] = await Promise.all([
       runningVersions(host, record.masters),
       nodes,

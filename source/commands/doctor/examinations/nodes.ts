@@ -76,7 +76,8 @@ export const pods = examination({
   id: 'pods',
   title: 'System pods',
   read: async (_, { now, pods: asked, nodes: askedNodes }) => {
-    const [all, nodes = []] = await Promise.all([asked, askedNodes]);
+    const [all, nodes] = await Promise.all([asked, askedNodes]);
+    if (nodes === undefined) return undefined;
     // The pods of a node that has just returned are still starting.
     const settled = nodes.filter(
       node =>
