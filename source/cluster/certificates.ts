@@ -1,6 +1,5 @@
 import type { X509Certificate } from 'node:crypto';
 import type { FailureReport } from '../engine/failure';
-import { listed } from '../engine/format';
 import type { HostReader } from '../engine/host';
 import {
   ADMIN_CONF,
@@ -131,13 +130,13 @@ export function certificatesOn(host: HostReader, now: Date): Promise<readonly Fo
 
 /** The files of this host that exist, but whose certificate or key cannot be read, as after a power cut. */
 export async function damagedOn(host: HostReader): Promise<readonly string[]> {
-  const unless = async (path: string, isWhole: (content: Buffer) => unknown) => {
+  const unless = async (path: string, parses: (content: Buffer) => unknown) => {
     const content = await host.read(path);
-    return content === undefined || isWhole(content) ? [] : [path];
+    return content === undefined || parses(content) ? [] : [path];
   };
   const found = CERTIFICATE_PLACES.flatMap(({ path, form }) => [
     unless(path, form === 'kubeconfig' ? isKubeconfig : parseCertificate),
-    ...(form === 'pair' ? [unless(pairOf(path).keyPath, parseKey)] : []),
+    ...(form === 'pair' ? [unless(pairOf(path).keyPath, isKey)] : []),
   ]);
   return (await Promise.all(found)).flat();
 }
@@ -148,36 +147,45 @@ function isKubeconfig(content: Buffer): boolean {
   return pem === undefined ? /[^\s\0]/.test(content.toString()) : parseCertificate(pem) !== undefined;
 }
 
+/** A site may keep a CA's key with a passphrase. */
+function isKey(content: Buffer): boolean {
+  return parseKey(content) !== undefined || content.includes('ENCRYPTED');
+}
+
+/** Whether a certificate and its key exist, and can be read. */
+export async function isWhole(host: HostReader, { certPath, keyPath }: Pair): Promise<boolean> {
+  const [certificate = '', key = ''] = await Promise.all([host.read(certPath), host.read(keyPath)]);
+  return parseCertificate(certificate) !== undefined && parseKey(key) !== undefined;
+}
+
 export const REPLACE_DAMAGED =
-  'Copy each from a backup. With several masters, you can delete it instead: the stored file is written again.';
+  "`kube-el7-install certs renew` replaces those that etcd's CA has signed. Copy others from a backup.";
 
 /** Why etcd on this host cannot be reached, whether it runs or not; undefined if its certificates can be used. */
 export async function etcdCertificateFault(host: HostReader, now: Date): Promise<FailureReport | undefined> {
-  const places = CERTIFICATE_PLACES.filter(({ path, ca }) => ca !== undefined && path.startsWith(ETCD_PKI));
-  const needed = [ETCD_CA.certPath, ...places.flatMap(({ path }) => [path, pairOf(path).keyPath])];
-  const parsed = await Promise.all(
-    needed.map(async path =>
-      (path.endsWith('.key') ? parseKey : parseCertificate)((await host.read(path)) ?? ''),
-    ),
-  );
-  const unusable = needed.filter((_, at) => parsed[at] === undefined);
-  const invalid = (await certificatesOn(host, now)).find(one => places.includes(one.place) && isInvalid(one));
   const fault = (what: string, hint: string): FailureReport => ({
     code: 'etcd-certificate',
     message: `This host cannot tell whether etcd works, because ${what}.`,
     hint: `${hint} Then check again: etcd's data may need no repair.`,
   });
-  if (unusable.length > 0)
-    return fault(
-      `${listed(unusable)} ${unusable.length === 1 ? 'is' : 'are'} missing or damaged`,
-      REPLACE_DAMAGED,
-    );
-  if (invalid === undefined) return undefined;
-  return fault(
-    `${invalid.place.path} ${invalid.status === 'expired' ? 'has expired' : 'is not valid yet'}`,
-    "Check the clock. If it is correct, run `kube-el7-install certs renew --all`. Without etcd, that run fails, but only after it has renewed this host's files.",
-  );
+  const found = await certificatesOn(host, now);
+  if (!found.some(({ place }) => place.path === ETCD_CA.certPath))
+    return fault(`${ETCD_CA.certPath} is missing or damaged`, 'Copy it from another master or a backup.');
+  for (const place of CERTIFICATE_PLACES.filter(({ path, ca }) => ca && path.startsWith(ETCD_PKI))) {
+    if (!(await isWhole(host, pairOf(place.path))))
+      return fault(`${place.path} or its key is missing or damaged`, `Run \`${RENEW}\`. ${FILES_FIRST}`);
+    const { status = 'valid' } = found.find(one => one.place === place) ?? {};
+    if (isInvalid({ status }))
+      return fault(
+        `${place.path} ${status === 'expired' ? 'has expired' : 'is not valid yet'}`,
+        `Check the clock. If it is correct, run \`${RENEW} --all\`. ${FILES_FIRST}`,
+      );
+  }
+  return undefined;
 }
+
+const RENEW = 'kube-el7-install certs renew';
+const FILES_FIRST = "It writes this host's files first, so you can stop it if it waits for etcd.";
 
 /** Reads a master's files as the cluster keeps them. */
 export function readerOf({ files, values }: StoredMaster): Read {

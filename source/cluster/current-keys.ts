@@ -89,3 +89,13 @@ function expires({ place, status }: FoundCertificate, own: readonly FoundCertifi
   const here = own.find(one => one.place.path === place.path);
   return place.ca !== undefined && status !== 'valid' && here?.status === 'valid';
 }
+
+/** The files of this host that replace stored ones whose certificates have expired. */
+export async function renewedSince(host: HostReader, stored: StoredMaster): Promise<readonly string[]> {
+  const now = new Date();
+  const [kept, own] = await Promise.all([certificatesIn(readerOf(stored), now), certificatesOn(host, now)]);
+  const signed = own.filter(({ ours }) => ours);
+  return kept
+    .filter(one => one.status === 'expired' && expires(one, signed))
+    .flatMap(({ place: { path, form } }) => (form === 'pair' ? [path, pairOf(path).keyPath] : [path]));
+}

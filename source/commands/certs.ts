@@ -90,7 +90,7 @@ function damagedLines(paths: readonly string[]): readonly string[] {
     '',
     'These files are damaged:',
     ...paths.map(path => `  ${path}`),
-    ...REPLACE_DAMAGED.split(/(?<=[.:]) /),
+    ...REPLACE_DAMAGED.split(/(?<=\.) /),
   ];
 }
 

@@ -52,7 +52,8 @@ describe('the certificates of all masters', () => {
     const found = await allCertificates(spoiled.put('/etc/kubernetes/scheduler.conf', ''), later(0));
     expect(found.damaged).toEqual([...damaged, '/etc/kubernetes/scheduler.conf']);
     expect(certificateLines(found, later(0))).toContain(`  ${damaged[0] ?? ''}`);
-    expect(await allCertificates(host(), later(0))).not.toHaveProperty('damaged');
+    const locked = host().put('/etc/kubernetes/pki/ca.key', '-----BEGIN ENCRYPTED PRIVATE KEY-----');
+    expect(await allCertificates(locked, later(0))).not.toHaveProperty('damaged');
   });
 
   it.each([

@@ -1,5 +1,4 @@
 import { apiAccess } from '../../cluster/access';
-import { certificatesOn } from '../../cluster/certificates';
 import { OWN, type Diagnosis } from '../../cluster/diagnosis';
 import { etcdMembers } from '../../cluster/observers/etcd-members';
 import { masters } from '../../cluster/observers/masters';
@@ -116,9 +115,6 @@ async function copiedHost(host: HostReader): Promise<NewHost | undefined> {
 const NO_SCHEDULES =
   'Schedules for snapshots and `doctor` were lost with the hosts. If you had them, set them up again: `kube-el7-install snapshot schedule`, `kube-el7-install doctor --install-timer`.';
 
-const STORE_RENEWED =
-  'Expired certificates on this host were renewed. Run `kube-el7-install certs renew` now: it stores them in the cluster, and renews the others.';
-
 /** Restores the cluster from one of the sources; nothing if that was not confirmed. */
 export async function restoreWork(
   host: HostReader,
@@ -151,7 +147,6 @@ export async function restoreWork(
   const { known, estimated } = await findSources(host, record, source.id, { chosen: true });
   const attempt = await attemptFor(host, source, known);
   const lost = settings.others.map(({ hostname }) => hostname).join(', ');
-  const expired = (await certificatesOn(host, new Date())).some(({ status }) => status === 'expired');
   const after = [
     `etcd has one voter, ${here.hostname}.`,
     source.loss,
@@ -162,7 +157,6 @@ export async function restoreWork(
         ]),
     ...aboutMasters,
     ...restoreNotes(attempt, estimated),
-    ...(expired ? [STORE_RENEWED] : []),
     ...(newHost?.renews === true
       ? [`${here.hostname} renews the cluster's certificates automatically.`]
       : []),

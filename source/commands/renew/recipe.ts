@@ -30,7 +30,7 @@ import { authorities, clock, secretKeys } from './check';
 import { isDue, withNext, type Renewal, keptFor, whySkipped } from './due';
 import { renewControlPlane, renewEnd } from './steps/control-plane';
 import { renewFiles, renewStored } from './steps/others';
-import { RENEWAL_STARTED, renewKubelet, renewOwn } from './steps/own';
+import { lostOn, RENEWAL_STARTED, renewKubelet, renewOwn } from './steps/own';
 import { isTillerOverdue, takeTillerOver } from './steps/tiller';
 
 /** Renews certificates, using the cluster's recorded settings. Reads no variables file. */
@@ -108,7 +108,7 @@ export async function renewalOn(
     minutes: record.settings.certificateMinutes,
     ...named,
   };
-  const due = found.filter(one => isDue(one, choice)).length;
+  const due = found.filter(one => isDue(one, choice)).length + (await lostOn(host, record)).length;
   // Another master may have restarted the pods here since, with a later mark.
   const present = pastMarkIn(manifest);
   const carried = present >= pending.trim();

@@ -76,6 +76,17 @@ describe('certificates are renewed', () => {
     expect(notes.join('\n')).toContain('--all');
   });
 
+  it("if etcd's are missing or damaged, and are then stored", async () => {
+    const host = new RenewHost(young);
+    const [crt, key] = ['/etc/kubernetes/pki/etcd/peer.crt', '/etc/kubernetes/pki/etcd/server.key'];
+    host.drop(crt).put(key, '\0');
+    await renew(host);
+    for (const path of [crt, key]) {
+      expect(host.text(path)).toContain('-----BEGIN');
+      expect(host.kept('master1', path)).toBe(host.text(path));
+    }
+  });
+
   it('not at all if a kubeconfig has lost its key', async () => {
     const host = new RenewHost(old);
     const path = '/etc/kubernetes/scheduler.conf';

@@ -16,6 +16,7 @@ import { trustedCas } from '../../../source/kubernetes/kubeconfig';
 import { keyOf, WRITTEN_FILES } from '../../../source/kubernetes/master-files';
 import { apply, planAndApply } from '../../support/apply';
 import { MASTERS } from '../install/etcd-host';
+import { planOf } from '../install/prepare/el7';
 import type { Installed } from '../readd/installed';
 import { openedWith, stored } from '../rebuild/stored-secret';
 import { certified } from '../renew/certified';
@@ -43,7 +44,7 @@ function restored(host: RenewHost, snapshot: Installed, { hostname }: { hostname
 it('a restore renews the certificates of this host only if they have expired', async () => {
   const statuses = async (host: RenewHost) => {
     const found = await certificatesOn(host, new Date());
-    return new Set(found.filter(one => one.place.ca && one.place.use !== 'kubelet').map(one => one.status));
+    return new Set(found.filter(one => one.place.ca).map(one => one.status));
   };
   const [late, ended] = [new RenewHost(expiring), new RenewHost(await certified({ age: 400 }))];
   for (const host of [late, ended]) await apply([renewExpired(await recordOf(host))], host);
@@ -69,6 +70,14 @@ describe('after a restore', () => {
     expect(files.map(({ path }) => path)).toContain('/etc/kubernetes/admin.conf');
     expect(files.filter(({ path }) => path === APISERVER || path.includes('manifests'))).toEqual([]);
     expect(more.map(({ kind }) => kind)).toEqual(['await']);
+  });
+
+  it('certificates that the restore has renewed replace the expired ones', async () => {
+    const host = restored(new RenewHost(young), await certified({ age: 400 }), HERE).put(WRITTEN_FILES, '');
+    const change = JSON.stringify(await planOf(restoreKeys(await recordOf(host)), host));
+    for (const path of [APISERVER, `${PKI}/etcd/peer.key`, '/etc/kubernetes/scheduler.conf'])
+      expect(change).toContain(path);
+    expect(change).not.toContain(CLUSTER_CA.keyPath);
   });
 
   it('nothing changes if the snapshot has the same keys', async () => {

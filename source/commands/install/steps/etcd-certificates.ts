@@ -10,12 +10,9 @@ import { ETCD_CA, ETCD_CLIENT, ETCD_HEALTH_CHECK, ETCD_PKI, pairAt, type Pair } 
 
 /** etcd's own CA and its certificates: the members authenticate each other and their clients only with them. */
 export function etcdCertificates(settings: Settings, master: Master): Step {
-  const { certificateMinutes: minutes } = settings;
   const pki = [
     { ...ETCD_CA, commonName: 'etcd-ca', dnsNames: [], addresses: [], usage: 'ca', minutes: CA_MINUTES },
-    ...memberCertificates(allMasters(settings, master), master, ETCD_PKI, minutes),
-    client(ETCD_HEALTH_CHECK, 'kube-etcd-healthcheck-client', minutes),
-    client(ETCD_CLIENT, 'kube-apiserver-etcd-client', minutes),
+    ...signedByEtcdCa(settings, master),
   ] as const;
   const desired = pki.map((certificate): Desired => ({ kind: 'certificate', certificate }));
   return desiredStep({ id: 'etcd-certificates', title: "Create etcd's certificates" }, async host => {
@@ -24,6 +21,16 @@ export function etcdCertificates(settings: Settings, master: Master): Step {
       throw lostRoot({ paths: [certPath, keyPath], reason: `${keyPath} is missing` });
     return desired;
   });
+}
+
+/** All certificates of a master that etcd's CA signs. */
+export function signedByEtcdCa(settings: Settings, master: Master): readonly CertificateSpec[] {
+  const { certificateMinutes: minutes } = settings;
+  return [
+    ...memberCertificates(allMasters(settings, master), master, ETCD_PKI, minutes),
+    client(ETCD_HEALTH_CHECK, 'kube-etcd-healthcheck-client', minutes),
+    client(ETCD_CLIENT, 'kube-apiserver-etcd-client', minutes),
+  ];
 }
 
 /**

@@ -1,5 +1,5 @@
 import { posix } from 'node:path';
-import { certificatesOn, pairOf, type FoundCertificate } from '../../../cluster/certificates';
+import { certificatesOn, isWhole, pairOf, type FoundCertificate } from '../../../cluster/certificates';
 import type { ClusterRecord } from '../../../cluster/record';
 import {
   type Change,
@@ -14,8 +14,9 @@ import { stamp } from '../../../engine/format';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
 import { readText } from '../../../hosts/ask';
-import { ADMINISTRATOR, CLUSTER_CA, KUBELET_CLIENT, RENEWAL, type Pair } from '../../../hosts/paths';
+import { ADMINISTRATOR, CLUSTER_CA, ETCD_CA, KUBELET_CLIENT, RENEWAL, type Pair } from '../../../hosts/paths';
 import { ADMINISTRATOR_NAME, withClientPair, withTrust } from '../../../kubernetes/kubeconfig';
+import { signedByEtcdCa } from '../../install/steps/etcd-certificates';
 import { isDue, renewedSpec, type Renewal } from '../due';
 
 interface Due {
@@ -34,9 +35,25 @@ export function renewOwn(renewal: Renewal): Step {
   return step({
     id: 'renew-own',
     title: 'Renew the certificates on this host',
-    probe: host => dueOn(host, renewal, ({ place }) => place.use !== 'kubelet'),
-    plan: due => (due.length === 0 ? [] : [begin(renewal), due.map(one => renewed(one, renewal))]),
+    probe: host => ownChanges(host, renewal, ({ place }) => place.use !== 'kubelet'),
+    plan: changes => (changes.length === 0 ? [] : [begin(renewal), changes]),
   });
+}
+
+/** The certificates of etcd's CA that are missing or damaged here. Without them, no command can reach etcd. */
+export async function lostOn(host: HostReader, { settings, here }: ClusterRecord) {
+  const all = (await isWhole(host, ETCD_CA)) ? signedByEtcdCa(settings, here) : [];
+  const whole = await Promise.all(all.map(one => isWhole(host, one)));
+  return all.filter((_, at) => whole[at] !== true);
+}
+
+async function ownChanges(host: HostReader, renewal: Renewal, chosen: (found: FoundCertificate) => boolean) {
+  const [due, lost] = await Promise.all([dueOn(host, renewal, chosen), lostOn(host, renewal)]);
+  const others = due.filter(({ found }) => !lost.some(({ certPath }) => certPath === found.place.path));
+  return [
+    ...lost.map((certificate): Change => ({ kind: 'certificate', certificate })),
+    ...others.map(one => renewed(one, renewal)),
+  ];
 }
 
 /** For a restore from old files: with an expired certificate, etcd or the control plane would not start. No pod is restarted. */
@@ -47,9 +64,15 @@ export function renewExpired(record: ClusterRecord): Step {
   return step({
     id: 'renew-expired',
     title: 'Renew the expired certificates on this host',
-    probe: host =>
-      dueOn(host, renewal, ({ place, status }) => status === 'expired' && place.use !== 'kubelet'),
-    plan: due => (due.length === 0 ? [] : [directory(RENEWAL, 0o700), due.map(one => renewed(one, renewal))]),
+    probe: async host => {
+      const [own, kubelet] = await Promise.all([
+        ownChanges(host, renewal, ({ place, status }) => status === 'expired' && place.use !== 'kubelet'),
+        dueOn(host, renewal, ({ place, status }) => status === 'expired' && place.use === 'kubelet'),
+      ]);
+      const restart = kubelet.length === 0 ? [] : [service('restart', 'kubelet')];
+      return [...own, ...kubelet.map(one => renewed(one, renewal)), ...restart];
+    },
+    plan: changes => (changes.length === 0 ? [] : [directory(RENEWAL, 0o700), changes]),
   });
 }
 

@@ -1,7 +1,7 @@
 import { apiAccess } from '../../../cluster/access';
 import { isSecretFile, withSums } from '../../../cluster/address-change';
 import { publishCas } from '../../../cluster/cluster-info';
-import { isKeyFile, keySource, trustsSigner } from '../../../cluster/current-keys';
+import { isKeyFile, keySource, renewedSince, trustsSigner } from '../../../cluster/current-keys';
 import type { ClusterRecord } from '../../../cluster/record';
 import { storedFor } from '../../../cluster/stored';
 import type { Change } from '../../../engine/change';
@@ -36,14 +36,14 @@ export function restoreKeys({ here }: ClusterRecord): Step {
 async function storeOwn(host: HostReader, here: Master): Promise<readonly Change[]> {
   const stored = await storedFor(host, apiAccess(here), here.hostname);
   if (stored === undefined) return [];
-  // Only what the DaemonSet would replace: an operator's own file is not stored.
-  const written = await readText(host, WRITTEN_FILES);
+  // Only what the DaemonSet would replace, and what was renewed: an operator's own file is not stored.
+  const [written, renewed] = await Promise.all([readText(host, WRITTEN_FILES), renewedSince(host, stored)]);
   const sums = new Map<string, string>();
   const files = [];
   for (const { path, key, sum } of stored.files.filter(file => isKeyFile(file.path))) {
     const source = await keySource(host, path);
     const present = sha256((await host.read(source)) ?? '');
-    if (present === sum || !written.includes(`${present}  ${source}\n`)) continue;
+    if (present === sum || !(written.includes(`${present}  ${source}\n`) || renewed.includes(path))) continue;
     sums.set(path, present);
     files.push({ key, source, secret: isSecretFile(path) });
   }

@@ -46,8 +46,12 @@ describe('if the quorum is lost', () => {
 
   const PKI = '/etc/kubernetes/pki/etcd';
   it.each<readonly [string, (host: ReaddHost) => unknown, RegExp]>([
-    ['damaged', host => host.put(`${PKI}/healthcheck-client.key`, '\0\0\0'), /client\.key is missing or/],
-    ['missing', host => host.drop(`${PKI}/server.crt`), /server\.crt is missing or damaged/],
+    [
+      'damaged',
+      host => host.put(`${PKI}/healthcheck-client.key`, '\0\0\0'),
+      /client\.crt or its key is missing or/,
+    ],
+    ['missing', host => host.drop(`${PKI}/server.crt`), /server\.crt or its key .* certs renew/],
     ['expired', () => vi.setSystemTime(Date.now() + 400 * 86_400_000), /has expired.* certs renew/],
   ])("no restore is offered while one of etcd's certificates or keys is %s", async (_, spoil, text) => {
     const host = lost().put('/var/lib/etcd/member/wal/0000000000000000-0000000000000000.wal', '');

@@ -54,7 +54,6 @@ describe('a cluster that has lost all masters', () => {
     expect((await install(first, restore)).stderr).toContain('--accept-data-loss');
     expect(complaint(await install(first, `${restore} --accept-data-loss`))).toBe('');
     expect(await expectReportedLoss(cluster(), first, lostAt)).toBeGreaterThan(0);
-    expect(complaint(await install(first, 'certs renew --yes --output json'))).toBe('');
 
     const since = Date.now();
     await cluster().writeAnew();
