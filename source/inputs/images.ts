@@ -168,7 +168,7 @@ export function isNewerTag(one: string, other: string): boolean {
   return at >= 0 && (left?.[at] ?? 0) > (right?.[at] ?? 0);
 }
 
-export function repositoryOf(image: string): string {
+function repositoryOf(image: string): string {
   return image.slice(0, Math.max(0, image.lastIndexOf('/')));
 }
 

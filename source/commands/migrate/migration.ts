@@ -13,12 +13,11 @@ import {
   RUNTIME_MIGRATION,
 } from '../../hosts/paths';
 import { runtimeOfNode } from '../../inputs/container-runtime';
-import { registryAddress, registryHost, repositoryOf } from '../../inputs/images';
+import { registryHost } from '../../inputs/images';
 import { loadSettings, NO_INPUTS, type Loaded } from '../../inputs/load';
 import type { ImageName, Problem, Registry, RuntimeName, Settings } from '../../inputs/settings';
 import type { Arguments } from '../../installer';
-import { askApi, items, type ApiAccess, type Pod } from '../../kubernetes/api';
-import { SYSTEM_PODS } from '../../kubernetes/names';
+import type { ApiAccess } from '../../kubernetes/api';
 import { formerRuntime, runtime } from '../../runtime';
 import { registryOf } from '../install/prepare/runtime';
 
@@ -37,26 +36,23 @@ export interface Migration {
 }
 
 export async function readMigration(host: HostReader, settings: Settings): Promise<Migration> {
-  const [record, hostname, access, mark, uses] = await Promise.all([
+  const [record, hostname, conf, mark, uses] = await Promise.all([
     readRecord(host),
     hostnameOf(host),
-    nodeAccess(host),
+    readText(host, KUBELET_CONF),
     host.stat(RUNTIME_MIGRATION),
     runtimeOfNode(host),
   ]);
+  const address = /^\s*server:\s*https:\/\/([^\s:]+)/m.exec(conf)?.[1] ?? '';
+  const [certFile, keyFile] = [KUBELET_CLIENT, KUBELET_CLIENT];
   return {
     settings,
     hostname,
-    access,
+    access: { address, caFile: CLUSTER_CA.certPath, certFile, keyFile },
     ...(record === undefined ? {} : { record: { ...record, settings } }),
     started: mark !== undefined,
     migrated: uses === runtime.name,
   };
-}
-
-async function nodeAccess(host: HostReader): Promise<ApiAccess> {
-  const address = /^\s*server:\s*https:\/\/([^\s:]+)/m.exec(await readText(host, KUBELET_CONF))?.[1] ?? '';
-  return { address, caFile: CLUSTER_CA.certPath, certFile: KUBELET_CLIENT, keyFile: KUBELET_CLIENT };
 }
 
 /** The settings of the node on this host, by the cluster's record or its own files, with the runtime that it will have. */
@@ -112,24 +108,13 @@ async function workerSettings(host: HostReader): Promise<Loaded> {
   const pause = /--pod-infra-container-image=([^\s"']+)/.exec(texts.join('\n'))?.[1];
   const version = await kubeletVersion(host);
   if (pause === undefined || version === undefined) return { problems: [unknown(host, pause)] };
-  const flags = {
-    KUBE_VERSION: version,
-    DOCKER_REGISTRY: (await proxyRegistry(host)) ?? repositoryOf(pause),
-  };
+  const flags = { KUBE_VERSION: version, DOCKER_REGISTRY: pause.slice(0, pause.lastIndexOf('/')) };
   const loaded = await loadSettings({ ...NO_INPUTS, flags }, host);
   if ('problems' in loaded) return loaded;
   // The images of its pods are read from the cluster.
   const names = Object.keys(loaded.settings.images) as ImageName[];
   const images = Object.fromEntries(names.map(name => [name, pause])) as Settings['images'];
   return { settings: { ...loaded.settings, images } };
-}
-
-/** The registry of kube-proxy on this node, which is the one that masters have recorded. PAUSE_IMAGE may name another one. */
-async function proxyRegistry(host: HostReader): Promise<string | undefined> {
-  const query = `labelSelector=k8s-app%3Dkube-proxy&fieldSelector=spec.nodeName%3D${await hostnameOf(host)}`;
-  const pods = items(await askApi(host, await nodeAccess(host), `${SYSTEM_PODS}?${query}`));
-  const address = repositoryOf((pods?.[0] as Pod | undefined)?.spec?.containers[0]?.image ?? '');
-  return registryAddress(address) === undefined ? address : undefined;
 }
 
 function unknown(host: HostReader, pause: string | undefined): Problem {

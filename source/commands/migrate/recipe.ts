@@ -142,7 +142,7 @@ export function clients(settings: Settings): Check {
 export function otherRegistries(settings: Settings): Check {
   return check('other-registries', 'Other registries', async host => {
     const pods = await podsHere(host, settings);
-    const used = [settings.images.pause, ...pods.flatMap(imagesOf)];
+    const used = pods.flatMap(imagesOf);
     // The first part of a name is a registry if it has a dot or a port; a pod may omit the tag, or name a digest.
     const names = new Set(used.flatMap(image => /^([^/]*[.:][^/]*)\//.exec(image)?.[1] ?? []));
     names.delete(registryHost(settings.registry));

@@ -27,27 +27,3 @@ it('runtime migrate warns of a registry that only an init container uses', async
   const [found] = await otherRegistries(await settingsOn(host)).run(host);
   expect(found?.message).toContain('pods here use apps.example.org,');
 });
-
-const PAUSE = 'base.example.org/pause:3.2';
-
-function workerWith(kubeProxy: string): MigratingHost {
-  return new MigratingHost()
-    .put('/etc/sysconfig/kubelet', `KUBELET_EXTRA_ARGS="--pod-infra-container-image=${PAUSE}"\n`)
-    .respond(/k8s-app%3Dkube-proxy&.*nodeName%3Dmaster1$/, listing({ containers: [{ image: kubeProxy }] }));
-}
-
-it("a worker takes the cluster's registry from kube-proxy, and keeps a pause image of another one", async () => {
-  const host = workerWith('10.0.0.5:5000/k8s/kube-proxy:v1.20.2');
-  host.put('/etc/docker/certs.d/base.example.org/ca.crt', 'a CA');
-  const settings = await settingsOn(host);
-  expect(settings.registry).toEqual({ address: '10.0.0.5:5000/k8s', plainHttp: true });
-  expect(settings.images.pause).toBe(PAUSE);
-  const [found] = await otherRegistries(settings).run(host);
-  expect(found?.message).toContain('pods here use base.example.org,');
-});
-
-it('a worker takes the registry from the pause image if kube-proxy shows none', async () => {
-  const silent = workerWith('').respond(/:6443\//, { error: 'connect ECONNREFUSED' });
-  for (const host of [silent, workerWith('mirror/kube-proxy:v1.20.2')])
-    expect((await settingsOn(host)).registry.address).toBe('base.example.org');
-});
