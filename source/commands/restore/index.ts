@@ -32,7 +32,7 @@ export function restoreStages(
       steps: sequence(
         etcdctl(record.settings),
         restoreBegin(record, attempt),
-        renewExpired(record),
+        attempt.rollsBack === undefined ? renewExpired(record) : [],
         restoreSafety(record, attempt),
         restoreKubelet(record),
         beforeStop,

@@ -1,5 +1,4 @@
 import { readFileSync } from 'node:fs';
-import { CERTIFICATE_PLACES, pairOf } from '../../../source/cluster/certificates';
 import type { HttpOutcome } from '../../../source/engine/host';
 import { MASTERS } from '../install/etcd-host';
 import { initObjects } from '../install/kubeadm-stand-in';
@@ -71,9 +70,6 @@ export class DoctorHost extends ReaddHost {
     ])
       this.put(`/proc/sys/net/${name}`, '1\n');
     for (const [path, object] of initObjects) if (!this.objects.has(path)) this.objects.set(path, object);
-    // A placeholder would count as a damaged file.
-    for (const path of CERTIFICATE_PLACES.flatMap(one => Object.values({ ...pairOf(one.path) })))
-      if (/\.(?:crt|key)$/.test(path) && this.text(path) === `${path}\n`) this.drop(path);
     this.#answerAsHost();
     this.#answerAsCluster();
   }

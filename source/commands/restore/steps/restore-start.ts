@@ -21,7 +21,7 @@ import {
 import { namesOf, type Master } from '../../../inputs/master';
 import { kubectl, askApi, runKubectl, type Metadata } from '../../../kubernetes/api';
 import { parseMembers } from '../../../kubernetes/etcd-cluster';
-import { etcdManifests, isPodManifest, runningText } from '../../../kubernetes/etcd-manifests';
+import { etcdManifests, runningText } from '../../../kubernetes/etcd-manifests';
 import { etcdFacts } from '../../../kubernetes/etcd-version';
 import { type Attempt, awaitAlone, endAttempt, isInPlace, restorePaths, WORK } from '../attempt';
 import {
@@ -214,7 +214,7 @@ export function restoreControlPlane(record: ClusterRecord, attempt: Attempt): St
     }),
     plan: ({ texts, healthy: isHealthy, inPlace }) => {
       const writes = texts.flatMap(({ path, text }): readonly Change[] => {
-        if (text === undefined || !isPodManifest(runningText(text))) throw missing(path);
+        if (text === undefined || /^[\s\0]*$/.test(text)) throw missing(path);
         const content = wanted(path, text);
         return inPlace && content === text ? [] : [write(path, withView(content, yamlView), 0o600)];
       });
