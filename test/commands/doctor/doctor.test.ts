@@ -10,7 +10,8 @@ import { reportLines, type Report } from '../../../source/commands/doctor/report
 import type { ProcessContext } from '../../../source/commands/run/process-context';
 import { FakeHost } from '../../support/fake-host';
 import { PATHS } from '../install/kubeadm-stand-in';
-import { installed, type Installed } from '../readd/installed';
+import type { Installed } from '../readd/installed';
+import { certified } from '../renew/certified';
 import { given } from '../run/ports';
 import { DoctorHost } from './doctor-host';
 
@@ -18,7 +19,7 @@ const HOUR_MS = 60 * 60_000;
 let made: Installed;
 
 beforeAll(async () => {
-  made = await installed();
+  made = await certified({ age: 0 });
 }, 120_000);
 
 const problems = ({ findings }: Report): readonly string[] =>

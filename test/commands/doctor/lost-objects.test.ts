@@ -2,13 +2,14 @@ import { beforeAll, expect, it } from 'vitest';
 import { examineCluster } from '../../../source/commands/doctor';
 import { files } from '../../../source/commands/doctor/examinations/host-health';
 import { dns } from '../../../source/commands/doctor/examinations/nodes';
-import { installed, type Installed } from '../readd/installed';
+import type { Installed } from '../readd/installed';
+import { certified } from '../renew/certified';
 import { dnsPod, DoctorHost } from './doctor-host';
 
 let made: Installed;
 
 beforeAll(async () => {
-  made = await installed();
+  made = await certified({ age: 0 });
 }, 120_000);
 
 it('reports a master whose Secret was deleted', async () => {
