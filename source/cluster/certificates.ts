@@ -1,6 +1,7 @@
 import type { X509Certificate } from 'node:crypto';
 import type { FailureReport } from '../engine/failure';
 import type { HostReader } from '../engine/host';
+import { readText } from '../hosts/ask';
 import {
   ADMIN_CONF,
   ADMIN_KUBECONFIG,
@@ -28,6 +29,7 @@ import {
   certificateFacts,
   certificatesIn as certificatesOf,
   isSignedBy,
+  keyFor,
   parseCertificate,
   parseKey,
   type CertificateFacts,
@@ -152,10 +154,10 @@ function isKey(content: Buffer): boolean {
   return parseKey(content) !== undefined || content.includes('ENCRYPTED');
 }
 
-/** Whether a certificate and its key exist, and can be read. */
+/** Whether a certificate and its key exist, can be read, and belong together. */
 export async function isWhole(host: HostReader, { certPath, keyPath }: Pair): Promise<boolean> {
-  const [certificate = '', key = ''] = await Promise.all([host.read(certPath), host.read(keyPath)]);
-  return parseCertificate(certificate) !== undefined && parseKey(key) !== undefined;
+  const certificate = parseCertificate(await readText(host, certPath));
+  return certificate !== undefined && keyFor(certificate, await readText(host, keyPath)) !== undefined;
 }
 
 export const REPLACE_DAMAGED =
@@ -173,7 +175,10 @@ export async function etcdCertificateFault(host: HostReader, now: Date): Promise
     return fault(`${ETCD_CA.certPath} is missing or damaged`, 'Copy it from another master or a backup.');
   for (const place of CERTIFICATE_PLACES.filter(({ path, ca }) => ca && path.startsWith(ETCD_PKI))) {
     if (!(await isWhole(host, pairOf(place.path))))
-      return fault(`${place.path} or its key is missing or damaged`, `Run \`${RENEW}\`. ${FILES_FIRST}`);
+      return fault(
+        `${place.path} or its key is missing or damaged`,
+        `${(await isWhole(host, ETCD_CA)) ? '' : COPY_KEY}Run \`${RENEW}\`. ${FILES_FIRST}`,
+      );
     const { status = 'valid' } = found.find(one => one.place === place) ?? {};
     if (isInvalid({ status }))
       return fault(
@@ -185,6 +190,7 @@ export async function etcdCertificateFault(host: HostReader, now: Date): Promise
 }
 
 const RENEW = 'kube-el7-install certs renew';
+const COPY_KEY = `Copy ${ETCD_CA.keyPath} from another master or a backup. `;
 const FILES_FIRST = "It writes this host's files first, so you can stop it if it waits for etcd.";
 
 /** Reads a master's files as the cluster keeps them. */

@@ -23,6 +23,7 @@ import { pastMarkIn, timeOf } from '../../kubernetes/renewal-mark';
 import { compareVersions } from '../../versions/table';
 import { otherRun } from '../install/checks/other-run';
 import { root } from '../install/checks/root';
+import { lostCertificates } from '../install/steps/etcd-certificates';
 import { endLease, takeLease } from '../install/steps/lease';
 import { tillerSecretStep } from '../install/steps/tiller';
 import { summarize } from '../install/summary';
@@ -30,7 +31,7 @@ import { authorities, clock, secretKeys } from './check';
 import { isDue, withNext, type Renewal, keptFor, whySkipped } from './due';
 import { renewControlPlane, renewEnd } from './steps/control-plane';
 import { renewFiles, renewStored } from './steps/others';
-import { lostOn, RENEWAL_STARTED, renewKubelet, renewOwn } from './steps/own';
+import { RENEWAL_STARTED, renewKubelet, renewOwn } from './steps/own';
 import { isTillerOverdue, takeTillerOver } from './steps/tiller';
 
 /** Renews certificates, using the cluster's recorded settings. Reads no variables file. */
@@ -108,7 +109,7 @@ export async function renewalOn(
     minutes: record.settings.certificateMinutes,
     ...named,
   };
-  const due = found.filter(one => isDue(one, choice)).length + (await lostOn(host, record)).length;
+  const due = found.filter(one => isDue(one, choice)).length + (await lostCertificates(host, record)).length;
   // Another master may have restarted the pods here since, with a later mark.
   const present = pastMarkIn(manifest);
   const carried = present >= pending.trim();

@@ -31,8 +31,9 @@ export function restoreStages(
       title: beforeStop.length === 0 ? 'Save the existing data' : 'Save the data, and stop the other members',
       steps: sequence(
         etcdctl(record.settings),
-        restoreBegin(record, attempt),
+        // Without them, this host cannot ask whether other members run.
         attempt.rollsBack === undefined ? renewExpired(record) : [],
+        restoreBegin(record, attempt),
         restoreSafety(record, attempt),
         restoreKubelet(record),
         beforeStop,

@@ -78,9 +78,18 @@ describe('certificates are renewed', () => {
 
   it("if etcd's are missing or damaged, and are then stored", async () => {
     const host = new RenewHost(young);
-    const [crt, key] = ['/etc/kubernetes/pki/etcd/peer.crt', '/etc/kubernetes/pki/etcd/server.key'];
-    host.drop(crt).put(key, '\0');
-    await renew(host);
+    const pki = '/etc/kubernetes/pki/etcd';
+    const [crt, key, other] = [`${pki}/peer.crt`, `${pki}/server.key`, `${pki}/healthcheck-client.key`];
+    const foreign = host.text(key) ?? '';
+    host.drop(crt).put(key, '\0').put(other, foreign);
+    // The apiserver here has no etcd until then.
+    const request = host.request.bind(host);
+    host.request = asked =>
+      host.text(key) === '\0' && asked.url.includes(':6443')
+        ? Promise.resolve({ error: 'ECONNREFUSED' })
+        : request(asked);
+    expect((await renew(host))[0]).toBe('renew-own');
+    expect(host.text(other)).not.toBe(foreign);
     for (const path of [crt, key]) {
       expect(host.text(path)).toContain('-----BEGIN');
       expect(host.kept('master1', path)).toBe(host.text(path));

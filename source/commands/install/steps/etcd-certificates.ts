@@ -1,5 +1,8 @@
 import { desiredStep, type Desired } from '../../../changes/desired';
+import { isWhole } from '../../../cluster/certificates';
+import type { ClusterRecord } from '../../../cluster/record';
 import type { CertificateSpec } from '../../../engine/change';
+import type { HostReader } from '../../../engine/host';
 import type { Step } from '../../../engine/step';
 import { allMasters } from '../../../kubernetes/api-endpoint';
 import type { Settings } from '../../../inputs/settings';
@@ -24,13 +27,23 @@ export function etcdCertificates(settings: Settings, master: Master): Step {
 }
 
 /** All certificates of a master that etcd's CA signs. */
-export function signedByEtcdCa(settings: Settings, master: Master): readonly CertificateSpec[] {
+function signedByEtcdCa(settings: Settings, master: Master): readonly CertificateSpec[] {
   const { certificateMinutes: minutes } = settings;
   return [
     ...memberCertificates(allMasters(settings, master), master, ETCD_PKI, minutes),
     client(ETCD_HEALTH_CHECK, 'kube-etcd-healthcheck-client', minutes),
     client(ETCD_CLIENT, 'kube-apiserver-etcd-client', minutes),
   ];
+}
+
+/** The certificates of etcd's CA that are missing or damaged here. Without them, no command can reach etcd. */
+export async function lostCertificates(
+  host: HostReader,
+  { settings, here }: Pick<ClusterRecord, 'settings' | 'here'>,
+) {
+  const all = (await isWhole(host, ETCD_CA)) ? signedByEtcdCa(settings, here) : [];
+  const whole = await Promise.all(all.map(one => isWhole(host, one)));
+  return all.filter((_, at) => whole[at] !== true);
 }
 
 /**

@@ -34,6 +34,7 @@ import {
   type Lease,
   type Leased,
 } from './lease-object';
+import { lostCertificates } from './etcd-certificates';
 
 /** A run that has not renewed its lease for this long has ended. */
 const LASTS_MS = 60_000;
@@ -75,10 +76,12 @@ export function takeLease(leased: Leased, command: RunName, clock: Clock = syste
         const now = new Date();
         const answer = await askApi(host, apiAccess(here), pathOf(object));
         const found = answer.kind === 'silent' ? await certificatesOn(host, now) : [];
+        const lost =
+          answer.kind === 'silent' && command === 'certs renew' ? await lostCertificates(host, leased) : [];
         return {
           lease: answer.kind === 'found' ? (answer.body as Lease) : undefined,
           // The API cannot answer before certificates are renewed, so nobody can hold anything.
-          expired: found.some(isInvalid),
+          expired: found.some(isInvalid) || lost.length > 0,
           now,
         };
       },

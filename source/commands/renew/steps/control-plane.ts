@@ -19,6 +19,7 @@ import {
 } from '../../../hosts/paths';
 import type { Master } from '../../../inputs/master';
 import { withMark } from '../../../kubernetes/renewal-mark';
+import { lostCertificates } from '../../install/steps/etcd-certificates';
 import { handVipOver } from '../../install/steps/hand-vip-over';
 import { podRestarted, podShows } from '../../install/steps/master-condition';
 import { isDue, type Renewal, whySkipped } from '../due';
@@ -49,7 +50,9 @@ export function renewControlPlane(renewal: Renewal): Step {
       const found = await certificatesOn(host, new Date());
       // Certificates that are still due count too, so that the plan shows the restarts.
       const started =
-        (await host.stat(RENEWAL_STARTED)) !== undefined || found.some(one => isDue(one, renewal.choice));
+        (await host.stat(RENEWAL_STARTED)) !== undefined ||
+        found.some(one => isDue(one, renewal.choice)) ||
+        (await lostCertificates(host, renewal)).length > 0;
       const shown = shownBy(found);
       const signer = await signerOn(host);
       const answers = renewal.blocked ? false : await isMet(host, apiserverHealthy('', here));

@@ -24,6 +24,7 @@ import { embeddedPair, withClientPair, withTrust } from '../../../kubernetes/kub
 import { keyOf, ownDirectories } from '../../../kubernetes/master-files';
 import { askNode, hasFiles } from '../../../kubernetes/master-node';
 import { pastMarkIn } from '../../../kubernetes/renewal-mark';
+import { lostCertificates } from '../../install/steps/etcd-certificates';
 import { handVipOver } from '../../install/steps/hand-vip-over';
 import { evidenceOn } from '../../install/steps/master-condition';
 import { awaitTaken, storeChange } from '../../install/steps/store-masters';
@@ -103,7 +104,8 @@ export function renewStored(renewal: Renewal, master: Master): Step {
       const left = isHere ? undefined : await whySkipped(host, renewal, master);
       // While the plan is shown, this host may still have expired certificates, and its API cannot answer.
       const own = isHere ? await certificatesOn(host, new Date()) : [];
-      const expired = own.some(one => isInvalid(one) && isDue(one, renewal.choice));
+      const lost = isHere ? await lostCertificates(host, renewal) : [];
+      const expired = lost.length > 0 || own.some(one => isInvalid(one) && isDue(one, renewal.choice));
       const kept = left === undefined ? await keptFor(host, renewal, master, !expired) : undefined;
       if (kept === undefined) return { change: undefined, digest: '', taken: true, quiet: true, awaited: [] };
       const change = await changeOf(host, renewal, kept);

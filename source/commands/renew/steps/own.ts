@@ -1,5 +1,5 @@
 import { posix } from 'node:path';
-import { certificatesOn, isWhole, pairOf, type FoundCertificate } from '../../../cluster/certificates';
+import { certificatesOn, pairOf, type FoundCertificate } from '../../../cluster/certificates';
 import type { ClusterRecord } from '../../../cluster/record';
 import {
   type Change,
@@ -14,9 +14,9 @@ import { stamp } from '../../../engine/format';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
 import { readText } from '../../../hosts/ask';
-import { ADMINISTRATOR, CLUSTER_CA, ETCD_CA, KUBELET_CLIENT, RENEWAL, type Pair } from '../../../hosts/paths';
+import { ADMINISTRATOR, CLUSTER_CA, KUBELET_CLIENT, RENEWAL, type Pair } from '../../../hosts/paths';
 import { ADMINISTRATOR_NAME, withClientPair, withTrust } from '../../../kubernetes/kubeconfig';
-import { signedByEtcdCa } from '../../install/steps/etcd-certificates';
+import { lostCertificates } from '../../install/steps/etcd-certificates';
 import { isDue, renewedSpec, type Renewal } from '../due';
 
 interface Due {
@@ -40,15 +40,8 @@ export function renewOwn(renewal: Renewal): Step {
   });
 }
 
-/** The certificates of etcd's CA that are missing or damaged here. Without them, no command can reach etcd. */
-export async function lostOn(host: HostReader, { settings, here }: ClusterRecord) {
-  const all = (await isWhole(host, ETCD_CA)) ? signedByEtcdCa(settings, here) : [];
-  const whole = await Promise.all(all.map(one => isWhole(host, one)));
-  return all.filter((_, at) => whole[at] !== true);
-}
-
 async function ownChanges(host: HostReader, renewal: Renewal, chosen: (found: FoundCertificate) => boolean) {
-  const [due, lost] = await Promise.all([dueOn(host, renewal, chosen), lostOn(host, renewal)]);
+  const [due, lost] = await Promise.all([dueOn(host, renewal, chosen), lostCertificates(host, renewal)]);
   const others = due.filter(({ found }) => !lost.some(({ certPath }) => certPath === found.place.path));
   return [
     ...lost.map((certificate): Change => ({ kind: 'certificate', certificate })),
