@@ -119,6 +119,8 @@ describe('the reset of one of three masters', () => {
       'https://10.0.0.2:2379',
     );
     expect(host.executed.some(command => command.includes('move-leader'))).toBe(false);
+    // The other members may belong to another cluster by now.
+    expect(host.text(`${KEPT}/etcd/member/snap/db`)).toBe('data');
   });
 
   it('hands over to a voter, because a learner can neither lead nor remove a member', async () => {

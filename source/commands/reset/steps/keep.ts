@@ -2,22 +2,23 @@ import { ETCDCTL_LONG, etcdctlOver, type EtcdAccess } from '../../../cluster/acc
 import { askMember } from '../../../cluster/etcd-answers';
 import { isMemberData, memberMounts } from '../../../cluster/etcd-data';
 import type { Membership } from '../../../cluster/membership';
-import { run, type Change, type PlannedChanges } from '../../../engine/change';
+import { run, write, type Change, type PlannedChanges } from '../../../engine/change';
 import { step, type Step } from '../../../engine/step';
+import { present } from '../../../hosts/ask';
 import { flushPaths } from '../../../hosts/flush';
 import { KUBEADM_CONFIG, KUBERNETES, SNAPSHOTS } from '../../../hosts/paths';
 import type { Master } from '../../../inputs/master';
 import { type Keeping, removeTree } from '../kept';
 import { empty } from './node-files';
 
-/** The snapshot of a reset, and the result of its verification. */
-function snapshotOf({ path }: Keeping): { readonly data: string; readonly status: string } {
-  return { data: `${path}/etcd.db`, status: `${path}/etcd.json` };
+/** The snapshot of a reset, the result of its verification, and the name of the other master that it is from, if any. */
+function snapshotOf({ path }: Keeping): Readonly<Record<'data' | 'status' | 'origin', string>> {
+  return { data: `${path}/etcd.db`, status: `${path}/etcd.json`, origin: `${path}/etcd.from` };
 }
 
 /** Saves and verifies a snapshot of etcd. If no member can provide one, the data directory is kept instead. */
 export function keepEtcd(keeping: Keeping, { own, others, access, strange }: Membership): Step {
-  const { data, status } = snapshotOf(keeping);
+  const { data, status, origin } = snapshotOf(keeping);
   return step({
     id: 'keep-etcd',
     title: 'Save a snapshot of etcd',
@@ -29,7 +30,11 @@ export function keepEtcd(keeping: Keeping, { own, others, access, strange }: Mem
       }
       return { saved, from: undefined };
     },
-    plan: ({ saved, from }) => (saved || from === undefined ? [] : save(access, from, data, status)),
+    plan: ({ saved, from }) => {
+      if (saved || from === undefined) return [];
+      const isOwn = from.address === own.address;
+      return [isOwn ? [] : write(origin, `${from.hostname}\n`, 0o600), save(access, from, data, status)];
+    },
   });
 }
 
@@ -106,7 +111,7 @@ function copyWhole(source: string, to: string): readonly Change[] {
 interface Observed {
   /** The entries of etcd in its directory; files of others are excluded. */
   readonly names: readonly string[];
-  /** A snapshot was saved and verified. */
+  /** A snapshot of this host's own etcd was saved and verified. Other masters may have other data, as after a restore. */
   readonly saved: boolean;
   /** The current entries of the directory. */
   readonly kept: readonly string[];
@@ -114,15 +119,15 @@ interface Observed {
   readonly mounts: readonly string[];
 }
 
-/** Deletes etcd's data if a snapshot is kept; otherwise moves it to the kept data, like everything else in the directory. */
+/** Deletes etcd's data if a snapshot of it is kept; otherwise moves it to the kept data, like everything else in the directory. */
 export function etcdData(keeping: Keeping, directory: string): Step {
-  const { data, status } = snapshotOf(keeping);
+  const { data, status, origin } = snapshotOf(keeping);
   return step({
     id: 'etcd-data',
     title: keeping.keeps ? "Move etcd's data aside" : "Remove etcd's data",
     probe: async host => ({
       names: ((await host.list(directory)) ?? []).filter(isMemberData),
-      saved: (await host.stat(data)) !== undefined && (await host.stat(status)) !== undefined,
+      saved: (await present(host, [data, status])).length === 2 && (await host.stat(origin)) === undefined,
       kept: (await host.list(`${keeping.path}/etcd`)) ?? [],
       mounts: await memberMounts(host, directory),
     }),
