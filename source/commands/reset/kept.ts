@@ -5,7 +5,7 @@ import type { HostReader } from '../../engine/host';
 import { step, type Step } from '../../engine/step';
 import { stamp } from '../../engine/format';
 import { present, readText, readUnit } from '../../hosts/ask';
-import { ETCD_CLUSTER_ID, KEPT } from '../../hosts/paths';
+import { ETCD_CLUSTER_ID, KEPT, KUBELET_CONF } from '../../hosts/paths';
 import { timeOf } from '../../kubernetes/renewal-mark';
 
 /** Where one reset stores the data that it keeps. */
@@ -62,7 +62,7 @@ export async function findKeeping(
   if (path === undefined) return { ...fresh, abandoned: [] };
   const left = (await host.stat(`${path}/${LEFT}`)) !== undefined;
   const ageMs = now.getTime() - (timeOf(path.slice(KEPT.length + 1))?.getTime() ?? 0);
-  if (path !== fresh.path && isOutdated(membership, left, ageMs)) {
+  if (path !== fresh.path && (await isOutdated(host, membership, left, ageMs))) {
     // If the kubelet is still stopped, that run has passed its checks, and they cannot be repeated on this host.
     const started = ['inactive', 'failed'].includes((await readUnit(host, 'kubelet.service')).active);
     return { ...fresh, started, left: started && left && membership.members === undefined, abandoned: open };
@@ -88,8 +88,16 @@ async function knownClusterId(host: HostReader, { own, role, strange }: Membersh
 }
 
 /** Whether the host has been in use since that reset, in the same cluster or in a new one: then it has data that was not kept. */
-function isOutdated({ role, members, mine }: Membership, left: boolean, ageMs: number): boolean {
-  if (role.etcd === undefined) return false;
+async function isOutdated(
+  host: HostReader,
+  { role, members, mine }: Membership,
+  left: boolean,
+  ageMs: number,
+) {
+  // A reset removes etcd's manifest together with the kubelet's files; an operator may have moved only the manifest.
+  const isNode =
+    role.maker === 'ours' && role.data !== undefined && (await host.stat(KUBELET_CONF)) !== undefined;
+  if (role.etcd === undefined && !isNode) return false;
   if (left && members !== undefined) return mine !== undefined;
   return Math.abs(ageMs) > FRESH_MS;
 }

@@ -40,6 +40,15 @@ describe('a reset after one that was abandoned', () => {
     expect([host.text(`${KEPT}/etcd.db`), host.text(`${KEPT}/unfinished`)]).toEqual(['old', undefined]);
   });
 
+  it("keeps the current data if an operator has moved etcd's manifest away", async () => {
+    const host = abandoned(1)
+      .drop('/etc/kubernetes/manifests/etcd-cluster.yaml')
+      .drop('/etc/kubernetes/manifests/etcd-init.yaml');
+    host.broken.add('master1');
+    await apply(await resetSteps(host, true, LATER), host);
+    expect(host.text(`${KEPT_LATER}/etcd/member/snap/db`)).toBe('data');
+  });
+
   it('needs no answer from etcd if the host had left it and the kubelet is still stopped', async () => {
     const host = abandoned(3).put(`${KEPT}/left-etcd`, 'yes\n');
     for (const name of host.pods.keys()) host.broken.add(name);
