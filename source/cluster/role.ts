@@ -117,8 +117,11 @@ function ourRole({ pods, records, foreign, all }: Seen, etcd: StaticEtcd | undef
   const apiserver = pods.apiserver.length > 0 || pods.damaged.some(path => path.includes('kube-apiserver'));
   // The join command contains a token, and some sites delete such files.
   const finished = records.includes(JOIN_WORKER) || records.includes(ETCD_CLUSTER_ID);
+  const hasJoined =
+    records.includes(KEPT_KUBEADM_CONFIG) &&
+    (apiserver || all.some(({ directory }) => directory === ETCD_DATA));
   // An unfinished installation has records. If there are none, somebody has deleted them, and the cluster may be in use.
-  const complete = finished || (apiserver && (records.length === 0 || records.includes(KEPT_KUBEADM_CONFIG)));
+  const complete = finished || hasJoined || (apiserver && records.length === 0);
   // The token and kubeadm's configuration are written before etcd: if only those exist, etcd's data belongs to someone else.
   const made =
     etcd !== undefined ||

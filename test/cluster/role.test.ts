@@ -22,6 +22,7 @@ describe('the role of a host that this installer manages', () => {
     ['a new one', {}, 'nothing', 'unknown'],
     ['one that was prepared', { [`${STATE}/journal.jsonl`]: '' }, 'prepared', 'unknown'],
     ['one cut off before etcd', { '/etc/kubernetes/pki/ca.crt': 'x' }, 'incomplete', 'unknown'],
+    ['a joined master whose manifests were moved away', { ...KEPT, ...DATA }, 'master', 'ours'],
     ['one with the token made', { [`${STATE}/bootstrap-token`]: 'x' }, 'incomplete', 'ours'],
     [
       'one whose etcd is there',
