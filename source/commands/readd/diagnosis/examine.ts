@@ -5,6 +5,9 @@ import { readRecord } from '../../../cluster/record';
 import type { FailureReport } from '../../../engine/failure';
 import type { HostReader } from '../../../engine/host';
 import { listed } from '../../../engine/format';
+import { readText } from '../../../hosts/ask';
+import { readAddresses } from '../../../hosts/ip';
+import type { Master } from '../../../inputs/master';
 import { continuedBy, unfinishedAttempt, progressOf, type Attempt } from '../../restore/attempt';
 import { findLivePeers, type LivePeers } from '../../restore/opened';
 import { findSources, type SearchOptions } from '../../restore/sources';
@@ -36,7 +39,8 @@ export async function examine(
   // A restore would stop a cluster that may be healthy.
   const hasData = unfinished === undefined && fault === undefined;
   const blind = hasData ? await etcdCertificateFault(host, new Date()) : undefined;
-  if (blind !== undefined) return misled(diagnosis, blind);
+  const cause = (unfinished === undefined ? await cutOff(host, record.here) : undefined) ?? blind;
+  if (cause !== undefined) return misled(diagnosis, cause);
   const mayGiveUp = unfinished !== undefined && (await progressOf(host, unfinished)) !== 'replaced';
   if (unfinished?.rollsBack !== undefined) return rollingBack(diagnosis, unfinished, mayGiveUp);
   const there = mayGiveUp ? await findLivePeers(host, record) : undefined;
@@ -67,9 +71,26 @@ export async function examine(
   };
 }
 
+type Cause = Pick<FailureReport, 'message' | 'hint'>;
+
+/** Why this host reaches no etcd, whether the members run or not. */
+async function cutOff(host: HostReader, { address }: Master): Promise<Cause | undefined> {
+  const cause = (what: string): Cause => ({
+    message: `This host cannot tell whether etcd works, because ${what}.`,
+    hint: 'Check `ip address`, and repair its network. Then check again: the cluster may need no repair.',
+  });
+  const all = await readAddresses(host);
+  // Every host has the address of lo, so `ip` has failed.
+  if (all.length === 0) return undefined;
+  const { device } = all.find(one => one.address === address) ?? {};
+  if (device === undefined) return cause(`it does not have its address ${address}`);
+  const state = await readText(host, `/sys/class/net/${device}/operstate`);
+  return state.includes('down') ? cause(`its interface ${device} is down`) : undefined;
+}
+
 const IF_LOST = 'Only if the data is lost for good, restore the cluster from a snapshot.';
 
-function misled(diagnosis: Diagnosis, { message, hint = '' }: FailureReport): Diagnosis {
+function misled(diagnosis: Diagnosis, { message, hint = '' }: Cause): Diagnosis {
   return { ...diagnosis, verdict: 'wait', summary: message, hint, readd: [], willDo: [] };
 }
 

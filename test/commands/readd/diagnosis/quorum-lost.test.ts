@@ -44,6 +44,18 @@ describe('if the quorum is lost', () => {
     }
   });
 
+  it.each([
+    ['has lost its address', '10.0.0.77', 'up', 'does not have its address 10.0.0.1'],
+    ['has no link', '10.0.0.1', 'down', 'eth0 is down'],
+  ])('no restore is offered on a host that %s', async (_, address, state, text) => {
+    const host = lost().put('/sys/class/net/eth0/operstate', `${state}\n`);
+    host.answer('ip -4 -o addr show', `2: eth0    inet ${address}/24 scope global eth0\n`);
+    expect(await examine(host)).toMatchObject({
+      verdict: 'wait',
+      summary: expect.stringContaining(text) as string,
+    });
+  });
+
   const PKI = '/etc/kubernetes/pki/etcd';
   it.each<readonly [string, (host: ReaddHost) => unknown, RegExp]>([
     [
