@@ -62,6 +62,8 @@ export interface RestoreSource {
   readonly loss: string;
   /** It is probably of another cluster: never used unless it is named. */
   readonly foreign?: true;
+  /** This host's own data may be whole and newer, but could not be tested. */
+  readonly mustBeNamed?: true;
 }
 
 /** The id of this host's own etcd data as a source of a restore. */

@@ -109,7 +109,9 @@ export function sourceOf(
   { sources = [] }: Pick<Diagnosis, 'sources'>,
   { snapshot }: ReaddFlags,
 ): RestoreSource | undefined {
-  return sources.find(({ id, foreign }) => (snapshot === undefined ? foreign !== true : id === snapshot));
+  return sources.find(({ id, foreign, mustBeNamed }) =>
+    snapshot === undefined ? !foreign && !mustBeNamed : id === snapshot,
+  );
 }
 
 function restoreHint(diagnosis: Diagnosis, flags: ReaddFlags): string {

@@ -29,7 +29,7 @@ export type OwnData =
       /** Committed entries that are missing at the end of its log, from and up to. */
       readonly unread?: Entries;
     }
-  | { readonly unusable: string; readonly revision?: number };
+  | { readonly unusable: string; readonly revision?: number; readonly untested?: true };
 
 /**
  * Reads the member's files, and opens a copy of them with etcd.
@@ -51,7 +51,7 @@ export async function ownData(host: HostReader, record: ClusterRecord): Promise<
   if (file === undefined) return unusable(`${database} does not exist`);
   if ('damage' in log) return unusable(`its log in ${directory}/wal is damaged or missing: ${log.damage}`);
   const found = await opened(host, record, directory, log);
-  if ('unusable' in found) return unusable(found.unusable);
+  if ('unusable' in found) return { ...found, ...(await unusable(found.unusable)) };
   const { time: seconds, ignored } = log.state;
   const time = seconds === undefined ? await modified(host, log.path) : isoTime(seconds);
   // With several masters, the other members have resent dropped entries.

@@ -17,8 +17,8 @@ const OPEN_MS = 20 * 60_000;
 /** The script's own timeout is shorter, so that it can clean up. */
 const WITHIN_S = 15 * 60;
 
-/** The revision of etcd's data after etcd has opened it, or why it cannot open it. */
-export type Opened = { readonly revision: number } | { readonly unusable: string };
+/** The revision of etcd's data after etcd has opened it, or why it cannot open it. `untested`: the attempt failed, not etcd. */
+export type Opened = { readonly revision: number } | { readonly unusable: string; readonly untested?: true };
 
 /** The exit codes of open-copy.sh for other problems than etcd's refusal. */
 const NO_ROOM = 9;
@@ -87,7 +87,8 @@ async function open(
   );
   const revision = Number(/"revision":(\d+)/.exec(stdout)?.[1]);
   const isOpen = code === 0 && Number.isSafeInteger(revision);
-  const outcome = isOpen ? { revision } : { unusable: refusal(code, stdout, stderr) };
+  const untested = code === ENDED ? {} : ({ untested: true } as const);
+  const outcome = isOpen ? { revision } : { unusable: refusal(code, stdout, stderr), ...untested };
   return { code, outcome, printed: stdout.trimEnd().split('\n').at(-1) ?? '' };
 }
 

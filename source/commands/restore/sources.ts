@@ -57,7 +57,11 @@ export async function findSources(
   const own = await ownData(host, record);
   const found = await verified(host, record, own, { ...options, named });
   const usable = found.flatMap(one => ('rejected' in one ? [] : [one]));
-  const all = [...memberSource(own, record), ...usable.map(one => snapshotSource(one, own))];
+  const choice = 'untested' in own ? ({ mustBeNamed: true } as const) : {};
+  const all = [
+    ...memberSource(own, record),
+    ...usable.map(one => ({ ...snapshotSource(one, own), ...choice })),
+  ];
   const earlier = await beforeLastRestore(host, all);
   const rank = ({ id, foreign }: RestoreSource): number => (foreign ? 2 : Number(earlier.includes(id)));
   const revisions = [own.revision ?? 0, ...all.map(one => (rank(one) === 0 ? one.revision : 0))];

@@ -124,6 +124,9 @@ describe('the search for restore sources', () => {
       host.opens = () => outcome;
       const { sources, rejected } = await findSources(host, host.record);
       expect(sources.map(({ id }) => id)).toEqual([SNAPSHOT]);
+      // Unless etcd has refused the data, it may be whole, and newer than the snapshot.
+      expect(sourceOf({ sources }, {}) === undefined).toBe(outcome.code !== 7);
+      expect(sourceOf({ sources }, { snapshot: SNAPSHOT })?.id).toBe(SNAPSHOT);
       expect(sources[0]?.loss).toContain(
         "at least 400 changes, because this host's own etcd has revision 900",
       );
