@@ -94,7 +94,7 @@ async function isOutdated(
   left: boolean,
   ageMs: number,
 ) {
-  // A reset removes etcd's manifest together with the kubelet's files; an operator may have moved only the manifest.
+  // A reset removes kubelet.conf before etcd's manifest; an operator may have moved only the manifest.
   const isNode =
     role.maker === 'ours' && role.data !== undefined && (await host.stat(KUBELET_CONF)) !== undefined;
   if (role.etcd === undefined && !isNode) return false;

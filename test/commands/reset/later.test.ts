@@ -67,6 +67,16 @@ describe('a reset after one that was abandoned', () => {
   });
 });
 
+it("a reset that was killed right after it had removed etcd's manifest continues months later", async () => {
+  const host = new ResetHost();
+  const kill = () => {
+    if (host.text('/etc/kubernetes/manifests/etcd-cluster.yaml') === undefined) throw new Error('killed');
+  };
+  await expect(reset(host, kill)).rejects.toThrow('killed');
+  await apply(await resetSteps(host, true, LATER), host);
+  expect(await host.stat(KEPT_LATER)).toBeUndefined();
+});
+
 describe('the reset of a host whose name belongs to a member at another address', () => {
   function replaced(): ResetHost {
     const host = new ResetHost();

@@ -2,7 +2,7 @@ import { ETCDCTL_LONG, etcdctlOver, type EtcdAccess } from '../../../cluster/acc
 import { askMember } from '../../../cluster/etcd-answers';
 import { isMemberData, memberMounts } from '../../../cluster/etcd-data';
 import type { Membership } from '../../../cluster/membership';
-import { run, write, type Change, type PlannedChanges } from '../../../engine/change';
+import { remove, run, write, type Change, type PlannedChanges } from '../../../engine/change';
 import { step, type Step } from '../../../engine/step';
 import { present } from '../../../hosts/ask';
 import { flushPaths } from '../../../hosts/flush';
@@ -24,16 +24,20 @@ export function keepEtcd(keeping: Keeping, { own, others, access, strange }: Mem
     title: 'Save a snapshot of etcd',
     probe: async host => {
       const saved = (await host.stat(data)) !== undefined && (await host.stat(status)) !== undefined;
+      const marked = (await host.stat(origin)) !== undefined;
       for (const one of saved ? [] : [own, ...(strange ? [] : others)]) {
         const { healthy, learner } = await askMember(host, one, access);
-        if (healthy && learner !== true) return { saved, from: one };
+        if (healthy && learner !== true) return { saved, marked, from: one };
       }
-      return { saved, from: undefined };
+      return { saved, marked, from: undefined };
     },
-    plan: ({ saved, from }) => {
+    plan: ({ saved, from, marked }) => {
       if (saved || from === undefined) return [];
       const isOwn = from.address === own.address;
-      return [isOwn ? [] : write(origin, `${from.hostname}\n`, 0o600), save(access, from, data, status)];
+      return [
+        isOwn ? (marked ? remove(origin) : []) : write(origin, `${from.hostname}\n`, 0o600),
+        save(access, from, data, status),
+      ];
     },
   });
 }
@@ -132,6 +136,11 @@ export function etcdData(keeping: Keeping, directory: string): Step {
       mounts: await memberMounts(host, directory),
     }),
     plan: observed => plan(keeping, directory, observed),
+    diagnose: (_, failure) =>
+      Promise.resolve({
+        ...failure,
+        hint: `Check \`df -h ${keeping.path}\` and \`dmesg\`. If you do not need etcd's data on this host, delete ${directory}/member. Then run the same command again: it continues.`,
+      }),
   });
 }
 

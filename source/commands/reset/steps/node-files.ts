@@ -69,7 +69,8 @@ function ofBusyVolumes(failure: FailureReport): FailureReport {
 
 function plan({ runs, containers, full, kubeconfigs }: Observed): readonly Change[] {
   if (!containers.left && full.length === 0 && kubeconfigs.length === 0) return [];
-  return [...(runs ? endPods(containers.ids) : []), unmount, ...full.map(empty), ...kubeconfigs.map(remove)];
+  // kubelet.conf goes before the manifests: the next run then knows that no operator has moved them.
+  return [...(runs ? endPods(containers.ids) : []), unmount, ...kubeconfigs.map(remove), ...full.map(empty)];
 }
 
 function endPods(ids: readonly string[]): readonly Change[] {
