@@ -124,7 +124,7 @@ function restoreHint(diagnosis: Diagnosis, flags: ReaddFlags): string {
     ({ id, revision, time, loss }) => `${id}: revision ${revision}, ${time}. ${loss}`,
   );
   const first = chosen === undefined ? '' : 'the first of these, or from ';
-  return `With --accept-data-loss, it is restored from ${first}the one that --snapshot names: ${listed.join(' ')}`;
+  return `With --accept-data-loss, it is restored from ${first}the one that \`readd-member --snapshot\` names: ${listed.join(' ')}`;
 }
 
 /** Manually edited files are not updated. keepalived would then never get new addresses or CAs, and two masters could take the VIP. */

@@ -1,13 +1,12 @@
 import { etcdCertificateFault } from '../../../cluster/certificates';
 import { OWN, type Diagnosis } from '../../../cluster/diagnosis';
 import { dataFault, MOUNT_AGAIN } from '../../../cluster/etcd-data';
-import { readRecord } from '../../../cluster/record';
+import { readRecord, type ClusterRecord } from '../../../cluster/record';
 import type { FailureReport } from '../../../engine/failure';
 import type { HostReader } from '../../../engine/host';
 import { listed } from '../../../engine/format';
 import { readText } from '../../../hosts/ask';
 import { readAddresses } from '../../../hosts/ip';
-import type { Master } from '../../../inputs/master';
 import { continuedBy, unfinishedAttempt, progressOf, type Attempt } from '../../restore/attempt';
 import { findLivePeers, type LivePeers } from '../../restore/opened';
 import { findSources, type SearchOptions } from '../../restore/sources';
@@ -39,7 +38,7 @@ export async function examine(
   // A restore would stop a cluster that may be healthy.
   const hasData = unfinished === undefined && fault === undefined;
   const blind = hasData ? await etcdCertificateFault(host, new Date()) : undefined;
-  const cause = (unfinished === undefined ? await cutOff(host, record.here) : undefined) ?? blind;
+  const cause = (unfinished === undefined ? await cutOff(host, record) : undefined) ?? blind;
   if (cause !== undefined) return misled(diagnosis, cause);
   const mayGiveUp = unfinished !== undefined && (await progressOf(host, unfinished)) !== 'replaced';
   if (unfinished?.rollsBack !== undefined) return rollingBack(diagnosis, unfinished, mayGiveUp);
@@ -55,7 +54,7 @@ export async function examine(
       ? [diagnosis.hint]
       : [MOUNT_AGAIN, record.masters.length > 1 ? diagnosis.hint : IF_LOST];
   const hint =
-    `${unfinished === undefined ? first.join(' ') : GO_ON}${mayGiveUp ? ` ${OR_GIVE_UP}` : ''} ${unusable}`.trim();
+    `${unfinished === undefined ? first.join(' ') : goOn(unfinished)}${mayGiveUp ? ` ${OR_GIVE_UP}` : ''} ${unusable}`.trim();
   const summary =
     unfinished === undefined ? diagnosis.summary : 'A restore of etcd was started here, and is not finished.';
   return {
@@ -74,7 +73,10 @@ export async function examine(
 type Cause = Pick<FailureReport, 'message' | 'hint'>;
 
 /** Why this host reaches no etcd, whether the members run or not. */
-async function cutOff(host: HostReader, { address }: Master): Promise<Cause | undefined> {
+async function cutOff(
+  host: HostReader,
+  { here: { address }, masters }: ClusterRecord,
+): Promise<Cause | undefined> {
   const cause = (what: string): Cause => ({
     message: `This host cannot tell whether etcd works, because ${what}.`,
     hint: 'Check `ip address`, and repair its network. Then check again: the cluster may need no repair.',
@@ -82,10 +84,11 @@ async function cutOff(host: HostReader, { address }: Master): Promise<Cause | un
   const all = await readAddresses(host);
   // Every host has the address of lo, so `ip` has failed.
   if (all.length === 0) return undefined;
-  const { device } = all.find(one => one.address === address) ?? {};
-  if (device === undefined) return cause(`it does not have its address ${address}`);
-  const state = await readText(host, `/sys/class/net/${device}/operstate`);
-  return state.includes('down') ? cause(`its interface ${device} is down`) : undefined;
+  const devices = all.filter(one => one.address === address).map(({ device }) => device);
+  if (devices.length === 0) return cause(`it does not have its address ${address}`);
+  const states = await Promise.all(devices.map(one => readText(host, `/sys/class/net/${one}/operstate`)));
+  const isDown = masters.length > 1 && states.every(state => state.includes('down'));
+  return isDown ? cause(`its interface ${listed(devices)} is down`) : undefined;
 }
 
 const IF_LOST = 'Only if the data is lost for good, restore the cluster from a snapshot.';
@@ -109,7 +112,9 @@ function rollingBack(diagnosis: Diagnosis, unfinished: Attempt, mayGiveUp: boole
   };
 }
 
-const GO_ON = 'Continue it, from the same source: finished steps are not repeated.';
+function goOn({ source }: Attempt): string {
+  return `Continue it, from the same source (${source}): finished steps are not repeated.`;
+}
 
 const OR_GIVE_UP =
   'Nothing has been replaced yet: you can abort it as soon as another master is back, or at once with --give-up-restore.';
