@@ -27,7 +27,8 @@ export async function runningVersions(
   const found = await Promise.all([
     ...masters.map(master => ofApiserver(host, master)),
     ...CONTROL_PLANE_MANIFESTS.map(async path => at(path, manifestVersion(await readText(host, path)))),
-    ...masters.slice(0, 1).map(master => recorded(host, master)),
+    // Any of them may be lost.
+    Promise.all(masters.map(master => recorded(host, master))).then(all => all.find(Boolean)),
   ]);
   return found.filter((one): one is Running => one !== undefined);
 }

@@ -138,3 +138,10 @@ describe('the check of the control plane version', () => {
     expect(manifestVersion('kind: Pod\n')).toBeUndefined();
   });
 });
+
+it('reads the recorded version from another master if the first one is lost', async () => {
+  const one = host({ recorded: 'v1.21.2' }).respond(/10\.0\.0\.1:6443/, { error: 'connect EHOSTUNREACH' });
+  expect(await runningVersions(one, MASTERS)).toEqual([
+    { where: 'the ConfigMap kubeadm-config', version: '1.21.2' },
+  ]);
+});
