@@ -29,9 +29,9 @@ import { readdKeepalived, readdUpdate } from './steps/update-masters';
 export function readdStages(readd: Readd): readonly Stage[] {
   const { due, settings, here } = readd;
   const isAlone = due.length === 0;
-  // The replaced masters were already waited for before their pods were replaced.
-  const ready = isAlone ? settings.others.map(master => otherMaster(settings, here, master, 'ready')) : [];
   const present = { ...settings, others: settings.others.filter(one => !readd.away.includes(one)) };
+  // The replaced masters were already waited for before their pods were replaced.
+  const ready = isAlone ? present.others.map(master => otherMaster(settings, here, master, 'ready')) : [];
   return stageSequence(...(isAlone ? inPlaceStages(readd) : backStages(readd)), {
     id: 'verify',
     title: 'Verify',

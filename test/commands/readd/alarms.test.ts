@@ -287,3 +287,10 @@ async function killedAnywhere(begin: () => AlarmedHost): Promise<void> {
     expect([...host.who].sort()).toEqual([...whole.who].sort());
   }
 }
+
+it('does not wait for a lost master after it has cleared an alarm', async () => {
+  const host = full();
+  host.broken.add('master3');
+  const ids = (await recoveryWork(host, GIVEN)).stages.at(-1)?.steps.map(({ id }) => id);
+  expect(ids?.filter(id => /master\d$/.test(id))).toEqual([expect.stringMatching(/master2$/)]);
+});
