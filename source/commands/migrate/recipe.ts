@@ -92,7 +92,8 @@ export function neighbours(settings: Settings): Check {
       const why = illnesses[at];
       if (why === undefined) continue;
       const fix = 'See kube-el7-install doctor, and repair it first.';
-      findings.push(fatal(`${master.hostname} is not healthy: ${why}`, fix));
+      // Another master cannot be replaced while this one is stopped. A member that still runs is protected by `awaitQuorum`.
+      findings.push((started ? warning : fatal)(`${master.hostname} is not healthy: ${why}`, fix));
     }
     return findings.length > 0 ? findings : ok('all other nodes are Ready');
   });

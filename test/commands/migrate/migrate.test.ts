@@ -5,6 +5,7 @@ import { clients, neighbours, otherRegistries } from '../../../source/commands/m
 import { flagsFor } from '../../../source/commands/migrate/steps/pods';
 import { upgradedSettings } from '../../../source/commands/upgrade/target';
 import type { Step } from '../../../source/engine/step';
+import { RUNTIME_MIGRATION } from '../../../source/hosts/paths';
 import type { Arguments } from '../../../source/installer';
 import { recognizeRuntime, useRuntime } from '../../../source/runtime';
 import { factsFor } from '../../../source/versions/table';
@@ -210,6 +211,9 @@ describe('a master', () => {
     );
     await expect(apply(await steps(host), host)).rejects.toThrow(/etcd on master1, master2/);
     expect(host.seen).toEqual(['web-1 evicted']);
+    // With five masters, the dead one cannot be replaced until this one runs again.
+    host.put(RUNTIME_MIGRATION, 'containerd\n');
+    expect(await check()).toMatch(/^warning master2 is not healthy/);
     host.others = [{ name: 'worker2', open: true, moving: true }];
     expect(await check()).toMatch(/fatal worker2 is being moved/);
   });
