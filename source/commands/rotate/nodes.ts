@@ -34,11 +34,16 @@ const SILENT: FailureReport = {
   hint: 'Nothing was changed. See kube-el7-install doctor.',
 };
 
+const BETWEEN_RUNS =
+  'Between the first and the third run, the installer refuses: only move the files away, and repeat the edit later.';
+
 function masterAway(hostname: string, reason: string): FailureReport {
+  const edited = editedFix(reason);
+  const repair = `Repair ${hostname}, replace it (kube-el7-install readd-member), or remove it (kube-el7-install masters remove ${hostname}).`;
   return {
     code: 'rotation-waits',
     message: `${hostname} cannot receive the new CAs: ${reason}.`,
-    hint: `Nothing was changed. ${editedFix(reason) ?? `Repair ${hostname}, or replace it (kube-el7-install readd-member), and run the same command again.`}`,
+    hint: `Nothing was changed. ${edited === undefined ? repair : `${edited} ${BETWEEN_RUNS}`} Then run the same command again.`,
   };
 }
 
@@ -46,7 +51,7 @@ function nodesAway(names: readonly string[]): FailureReport {
   return {
     code: 'rotation-waits',
     message: `${listed(names)}: not Ready. Each node must receive the CAs, or it loses access to the cluster.`,
-    hint: 'Nothing was changed. Start these nodes, or delete them (kubectl delete node) and join them again later. Then run the same command again.',
+    hint: 'Nothing was changed. Start these nodes, or delete them (kubectl delete node) and join them again later. Remove a lost master with kube-el7-install masters remove instead. Then run the same command again.',
   };
 }
 
