@@ -81,7 +81,9 @@ export function resetNotes(
       : []),
     keeping.keeps
       ? `${keeping.path} keeps, for root only: keys and configuration, and on a master a verified snapshot of etcd, or etcd's data if no snapshot is possible.`
-      : "Nothing is kept: neither etcd's data nor the cluster's keys.",
+      : keeping.filled === true
+        ? `Nothing more is kept. What an interrupted reset has kept in ${keeping.path} stays: delete it if you do not need it.`
+        : "Nothing is kept: neither etcd's data nor the cluster's keys.",
     ...(role.kind === 'worker'
       ? [
           `${hostname} is a worker and cannot delete its own Node object: run \`kubectl delete node ${hostname}\` on a master afterwards. Its pods are stopped, not drained; to move them, run \`kubectl drain ${hostname}\` first.`,

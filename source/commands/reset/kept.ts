@@ -17,6 +17,8 @@ export interface Keeping {
   readonly left: boolean;
   /** Whether the data is kept. */
   readonly keeps: boolean;
+  /** An interrupted run has kept data there. It stays, even if this run keeps nothing. */
+  readonly filled?: boolean;
   /** The data directory of the removed etcd, as recorded by an interrupted run: its manifest may be gone by now. */
   readonly data?: string;
   /** The ID of that etcd's cluster; empty if it is not known. */
@@ -32,6 +34,7 @@ const UNFINISHED = 'unfinished';
 const LEFT = 'left-etcd';
 const DATA = 'etcd-data';
 const CLUSTER_ID = 'etcd-cluster-id';
+const NOTES = [LEFT, DATA, CLUSTER_ID, UNFINISHED];
 
 /** How long what a reset has kept counts as current, while the host's etcd is still there. */
 const FRESH_MS = 10 * 60_000;
@@ -62,7 +65,7 @@ export async function findKeeping(
   if (path === undefined) return { ...fresh, abandoned: [] };
   const left = (await host.stat(`${path}/${LEFT}`)) !== undefined;
   const ageMs = now.getTime() - (timeOf(path.slice(KEPT.length + 1))?.getTime() ?? 0);
-  if (path !== fresh.path && (await isOutdated(host, membership, left, ageMs))) {
+  if (path !== fresh.path && (await isOutdated(host, path, membership, left, ageMs))) {
     // If the kubelet is still stopped, that run has passed its checks, and they cannot be repeated on this host.
     const started = ['inactive', 'failed'].includes((await readUnit(host, 'kubelet.service')).active);
     return { ...fresh, started, left: started && left && membership.members === undefined, abandoned: open };
@@ -74,6 +77,9 @@ export async function findKeeping(
     started: true,
     left,
     keeps,
+    // Copies and notes that were cut off do not count.
+    filled:
+      (await host.list(path))?.some(name => !NOTES.includes(name) && !/\.(?:part|new)$/.test(name)) === true,
     clusterId,
     abandoned: open.slice(0, -1),
     ...(data === '' ? {} : { data }),
@@ -90,10 +96,16 @@ async function knownClusterId(host: HostReader, { own, role, strange }: Membersh
 /** Whether the host has been in use since that reset, in the same cluster or in a new one: then it has data that was not kept. */
 async function isOutdated(
   host: HostReader,
+  path: string,
   { role, members, mine }: Membership,
   left: boolean,
   ageMs: number,
 ) {
+  const [now, kept] = await Promise.all([
+    readText(host, KUBELET_CONF),
+    readText(host, `${path}/kubernetes/kubelet.conf`),
+  ]);
+  if (now !== '' && kept !== '' && now !== kept) return true;
   // A reset removes kubelet.conf before etcd's manifest; an operator may have moved only the manifest.
   const isNode =
     role.maker === 'ours' && role.data !== undefined && (await host.stat(KUBELET_CONF)) !== undefined;
@@ -134,15 +146,15 @@ export function noteLeft({ path }: Keeping): Change {
 }
 
 /** Finishes the reset; the next one starts from the beginning. */
-export function endKeeping({ path, keeps }: Keeping): Step {
+export function endKeeping({ path, keeps, filled }: Keeping): Step {
+  const stays = keeps || filled === true;
   return step({
     id: 'keep-end',
-    title: keeps ? `Done: the kept data is in ${path}` : 'Done: nothing was kept',
-    probe: async host => (await host.stat(keeps ? `${path}/${UNFINISHED}` : path)) !== undefined,
+    title: stays ? `Done: the kept data is in ${path}` : 'Done: nothing was kept',
+    probe: async host => (await host.stat(stays ? `${path}/${UNFINISHED}` : path)) !== undefined,
     plan: open => {
       if (!open) return [];
-      const notes = [LEFT, DATA, CLUSTER_ID, UNFINISHED].map((name): Change => remove(`${path}/${name}`));
-      return keeps ? notes : removeTree(path, `Remove ${path}`);
+      return stays ? NOTES.map(name => remove(`${path}/${name}`)) : removeTree(path, `Remove ${path}`);
     },
   });
 }

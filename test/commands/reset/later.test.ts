@@ -67,6 +67,45 @@ describe('a reset after one that was abandoned', () => {
   });
 });
 
+describe('a reset after one that failed at its end', () => {
+  const KUBELET_CONF = '/etc/kubernetes/kubelet.conf';
+  const keptOf = (host: ResetHost) =>
+    ['etcd.db', 'kubernetes/pki/ca.key', 'unfinished'].map(name => host.text(`${KEPT}/${name}`));
+
+  async function failed(): Promise<ResetHost> {
+    const host = new ResetHost(1);
+    host.put('/etc/kubernetes/manifests/kube-apiserver.yaml', '- --etcd-servers=https://10.0.0.1:2379\n');
+    await apply((await resetSteps(host)).slice(0, -1), host);
+    return host;
+  }
+
+  it.each([
+    ['has joined another cluster', true],
+    ['has not been used since', false],
+  ])('leaves the kept data with --keep-nothing, if the host %s', async (_, joined) => {
+    const host = await failed();
+    if (joined) host.put(KUBELET_CONF, 'of another cluster');
+    await apply(await resetSteps(host, false, LATER), host);
+    expect(keptOf(host)).toEqual(['etcd', 'canary-key', undefined]);
+    expect(await host.stat(KEPT_LATER)).toBeUndefined();
+  });
+
+  it("keeps a worker's files in a new folder, even minutes later", async () => {
+    const host = (await failed()).put(KUBELET_CONF, 'of another cluster');
+    await apply(await resetSteps(host, true, new Date('2026-11-25T18:05:00Z')), host);
+    expect(host.text(`${KEPT.replace('T1800', 'T1805')}/kubernetes/kubelet.conf`)).toBe('of another cluster');
+    expect(keptOf(host)).toEqual(['etcd', 'canary-key', undefined]);
+  });
+
+  it("continues a worker's interrupted reset months later", async () => {
+    const host = new ResetHost(1);
+    await reset(host.put('/etc/kubernetes/manifests/kube-apiserver.yaml', ''));
+    host.put(KUBELET_CONF, 'kubeconfig').put(`${KEPT}/unfinished`, 'reset\n');
+    await apply(await resetSteps(host, true, LATER), host);
+    expect([host.text(KUBELET_CONF), await host.stat(KEPT_LATER)]).toEqual([undefined, undefined]);
+  });
+});
+
 it("a reset that was killed right after it had removed etcd's manifest continues months later", async () => {
   const host = new ResetHost();
   const kill = () => {
