@@ -16,6 +16,7 @@ import { rollBackCheck } from '../roll-back';
 import { upgradeBack, backWork, snapshotBefore } from '../upgrade/back';
 import { forgetBefore } from '../upgrade/steps/backup';
 import { undoPurpose, undoNotes, undoStages } from '.';
+import { isUnderNode, nodesAmong } from './nodes';
 import { markUndone } from './steps/end';
 import { loadSettings, NO_INPUTS, type Loaded } from '../../inputs/load';
 import type { Settings } from '../../inputs/settings';
@@ -29,7 +30,11 @@ type Flags = Partial<Pick<Arguments, 'yes' | 'planOnly' | 'acceptDataLoss' | 'ro
 const IN_USE_AFTER_MS = 24 * 60 * 60_000;
 
 /** Checks whether there is a run to revert, and whether that would break other hosts. `reached` are the hosts that --ssh reaches. */
-export function undoCheck(reached: readonly string[], flags: Flags = {}): Check {
+export function undoCheck(
+  reached: readonly string[],
+  flags: Flags = {},
+  others: ReadonlyMap<string, HostReader> = new Map(),
+): Check {
   const withData = flags.rollBackData === true;
   return check('undo', 'What is reverted', async host => {
     const undoing = nextToUndo(await readUndoRuns(host));
@@ -45,7 +50,9 @@ export function undoCheck(reached: readonly string[], flags: Flags = {}): Check 
       refusal(undoing) ??
       (await notOurs(host, undoing)) ??
       (undoing.cluster ? await breaks(host, undoing, flags) : undefined);
-    return [found?.level === 'fatal' ? [] : ok(undoSummary(undoing)), found ?? [], left(undoing, reached)];
+    if (found?.level === 'fatal') return [found, left(undoing, reached)];
+    const nodes = await nodesAmong(others, host, undoing);
+    return [nodes.length > 0 ? nodes : [ok(undoSummary(undoing)), found ?? []], left(undoing, reached)];
   });
 }
 
@@ -143,14 +150,6 @@ async function notOurs(host: HostReader, { cluster, targets }: Undoing): Promise
   );
 }
 
-/** A node needs these. */
-function isUnderNode(inverse: Inverse): boolean {
-  if (inverse.kind === 'packages') return true;
-  return (
-    inverse.kind === 'unit' && !inverse.active && [runtime.unit, 'kubelet.service'].includes(inverse.unit)
-  );
-}
-
 /**
  * Refuses to delete a cluster with other hosts.
  * With --yes, nobody sees the plan, so a cluster that is in use needs --accept-data-loss, as with reset.
@@ -235,9 +234,9 @@ export async function undoUpgrade(host: HostReader, withData = false): ReturnTyp
 export const undoRecipe: Recipe = {
   command: 'undo',
   settings,
-  checks: (settings, _, args) => [
+  checks: (settings, others, args) => [
     root,
-    undoCheck(reachedBy(settings), args),
+    undoCheck(reachedBy(settings), args, others),
     ...(args.rollBackData === true ? [rollBackCheck(args, snapshotBefore)] : []),
   ],
   async work(settings, host, { rollBackData }) {

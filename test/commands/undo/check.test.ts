@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { undoCheck, undoRecipe } from '../../../source/commands/undo/recipe';
 import { stamp } from '../../../source/engine/format';
 import { UNDO } from '../../../source/hosts/paths';
+import { FakeHost } from '../../support/fake-host';
 import { ResetHost } from '../reset/reset-host';
 import { settings as settingsOf } from '../../inputs/load-settings';
 import { given } from '../run/ports';
@@ -136,6 +137,32 @@ describe('undo', () => {
     expect(first?.level).toBe('ok');
     expect(second?.message).toMatch(
       /^the cluster on master1 will be deleted .* kept in \/var\/lib\/kube-el7-install\/kept$/,
+    );
+  });
+});
+
+describe('undo --ssh', () => {
+  const CA = '/etc/kubernetes/pki/ca.crt';
+  const node = (ca: string) => ({ '/etc/kubernetes/kubelet.conf': 'kubeconfig', [CA]: ca });
+  const packages = { kind: 'packages', packages: ['kubelet'], before: '1' };
+  const file = { kind: 'path', path: '/etc/a', former: { was: 'absent' } };
+
+  it.each([
+    ['is a node of another cluster', [cluster, packages], node('other'), true],
+    ['is a node of another cluster, with only a file to revert', [file, file], node('other'), true],
+    ['is a node of this cluster, and would lose its packages', [file, packages], node('our'), true],
+    ['is a node of this cluster, with only a file to revert', [file, file], node('our'), false],
+    ['was reset', [cluster, packages], { '/var/lib/kube-el7-install/journal.jsonl': '' }, false],
+    ["has only the site's CA", [cluster, packages], { [CA]: 'other' }, false],
+  ])('with a host that %s', async (_, inverses, files, refused) => {
+    const host = withRun('install', ...inverses);
+    const path = `${UNDO}/run1.jsonl`;
+    host.put(path, (host.text(path) ?? '').replace('"n":2', '"n":2,"host":"master2"'), 0o600);
+    const others = new Map([['master2', new FakeHost(files)]]);
+    const [, check] = await undoRecipe.checks(await settingsOf({}), others, { ...given, yes: false });
+    const fatal = (await check?.run(host))?.filter(({ level }) => level === 'fatal');
+    expect(fatal?.map(({ message }) => message.split(' (')[0])).toEqual(
+      refused ? ['master2 is a node of a cluster'] : [],
     );
   });
 });
