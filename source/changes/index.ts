@@ -22,6 +22,7 @@ export function changesOn(host: Host, { record, place }: Recorded = {}): Changes
     async perform(change, context) {
       await record?.before(host, change, context, place);
       await perform(host, change, context);
+      await record?.after(host, change, context, place);
     },
   };
 }

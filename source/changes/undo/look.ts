@@ -1,5 +1,5 @@
 import { posix } from 'node:path';
-import type { Change, Content, Undo, PerformableChange } from '../../engine/change';
+import type { CertificateSpec, Change, Content, Undo, PerformableChange } from '../../engine/change';
 import { sha256 } from '../../engine/digest';
 import type { HostReader } from '../../engine/host';
 import { isFinished, readUnit } from '../../hosts/ask';
@@ -45,6 +45,8 @@ export interface InverseWithContent {
 
 /** If nothing has been saved yet. */
 const TO_KEEP = '';
+/** The digest of a file whose content is not known yet. No file has it, so undo keeps a copy of what it finds. */
+const NOT_YET = 'unknown';
 /** Files that a reset deletes, although they may have existed before the cluster. */
 const KUBELET_LOGIN = '/var/lib/kubelet/config.json';
 /** Files that packages and their programs create implicitly. */
@@ -73,7 +75,7 @@ export async function inversesOf(
       return path(host, change.path);
     case 'certificate': {
       const { keyPath, certPath } = change.certificate;
-      return [...(await path(host, keyPath)), ...(await path(host, certPath))];
+      return [...(await path(host, keyPath, NOT_YET)), ...(await path(host, certPath, NOT_YET))];
     }
     case 'install':
       return packages(host, change.packages);
@@ -88,6 +90,17 @@ export async function inversesOf(
       return [...effects, ...(keepOutput === undefined ? [] : await path(host, keepOutput.path))];
     }
   }
+}
+
+/** The paths of a new key and its certificate with their digests, which are known only afterwards. */
+export async function madeFor(
+  host: HostReader,
+  { keyPath, certPath }: CertificateSpec,
+): Promise<readonly InverseWithContent[]> {
+  const found = [keyPath, certPath].map(async at =>
+    path(host, at, sha256((await host.read(at)) ?? Buffer.alloc(0))),
+  );
+  return (await Promise.all(found)).flat();
 }
 
 /** For objects of the cluster: deleting it reverts them. */

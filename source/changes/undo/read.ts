@@ -107,17 +107,23 @@ function targetsOf(oldestFirst: readonly UndoRun[]): readonly Target[] {
   let at = 0;
   for (const [go, { run, entries }] of oldestFirst.entries()) {
     const started = oldestFirst.slice(0, go).some(beginsCluster);
+    const ofCluster = new Set<string>();
     for (const { host, step, title, inverse, beforeCluster } of entries) {
-      if (beforeCluster === true && started) continue;
+      const key = `${host ?? ''} ${subjectOf(inverse)}`;
+      if (beforeCluster === true && started) {
+        ofCluster.add(key);
+        continue;
+      }
       at += 1;
       ended.set(stepKey({ host, step }), at);
-      const key = `${host ?? ''} ${subjectOf(inverse)}`;
       const before = found.get(key);
       const wrote = inverse.kind === 'path' && inverse.wrote !== undefined ? [inverse.wrote] : [];
       if (before !== undefined) {
         found.set(key, { ...before, wrote: [...before.wrote, ...wrote] });
         continue;
       }
+      // The file is deleted with the cluster; only the run's first entry for it has saved content.
+      if (ofCluster.has(key)) continue;
       const name = keptName(inverse);
       found.set(key, {
         step,

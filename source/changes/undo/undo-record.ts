@@ -6,7 +6,7 @@ import { Failure, messageOf } from '../../engine/failure';
 import type { HostReader } from '../../engine/host';
 import { syncDirectory } from '../../engine/sync';
 import type { Inverse, UndoEntry, UndoHeader } from './entry';
-import { inversesOf, subjectOf, type InverseWithContent } from './look';
+import { inversesOf, madeFor, subjectOf, type InverseWithContent } from './look';
 
 /** Storage for a record: lines, and the previous contents of files. When the promise resolves, the data is on the disk. */
 export interface UndoStore {
@@ -42,12 +42,32 @@ export class UndoRecord {
     place?: string,
   ): Promise<void> {
     const found = MARKED_ONLY.includes(this.header.command) ? [] : await inversesOf(host, change);
+    await this.#add(found, context, place, 'the change was not made');
+  }
+
+  /** Await this after each change, so that undo recognizes keys and certificates that others replace later. */
+  async after(
+    host: HostReader,
+    change: PerformableChange,
+    context: Pick<ChangeContext, 'step'>,
+    place?: string,
+  ): Promise<void> {
+    if (change.kind !== 'certificate' || MARKED_ONLY.includes(this.header.command)) return;
+    await this.#add(await madeFor(host, change.certificate), context, place, 'the run has stopped');
+  }
+
+  async #add(
+    found: readonly InverseWithContent[],
+    context: Pick<ChangeContext, 'step'>,
+    place: string | undefined,
+    effect: string,
+  ): Promise<void> {
     const written = this.#last.then(() => this.#write(found, context, place));
     this.#last = written.catch(() => undefined);
     await written.catch((error: unknown) => {
       throw new Failure({
         code: 'undo-not-written',
-        message: `The undo record could not be written, so the change was not made.`,
+        message: `The undo record could not be written, so ${effect}.`,
         hint: 'Free space on the file system of /var/lib/kube-el7-install, or repair it, then try again.',
         seen: [messageOf(error)],
       });
