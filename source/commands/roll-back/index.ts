@@ -7,6 +7,7 @@ import { recordedSettings, recordOf, type ClusterRecord } from '../../cluster/re
 import { readStored } from '../../cluster/stored';
 import { check, fatal, ok, refusing, warning, type Check } from '../../engine/check';
 import type { FailureReport } from '../../engine/failure';
+import { stamp } from '../../engine/format';
 import type { HostReader } from '../../engine/host';
 import { sequence } from '../../engine/schedule';
 import type { Step } from '../../engine/step';
@@ -19,6 +20,7 @@ import { latestVersion } from '../../versions/table';
 import { noRoomForSnapshot } from '../install/checks/disk-space';
 import { otherRun } from '../install/checks/other-run';
 import { noRotation } from '../install/checks/rotation';
+import { isFresh } from '../install/steps/etcd-snapshot';
 import { endLease, takeLease } from '../install/steps/lease';
 import { ownEtcd } from '../install/steps/own-etcd';
 import { removalOf, type Planned } from '../masters/plan';
@@ -157,21 +159,42 @@ async function planRollBack(host: HostReader, target: Target): Promise<Planned<R
   if ('code' in source) return { refusal: source };
   if (stopped && unfinished !== undefined)
     return { record, source, attempt: unfinished, shrink: [], notes: [] };
+  const now = new Date();
+  const isRecent = unfinished !== undefined && isFresh(unfinished.id, now, FRESH_MS);
   // Before the restore is recorded: afterwards, it has to be continued or given up.
-  const lack =
-    unfinished === undefined
-      ? ((await noRoomForSnapshot(host)) ?? (await lackOfRoom(host, record, path)))
-      : undefined;
-  if (lack !== undefined) return { refusal: lack };
-  const takenBack = latestVersion(reverted, await storedTakenBack(host, record));
-  const attempt: Attempt = unfinished ?? {
-    ...(await attemptFor(host, source, source.known)),
-    rollsBack: commandOf(target),
-    ...(takenBack === undefined ? {} : { takenBack }),
-  };
+  const lack = isRecent
+    ? undefined
+    : ((await noRoomForSnapshot(host)) ?? (await lackOfRoom(host, record, path)));
+  if (lack !== undefined && unfinished === undefined) return { refusal: lack };
+  const takenBack = latestVersion(reverted, unfinished?.takenBack, await storedTakenBack(host, record));
+  const begun = await attemptFor(host, source, source.known, now);
+  const attempt: Attempt =
+    isRecent || lack !== undefined
+      ? begun
+      : {
+          ...begun,
+          // etcd has kept running since an earlier attempt. With a new ID, its data is saved again.
+          id: stamp(now),
+          known: Math.max(begun.known, source.known),
+          rollsBack: commandOf(target),
+          ...(takenBack === undefined ? {} : { takenBack }),
+        };
   const planned = await planShrink(host, record);
-  return 'refusal' in planned ? planned : { record, source, attempt, ...planned };
+  if ('refusal' in planned) return planned;
+  return {
+    record,
+    source,
+    attempt,
+    ...planned,
+    notes: [...planned.notes, ...(lack === undefined ? [] : [NOT_SAVED])],
+  };
 }
+
+/** How long the snapshot that an attempt has saved counts as the present data. */
+const FRESH_MS = 10 * 60_000;
+
+const NOT_SAVED =
+  'The disk has too little room, so the present data is not saved again as a snapshot. It is only moved aside.';
 
 /**
  * The verified snapshot, with etcd's present revision.

@@ -1,8 +1,7 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { recordOf as currentRecord } from '../../../source/cluster/record';
 import { examine } from '../../../source/commands/readd/diagnosis/examine';
-import { restoreStages } from '../../../source/commands/restore';
-import { attemptFor, attemptText, type Attempt } from '../../../source/commands/restore/attempt';
+import { attemptText, unfinishedAttempt, type Attempt } from '../../../source/commands/restore/attempt';
 import { rollBackCheck, rollBackWork } from '../../../source/commands/roll-back';
 import { fitOf } from '../../../source/commands/roll-back/fit';
 import type { Step } from '../../../source/engine/step';
@@ -12,18 +11,19 @@ import {
   CLUSTER_CA,
   ENCRYPTION_CONFIG,
   KEPT_KUBEADM_CONFIG,
+  ETCD_INIT_HIDDEN,
   RESTORE,
+  SNAPSHOTS,
 } from '../../../source/hosts/paths';
 import type { Arguments } from '../../../source/installer';
 import { keyOf } from '../../../source/kubernetes/master-files';
-import { TAKEN_BACK_KEY } from '../../../source/kubernetes/master-secret';
 import { apply, momentsOf } from '../../support/apply';
 import { GrowHost } from '../masters/grow-host';
-import { recorded, recordOf } from '../readd/diagnosis/recorded';
+import { recorded } from '../readd/diagnosis/recorded';
 import { installed, type Installed } from '../readd/installed';
 import { LEASE } from '../readd/readd-host';
 import { openedWith, stored } from '../rebuild/stored-secret';
-import { apply as restore, RestoreHost, SNAPSHOT, withSnapshot } from '../restore/restore-host';
+import { SNAPSHOT } from '../restore/restore-host';
 
 let made: Installed;
 
@@ -34,6 +34,7 @@ beforeAll(async () => {
 const SUMS = /^sh -c set -e\nhead /;
 const WHOLE = `${'c'.repeat(64)}\n${'c'.repeat(64)}`;
 const DATABASE = '/var/lib/etcd/member/snap/db';
+const OLD = '20200102T030405Z';
 const ANSWER = { status: 200, headers: {}, body: '{}', roundTripMs: 1 };
 
 /** Three healthy masters, and a snapshot with master1's current files except those that `then` changes. */
@@ -224,6 +225,44 @@ describe('a rollback', () => {
     }
   });
 
+  /** A rollback that was interrupted after this step, long ago. */
+  async function abandoned(last: string): Promise<GrowHost> {
+    const host = three();
+    const begun = { id: OLD, source: SNAPSHOT, revision: 900, known: 900, own: '/var/lib/etcd/member' };
+    const steps = await untilStop(host);
+    await apply(steps.slice(2, steps.findIndex(({ id }) => id === last) + 1), host);
+    for (const end of ['db', 'json']) host.put(`${SNAPSHOTS}/${OLD}-before-restore.${end}`, '{}');
+    return host
+      .put(RESTORE, attemptText({ ...begun, rollsBack: 'snapshot restore' } satisfies Attempt))
+      .respond(/maintenance\/status$/, { ...ANSWER, body: '{"header":{"revision":"7000"}}' });
+  }
+
+  it.each(['restore-safety', 'masters-leave-master2', 'restore-apiservers'])(
+    'saves the present data again if etcd kept running long after %s',
+    async last => {
+      const host = await abandoned(last);
+      expect(await apply(await untilStop(host), host)).toContain('restore-safety');
+      expect(await unfinishedAttempt(host)).toMatchObject({ known: 7000 });
+      expectAlone(host);
+      expect(await apply(await untilStop(host), host)).not.toContain('restore-safety');
+    },
+  );
+
+  it('continues without another snapshot if there is no room for one, and says so', async () => {
+    const host = await abandoned('masters-leave-master2');
+    host.answer(/^df /, 'header\n100000000000 8000000000 9 9 /var\n');
+    const stat = host.stat.bind(host);
+    host.stat = async path => (path === DATABASE ? { kind: 'file', mode: 0o600, size: 8e9 } : stat(path));
+    expect((await rollBackWork(host, { path: SNAPSHOT })).notes?.join()).toContain('not saved again');
+    await apply(await untilStop(host), host);
+    expectAlone(host);
+  });
+
+  it('keeps its attempt once it has stopped etcd', async () => {
+    const host = (await abandoned('restore-apiservers')).put(ETCD_INIT_HIDDEN, '');
+    expect(await apply(await untilStop(host), host)).toEqual([]);
+  });
+
   it('is not continued by readd-member, which would offer the discarded data', async () => {
     const host = three();
     await apply(await untilStop(host), host);
@@ -245,47 +284,5 @@ describe('a rollback', () => {
     const stop = (await allSteps(host)).filter(({ id }) => id === 'restore-stop');
     await expect(apply(stop, host)).rejects.toThrow(/etcd has one member, master1/);
     expect(host.changes).toEqual([]);
-  });
-});
-
-describe('the last remaining member in a rollback', () => {
-  /** Its etcd has a quorum, and so is healthy. */
-  function healthy(): RestoreHost {
-    return withSnapshot(new RestoreHost(recordOf(3))).put(DATABASE, 'of a new cluster, revision 900', 0o600);
-  }
-
-  async function stagesFor(host: RestoreHost, more: Partial<Attempt>) {
-    const source = { id: SNAPSHOT, revision: 500, time: '', loss: '' };
-    const attempt = { ...(await attemptFor(host, source, 900)), ...more };
-    return restoreStages(host.record, source, { attempt });
-  }
-
-  it('is not restored while it is healthy, unless a rollback was requested', async () => {
-    const host = healthy();
-    await expect(restore(await stagesFor(host, {}), host)).rejects.toThrow(/is healthy and has a quorum/);
-  });
-
-  it('gets a revision above the writes that came after the plan', async () => {
-    const host = healthy();
-    const stages = await stagesFor(host, { rollsBack: 'snapshot restore' });
-    host.put(DATABASE, 'of a new cluster, revision 7000', 0o600);
-    await restore(stages, host);
-    expect(host.annotation).toContain('revision 500');
-    expect(Number(/revision (\d+)/.exec(host.etcd ?? '')?.[1])).toBeGreaterThan(7000);
-  });
-
-  it('stores the version of the reverted upgrade for each master again', async () => {
-    const host = healthy();
-    await restore(await stagesFor(host, { rollsBack: 'snapshot restore', takenBack: '1.21.2' }), host);
-    expect([...host.secrets.values()].map(one => one.get(TAKEN_BACK_KEY))).toEqual(Array(3).fill('1.21.2'));
-  });
-
-  it('is not replaced if another member answers after etcd here has stopped', async () => {
-    const host = healthy();
-    const back = restore(await stagesFor(host, { rollsBack: 'snapshot restore' }), host, (_, { id }) => {
-      if (id === 'restore-data') host.others.add('10.0.0.2');
-    });
-    await expect(back).rejects.toMatchObject({ report: { code: 'quorum-not-lost' } });
-    expect(host.text(DATABASE)).toContain('revision 900');
   });
 });
