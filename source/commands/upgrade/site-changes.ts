@@ -11,7 +11,7 @@ import {
   KUBELET_CONFIG,
 } from '../../hosts/paths';
 import type { Settings } from '../../inputs/settings';
-import { compareVersions, factsFor } from '../../versions/table';
+import { compareVersions, factsFor, latestVersion } from '../../versions/table';
 import { recordOf } from '../../cluster/record';
 import { object, parseObject, text } from '../../engine/json';
 import { fromYaml } from '../../kubernetes/yaml';
@@ -142,21 +142,26 @@ export function migratableDns(settings: Settings): Check {
  * If that is maxPods, the pods above the default are lost too.
  */
 export const ownSettings = check('own-settings', "The kubelet's settings", async host => {
-  const { stdout: version } = await ask(host, 'kubelet', ['--version']);
-  const name = factsFor(/v([\d.]+)/.exec(version)?.[1] ?? '')?.kubeletConfig ?? '';
-  // kubeadm replaces the file long before the kubelet is upgraded.
-  if ((await readKept(host)) !== undefined)
-    return ok('this upgrade has started here, and has saved the earlier ones');
-  const [here, answer] = await Promise.all([
-    readText(host, KUBELET_CONFIG),
-    host.query(ownKubectl('get', 'configmap', name, '--namespace=kube-system', '--output=json')),
-  ]);
-  const inCluster = text(object(parseObject(answer.stdout)?.['data'])['kubelet']);
-  const [own, shared] = [here, inCluster].map(one => object(fromYaml(one)?.[0]));
-  const changed = Object.entries(own ?? {})
-    .filter(([key, value]) => JSON.stringify(value) !== JSON.stringify(shared?.[key]))
+  const { stdout } = await ask(host, 'kubelet', ['--version']);
+  const version = /v([\d.]+)/.exec(stdout)?.[1] ?? '';
+  // kubeadm replaces the file long before the kubelet is upgraded, so it may have the values of either version.
+  const versions = [version, latestVersion(version, (await readKept(host))?.to) ?? version];
+  const maps = await Promise.all(
+    [...new Set(versions.map(one => factsFor(one)?.kubeletConfig ?? ''))].map(async name => {
+      const answer = await host.query(
+        ownKubectl('get', 'configmap', name, '--namespace=kube-system', '--output=json'),
+      );
+      const inCluster = text(object(parseObject(answer.stdout)?.['data'])['kubelet']);
+      return inCluster === '' ? [] : [{ name, shared: object(fromYaml(inCluster)?.[0]) }];
+    }),
+  ).then(found => found.flat());
+  const changed = Object.entries(object(fromYaml(await readText(host, KUBELET_CONFIG))?.[0]))
+    .filter(([key, value]) =>
+      maps.every(({ shared }) => JSON.stringify(value) !== JSON.stringify(shared[key])),
+    )
     .map(([key]) => key);
-  if (inCluster === '' || changed.length === 0) return ok('they match those of the cluster');
+  const name = maps.at(-1)?.name;
+  if (name === undefined || changed.length === 0) return ok('they match those of the cluster');
   return warning(
     `the upgrade would set ${listed(changed)} in ${KUBELET_CONFIG} to the cluster's values`,
     `To keep them on all nodes, set them in the cluster: kubectl --namespace kube-system edit configmap ${name}. For this node alone, use flags in /etc/sysconfig/kubelet, such as --max-pods.`,

@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import { ownSettings } from '../../../source/commands/upgrade/site-changes';
+import { BEFORE_UPGRADE, KUBELET_CONFIG } from '../../../source/hosts/paths';
 import { FakeHost } from '../../support/fake-host';
 
 const SHARED = 'kind: KubeletConfiguration\nclusterDNS:\n- 10.96.0.10\nmaxPods: 110\n';
@@ -16,4 +17,25 @@ it.each([
   const [finding] = await ownSettings.run(host);
   expect(finding?.level).toBe(expected === undefined ? 'ok' : 'warning');
   if (expected !== undefined) expect(finding?.message).toMatch(expected);
+});
+
+const NEWER = `${SHARED}shutdownGracePeriod: 0s\n`;
+
+it.each([
+  ['stopped before kubeadm ran', '1.20.2', undefined],
+  ['stopped after kubeadm ran', '1.20.2', NEWER],
+  ['was finished on another master', '1.21.2', NEWER],
+])('warns about settings that were changed after an upgrade that %s', async (_, kubelet, newer) => {
+  const note = { from: '1.20.2', to: '1.21.2', since: '2026-01-01T00:00:00.000Z', images: {} };
+  const map = (text?: string) =>
+    text === undefined ? { code: 1 } : JSON.stringify({ data: { kubelet: text } });
+  const host = new FakeHost({ [`${BEFORE_UPGRADE}/upgrade.json`]: JSON.stringify(note) })
+    .answer('kubelet --version', `Kubernetes v${kubelet}\n`)
+    .answer(/^kubectl .* get configmap kubelet-config-1\.20 /, map(SHARED))
+    .answer(/^kubectl .* get configmap kubelet-config-1\.21 /, map(newer));
+  const own = newer ?? SHARED;
+  expect(await ownSettings.run(host.put(KUBELET_CONFIG, own))).toMatchObject([{ level: 'ok' }]);
+  const [finding] = await ownSettings.run(host.put(KUBELET_CONFIG, own.replace('110', '250')));
+  expect(finding?.message).toMatch(/set maxPods in/);
+  expect(finding?.fix).toContain(`configmap kubelet-config-1.${newer === undefined ? 20 : 21}.`);
 });
