@@ -1,13 +1,13 @@
 import { posix } from 'node:path';
 import { etcdRequest } from '../../cluster/access';
 import { readRecord } from '../../cluster/record';
-import { fatal, ok, refusing, type Finding } from '../../engine/check';
+import { fatal, ok, refusing, warning, type Finding } from '../../engine/check';
 import type { HostReader } from '../../engine/host';
 import { parseObject, text } from '../../engine/json';
 import { stageSequence } from '../../engine/schedule';
 import type { Step } from '../../engine/step';
-import { listed, stamp } from '../../engine/format';
-import { BUNDLE, BUNDLE_REGISTRY, SNAPSHOTS } from '../../hosts/paths';
+import { DAY_MS, listed, stamp } from '../../engine/format';
+import { BUNDLE, BUNDLE_REGISTRY, KUBELET_CONFIG, SNAPSHOTS } from '../../hosts/paths';
 import { tagOf } from '../../inputs/images';
 import type { Master } from '../../inputs/master';
 import type { Settings } from '../../inputs/settings';
@@ -24,7 +24,7 @@ import { unfinishedAttempt } from '../restore/attempt';
 import { rollBackWork, type Target } from '../roll-back';
 import { lostMasters } from './check';
 import { backStages } from './index';
-import { readKept } from './steps/backup';
+import { readKept, replacedIn } from './steps/backup';
 import { nodesOf } from './target';
 import { settingsAt, type Upgrade } from './upgrade';
 
@@ -122,9 +122,19 @@ export async function upgradeBack(host: HostReader, withData = false): Promise<r
   );
   return [
     ok(`the upgrade from ${settings.kubeVersion} to ${before.kubeVersion} can be reverted`),
+    ...(Date.now() - Date.parse(found.since) > DAY_MS
+      ? [
+          warning(
+            `the upgrade began on ${found.since.slice(0, 10)}: undo also reverts later edits of ${REVERTED}`,
+            `Afterwards, make them again. Copies are kept in ${replacedIn(found.since)}.`,
+          ),
+        ]
+      : []),
     ...checks.flat(),
   ];
 }
+
+const REVERTED = `the control plane's manifests, ${KUBELET_CONFIG} on this host, CoreDNS, kube-proxy, and the ConfigMaps of kubeadm and the kubelet`;
 
 const EARLIER_BUNDLE =
   'Each host pulls from its own bundle. Before you continue, unpack the earlier one on all other masters and workers: kube-el7-install bundle unpack FILE';
@@ -148,7 +158,7 @@ export async function backWork(
   const { back, since } = found;
   const { before, settings } = back;
   const [lost, saved] = await Promise.all([lostMasters(host, back), snapshotBefore(host)]);
-  const reverts = `Reverts the masters from Kubernetes ${before.kubeVersion} to ${settings.kubeVersion}.`;
+  const reverts = `Reverts the masters from Kubernetes ${before.kubeVersion} to ${settings.kubeVersion}. This also reverts later edits of ${REVERTED}. Copies are kept in ${replacedIn(since)}.`;
   const bundled = settings.registry.address === BUNDLE_REGISTRY ? [EARLIER_BUNDLE] : [];
   if (withData) {
     const first = { stages: backStages(back, lost, []), notes: [reverts, ...bundled] };
@@ -163,7 +173,7 @@ export async function backWork(
   return {
     stages: backStages(back, lost, end(since)),
     summarize: async () => ({ ...(await summarize(host, settings, back.here)), notes: data }),
-    notes: [`${reverts} The objects in the cluster stay as they are now.`, ...bundled, ...data],
+    notes: [`${reverts} The site's other objects stay as they are now.`, ...bundled, ...data],
   };
 }
 

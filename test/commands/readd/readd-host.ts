@@ -210,8 +210,8 @@ export class ReaddHost extends EtcdHost {
 
   #patchConfigMap({ args }: Command): Answer {
     const body = JSON.parse(args.at(-1) ?? '') as { readonly data?: object };
-    const { data } = (this.objects.get(CONFIGMAP) ?? {}) as { readonly data?: object };
-    this.objects.set(CONFIGMAP, { data: { ...data, ...body.data } });
+    const { data, ...rest } = (this.objects.get(CONFIGMAP) ?? {}) as { readonly data?: object };
+    this.objects.set(CONFIGMAP, { ...rest, data: { ...data, ...body.data } });
     return {};
   }
 

@@ -8,6 +8,7 @@ import type { Step } from '../../../source/engine/step';
 import {
   BEFORE_UPGRADE,
   BUNDLE_REGISTRY,
+  KEPT,
   KEPT_KUBEADM_CONFIG,
   KUBELET_CONFIG,
   RESTORE,
@@ -90,6 +91,33 @@ it.each([0o600, 0o644])("undo keeps the mode of the kubelet's configuration: %i"
   await apply(await backSteps(host), host.put(KUBELET_CONFIG, 'after', mode));
   expect([host.text(KUBELET_CONFIG), (await host.stat(KUBELET_CONFIG))?.mode]).toEqual(['before', mode]);
 });
+
+it('undo keeps a copy of the later edits that it replaces, also if it is killed', async () => {
+  const host = new UpgradeHost(installed).put(KUBELET_CONFIG, 'before');
+  const all = await steps(host);
+  await apply(all.slice(0, all.findIndex(({ id }) => id === 'upgrade-apply') + 1), host);
+  host.put(KUBELET_CONFIG, 'maxPods: 250');
+  const map = host.objects.get(KUBEADM_CONFIG_MAP) as { readonly data: object };
+  host.objects.set(KUBEADM_CONFIG_MAP, { ...map, data: { ...map.data, edited: 'later' } });
+  const note = `${BEFORE_UPGRADE}/upgrade.json`;
+  host.put(note, (host.text(note) ?? '').replace(/"since":"[^"]+/, '"since":"2020-01-02T03:04:05.000Z'));
+  const copies = `${KEPT}/20200102T030405Z-reverted-upgrade`;
+  expect((await backWork(host, () => [])).notes?.join()).toContain(copies);
+  const checked = host
+    .copy()
+    .answer(/^(?:rpm|yum|lsattr) /, '')
+    .respond(/:5000\//, { error: 'ECONNREFUSED' });
+  expect((await upgradeBack(checked)).find(({ level }) => level === 'warning')?.message).toContain(
+    '2020-01-02',
+  );
+  const moments = await during(host, await backSteps(host));
+  for (const { host: killed, at } of moments.filter(({ step }) => step.startsWith('upgrade-restore'))) {
+    await apply(await backSteps(killed), killed);
+    expect(killed.text(`${copies}/config.yaml`), at).toBe('maxPods: 250');
+    expect(killed.text(`${copies}/objects.json`), at).toContain('"edited":"later"');
+  }
+  expect(host.text(KUBELET_CONFIG)).toBe('before');
+}, 600_000);
 
 it('undo says that the other hosts need the earlier bundle, only if the images come from bundles', async () => {
   const host = new UpgradeHost(installed);

@@ -6,14 +6,21 @@ import { apiserverHealthy } from '../../../cluster/etcd-health';
 import { withEvidence } from '../../../cluster/evidence';
 import { requiringApi } from '../../../cluster/required-answers';
 import { isMet, unmet } from '../../../engine/condition';
-import { type Change, type Probe, directory, write } from '../../../engine/change';
+import { type Change, directory, write } from '../../../engine/change';
 import { Failure } from '../../../engine/failure';
+import { stamp } from '../../../engine/format';
 import type { HostReader } from '../../../engine/host';
 import { parsed, list, parseObject } from '../../../engine/json';
 import { fits, text, time, type Infer } from '../../../engine/schema';
 import { step, type Step } from '../../../engine/step';
 import { fileMode, readText } from '../../../hosts/ask';
-import { BEFORE_UPGRADE, KUBELET_CONFIG, CONTROL_PLANE, CONTROL_PLANE_MANIFESTS } from '../../../hosts/paths';
+import {
+  BEFORE_UPGRADE,
+  KEPT,
+  KUBELET_CONFIG,
+  CONTROL_PLANE,
+  CONTROL_PLANE_MANIFESTS,
+} from '../../../hosts/paths';
 import { askApi, runKubectl } from '../../../kubernetes/api';
 import {
   COREDNS,
@@ -49,6 +56,24 @@ const note = v.object({
 /** The copy of a replaced file. */
 function copyOf(path: string): string {
   return `${BEFORE_UPGRADE}/${posix.basename(path)}`;
+}
+
+/** Where `undo` keeps what it replaces, which may have been edited since the upgrade began. */
+export function replacedIn(since: string): string {
+  return `${KEPT}/${stamp(new Date(since))}-reverted-upgrade`;
+}
+
+/** Keeps a copy there. The first one stays: after an interruption, a part may already have been replaced. */
+async function keepReplaced(host: HostReader, path: string, content: string): Promise<readonly Change[]> {
+  const kept = await readKept(host);
+  if (kept === undefined || content === '') return [];
+  const copy = `${replacedIn(kept.since)}/${posix.basename(path)}`;
+  if ((await host.stat(copy)) !== undefined) return [];
+  return [
+    directory(KEPT, 0o700),
+    directory(posix.dirname(copy), 0o700),
+    keep(copy, content, 'what undo replaces'),
+  ];
 }
 
 /** The upgrade that can be reverted from this host; undefined if there is none. */
@@ -100,7 +125,7 @@ export function keepBefore(upgrade: Upgrade): Step {
         if (earlier === undefined || attempted === (earlier.attempted ?? earlier.to)) return [];
         return [keep(NOTE, JSON.stringify({ ...earlier, attempted }), 'the versions')];
       }
-      const objects = await objectsOf(host, upgrade);
+      const objects = await objectsOf(host, upgrade.here, before);
       const record = { from: before.kubeVersion, to: settings.kubeVersion, since: new Date().toISOString() };
       const later = attempted === settings.kubeVersion ? {} : { attempted };
       return [
@@ -108,11 +133,7 @@ export function keepBefore(upgrade: Upgrade): Step {
         ...files.map((content, at) =>
           keep(copyOf(REPLACED[at] ?? ''), content, `a copy of ${REPLACED[at] ?? ''}`),
         ),
-        keep(
-          KEPT_OBJECTS,
-          JSON.stringify({ apiVersion: 'v1', kind: 'List', items: objects }),
-          "kubeadm's objects in the cluster",
-        ),
+        keep(KEPT_OBJECTS, objects, "kubeadm's objects in the cluster"),
         // Written last: without this file, the backup does not count.
         keep(NOTE, JSON.stringify({ ...record, ...later, images: before.images }), 'the versions'),
       ];
@@ -137,10 +158,14 @@ function keep(path: string, merged: string, shown: string): Change {
 const COUNTED = /^(deployment\.kubernetes\.io\/|deprecated\.daemonset\.template\.generation$)/;
 
 /** Only what `kubectl replace` needs: the rest is the cluster's own. */
-async function objectsOf(host: HostReader, { here, before }: Upgrade): Promise<readonly KubeObject[]> {
-  const paths = [KUBEADM_CONFIG_MAP, kubeletConfigMap(before.facts), COREDNS_MAP, COREDNS, PROXY_MAP, PROXY];
+async function objectsOf(
+  host: HostReader,
+  here: Upgrade['here'],
+  { facts }: Upgrade['settings'],
+): Promise<string> {
+  const paths = [KUBEADM_CONFIG_MAP, kubeletConfigMap(facts), COREDNS_MAP, COREDNS, PROXY_MAP, PROXY];
   const answers = await Promise.all(paths.map(path => askApi(host, apiAccess(here), path)));
-  return answers.flatMap((answer, at) => {
+  const items = answers.flatMap((answer, at) => {
     if (answer.kind === 'silent') {
       throw new Failure({
         code: 'cluster-silent',
@@ -156,13 +181,13 @@ async function objectsOf(host: HostReader, { here, before }: Upgrade): Promise<r
     const named = { name, namespace, labels, annotations: Object.fromEntries(own) };
     return [{ apiVersion, kind, metadata: named, ...(data === undefined ? { spec } : { data }) }];
   });
+  return JSON.stringify({ apiVersion: 'v1', kind: 'List', items });
 }
 
-interface Observed {
-  readonly files: readonly { readonly path: string; readonly kept: string; readonly mode?: number }[];
-  /** The apiserver here is healthy, so that somebody may be using it. */
-  readonly answers: boolean;
-  readonly awaited: readonly Probe[];
+interface KeptFile {
+  readonly path: string;
+  readonly kept: string;
+  readonly mode?: number;
 }
 
 /** Puts the files back that kubeadm has replaced on this host. */
@@ -176,7 +201,9 @@ export function restoreHere(back: Upgrade): Step {
         REPLACED.map(async path => {
           const [kept, now] = await Promise.all([readText(host, copyOf(path)), readText(host, path)]);
           const own = path === KUBELET_CONFIG && now !== '' ? { mode: await fileMode(host, path) } : {};
-          return kept === '' || kept === now ? [] : [{ path, kept, ...own }];
+          return kept === '' || kept === now
+            ? []
+            : [{ path, kept, ...own, copy: await keepReplaced(host, path, now) }];
         }),
       );
       const [answers, awaited] = await Promise.all([
@@ -186,6 +213,7 @@ export function restoreHere(back: Upgrade): Step {
       return { files: files.flat(), answers, awaited };
     },
     plan: ({ files, answers, awaited }) => [
+      files.flatMap(({ copy }) => copy),
       answers && files.some(({ path }) => path !== KUBELET_CONFIG) ? handVipOver(back, here) : [],
       files.map(putBack),
       awaitAll(awaited),
@@ -194,7 +222,7 @@ export function restoreHere(back: Upgrade): Step {
   });
 }
 
-function putBack({ path, kept, mode = 0o600 }: Observed['files'][number]): Change {
+function putBack({ path, kept, mode = 0o600 }: KeptFile): Change {
   return write(path, { merged: kept, shown: 'as it was before the upgrade' }, mode);
 }
 
@@ -235,9 +263,14 @@ export function restoreObjects({ here, settings }: Upgrade): Step {
     probe: async host => {
       const kept = await keptObjects(host);
       const observed = await observeObjects(host, apiAccess(here), kept);
-      return 'unknown' in observed || observed.differing.length > 0;
+      if ('unknown' in observed) return { differ: true, copy: [] };
+      const differ = observed.differing.length > 0;
+      return {
+        differ,
+        copy: await keepReplaced(host, KEPT_OBJECTS, differ ? await objectsOf(host, here, settings) : ''),
+      };
     },
-    plan: differ =>
-      differ ? runKubectl('Replace the objects', ['replace', '--filename', KEPT_OBJECTS]) : [],
+    plan: ({ differ, copy }) =>
+      differ ? [copy, runKubectl('Replace the objects', ['replace', '--filename', KEPT_OBJECTS])] : [],
   });
 }
