@@ -4,7 +4,7 @@ import { readRole } from '../../cluster/role';
 import { fatal, type Finding } from '../../engine/check';
 import type { HostReader } from '../../engine/host';
 import { readText } from '../../hosts/ask';
-import { CLUSTER_CA } from '../../hosts/paths';
+import { CLUSTER_CA, KUBELET_CONF } from '../../hosts/paths';
 import { runtime } from '../../runtime';
 
 /** A node needs these. */
@@ -24,8 +24,9 @@ export async function nodesAmong(
   const ca = await readText(host, CLUSTER_CA.certPath);
   const found = [...others].map(async ([name, other]) => {
     const { kind, maker, evidence } = await readRole(other);
-    // A CA alone may be the site's, which an interrupted undo has restored.
-    if (kind !== 'master' && kind !== 'worker' && maker === 'unknown') return [];
+    // An interrupted undo may have restored the site's CA, or bootstrap-kubelet.conf.
+    const isNode = kind === 'master' || (kind === 'worker' && evidence.includes(KUBELET_CONF));
+    if (!isNode && maker === 'unknown') return [];
     const takes = targets.some(
       ({ host: there, inverse }) => there === name && (inverse.kind === 'cluster' || isUnderNode(inverse)),
     );

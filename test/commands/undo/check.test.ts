@@ -153,6 +153,12 @@ describe('undo --ssh', () => {
     ['is a node of this cluster, and would lose its packages', [file, packages], node('our'), true],
     ['is a node of this cluster, with only a file to revert', [file, file], node('our'), false],
     ['was reset', [cluster, packages], { '/var/lib/kube-el7-install/journal.jsonl': '' }, false],
+    [
+      'has a token that undo restored',
+      [cluster, packages],
+      { '/etc/kubernetes/bootstrap-kubelet.conf': 'x' },
+      false,
+    ],
     ["has only the site's CA", [cluster, packages], { [CA]: 'other' }, false],
   ])('with a host that %s', async (_, inverses, files, refused) => {
     const host = withRun('install', ...inverses);
