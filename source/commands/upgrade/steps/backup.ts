@@ -262,12 +262,14 @@ export function restoreObjects({ here, settings }: Upgrade): Step {
     title: `Restore kubeadm's configuration, CoreDNS and kube-proxy of ${settings.kubeVersion}`,
     probe: async host => {
       const kept = await keptObjects(host);
-      const observed = await observeObjects(host, apiAccess(here), kept);
+      // The apiserver here has just restarted.
+      const api = requiringApi(host, { unlessDown: true });
+      const observed = await observeObjects(api, apiAccess(here), kept);
       if ('unknown' in observed) return { differ: true, copy: [] };
       const differ = observed.differing.length > 0;
       return {
         differ,
-        copy: await keepReplaced(host, KEPT_OBJECTS, differ ? await objectsOf(host, here, settings) : ''),
+        copy: await keepReplaced(host, KEPT_OBJECTS, differ ? await objectsOf(api, here, settings) : ''),
       };
     },
     plan: ({ differ, copy }) =>
