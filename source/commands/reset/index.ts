@@ -80,7 +80,7 @@ export function resetNotes(
       ? ['This host is not part of a cluster: only what an earlier one has left is removed.']
       : []),
     keeping.keeps
-      ? `${keeping.path} keeps, for root only: keys and configuration, and on a master a verified snapshot of etcd, or etcd's data if no snapshot is possible.`
+      ? `${keeping.path} keeps, for root only: keys and configuration, and on a master a verified snapshot of etcd, or etcd's data if etcd here does not answer.`
       : keeping.filled === true
         ? `Nothing more is kept. What an interrupted reset has kept in ${keeping.path} stays: delete it if you do not need it.`
         : "Nothing is kept: neither etcd's data nor the cluster's keys.",

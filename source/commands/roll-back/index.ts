@@ -194,7 +194,7 @@ async function planRollBack(host: HostReader, target: Target): Promise<Planned<R
 const FRESH_MS = 10 * 60_000;
 
 const NOT_SAVED =
-  'The disk has too little room, so the present data is not saved again as a snapshot. It is only moved aside.';
+  'There is not enough disk space for another snapshot of the current data. The data is kept in /var/lib/etcd/member.before-restore-TIME.';
 
 /**
  * The verified snapshot, with etcd's present revision.

@@ -35,7 +35,7 @@ const SILENT: FailureReport = {
 };
 
 const BETWEEN_RUNS =
-  'Between the first and the third run, the installer refuses: only move the files away, and repeat the edit later.';
+  'You cannot run the installer during a CA rotation. If one has begun, only move the files away, and repeat the edit after its third run.';
 
 function masterAway(hostname: string, reason: string): FailureReport {
   const edited = editedFix(reason);

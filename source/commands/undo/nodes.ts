@@ -32,7 +32,7 @@ export async function nodesAmong(
     );
     if (!cluster && !takes && ca !== '' && ca === (await readText(other, CLUSTER_CA.certPath))) return [];
     return fatal(
-      `${name} is a node of a cluster (${evidence[0] ?? ''}), which needs what undo would revert there`,
+      `${name} is a node of a cluster (${evidence[0] ?? ''}), and undo would break it`,
       `To leave the other hosts unchanged, run undo without --ssh. If ${name} is not needed in that cluster, first run kube-el7-install reset there.`,
     );
   });

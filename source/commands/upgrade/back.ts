@@ -173,7 +173,7 @@ export async function backWork(
   return {
     stages: backStages(back, lost, end(since)),
     summarize: async () => ({ ...(await summarize(host, settings, back.here)), notes: data }),
-    notes: [`${reverts} The site's other objects stay as they are now.`, ...bundled, ...data],
+    notes: [`${reverts} Your other objects stay as they are now.`, ...bundled, ...data],
   };
 }
 

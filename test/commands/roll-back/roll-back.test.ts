@@ -253,7 +253,9 @@ describe('a rollback', () => {
     host.answer(/^df /, 'header\n100000000000 8000000000 9 9 /var\n');
     const stat = host.stat.bind(host);
     host.stat = async path => (path === DATABASE ? { kind: 'file', mode: 0o600, size: 8e9 } : stat(path));
-    expect((await rollBackWork(host, { path: SNAPSHOT })).notes?.join()).toContain('not saved again');
+    expect((await rollBackWork(host, { path: SNAPSHOT })).notes?.join()).toContain(
+      'space for another snapshot',
+    );
     await apply(await untilStop(host), host);
     expectAlone(host);
   });

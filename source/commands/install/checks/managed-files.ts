@@ -46,7 +46,7 @@ export function managedFiles(settings: Settings): Check {
     const [tool = ''] = marks.flatMap(mark => mark ?? []);
     if (managed.length === 0 && (await present(host, PUPPET)).length > 0)
       return warning(
-        'Puppet runs on this host, and may change settings back that Kubernetes needs',
+        'Puppet runs on this host, and may revert settings that Kubernetes needs',
         'Check that it keeps net.ipv4.ip_forward=1, SELinux permissive and swap off, and the other changes in the plan.',
       );
     if (managed.length === 0) return ok('no other program manages the files that will be changed');
