@@ -148,7 +148,8 @@ export function removalOf(
     readd,
     record,
     order: { masters, voters: before },
-    alive: masters.filter(isHealthy),
+    // Without its kubelet, no Job runs there. Its etcd exits by itself once it is removed.
+    alive: masters.filter(one => isHealthy(one) && examined.heard.includes(one.hostname)),
     notes: [toleranceText(examined, { voters, healthy }), ...evenNote(voters)],
   };
 }

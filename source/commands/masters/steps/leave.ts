@@ -34,7 +34,7 @@ export function leaveEtcd(removal: Removal, master: Master): Step {
       const answer = answers.get(hostname);
       return [
         awaitVoters(steady),
-        answer?.healthy === true
+        answer?.healthy === true && removal.alive.includes(master)
           ? handVipOver({ ...record, masters: [...steady, master] }, master, { permanent: true })
           : [],
         answer?.leader === true ? moveLeader(master, here, memberOf(members, here)?.id ?? '') : [],
