@@ -9,7 +9,7 @@ import type { Step } from '../../engine/step';
 import { DAY_MS, listed, stamp } from '../../engine/format';
 import { BUNDLE, BUNDLE_REGISTRY, KUBELET_CONFIG, SNAPSHOTS } from '../../hosts/paths';
 import { tagOf } from '../../inputs/images';
-import type { Master } from '../../inputs/master';
+import { namesOf, type Master } from '../../inputs/master';
 import type { Settings } from '../../inputs/settings';
 import type { Recipe, Work } from '../../installer';
 import { kubeletVersionOf } from '../../kubernetes/master-node';
@@ -170,10 +170,17 @@ export async function backWork(
       : [
           `To revert etcd's data too, and lose everything that was written since the upgrade began, run this afterwards: kube-el7-install snapshot restore ${posix.basename(saved.path)} --roll-back-data`,
         ];
+  const keepsEtcd = lost.length > 0 && before.images.etcd !== settings.images.etcd;
+  const left = keepsEtcd
+    ? [
+        `etcd is not reverted, because no member may stop without ${namesOf(lost)}. Upgraded members keep their version.`,
+        ...data,
+      ]
+    : data;
   return {
     stages: backStages(back, lost, end(since)),
-    summarize: async () => ({ ...(await summarize(host, settings, back.here)), notes: data }),
-    notes: [`${reverts} Your other objects stay as they are now.`, ...bundled, ...data],
+    summarize: async () => ({ ...(await summarize(host, settings, back.here)), notes: left }),
+    notes: [`${reverts} Your other objects stay as they are now.`, ...bundled, ...left],
   };
 }
 
