@@ -89,7 +89,12 @@ export function upgradeStages(upgrade: Upgrade, lost: readonly Master[]): readon
       steps:
         lost.length > 0
           ? [uncordon(upgrade)]
-          : sequence(kubeletSteps(upgrade, here, upgrade.masters), ...nodeSteps(upgrade)),
+          : sequence(
+              // Only the others: an interrupted run may have left this host's etcd stopped. Of two, neither is healthy alone.
+              settings.others.length < 2 ? [] : awaitMasters(settings.others, here),
+              kubeletSteps(upgrade, here, upgrade.masters),
+              ...nodeSteps(upgrade),
+            ),
     },
     verify,
   );
