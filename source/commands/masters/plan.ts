@@ -148,10 +148,14 @@ export function removalOf(
     readd,
     record,
     order: { masters, voters: before },
-    // Without its kubelet, no Job runs there. Its etcd exits by itself once it is removed.
-    alive: masters.filter(one => isHealthy(one) && examined.heard.includes(one.hostname)),
+    alive: masters.filter(one => isHealthy(one) && !lacksKubelet(one, examined)),
     notes: [toleranceText(examined, { voters, healthy }), ...evenNote(voters)],
   };
+}
+
+/** Whether the API says that a master's kubelet is silent. No Job runs there then; its etcd exits by itself once it is removed. */
+export function lacksKubelet({ hostname }: Master, { heard }: Examined): boolean {
+  return heard.length > 0 && !heard.includes(hostname);
 }
 
 /** What the operator must do about the removed masters: those that are `alive`, and the others. Pure. */

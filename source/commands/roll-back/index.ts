@@ -23,7 +23,7 @@ import { noRotation } from '../install/checks/rotation';
 import { isFresh } from '../install/steps/etcd-snapshot';
 import { endLease, takeLease } from '../install/steps/lease';
 import { ownEtcd } from '../install/steps/own-etcd';
-import { removalOf, type Planned } from '../masters/plan';
+import { lacksKubelet, removalOf, type Planned } from '../masters/plan';
 import { leaveEtcd } from '../masters/steps/leave';
 import { survey } from '../readd/diagnosis/survey';
 import { readdOut } from '../readd/steps/remove-member';
@@ -231,6 +231,13 @@ async function planShrink(
   const names = others.map(({ hostname }) => hostname);
   const removal = removalOf(record, names, examined);
   if ('refusal' in removal) return removal;
+  const healthy = examined.members.flatMap(one => (one.healthy ? one.name : []));
+  const stuck = others.find(one => healthy.includes(one.hostname) && lacksKubelet(one, examined));
+  if (stuck !== undefined) {
+    const message = `The kubelet on ${stuck.hostname} does not report, so it would not stop the apiserver there.`;
+    const hint = 'Start that kubelet, or switch the host off. Then run this again.';
+    return { refusal: { code: 'recovery-refused', message, hint } };
+  }
   // A master that is off gets its instruction from the restored cluster.
   const leaving = removal.order.masters.flatMap(master => [
     leaveEtcd(removal, master),

@@ -173,7 +173,7 @@ export async function backWork(
   const keepsEtcd = lost.length > 0 && before.images.etcd !== settings.images.etcd;
   const left = keepsEtcd
     ? [
-        `etcd is not reverted, because no member may stop without ${namesOf(lost)}. Upgraded members keep their version.`,
+        `If etcd was upgraded on some masters, it is not reverted there: no member may stop while the state of ${namesOf(lost)} is not known.`,
         ...data,
       ]
     : data;

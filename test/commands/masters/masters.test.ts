@@ -126,18 +126,27 @@ describe('masters of a running cluster', () => {
   it.each([
     ['True', true],
     ['Unknown', false],
-  ])('are told to stop etcd only if their kubelet reports: Ready is %s', async (status, told) => {
-    const items = ['master1', 'master2', 'master3'].map((name, at) => ({
-      metadata: { name },
-      status: {
-        addresses: [{ type: 'InternalIP', address: `10.0.0.${at + 1}` }],
-        conditions: [{ type: 'Ready', status: at === 2 ? status : 'True' }],
-      },
-    }));
-    const answer = { status: 200, headers: {}, roundTripMs: 1, body: JSON.stringify({ items }) };
-    const steps = await stepsOf(three().respond(/\/api\/v1\/nodes$/, answer), removeRecipe, 'master3');
-    expect(steps.some(({ id }) => id === 'readd-out-master3')).toBe(told);
-  });
+    [undefined, true],
+  ])(
+    'are told to stop etcd unless their kubelet is known to be silent: Ready is %s',
+    async (status, told) => {
+      const items = ['master1', 'master2', 'master3'].map((name, at) => ({
+        metadata: { name },
+        status: {
+          addresses: [{ type: 'InternalIP', address: `10.0.0.${at + 1}` }],
+          conditions: [{ type: 'Ready', status: at === 2 ? status : 'True' }],
+        },
+      }));
+      const answer = {
+        status: status === undefined ? 429 : 200,
+        headers: {},
+        roundTripMs: 1,
+        body: JSON.stringify({ items }),
+      };
+      const steps = await stepsOf(three().respond(/\/api\/v1\/nodes$/, answer), removeRecipe, 'master3');
+      expect(steps.some(({ id }) => id === 'readd-out-master3')).toBe(told);
+    },
+  );
 
   it('are not removed while the list of etcd members cannot be read', async () => {
     const host = three().respond(/:2380\//, { error: 'no answer in 3 s' });
