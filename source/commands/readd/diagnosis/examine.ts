@@ -36,10 +36,12 @@ export async function examine(
   if (fault !== undefined && fault.code !== 'etcd-data-missing') return misled(diagnosis, fault);
   if (diagnosis.verdict !== 'quorum-lost' && unfinished === undefined) return diagnosis;
   // A restore would stop a cluster that may be healthy.
-  const hasData = unfinished === undefined && fault === undefined;
-  const blind = hasData ? await etcdCertificateFault(host, new Date()) : undefined;
-  const cause = (unfinished === undefined ? await cutOff(host, record) : undefined) ?? blind;
-  if (cause !== undefined) return misled(diagnosis, cause);
+  if (unfinished === undefined) {
+    // Without data here, the restore replaces such certificates itself.
+    const certificate = fault === undefined ? await etcdCertificateFault(host, new Date()) : undefined;
+    const cause = (await networkFault(host, record)) ?? certificate;
+    if (cause !== undefined) return misled(diagnosis, cause);
+  }
   const mayGiveUp = unfinished !== undefined && (await progressOf(host, unfinished)) !== 'replaced';
   if (unfinished?.rollsBack !== undefined) return rollingBack(diagnosis, unfinished, mayGiveUp);
   const there = mayGiveUp ? await findLivePeers(host, record) : undefined;
@@ -73,7 +75,7 @@ export async function examine(
 type Cause = Pick<FailureReport, 'message' | 'hint'>;
 
 /** Why this host reaches no etcd, whether the members run or not. */
-async function cutOff(
+async function networkFault(
   host: HostReader,
   { here: { address }, masters }: ClusterRecord,
 ): Promise<Cause | undefined> {

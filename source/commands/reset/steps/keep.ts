@@ -3,6 +3,7 @@ import { askMember } from '../../../cluster/etcd-answers';
 import { isMemberData, memberMounts } from '../../../cluster/etcd-data';
 import type { Membership } from '../../../cluster/membership';
 import { remove, run, write, type Change, type PlannedChanges } from '../../../engine/change';
+import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
 import { present } from '../../../hosts/ask';
 import { flushPaths } from '../../../hosts/flush';
@@ -16,6 +17,11 @@ function snapshotOf({ path }: Keeping): Readonly<Record<'data' | 'status' | 'ori
   return { data: `${path}/etcd.db`, status: `${path}/etcd.json`, origin: `${path}/etcd.from` };
 }
 
+async function hasSnapshot(host: HostReader, keeping: Keeping): Promise<boolean> {
+  const { data, status } = snapshotOf(keeping);
+  return (await present(host, [data, status])).length === 2;
+}
+
 /** Saves and verifies a snapshot of etcd. If no member can provide one, the data directory is kept instead. */
 export function keepEtcd(keeping: Keeping, { own, others, access, strange }: Membership): Step {
   const { data, status, origin } = snapshotOf(keeping);
@@ -23,7 +29,7 @@ export function keepEtcd(keeping: Keeping, { own, others, access, strange }: Mem
     id: 'keep-etcd',
     title: 'Save a snapshot of etcd',
     probe: async host => {
-      const saved = (await host.stat(data)) !== undefined && (await host.stat(status)) !== undefined;
+      const saved = await hasSnapshot(host, keeping);
       const marked = (await host.stat(origin)) !== undefined;
       for (const one of saved ? [] : [own, ...(strange ? [] : others)]) {
         const { healthy, learner } = await askMember(host, one, access);
@@ -125,13 +131,13 @@ interface Observed {
 
 /** Deletes etcd's data if a snapshot of it is kept; otherwise moves it to the kept data, like everything else in the directory. */
 export function etcdData(keeping: Keeping, directory: string): Step {
-  const { data, status, origin } = snapshotOf(keeping);
+  const { origin } = snapshotOf(keeping);
   return step({
     id: 'etcd-data',
     title: keeping.keeps ? "Move etcd's data aside" : "Remove etcd's data",
     probe: async host => ({
       names: ((await host.list(directory)) ?? []).filter(isMemberData),
-      saved: (await present(host, [data, status])).length === 2 && (await host.stat(origin)) === undefined,
+      saved: (await hasSnapshot(host, keeping)) && (await host.stat(origin)) === undefined,
       kept: (await host.list(`${keeping.path}/etcd`)) ?? [],
       mounts: await memberMounts(host, directory),
     }),
