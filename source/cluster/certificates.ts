@@ -155,7 +155,7 @@ function isKey(content: Buffer): boolean {
 }
 
 /** Whether a certificate and its key exist, can be read, and belong together. */
-export async function isWhole(host: HostReader, { certPath, keyPath }: Pair): Promise<boolean> {
+export async function isKeyPair(host: HostReader, { certPath, keyPath }: Pair): Promise<boolean> {
   const certificate = parseCertificate(await readText(host, certPath));
   return certificate !== undefined && keyFor(certificate, await readText(host, keyPath)) !== undefined;
 }
@@ -174,10 +174,10 @@ export async function etcdCertificateFault(host: HostReader, now: Date): Promise
   if (!found.some(({ place }) => place.path === ETCD_CA.certPath))
     return fault(`${ETCD_CA.certPath} is missing or damaged`, 'Copy it from another master or a backup.');
   for (const place of CERTIFICATE_PLACES.filter(({ path, ca }) => ca && path.startsWith(ETCD_PKI))) {
-    if (!(await isWhole(host, pairOf(place.path))))
+    if (!(await isKeyPair(host, pairOf(place.path))))
       return fault(
         `${place.path} or its key is missing or damaged`,
-        `${(await isWhole(host, ETCD_CA)) ? '' : COPY_KEY}Run \`${RENEW}\`. ${FILES_FIRST}`,
+        `${(await isKeyPair(host, ETCD_CA)) ? '' : COPY_KEY}Run \`${RENEW}\`. ${FILES_FIRST}`,
       );
     const { status = 'valid' } = found.find(one => one.place === place) ?? {};
     if (isInvalid({ status }))

@@ -22,7 +22,7 @@ import { healthProblemOf } from '../upgrade/check';
 import { readPods } from '../upgrade/steps/drain';
 import { migrationStages } from './index';
 import { nodeSettings, readMigration, type Migration } from './migration';
-import { imagesOf, missingProxies } from './steps/prepare';
+import { podImages, missingProxies } from './steps/prepare';
 
 /** Moves the node on this host to another container runtime, by the cluster's record or the node's own files. */
 export const migrateRecipe: Recipe = {
@@ -143,7 +143,7 @@ export function clients(settings: Settings): Check {
 export function otherRegistries(settings: Settings): Check {
   return check('other-registries', 'Other registries', async host => {
     const pods = await podsHere(host, settings);
-    const used = pods.flatMap(imagesOf);
+    const used = pods.flatMap(podImages);
     // The first part of a name is a registry if it has a dot or a port; a pod may omit the tag, or name a digest.
     const names = new Set(used.flatMap(image => /^([^/]*[.:][^/]*)\//.exec(image)?.[1] ?? []));
     names.delete(registryHost(settings.registry));

@@ -1,5 +1,5 @@
 import { desiredStep, type Desired } from '../../../changes/desired';
-import { isWhole } from '../../../cluster/certificates';
+import { isKeyPair } from '../../../cluster/certificates';
 import type { ClusterRecord } from '../../../cluster/record';
 import type { CertificateSpec } from '../../../engine/change';
 import type { HostReader } from '../../../engine/host';
@@ -41,8 +41,8 @@ export async function lostCertificates(
   host: HostReader,
   { settings, here }: Pick<ClusterRecord, 'settings' | 'here'>,
 ) {
-  const all = (await isWhole(host, ETCD_CA)) ? signedByEtcdCa(settings, here) : [];
-  const whole = await Promise.all(all.map(one => isWhole(host, one)));
+  const all = (await isKeyPair(host, ETCD_CA)) ? signedByEtcdCa(settings, here) : [];
+  const whole = await Promise.all(all.map(one => isKeyPair(host, one)));
   return all.filter((_, at) => whole[at] !== true);
 }
 

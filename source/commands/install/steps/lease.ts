@@ -81,13 +81,13 @@ export function takeLease(leased: Leased, command: RunName, clock: Clock = syste
         return {
           lease: answer.kind === 'found' ? (answer.body as Lease) : undefined,
           // The API cannot answer before certificates are renewed, so nobody can hold anything.
-          expired: found.some(isInvalid) || lost.length > 0,
+          needsRenewal: found.some(isInvalid) || lost.length > 0,
           now,
         };
       },
-      plan: ({ lease, expired, now }) => {
+      plan: ({ lease, needsRenewal, now }) => {
         const isOwn = lease !== undefined && holderOf(lease) === here.hostname;
-        if (expired || (isOwn && lease.metadata.annotations?.[COMMAND] === command)) return [];
+        if (needsRenewal || (isOwn && lease.metadata.annotations?.[COMMAND] === command)) return [];
         return [
           until(
             {

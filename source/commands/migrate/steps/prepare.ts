@@ -20,7 +20,7 @@ export function systemImages({ settings, hostname, access }: Migration): Step {
     { id: 'migrate-images', title: `Pull the images of ${hostname}'s system pods with ${runtime.name}` },
     async host => {
       const pods = await readPods(host, access, hostname);
-      const images = pods.filter(isSystem).flatMap(imagesOf);
+      const images = pods.filter(isSystem).flatMap(podImages);
       return [...new Set([...neededImages(settings), ...(await inManifests(host)), ...images])];
     },
   );
@@ -33,7 +33,7 @@ export function isSystem({ metadata: { ownerReferences = [] } }: Pod): boolean {
   return ownerReferences.some(({ kind, name }) => kind === 'Node' || DAEMONS.includes(name));
 }
 
-export function imagesOf({ spec }: Pod): readonly string[] {
+export function podImages({ spec }: Pod): readonly string[] {
   return [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])].map(({ image }) => image);
 }
 
