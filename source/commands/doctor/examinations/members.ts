@@ -1,4 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
+import { etcdCertificateFault } from '../../../cluster/certificates';
+import type { FailureReport } from '../../../engine/failure';
 import type { HostReader } from '../../../engine/host';
 import { flattened, type Nested } from '../../../engine/nested';
 import { ETCD_CLUSTER_MANIFEST } from '../../../hosts/paths';
@@ -15,15 +17,28 @@ import { examination, problem, well, type Found } from '../examination';
 const REPAIR =
   'Run `kube-el7-install readd-member` on this host. With --plan it only shows what it would do.';
 
+interface ReadMembers {
+  readonly examined: Examined;
+  readonly restoring: boolean;
+  /** Why no member can answer this host. */
+  readonly fault?: FailureReport | undefined;
+}
+
 /** etcd's members, quorum and alarms, with the same diagnosis as `readd-member`. */
 export const members = examination({
   id: 'members',
   title: 'etcd members',
-  read: async (host: HostReader, { record }) => {
+  read: async (host: HostReader, { record, now }): Promise<ReadMembers> => {
     const [examined, started] = await Promise.all([survey(host, record), unfinishedAttempt(host)]);
-    return { examined, restoring: started !== undefined };
+    const fault = examined.alive === 0 ? await etcdCertificateFault(host, now) : undefined;
+    return { examined, restoring: started !== undefined, fault };
   },
-  judge: ({ examined, restoring }) => [restoreFindings(restoring), memberFindings(examined)],
+  judge: ({ examined, restoring, fault }) => [
+    restoreFindings(restoring),
+    fault === undefined
+      ? memberFindings(examined)
+      : problem(codeOf(examined), fault.message, fault.hint ?? ''),
+  ],
 });
 
 function restoreFindings(restoring: boolean): Nested<Found> {

@@ -13,3 +13,12 @@ it('doctor does not call the API silent if only the list of nodes is too slow', 
   );
   expect(verdict).not.toBe('ok');
 }, 120_000);
+
+it('doctor advises no restore if a damaged key keeps it from reaching etcd', async () => {
+  const host = new DoctorHost(await certified({ age: 0 }));
+  host.put('/etc/kubernetes/pki/etcd/healthcheck-client.key', '\0');
+  host.respond(/:23(?:79|80|81)\//, { error: 'PEM routines:get_name:no start line' });
+  const found = (await examineCluster(host)).findings.find(({ examination }) => examination === 'members');
+  expect(found?.message).toMatch(/^This host cannot tell whether etcd works/);
+  expect(found?.fix).not.toContain('restore');
+}, 120_000);
