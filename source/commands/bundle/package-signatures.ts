@@ -38,11 +38,15 @@ export async function verifySignatures(
   }
 }
 
-/** rpm 4.11 prints "rsa sha1 (md5) pgp md5 OK", and 4.14 "digests signatures OK". Both also print OK for a package without a signature. */
+/**
+ * rpm 4.11 prints "rsa sha1 (md5) pgp md5 OK", without pgp if only the header is signed, and 4.14 "digests signatures OK".
+ * Both also print OK for a package without a signature.
+ */
 async function unverified(host: HostReader, paths: readonly string[], flags: readonly string[]) {
   const { stdout } = await ask(host, 'rpm', [...flags, '--checksig', ...paths], CHECK_MS);
   const verified = lines(stdout).flatMap(
-    line => /^(.*): (?:[a-z0-9()]+ )*(?:pgp|gpg|signatures) (?:[a-z0-9()]+ )*OK$/.exec(line)?.[1] ?? [],
+    line =>
+      /^(.*): (?:[a-z0-9()]+ )*(?:[rd]sa|pgp|gpg|signatures) (?:[a-z0-9()]+ )*OK$/.exec(line)?.[1] ?? [],
   );
   return paths.filter(path => !verified.includes(path));
 }

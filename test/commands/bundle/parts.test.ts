@@ -37,6 +37,7 @@ function verify(withOwnKeys: string, withImported: string, gpgcheck = '1') {
 
 it('a package is accepted if a host or repository key signed it, or if gpgcheck=0', async () => {
   await expect(verify('rsa sha1 (md5) pgp md5 OK', NO_KEY)).resolves.toBeUndefined();
+  await expect(verify('rsa sha1 md5 OK', NO_KEY)).resolves.toBeUndefined();
   await expect(verify(NO_KEY, 'digests signatures OK')).resolves.toBeUndefined();
   await expect(verify(NO_KEY, NO_KEY, '0')).resolves.toBeUndefined();
 });
