@@ -113,7 +113,11 @@ export interface Metadata {
   readonly annotations?: Readonly<Record<string, string>>;
   readonly creationTimestamp?: string;
   readonly deletionTimestamp?: string;
-  readonly ownerReferences?: readonly { readonly kind: string; readonly name: string }[];
+  readonly ownerReferences?: readonly {
+    readonly kind: string;
+    readonly name: string;
+    readonly controller?: boolean;
+  }[];
 }
 
 interface Container {
@@ -171,6 +175,7 @@ export interface Pod {
 
 export interface Taint {
   readonly key: string;
+  readonly value?: string;
   readonly effect: string;
 }
 

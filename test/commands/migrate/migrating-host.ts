@@ -230,7 +230,11 @@ export class MigratingHost extends El7 {
   #pod({ name, owner, kind }: Pod): object {
     const by = this.running.containerd.includes(name) ? 'containerd' : 'docker';
     return {
-      metadata: { name, namespace: 'kube-system', ownerReferences: [{ kind, name: owner }] },
+      metadata: {
+        name,
+        namespace: 'kube-system',
+        ownerReferences: [{ kind, name: owner, controller: true }],
+      },
       spec: {
         containers: [{ image: `${this.podRegistry}/${name}:1` }],
         volumes: [{ hostPath: { path: this.mounted } }],

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { drainWorker, isSetAside, uncordon } from '../../../source/commands/upgrade/steps/drain';
+import { drainWorker, isSetAside, leaves, uncordon } from '../../../source/commands/upgrade/steps/drain';
 import type { Upgrade } from '../../../source/commands/upgrade/upgrade';
 import type { Node } from '../../../source/kubernetes/api';
 import { FakeHost } from '../../support/fake-host';
@@ -7,7 +7,13 @@ import { MASTERS } from '../install/etcd-host';
 import { settingsWith } from '../install/prepare/el7';
 
 const [here] = MASTERS;
-const controlled = (kind: string) => ({ metadata: { name: kind, ownerReferences: [{ kind, name: 'x' }] } });
+const controlled = (kind: string, controller = true) => ({
+  metadata: { name: kind, ownerReferences: [{ kind, name: 'x', controller }] },
+});
+const tolerating = (toleration: object) => ({
+  ...controlled('ReplicaSet'),
+  spec: { containers: [], tolerations: [toleration] },
+});
 const alone = { metadata: { name: 'debug' } };
 
 /** Ready workers that all have these pods. `sent` collects the nodes that the API has answered with. */
@@ -16,7 +22,10 @@ async function cluster(names: readonly string[], pods: readonly object[], isBusy
   const status = { conditions: [{ type: 'Ready', status: 'True' }] };
   const node = (name: string) => ({
     metadata: { name },
-    spec: { unschedulable: name.startsWith('cordoned') },
+    spec: {
+      unschedulable: name.startsWith('cordoned'),
+      taints: name.startsWith('gpu') ? [{ key: 'gpu', effect: 'NoSchedule' }] : [],
+    },
     status,
   });
   // A busy apiserver refuses the first request, which must not count as a cluster without nodes.
@@ -52,9 +61,20 @@ it.each([
     0,
   ],
   ['leaves all where no other worker can take them', [controlled('ReplicaSet')], ['worker1'], 0],
+  ['leaves all where an owner is no controller', [controlled('Workflow', false)], ['worker1', 'worker2'], 0],
+  ['leaves all where the other worker has a taint', [controlled('ReplicaSet')], ['worker1', 'gpu1'], 0],
+  ['moves them to a worker with the same taint', [controlled('ReplicaSet')], ['gpu1', 'gpu2'], 2],
+  [
+    'ignores a static pod without an owner',
+    [{ metadata: { annotations: { 'kubernetes.io/config.mirror': 'x' } } }],
+    ['worker1', 'worker2'],
+    2,
+  ],
+  ['goes on while a pod is left', [controlled('ReplicaSet')], ['cordoned', 'worker2'], 1],
+  ['is done if a pod has come back despite the cordon', [tolerating({})], ['cordoned', 'worker2'], 0],
 ])('draining a worker before its kubelet is upgraded: %s', async (_, pods, nodes, changes) => {
   const { host, upgrade } = await cluster(nodes, pods, changes > 0);
-  const step = drainWorker(upgrade, { hostname: 'worker1', address: '10.0.0.9' });
+  const step = drainWorker(upgrade, { hostname: nodes[0] ?? '', address: '10.0.0.9' });
   expect(step.plan(await step.probe(host))).toHaveLength(changes);
 });
 
@@ -98,4 +118,14 @@ it.each([
     status: { conditions: [{ type: 'Ready', status }] },
   };
   expect(isSetAside(node)).toBe(expected);
+});
+
+it.each([
+  [{}, false],
+  [{ effect: 'NoSchedule' }, false],
+  [{ key: 'node.kubernetes.io/unschedulable' }, false],
+  [{ effect: 'NoExecute' }, true],
+  [{ key: 'node-role.kubernetes.io/master', effect: 'NoSchedule' }, true],
+])('a pod leaves only if it cannot come back to the cordoned node: with %j, %s', (toleration, expected) => {
+  expect(leaves(tolerating(toleration))).toBe(expected);
 });

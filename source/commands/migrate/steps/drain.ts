@@ -4,24 +4,15 @@ import { step, type Step } from '../../../engine/step';
 import { KUBECTL_TIMEOUT_MS, listCondition, WHILE_UNANSWERED, type Pod } from '../../../kubernetes/api';
 import { askNode, MIGRATES } from '../../../kubernetes/master-node';
 import { ownKubectl } from '../../install/steps/join-other';
-import { hasController, hasOtherWorker, isMovable, readPods } from '../../upgrade/steps/drain';
+import { hasOtherWorker, leaves, readPods } from '../../upgrade/steps/drain';
 import type { Migration } from '../migration';
 
 /** A PodDisruptionBudget may refuse an eviction for ever. */
 const PATIENCE_MS = 10 * 60_000;
 
-/** Like `kubectl drain`, except for pods without a controller, and those that could come back despite the cordon: they are started again here. */
-export function leaves(pod: Pod): boolean {
-  const ignoresCordon = pod.spec?.tolerations?.some(
-    ({ key = '', effect = 'NoSchedule' }) =>
-      ['', 'node.kubernetes.io/unschedulable'].includes(key) && effect === 'NoSchedule',
-  );
-  return isMovable(pod) && hasController(pod) && ignoresCordon !== true;
-}
-
 /**
  * Moves the pods of the node on this host to workers, if there is another one.
- * The node does that itself, because a worker has no other identity.
+ * The node does that itself, because a worker has no other identity. Pods that cannot leave are started again here.
  */
 export function drain({ hostname, access, settings }: Migration): Step {
   return step({
@@ -29,9 +20,9 @@ export function drain({ hostname, access, settings }: Migration): Step {
     title: `Move the pods of ${hostname} to other nodes`,
     probe: async host => {
       const api = requiringApi(host);
-      const [own, elsewhere, pods] = await Promise.all([
-        askNode(api, access, hostname),
-        hasOtherWorker(api, access, hostname, settings),
+      const own = await askNode(api, access, hostname);
+      const [elsewhere, pods] = await Promise.all([
+        hasOtherWorker(api, access, own, settings),
         readPods(api, access, hostname),
       ]);
       return {

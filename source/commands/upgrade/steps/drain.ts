@@ -44,13 +44,13 @@ export function drainWorker({ here, settings }: Upgrade, { hostname }: Master): 
       const upgraded = own?.status.nodeInfo?.kubeletVersion === `v${settings.kubeVersion}`;
       const cordoned = own?.spec?.unschedulable === true;
       const [elsewhere, pods] = await Promise.all([
-        hasOtherWorker(api, apiAccess(here), hostname, settings),
+        hasOtherWorker(api, apiAccess(here), own, settings),
         // After a drain, the cache may still have its pods.
         readPods(api, apiAccess(here), hostname, { cached: !cordoned }),
       ]);
       const left = pods.filter(isMovable);
-      const moves = elsewhere && left.every(hasController) && !(cordoned && left.length === 0);
-      return { due: own !== undefined && !upgraded && moves, cordoned };
+      const moves = elsewhere && left.every(hasController) && (!cordoned || left.some(leaves));
+      return { due: !upgraded && moves, cordoned };
     },
     plan: ({ due, cordoned }) =>
       due
@@ -86,12 +86,13 @@ export async function readPods(
 export async function hasOtherWorker(
   host: HostReader,
   access: ApiAccess,
-  hostname: string,
+  own: Node | undefined,
   { facts }: Settings,
 ): Promise<boolean> {
+  if (own === undefined) return false;
   const isIn = async (path: string): Promise<boolean> => {
     const nodes = (items(await askApi(host, access, path, LONG_LIST)) ?? []) as readonly Node[];
-    return nodes.some(one => one.metadata.name !== hostname && isOpen(one, roleLabels(facts)));
+    return nodes.some(one => isOpen(one, own, roleLabels(facts)));
   };
   return (await isIn('/api/v1/nodes?limit=20')) || isIn('/api/v1/nodes');
 }
@@ -124,21 +125,37 @@ export function isSetAside(node: Node): boolean {
   );
 }
 
-/** A worker that takes pods. */
-function isOpen(node: Node, masterLabels: readonly string[]): boolean {
+/** Whether `node` is another worker that takes pods. The pods of `own` are known to tolerate only the taints of `own`. */
+function isOpen(node: Node, own: Node, masterLabels: readonly string[]): boolean {
   const isMaster = masterLabels.some(label => node.metadata.labels?.[label] !== undefined);
-  return !isMaster && isReady(node) && node.spec?.unschedulable !== true;
+  const repels = node.spec?.taints?.some(
+    ({ key, value, effect }) =>
+      effect !== 'PreferNoSchedule' && !own.spec?.taints?.some(one => one.key === key && one.value === value),
+  );
+  const isOther = node.metadata.name !== own.metadata.name;
+  return isOther && !isMaster && isReady(node) && node.spec?.unschedulable !== true && repels !== true;
 }
 
 /** Pods of DaemonSets and static pods stay. */
-export function isMovable({ metadata, status }: Pod): boolean {
+function isMovable({ metadata, status }: Pod): boolean {
   const stays =
-    metadata.ownerReferences?.some(({ kind }) => kind === 'DaemonSet' || kind === 'Node') === true;
+    metadata.ownerReferences?.some(({ kind }) => kind === 'DaemonSet' || kind === 'Node') === true ||
+    metadata.annotations?.['kubernetes.io/config.mirror'] !== undefined;
   return !stays && !['Succeeded', 'Failed'].includes(status?.phase ?? '');
 }
 
-export function hasController({ metadata }: Pod): boolean {
-  return metadata.ownerReferences !== undefined;
+/** Another owner is not enough for `kubectl drain` (kubectl/pkg/drain/filters.go, unreplicatedFilter). */
+function hasController({ metadata }: Pod): boolean {
+  return metadata.ownerReferences?.some(({ controller }) => controller === true) === true;
+}
+
+/** Whether an evicted pod is replaced on another node. One that tolerates the cordon could come back. */
+export function leaves(pod: Pod): boolean {
+  const ignoresCordon = pod.spec?.tolerations?.some(
+    ({ key = '', effect = 'NoSchedule' }) =>
+      ['', 'node.kubernetes.io/unschedulable'].includes(key) && effect === 'NoSchedule',
+  );
+  return isMovable(pod) && hasController(pod) && ignoresCordon !== true;
 }
 
 function run(title: string, ...args: readonly string[]): Change {
