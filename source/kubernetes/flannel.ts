@@ -12,15 +12,16 @@ const NAME = 'flannel';
 const CONFIG = 'kube-flannel-cfg';
 const NETWORK = 'net-conf.json';
 const NAMESPACES = ['kube-system', 'kube-flannel'] as const;
-const POLICY = 'psp.flannel.unprivileged';
+/** The name of flannel's PodSecurityPolicy. */
+export const FLANNEL_POLICY = 'psp.flannel.unprivileged';
 const LABELS = { app: NAME, tier: 'node' };
 
 /** flannel's objects, like in its Documentation/kube-flannel.yml; the differences between versions come from the facts. */
 export function flannelObjects(settings: Settings, master: Master): readonly KubeObject[] {
-  const { namespace, podSecurityPolicy } = settings.facts.flannel;
+  const { namespace, podSecurityPolicy, cniPluginImage } = settings.facts.flannel;
   return [
     ...(namespace === 'kube-system' ? [] : [namespaceObject(namespace)]),
-    ...(podSecurityPolicy ? [policyObject()] : []),
+    ...(podSecurityPolicy ? [policyObject(cniPluginImage)] : []),
     roleObject(podSecurityPolicy),
     bindingObject(namespace),
     { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: NAME, namespace } },
@@ -95,23 +96,25 @@ function namespaceObject(name: string): KubeObject {
   return { apiVersion: 'v1', kind: 'Namespace', metadata: { name, labels } };
 }
 
-function policyObject(): KubeObject {
+/** It has no AppArmor profile, unlike flannel's own: EL7's kubelet would block the pod (rancher/rke2#483). */
+function policyObject(cniPluginImage: boolean): KubeObject {
+  const paths = ['/etc/cni/net.d', '/etc/kube-flannel', '/run/flannel'];
   const profiles = {
     'seccomp.security.alpha.kubernetes.io/allowedProfileNames': 'docker/default',
     'seccomp.security.alpha.kubernetes.io/defaultProfileName': 'docker/default',
-    'apparmor.security.beta.kubernetes.io/allowedProfileNames': 'runtime/default',
-    'apparmor.security.beta.kubernetes.io/defaultProfileName': 'runtime/default',
   };
   return {
     apiVersion: 'policy/v1beta1',
     kind: 'PodSecurityPolicy',
-    metadata: { name: POLICY, annotations: profiles },
+    metadata: { name: FLANNEL_POLICY, annotations: profiles },
     spec: {
       privileged: false,
       volumes: ['configMap', 'secret', 'emptyDir', 'hostPath'],
-      allowedHostPaths: ['/etc/cni/net.d', '/etc/kube-flannel', '/run/flannel'].map(pathPrefix => ({
-        pathPrefix,
-      })),
+      allowedHostPaths: [...paths, ...(cniPluginImage ? ['/opt/cni/bin', XTABLES_LOCK] : [])].map(
+        pathPrefix => ({
+          pathPrefix,
+        }),
+      ),
       readOnlyRootFilesystem: false,
       runAsUser: { rule: 'RunAsAny' },
       supplementalGroups: { rule: 'RunAsAny' },
@@ -140,7 +143,7 @@ function roleObject(podSecurityPolicy: boolean): KubeObject {
               apiGroups: ['policy'],
               resources: ['podsecuritypolicies'],
               verbs: ['use'],
-              resourceNames: [POLICY],
+              resourceNames: [FLANNEL_POLICY],
             },
           ]
         : []),
@@ -203,7 +206,7 @@ function daemonObject(settings: Settings, master: Master): KubeObject {
           hostNetwork: true,
           ...nodeCritical(settings.facts),
           // Tolerates every taint, including those of masters and of nodes that are not Ready because they have no network.
-          tolerations: [{ operator: 'Exists', effect: 'NoSchedule' }],
+          tolerations: [{ operator: 'Exists' }],
           serviceAccountName: NAME,
           initContainers: [
             ...(cniPluginImage ? [cniProgram(settings.images['flannel-cni-plugin'])] : []),

@@ -213,7 +213,7 @@ export const CHANGES: readonly (readonly [version: string, changed: Changed])[] 
       tags: { etcd: '3.5.6-0', pause: '3.5', coredns: 'v1.8.4', flannel: 'v0.22.3' },
       // From 1.22.14, 1.23.11 and 1.24.5 on, the kubelet's package requires kubernetes-cni 1.1.1, which has no program flannel
       // (kubernetes/release e35146e8, packages/rpm/kubelet.spec).
-      flannel: { podSecurityPolicy: false, namespace: 'kube-flannel', cniPluginImage: true },
+      flannel: { namespace: 'kube-flannel', cniPluginImage: true },
       kubeadmApi: 'kubeadm.k8s.io/v1beta3',
       clusterStatus: false,
     },
@@ -235,6 +235,7 @@ export const CHANGES: readonly (readonly [version: string, changed: Changed])[] 
     {
       supportEnded: '2023-10',
       tags: { pause: '3.8', coredns: 'v1.9.3' },
+      flannel: { podSecurityPolicy: false },
       masterTaints: [CONTROL_PLANE],
       // kube-proxy's image is distroless (kubernetes#111060).
       scriptImage: 'flannel',

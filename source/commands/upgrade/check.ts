@@ -13,6 +13,8 @@ import { runtimeHere } from '../../inputs/container-runtime';
 import { namesOf, type Master } from '../../inputs/master';
 import type { Settings } from '../../inputs/settings';
 import { apiRequest, askApi, items, type ApiAccess } from '../../kubernetes/api';
+import { FLANNEL_POLICY } from '../../kubernetes/flannel';
+import type { KubeObject } from '../../kubernetes/objects';
 import { kubeletVersionOf, askNodes, isReporting, nodeReady, refusalOf } from '../../kubernetes/master-node';
 import { imagesMissing } from '../../registry/presence';
 import { RUNTIMES } from '../../runtime';
@@ -152,7 +154,7 @@ const UNCOUNTED = {
   versions: 'apps/v1beta1, apps/v1beta2, and extensions/v1beta1 except for Ingress',
 } as const;
 
-/** kube-controller-manager itself watches these in a version that is removed (kubernetes#106668), so they count only if there are objects. */
+/** kube-controller-manager itself watches these in a version that is removed (kubernetes#106668), so they count only if the site has objects. */
 const WATCHED = {
   podsecuritypolicies: '/apis/policy/v1beta1/podsecuritypolicies',
   ingresses: '/apis/networking.k8s.io/v1/ingresses?limit=1',
@@ -186,9 +188,10 @@ export function removedApis({ facts, kubeVersion }: Settings): Check {
       );
     const used = pages.flatMap(page => [...page.matchAll(DEPRECATED)]);
     const unused = await Promise.all(
-      Object.entries(WATCHED).map(async ([resource, path]) =>
-        items(await askApi(host, apiAccess(here), path))?.length === 0 ? resource : undefined,
-      ),
+      Object.entries(WATCHED).map(async ([resource, path]) => {
+        const found = items(await askApi(host, apiAccess(here), path)) as readonly KubeObject[] | undefined;
+        return found?.every(({ metadata }) => metadata.name === FLANNEL_POLICY) ? resource : undefined;
+      }),
     );
     const removed = used.flatMap(([, labels = '']) => {
       const label = (name: string): string => new RegExp(`(?:^|,)${name}="([^"]*)"`).exec(labels)?.[1] ?? '';

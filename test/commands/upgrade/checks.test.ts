@@ -167,6 +167,7 @@ describe('API versions that are gone in the new version', () => {
       return (await removedApis(settingsAt(installed.settings, '1.25.16')).run(host))[0]?.level;
     };
     expect(await levelWith('{"items":[]}')).toBe('ok');
+    expect(await levelWith('{"items":[{"metadata":{"name":"psp.flannel.unprivileged"}}]}')).toBe('ok');
     expect(await levelWith('{"items":[{"metadata":{"name":"restricted"}}]}')).toBe('warning');
   });
 
