@@ -21,6 +21,8 @@ export interface ApplyContext {
   readonly mayChange: (step: Step) => Promise<void>;
   /** Called as soon as the step has failed, before its cause is determined. */
   readonly onFailure: () => void;
+  /** Adds the causes that any wait may have to the step's own diagnosis, if a wait has timed out. */
+  readonly explainTimeout?: (failure: FailureReport) => Promise<FailureReport>;
 }
 
 export type StepOutcome =
@@ -55,7 +57,7 @@ export async function applyStep(step: Step, context: ApplyContext): Promise<Step
   } catch (error) {
     if (error instanceof Stopped) return { kind: 'stopped' };
     context.onFailure();
-    const cause = placed(step, await diagnosed(step, reader, reportOf(error)));
+    const cause = placed(step, await diagnosed(step, reader, reportOf(error), context));
     const { made, left } = await rollBack(step, reader, context, note, own);
     const report = left.length === 0 ? cause : { ...cause, seen: [...(cause.seen ?? []), ...left] };
     stream.emit({
@@ -240,10 +242,16 @@ const EXPLAINED = [
   'master-silent',
 ];
 
-async function diagnosed(step: Step, host: HostReader, report: FailureReport): Promise<FailureReport> {
+async function diagnosed(
+  step: Step,
+  host: HostReader,
+  report: FailureReport,
+  { explainTimeout }: ApplyContext,
+): Promise<FailureReport> {
   if (EXPLAINED.includes(report.code)) return report;
   try {
-    return (await step.diagnose?.(host, report)) ?? report;
+    const own = (await step.diagnose?.(host, report)) ?? report;
+    return own.code === 'timed-out' && explainTimeout ? await explainTimeout(own).catch(() => own) : own;
   } catch {
     return report;
   }

@@ -82,6 +82,19 @@ describe('a failure', () => {
     ]);
   });
 
+  it.each([
+    ['timed-out', 'why, and more'],
+    ['image-missing', 'why'],
+  ] as const)("gets the run's explanation only for a timeout: %s", async (code, message) => {
+    const fixture = new RunFixture();
+    fixture.host.answer('init', { code: 1 });
+    const diagnose = () => Promise.resolve({ code, message: 'why' });
+    await fixture.run([stage({ ...markedStep('init', [command('init')]), diagnose })], {
+      explainTimeout: failure => Promise.resolve({ ...failure, message: `${failure.message}, and more` }),
+    });
+    expect(fixture.of('step-failed')[0]?.failure.message).toBe(message);
+  });
+
   it("is replaced by the step's diagnosis, and is kept if the diagnosis throws", async () => {
     for (const diagnosed of [true, false]) {
       const fixture = new RunFixture();

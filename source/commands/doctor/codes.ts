@@ -22,6 +22,7 @@ export const CODES = {
   'node-not-ready': 'fatal',
   'pod-crashing': 'fatal',
   'pod-waiting': 'fatal',
+  'pod-refused': 'fatal',
   'vip-fault': 'fatal',
   'etcd-quota': 'warning',
   'etcd-behind': 'warning',

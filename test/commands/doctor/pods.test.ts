@@ -21,6 +21,7 @@ describe('system pods', () => {
     pods.judge({
       now: NOW,
       ready: [],
+      refused: [],
       pods: [
         {
           metadata: { name },
@@ -64,6 +65,6 @@ describe('system pods', () => {
       spec: { nodeName: 'master2', containers: [] },
       status,
     };
-    expect(codes(pods.judge({ now: NOW, ready, pods: [pod] }))).toEqual([code]);
+    expect(codes(pods.judge({ now: NOW, ready, refused: [], pods: [pod] }))).toEqual([code]);
   });
 });

@@ -7,6 +7,7 @@ import { isTrue, type Node, type Pod } from '../../../kubernetes/api';
 import { dnsHosts, hasRoom, readPlacement } from '../../../kubernetes/coredns';
 import { missingObjects, type Lost } from '../../../kubernetes/lost-objects';
 import { isReady, MIGRATES, readyCondition } from '../../../kubernetes/master-node';
+import { ADMIT, refusedPods } from '../../../kubernetes/refused-pods';
 import { neededImages } from '../../../registry/needed';
 import { imagesMissing } from '../../../registry/presence';
 import { runtime } from '../../../runtime';
@@ -71,11 +72,11 @@ const OURS =
 /** A container that ran longer than this probably did not crash; its host may have been restarted. */
 const SHORT_MS = 60 * 60_000;
 
-/** The cluster's own pods that restart repeatedly, or do not start. */
+/** The cluster's own pods that restart repeatedly, do not start, or are not admitted. */
 export const pods = examination({
   id: 'pods',
   title: 'System pods',
-  read: async (_, { now, pods: asked, nodes: askedNodes }) => {
+  read: async (host, { now, record, pods: asked, nodes: askedNodes }) => {
     const [all, nodes] = await Promise.all([asked, askedNodes]);
     if (nodes === undefined) return undefined;
     // The pods of a node that has just returned are still starting.
@@ -84,12 +85,18 @@ export const pods = examination({
         isReady(node) &&
         !(now.getTime() - Date.parse(readyCondition(node)?.lastTransitionTime ?? '') < START_MS),
     );
-    return all && { now, pods: all, ready: settled.map(({ metadata }) => metadata.name) };
+    const refused = await refusedPods(host, apiAccess(record.here));
+    return all && { now, refused, pods: all, ready: settled.map(({ metadata }) => metadata.name) };
   },
-  judge: ({ now, pods: all, ready }) => {
+  judge: ({ now, refused, pods: all, ready }) => {
     const own = all.filter(({ metadata }) => OURS.test(metadata.name));
     return orWell(
-      own.map(pod => [restarts(pod, now), ready.includes(pod.spec?.nodeName ?? '') ? stuck(pod, now) : []]),
+      [
+        own.map(pod => [restarts(pod, now), ready.includes(pod.spec?.nodeName ?? '') ? stuck(pod, now) : []]),
+        refused.map(({ workload, reason }) =>
+          problem('pod-refused', `The cluster refuses to create the pods of ${workload}: ${reason}.`, ADMIT),
+        ),
+      ],
       `none of ${own.length} restarts repeatedly`,
     );
   },

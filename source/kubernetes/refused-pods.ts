@@ -1,0 +1,78 @@
+import type { FailureReport } from '../engine/failure';
+import type { HostReader } from '../engine/host';
+import { askApi, items, type ApiAccess, type Pod } from './api';
+
+/** A workload of the cluster's own whose pods the apiserver does not admit. */
+export interface Refusal {
+  /** "the DaemonSet kube-proxy" */
+  readonly workload: string;
+  /** The apiserver's answer to the controller. */
+  readonly reason: string;
+}
+
+interface Event {
+  readonly involvedObject: {
+    readonly kind: string;
+    readonly namespace: string;
+    readonly name: string;
+    readonly uid: string;
+  };
+  readonly message?: string;
+  readonly lastTimestamp?: string | null;
+}
+
+const OURS = /^(?:kube-(?:proxy$|flannel-ds$|el7-install-)|(?:coredns|tiller-deploy)-[a-z0-9]+$)/;
+
+/** What to do about a refusal. */
+export const ADMIT =
+  'Exempt that namespace from the webhook, quota or policy that refuses the pods. They need the host network, host paths and root.';
+
+/** The workloads that still exist, and that have got no pod since their controller's last refused request. None without an answer. */
+export async function refusedPods(host: HostReader, access: ApiAccess): Promise<readonly Refusal[]> {
+  const list = async (path: string) => items(await askApi(host, access, path)) ?? [];
+  const lists = await Promise.all(
+    ['kube-system', 'kube-flannel'].map(name =>
+      list(`/api/v1/namespaces/${name}/events?fieldSelector=reason%3DFailedCreate`),
+    ),
+  );
+  const events = (lists.flat() as readonly Event[])
+    .filter(({ involvedObject }) => OURS.test(involvedObject.name))
+    .sort((one, other) => (one.lastTimestamp ?? '').localeCompare(other.lastTimestamp ?? ''));
+  const latest = new Map(events.map(event => [event.involvedObject.uid, event]));
+  const found = await Promise.all(
+    [...latest.values()].map(async ({ involvedObject, message = '', lastTimestamp }) => {
+      const { kind, namespace, name, uid } = involvedObject;
+      const path = `/apis/${kind === 'Job' ? 'batch' : 'apps'}/v1/namespaces/${namespace}/${kind.toLowerCase()}s/${name}`;
+      const [now, pods] = await Promise.all([
+        askApi(host, access, path),
+        list(`/api/v1/namespaces/${namespace}/pods`),
+      ]);
+      const exists = now.kind === 'found' && (now.body as { metadata: { uid: string } }).metadata.uid === uid;
+      const admitted = (pods as readonly Pod[]).some(
+        ({ metadata: { ownerReferences, creationTimestamp = '' } }) =>
+          ownerReferences?.some(one => one.name === name) === true &&
+          creationTimestamp >= (lastTimestamp ?? ''),
+      );
+      const reason = message.replace(/^(?:\(combined from similar events\): )?Error creating: /, '');
+      return exists && !admitted ? [{ workload: `the ${kind} ${namespace}/${name}`, reason }] : [];
+    }),
+  );
+  return found.flat();
+}
+
+/** Adds refused pods to a wait that has timed out: the wait itself sees only that there is no pod. */
+export async function withRefusals(
+  host: HostReader,
+  access: ApiAccess,
+  failure: FailureReport,
+): Promise<FailureReport> {
+  const refusals = await refusedPods(host, access);
+  const [first] = refusals;
+  if (first === undefined) return failure;
+  return {
+    ...failure,
+    message: `${failure.message} The cluster refuses to create the pods of ${first.workload}.`,
+    hint: `${ADMIT} Then try again.`,
+    seen: [...(failure.seen ?? []), ...new Set(refusals.map(({ reason }) => reason))],
+  };
+}
