@@ -147,12 +147,10 @@ export const snapshots = examination<ReadSnapshots>({
   id: 'snapshots',
   title: 'Snapshots',
   read: async (host, { now, nodes }) => {
-    const [saved, schedule, all = []] = await Promise.all([
-      verifiedSnapshots(host),
-      scheduleStatus(host),
-      nodes,
-    ]);
-    const [since] = all.flatMap(({ metadata }) => metadata.creationTimestamp ?? []).sort();
+    const [saved, schedule, all] = await Promise.all([verifiedSnapshots(host), scheduleStatus(host), nodes]);
+    // Without the cluster's age, it is not known whether a snapshot is due.
+    if (all === undefined && schedule === undefined && saved.length === 0) return undefined;
+    const [since] = (all ?? []).flatMap(({ metadata }) => metadata.creationTimestamp ?? []).sort();
     return { now, saved, schedule, since };
   },
   judge: read => (read.schedule === undefined ? unscheduled(read) : scheduled(read.schedule, read.now)),
@@ -186,7 +184,6 @@ function scheduled({ hours, next, last, outdated, copyTo }: ScheduleStatus, now:
 /** A new cluster has a week before missing snapshots are reported. */
 function unscheduled({ now, saved, since }: ReadSnapshots): Found {
   const newest = saved.at(-1);
-  // Without the API, the cluster may be new.
   const age = now.getTime() - Date.parse(newest?.time ?? since ?? now.toISOString());
   if (age <= OLD_MS) {
     return well(
