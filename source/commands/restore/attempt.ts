@@ -106,18 +106,23 @@ function renameChecksum(title: string, source: string, ends: readonly [string, s
   return [run(title, ['sh', '-c', '[ ! -f "$1" ] || mv -f -T "$1" "$2" || :', 'sh', ...paths], 60_000)];
 }
 
-/** Records an attempt, and protects its source. */
-export function beginAttempt(begun: Attempt): readonly Change[] {
+function releaseSource({ source }: Attempt): readonly Change[] {
+  return renameChecksum(`Let schedules delete ${source} again`, source, ['restoring', 'sha256']);
+}
+
+/** Records an attempt in place of an unfinished one, and protects only its own source. */
+export function beginAttempt(begun: Attempt, unfinished: Attempt | undefined): readonly Change[] {
   return [
+    ...(unfinished === undefined || unfinished.source === begun.source ? [] : releaseSource(unfinished)),
     ...renameChecksum(`Keep schedules from deleting ${begun.source}`, begun.source, ['sha256', 'restoring']),
     write(RESTORE, attemptText(begun), 0o600),
   ];
 }
 
 /** Ends an attempt. Its record is removed last, so that an interrupted run continues. */
-export function endAttempt({ source }: Attempt): readonly Change[] {
+export function endAttempt(ended: Attempt): readonly Change[] {
   return [
-    ...renameChecksum(`Let schedules delete ${source} again`, source, ['restoring', 'sha256']),
+    ...releaseSource(ended),
     run('Remove the working copies', ['rm', '-rf', WORK], 5 * 60_000),
     remove(RESTORE),
   ];

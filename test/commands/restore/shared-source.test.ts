@@ -7,7 +7,7 @@ import { restoreStages } from '../../../source/commands/restore';
 import { giveUpStages } from '../../../source/commands/restore/steps/restore-give-up';
 import { ETCD_MEMBER } from '../../../source/hosts/paths';
 import { recorded, recordOf } from '../readd/diagnosis/recorded';
-import { apply, RestoreHost } from './restore-host';
+import { apply, RestoreHost, SNAPSHOT, withSnapshot } from './restore-host';
 
 const script = new URL('../../../templates/snapshot.sh', import.meta.url).pathname;
 const nameOf = (day: number): string => `2026110${day}T000000Z-scheduled-lab-c1`;
@@ -54,3 +54,15 @@ it.each(['finished', 'aborted'])(
     expect(readdirSync(shared).filter(name => !name.startsWith(nameOf(3)))).toEqual([]);
   },
 );
+
+it('the source of an interrupted restore is released when another one is chosen', async () => {
+  const source = schedule(1);
+  const host = withSnapshot(new RestoreHost(recordOf(3)))
+    .put(source, 'revision 500')
+    .answer(/\.restoring/, ({ file, args }) => ({ code: spawnSync(file, args).status ?? 1 }));
+  const first = { id: '20261125T181553Z', source, revision: 500, known: 900, own: ETCD_MEMBER };
+  await apply(restoreStages(host.record, { id: source }, { attempt: first }).slice(0, 1), host);
+  const attempt = { ...first, id: '20261125T191553Z', source: SNAPSHOT };
+  await apply(restoreStages(host.record, { id: SNAPSHOT }, { attempt }).slice(0, 1), host);
+  expect(readdirSync(shared).sort()).toEqual(['db', 'json', 'sha256'].map(end => `${nameOf(1)}.${end}`));
+});

@@ -22,6 +22,7 @@ import {
   memberDirectory,
   type Attempt,
   restorePaths,
+  unfinishedAttempt,
   WORK,
 } from '../attempt';
 import { ETCD_MANIFESTS, kindOf, waitingText, type Kind, controlPlaneOn } from '../data';
@@ -38,6 +39,7 @@ export function restoreBegin(record: ClusterRecord, attempt: Attempt): Step {
       // The data has already been replaced: members that come back now find another cluster.
       inPlace: await isInPlace(host, attempt.id),
       written: (await readOptionalText(host, RESTORE)) === attemptText(attempt),
+      unfinished: await unfinishedAttempt(host),
       mounts: await memberMounts(host),
       isNew: (await host.stat(ETCD_DATA)) === undefined,
       lack: await lackOfRoom(host, record, attempt.source),
@@ -54,7 +56,7 @@ export function restoreBegin(record: ClusterRecord, attempt: Attempt): Step {
         ...(observed.isNew ? [directory(ETCD_DATA, 0o700)] : []),
         directory(WORK, 0o700),
         directory(restorePaths(attempt.id).work, 0o700),
-        beginAttempt(attempt),
+        beginAttempt(attempt, observed.unfinished),
       ];
     },
   });
