@@ -3,6 +3,7 @@
 #   snapshot.sh save SNAPSHOT ETCDCTL...                save a snapshot; ETCDCTL is etcdctl with the flags for this host's etcd
 #   snapshot.sh scheduled DIRECTORY CLUSTER ETCDCTL...  the same if this host's etcd is the leader, or the leader saves none; writes the result to DIRECTORY/last-scheduled
 #   snapshot.sh copy|check PLACE SNAPSHOT               PLACE is a master, /a/directory, or [user@]host:/a/directory
+#   snapshot.sh fits MASTER SNAPSHOT                    check that a master can take a copy
 #   snapshot.sh reach PLACE                             check that copies can be written there
 # SNAPSHOT is a path without its extension: .db is etcd's data, .json its hash and revision, .sha256 the checksum by which this script recognizes its own files.
 # Environment: COPY_TO (a PLACE), KEEP (the number of scheduled snapshots to keep), DAYS (their maximum age), PATIENCE (seconds to wait for etcd to start). For tests: ROOT.
@@ -275,6 +276,13 @@ scheduled)
   exit "$code"
   ;;
 reach) find_place "$1" ;;
+fits)
+  find_place "$1"
+  # The directory of the copies may not exist yet.
+  to=${to%/*}
+  there 'test -w "$1"' sh "$to" </dev/null || fail "the DaemonSet's pod on $place cannot be reached, or cannot write to $to"
+  room "$(wc -c <"$2.db")" 10
+  ;;
 copy | check)
   from=$2 name=${2##*/}
   find_place "$1"

@@ -47,7 +47,7 @@ beforeEach(() => {
 });
 
 describe.each(shells)('the script that copies a snapshot, in %s', shell => {
-  function run(what: 'copy' | 'check', name = NAME) {
+  function run(what: 'copy' | 'check' | 'fits', name = NAME) {
     const script = templateText('snapshot.sh').replace('to=/var/lib/etcd', `to=${root}/there`);
     const { status, stdout, stderr } = spawnSync(
       shell,
@@ -59,6 +59,19 @@ describe.each(shells)('the script that copies a snapshot, in %s', shell => {
     );
     return { status, stdout, stderr: stderr.trim() };
   }
+
+  it('tells whether a copy fits, and writes nothing for that', () => {
+    const fits = (free: number) => {
+      writeFileSync(join(root, 'df'), `#!/bin/sh\necho "disk 9000 0 ${free} 0% /"\n`, { mode: 0o755 });
+      return run('fits');
+    };
+    expect(fits(9000).stderr).toMatch(/cannot be reached/);
+    mkdirSync(join(root, 'there'));
+    expect(fits(9000).status).toBe(0);
+    expect(fits(900).status).toBe(1);
+    expect(fits(900).stderr).toMatch(/^not enough disk space in master2/);
+    expect(readdirSync(join(root, 'there'))).toEqual([]);
+  });
 
   it('makes an exact copy that only its owner can read, and prints its path', () => {
     expect(run('check')).toMatchObject({

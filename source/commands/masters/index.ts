@@ -23,8 +23,9 @@ import { keepalived } from '../install/steps/vip';
 import { vipObjects } from '../install/steps/vip-objects';
 import { recordSteps, updateSteps } from '../readd';
 import { additionFor, inTurn, type Readd } from '../readd/plan';
+import { readdCopy } from '../readd/steps/copy';
 import { readdOut } from '../readd/steps/remove-member';
-import { readdCopy, readdSave } from '../readd/steps/save';
+import { readdSave } from '../readd/steps/save';
 import { readdConfiguration, readdProgram, readdFiles, readdStore } from '../readd/steps/store';
 import { readdKeepalived, readdUpdate } from '../readd/steps/update-masters';
 import type { Removal } from './plan';
@@ -180,12 +181,7 @@ export function removalEnd({ readd, record, order }: Removal): readonly Stage[] 
 }
 
 function saveSteps(readd: Readd): readonly Step[] {
-  const [, second] = readd.steady;
-  return sequence(
-    etcdctl(readd.settings),
-    readdSave(readd),
-    second === undefined ? [] : readdCopy(readd, second),
-  );
+  return sequence(etcdctl(readd.settings), readdSave(readd), readdCopy(readd));
 }
 
 /** The last stage of each run. Masters that are `removed` are still members while the plan is shown. */

@@ -17,8 +17,9 @@ import { verifyCluster } from '../install/steps/verify-cluster';
 import { verifyEtcd } from '../install/steps/verify-etcd';
 import { expectedOf, additionFor, inTurn, isCorrupt, type Replacement, type Readd } from './plan';
 import { clearCorrupt, makeRoom } from './steps/alarms';
+import { readdCopy } from './steps/copy';
 import { readdOut, readdRemove } from './steps/remove-member';
-import { readdCopy, readdSave, readdVersion } from './steps/save';
+import { readdSave, readdVersion } from './steps/save';
 import { readdConfiguration, readdOwnRecord, readdProgram, readdFiles, readdStore } from './steps/store';
 import { readdKeepalived, readdUpdate } from './steps/update-masters';
 
@@ -107,7 +108,6 @@ function inPlaceStages(readd: Readd): readonly Stage[] {
 /** Saves a snapshot of etcd, then makes it accept writes again. Members are removed for that only under CORRUPT. */
 function clearStages(readd: Readd): readonly Stage[] {
   const { due, settings } = readd;
-  const [, second] = readd.steady;
   const kinds = kindsOf(readd.alarms);
   const corrupt = isCorrupt(readd) ? [...due.map(one => removeSteps(readd, one)), clearCorrupt(readd)] : [];
   return [
@@ -119,7 +119,7 @@ function clearStages(readd: Readd): readonly Stage[] {
         due.length === 0 ? [] : readdVersion(readd),
         etcdctl(settings),
         readdSave(readd),
-        second === undefined ? [] : readdCopy(readd, second),
+        readdCopy(readd),
       ),
     },
     {

@@ -3,7 +3,7 @@ import { OWN, type RestoreSource } from '../../../source/cluster/diagnosis';
 import { saveBefore } from '../../../source/commands/install/steps/etcd-snapshot';
 import type { Readd } from '../../../source/commands/readd/plan';
 import { restoreWork } from '../../../source/commands/readd/recipe';
-import { readdCopy } from '../../../source/commands/readd/steps/save';
+import { readdCopy } from '../../../source/commands/readd/steps/copy';
 import { attemptFor } from '../../../source/commands/restore/attempt';
 import { snapshot } from '../../../source/commands/restore/data';
 import { findSources } from '../../../source/commands/restore/sources';
@@ -55,8 +55,9 @@ describe('a database of 8 GB', () => {
       .put(`${name}.db`, '')
       .put(`${name}.json`, '')
       .answer(/^sh -c /, { code: 1 });
-    const step = readdCopy({ snapshot: 'before-adding-master4' } as Readd, second);
-    const [copy] = step.plan(await step.probe(host));
+    const readd: Partial<Readd> = { snapshot: 'before-adding-master4', steady: [here, second] };
+    const [step] = readdCopy(readd as Readd);
+    const [copy] = step?.plan(await step.probe(host)) ?? [];
     const passMs = (8 * GB) / 50_000;
     expect(host.limits[0]).toBeGreaterThan(2 * passMs);
     expect(copy?.kind === 'run' && copy.timeoutMs).toBeGreaterThan(5 * passMs);

@@ -217,6 +217,7 @@ export class ReaddHost extends EtcdHost {
 
   #keepCopy(args: readonly string[]): Answer {
     const [what, hostname = '', path = ''] = args.slice(-3);
+    if (what === 'fits') return {};
     if (what === 'copy') this.copies.add(`${hostname} ${path}`);
     return this.copies.has(`${hostname} ${path}`)
       ? {}
