@@ -31,6 +31,7 @@ import { spare } from '../../kubernetes/etcd-cluster';
 import { askNodes } from '../../kubernetes/master-node';
 import { keepalivedRestarts } from '../readd/check';
 import { survey } from '../readd/diagnosis/survey';
+import { silentKubelets } from '../readd/kubelets';
 import type { Readd } from '../readd/plan';
 import { additionStages, removalEnd, removalStages, verifyStage, vipStage } from '.';
 import {
@@ -198,10 +199,11 @@ async function notYetRemoved(host: HostReader, { words = [] }: Arguments): Promi
 }
 
 /** Checks the effect on etcd's quorum, and whether it is allowed. */
-function quorumCheck(plan: (host: HostReader) => Promise<Planned<object>>): Check {
+function quorumCheck(plan: (host: HostReader) => Promise<Planned<{ readonly readd: Readd }>>): Check {
   return check('quorum', "etcd's quorum", async host => {
     const planned = await plan(host);
-    return 'refusal' in planned ? refusing(planned.refusal) : ok(planned.notes.join(' '));
+    if ('refusal' in planned) return refusing(planned.refusal);
+    return [ok(planned.notes.join(' ')), await silentKubelets(host, planned.readd)];
   });
 }
 

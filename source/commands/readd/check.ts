@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { apiAccess } from '../../cluster/access';
-import { readRecord } from '../../cluster/record';
+import { readRecord, recordOf } from '../../cluster/record';
 import { check, ok, type Check, type fatal, type Finding } from '../../engine/check';
 import type { HostReader } from '../../engine/host';
 import { listed } from '../../engine/format';
@@ -13,6 +13,8 @@ import {
 } from '../../cluster/diagnosis';
 import { askNodes, isReporting, masterReport } from '../../kubernetes/master-node';
 import { examine } from './diagnosis/examine';
+import { silentKubelets } from './kubelets';
+import { readdOf } from './plan';
 import { storedVersions } from './steps/save';
 
 const PAUSE_MS = 3000;
@@ -38,7 +40,12 @@ export function verdictCheck(flags: ReaddFlags, pauseMs = PAUSE_MS): Check {
     return [
       diagnosis.members.map(memberFinding),
       verdictFinding(diagnosis, flags),
-      diagnosis.readd.length > 0 ? await storedVersions(host) : [],
+      diagnosis.readd.length === 0
+        ? []
+        : [
+            await storedVersions(host),
+            await silentKubelets(host, readdOf(await recordOf(host), diagnosis), pauseMs),
+          ],
     ];
   });
 }
