@@ -2,7 +2,7 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import { recordOf as currentRecord } from '../../../source/cluster/record';
 import { examine } from '../../../source/commands/readd/diagnosis/examine';
 import { attemptText, unfinishedAttempt, type Attempt } from '../../../source/commands/restore/attempt';
-import { rollBackCheck, rollBackWork } from '../../../source/commands/roll-back';
+import { rollBackWork } from '../../../source/commands/roll-back';
 import { fitOf } from '../../../source/commands/roll-back/fit';
 import type { Step } from '../../../source/engine/step';
 import {
@@ -15,15 +15,14 @@ import {
   RESTORE,
   SNAPSHOTS,
 } from '../../../source/hosts/paths';
-import type { Arguments } from '../../../source/installer';
-import { keyOf } from '../../../source/kubernetes/master-files';
 import { apply, momentsOf } from '../../support/apply';
-import { GrowHost } from '../masters/grow-host';
+import type { GrowHost } from '../masters/grow-host';
 import { recorded } from '../readd/diagnosis/recorded';
 import { installed, type Installed } from '../readd/installed';
 import { LEASE } from '../readd/readd-host';
-import { openedWith, stored } from '../rebuild/stored-secret';
+import { openedWith } from '../rebuild/stored-secret';
 import { SNAPSHOT } from '../restore/restore-host';
+import { ANSWER, findings, SUMS, threeOf, WHOLE } from './three';
 
 let made: Installed;
 
@@ -31,34 +30,10 @@ beforeAll(async () => {
   [made] = await Promise.all([installed(), recorded()]);
 });
 
-const SUMS = /^sh -c set -e\nhead /;
-const WHOLE = `${'c'.repeat(64)}\n${'c'.repeat(64)}`;
 const DATABASE = '/var/lib/etcd/member/snap/db';
 const OLD = '20200102T030405Z';
-const ANSWER = { status: 200, headers: {}, body: '{}', roundTripMs: 1 };
 
-/** Three healthy masters, and a snapshot with master1's current files except those that `then` changes. */
-function three(then: Readonly<Record<string, (text: string) => string>> = {}): GrowHost {
-  const host = new GrowHost(made);
-  const files = Object.fromEntries(host.secrets.get('master1') ?? []);
-  for (const [path, change] of Object.entries(then)) files[keyOf(path)] = change(files[keyOf(path)] ?? '');
-  const secrets = { '/registry/secrets/kube-system/kube-el7-install-master-master1': stored(files) };
-  return host
-    .put(SNAPSHOT, 'a snapshot')
-    .answer(SUMS, WHOLE)
-    .answer(/etcdctl snapshot status /, '{"hash":7,"revision":900}')
-    .answer(/^systemctl (?:is-active|restart kubelet)/, {})
-    .answer(/^docker image inspect/, 'sha256:1\n')
-    .answer(/^sh -c [^]*# Starts etcd with a copy/, openedWith(secrets))
-    .answer(/^stat --format=%Y/, '1795629577\n')
-    .respond(/maintenance\/status$/, { ...ANSWER, body: '{"header":{"revision":"900"}}' })
-    .respond(/:6443\/version$/, { error: 'connect ECONNREFUSED' });
-}
-
-async function findings(host: GrowHost, flags: Partial<Arguments> = {}): Promise<readonly string[]> {
-  const found = await rollBackCheck(flags as Arguments, () => ({ path: SNAPSHOT })).run(host);
-  return found.map(({ level, message }) => `${level}: ${message}`);
-}
+const three = (then?: Parameters<typeof threeOf>[1]): GrowHost => threeOf(made, then);
 
 const fatalOf = (found: readonly string[]): readonly string[] => found.filter(one => one.startsWith('fatal'));
 
@@ -156,6 +131,21 @@ describe('the check before a rollback', () => {
     const record = await currentRecord(host);
     const last = { ...record, masters: [record.here], settings: { ...record.settings, others: [] } };
     expect(await fitOf(host, { ...last, reduced: true }, SNAPSHOT)).toMatchObject([{ level: 'fatal' }]);
+  });
+
+  it('refuses if the kubelet of a running member is dead, because its apiserver would not stop', async () => {
+    const host = three();
+    const items = ['True', 'True', 'Unknown'].map((status, at) => ({
+      metadata: { name: `master${at + 1}` },
+      status: {
+        addresses: [{ type: 'InternalIP', address: `10.0.0.${at + 1}` }],
+        conditions: [{ type: 'Ready', status }],
+      },
+    }));
+    host.respond(/\/api\/v1\/nodes$/, { ...ANSWER, body: JSON.stringify({ items }) });
+    expect(await findings(host)).toEqual([expect.stringMatching(/^fatal: The kubelet on master3 does not/)]);
+    host.broken.add('master3');
+    expect(fatalOf(await findings(host))).toEqual([]);
   });
 
   it('refuses while another restore is not finished', async () => {
