@@ -38,6 +38,16 @@ export async function lostMasters(host: HostReader, record: Masters): Promise<re
   return settings.others.filter((_, at) => reasons[at] !== undefined);
 }
 
+/** Skips the check of a master that is lost: the upgrade does not log in there, and `mastersHealthy` reports it. */
+export function unlessLost(settings: Settings, node: Master, there: Check): Check {
+  if (!settings.others.includes(node)) return there;
+  return check(there.id, there.title, async host =>
+    (await lostMasters(host, { ...(await recordOf(host)), settings })).includes(node)
+      ? ok(`not checked, because ${node.hostname} cannot be upgraded from here`)
+      : there.run(host),
+  );
+}
+
 const SETTLE_MS = 2 * 60_000;
 const PAUSE_MS = 2000;
 

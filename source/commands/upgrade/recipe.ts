@@ -19,7 +19,15 @@ import { noRotation } from '../install/checks/rotation';
 import { ssh } from '../install/checks/ssh';
 import { summarize } from '../install/summary';
 import { withSsh } from '../snapshot/recipe';
-import { keptFlags, mastersHealthy, nodeImages, removedApis, lostMasters, leftFix } from './check';
+import {
+  keptFlags,
+  mastersHealthy,
+  nodeImages,
+  removedApis,
+  lostMasters,
+  leftFix,
+  unlessLost,
+} from './check';
 import { upgradeStages } from '.';
 import { lostPlugins, migratableDns, ownFlags, ownSettings, masterNames } from './site-changes';
 import { haveNewAddons, withFlannelLeft } from './steps/kubeadm-upgrade';
@@ -41,7 +49,7 @@ export const upgradeRecipe: Recipe = {
     const theirs = [ownSettings, theirPackages, keptFlags(settings), nodeImages(settings)];
     const there = [...settings.others, ...(settings.workers ?? [])].flatMap(node => {
       const host = reached.get(node.hostname);
-      return host === undefined ? [] : [ssh(host, node, theirs)];
+      return host === undefined ? [] : [unlessLost(settings, node, ssh(host, node, theirs))];
     });
     const here = [
       ...[mastersHealthy(settings), ownFlags, ownSettings, lostPlugins(settings), removedApis(settings)],

@@ -1,0 +1,40 @@
+import { beforeAll, expect, it } from 'vitest';
+import { recordOf } from '../../../source/cluster/record';
+import { mastersHealthy } from '../../../source/commands/upgrade/check';
+import { upgradeRecipe } from '../../../source/commands/upgrade/recipe';
+import { settingsAt } from '../../../source/commands/upgrade/upgrade';
+import { apply } from '../../support/apply';
+import { FakeHost } from '../../support/fake-host';
+import type { Installed } from '../readd/installed';
+import { certified } from '../renew/certified';
+import { given } from '../run/ports';
+import { steps, UpgradeHost } from './upgrade-host';
+
+let installed: Installed;
+
+beforeAll(async () => {
+  installed = await certified({ age: 1 });
+}, 600_000);
+
+/** An upgrade that has stopped after the first master. */
+async function interrupted() {
+  const host = new UpgradeHost(installed);
+  const all = await steps(host);
+  await apply(all.slice(0, all.findIndex(({ id }) => id === 'upgrade-apply') + 1), host);
+  return { host, settings: settingsAt((await recordOf(host)).settings, '1.20.15') };
+}
+
+it('upgrade --ssh needs to reach the other masters, except a lost one', async () => {
+  const { host, settings } = await interrupted();
+  host.broken.add('master3');
+  const off = new FakeHost().answer('hostname', () => {
+    throw new Error('No route to host');
+  });
+  const reached = new Map(settings.others.map(({ hostname }) => [hostname, off]));
+  const checks = await upgradeRecipe.checks(settings, reached, given);
+  const found = (name: string) => checks.find(({ id }) => id === `ssh-${name}`)?.run(host);
+  await expect(found('master2')).rejects.toThrow('No route to host');
+  expect(await found('master3')).toMatchObject([{ level: 'ok' }]);
+  const ssh = { user: 'root' };
+  expect((await steps(host, '1.20.15', { ssh })).filter(one => one.host !== undefined)).toEqual([]);
+});
