@@ -89,26 +89,30 @@ export function mastersHealthy(settings: Settings): Check {
     const faults = await Promise.all(
       masters.map(async master => {
         const ill = await healthProblemOf(host, apiAccess(here), master);
-        const why =
-          ill !== undefined || master === here ? undefined : await whyNotFromHere(host, record, master);
-        return { master, fault: ill ?? why };
+        const why = master === here ? undefined : await whyNotFromHere(host, record, master);
+        return { master, fault: ill ?? why, isLost: why !== undefined };
       }),
     );
     const ill = faults.filter(({ fault }) => fault !== undefined);
     if (ill.length === 0) return ok(`${namesOf(masters)}: etcd, the apiserver and the node are healthy`);
-    return ill.map(({ master, fault = '' }) => {
+    return ill.map(({ master, fault = '', isLost }) => {
       if (master === here && cutOff.length > 0) {
         return warning(
           `an interrupted upgrade has removed ${listed(cutOff)}`,
           'No action is needed: it is restored first.',
         );
       }
-      return started && master !== here
+      if (!started || master === here) return notWell(master, fault);
+      // The new version may be what keeps its apiserver down, and would do the same on the next master.
+      return isLost
         ? warning(
             `the upgrade does not wait for ${master.hostname}: ${fault}`,
             leftFix(master, settings, record.settings),
           )
-        : notWell(master, fault);
+        : warning(
+            `the upgrade waits for ${master.hostname}, whose kubelet and etcd answer: ${fault}`,
+            'If it does not recover, see kube-el7-install doctor. To continue without it, switch it off, and run the same command again.',
+          );
     });
   });
 }

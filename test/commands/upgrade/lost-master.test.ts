@@ -38,3 +38,15 @@ it('upgrade --ssh needs to reach the other masters, except a lost one', async ()
   const ssh = { user: 'root' };
   expect((await steps(host, '1.20.15', { ssh })).filter(one => one.host !== undefined)).toEqual([]);
 });
+
+it('the checks say that the upgrade does not wait for a master only if that is true', async () => {
+  const { host, settings } = await interrupted();
+  host.respond(/^https:\/\/10\.0\.0\.3:6443\//, { error: 'connect ECONNREFUSED' });
+  const said = async () =>
+    (await mastersHealthy(settings).run(host)).map(({ level, message }) => `${level}: ${message}`).join();
+  expect(await said()).toMatch(/^warning: the upgrade waits for master3/);
+  await expect(apply(await steps(host), host)).rejects.toThrow(/the apiserver on master3 is healthy/);
+  host.broken.add('master3');
+  expect(await said()).toMatch(/^warning: the upgrade does not wait for master3/);
+  await apply(await steps(host), host);
+});
