@@ -1,4 +1,4 @@
-import { etcdHealthy } from '../../cluster/access';
+import { etcdHealthy, etcdRequest } from '../../cluster/access';
 import { isMet } from '../../engine/condition';
 import { write } from '../../engine/change';
 import type { HostReader } from '../../engine/host';
@@ -55,7 +55,7 @@ export async function migrationStages(host: HostReader, migration: Migration): P
       title: `Start the pods with ${runtime.name}`,
       steps: sequence(startKubelet(migration), uncordon(migration), retire()),
     },
-    { id: 'end', title: 'Verify', steps: sequence(verifySteps(migration), ends, end) },
+    { id: 'end', title: 'Verify', steps: sequence(await verifySteps(host, migration), ends, end) },
   );
 }
 
@@ -96,15 +96,23 @@ function stopSteps({ record, started }: Migration): readonly Step[] {
   );
 }
 
-function verifySteps({ settings, record }: Migration): readonly Step[] {
+/** An interrupted run continues without a master that was lost since. etcd is asked, because it answers without the API or a quorum. */
+async function verifySteps(host: HostReader, { settings, record, started }: Migration) {
   if (record === undefined) return [];
   const { here } = record;
+  const answers = await Promise.all(
+    (started ? settings.others : []).map(({ address }) =>
+      host.request(etcdRequest(address, '/version', { port: 'peers' })),
+    ),
+  );
+  const lost = settings.others.filter((_, at) => 'error' in (answers[at] ?? {}));
+  const present = { ...settings, others: settings.others.filter(one => !lost.includes(one)) };
   return sequence(
     // Each runtime has its own ID for the image that etcdctl is copied from.
     etcdctl(settings),
-    verifyEtcd(settings, here),
-    spreadDns(settings, here),
-    verifyCluster(settings, here),
+    verifyEtcd(present, here, [], lost),
+    spreadDns(present, here),
+    verifyCluster(present, here),
   );
 }
 

@@ -151,7 +151,7 @@ export class MigratingHost extends El7 {
       })
       .answer(/^kubectl .*kubelet\.conf .* create --raw /, ({ args }) => this.#evict(args))
       .respond(/^https:\/\/[\d.]+:6443\//, ({ url }) => this.#api(new URL(url)))
-      .respond(/^https:\/\/[\d.]+:2381\//, ({ url }) =>
+      .respond(/^https:\/\/[\d.]+:238[01]\//, ({ url }) =>
         url.includes('//10.0.0.1:') && !this.#runs('etcd-cluster')
           ? { error: 'connect ECONNREFUSED' }
           : answer(url.endsWith('/health') ? '{"health":"true"}' : 'etcd_server_has_leader 1\n'),

@@ -1,0 +1,23 @@
+import { expect, it } from 'vitest';
+import { recordOf } from '../../../source/cluster/record';
+import { migrationStages } from '../../../source/commands/migrate/index';
+import { readMigration } from '../../../source/commands/migrate/migration';
+import { RUNTIME_MIGRATION } from '../../../source/hosts/paths';
+import { installed } from '../readd/installed';
+import { ReaddHost } from '../readd/readd-host';
+
+it('a continued migration verifies the cluster without a master that was lost since', async () => {
+  const host = new ReaddHost(await installed()).put(RUNTIME_MIGRATION, '').answer(/^systemctl show /, '');
+  const { settings } = await recordOf(host);
+  host.respond(/^https:\/\/10\.0\.0\.3:/, { error: 'connect EHOSTUNREACH' });
+  host.respond(/^https:\/\/10\.0\.0\.2:6443\//, { error: 'connect ECONNREFUSED' });
+  const stages = await migrationStages(host, await readMigration(host, settings));
+  const planOf = async (id: string) => {
+    const step = stages.flatMap(({ steps }) => steps).find(one => one.id === id);
+    return JSON.stringify(step?.plan(await step.probe(host)));
+  };
+  expect(await planOf('verify-etcd')).not.toContain('"await"');
+  const awaited = await planOf('verify-cluster');
+  expect(awaited).toContain('the apiserver of master2 is healthy');
+  expect(awaited).not.toContain('master3');
+});
