@@ -55,7 +55,7 @@ export async function oldSnapshots(host: HostReader, master: Master): Promise<re
 }
 
 /** The files of a snapshot that was not finished. */
-async function cutOff(host: HostReader, files: readonly string[]): Promise<readonly string[]> {
+export async function cutOff(host: HostReader, files: readonly string[]): Promise<readonly string[]> {
   const found: string[] = [];
   for (const file of files) {
     const name = file.replace(/\.begun$/, '');
@@ -140,7 +140,7 @@ export function saveSnapshot(master: Master, name: string, old: readonly string[
   ];
 }
 
-function removals(paths: readonly string[]): readonly Change[] {
+export function removals(paths: readonly string[]): readonly Change[] {
   return paths.map(path => ({ kind: 'remove', path, product: true }));
 }
 

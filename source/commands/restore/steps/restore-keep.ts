@@ -1,9 +1,8 @@
 import { OWN } from '../../../cluster/diagnosis';
 import { memberMounts } from '../../../cluster/etcd-data';
-import { apiAccess, ETCDCTL_LONG, etcdctlCommand } from '../../../cluster/access';
+import { apiAccess } from '../../../cluster/access';
 import { withView, yamlView } from '../../../cluster/disclosure/files';
 import { memberStatus } from '../../../cluster/etcd-answers';
-import { offline } from '../../../cluster/etcdctl';
 import type { ClusterRecord } from '../../../cluster/record';
 import { run, until, type Change, directory, write, service } from '../../../engine/change';
 import { Failure, type FailureReport } from '../../../engine/failure';
@@ -14,6 +13,7 @@ import { ETCD_DATA, ETCD_INIT_HIDDEN, RESTORE, SNAPSHOTS } from '../../../hosts/
 import { apiRequest } from '../../../kubernetes/api';
 import { runtime } from '../../../runtime';
 import { noRoomForRestore, noRoomForSnapshot } from '../../install/checks/disk-space';
+import { cutOff, removals, saveSnapshot, verifiedSnapshots } from '../../install/steps/etcd-snapshot';
 import {
   attemptText,
   awaitAlone,
@@ -89,33 +89,25 @@ export function isIntended({ rollsBack }: Attempt, { healthy }: LivePeers): bool
  * The data of a stopped member is only moved aside.
  */
 export function restoreSafety(record: ClusterRecord, attempt: Attempt): Step {
-  const name = `${SNAPSHOTS}/${attempt.id}-before-restore`;
+  const name = `${attempt.id}-before-restore`;
   return step({
     id: 'restore-safety',
     title: "Save a snapshot of this host's etcd while it still runs",
-    probe: async host => ({
-      inPlace: await isInPlace(host, attempt.id),
-      runs: (await memberStatus(host, record.settings, record.here)) !== undefined,
-      saved: (await host.stat(`${name}.db`)) !== undefined && (await host.stat(`${name}.json`)) !== undefined,
-      lack: await noRoomForSnapshot(host),
-    }),
-    plan: ({ inPlace, runs, saved, lack }) => {
-      if (inPlace || saved || !runs) return [];
+    probe: async host => {
+      const files = (await host.list(SNAPSHOTS)) ?? [];
+      return {
+        inPlace: await isInPlace(host, attempt.id),
+        runs: (await memberStatus(host, record.settings, record.here)) !== undefined,
+        saved: verifiedSnapshots(files).includes(name),
+        left: (await cutOff(host, files)).filter(path => path !== attempt.source),
+        lack: await noRoomForSnapshot(host),
+      };
+    },
+    plan: ({ inPlace, runs, saved, left, lack }) => {
+      if (saved) return removals(left);
+      if (inPlace || !runs) return [];
       if (lack !== undefined) throw new Failure(lack);
-      return [
-        directory(SNAPSHOTS, 0o700),
-        run(
-          `Save a snapshot of etcd to ${name}.db`,
-          etcdctlCommand(record.here, 'snapshot', 'save', ETCDCTL_LONG.flag, `${name}.db`),
-          ETCDCTL_LONG.timeoutMs,
-        ),
-        run(
-          'Verify the snapshot',
-          offline('snapshot', 'status', `${name}.db`, '--write-out=json'),
-          ETCDCTL_LONG.timeoutMs,
-          { keepOutput: { path: `${name}.json`, mode: 0o600 } },
-        ),
-      ];
+      return saveSnapshot(record.here, name, left);
     },
   });
 }
