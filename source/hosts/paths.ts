@@ -28,6 +28,7 @@ export const KEPT = `${STATE}/kept`;
 
 /** What an upgrade replaces, as it was before, until all masters are upgraded; 0700. */
 export const BEFORE_UPGRADE = `${STATE}/before-upgrade`;
+export const UPGRADE_NOTE = `${BEFORE_UPGRADE}/upgrade.json`;
 /** Exist while a restore, or a change of the container runtime, is not finished. */
 export const RESTORE = `${STATE}/restore.json`;
 export const RUNTIME_MIGRATION = `${STATE}/runtime-migration`;

@@ -9,9 +9,11 @@ import { check, fatal, ok, refusing, warning, type Check } from '../../engine/ch
 import type { FailureReport } from '../../engine/failure';
 import { stamp } from '../../engine/format';
 import type { HostReader } from '../../engine/host';
+import { parseObject } from '../../engine/json';
 import { sequence } from '../../engine/schedule';
 import type { Step } from '../../engine/step';
-import { ETCD_INIT_HIDDEN, BEFORE_UPGRADE } from '../../hosts/paths';
+import { readText } from '../../hosts/ask';
+import { ETCD_INIT_HIDDEN, UPGRADE_NOTE } from '../../hosts/paths';
 import { namesOf } from '../../inputs/master';
 import type { Arguments, Recipe, Work } from '../../installer';
 import { WAITING_KIND } from '../../kubernetes/etcd-manifests';
@@ -147,11 +149,13 @@ async function planRollBack(host: HostReader, target: Target): Promise<Planned<R
     recordOf(host),
     unfinishedAttempt(host),
     hasStopped(host),
-    host.stat(BEFORE_UPGRADE),
+    readText(host, UPGRADE_NOTE).then(parseObject),
   ]);
   if (unfinished !== undefined && (unfinished.source !== path || unfinished.rollsBack !== commandOf(target)))
     return { refusal: anotherRestore(unfinished) };
-  if (upgrade !== undefined && reverted === undefined) return { refusal: UPGRADING };
+  // The note stays here if another master has finished the upgrade.
+  if (upgrade?.['from'] === record.settings.kubeVersion && reverted === undefined)
+    return { refusal: UPGRADING };
   const running = stopped || reverted !== undefined ? [] : await runningVersions(host, record.masters);
   const other = running.find(({ version }) => version !== record.settings.kubeVersion);
   if (other !== undefined) return { refusal: upgradingElsewhere(other, record) };

@@ -85,9 +85,16 @@ describe('the check before a rollback', () => {
   });
 
   it('refuses during an upgrade, also in the plan', async () => {
-    const host = three().put(`${BEFORE_UPGRADE}/kept.json`, '{}');
+    const host = three().put(`${BEFORE_UPGRADE}/upgrade.json`, '{"from":"1.20.2","to":"1.21.2"}');
     expect(await findings(host)).toEqual([expect.stringMatching(/^fatal: An upgrade was started/)]);
     expect((await rollBackWork(host, { path: SNAPSHOT })).notes?.[0]).toContain('undo --roll-back-data');
+  });
+
+  it('ignores the copies of an upgrade that another master has finished', async () => {
+    const note = [`${BEFORE_UPGRADE}/upgrade.json`, '{"from":"1.20.1","to":"1.20.2"}'] as const;
+    expect(fatalOf(await findings(three().put(...note)))).toEqual([]);
+    const earlier = three({ [KEPT_KUBEADM_CONFIG]: text => text.replaceAll('v1.20.2', 'v1.20.1') });
+    expect(fatalOf(await findings(earlier.put(...note)))).toEqual([expect.stringContaining('1.20.1')]);
   });
 
   it('refuses during an upgrade that was started on another master', async () => {

@@ -20,6 +20,7 @@ import {
   KUBELET_CONFIG,
   CONTROL_PLANE,
   CONTROL_PLANE_MANIFESTS,
+  UPGRADE_NOTE,
 } from '../../../hosts/paths';
 import { askApi, runKubectl } from '../../../kubernetes/api';
 import {
@@ -42,7 +43,6 @@ import { FRESH_MS, runsNew } from './master';
 const REPLACED = [...CONTROL_PLANE_MANIFESTS, KUBELET_CONFIG];
 /** The objects in the cluster that it replaces, as a list for kubectl. */
 export const KEPT_OBJECTS = `${BEFORE_UPGRADE}/objects.json`;
-const NOTE = `${BEFORE_UPGRADE}/upgrade.json`;
 
 const note = v.object({
   from: text,
@@ -78,7 +78,7 @@ async function keepReplaced(host: HostReader, path: string, content: string): Pr
 
 /** The upgrade that can be reverted from this host; undefined if there is none. */
 export async function readKept(host: HostReader): Promise<Infer<typeof note> | undefined> {
-  const found = parsed(await readText(host, NOTE));
+  const found = parsed(await readText(host, UPGRADE_NOTE));
   return fits(note, found) ? found : undefined;
 }
 
@@ -123,7 +123,7 @@ export function keepBefore(upgrade: Upgrade): Step {
       const attempted = latestVersion(earlier?.attempted, earlier?.to, settings.kubeVersion);
       if (!isOld) {
         if (earlier === undefined || attempted === (earlier.attempted ?? earlier.to)) return [];
-        return [keep(NOTE, JSON.stringify({ ...earlier, attempted }), 'the versions')];
+        return [keep(UPGRADE_NOTE, JSON.stringify({ ...earlier, attempted }), 'the versions')];
       }
       const objects = await objectsOf(host, upgrade.here, before);
       const record = { from: before.kubeVersion, to: settings.kubeVersion, since: new Date().toISOString() };
@@ -135,7 +135,7 @@ export function keepBefore(upgrade: Upgrade): Step {
         ),
         keep(KEPT_OBJECTS, objects, "kubeadm's objects in the cluster"),
         // Written last: without this file, the backup does not count.
-        keep(NOTE, JSON.stringify({ ...record, ...later, images: before.images }), 'the versions'),
+        keep(UPGRADE_NOTE, JSON.stringify({ ...record, ...later, images: before.images }), 'the versions'),
       ];
     },
     plan: changes => changes,
