@@ -118,6 +118,12 @@ export function withTrust(text: string, authorities: string): string {
   return withValue(text, AUTHORITY, authorities);
 }
 
+/**
+ * From 1.29 on, the group of admin.conf, and the binding that gives it its
+ * rights (cmd/kubeadm/app/phases/kubeconfig, EnsureAdminClusterRoleBinding).
+ */
+export const ADMINS = 'kubeadm:cluster-admins';
+
 /** The group of the user in a kubeconfig; undefined if it has no certificate. */
 export function clientGroup(text: string): string | undefined {
   const certificate = parseCertificate(clientCertificate(text) ?? '');

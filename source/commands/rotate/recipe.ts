@@ -7,6 +7,7 @@ import type { HostReader } from '../../engine/host';
 import { sequence, stageSequence } from '../../engine/schedule';
 import type { Stage, Step } from '../../engine/step';
 import { stamp } from '../../engine/format';
+import { readText } from '../../hosts/ask';
 import {
   ADMIN_CONF,
   ADMIN_KUBECONFIG,
@@ -14,9 +15,11 @@ import {
   CLUSTER_SIGNER,
   ETCD_CA,
   KEEPALIVED_MANIFEST,
+  SUPER_ADMIN_CONF,
 } from '../../hosts/paths';
 import type { Master } from '../../inputs/master';
 import type { Arguments, Recipe, Work } from '../../installer';
+import { ADMINS, clientGroup } from '../../kubernetes/kubeconfig';
 import { MARK_ANNOTATION, markingScript, withMark } from '../../kubernetes/renewal-mark';
 import { otherRun } from '../install/checks/other-run';
 import { root } from '../install/checks/root';
@@ -112,7 +115,9 @@ function workOf(host: HostReader, rotation: Rotation, stages: readonly Stage[]):
       const restart = behind?.length === 0 ? [] : [`Some pods know only the old CA. ${restartText(behind)}`];
       const [first = here] = rotation.masters;
       const root = first.hostname === here.hostname ? [] : [rootKubeconfig(first)];
-      return { ...summary, notes: [...AFTER[phase], ...root, ...restart] };
+      const hasSuperAdmin = clientGroup(await readText(host, ADMIN_CONF)) === ADMINS;
+      const elsewhere = hasSuperAdmin && phase !== 'trust' && settings.others.length > 0 ? [SUPER_ADMIN] : [];
+      return { ...summary, notes: [...AFTER[phase], ...root, ...elsewhere, ...restart] };
     },
   };
 }
@@ -121,6 +126,9 @@ function workOf(host: HostReader, rotation: Rotation, stages: readonly Stage[]):
 function rootKubeconfig({ hostname }: Master): string {
   return `Root's kubeconfig on ${hostname} was not changed. Run there: cp --backup=numbered ${ADMIN_CONF} ${ADMIN_KUBECONFIG}. Other clusters that you had added stay in the backup.`;
 }
+
+/** The cluster does not store it either. kubeadm also replaces the CA in it (cmd/kubeadm/app/phases/certs/renewal, readwriter.go). */
+const SUPER_ADMIN = `If another master has ${SUPER_ADMIN_CONF}, that file was not changed, and works only with the old CA. Run there: kubeadm certs renew super-admin.conf`;
 
 const RERUN_HINT = 'kube-el7-install certs rotate-ca';
 

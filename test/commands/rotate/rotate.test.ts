@@ -4,6 +4,7 @@ import { renewalWork } from '../../../source/commands/renew/recipe';
 import { rotationWork } from '../../../source/commands/rotate/recipe';
 import { Secret } from '../../../source/engine/secret';
 import {
+  ADMIN_CONF,
   CLUSTER_CA,
   CLUSTER_SIGNER,
   ETCD_CA,
@@ -229,3 +230,21 @@ it('the certificates of the CAs stay readable only by root', async () => {
   });
   expect([...modes]).toEqual([0o600]);
 });
+
+it('the summary says how to renew super-admin.conf on other masters, once the new CA signs', async () => {
+  const host = cluster();
+  const notes = async (organization: string) => {
+    const { summarize } = await rotationWork(host, { command: 'certs rotate-ca' } as Arguments);
+    const spec = { certPath: '', keyPath: '', commonName: 'it', organization, dnsNames: [], addresses: [] };
+    const { cert } = await makeCertificate({ ...spec, usage: 'ca', minutes: 60 });
+    const before = host.text(ADMIN_CONF) ?? '';
+    host.put(ADMIN_CONF, `    client-certificate-data: ${Buffer.from(cert).toString('base64')}\n`, 0o600);
+    const summary = await summarize?.();
+    host.put(ADMIN_CONF, before, 0o600);
+    return summary?.notes.join();
+  };
+  expect(await notes('kubeadm:cluster-admins')).not.toContain('super-admin');
+  await rotate(host);
+  expect(await notes('kubeadm:cluster-admins')).toContain('kubeadm certs renew super-admin.conf');
+  expect(await notes('system:masters')).not.toContain('super-admin');
+}, 600_000);

@@ -5,13 +5,8 @@ import { step, type Step } from '../../../engine/step';
 import { readText } from '../../../hosts/ask';
 import { KUBECTL_CACHE, ADMIN_CONF } from '../../../hosts/paths';
 import { askApi, CHANGED_SINCE, KUBECTL_TIMEOUT_MS, WHILE_UNANSWERED } from '../../../kubernetes/api';
-import { clientGroup } from '../../../kubernetes/kubeconfig';
+import { ADMINS, clientGroup } from '../../../kubernetes/kubeconfig';
 
-/**
- * From 1.29 on, the group of admin.conf, and the binding that gives it its
- * rights (cmd/kubeadm/app/phases/kubeconfig, EnsureAdminClusterRoleBinding).
- */
-const ADMINS = 'kubeadm:cluster-admins';
 const BINDING = `/apis/rbac.authorization.k8s.io/v1/clusterrolebindings/${ADMINS}`;
 
 /**
