@@ -8,6 +8,7 @@ import { apiAccess } from './access';
 import type { ClusterRecord } from './record';
 
 const APPS = '/apis/apps/v1/namespaces';
+export const TILLER = `${APPS}/kube-system/deployments/tiller-deploy`;
 
 /** The image that each container of flannel and tiller has. */
 const CONTAINERS: Readonly<Record<string, ImageName>> = {
@@ -24,7 +25,7 @@ export async function withAddonImages(host: HostReader, record: ClusterRecord): 
   const { here, settings } = record;
   const paths = [
     `${APPS}/${settings.facts.flannel.namespace}/daemonsets/${FLANNEL_DAEMON.name}`,
-    ...(settings.tiller ? [`${APPS}/kube-system/deployments/tiller-deploy`] : []),
+    ...(settings.tiller ? [TILLER] : []),
   ];
   const answers = await Promise.all(
     paths.map(path => askApi(host, apiAccess(here), served(settings.facts, path))),

@@ -1,6 +1,8 @@
 import { stat } from 'node:fs/promises';
 import { posix } from 'node:path';
-import { readRecord } from '../../cluster/record';
+import { apiAccess } from '../../cluster/access';
+import { TILLER } from '../../cluster/addon-images';
+import { readRecord, type ClusterRecord } from '../../cluster/record';
 import { run, removeDirectory, revert, service } from '../../engine/change';
 import { check, fatal, ok, type Check, type Finding } from '../../engine/check';
 import { sha256 } from '../../engine/digest';
@@ -26,7 +28,10 @@ import { loadSettings, NO_INPUTS, type Loaded } from '../../inputs/load';
 import type { Settings } from '../../inputs/settings';
 import { IMAGE_VARIABLES } from '../../inputs/variables';
 import type { Arguments, Recipe } from '../../installer';
+import { askApi } from '../../kubernetes/api';
+import { imageOf, type Deployment } from '../../kubernetes/coredns';
 import { imageIn } from '../../kubernetes/etcd-version';
+import { served } from '../../kubernetes/served';
 import { targetFault } from '../../versions/skew';
 import { compareVersions, factsFor } from '../../versions/table';
 import { openArchive } from '../images/archive-reader';
@@ -194,7 +199,8 @@ function serveImages(): Step {
 /** Whether a bundle fits the cluster that this host is in: the host loses the images and packages of the one before. */
 export async function fits(host: HostReader, file: string): Promise<Finding> {
   if ((await host.stat(KUBELET_CONF)) === undefined) return ok('this host is not part of a cluster');
-  const recorded = (await readRecord(host))?.settings;
+  const record = await readRecord(host);
+  const recorded = record?.settings;
   const registry = recorded?.registry.address ?? BUNDLE_REGISTRY;
   if (registry !== BUNDLE_REGISTRY) {
     return fatal(
@@ -210,6 +216,13 @@ export async function fits(host: HostReader, file: string): Promise<Finding> {
     return fatal(
       `this master runs keepalived, and the bundle does not have its image, ${keepalived}`,
       'Create the bundle again with --vip.',
+    );
+  }
+  const tiller = record && (await tillerImage(host, record));
+  if (tiller?.startsWith(`${BUNDLE_REGISTRY}/`) === true && !hasImage(bill, tiller)) {
+    return fatal(
+      `this cluster runs tiller, and the bundle does not have its image, ${tiller}`,
+      `Create the bundle again with TILLER=yes, and the tag ${tagOf(tiller)} in TILLER_IMAGE.`,
     );
   }
   const bundled = kubernetesIn(bill);
@@ -243,11 +256,19 @@ function missingImages(recorded: Settings, kubelet: string, bill: Readonly<Recor
   if (compareVersions(bundled, recorded.kubeVersion) <= 0 || factsFor(bundled) === undefined) return [];
   // In an unfinished upgrade, only the kubelet still has the version that it was started from.
   const { images } = settingsAt(recorded, bundled, factsFor(kubelet));
-  const has = (image: string): boolean =>
-    list(bill['components'])
-      .map(object)
-      .some(one => image.endsWith(`/${text(one['name'])}:${text(one['version'])}`));
   return (['etcd', 'coredns'] as const)
-    .filter(name => !has(images[name]))
+    .filter(name => !hasImage(bill, images[name]))
     .map(name => ({ name, tag: tagOf(images[name]) }));
+}
+
+function hasImage(bill: Readonly<Record<string, unknown>>, image: string): boolean {
+  return list(bill['components'])
+    .map(object)
+    .some(one => image.endsWith(`/${text(one['name'])}:${text(one['version'])}`));
+}
+
+/** Asks the cluster: tiller may run on any master, but only one has its files. */
+async function tillerImage(host: HostReader, { here, settings: { facts } }: ClusterRecord) {
+  const answer = await askApi(host, apiAccess(here), served(facts, TILLER));
+  return answer.kind === 'found' ? imageOf(answer.body as Deployment) : undefined;
 }

@@ -67,3 +67,18 @@ it.each([
   host.put(KUBELET_CONF, '').answer(/^rpm -q --qf /, '1.21.14');
   expect(await fits(host, await bundleOf({ ...versions, keepalived: '' }))).toMatchObject({ level: 'ok' });
 });
+
+it.each([
+  [`${BUNDLE_REGISTRY}/tiller:v2.17.0`, {}, 'fatal'],
+  [`${BUNDLE_REGISTRY}/tiller:v2.17.0`, { tiller: 'v2.16.1' }, 'fatal'],
+  [`${BUNDLE_REGISTRY}/tiller:v2.17.0`, { tiller: 'v2.17.0' }, 'ok'],
+  ['registry.example/tiller:v2.17.0', {}, 'ok'],
+])('while %s runs, a bundle with %j is %s', async (image, more, level) => {
+  const host = new ReaddHost(await installed({ text: `DOCKER_REGISTRY=${BUNDLE_REGISTRY}\n` }));
+  host.put(KUBELET_CONF, '').answer(/^rpm -q --qf /, '1.20.2');
+  host.objects.set('/apis/apps/v1/namespaces/kube-system/deployments/tiller-deploy', {
+    spec: { template: { spec: { containers: [{ name: 'tiller', image }] } } },
+  });
+  const versions = { kubelet: '1.20.15', etcd: '3.4.13-0', coredns: '1.7.0', keepalived: '', ...more };
+  expect(await fits(host, await bundleOf(versions))).toMatchObject({ level });
+});
