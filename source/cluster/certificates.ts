@@ -163,8 +163,17 @@ export async function isKeyPair(host: HostReader, { certPath, keyPath }: Pair): 
 export const REPLACE_DAMAGED =
   "`kube-el7-install certs renew` replaces those that etcd's CA has signed. Copy others from a backup.";
 
+/** Whether this host has what it needs to ask etcd's members. If not, their silence means nothing. */
+export async function canAskEtcd(host: HostReader, now: Date): Promise<boolean> {
+  return (await etcdCertificateFault(host, now, ETCD_HEALTH_CHECK.certPath)) === undefined;
+}
+
 /** Why etcd on this host cannot be reached, whether it runs or not; undefined if its certificates can be used. */
-export async function etcdCertificateFault(host: HostReader, now: Date): Promise<FailureReport | undefined> {
+export async function etcdCertificateFault(
+  host: HostReader,
+  now: Date,
+  prefix: string = ETCD_PKI,
+): Promise<FailureReport | undefined> {
   const fault = (what: string, hint: string): FailureReport => ({
     code: 'etcd-certificate',
     message: `This host cannot tell whether etcd works, because ${what}.`,
@@ -173,7 +182,7 @@ export async function etcdCertificateFault(host: HostReader, now: Date): Promise
   const found = await certificatesOn(host, now);
   if (!found.some(({ place }) => place.path === ETCD_CA.certPath))
     return fault(`${ETCD_CA.certPath} is missing or damaged`, 'Copy it from another master or a backup.');
-  for (const place of CERTIFICATE_PLACES.filter(({ path, ca }) => ca && path.startsWith(ETCD_PKI))) {
+  for (const place of CERTIFICATE_PLACES.filter(({ path, ca }) => ca && path.startsWith(prefix))) {
     if (!(await isKeyPair(host, pairOf(place.path))))
       return fault(
         `${place.path} or its key is missing or damaged`,

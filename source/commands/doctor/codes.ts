@@ -4,6 +4,7 @@
  */
 export const CODES = {
   'etcd-quorum-lost': 'fatal',
+  'etcd-certificate': 'fatal',
   'restore-unfinished': 'fatal',
   'etcd-no-leader': 'fatal',
   'etcd-alarm': 'fatal',

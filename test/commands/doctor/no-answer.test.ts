@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import { examineCluster } from '../../../source/commands/doctor';
 import { SNAPSHOTS } from '../../../source/hosts/paths';
+import { examine } from '../../../source/commands/readd/diagnosis/examine';
 import { certified } from '../renew/certified';
 import { DoctorHost } from './doctor-host';
 
@@ -15,15 +16,6 @@ it('doctor does not call the API silent if only the list of nodes is too slow', 
   expect(verdict).not.toBe('ok');
 }, 120_000);
 
-it('doctor advises no restore if a damaged key keeps it from reaching etcd', async () => {
-  const host = new DoctorHost(await certified({ age: 0 }));
-  host.put('/etc/kubernetes/pki/etcd/healthcheck-client.key', '\0');
-  host.respond(/:23(?:79|80|81)\//, { error: 'PEM routines:get_name:no start line' });
-  const found = (await examineCluster(host)).findings.find(({ examination }) => examination === 'members');
-  expect(found?.message).toMatch(/^This host cannot tell whether etcd works/);
-  expect(found?.fix).not.toContain('restore');
-}, 120_000);
-
 it('doctor cannot tell whether snapshots are missing without the nodes, which give the age of the cluster', async () => {
   const host = new DoctorHost(await certified({ age: 0 }));
   for (const name of (await host.list(SNAPSHOTS)) ?? []) host.drop(`${SNAPSHOTS}/${name}`);
@@ -31,3 +23,28 @@ it('doctor cannot tell whether snapshots are missing without the nodes, which gi
   const { notExamined } = await examineCluster(host);
   expect(notExamined.map(({ examination }) => examination)).toContain('snapshots');
 }, 120_000);
+
+it.each([
+  ['healthcheck-client.key', 'etcd-certificate', /^this host's certificates/],
+  ['ca.crt', 'etcd-certificate', /^this host's certificates/],
+  // This host can ask the members, so their silence is real.
+  ['server.key', 'etcd-quorum-lost', /^the error$/],
+])(
+  'if no member answers and %s is damaged, doctor reports %s, and advises no restore',
+  async (name, code, row) => {
+    const host = new DoctorHost(await certified({ age: 0 }));
+    host.put(`/etc/kubernetes/pki/etcd/${name}`, '\0');
+    host.respond(/:23(?:79|80|81)\//, { error: 'the error' });
+    host
+      .answer('ip -4 -o addr show', '')
+      .put('/var/lib/etcd/member/wal/0000000000000000-0000000000000000.wal', '');
+    const found = (await examineCluster(host)).findings.find(({ examination }) => examination === 'members');
+    expect.soft(found?.code).toBe(code);
+    expect(found?.message).toMatch(/^This host cannot tell whether etcd works/);
+    expect(found?.fix).not.toContain('restore');
+    expect((await examine(host))?.members.map(({ detail }) => detail)).toEqual(
+      Array(3).fill(expect.stringMatching(row)),
+    );
+  },
+  120_000,
+);

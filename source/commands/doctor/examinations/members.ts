@@ -1,6 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { etcdCertificateFault } from '../../../cluster/certificates';
-import type { FailureReport } from '../../../engine/failure';
+import { canAskEtcd, etcdCertificateFault } from '../../../cluster/certificates';
 import type { HostReader } from '../../../engine/host';
 import { flattened, type Nested } from '../../../engine/nested';
 import { ETCD_CLUSTER_MANIFEST } from '../../../hosts/paths';
@@ -21,7 +20,7 @@ interface ReadMembers {
   readonly examined: Examined;
   readonly restoring: boolean;
   /** Why no member can answer this host. */
-  readonly fault?: FailureReport | undefined;
+  readonly fault?: Found;
 }
 
 /** etcd's members, quorum and alarms, with the same diagnosis as `readd-member`. */
@@ -31,14 +30,12 @@ export const members = examination({
   read: async (host: HostReader, { record, now }): Promise<ReadMembers> => {
     const [examined, started] = await Promise.all([survey(host, record), unfinishedAttempt(host)]);
     const fault = examined.alive === 0 ? await etcdCertificateFault(host, now) : undefined;
-    return { examined, restoring: started !== undefined, fault };
+    const read = { examined, restoring: started !== undefined };
+    if (fault === undefined) return read;
+    const code = (await canAskEtcd(host, now)) ? codeOf(examined) : 'etcd-certificate';
+    return { ...read, fault: problem(code, fault.message, fault.hint ?? '') };
   },
-  judge: ({ examined, restoring, fault }) => [
-    restoreFindings(restoring),
-    fault === undefined
-      ? memberFindings(examined)
-      : problem(codeOf(examined), fault.message, fault.hint ?? ''),
-  ],
+  judge: ({ examined, restoring, fault }) => [restoreFindings(restoring), fault ?? memberFindings(examined)],
 });
 
 function restoreFindings(restoring: boolean): Nested<Found> {

@@ -1,4 +1,5 @@
 import { apiAccess, etcdRequest } from '../../../cluster/access';
+import { canAskEtcd } from '../../../cluster/certificates';
 import { askMember } from '../../../cluster/etcd-answers';
 import { etcdView, type EtcdView } from '../../../cluster/etcd-view';
 import { clusterName, type ClusterRecord } from '../../../cluster/record';
@@ -26,6 +27,9 @@ import {
   logCauseOf,
 } from './conditions';
 import type { Examined } from './verdict-parts';
+
+/** Replaces OpenSSL's error, which would look like a fault of the member. */
+const UNASKED = { healthy: false, reason: "this host's certificates for etcd cannot be used" };
 
 /** The input of the diagnosis. */
 export async function survey(host: HostReader, record: ClusterRecord): Promise<Examined> {
@@ -55,8 +59,10 @@ export async function survey(host: HostReader, record: ClusterRecord): Promise<E
   const voting = masters.filter(master => memberOf(voters, master) !== undefined);
   const compared = await compareWhereDoubtful(host, record, alarms, looked, voting);
   const clock = commonClock(looked);
+  const isSilent = looked.every(({ answer }) => answer.roundTripMs === undefined);
+  const unasked = isSilent && !(await canAskEtcd(host, new Date())) ? { answer: UNASKED } : {};
   const seen = looked.map(({ clockMs = clock, ...one }) =>
-    withComparison({ ...one, clockMs: clockMs - clock }, compared, voters.length),
+    withComparison({ ...one, ...unasked, clockMs: clockMs - clock }, compared, voters.length),
   );
   const found = seen.map(one => examined(one, common));
   // Members list each other at the port for peers: if a firewall blocks it everywhere, they may all run without a leader.
