@@ -1,10 +1,4 @@
-import {
-  certificatesOn,
-  damagedOn,
-  pairOf,
-  REPLACE_DAMAGED,
-  type FoundCertificate,
-} from '../../cluster/certificates';
+import { certificatesOn, damagedOn, pairOf, type FoundCertificate } from '../../cluster/certificates';
 import { canDecrypt } from '../../cluster/current-keys';
 import { check, fatal, ok, warning, type Check, type Finding, type Findings } from '../../engine/check';
 import type { HostReader } from '../../engine/host';
@@ -21,16 +15,18 @@ import { ENCRYPTION_CONFIG } from '../../hosts/paths';
 import { keyOf } from '../../kubernetes/master-files';
 
 /** Checks that the CAs can sign, and lists certificates that are damaged or of other CAs. */
-export const authorities = check('authorities', 'CAs', async host => {
-  const found = await certificatesOn(host, new Date());
-  const cas = found.filter(({ place }) => place.ca === undefined);
-  const faults = flattened<Finding>(await Promise.all(cas.map(ca => faultOf(host, ca))));
-  const foreign = found.filter(({ ours }) => !ours).map(foreignFinding);
-  const damaged = (await damagedOn(host)).map(path => warning(`${path} is damaged`, REPLACE_DAMAGED));
-  return faults.length + foreign.length + damaged.length === 0
-    ? ok(`${cas.length} CAs are valid, and their keys are here`)
-    : [faults, foreign, damaged];
-});
+export function authorities(ifDamaged: string): Check {
+  return check('authorities', 'CAs', async host => {
+    const found = await certificatesOn(host, new Date());
+    const cas = found.filter(({ place }) => place.ca === undefined);
+    const faults = flattened<Finding>(await Promise.all(cas.map(ca => faultOf(host, ca))));
+    const foreign = found.filter(({ ours }) => !ours).map(foreignFinding);
+    const damaged = (await damagedOn(host)).map(path => warning(`${path} is damaged`, ifDamaged));
+    return faults.length + foreign.length + damaged.length === 0
+      ? ok(`${cas.length} CAs are valid, and their keys are here`)
+      : [faults, foreign, damaged];
+  });
+}
 
 async function faultOf(host: HostReader, { place, facts, status }: FoundCertificate): Promise<Findings> {
   const until = facts.expires.toISOString().slice(0, 10);

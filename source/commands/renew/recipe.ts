@@ -34,6 +34,8 @@ import { renewFiles, renewStored } from './steps/others';
 import { RENEWAL_STARTED, renewKubelet, renewOwn } from './steps/own';
 import { isTillerOverdue, takeTillerOver } from './steps/tiller';
 
+const IF_DAMAGED = 'No action is needed if the plan replaces it. Otherwise, copy it from a backup.';
+
 /** Renews certificates, using the cluster's recorded settings. Reads no variables file. */
 export const renewRecipe: Recipe = {
   command: 'certs renew',
@@ -41,7 +43,7 @@ export const renewRecipe: Recipe = {
     const named = usesNamed(words);
     return 'problems' in named ? named : recordedSettings(host, args);
   },
-  checks: settings => [root, otherRun, authorities, clock(settings), secretKeys],
+  checks: settings => [root, otherRun, authorities(IF_DAMAGED), clock(settings), secretKeys],
   work: (_, host, args) => renewalWork(host, args),
 };
 

@@ -1,5 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { authoritiesOn, commonPhase, rotationPhase, type Phase, trustMark } from '../../cluster/authorities';
+import { REPLACE_DAMAGED } from '../../cluster/certificates';
 import { recordedSettings, readRecord, storesFiles } from '../../cluster/record';
 import { fatal } from '../../engine/check';
 import type { FailureReport } from '../../engine/failure';
@@ -48,7 +49,7 @@ export const rotateRecipe: Recipe = {
   checks: settings => [
     root,
     otherRun,
-    authorities,
+    authorities(REPLACE_DAMAGED),
     clock(settings),
     clients,
     keepalivedRestarts(fatal, { files: [KEEPALIVED_MANIFEST] }),
