@@ -37,7 +37,7 @@ export interface Certificates {
   readonly certificates: readonly ListedCertificate[];
   /** Hosts whose list is incomplete, because the API or their kubelet does not answer. */
   readonly unknown: readonly string[];
-  /** This host's files whose certificate or key cannot be read; absent if there are none. */
+  /** This host's files whose certificate or key cannot be read, and keys of other certificates; absent if there are none. */
   readonly damaged?: readonly string[];
   /** How far the replacement of the CAs is, if one is under way. */
   readonly rotation?: Phase;

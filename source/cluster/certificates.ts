@@ -130,16 +130,19 @@ export function certificatesOn(host: HostReader, now: Date): Promise<readonly Fo
   return certificatesIn(path => host.read(path), now);
 }
 
-/** The files of this host that exist, but whose certificate or key cannot be read, as after a power cut. */
+/** The files of this host that exist, but whose certificate or key cannot be read, as after a power cut, and keys of other certificates. */
 export async function damagedOn(host: HostReader): Promise<readonly string[]> {
   const unless = async (path: string, parses: (content: Buffer) => unknown) => {
     const content = await host.read(path);
     return content === undefined || parses(content) ? [] : [path];
   };
-  const found = CERTIFICATE_PLACES.flatMap(({ path, form }) => [
-    unless(path, form === 'kubeconfig' ? isKubeconfig : parseCertificate),
-    ...(form === 'pair' ? [unless(pairOf(path).keyPath, isKey)] : []),
-  ]);
+  const found = CERTIFICATE_PLACES.map(async ({ path, form }) => {
+    if (form !== 'pair') return unless(path, form === 'kubeconfig' ? isKubeconfig : parseCertificate);
+    const content = await host.read(path);
+    const certificate = content && parseCertificate(content);
+    const key = await unless(pairOf(path).keyPath, found => isKeyOf(certificate, found.toString()));
+    return content === undefined || certificate ? key : [path, ...key];
+  });
   return (await Promise.all(found)).flat();
 }
 
@@ -149,9 +152,9 @@ function isKubeconfig(content: Buffer): boolean {
   return pem === undefined ? /[^\s\0]/.test(content.toString()) : parseCertificate(pem) !== undefined;
 }
 
-/** A site may keep a CA's key with a passphrase. */
-function isKey(content: Buffer): boolean {
-  return parseKey(content) !== undefined || content.includes('ENCRYPTED');
+/** A site may keep a CA's key with a passphrase. Without a certificate, any key will do. */
+function isKeyOf(certificate: X509Certificate | undefined, pem: string): boolean {
+  return pem.includes('ENCRYPTED') || (certificate ? keyFor(certificate, pem) : parseKey(pem)) !== undefined;
 }
 
 /** Whether a certificate and its key exist, can be read, and belong together. */

@@ -88,7 +88,7 @@ function renewalLines({ automatic, renewals }: Certificates): readonly string[] 
 function damagedLines(paths: readonly string[]): readonly string[] {
   return [
     '',
-    'These files are damaged:',
+    'These files are damaged, or are keys of other certificates:',
     ...paths.map(path => `  ${path}`),
     ...REPLACE_DAMAGED.split(/(?<=\.) /),
   ];

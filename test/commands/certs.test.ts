@@ -56,6 +56,16 @@ describe('the certificates of all masters', () => {
     expect(await allCertificates(locked, later(0))).not.toHaveProperty('damaged');
   });
 
+  it('name a key of another certificate, but not an absent key or that of a second CA', async () => {
+    const pki = '/etc/kubernetes/pki';
+    const mixed = host().drop(`${pki}/front-proxy-ca.key`);
+    const other = mixed.text(`${pki}/etcd/server.key`) ?? '';
+    mixed
+      .put(`${pki}/etcd/peer.key`, other)
+      .put(`${pki}/ca.key`, other + (mixed.text(`${pki}/ca.key`) ?? ''));
+    expect((await allCertificates(mixed, later(0))).damaged).toEqual([`${pki}/etcd/peer.key`]);
+  });
+
   it.each([
     [234, 'valid'],
     [236, 'expiring'],

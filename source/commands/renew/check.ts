@@ -21,7 +21,9 @@ export function authorities(ifDamaged: string): Check {
     const cas = found.filter(({ place }) => place.ca === undefined);
     const faults = flattened<Finding>(await Promise.all(cas.map(ca => faultOf(host, ca))));
     const foreign = found.filter(({ ours }) => !ours).map(foreignFinding);
-    const damaged = (await damagedOn(host)).map(path => warning(`${path} is damaged`, ifDamaged));
+    const damaged = (await damagedOn(host)).map(path =>
+      warning(`${path} is damaged, or is the key of another certificate`, ifDamaged),
+    );
     return faults.length + foreign.length + damaged.length === 0
       ? ok(`${cas.length} CAs are valid, and their keys are here`)
       : [faults, foreign, damaged];

@@ -31,7 +31,11 @@ export const certificates = examination<Certificates & { readonly now: Date }>({
       [
         damaged === undefined
           ? []
-          : problem('certificate-damaged', `These files are damaged: ${listed(damaged)}.`, REPLACE_DAMAGED),
+          : problem(
+              'certificate-damaged',
+              `These files are damaged, or are keys of other certificates: ${listed(damaged)}.`,
+              REPLACE_DAMAGED,
+            ),
         report('certificate-expired', 'have expired, and connections that need them fail', of('expired')),
         report(
           'certificate-expiring',
