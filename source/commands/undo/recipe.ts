@@ -1,13 +1,10 @@
-import type { Inverse } from '../../changes/undo/entry';
 import { nextToUndo, readUndoRuns, type Undoing } from '../../changes/undo/read';
 import { apiAccess } from '../../cluster/access';
-import { requiringRuntime } from '../../cluster/required-answers';
 import { readMembership } from '../../cluster/membership';
 import { readRole, otherText } from '../../cluster/role';
 import { check, fatal, ok, warning, type Check, type Finding } from '../../engine/check';
 import type { HostReader } from '../../engine/host';
 import { sequence } from '../../engine/schedule';
-import { listed } from '../../engine/format';
 import { KEPT } from '../../hosts/paths';
 import type { Recipe, Arguments } from '../../installer';
 import { formerRuntime, runtime } from '../../runtime';
@@ -16,7 +13,7 @@ import { rollBackCheck } from '../roll-back';
 import { upgradeBack, backWork, snapshotBefore } from '../upgrade/back';
 import { forgetBefore } from '../upgrade/steps/backup';
 import { undoPurpose, undoNotes, undoStages } from '.';
-import { isUnderNode, nodesAmong } from './nodes';
+import { isUnderNode, nodesAmong, runtimeInUse } from './nodes';
 import { markUndone } from './steps/end';
 import { loadSettings, NO_INPUTS, type Loaded } from '../../inputs/load';
 import type { Settings } from '../../inputs/settings';
@@ -134,15 +131,8 @@ async function notOurs(host: HostReader, { cluster, targets }: Undoing): Promise
     );
   }
   const takes = targets.some(({ host: there, inverse }) => there === undefined && isUnderNode(inverse));
-  const others = targets.some(({ host: there, inverse }) => there === undefined && endsRuntime(inverse))
-    ? await runtime.containers.others(requiringRuntime(host, runtime))
-    : [];
-  if (others.length > 0) {
-    return fatal(
-      `${runtime.name} runs containers that do not belong to a cluster: ${listed(others)}; undo would stop and remove ${runtime.name}`,
-      'Remove them first, or move them to another host. To remove only the cluster: kube-el7-install reset.',
-    );
-  }
+  const used = await runtimeInUse(host, targets);
+  if (used !== undefined) return used;
   if (cluster || !takes || role.kind === 'nothing' || role.kind === 'prepared') return undefined;
   return fatal(
     `this host is a ${role.kind === 'worker' ? 'worker' : 'master'} of a cluster (${role.evidence[0] ?? ''}), which needs what undo would revert: ${runtime.name}, the kubelet, their settings`,
@@ -199,12 +189,6 @@ function left({ targets }: Undoing, reached: readonly string[]): readonly Findin
   return hosts.map(host =>
     warning(`changes on ${host} over ssh are not reverted`, 'Use --ssh to revert them too.'),
   );
-}
-
-function endsRuntime(inverse: Inverse): boolean {
-  return inverse.kind === 'packages'
-    ? inverse.packages.some(name => runtime.packages.includes(name))
-    : inverse.kind === 'unit' && !inverse.active && inverse.unit === runtime.unit;
 }
 
 /** Whether the latest run upgraded the cluster, which has its own way back. */

@@ -171,4 +171,18 @@ describe('undo --ssh', () => {
       refused ? ['master2 is a node of a cluster'] : [],
     );
   });
+
+  it.each([
+    ['remove its runtime', { ...packages, packages: ['docker'] }, true],
+    ['stop its runtime', { kind: 'unit', unit: 'docker.service', active: false, file: 'disabled' }, true],
+    ['leave its runtime', packages, false],
+  ])("with a host that runs the operator's containers, if undo would %s", async (_, inverse, refused) => {
+    const host = withRun('install', file, inverse);
+    const path = `${UNDO}/run1.jsonl`;
+    host.put(path, (host.text(path) ?? '').replace('"n":2', '"n":2,"host":"master2"'), 0o600);
+    const others = new Map([['master2', new FakeHost().answer(/^docker ps/, 'postgres\n')]]);
+    const [finding] = await found(undoCheck(['master2'], {}, others), host);
+    expect(finding?.level).toBe(refused ? 'fatal' : 'ok');
+    expect(/on master2 .*: postgres;/.test(finding?.message ?? '')).toBe(refused);
+  });
 });
