@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { reset, ResetHost } from './reset-host';
+import { KEPT, reset, ResetHost, resetSteps } from './reset-host';
 
 describe('the reset of a master whose kubeconfig names a load balancer', () => {
   /** Only the apiservers that match `answering` answer kubectl. */
@@ -27,4 +27,13 @@ it('reset asks no further apiserver once one has said that the node is gone', as
   await reset(host);
   const asked = host.calls.filter(({ what }) => /^kubectl .* get node /.test(what));
   expect(asked.filter(({ what }) => !what.includes('--server=https://10.0.0.2:6443'))).toEqual([]);
+});
+
+it("reset says how to continue if etcd's data cannot be copied", async () => {
+  const host = new ResetHost();
+  const step = (await resetSteps(host)).find(({ id }) => id === 'etcd-data');
+  const failure = { code: 'command-failed', message: 'cp: No space left on device' };
+  const report = await step?.diagnose?.(host, failure);
+  expect(report).toMatchObject(failure);
+  expect(report?.hint).toMatch(new RegExp(`df -h ${KEPT}.* delete /var/lib/etcd/member\\.`));
 });
