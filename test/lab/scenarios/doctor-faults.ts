@@ -199,6 +199,14 @@ export const loud: readonly (readonly Fault[])[] = [
   halfDone,
   neglected,
   [
+    {
+      // kube-proxy's pods have no requests.
+      ...{ codes: ['pod-refused'], on: 'master1' },
+      breaks: `${dns} create quota site --hard requests.cpu=100 && sleep 5 && ${dns} delete pod --selector k8s-app=kube-proxy --field-selector spec.nodeName=master3`,
+      mends: `${dns} delete quota site`,
+    },
+  ],
+  [
     firewall(['vip-silent'], 'master1', 'OUTPUT -d VIP -j REJECT'),
     {
       ...{ codes: ['pod-restarts'], on: 'master2' },
