@@ -14,6 +14,7 @@ const tolerating = (toleration: object) => ({
   ...controlled('ReplicaSet'),
   spec: { containers: [], tolerations: [toleration] },
 });
+const TAINTS: Record<string, string> = { gpu1: 'gpu', gpu2: 'gpu', upgraded: 'node.kubernetes.io/not-ready' };
 const alone = { metadata: { name: 'debug' } };
 
 /** Ready workers that all have these pods. `sent` collects the nodes that the API has answered with. */
@@ -24,7 +25,7 @@ async function cluster(names: readonly string[], pods: readonly object[], isBusy
     metadata: { name },
     spec: {
       unschedulable: name.startsWith('cordoned'),
-      taints: name.startsWith('gpu') ? [{ key: 'gpu', effect: 'NoSchedule' }] : [],
+      taints: name in TAINTS ? [{ key: TAINTS[name], effect: 'NoSchedule' }] : [],
     },
     status,
   });
@@ -68,6 +69,12 @@ it.each([
     'ignores a static pod without an owner',
     [{ metadata: { annotations: { 'kubernetes.io/config.mirror': 'x' } } }],
     ['worker1', 'worker2'],
+    2,
+  ],
+  [
+    'moves them to a worker that has just become Ready',
+    [controlled('ReplicaSet')],
+    ['worker1', 'upgraded'],
     2,
   ],
   ['goes on while a pod is left', [controlled('ReplicaSet')], ['cordoned', 'worker2'], 1],

@@ -125,12 +125,17 @@ export function isSetAside(node: Node): boolean {
   );
 }
 
+/** These taints outlast their cause by seconds, as on the worker that was upgraded just before. */
+const LAGGING = /^node\.kubernetes\.io\/(?:not-ready|unreachable|unschedulable)$/;
+
 /** Whether `node` is another worker that takes pods. The pods of `own` are known to tolerate only the taints of `own`. */
 function isOpen(node: Node, own: Node, masterLabels: readonly string[]): boolean {
   const isMaster = masterLabels.some(label => node.metadata.labels?.[label] !== undefined);
   const repels = node.spec?.taints?.some(
     ({ key, value, effect }) =>
-      effect !== 'PreferNoSchedule' && !own.spec?.taints?.some(one => one.key === key && one.value === value),
+      effect !== 'PreferNoSchedule' &&
+      !LAGGING.test(key) &&
+      !own.spec?.taints?.some(one => one.key === key && one.value === value),
   );
   const isOther = node.metadata.name !== own.metadata.name;
   return isOther && !isMaster && isReady(node) && node.spec?.unschedulable !== true && repels !== true;
