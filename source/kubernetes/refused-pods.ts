@@ -21,13 +21,22 @@ interface Event {
   readonly lastTimestamp?: string | null;
 }
 
+interface Workload {
+  readonly metadata: { readonly uid: string };
+  /** Only a ReplicaSet has these. An old DaemonSet controller does not update its status while pods are refused. */
+  readonly spec?: { readonly replicas?: number };
+  readonly status?: { readonly replicas?: number };
+}
+
+/** Other requests fail only for a moment. */
+const REFUSED = /is forbidden|webhook/;
 const OURS = /^(?:kube-(?:proxy$|flannel-ds$|el7-install-)|(?:coredns|tiller-deploy)-[a-z0-9]+$)/;
 
 /** What to do about a refusal. */
 export const ADMIT =
   'Exempt that namespace from the webhook, quota or policy that refuses the pods. They need the host network, host paths and root.';
 
-/** The workloads that still exist, and that have got no pod since their controller's last refused request. None without an answer. */
+/** The workloads that still want pods, and that have got no pod since their controller's last refused request. None without an answer. */
 export async function refusedPods(host: HostReader, access: ApiAccess): Promise<readonly Refusal[]> {
   const list = async (path: string) => items(await askApi(host, access, path)) ?? [];
   const lists = await Promise.all(
@@ -36,7 +45,7 @@ export async function refusedPods(host: HostReader, access: ApiAccess): Promise<
     ),
   );
   const events = (lists.flat() as readonly Event[])
-    .filter(({ involvedObject }) => OURS.test(involvedObject.name))
+    .filter(({ involvedObject, message = '' }) => OURS.test(involvedObject.name) && REFUSED.test(message))
     .sort((one, other) => (one.lastTimestamp ?? '').localeCompare(other.lastTimestamp ?? ''));
   const latest = new Map(events.map(event => [event.involvedObject.uid, event]));
   const found = await Promise.all(
@@ -47,14 +56,16 @@ export async function refusedPods(host: HostReader, access: ApiAccess): Promise<
         askApi(host, access, path),
         list(`/api/v1/namespaces/${namespace}/pods`),
       ]);
-      const exists = now.kind === 'found' && (now.body as { metadata: { uid: string } }).metadata.uid === uid;
+      if (now.kind !== 'found') return [];
+      const { metadata, spec, status } = now.body as Workload;
+      const wants = metadata.uid === uid && (status?.replicas ?? 0) < (spec?.replicas ?? Infinity);
       const admitted = (pods as readonly Pod[]).some(
         ({ metadata: { ownerReferences, creationTimestamp = '' } }) =>
           ownerReferences?.some(one => one.name === name) === true &&
           creationTimestamp >= (lastTimestamp ?? ''),
       );
       const reason = message.replace(/^(?:\(combined from similar events\): )?Error creating: /, '');
-      return exists && !admitted ? [{ workload: `the ${kind} ${namespace}/${name}`, reason }] : [];
+      return wants && !admitted ? [{ workload: `the ${kind} ${namespace}/${name}`, reason }] : [];
     }),
   );
   return found.flat();
@@ -72,7 +83,7 @@ export async function withRefusals(
   return {
     ...failure,
     message: `${failure.message} The cluster refuses to create the pods of ${first.workload}.`,
-    hint: `${ADMIT} Then try again.`,
+    hint: `${ADMIT} ${failure.hint ?? 'Then try again.'}`,
     seen: [...(failure.seen ?? []), ...new Set(refusals.map(({ reason }) => reason))],
   };
 }
