@@ -9,6 +9,9 @@ subnet=$1
 services=$2
 output=$3
 kubernetes=/etc/kubernetes
+# The address at the last start as a node. After a power failure, DNS or a network card may be late.
+last_file=${ROOT:-}/var/lib/kubelet/node-address
+last=$(cat "$last_file" 2>/dev/null)
 
 say() { echo "kubelet-address.sh: $*" >&2; }
 
@@ -78,6 +81,8 @@ find_address() {
       fi
     done
     say "this host has no address in NODE_SUBNET $subnet"
+    # The kubelet reports it as soon as the host has it again.
+    [ -z "$last" ] || ! in_subnet "$last" "$subnet" || echo "$last"
     return
   fi
   # A master keeps the address in its manifests: while it has the VIP, the route to the VIP tells nothing.
@@ -85,6 +90,7 @@ find_address() {
     is_own "$one" && echo "$one" && return
   done
   servers=$(server)
+  [ -z "$servers" ] && is_own "$last" && echo "$last" && return
   # The apiserver is on this host. A VIP that this master has at the moment does not count.
   for one in $servers; do
     settled | grep -q " $one\$" && echo "$one" && return
@@ -125,6 +131,9 @@ if [ -z "$address" ]; then
 fi
 # kubeadm's flags come first, because this replaces the variable that contains them (10-kubeadm.conf).
 echo "KUBELET_KUBECONFIG_ARGS=--bootstrap-kubeconfig=$kubernetes/bootstrap-kubelet.conf --kubeconfig=$kubernetes/kubelet.conf --node-ip=$address" >"$output"
+if [ "$address" != "$last" ] && { [ -e "${ROOT:-}$kubernetes/kubelet.conf" ] || [ -e "${ROOT:-}$kubernetes/bootstrap-kubelet.conf" ]; }; then
+  mkdir -p "${last_file%/*}" && echo "$address" >"$last_file"
+fi
 
 # Packets from this host to a Service need a route before kube-proxy rewrites them, and there is none without a default route.
 if ! ip -4 -o route get "${services%/*}" >/dev/null 2>&1; then

@@ -136,8 +136,9 @@ describe('kubelet-address.sh', () => {
   async function start(
     one: Case,
     manifests: Readonly<Record<string, string>> = {},
+    directory = temporaryDirectory(),
   ): Promise<{ readonly written: string | undefined; readonly routed: string }> {
-    root = temporaryDirectory();
+    root = directory;
     const program = (name: string, text: string): void => {
       writeFileSync(join(root, name), `#!/bin/sh\n${text}`);
       chmodSync(join(root, name), 0o755);
@@ -197,6 +198,16 @@ describe('kubelet-address.sh', () => {
       expect((await start(one, { [name]: text })).written).toContain(`--node-ip=${address}\n`);
     },
   );
+
+  it.each([
+    ["the apiserver's name does not resolve", {}, { server: 'vip.example' }],
+    ['the card in NODE_SUBNET has no address yet', { subnet: '10.2.0.0/16' }, { addresses: TWO.slice(0, 1) }],
+  ])("keeps a node's address of the last start if %s", async (_, always, atBoot) => {
+    const routes = { ...DEFAULT, '10.2.0.100': '10.2.0.5' };
+    const one: Case = { name: '', addresses: TWO, server: '10.2.0.100', routes, expected: '', ...always };
+    await start(one);
+    expect((await start({ ...one, ...atBoot }, {}, root)).written).toContain('--node-ip=10.2.0.5\n');
+  });
 
   it('adds a route to the Service network only if there is no default route', async () => {
     const lone: Case = { name: '', addresses: ['eth1 10.2.0.5/24'], expected: '10.2.0.5' };
