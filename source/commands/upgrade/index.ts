@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import { storesFiles } from '../../cluster/record';
 import { sequence, stageSequence } from '../../engine/schedule';
 import type { Stage, Step } from '../../engine/step';
@@ -168,8 +169,11 @@ export function backStages(back: Upgrade, lost: readonly Master[], end: readonly
 function networkSteps({ before, settings, here, flannelLeft, startedWith }: Upgrade): readonly Step[] {
   const from = flannelLeft ?? before.facts.flannel.namespace;
   const moves = from !== settings.facts.flannel.namespace;
-  const same =
-    JSON.stringify((startedWith ?? before.facts).flannel) === JSON.stringify(settings.facts.flannel);
+  // A policy that a version no longer has is no reason to revert a site's edits.
+  const same = isDeepStrictEqual(
+    { ...(startedWith ?? before.facts).flannel, podSecurityPolicy: false },
+    { ...settings.facts.flannel, podSecurityPolicy: false },
+  );
   if (same && !moves && before.images.flannel === settings.images.flannel) return [];
   return sequence(
     pullImages('addons', "the addons' images", settings),

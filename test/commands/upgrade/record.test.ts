@@ -181,3 +181,11 @@ it("an upgrade follows the public images to their new repositories, in kubeadm's
     'flannel-cni-plugin': expect.stringMatching(/^docker\.io\/flannel\/flannel-cni-plugin:/) as string,
   });
 });
+
+it('an upgrade to 1.25 leaves flannel alone, although its policy goes', async () => {
+  const before = await settings({ text: 'KUBE_VERSION=1.24.17\nDOCKER_REGISTRY=10.0.0.5:5000\n' });
+  const upgrade = { here: HOST, masters: [HOST], before, settings: settingsAt(before, '1.25.16') };
+  expect(upgradeStages(upgrade, []).flatMap(({ steps }) => steps.map(({ id }) => id))).not.toContain(
+    'flannel',
+  );
+});
