@@ -13,7 +13,7 @@ import { endLease, takeLease } from '../install/steps/lease';
 import { masterCopies } from '../install/steps/master-files';
 import { mastersDaemon } from '../install/steps/masters-daemon';
 import { flannel } from '../install/steps/pod-network';
-import { pullImages } from '../install/steps/pull-images';
+import { pullImages, pullStep } from '../install/steps/pull-images';
 import { verifyCluster } from '../install/steps/verify-cluster';
 import { verifyEtcd } from '../install/steps/verify-etcd';
 import {
@@ -27,7 +27,7 @@ import { upgradeDns } from './steps/dns';
 import { drainWorker, uncordon } from './steps/drain';
 import { forgetBefore, keepBefore, restoreHere, restoreLost, restoreObjects } from './steps/backup';
 import { upgradeEtcd, upgradeSave, upgradeMaster } from './steps/master';
-import { awaitMasters, upgradeKubeadm, upgradeKubelet, upgradePause } from './steps/node';
+import { awaitMasters, pinPause, upgradeKubeadm, upgradeKubelet, upgradePause } from './steps/node';
 import { usesContainerd, type Upgrade } from './upgrade';
 
 /**
@@ -183,17 +183,24 @@ function networkSteps({ before, settings, here, flannelLeft, startedWith }: Upgr
 }
 
 /**
- * Upgrades a node's kubelet and containerd's pause image. The kubelet's image garbage collection keeps
- * only its own pause image (pkg/kubelet/images, detectImages), and the registry may later lack the old one.
+ * Upgrades a node's kubelet and its pause image. The kubelet's image garbage collection keeps only its own pause image.
+ * That is pulled now: running pods keep the old one, and after a power failure the registry may be down, too.
  */
 function kubeletSteps(upgrade: Upgrade, node: Master, masters?: readonly Master[]): readonly Step[] {
   const { settings } = upgrade;
   // Each node keeps its own containerd settings for reaching the registry.
   const registry = { ...settings.registry, plainHttp: false };
-  const pause = usesContainerd(upgrade, node.hostname)
-    ? [upgradePause(settings), runtimeService({ ...settings, registry }, RUNTIMES.containerd)]
-    : [];
-  return sequence(...pause, upgradeKubelet(settings, node, masters));
+  const by = RUNTIMES[usesContainerd(upgrade, node.hostname) ? 'containerd' : 'docker'];
+  const pull = pullStep(
+    { id: 'upgrade-pull-pause', title: 'Pull the pause image' },
+    () => Promise.resolve([settings.images.pause]),
+    by,
+  );
+  const pause =
+    by === RUNTIMES.containerd
+      ? [pinPause(settings), upgradePause(settings), runtimeService({ ...settings, registry }, by)]
+      : [];
+  return sequence(pull, ...pause, upgradeKubelet(settings, node, masters));
 }
 
 /** The packages and kubelets of the nodes that --ssh reaches, one after the other. Masters have no pods that could move. */

@@ -1,5 +1,5 @@
 import type { FailureReport } from '../../engine/failure';
-import type { HostReader } from '../../engine/host';
+import type { Command, HostReader } from '../../engine/host';
 import { escapeRegExp } from '../../engine/format';
 import { ask, readText } from '../../hosts/ask';
 import { registryHost } from '../../inputs/images';
@@ -142,4 +142,12 @@ function other(path: string, what: string, fix: string): FailureReport {
     message: `${path} exists, and ${what}.`,
     hint: `${fix}, or remove the file.`,
   };
+}
+
+/** From 1.29 on, only this label keeps the kubelet from deleting the pause image (kubernetes#118544). containerd sets it only when it pulls its sandbox_image. */
+export const PINNED = 'io.cri-containerd.pinned=pinned';
+
+/** Sets that label on an image that the host has. */
+export function pinCommand(image: string): Command {
+  return ctr('images', 'label', referenceOf(image), PINNED);
 }

@@ -71,8 +71,8 @@ it('variables can downgrade flannel to a compatible version, but cannot downgrad
 
 it.each([
   ['1.23.17', 'docker', []],
-  ['1.23.17', 'containerd', ['upgrade-pause', 'containerd']],
-  ['1.24.17', 'containerd', ['upgrade-pause', 'containerd']],
+  ['1.23.17', 'containerd', ['upgrade-pin-pause', 'upgrade-pause', 'containerd']],
+  ['1.24.17', 'containerd', ['upgrade-pin-pause', 'upgrade-pause', 'containerd']],
 ] as const)(
   "an upgrade to %s with %s has these steps for containerd's pause image: %j",
   async (version, runtime, expected) => {
@@ -81,7 +81,12 @@ it.each([
     const before = await settings({ text });
     const upgrade = { here: HOST, masters: [HOST], before, settings: settingsAt(before, version) };
     const nodes = upgradeStages(upgrade, []).find(({ id }) => id === 'nodes');
-    expect(nodes?.steps.map(({ id }) => id)).toEqual([...expected, 'upgrade-kubelet', 'upgrade-uncordon']);
+    expect(nodes?.steps.map(({ id }) => id)).toEqual([
+      'upgrade-pull-pause',
+      ...expected,
+      'upgrade-kubelet',
+      'upgrade-uncordon',
+    ]);
     // A worker may reach the registry by settings of its own.
     const host = new El7().unit('containerd.service', 'active', 'enabled');
     host.put('/run/containerd/containerd.sock', '');
@@ -97,11 +102,24 @@ it("an upgrade over ssh changes containerd's pause image only on the nodes that 
   const workers = ['worker1', 'worker2'].map(hostname => ({ hostname, address: '10.0.0.9' }));
   const after = { ...settingsAt(before, '1.22.17'), workers, ssh: { user: 'root' } };
   const upgrade = { here: HOST, masters: [HOST], before, settings: after, onContainerd: ['worker2'] };
-  const ids = upgradeStages(upgrade, []).flatMap(({ steps }) => steps.map(({ id }) => id));
-  expect(ids.filter(id => /pause|containerd|docker/.test(id))).toEqual([
-    'upgrade-pause@worker2',
-    'containerd@worker2',
+  const steps = upgradeStages(upgrade, []).flatMap(stage => stage.steps);
+  expect(steps.map(({ id }) => id).filter(id => /pause|containerd|docker/.test(id))).toEqual([
+    'upgrade-pull-pause',
+    'upgrade-pull-pause@worker1',
+    ...['upgrade-pull-pause', 'upgrade-pin-pause', 'upgrade-pause', 'containerd'].map(id => `${id}@worker2`),
   ]);
+  // worker2 gets the image with its own runtime, and the label that protects it.
+  const state = { pulled: false, labels: '' };
+  const host = new FakeHost()
+    .answer(/^crictl .* inspecti /, () => ({ code: state.pulled ? 0 : 1 }))
+    .answer(/^crictl .* pull \S+\/pause:3\.5$/, () => ((state.pulled = true), {}))
+    .answer(/^ctr .* images list name==\S+\/pause:3\.5$/, () => state.labels)
+    .answer(/^ctr .* images label /, ({ args }) => ((state.labels = args.at(-1) ?? ''), {}));
+  await apply(
+    steps.filter(({ id }) => /-(pull|pin)-pause@worker2/.test(id)),
+    host,
+  );
+  expect(state).toEqual({ pulled: true, labels: 'io.cri-containerd.pinned=pinned' });
 });
 
 it("an upgrade changes only the pause image in containerd's configuration, and none of another registry", async () => {
@@ -139,6 +157,7 @@ it.each([
     const all = containerd ? [...paths, '/etc/containerd/config.toml'] : paths;
     expect(texts).toEqual(all.map(path => [path, `"10.0.0.5:5000/pause:${to}" "other:5000/pause:3.2"\n`]));
     expect(command.includes('systemctl restart containerd')).toBe(containerd);
+    expect(command).toMatch(containerd ? /^crictl .* pull \S+ && ctr .* label / : /^docker pull \S+ && yum /);
   },
 );
 

@@ -3,6 +3,7 @@ import { step, type Step } from '../../../engine/step';
 import type { ImageName, Settings } from '../../../inputs/settings';
 import { type ImageGroup, usedImages } from '../../../registry/needed';
 import { runtime } from '../../../runtime';
+import type { Runtime } from '../../../runtime/runtime';
 import { explain } from '../../../cluster/evidence';
 
 /** The time for one large image over a slow connection. */
@@ -47,29 +48,30 @@ export function pullNodeImages(settings: Settings, role: 'node' | 'master'): Ste
   );
 }
 
-/** Pulls those images that are missing. */
+/** Pulls those images that are missing; `by` is the runtime of a node that may have another one than this host. */
 export function pullStep(
   { id, title }: Pick<Step, 'id' | 'title'>,
   imagesFor: (host: HostReader) => Promise<readonly string[]>,
+  by: Runtime = runtime,
 ): Step {
   return step({
     id,
     title,
     probe: async host => {
       const images = await imagesFor(host);
-      const present = await Promise.all(images.map(image => host.query(runtime.images.id(image))));
+      const present = await Promise.all(images.map(image => host.query(by.images.id(image))));
       return images.filter((_, index) => present[index]?.code !== 0);
     },
     plan: missing =>
       missing.map(image => ({
         kind: 'run',
-        ...runtime.images.pull(image),
+        ...by.images.pull(image),
         timeoutMs: PULL_TIMEOUT_MS,
         retry: WHILE_AWAY,
         undo: [
           {
             kind: 'stays',
-            what: `images that ${runtime.name} has pulled (${runtime.images.prune} removes them)`,
+            what: `images that ${by.name} has pulled (${by.images.prune} removes them)`,
           },
         ],
       })),
