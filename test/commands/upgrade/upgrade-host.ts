@@ -45,7 +45,7 @@ export const OWN_COREFILE = `.:53 {
 `;
 
 /** Steps of the installation that have tests of their own. */
-const OTHERS = /^(?:etcdctl|flannel|pull-images-.*|upgrade-pull-pause|dns-apart|verify-.*)$/;
+const OTHERS = /^(?:etcdctl|flannel|pull-images-.*|upgrade-(?:pull|pin)-pause|dns-apart|verify-.*)$/;
 
 /** The steps that upgrade the cluster of a host. */
 export async function steps(
