@@ -585,11 +585,12 @@ make_etcd() {
 read_node() {
   ask get node "$NODE" -o go-template='{{range $key, $value := .metadata.labels}}label {{$key}}{{"\n"}}{{end}}{{range .spec.taints}}taint {{.key}}{{"\n"}}{{end}}{{if .metadata.annotations}}{{with index .metadata.annotations "'$annotation'"}}reported {{.}}{{"\n"}}{{end}}{{with index .metadata.annotations "'$socket'"}}socket {{.}}{{"\n"}}{{end}}{{end}}runtime {{.status.nodeInfo.containerRuntimeVersion}}{{"\n"}}' \
     >"$work/node" 2>"$work/error" || { complain 'the node cannot be read'; return 1; }
-  unlabelled=
+  # A node with one role label is not new: kubeadm removes the other one in the upgrade to 1.24.
+  unlabelled= new_node=yes
   for one in $LABELS; do
     # Sites remove this one, for example for MetalLB.
     case $one in */exclude-from-*) continue ;; esac
-    grep -qx "label $one" "$work/node" || unlabelled=yes
+    if grep -qx "label $one" "$work/node"; then new_node=; else unlabelled=yes; fi
   done
   # kubeadm sets this annotation last: it is missing after an interrupted join, and `kubeadm upgrade` needs it.
   unfinished=
@@ -601,7 +602,7 @@ read_node() {
   changing=
   grep -qx -e 'taint node.kubernetes.io/not-ready' -e 'taint node.kubernetes.io/unreachable' "$work/node" && changing=yes
   unsettled=yes
-  case $unlabelled$reported in *'"tainted":true'*) [ -n "$unlabelled" ] || unsettled= ;; esac
+  case $reported in *'"tainted":true'*) [ -n "$new_node" ] || unsettled= ;; esac
   known=yes
 }
 
@@ -613,7 +614,7 @@ taint() {
       ask taint node "$NODE" "$one=:NoSchedule" --overwrite >/dev/null 2>"$work/error" ||
         { complain 'the node cannot be tainted'; return 1; }
     done
-    [ -n "$unlabelled" ] || did 'tainted the node again'
+    [ -n "$new_node" ] || did 'tainted the node again'
     untainted= seen=
     # A check that is already due would be too early.
     case $timers in *' node '*) fresh=yes ;; esac
@@ -634,7 +635,10 @@ report() {
   [ -n "$unsettled" ] || body="$body,\"tainted\":true"
   labels=
   if [ -z "$refusal" ] && [ -n "$unlabelled" ]; then
-    for one in $LABELS; do labels="$labels,\"$one\":\"\""; done
+    for one in $LABELS; do
+      case $one in */exclude-from-*) [ -n "$new_node" ] || continue ;; esac
+      labels="$labels,\"$one\":\"\""
+    done
   fi
   case $unlabelled$unfinished$reported in "$body,"*) return ;; esac
   [ -z "$unlabelled" ] || [ -z "$labels" ] || did 'labelled the node as a master'
@@ -652,7 +656,7 @@ report() {
     >/dev/null 2>"$work/error" || { complain 'the node cannot be patched'; return; }
   reported=$text
   unfinished=
-  [ -n "$refusal" ] || unlabelled=
+  [ -n "$refusal" ] || unlabelled= new_node=
 }
 
 # --- all of it -------------------------------------------------------------------------------------------------------
@@ -720,7 +724,7 @@ came() {
 
 main() {
   loaded= stale=yes known=no again=no aside= held= served=no before= turn= reported= refused= complained= pauses=$all_pauses timers= moved=yes polling= tail=
-  digest= address= missing= changed= etcd_state= refusal= outdated= runs= runs_known= unasked= unlabelled= unfinished= untainted= changing= unsettled= seen= fresh= action=started
+  digest= address= missing= changed= etcd_state= refusal= outdated= runs= runs_known= unasked= unlabelled= new_node= unfinished= untainted= changing= unsettled= seen= fresh= action=started
   kept=$(cat "$own/written" 2>/dev/null)
   [ -z "$kept" ] || kept=$kept$newline
   record=$kept

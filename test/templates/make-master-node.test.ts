@@ -60,6 +60,15 @@ describe.each(shells)('make-master.sh and its node, in %s', shell => {
     expect(trial.done.join('').includes('"node/exclude-from-')).toBe(excluded);
   });
 
+  it('restores only the label of a master that has lost one of two, without the taint', async () => {
+    trial = new MasterTrial(shell);
+    trial.write('/cluster/node', 'label role/control-plane\nreported {"tainted":true}\n');
+    trial.start({ LABELS: 'role/master role/control-plane node/exclude-from-external-load-balancers' });
+    await trial.until(() => trial.report.complete === true);
+    expect(trial.done.join('')).toContain('"labels":{"role/master":"","role/control-plane":""}');
+    expect(trial.done.join('')).not.toContain('NoSchedule');
+  });
+
   it('does not repeat the report or the taint of an unchanged node after a restart', async () => {
     startTrial(shell);
     await trial.until(() => trial.report.tainted === true);
