@@ -64,9 +64,11 @@ export function etcdCopy(master: Master, pod: 'etcd-init' | 'etcd-cluster'): str
 
 /**
  * The kubeconfigs that use the master's own apiserver, from 1.19.1 on (kubernetes#94398); before that they use the cluster's endpoint,
- * and are the same on all masters.
+ * and are the same on all masters until an upgrade.
  */
-const LOCAL_KUBECONFIGS = ['controller-manager', 'scheduler'].map(name => `${KUBERNETES}/${name}.conf`);
+export const LOCAL_KUBECONFIGS = ['controller-manager', 'scheduler'].map(
+  name => `${KUBERNETES}/${name}.conf`,
+);
 
 /** kubeadm's files with the first master's name and address, which differ on every other master. */
 export const OWN_TEXTS: readonly string[] = [

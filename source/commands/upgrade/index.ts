@@ -23,6 +23,7 @@ import {
   upgradeRecord,
   removeFlannel,
 } from './steps/kubeadm-upgrade';
+import { localKubeconfigs } from './steps/kubeconfigs';
 import { upgradeDns } from './steps/dns';
 import { drainWorker, uncordon } from './steps/drain';
 import { forgetBefore, keepBefore, restoreHere, restoreLost, restoreObjects } from './steps/backup';
@@ -55,6 +56,7 @@ export function upgradeStages(upgrade: Upgrade, lost: readonly Master[]): readon
         restoreLost(upgrade),
         // A renewal elsewhere would store manifests of the version before. A new kubelet may restart its master's etcd.
         changes || upgrade.startedWith !== undefined ? takeLease(upgrade, 'upgrade') : [],
+        isNew && settings.others.length > 0 ? localKubeconfigs(upgrade) : [],
         upgradeKubeadm(settings),
         upgradeApply(upgrade),
       ),
