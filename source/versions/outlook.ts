@@ -39,6 +39,31 @@ export function troubleOf(version: string): Trouble | undefined {
   );
 }
 
+const RESTART = 'If it happens, run this on that node: systemctl restart kubelet';
+const WORKAROUNDS: Readonly<Record<string, string>> = { [STATIC_PODS]: RESTART, [DEAD_CONNECTION]: RESTART };
+
+/** An installation turns the offload off on each host, but an upgrade does not reach all nodes. */
+const CHECKSUMS = {
+  why: "the first connection to a Service may take 63 seconds, because EL7's kernel sends wrong checksums over VXLAN (kubernetes#92035)",
+  workaround:
+    'Otherwise, run this on every node, and again after each reboot: ethtool -K flannel.1 tx-checksum-ip-generic off',
+};
+
+/** The known bugs that an upgrade to a release brings. */
+export function bugsOf(version: string): readonly { readonly why: string; readonly workaround: string }[] {
+  const why = troubleOf(version)?.why;
+  return [
+    ...(why === undefined ? [] : [{ why, workaround: WORKAROUNDS[why] ?? '' }]),
+    ...(factsFor(version)?.vxlanChecksums === true ? [CHECKSUMS] : []),
+  ];
+}
+
+/** The first release from this one on that has none of them. */
+export function firstGood(version: string): string {
+  if (bugsOf(version).length === 0) return version;
+  return firstGood(version.replace(/\d+$/, patch => String(Number(patch) + 1)));
+}
+
 /** The minor versions of which a release was installed outside of `npm test` (docs/tested.md). */
 const BY_HAND: ReadonlySet<string> = new Set([
   ...['1.7', '1.8', '1.9'],

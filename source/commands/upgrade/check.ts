@@ -4,7 +4,7 @@ import { manifestVersion, runningVersions } from '../../cluster/control-plane-ve
 import { apiserverHealthy, areVoters } from '../../cluster/etcd-health';
 import { aboutCopies, manifestCopies } from '../../cluster/manifest-copies';
 import { unmet } from '../../engine/condition';
-import { check, fatal, ok, warning, type Check, type Finding } from '../../engine/check';
+import { check, fatal, ok, orOk, warning, type Check, type Finding } from '../../engine/check';
 import type { HostReader } from '../../engine/host';
 import { listed } from '../../engine/format';
 import { readText } from '../../hosts/ask';
@@ -18,6 +18,7 @@ import type { KubeObject } from '../../kubernetes/objects';
 import { kubeletVersionOf, askNodes, isReporting, nodeReady, refusalOf } from '../../kubernetes/master-node';
 import { imagesMissing } from '../../registry/presence';
 import { RUNTIMES } from '../../runtime';
+import { bugsOf, firstGood } from '../../versions/outlook';
 import { compareVersions, factsFor } from '../../versions/table';
 import { judge } from '../install/checks/kubelet-flags';
 import { readFlags } from '../install/prepare/kubelet-arguments';
@@ -252,6 +253,19 @@ export function nodeImages({ images, registry: { address } }: Settings): Check {
       warning(`${by.name} cannot pull ${image}: ${reason}`, fix),
     );
   });
+}
+
+/** The bugs of the new release. It only warns, because a closed site may have no other. */
+export function knownBugs({ kubeVersion }: Settings): Check {
+  const found = bugsOf(kubeVersion).map(({ why, workaround }) =>
+    warning(
+      `Kubernetes ${kubeVersion} has a bug: ${why}`,
+      `Upgrade to ${firstGood(kubeVersion)} or later if you can. ${workaround}`.trim(),
+    ),
+  );
+  return check('known-bugs', 'Known bugs', () =>
+    Promise.resolve(orOk(found, `none that the installer knows in ${kubeVersion}`)),
+  );
 }
 
 /** Whether a release removes something for a cluster that goes from one minor version to another. */

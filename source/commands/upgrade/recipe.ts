@@ -22,6 +22,7 @@ import { summarize } from '../install/summary';
 import { withSsh } from '../snapshot/recipe';
 import {
   keptFlags,
+  knownBugs,
   mastersHealthy,
   nodeImages,
   removedApis,
@@ -54,7 +55,7 @@ export const upgradeRecipe: Recipe = {
     });
     const here = [
       ...[mastersHealthy(settings), ownFlags, ownSettings, lostPlugins(settings), removedApis(settings)],
-      ...[migratableDns(settings), masterNames(settings)],
+      ...[migratableDns(settings), masterNames(settings), knownBugs(settings)],
       ...[keptFlags(settings), upgradeSpace, packages(settings), images(settings)],
     ];
     return [root, otherRun, noRotation, ...here, ...there];

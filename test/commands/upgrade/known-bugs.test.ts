@@ -1,0 +1,28 @@
+import { expect, it } from 'vitest';
+import { upgradeRecipe } from '../../../source/commands/upgrade/recipe';
+import { settingsAt } from '../../../source/commands/upgrade/upgrade';
+import { FakeHost } from '../../support/fake-host';
+import { settingsWith } from '../install/prepare/el7';
+import { given } from '../run/ports';
+
+const OFFLOAD = 'ethtool -K flannel.1 tx-checksum-ip-generic off';
+const RESTART = 'systemctl restart kubelet';
+
+it.each([
+  // 1.16.13 does not work.
+  ['1.16.10', '1.16.14', [OFFLOAD]],
+  ['1.17.8', '1.17.9', [OFFLOAD]],
+  ['1.18.5', '1.18.18', [RESTART, OFFLOAD]],
+  ['1.22.7', '1.22.8', [RESTART]],
+  ['1.23.0', '1.23.5', [RESTART]],
+  ['1.16.9', '', []],
+  ['1.23.5', '', []],
+])('the checks of an upgrade to %s name the good release "%s", and %j', async (version, good, commands) => {
+  const checks = await upgradeRecipe.checks(settingsAt(await settingsWith(), version), new Map(), given);
+  const found = await checks.find(({ id }) => id === 'known-bugs')?.run(new FakeHost());
+  const warnings = commands.map(command => ({
+    level: 'warning',
+    fix: expect.stringMatching(`^Upgrade to ${good} .*${command}`) as string,
+  }));
+  expect(found).toMatchObject(good === '' ? [{ level: 'ok' }] : warnings);
+});
