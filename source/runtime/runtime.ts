@@ -152,6 +152,12 @@ interface Images {
   /** Prints an image's id; fails if it does not exist. */
   readonly id: (image: string) => Command;
   readonly pull: (image: string) => Titled;
+  /** Protects an image from the kubelet's garbage collection; the output of `query` then has `shows`. Absent if the runtime cannot. */
+  readonly pin?: (image: string) => {
+    readonly command: Command;
+    readonly query: Command;
+    readonly shows: string;
+  };
   /** How to delete unused images, for people. */
   readonly prune: string;
   /** Copies a program from an image, from the first path that exists; an interrupted run may have left a container with this name. */

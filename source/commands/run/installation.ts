@@ -223,20 +223,11 @@ async function perform(open: OpenRun): ReturnType<typeof run> {
     ask,
     signal,
     start: { product: ports.product, command: recipe.command, values: settings.values },
-    explainTimeout: failure => withRefusedPods(host, settings, failure),
+    explainTimeout: async failure =>
+      (await import('../../cluster/refused-pods')).withRefusals(host, settings, failure),
     ...(observers === undefined ? {} : { observers }),
     ...(summarize === undefined ? {} : { summarize }),
   }).finally(() => Promise.all([others.close(), undo.files.close()]));
-}
-
-async function withRefusedPods(host: HostReader, { own }: Settings, failure: FailureReport) {
-  const [{ readRecord }, { apiAccess }, { withRefusals }] = await Promise.all([
-    import('../../cluster/record'),
-    import('../../cluster/access'),
-    import('../../kubernetes/refused-pods'),
-  ]);
-  const master = (await readRecord(host))?.here ?? own;
-  return master === undefined ? failure : withRefusals(host, apiAccess(master), failure);
 }
 
 /** The other hosts in the form that the engine needs. */

@@ -199,10 +199,8 @@ function kubeletSteps(upgrade: Upgrade, node: Master, masters?: readonly Master[
     by,
   );
   const pause =
-    by === RUNTIMES.containerd
-      ? [pinPause(settings), upgradePause(settings), runtimeService({ ...settings, registry }, by)]
-      : [];
-  return sequence(pull, ...pause, upgradeKubelet(settings, node, masters));
+    by === RUNTIMES.containerd ? [upgradePause(settings), runtimeService({ ...settings, registry }, by)] : [];
+  return sequence(pull, pinPause(settings, by), ...pause, upgradeKubelet(settings, node, masters));
 }
 
 /** The packages and kubelets of the nodes that --ssh reaches, one after the other. Masters have no pods that could move. */

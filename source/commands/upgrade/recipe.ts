@@ -10,7 +10,6 @@ import { namesOf } from '../../inputs/master';
 import type { ImageName, Settings } from '../../inputs/settings';
 import type { Recipe } from '../../installer';
 import { RUNTIMES } from '../../runtime';
-import { pinCommand } from '../../runtime/containerd/images';
 import { upgradeSpace } from '../install/checks/disk-space';
 import { images } from '../install/checks/images';
 import { otherRun } from '../install/checks/other-run';
@@ -169,11 +168,11 @@ export function nodeCommand(
         only,
       ),
     );
+  const { pull, pin } = RUNTIMES[containerd ? 'containerd' : 'docker'].images;
   const name = withoutTag(images.pause);
   const files = [...FLAG_FILES, ...(containerd ? [RUNTIMES.containerd.configurationFile] : [])];
   return [
-    commandLine(RUNTIMES[containerd ? 'containerd' : 'docker'].images.pull(images.pause).command),
-    ...(containerd ? [commandLine(pinCommand(images.pause))] : []),
+    ...[pull(images.pause), pin?.(images.pause) ?? []].flat().map(({ command }) => commandLine(command)),
     commandLine({ file: 'yum', args: expireMetadata(only) }),
     KEEP_PROGRAM,
     yum('kubeadm'),

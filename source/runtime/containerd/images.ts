@@ -1,5 +1,5 @@
 import type { FailureReport } from '../../engine/failure';
-import type { Command, HostReader } from '../../engine/host';
+import type { HostReader } from '../../engine/host';
 import { escapeRegExp } from '../../engine/format';
 import { ask, readText } from '../../hosts/ask';
 import { registryHost } from '../../inputs/images';
@@ -10,6 +10,9 @@ import { crictl, ctr, FETCH, referenceOf } from './containers';
 
 /** A directory for each registry: containerd reads it at every pull. */
 export const CERTIFICATES = '/etc/containerd/certs.d';
+
+/** From 1.29 on, only this label keeps the kubelet from deleting the pause image (kubernetes#118544). containerd sets it only when it pulls its sandbox_image. */
+const PINNED = 'io.cri-containerd.pinned=pinned';
 
 /** Mounts an image, and copies the first of some paths from it, through links, which lead from the image's root. */
 const COPY = `set -e
@@ -71,6 +74,11 @@ export const images: Runtime['images'] = {
   id: image => crictl('inspecti', '--quiet', '--output', 'json', image),
   // With the login in config.toml, and so like containerd itself pulls the pause image.
   pull: image => ({ title: `crictl pull ${image}`, command: crictl('pull', image) }),
+  pin: image => ({
+    command: ctr('images', 'label', referenceOf(image), PINNED),
+    query: ctr('images', 'list', `name==${referenceOf(image)}`),
+    shows: PINNED,
+  }),
   prune: 'crictl rmi --prune',
   copyOut: (image, name, places, target) => [
     {
@@ -142,12 +150,4 @@ function other(path: string, what: string, fix: string): FailureReport {
     message: `${path} exists, and ${what}.`,
     hint: `${fix}, or remove the file.`,
   };
-}
-
-/** From 1.29 on, only this label keeps the kubelet from deleting the pause image (kubernetes#118544). containerd sets it only when it pulls its sandbox_image. */
-export const PINNED = 'io.cri-containerd.pinned=pinned';
-
-/** Sets that label on an image that the host has. */
-export function pinCommand(image: string): Command {
-  return ctr('images', 'label', referenceOf(image), PINNED);
 }

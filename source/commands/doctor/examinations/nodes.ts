@@ -1,13 +1,13 @@
 import { withAddonImages } from '../../../cluster/addon-images';
 import { apiAccess } from '../../../cluster/access';
 import { otherDnsAnswers, readKubeadmObjects } from '../../../cluster/kubeadm-state';
+import { ADMIT, refusedPods } from '../../../cluster/refused-pods';
 import type { Nested } from '../../../engine/nested';
 import { DAY_MS, listed } from '../../../engine/format';
 import { isTrue, type Node, type Pod } from '../../../kubernetes/api';
 import { dnsHosts, hasRoom, readPlacement } from '../../../kubernetes/coredns';
 import { missingObjects, type Lost } from '../../../kubernetes/lost-objects';
 import { isReady, MIGRATES, readyCondition } from '../../../kubernetes/master-node';
-import { ADMIT, refusedPods } from '../../../kubernetes/refused-pods';
 import { neededImages } from '../../../registry/needed';
 import { imagesMissing } from '../../../registry/presence';
 import { runtime } from '../../../runtime';

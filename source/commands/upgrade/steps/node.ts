@@ -8,8 +8,7 @@ import { ask, fileMode, lines, readToEdit } from '../../../hosts/ask';
 import type { Master } from '../../../inputs/master';
 import type { Settings } from '../../../inputs/settings';
 import { RUNTIMES } from '../../../runtime';
-import { ctr, referenceOf } from '../../../runtime/containerd/containers';
-import { pinCommand, PINNED } from '../../../runtime/containerd/images';
+import type { Runtime } from '../../../runtime/runtime';
 import { withFix } from '../../install/checks/yum-errors';
 import { apiserverHealthy, areVoters } from '../../../cluster/etcd-health';
 import { KUBELET_FLAGS, FLANNEL_PLUGIN, KUBELET_SYSCONFIG } from '../../../hosts/paths';
@@ -127,14 +126,17 @@ export function upgradePause({ images: { pause } }: Settings): Step {
 }
 
 /** Protects the new pause image from the kubelet's image garbage collection. */
-export function pinPause({ images: { pause } }: Settings): Step {
-  return step({
-    id: 'upgrade-pin-pause',
-    title: 'Pin the new pause image',
-    probe: async host => (await host.query(ctr('images', 'list', `name==${referenceOf(pause)}`))).stdout,
-    plan: listed =>
-      listed.includes(PINNED) ? [] : run(`Pin ${pause}`, pinCommand(pause), 60_000, { undo: [] }),
-  });
+export function pinPause({ images: { pause } }: Settings, by: Runtime): readonly Step[] {
+  const pin = by.images.pin?.(pause);
+  if (pin === undefined) return [];
+  return [
+    step({
+      id: 'upgrade-pin-pause',
+      title: 'Pin the new pause image',
+      probe: async host => (await host.query(pin.query)).stdout.includes(pin.shows),
+      plan: pinned => (pinned ? [] : run(`Pin ${pause}`, pin.command, 60_000, { undo: [] })),
+    }),
+  ];
 }
 
 /**

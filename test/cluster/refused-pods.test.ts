@@ -1,6 +1,5 @@
 import { expect, it } from 'vitest';
-import { apiAccess } from '../../source/cluster/access';
-import { withRefusals } from '../../source/kubernetes/refused-pods';
+import { withRefusals } from '../../source/cluster/refused-pods';
 import { FakeHost } from '../support/fake-host';
 
 const JOB = 'kube-el7-install-swap-master2';
@@ -23,7 +22,7 @@ function explained({ name = JOB, uid = '1', podAt = '', spec = {}, reason = REAS
     )
     .respond(/batch\/v1\/namespaces\/kube-system\/jobs\//, answer({ metadata: { uid }, spec }))
     .respond(/\/pods$/, answer({ items: podAt === '' ? [] : [pod] }));
-  return withRefusals(host, apiAccess({ hostname: 'master1', address: '10.0.0.1' }), TIMEOUT);
+  return withRefusals(host, { own: { hostname: 'master1', address: '10.0.0.1' } }, TIMEOUT);
 }
 
 it.each([{}, { podAt: '12:01' }])('a timeout shows the latest refusal of a pod: %j', async cluster => {

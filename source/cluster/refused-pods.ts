@@ -1,6 +1,9 @@
 import type { FailureReport } from '../engine/failure';
 import type { HostReader } from '../engine/host';
-import { askApi, items, type ApiAccess, type Pod } from './api';
+import type { Settings } from '../inputs/settings';
+import { askApi, items, type ApiAccess, type Pod } from '../kubernetes/api';
+import { apiAccess } from './access';
+import { readRecord } from './record';
 
 /** A workload of the cluster's own whose pods the apiserver does not admit. */
 export interface Refusal {
@@ -74,10 +77,11 @@ export async function refusedPods(host: HostReader, access: ApiAccess): Promise<
 /** Adds refused pods to a wait that has timed out: the wait itself sees only that there is no pod. */
 export async function withRefusals(
   host: HostReader,
-  access: ApiAccess,
+  { own }: Pick<Settings, 'own'>,
   failure: FailureReport,
 ): Promise<FailureReport> {
-  const refusals = await refusedPods(host, access);
+  const master = own ?? (await readRecord(host))?.here;
+  const refusals = master === undefined ? [] : await refusedPods(host, apiAccess(master));
   const [first] = refusals;
   if (first === undefined) return failure;
   return {
