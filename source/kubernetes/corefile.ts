@@ -1,3 +1,5 @@
+import { escapeRegExp } from '../engine/format';
+
 /** kubeadm's line in CoreDNS's configuration (cmd/kubeadm/app/phases/addons/dns/manifests.go). Up to 1.13 it has "proxy", which CoreDNS then also knows as "forward". */
 const FORWARD = /^( *)(?:forward|proxy) \. \/etc\/resolv\.conf(?: \{\s*max_concurrent \d+\s*\})?\n/m;
 const LOOP = /^( *)loop\n/m;
@@ -33,6 +35,23 @@ export function withUpstream(corefile: string, upstream: readonly string[] | und
     return put([`${USABLE} ${servers}`, `forward . ${servers}`]).replace(NO_LOOP, '$1loop\n');
   }
   return put([NO_SERVER]).replace(LOOP, '$1# loop\n');
+}
+
+/**
+ * Puts the installer's lines back into a Corefile that kubeadm has migrated: it drops all comments (ToString in coredns/corefile-migration).
+ * The rest of the migration stays, and so does a `forward` that an operator has changed since.
+ */
+export function withMarksOf(before: string, migrated: string): string {
+  const ours = ownLines(before);
+  if (ours === null || migrated.includes(MARK)) return migrated;
+  const [lines, , servers] = ours;
+  const forward = `^ *forward \\. ${escapeRegExp(servers ?? '')}(?: \\{\\s*max_concurrent \\d+\\s*\\})?\\n`;
+  const marked = migrated.replace(/(?<=^\S.* \{\n)(?: .*\n)* +kubernetes .*\n(?: .*\n)*/m, block =>
+    servers === undefined
+      ? block + lines + (NO_LOOP.exec(before)?.[0] ?? '')
+      : block.replace(new RegExp(forward, 'm'), () => lines),
+  );
+  return ownLines(marked) === null ? migrated : marked;
 }
 
 /** kubeadm's own Corefile in 1.11 to 1.31, with single blanks (cmd/kubeadm/app/phases/addons/dns/manifests.go). */
