@@ -90,6 +90,8 @@ export interface VersionFacts {
   readonly addonsLast: boolean;
   /** Whether kubeadm's upgrade uses timeoutForControlPlane for the startup probes (GetStaticPodSpecs in cmd/kubeadm/app/phases/controlplane). */
   readonly upgradeKeepsTimeout: boolean;
+  /** Whether every `kubeadm upgrade apply` replaces admin.conf (createSuperAdminKubeConfig in cmd/kubeadm/app/phases/upgrade/postupgrade.go). */
+  readonly upgradeWritesAdmin: boolean;
   /** Whether kubeadm keeps a list of the masters' addresses in its ConfigMap (ClusterStatus). */
   readonly clusterStatus: boolean;
   /** The name of the ConfigMap with the kubelets' configuration; its Role is called "kubeadm:" and this name. */

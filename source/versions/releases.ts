@@ -78,6 +78,7 @@ export const OLDEST = {
   kubeletSkew: 2,
   addonsLast: false,
   upgradeKeepsTimeout: true,
+  upgradeWritesAdmin: false,
   clusterStatus: false,
   scriptImage: 'kube-proxy',
   vxlanChecksums: false,
@@ -253,11 +254,22 @@ export const CHANGES: readonly (readonly [version: string, changed: Changed])[] 
   ['1.28.6', { tags: { etcd: '3.5.10-0' } }],
   ['1.28.8', { tags: { etcd: '3.5.12-0' } }],
   ['1.28.14', { tags: { etcd: '3.5.15-0' } }],
-  ['1.29.0', { supportEnded: '2025-02', tags: { etcd: '3.5.10-0', coredns: 'v1.11.1' } }],
+  [
+    '1.29.0',
+    { supportEnded: '2025-02', tags: { etcd: '3.5.10-0', coredns: 'v1.11.1' }, upgradeWritesAdmin: true },
+  ],
   ['1.29.3', { tags: { etcd: '3.5.12-0' } }],
   ['1.29.9', { tags: { etcd: '3.5.15-0' } }],
   ['1.29.13', { tags: { etcd: '3.5.16-0' } }],
-  ['1.30.0', { supportEnded: '2025-07', tags: { etcd: '3.5.12-0' }, upgradeKeepsTimeout: false }],
+  [
+    '1.30.0',
+    {
+      supportEnded: '2025-07',
+      tags: { etcd: '3.5.12-0' },
+      upgradeKeepsTimeout: false,
+      upgradeWritesAdmin: false,
+    },
+  ],
   ['1.30.5', { tags: { etcd: '3.5.15-0', coredns: 'v1.11.3' } }],
   // kubeadm also accepts v1beta3 here, and only warns that v1beta4 is newer.
   ['1.31.0', { supportEnded: '2025-11', tags: { etcd: '3.5.15-0', pause: '3.10', coredns: 'v1.11.1' } }],

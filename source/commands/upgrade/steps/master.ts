@@ -22,7 +22,7 @@ import type { Master } from '../../../inputs/master';
 import { askApi, items, type Pod } from '../../../kubernetes/api';
 import { withLocalEtcd } from '../../../kubernetes/etcd-manifests';
 import { withImage } from '../../../kubernetes/etcd-version';
-import { clientGroup } from '../../../kubernetes/kubeconfig';
+import { clientCertificate, clientGroup } from '../../../kubernetes/kubeconfig';
 import { APISERVER_KEY, keyOf } from '../../../kubernetes/master-files';
 import { askNode, hasFiles } from '../../../kubernetes/master-node';
 import { TAKEN_BACK_KEY } from '../../../kubernetes/master-secret';
@@ -124,13 +124,14 @@ async function changeOf(host: HostReader, upgrade: Upgrade, master: Master, stor
       return found === undefined ? [] : [[path, sha256(found[1])] as const];
     }),
   );
-  // An upgrade to 1.29 replaces it here (createSuperAdminKubeConfig in cmd/kubeadm/app/phases/upgrade/postupgrade.go).
-  // All masters have the same.
+  // kubeadm 1.29 replaces it here, also in a patch upgrade. The other masters need it only if its group changes.
   const admin = await readText(host, ADMIN_CONF);
-  const regrouped = admin !== '' && clientGroup(admin) !== clientGroup(text(keyOf(ADMIN_CONF)));
-  if (regrouped) sums.set(ADMIN_CONF, sha256(admin));
+  const identity = (conf: string) =>
+    isHere && settings.facts.upgradeWritesAdmin ? clientCertificate(conf)?.toString() : clientGroup(conf);
+  const replaced = admin !== '' && identity(admin) !== identity(text(keyOf(ADMIN_CONF)));
+  if (replaced) sums.set(ADMIN_CONF, sha256(admin));
   return {
-    files: regrouped ? [{ key: keyOf(ADMIN_CONF), source: ADMIN_CONF, secret: true }] : [],
+    files: replaced ? [{ key: keyOf(ADMIN_CONF), source: ADMIN_CONF, secret: true }] : [],
     texts: Object.fromEntries(changed),
     list: withSums(stored.files, sums),
   };
