@@ -81,8 +81,8 @@ find_address() {
       fi
     done
     say "this host has no address in NODE_SUBNET $subnet"
-    # The kubelet reports it as soon as the host has it again.
-    [ -z "$last" ] || ! in_subnet "$last" "$subnet" || echo "$last"
+    # Otherwise the kubelet would take another card's address. It reports this one as soon as the host has it again.
+    [ -z "$own" ] || [ -z "$last" ] || ! in_subnet "$last" "$subnet" || echo "$last"
     return
   fi
   # A master keeps the address in its manifests: while it has the VIP, the route to the VIP tells nothing.
