@@ -13,7 +13,7 @@ import { endLease, takeLease } from '../install/steps/lease';
 import { masterCopies } from '../install/steps/master-files';
 import { mastersDaemon } from '../install/steps/masters-daemon';
 import { flannel } from '../install/steps/pod-network';
-import { pullImages, pullStep } from '../install/steps/pull-images';
+import { pullImages } from '../install/steps/pull-images';
 import { verifyCluster } from '../install/steps/verify-cluster';
 import { verifyEtcd } from '../install/steps/verify-etcd';
 import {
@@ -28,7 +28,7 @@ import { upgradeDns } from './steps/dns';
 import { drainWorker, uncordon } from './steps/drain';
 import { forgetBefore, keepBefore, restoreHere, restoreLost, restoreObjects } from './steps/backup';
 import { upgradeEtcd, upgradeSave, upgradeMaster } from './steps/master';
-import { awaitMasters, pinPause, upgradeKubeadm, upgradeKubelet, upgradePause } from './steps/node';
+import { awaitMasters, pullPause, upgradeKubeadm, upgradeKubelet, upgradePause } from './steps/node';
 import { usesContainerd, type Upgrade } from './upgrade';
 
 /**
@@ -93,6 +93,7 @@ export function upgradeStages(upgrade: Upgrade, lost: readonly Master[]): readon
         lost.length > 0
           ? [uncordon(upgrade)]
           : sequence(
+              pauseSteps(upgrade, here),
               // Only the others: an interrupted run may have left this host's etcd stopped. Of two, neither is healthy alone.
               settings.others.length < 2 ? [] : awaitMasters(settings.others, here),
               kubeletSteps(upgrade, here, upgrade.masters),
@@ -186,21 +187,19 @@ function networkSteps({ before, settings, here, flannelLeft, startedWith }: Upgr
 
 /**
  * Upgrades a node's kubelet and its pause image. The kubelet's image garbage collection keeps only its own pause image.
- * That is pulled now: running pods keep the old one, and after a power failure the registry may be down, too.
  */
 function kubeletSteps(upgrade: Upgrade, node: Master, masters?: readonly Master[]): readonly Step[] {
   const { settings } = upgrade;
   // Each node keeps its own containerd settings for reaching the registry.
   const registry = { ...settings.registry, plainHttp: false };
-  const by = RUNTIMES[usesContainerd(upgrade, node.hostname) ? 'containerd' : 'docker'];
-  const pull = pullStep(
-    { id: 'upgrade-pull-pause', title: 'Pull the pause image' },
-    () => Promise.resolve([settings.images.pause]),
-    by,
-  );
-  const pause =
-    by === RUNTIMES.containerd ? [upgradePause(settings), runtimeService({ ...settings, registry }, by)] : [];
-  return sequence(pull, pinPause(settings, by), ...pause, upgradeKubelet(settings, node, masters));
+  const pause = usesContainerd(upgrade, node.hostname)
+    ? [upgradePause(settings), runtimeService({ ...settings, registry }, RUNTIMES.containerd)]
+    : [];
+  return sequence(...pause, upgradeKubelet(settings, node, masters));
+}
+
+function pauseSteps(upgrade: Upgrade, { hostname }: Master): readonly Step[] {
+  return pullPause(upgrade.settings, RUNTIMES[usesContainerd(upgrade, hostname) ? 'containerd' : 'docker']);
 }
 
 /** The packages and kubelets of the nodes that --ssh reaches, one after the other. Masters have no pods that could move. */
@@ -214,11 +213,18 @@ function nodeSteps(upgrade: Upgrade): readonly (readonly Step[])[] {
   return [
     ...others.map(one =>
       sequence(
-        onOther([upgradeKubeadm(settings)], one),
+        onOther(sequence(pauseSteps(upgrade, one), upgradeKubeadm(settings)), one),
         awaitMasters([here, ...others], one),
         onOther(kubeletSteps(upgrade, one, upgrade.masters), one),
       ),
     ),
-    ...workers.map(node => sequence(drainWorker(upgrade, node), there(node), uncordon(upgrade, node))),
+    ...workers.map(node =>
+      sequence(
+        onOther(pauseSteps(upgrade, node), node),
+        drainWorker(upgrade, node),
+        there(node),
+        uncordon(upgrade, node),
+      ),
+    ),
   ];
 }

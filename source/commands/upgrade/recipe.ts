@@ -168,11 +168,12 @@ export function nodeCommand(
         only,
       ),
     );
-  const { pull, pin } = RUNTIMES[containerd ? 'containerd' : 'docker'].images;
+  const { id, pull, pin } = RUNTIMES[containerd ? 'containerd' : 'docker'].images;
   const name = withoutTag(images.pause);
   const files = [...FLAG_FILES, ...(containerd ? [RUNTIMES.containerd.configurationFile] : [])];
   return [
-    ...[pull(images.pause), pin?.(images.pause) ?? []].flat().map(({ command }) => commandLine(command)),
+    `{ ${commandLine(id(images.pause))} >/dev/null 2>&1 || ${commandLine(pull(images.pause).command)}; }`,
+    ...(pin === undefined ? [] : [commandLine(pin(images.pause).command)]),
     commandLine({ file: 'yum', args: expireMetadata(only) }),
     KEEP_PROGRAM,
     yum('kubeadm'),

@@ -120,6 +120,9 @@ it("an upgrade over ssh changes containerd's pause image only on the nodes that 
     host,
   );
   expect(state).toEqual({ pulled: true, labels: 'io.cri-containerd.pinned=pinned' });
+  const own = new FakeHost({ '/etc/containerd/config.toml': 'sandbox_image = "other:5000/pause:3.2"\n' });
+  for (const one of steps.filter(({ id }) => /-(pull|pin)-pause@worker2/.test(id)))
+    expect(await planOf(one, own)).toEqual([]);
 });
 
 it("an upgrade changes only the pause image in containerd's configuration, and none of another registry", async () => {
@@ -157,7 +160,9 @@ it.each([
     const all = containerd ? [...paths, '/etc/containerd/config.toml'] : paths;
     expect(texts).toEqual(all.map(path => [path, `"10.0.0.5:5000/pause:${to}" "other:5000/pause:3.2"\n`]));
     expect(command.includes('systemctl restart containerd')).toBe(containerd);
-    expect(command).toMatch(containerd ? /^crictl .* pull \S+ && ctr .* label / : /^docker pull \S+ && yum /);
+    expect(command).toMatch(
+      containerd ? /\|\| crictl .* pull \S+; \} && ctr .* label / : /\|\| docker pull \S+; \} && yum /,
+    );
   },
 );
 

@@ -110,10 +110,11 @@ describe('three masters', () => {
   it('have a kubelet upgraded over ssh only after all other masters are healthy', async () => {
     const host = new UpgradeHost(installed);
     const ssh = { user: 'root' };
-    const order = (await steps(host, '1.21.14', { ssh })).filter(({ id }) => /await|kubelet|pause/.test(id));
+    const order = (await steps(host, '1.21.14', { ssh })).filter(({ id }) => /await|kubelet/.test(id));
     const after = (id: string): readonly string[] => order.find(one => one.id.startsWith(id))?.after ?? [];
-    expect(after('upgrade-kubelet@master2')).toContain('upgrade-pull-pause@master2');
-    expect(after('upgrade-pull-pause@master2')).toContain('upgrade-await-master2');
+    const kubelet =
+      order.find(one => one.id.startsWith('upgrade-kubelet') && one.host === 'master2')?.id ?? '';
+    expect(after(kubelet)).toContain('upgrade-await-master2');
     host.broken.add('master3');
     const waits = order.find(({ id }) => id === 'upgrade-await-master2');
     expect(waits?.plan(await waits.probe(host))).toMatchObject([{ kind: 'await' }]);

@@ -2,9 +2,10 @@ import { rewriteStep } from '../../../changes/desired';
 import { run, until, type Change, type Probe, service, write } from '../../../engine/change';
 import { isMet } from '../../../engine/condition';
 import type { HostReader } from '../../../engine/host';
+import { sequence } from '../../../engine/schedule';
 import { step, type Step } from '../../../engine/step';
 import { escapeRegExp } from '../../../engine/format';
-import { ask, fileMode, lines, readToEdit } from '../../../hosts/ask';
+import { ask, fileMode, lines, readText, readToEdit } from '../../../hosts/ask';
 import type { Master } from '../../../inputs/master';
 import type { Settings } from '../../../inputs/settings';
 import { RUNTIMES } from '../../../runtime';
@@ -15,6 +16,7 @@ import { KUBELET_FLAGS, FLANNEL_PLUGIN, KUBELET_SYSCONFIG } from '../../../hosts
 import { withoutTag } from '../../../inputs/images';
 import { handVipOver } from '../../install/steps/hand-vip-over';
 import { ownKubectl } from '../../install/steps/join-other';
+import { pullStep } from '../../install/steps/pull-images';
 import { awaitAll } from '../../renew/steps/control-plane';
 
 const READY_MS = 10 * 60_000;
@@ -125,18 +127,29 @@ export function upgradePause({ images: { pause } }: Settings): Step {
   );
 }
 
-/** Protects the new pause image from the kubelet's image garbage collection. */
-export function pinPause({ images: { pause } }: Settings, by: Runtime): readonly Step[] {
+/**
+ * Pulls the new pause image, unless containerd has one of the node's own, and protects it from the kubelet's garbage collection.
+ * Running pods keep the old one, and after a power failure the registry may be down, too.
+ */
+export function pullPause({ images: { pause } }: Settings, by: Runtime): readonly Step[] {
+  const wanted = async (host: HostReader): Promise<readonly string[]> => {
+    const configuration = by === RUNTIMES.containerd ? await readText(host, by.configurationFile) : '';
+    const named = SANDBOX_IMAGE.exec(configuration)?.[2];
+    return named === undefined || named === withoutTag(pause) ? [pause] : [];
+  };
+  const pull = pullStep({ id: 'upgrade-pull-pause', title: 'Pull the pause image' }, wanted, by);
   const pin = by.images.pin?.(pause);
-  if (pin === undefined) return [];
-  return [
+  if (pin === undefined) return [pull];
+  return sequence(
+    pull,
     step({
       id: 'upgrade-pin-pause',
-      title: 'Pin the new pause image',
-      probe: async host => (await host.query(pin.query)).stdout.includes(pin.shows),
-      plan: pinned => (pinned ? [] : run(`Pin ${pause}`, pin.command, 60_000, { undo: [] })),
+      title: 'Pin the pause image',
+      probe: async host =>
+        (await wanted(host)).length > 0 && !(await host.query(pin.query)).stdout.includes(pin.shows),
+      plan: due => (due ? run(`Pin ${pause}`, pin.command, 60_000, { undo: [] }) : []),
     }),
-  ];
+  );
 }
 
 /**

@@ -97,7 +97,7 @@ describe.each(['docker', 'containerd'])('a closed site with %s', runtime => {
     const upgrade = await install(first(nodes), 'upgrade --bundle ../site.tar --yes --output json');
     expect(complaint(upgrade)).toBe('');
     const notes = eventsOfType(upgrade.events, 'run-finished').flatMap(({ summary }) => summary?.notes ?? []);
-    const command = notes.find(note => note.startsWith('yum ')) ?? 'false';
+    const command = notes.find(note => note.endsWith('systemctl restart kubelet')) ?? 'false';
     for (const host of joining(nodes)) {
       await host.succeed(command, { timeoutMs: 300_000 });
       await becomesWhole(first(nodes), nodes.masters, nodes.workers);

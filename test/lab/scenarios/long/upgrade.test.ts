@@ -99,7 +99,7 @@ describe.skipIf(wantedReleases().length > 0)('a single master with a worker', ()
     expect(complaint(run)).toBe('');
     expect(eventsOfType(run.events, 'change-started')).toEqual([]);
     const notes = eventsOfType(run.events, 'run-finished').flatMap(({ summary }) => summary?.notes ?? []);
-    const command = notes.find(note => note.startsWith('yum ')) ?? '';
+    const command = notes.find(note => note.endsWith('systemctl restart kubelet')) ?? '';
     expect(command).not.toBe('');
     const [worker] = nodes.workers;
     await worker?.succeed(command, { timeoutMs: 300_000 });
