@@ -48,6 +48,11 @@ describe.skipIf(releases.length === 0)(`three masters and a worker of the releas
     expect(complaint(await install(first(nodes), `upgrade ${version} ${flags}`))).toBe('');
     await expectNothingLost(cluster(), `the upgrade to ${version}`, since);
     await expectWorking(version);
+    // Before 1.19.1, kubeadm writes the VIP there.
+    for (const master of nodes.masters)
+      expect(await master.succeed('grep -h server: /etc/kubernetes/scheduler.conf')).toContain(
+        `//${master.address}:`,
+      );
     const had = releases.slice(0, releases.indexOf(version) + 1);
     await expectKnownImages(
       [first(nodes), ...joining(nodes)],
