@@ -6,7 +6,7 @@ import type { Fault } from '../doctor-faults';
 import { slow } from '../doctor-slow-faults';
 import { expectKnownImages } from '../known-images';
 import { namesOf, wholeMasters } from '../masters';
-import { complaint, install } from '../support';
+import { complaint, eventsOfType, install } from '../support';
 
 /** The first remains for a day after a container was restarted; the others depend on the machine. */
 const LASTING = ['pod-restarts', 'etcd-slow-disk', 'etcd-slow-network'];
@@ -64,6 +64,18 @@ describe('doctor, on three masters', () => {
       faults => [[...new Set(faults.flatMap(({ codes }) => codes))].join(', '), faults] as const,
     ),
   )('reports %s', async (_, faults) => tells(faults));
+
+  test('a run whose Job gets no pod names the quota that refuses it, and continues without it', async () => {
+    const master = host('master1');
+    const renew = 'certs renew --all --yes --output json';
+    await master.succeed('kubectl --namespace kube-system create quota site --hard requests.cpu=100');
+    const refused = await install(master, renew);
+    await master.succeed('kubectl --namespace kube-system delete quota site');
+    const [failed] = eventsOfType(refused.events, 'step-failed');
+    expect(failed?.failure.message).toContain('refuses to create the pods of the Job');
+    expect(failed?.failure.seen?.join()).toContain('failed quota: site');
+    expect(complaint(await install(master, 'certs renew --yes --output json'))).toBe('');
+  });
 
   test('reports a slow disk and a member that answers late', async () => {
     const ill = host('master3');
