@@ -109,7 +109,7 @@ function probes({ startupProbe }: EtcdPodSpec): object {
 }
 
 /**
- * Before 3.4, a second member votes at once, and etcd accepts no writes until it runs. So its container starts earlier,
+ * Without learners, a second member votes at once, and etcd accepts no writes until it runs. So its container starts earlier,
  * and runs etcd as soon as the first member lists it. The image may have only a shell and etcd's programs.
  */
 function awaiting(spec: EtcdPodSpec, address: string): readonly string[] {

@@ -86,7 +86,7 @@ function title(addition: MemberAddition): string {
 }
 
 /**
- * Before 3.4, the new member counts for the quorum as soon as it is added, so its container must already run and wait for that.
+ * Without learners, the new member counts for the quorum as soon as it is added, so its container must already run and wait for that.
  * If the quorum needs all members, the API does not work in between, so everything is configured beforehand.
  */
 function stage({ other: { hostname } }: MemberAddition, now: Date): readonly Change[] {
