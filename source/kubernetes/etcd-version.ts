@@ -6,8 +6,8 @@ type Version = readonly [major: number, minor: number, patch: number];
 /** The differences between versions of etcd; steps never compare versions. */
 export interface EtcdFacts {
   /**
-   * It supports learners, which cannot vote until they have caught up: from 3.4.5 on. Earlier releases of 3.4 never
-   * promote a second member (IsReadyToPromoteMember in etcdserver/api/membership/cluster.go).
+   * It supports learners, which cannot vote until they have caught up: from 3.4.4 on. Earlier releases of 3.4 never
+   * promote a second member (etcd#11640).
    */
   readonly learners: boolean;
   /** --pre-vote: from 3.4 on; the default from 3.5 on. */
@@ -59,7 +59,7 @@ const FAULTS: readonly (EtcdFault & { readonly from: Version; readonly to: Versi
 export function etcdFacts({ images, facts }: Pick<Settings, 'images' | 'facts'>): EtcdFacts {
   const version = versionOf(images.etcd) ?? versionOf(`:${facts.tags.etcd}`) ?? [3, 4, 13];
   return {
-    learners: isAtLeast(version, [3, 4, 5]),
+    learners: isAtLeast(version, [3, 4, 4]),
     preVote: isAtLeast(version, [3, 4, 0]),
     corruptCheck: isAtLeast(version, [3, 4, 4]) && !isAtLeast(version, [3, 7, 0]),
     limitsRecords: !isAtLeast(version, [3, 5, 0]),
