@@ -1,4 +1,4 @@
-# After the functions of the container runtime (source/runtime/runtime.ts).
+# After start-alone.sh.
 # Starts etcd with a copy of its data, without a network, and prints the copy's revision.
 # Arguments: the data (…/member) or a snapshot, a path for the copy, etcd's image, the member's name, the log's latest file
 # below the data, the offset of the log's end, a record to write there (octal, may be empty), the timeout in seconds,
@@ -48,25 +48,11 @@ if [ -n "$record" ]; then
   printf "$record" >>"$place/member/$log"
 fi
 
-peers=http://127.0.0.1:2380
-clients=http://127.0.0.1:2379
-run_behind "$container" "$image" "$place" etcd --name="$name" --data-dir="$place" --force-new-cluster \
-  --initial-cluster="$name=$peers" --listen-peer-urls="$peers" --initial-advertise-peer-urls="$peers" \
-  --listen-client-urls="$clients" --advertise-client-urls="$clients" >/dev/null
-
-until=$(($(date +%s) + seconds))
-while [ "$(date +%s)" -lt "$until" ]; do
-  if ! runs "$container"; then
-    log_of "$container"
-    exit 7
-  fi
-  # From 3.5 on, `endpoint health` fails if the data has an alarm.
-  if run_in "$container" etcdctl --endpoints="$clients" --dial-timeout=1s get health >/dev/null 2>&1; then
-    run_in "$container" etcdctl --endpoints="$clients" endpoint status --write-out=json
-    [ -z "$keys" ] || run_in "$container" etcdctl --endpoints="$clients" --command-timeout=120s get --prefix "$keys" --write-out=json |
-      shortened
-    exit 0
-  fi
-  sleep 0.3
-done
-exit 8
+start_alone "$container" "$image" "$place" "$place" "$name" "$seconds" || {
+  code=$?
+  [ "$code" != 7 ] || log_of "$container"
+  exit "$code"
+}
+run_in "$container" etcdctl --endpoints="$clients" endpoint status --write-out=json
+[ -z "$keys" ] || run_in "$container" etcdctl --endpoints="$clients" --command-timeout=120s get --prefix "$keys" --write-out=json |
+  shortened

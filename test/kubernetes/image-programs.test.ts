@@ -43,6 +43,7 @@ const scripts: Readonly<Record<string, string>> = {
   'renew-certificates.sh': 'the host',
   'snapshot.sh': 'kube-proxy',
   'spread-dns.sh': 'kube-proxy',
+  'start-alone.sh': 'the host',
   'swap-etcd.sh': 'kube-proxy',
   'trust-ca.sh': 'kube-proxy',
 };

@@ -6,6 +6,8 @@ import { containerdRuntime } from '../../source/runtime/containerd';
 import { templateText } from '../../source/kubernetes/yaml';
 import { temporaryDirectory } from '../support/temporary-directory';
 
+const OPEN = templateText('start-alone.sh') + templateText('open-copy.sh');
+
 /** A fake etcd that answers at once, and prints the WAL of the copy. */
 const FUNCTIONS = `run_behind() { cat "$3/member/wal/0.wal" >&2; }
 runs() { :; }
@@ -25,11 +27,9 @@ it.each([
   if (linked) symlinkSync(other, join(data, 'wal'));
   writeFileSync(log, 'all that was committed');
   const words = [data, join(root, 'opened'), 'etcd:3.4.23', 'master1', 'wal/0.wal', '8', '!', '5', ''];
-  const { status, stderr } = spawnSync(
-    '/bin/sh',
-    ['-c', FUNCTIONS + templateText('open-copy.sh'), 'sh', ...words],
-    { encoding: 'utf8' },
-  );
+  const { status, stderr } = spawnSync('/bin/sh', ['-c', FUNCTIONS + OPEN, 'sh', ...words], {
+    encoding: 'utf8',
+  });
   expect([status, stderr]).toEqual([0, 'all that!']);
   expect(readFileSync(log, 'utf8')).toBe('all that was committed');
 });
@@ -43,7 +43,7 @@ it.each([
   writeFileSync(join(root, 'member/wal/0.wal'), '');
   const answer = (one: string): string =>
     JSON.stringify({ kvs: [one, one].map(value => ({ key: 'a2V5cw==', value })) });
-  const script = `${FUNCTIONS}run_in() { echo '${answer('YWJjZGVm')}'; }\n${templateText('open-copy.sh')}`;
+  const script = `${FUNCTIONS}run_in() { echo '${answer('YWJjZGVm')}'; }\n${OPEN}`;
   const words = [
     join(root, 'member'),
     join(root, 'opened'),
@@ -74,7 +74,7 @@ it("opens a snapshot on a new host, which does not have etcd's directory", () =>
     '5',
     '',
   ];
-  const script = FUNCTIONS + restores + templateText('open-copy.sh');
+  const script = FUNCTIONS + restores + OPEN;
   const { status, stderr } = spawnSync('/bin/sh', ['-c', script, 'sh', ...words], { encoding: 'utf8' });
   expect([status, stderr]).toEqual([0, '']);
 });
@@ -91,16 +91,40 @@ it.each([
   expect(spawnSync('sh', ['-c', script], { encoding: 'utf8' }).stdout.trim().split('\n')).toEqual(expected);
 });
 
+it.each([
+  [
+    'a learner in the log',
+    'ConfChange Type should be either',
+    0,
+    '--force-new-cluster --snapshot-count=1 --force-new-cluster',
+  ],
+  ['another reason', 'walpb: crc mismatch', 7, '--force-new-cluster'],
+])('if etcd exits for %s, it is started again only to save a later snapshot', (_, line, code, starts) => {
+  const root = temporaryDirectory();
+  mkdirSync(join(root, 'member/snap'), { recursive: true });
+  const etcd = `sleep() { :; }
+    run_behind() {
+      saved=$3/member/snap/1.snap
+      for flag; do :; done
+      echo "$flag" >&2
+      [ "$flag" != --snapshot-count=1 ] || : >"$saved"
+    }
+    runs() { [ -e "$saved" ]; }
+    log_of() { echo '${line}'; }
+`;
+  const words = [join(root, 'member'), join(root, 'opened'), 'etcd:3.4.13', 'master1', '', '0', '', '5', ''];
+  const { status, stderr } = spawnSync('/bin/sh', ['-c', FUNCTIONS + etcd + OPEN, 'sh', ...words], {
+    encoding: 'utf8',
+  });
+  expect([status, stderr.trim().split('\n').join(' ')]).toEqual([code, starts]);
+});
+
 it('copies nothing if the disk would become full, and reports the space needed', () => {
   const root = temporaryDirectory();
   mkdirSync(join(root, 'member'));
   const full = `df() { printf 'Size Free\\n/dev/sda 300000 200000 100000 67%% /\\n'; }\nrun_behind() { exit 1; }\nremove() { :; }\n`;
   const words = [join(root, 'member'), join(root, 'opened'), 'etcd:3.4.23', 'master1', '', '0', '', '5', ''];
-  const { status, stdout } = spawnSync(
-    '/bin/sh',
-    ['-c', full + templateText('open-copy.sh'), 'sh', ...words],
-    { encoding: 'utf8' },
-  );
+  const { status, stdout } = spawnSync('/bin/sh', ['-c', full + OPEN, 'sh', ...words], { encoding: 'utf8' });
   expect([status, stdout]).toEqual([9, '192 97\n']);
 });
 

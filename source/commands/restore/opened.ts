@@ -2,7 +2,7 @@ import { ETCD_HEALTHY, etcdRequest } from '../../cluster/access';
 import { etcdLogCause } from '../../cluster/etcd-log';
 import type { ClusterRecord } from '../../cluster/record';
 import { Failure } from '../../engine/failure';
-import type { HostReader } from '../../engine/host';
+import type { Command, HostReader } from '../../engine/host';
 import { list, object, parseObject, text } from '../../engine/json';
 import { readText } from '../../hosts/ask';
 import { ETCD_CLUSTER_ID, ETCD_DATA } from '../../hosts/paths';
@@ -81,15 +81,20 @@ async function open(
 ): Promise<{ readonly code: number; readonly outcome: Opened; readonly printed: string }> {
   const image = runtime.images.reference(settings.images.etcd);
   const words = [data, PLACE, image, here.hostname, ...log, String(WITHIN_S), ...keys];
-  const { code, stdout, stderr } = await host.query(
-    { file: 'sh', args: ['-c', runtime.containers.functions + templateText('open-copy.sh'), 'sh', ...words] },
-    { timeoutMs: OPEN_MS },
-  );
+  const { code, stdout, stderr } = await host.query(withStartAlone(templateText('open-copy.sh'), words), {
+    timeoutMs: OPEN_MS,
+  });
   const revision = Number(/"revision":(\d+)/.exec(stdout)?.[1]);
   const isOpen = code === 0 && Number.isSafeInteger(revision);
   const untested = code === ENDED ? {} : ({ untested: true } as const);
   const outcome = isOpen ? { revision } : { unusable: refusal(code, stdout, stderr), ...untested };
   return { code, outcome, printed: stdout.trimEnd().split('\n').at(-1) ?? '' };
+}
+
+/** Runs a script that has the function of start-alone.sh. */
+export function withStartAlone(script: string, words: readonly string[]): Command {
+  const functions = runtime.containers.functions + templateText('start-alone.sh');
+  return { file: 'sh', args: ['-c', functions + script, 'sh', ...words] };
 }
 
 interface Known {

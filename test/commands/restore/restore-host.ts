@@ -147,12 +147,11 @@ export class RestoreHost extends FakeHost {
       })
       .answer(/^docker ps /, () => (this.container ? 'abc\n' : ''))
       .answer(/^docker rm /, () => ((this.container = false), {}))
-      .answer(/^docker run --detach/, () => {
+      .answer(/^sh -c [^]*start_alone "\$@"/, () => {
         if (this.container) return { code: 125, stderr: 'the name is in use' };
         this.container = true;
         return {};
       })
-      .answer(/run_in .* get health$/, () => (this.container ? {} : { code: 1 }))
       .answer(/^docker image inspect/, 'sha256:1\n')
       .answer(/^sh -c [^]*# Starts etcd with a copy/, ({ args }) => this.opens(args[3] ?? ''))
       .answer(/etcdctl version$/, 'etcdctl version: 3.4.13\n')

@@ -3,7 +3,7 @@ import { etcdLogCause } from '../../../cluster/etcd-log';
 import { offline, parseVerdict } from '../../../cluster/etcdctl';
 import { containerLog } from '../../../cluster/evidence';
 import type { ClusterRecord } from '../../../cluster/record';
-import { run, until, type Change, write, remove } from '../../../engine/change';
+import { run, type Change, write, remove } from '../../../engine/change';
 import { Failure, type FailureReport } from '../../../engine/failure';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
@@ -14,7 +14,7 @@ import { peerUrl } from '../../../kubernetes/etcd-cluster';
 import { runtime } from '../../../runtime';
 import { isInPlace, type Attempt, RESTORED_MARKER, restorePaths, memberDirectory } from '../attempt';
 import { isUnsigned } from '../data';
-import { findLivePeers, refuseLivePeers } from '../opened';
+import { findLivePeers, refuseLivePeers, withStartAlone } from '../opened';
 import { logIn, commitAll, printable } from '../wal/log';
 import { AWAIT_STOPPED, isIntended } from './restore-keep';
 
@@ -236,32 +236,19 @@ async function withReason(host: HostReader, failure: FailureReport): Promise<Fai
 function extract({ settings, here }: ClusterRecord, attempt: Attempt): readonly Change[] {
   const { work, copy, snapshot, verdict } = restorePaths(attempt.id);
   const client = ['etcdctl', '--endpoints=http://127.0.0.1:2379'];
-  const etcd = { image: settings.images.etcd, program: 'etcd', network: 'none', directory: work } as const;
+  const image = runtime.images.reference(settings.images.etcd);
   return [
     run(
-      'Start etcd with the copy, without a network',
-      runtime.containers.run(
-        { ...etcd, name: CONTAINER, environment: 'ETCDCTL_API=3', readOnly: false },
-        ...[`--name=${here.hostname}`, `--data-dir=${copy}`, '--force-new-cluster'],
-        // No quota: with the default one, a database of more than 2 GiB would get the alarm NOSPACE (etcdserver/quota.go).
-        '--quota-backend-bytes=-1',
-        `--initial-cluster=${here.hostname}=http://127.0.0.1:2380`,
-        ...[
-          '--listen-peer-urls=http://127.0.0.1:2380',
-          '--initial-advertise-peer-urls=http://127.0.0.1:2380',
-        ],
-        ...['--listen-client-urls=http://127.0.0.1:2379', '--advertise-client-urls=http://127.0.0.1:2379'],
-      ),
-      READ_MS,
-    ),
-    until(
-      {
-        kind: 'command',
-        title: 'etcd has read the log to its end',
-        // From 3.5 on, `endpoint health` fails if the data has an alarm.
-        command: runtime.containers.exec(CONTAINER, ...client, 'get', 'health'),
-      },
-      READ_MS,
+      'Start etcd with the copy, without a network, and let it read the log to its end',
+      withStartAlone('start_alone "$@"', [
+        CONTAINER,
+        image,
+        work,
+        copy,
+        here.hostname,
+        String(READ_MS / 1000),
+      ]),
+      TIMEOUT_MS,
     ),
     run(
       'Save a snapshot',
