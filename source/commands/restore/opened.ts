@@ -39,7 +39,7 @@ export async function opened(
   const before = known.get(host);
   if (key !== undefined && before?.key === key) return before.outcome;
   const log = path.slice(directory.length + 1);
-  const record = state.last > state.committed ? printable(commitAll(state)) : '';
+  const record = state.last > state.committed || state.torn === true ? printable(commitAll(state)) : '';
   const { code, outcome } = await open(host, cluster, directory, [log, String(state.end), record]);
   return code === 0 || code === ENDED ? remember(host, key, outcome) : outcome;
 }

@@ -4,6 +4,7 @@ import { restoreStages } from '../../../source/commands/restore';
 import { attemptFor, unfinishedAttempt } from '../../../source/commands/restore/attempt';
 import { findSources } from '../../../source/commands/restore/sources';
 import { restoreNotes } from '../../../source/commands/restore/steps/restore-start';
+import { commitAll, LogReader, type LogState } from '../../../source/commands/restore/wal/log';
 import { ETCD_CLUSTER_ID } from '../../../source/hosts/paths';
 import { recorded, recordOf } from '../readd/diagnosis/recorded';
 import {
@@ -17,6 +18,7 @@ import {
   SNAPSHOT,
   withSnapshot,
 } from './restore-host';
+import { LOG } from './wal/written';
 
 const sum = (text: string): string => createHash('sha256').update(text).digest('hex');
 
@@ -54,6 +56,16 @@ describe('a restore', () => {
       });
     }
   }
+
+  it('removes a cut-off record from the copy, also if all entries before it are committed', async () => {
+    const host = new RestoreHost(recordOf(1));
+    const reader = new LogReader();
+    reader.add(LOG, true);
+    const whole = [LOG, commitAll(reader.result() as LogState)];
+    host.put(`/var/lib/etcd/member/${LOG_FILE}`, Buffer.concat([...whole, LOG.subarray(424, 450)]), 0o600);
+    await apply(await stagesFor(host, 'member'), host);
+    expect(host.executed.filter(one => one.startsWith('sh -c truncate'))).toHaveLength(1);
+  });
 
   it("is refused before etcd stops if etcd's log is a mount point", async () => {
     const host = new RestoreHost(recordOf(1));

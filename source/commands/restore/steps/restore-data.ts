@@ -171,9 +171,11 @@ export function restoreLog(record: ClusterRecord, attempt: Attempt): Step {
       }
       const { path, state } = log;
       const count = state.last - state.committed;
-      if (count <= 0n) return [];
+      if (count <= 0n && state.torn !== true) return [];
       return run(
-        `Mark the last ${count === 1n ? 'entry' : `${count} entries`} of ${path} as committed`,
+        count <= 0n
+          ? `Remove the incomplete record at the end of ${path}`
+          : `Mark the last ${count === 1n ? 'entry' : `${count} entries`} of ${path} as committed`,
         ['sh', '-c', APPEND, 'sh', path, String(state.end), printable(commitAll(state))],
         60_000,
       );

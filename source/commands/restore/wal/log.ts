@@ -34,6 +34,8 @@ export interface LogState {
   readonly sum: number;
   /** Committed entries after the place where etcd considers the log to end: it ignores them. */
   readonly ignored?: Entries;
+  /** A part of a record follows `end`. etcd 3.5.6 does not start if the file ends within it (etcd#15069). */
+  readonly torn?: true;
 }
 
 /** Entries of the log: the first and the last one. */
@@ -78,6 +80,7 @@ export class LogReader {
   #sum = 0;
   #end = 0;
   #behind: Behind | undefined;
+  #torn = false;
 
   constructor(private readonly context: LogContext = {}) {}
 
@@ -88,6 +91,7 @@ export class LogReader {
     this.#end = 0;
     for (;;) {
       const record = recordAt({ file, offset: this.#end, sum: this.#sum, limit });
+      this.#torn = record === 'torn';
       if (record === 'end' || (record === 'torn' && last)) break;
       const wrong = typeof record === 'string' ? WRONG[record] : this.#take(record);
       if (wrong !== undefined) {
@@ -119,6 +123,7 @@ export class LogReader {
       sum: this.#sum,
       ...(this.#time === 0 ? {} : { time: this.#time }),
       ...(ignored === undefined ? {} : { ignored }),
+      ...(this.#torn && { torn: true }),
     };
   }
 
