@@ -91,6 +91,13 @@ describe('an unfinished restore, when the other masters come back,', () => {
     },
   );
 
+  it('is aborted without leaving the container that had opened the copy', async () => {
+    const host = others(await cutOff(master(), 'restore-extract'), ...OTHERS);
+    host.container = true;
+    await apply((await recoveryWork(host, given())).stages, host);
+    expect(host.container).toBe(false);
+  });
+
   it('is aborted without waiting for a quorum if another master was restored meanwhile', async () => {
     const host = others(await cutOff(master(), 'restore-copy'), ...OTHERS);
     host.put('/var/lib/kube-el7-install/etcd-cluster-id', 'c1\n').respond(/10\.0\.0\.[23]:2380\/members$/, {

@@ -152,7 +152,8 @@ export function restoreLog(record: ClusterRecord, attempt: Attempt): Step {
     probe: async host => {
       const copied = (await host.stat(copy)) !== undefined;
       const inPlace = await isInPlace(host, attempt.id);
-      if (inPlace || !copied) return { inPlace, copied };
+      // With a container, this step is done, and etcd may be writing to the log.
+      if (inPlace || !copied || (await runtime.containers.named(host, CONTAINER))) return { inPlace, copied };
       return {
         inPlace,
         // Before the copy exists, as in a plan, there is nothing to check.
@@ -188,6 +189,13 @@ const APPEND = `truncate --size="$2" "$1" && printf "$3" >>"$1" && ${flush('"$1"
 
 const CONTAINER = 'kube-el7-install-restore';
 const READ_MS = 10 * 60_000;
+const START = 'start_alone "$@" || { code=$?; log_of "$1" | tail -n 20 >&2; exit "$code"; }';
+
+/** Removes the container that an interrupted run has left, if there is one. */
+export async function leftContainer(host: HostReader): Promise<readonly Change[]> {
+  const isLeft = await runtime.containers.named(host, CONTAINER);
+  return isLeft ? [run('Remove its container', runtime.containers.remove(CONTAINER), READ_MS)] : [];
+}
 
 /**
  * Opens the copy with etcd, alone and without a network, up to the end of its log, and saves a snapshot.
@@ -202,14 +210,11 @@ export function restoreExtract(record: ClusterRecord, attempt: Attempt): Step {
       const revision = parseVerdict(await readOptionalText(host, verdict))?.revision;
       return {
         inPlace: await isInPlace(host, attempt.id),
-        leftover: await runtime.containers.named(host, CONTAINER),
+        removed: await leftContainer(host),
         ...(revision === undefined ? {} : { revision }),
       };
     },
-    plan: ({ inPlace, revision, leftover }) => {
-      const removed = leftover
-        ? [run('Remove its container', runtime.containers.remove(CONTAINER), READ_MS)]
-        : [];
+    plan: ({ inPlace, revision, removed }) => {
       if (inPlace) return removed;
       if (revision === undefined) return [removed, extract(record, attempt)];
       if (revision >= attempt.revision) return removed;
@@ -242,14 +247,7 @@ function extract({ settings, here }: ClusterRecord, attempt: Attempt): readonly 
   return [
     run(
       'Start etcd with the copy, without a network, and let it read the log to its end',
-      withStartAlone('start_alone "$@"', [
-        CONTAINER,
-        image,
-        work,
-        copy,
-        here.hostname,
-        String(READ_MS / 1000),
-      ]),
+      withStartAlone(START, [CONTAINER, image, work, copy, here.hostname, String(READ_MS / 1000)]),
       TIMEOUT_MS,
     ),
     run(

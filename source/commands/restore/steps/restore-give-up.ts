@@ -13,6 +13,7 @@ import { runningText } from '../../../kubernetes/etcd-manifests';
 import { continuedBy, endAttempt, progressOf, type Attempt, type Progress, restorePaths } from '../attempt';
 import { kindOf, controlPlaneOn, unhide } from '../data';
 import { findLivePeers } from '../opened';
+import { leftContainer } from './restore-data';
 
 const HEALTHY_MS = 10 * 60_000;
 
@@ -25,6 +26,7 @@ interface Observed {
   readonly kubelet: boolean;
   /** Whether enough members are back for a quorum with this one. */
   readonly quorum: boolean;
+  readonly container: readonly Change[];
 }
 
 /** Aborts a started restore: reverts what it did before it replaced any data. */
@@ -50,7 +52,15 @@ function restoreGiveUp(record: ClusterRecord, attempt: Attempt): Step {
         ]);
       const quorum =
         masters.length > 1 && answering.length - elsewhere.length + 1 >= quorumOf(masters.length);
-      return { started: note !== undefined, progress, hidden, controlPlane, kubelet, quorum };
+      return {
+        started: note !== undefined,
+        progress,
+        hidden,
+        controlPlane,
+        kubelet,
+        quorum,
+        container: await leftContainer(host),
+      };
     },
     plan: observed => plan(observed, record, attempt),
     diagnose: (host, failure) => withEvidence(host, failure, ['etcd-init', 'etcd-cluster', 'kube-apiserver']),
@@ -58,7 +68,7 @@ function restoreGiveUp(record: ClusterRecord, attempt: Attempt): Step {
 }
 
 function plan(
-  { started, progress, hidden, controlPlane, kubelet, quorum }: Observed,
+  { started, progress, hidden, controlPlane, kubelet, quorum, container }: Observed,
   { here }: ClusterRecord,
   attempt: Attempt,
 ): PlannedChanges {
@@ -78,6 +88,7 @@ function plan(
     ),
     kubelet ? [] : service('start', 'kubelet.service'),
     quorum ? healthyAgain(here) : [],
+    container,
     endAttempt(attempt),
   ];
 }
