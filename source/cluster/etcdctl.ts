@@ -32,7 +32,7 @@ function inImage(
   args: readonly string[],
 ): Command {
   const environment = 'ETCDCTL_API=3';
-  const run = { image: images.etcd, program: 'etcdctl', network, environment, directory, readOnly: true };
+  const run = { image: images.etcd, program: 'etcdctl', network, environment, directory };
   return runtime.containers.run(run, ...args);
 }
 

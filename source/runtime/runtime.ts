@@ -112,12 +112,12 @@ interface Containers {
   readonly left: (host: HostReader) => Promise<boolean>;
   /** The ids of a pod's running containers, by the container's name. */
   readonly running: (host: HostReader, name: string) => Promise<readonly string[]>;
-  /** Whether `run` or `copyOut` has created a container with this name. */
+  /** Whether `run_behind` or `copyOut` has created a container with this name. */
   readonly named: (host: HostReader, name: string) => Promise<boolean>;
   /** Why it could not be started, from the runtime's output; empty if it could. */
   readonly startError: (host: HostReader, id: string) => Promise<string>;
   readonly log: (id: string, lines: number, ...more: readonly '--timestamps'[]) => Command;
-  /** Runs a program in an image: in the background if it has a name, otherwise until it exits, and then the container is deleted. */
+  /** Runs a program in an image until it exits, and then deletes the container. */
   readonly run: (run: ContainerRun, ...args: readonly string[]) => Command;
   readonly exec: (name: string, ...args: readonly string[]) => Command;
   readonly stop: (ids: readonly string[], seconds: number) => Command;
@@ -133,14 +133,12 @@ interface Containers {
 
 /** A container that does not belong to the kubelet. */
 export interface ContainerRun {
-  readonly name?: string;
   readonly image: string;
   readonly program: string;
   readonly network: 'none' | 'host';
   readonly environment: string;
-  /** A directory that is mounted at the same path. */
+  /** A directory that is mounted read-only at the same path. */
   readonly directory: string;
-  readonly readOnly: boolean;
 }
 
 /** A command with its title. */

@@ -131,15 +131,19 @@ describe('hosts.toml', () => {
 
 it('runs a program from a mounted rootfs, not by image name, so that ctr 1.6 runs it as root', () => {
   const etcd = {
-    name: 'n',
     image: 'r:5000/etcd:3',
     program: 'etcd',
     network: 'none',
     directory: '/d',
   } as const;
-  const { args } = runtime.containers.run({ ...etcd, environment: 'A=b', readOnly: false }, '--x');
-  expect(args.slice(3).join(' ')).toBe(
-    'r:5000/etcd:3 n --detach --log-uri file:///run/n.log --env A=b --mount type=bind,src=/d,dst=/d,options=rbind:rw --rootfs /run/n.files n etcd --x',
+  const { args } = runtime.containers.run({ ...etcd, environment: 'A=b' }, '--x');
+  expect(
+    args
+      .slice(3)
+      .join(' ')
+      .replace(/kube-el7-install-\d+-\d+/g, 'n'),
+  ).toBe(
+    'r:5000/etcd:3 n --rm --env A=b --mount type=bind,src=/d,dst=/d,options=rbind:ro --rootfs /run/n.files n etcd --x',
   );
 });
 

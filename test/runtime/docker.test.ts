@@ -14,8 +14,7 @@ const etcd = { image: 'r/etcd:3', environment: 'ETCDCTL_API=3', directory: '/d' 
 describe('docker as the runtime', () => {
   it('has the expected commands to run, stop and remove containers, and to copy files', () => {
     const commands = [
-      containers.run({ ...etcd, program: 'etcdctl', network: 'host', readOnly: true }, 'get'),
-      containers.run({ ...etcd, name: 'n', program: 'etcd', network: 'none', readOnly: false }, '--x'),
+      containers.run({ ...etcd, program: 'etcdctl', network: 'host' }, 'get'),
       containers.log('id', 7, '--timestamps'),
       containers.stop(['a', 'b'], 10),
       containers.removeLeft,
@@ -25,7 +24,6 @@ describe('docker as the runtime', () => {
     ];
     expect(commands.map(line)).toEqual([
       'docker run --rm --user 0 --network host --security-opt label=disable --env ETCDCTL_API=3 --volume /d:/d:ro --entrypoint etcdctl r/etcd:3 get',
-      'docker run --detach --log-driver json-file --name n --user 0 --network none --security-opt label=disable --env ETCDCTL_API=3 --volume /d:/d --entrypoint etcd r/etcd:3 --x',
       'docker logs --timestamps --tail 7 id',
       'docker stop --time 10 a b',
       'sh -c docker ps --all --quiet --filter name=^/?k8s_ --filter name=^/?kube-el7-install- | xargs --no-run-if-empty docker rm --force --volumes',

@@ -132,17 +132,15 @@ export const containers: Runtime['containers'] = {
     /^[0-9a-f]{64}$/.test(id)
       ? crictl('logs', ...more, '--tail', String(lines), id)
       : { file: 'tail', args: ['-n', String(lines), logOf(id)] },
-  run: ({ name: requested, image, program, network, environment, directory, readOnly }, ...args) => {
-    const name = requested ?? unique();
+  run: ({ image, program, network, environment, directory }, ...args) => {
+    const name = unique();
     const words = [
-      ...[referenceOf(image), name],
-      ...(requested === undefined ? ['--rm'] : ['--detach', '--log-uri', `file://${logOf(name)}`]),
+      ...[referenceOf(image), name, '--rm'],
       ...[...(network === 'host' ? ['--net-host'] : []), '--env', environment],
-      ...['--mount', `type=bind,src=${directory},dst=${directory},options=rbind:${readOnly ? 'ro' : 'rw'}`],
+      ...['--mount', `type=bind,src=${directory},dst=${directory},options=rbind:ro`],
       ...['--rootfs', filesOf(name), name, program, ...args],
     ];
-    const script = FUNCTIONS + (requested === undefined ? ONCE : 'as_root "$@"');
-    return { file: 'sh', args: ['-c', script, 'sh', ...words] };
+    return { file: 'sh', args: ['-c', FUNCTIONS + ONCE, 'sh', ...words] };
   },
   exec: (name, ...args) => ctr('tasks', 'exec', '--exec-id', unique(), name, ...args),
   stop: (all, seconds) => crictl('stop', '--timeout', String(seconds), ...all),

@@ -67,11 +67,10 @@ export const containers: Runtime['containers'] = {
     return /^\S.*: .+$/m.exec(stdout)?.[0] ?? '';
   },
   log: (id, lines, ...more) => docker('logs', ...more, '--tail', String(lines), id),
-  run: ({ name, image, program, network, environment, directory, readOnly }, ...args) =>
+  run: ({ image, program, network, environment, directory }, ...args) =>
     docker(
-      ...['run', ...(name === undefined ? ['--rm'] : ['--detach', ...READABLE, '--name', name])],
-      ...['--user', '0', '--network', network, ...UNLABELLED, '--env', environment],
-      ...['--volume', `${directory}:${directory}${readOnly ? ':ro' : ''}`, '--entrypoint', program, image],
+      ...['run', '--rm', '--user', '0', '--network', network, ...UNLABELLED, '--env', environment],
+      ...['--volume', `${directory}:${directory}:ro`, '--entrypoint', program, image],
       ...args,
     ),
   exec: (...args) => ({ file: 'sh', args: ['-c', `${RUN_IN}\nrun_in "$@"`, 'sh', ...args] }),

@@ -237,7 +237,6 @@ function tryFlags({ settings }: Upgrade, configuration: string): readonly Change
         network: 'none',
         environment: 'HOME=/',
         directory: KUBERNETES,
-        readOnly: true,
       },
       ...flags,
       '--version',
