@@ -154,11 +154,12 @@ export function kubeletCertificates(
   return pMap(inOrder, ask, { concurrency: KUBELETS_AT_ONCE });
 }
 
-/** The certificate's remaining seconds; before 1.18, its expiry time (kubernetes pkg/kubelet/certificate/kubelet.go). */
+/** The certificate's remaining seconds; in older versions, its expiry time (kubernetes pkg/kubelet/certificate/kubelet.go). */
 const METRIC = /^kubelet_certificate_manager_client_(ttl|expiration)_seconds (-?\d\S*)$/m;
 
 function endIn(metrics: string, now: Date): Date | undefined {
   const [, kind, value] = METRIC.exec(metrics) ?? [];
-  if (value === undefined) return undefined;
+  // The kubelet of 1.18 has that metric, but leaves it at 0.
+  if (value === undefined || (kind === 'expiration' && Number(value) === 0)) return undefined;
   return new Date(Math.round(Number(value)) * 1000 + (kind === 'ttl' ? now.getTime() : 0));
 }

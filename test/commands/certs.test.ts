@@ -100,6 +100,14 @@ describe('the certificates of all masters', () => {
     expect(unknown).toEqual(['master3']);
   });
 
+  it('do not count as expired if a kubelet reports no date, as that of 1.18', async () => {
+    const body = 'kubelet_certificate_manager_client_expiration_seconds 0\n';
+    const master = host().respond(/\/proxy\/metrics$/, { status: 200, headers: {}, roundTripMs: 1, body });
+    const { certificates, unknown } = await allCertificates(master, later(0));
+    expect(certificates.filter(({ status }) => status === 'expired')).toEqual([]);
+    expect(unknown).toContain('worker1');
+  });
+
   it('are marked if another CA signed them', async () => {
     const master = host();
     const path = '/etc/kubernetes/pki/apiserver.crt';
