@@ -83,8 +83,8 @@ const ATTEMPT = { id: '20261125T181553Z', source: 'member', revision: 7, known: 
 
 it("etcd opens the copy of this host's data without a quota, so that a large one gets no alarm", async () => {
   const extract = restoreExtract(await recordOf(new AlarmedHost(made)), ATTEMPT);
-  const [start] = extract.plan({ inPlace: false, leftover: false });
-  expect(start?.kind === 'run' && start.command.args).toContain('--quota-backend-bytes=-1');
+  const [start] = extract.plan({ inPlace: false, removed: [] });
+  expect(start?.kind === 'run' && start.command.args.join(' ')).toContain('--quota-backend-bytes=-1');
 });
 
 it('a restore names the load balancer if that does not forward to the healthy apiserver', async () => {
