@@ -98,7 +98,8 @@ function wrappedUnknown(unknown: readonly string[]): readonly string[] {
   return ['', 'The list is incomplete for these hosts:', ...unknown.map(name => `  ${name}`), WHY_UNKNOWN];
 }
 
-const WHY_UNKNOWN = 'Their kubelets do not answer or report no date, or the API on this host does not answer.';
+const WHY_UNKNOWN =
+  'Their kubelets do not answer or report no date, or the API on this host does not answer.';
 
 function dueLines(due: readonly ListedCertificate[], all: number): readonly string[] {
   if (due.some(({ status }) => status === 'not-valid-yet')) return NOT_VALID_YET.split(/(?<=clock\.) /);
