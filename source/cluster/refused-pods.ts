@@ -2,6 +2,7 @@ import type { FailureReport } from '../engine/failure';
 import type { HostReader } from '../engine/host';
 import type { Settings } from '../inputs/settings';
 import { askApi, items, type ApiAccess, type Pod } from '../kubernetes/api';
+import { FLANNEL_NAMESPACES } from '../kubernetes/flannel';
 import { apiAccess } from './access';
 import { readRecord } from './record';
 
@@ -43,7 +44,7 @@ export const ADMIT =
 export async function refusedPods(host: HostReader, access: ApiAccess): Promise<readonly Refusal[]> {
   const list = async (path: string) => items(await askApi(host, access, path)) ?? [];
   const lists = await Promise.all(
-    ['kube-system', 'kube-flannel'].map(name =>
+    FLANNEL_NAMESPACES.map(name =>
       list(`/api/v1/namespaces/${name}/events?fieldSelector=reason%3DFailedCreate`),
     ),
   );

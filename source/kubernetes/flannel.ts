@@ -11,7 +11,8 @@ import { asServed, nodeCritical } from './served';
 const NAME = 'flannel';
 const CONFIG = 'kube-flannel-cfg';
 const NETWORK = 'net-conf.json';
-const NAMESPACES = ['kube-system', 'kube-flannel'] as const;
+/** Where flannel runs, up to 1.21 and later. */
+export const FLANNEL_NAMESPACES = ['kube-system', 'kube-flannel'] as const;
 /** The name of flannel's PodSecurityPolicy. */
 export const FLANNEL_POLICY = 'psp.flannel.unprivileged';
 const LABELS = { app: NAME, tier: 'node' };
@@ -41,7 +42,7 @@ export async function keepingNetwork(
   objects: readonly KubeObject[],
 ): Promise<readonly KubeObject[]> {
   const own = objects.find(({ metadata }) => metadata.name === CONFIG);
-  for (const namespace of [own?.metadata.namespace ?? '', ...NAMESPACES]) {
+  for (const namespace of [own?.metadata.namespace ?? '', ...FLANNEL_NAMESPACES]) {
     const answer = await askApi(host, access, `/api/v1/namespaces/${namespace}/configmaps/${CONFIG}`);
     if (answer.kind !== 'found') continue;
     const network = text(object(object(answer.body)['data'])[NETWORK]);
@@ -62,7 +63,7 @@ export async function isReplaced(host: HostReader, access: ApiAccess): Promise<b
   // Calico's migration deletes only the DaemonSet. So does an upgrade, for a moment: then the kubelet still uses flannel's file.
   const [used] = files.filter(isCniConfiguration).sort();
   const answers = await Promise.all(
-    NAMESPACES.flatMap(namespace => [
+    FLANNEL_NAMESPACES.flatMap(namespace => [
       askFlannel(host, access, namespace),
       ...(isOther(used)
         ? []

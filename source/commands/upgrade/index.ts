@@ -186,7 +186,8 @@ function networkSteps({ before, settings, here, flannelLeft, startedWith }: Upgr
 }
 
 /**
- * Upgrades a node's kubelet and its pause image. The kubelet's image garbage collection keeps only its own pause image.
+ * Upgrades a node's kubelet and containerd's pause image. The kubelet's image garbage collection keeps
+ * only its own pause image (pkg/kubelet/images, detectImages), and the registry may later lack the old one.
  */
 function kubeletSteps(upgrade: Upgrade, node: Master, masters?: readonly Master[]): readonly Step[] {
   const { settings } = upgrade;
