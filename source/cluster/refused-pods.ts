@@ -38,7 +38,7 @@ const OURS = /^(?:kube-(?:proxy$|flannel-ds$|el7-install-)|(?:coredns|tiller-dep
 
 /** What to do about a refusal. */
 export const ADMIT =
-  'Exempt that namespace from the webhook, quota or policy that refuses the pods. They need the host network, host paths and root.';
+  'Change the webhook, quota or policy so that it admits these pods. They need the host network, host paths and root.';
 
 /** The workloads that still want pods, and that have got no pod since their controller's last refused request. None without an answer. */
 export async function refusedPods(host: HostReader, access: ApiAccess): Promise<readonly Refusal[]> {
