@@ -67,7 +67,7 @@ it.each([
   ['moves them to a worker with the same taint', [controlled('ReplicaSet')], ['gpu1', 'gpu2'], 2],
   [
     'ignores a static pod without an owner',
-    [{ metadata: { annotations: { 'kubernetes.io/config.mirror': 'x' } } }],
+    [{ metadata: { annotations: { 'kubernetes.io/config.source': 'file' } } }],
     ['worker1', 'worker2'],
     2,
   ],

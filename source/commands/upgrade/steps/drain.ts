@@ -145,7 +145,7 @@ function isOpen(node: Node, own: Node, masterLabels: readonly string[]): boolean
 function isMovable({ metadata, status }: Pod): boolean {
   const stays =
     metadata.ownerReferences?.some(({ kind }) => kind === 'DaemonSet' || kind === 'Node') === true ||
-    metadata.annotations?.['kubernetes.io/config.mirror'] !== undefined;
+    metadata.annotations?.['kubernetes.io/config.source'] === 'file';
   return !stays && !['Succeeded', 'Failed'].includes(status?.phase ?? '');
 }
 
