@@ -76,7 +76,10 @@ function renewalLines({ automatic, renewals }: Certificates): readonly string[] 
   const renewed = lastRenewal(renewals);
   return [
     ...(automatic || renewals.length > 0
-      ? ['The masters renew them automatically.', `Last automatic renewal: ${renewed ?? 'none yet'}`]
+      ? [
+          'The masters renew due certificates automatically.',
+          `Last automatic renewal: ${renewed ?? 'none yet'}`,
+        ]
       : ['They are not renewed automatically (CERTIFICATE_RENEWAL).']),
     ...failed.flatMap(({ hostname, checked, output }) => [
       `The last attempt on ${hostname} failed (${checked}):`,

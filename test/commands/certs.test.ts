@@ -148,7 +148,7 @@ describe('the certificates of all masters', () => {
     expect(
       certificateLines({ certificates: [], unknown: [], automatic: true, renewals }, later(0)).slice(-2),
     ).toEqual([
-      'The masters renew them automatically.',
+      'The masters renew due certificates automatically.',
       'Last automatic renewal: 2026-12-19 01:40 UTC by master2',
     ]);
     for (const line of [...well, ...lines]) expect(line.length, line).toBeLessThanOrEqual(80);
