@@ -12,12 +12,17 @@ export interface ResolverFile {
   readonly faulty: readonly string[];
 }
 
+/** For glibc and Go, a byte order mark is a part of the first word, so the first line has no effect. */
+function linesIn(text: string): readonly string[] {
+  return text.split(/\r*\n/).filter(line => !line.startsWith('\ufeff'));
+}
+
 /** Parses the text. */
 export function parseResolver(text: string): ResolverFile {
   let searches: readonly string[] = [];
   const nameservers: string[] = [];
   const faulty: string[] = [];
-  for (const line of text.split('\n').map(one => one.trim())) {
+  for (const line of linesIn(text).map(one => one.trim())) {
     const [word, ...rest] = line.split(/\s+/);
     if (word === 'nameserver') {
       if (rest[0] === undefined) faulty.push(line);
@@ -96,7 +101,7 @@ export function misspelled({ nameservers }: ResolverFile): string | undefined {
 
 /** The addresses of a name in a hosts file, in the order of its lines. */
 export function addressesIn(hosts: string, name: string): readonly string[] {
-  return hosts.split('\n').flatMap(line => {
+  return linesIn(hosts).flatMap(line => {
     const [address, ...names] = line.replace(/#.*$/, '').trim().split(/\s+/);
     return address !== undefined && names.some(one => one.toLowerCase() === name) ? [address] : [];
   });
