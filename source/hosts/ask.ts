@@ -27,10 +27,12 @@ export async function readToEdit(host: HostReader, path: string): Promise<string
   return textOf((await host.read(path)) ?? Buffer.alloc(0));
 }
 
-/** The mode for a file that is written again: its own; 0644 for a new one, and for one that replaces a link, whose mode is 0777. */
+/** The mode for a file that is written again: its own, or 0644 for a new one. One that replaces a link must not be more open than the link's target. */
 export async function fileMode(host: HostReader, path: string): Promise<number> {
   const stat = await host.stat(path);
-  return stat?.kind === 'file' ? stat.mode : 0o644;
+  if (stat?.kind !== 'link') return stat?.kind === 'file' ? stat.mode : 0o644;
+  const { code, stdout } = await ask(host, 'stat', ['-L', '-c', '%a', '--', path]);
+  return code === 0 ? parseInt(stdout, 8) & 0o644 : 0o644;
 }
 
 /** The lines, without empty ones. */

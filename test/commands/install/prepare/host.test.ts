@@ -69,7 +69,7 @@ describe('swap', () => {
 
   it('replaces a symlinked fstab with a file that only root can write', async () => {
     const host = new El7({ '/srv/fstab': 'UUID=1 none swap sw 0 0\n' });
-    await host.link('/etc/fstab', '/srv/fstab');
+    await host.answer(/^stat /, '644\n').link('/etc/fstab', '/srv/fstab');
     await apply(swap(), host);
     expect(await host.stat('/etc/fstab')).toMatchObject({ kind: 'file', mode: 0o644 });
   });
