@@ -46,9 +46,17 @@ export function runtimeConfiguration(settings: Settings): Step {
       const configuration = await runtime.configuration.read(host, settings);
       const { caFile } = settings.registry;
       const caText = caFile === undefined ? undefined : await readText(host, caFile);
+      // A link of the site is replaced only if its text has to change.
+      const stays = await Promise.all(
+        configuration.files.map(
+          async ({ path, content }) =>
+            (await host.stat(path))?.kind === 'link' && content === (await readText(host, path)),
+        ),
+      );
+      const files = configuration.files.filter((_, at) => !stays[at]);
       const desired = [
         write(dropInOf(runtime.unit), `${runtime.configuration.dropIn}${ACCOUNTING_TEXT}`, 0o644),
-        ...configuration.files.map(({ path, content, mode }): Desired => {
+        ...files.map(({ path, content, mode }): Desired => {
           if (content === undefined) return remove(path);
           const view = VIEWS[posix.extname(path)] ?? variablesView;
           return write(path, content instanceof Secret ? content : withView(content, view), mode);

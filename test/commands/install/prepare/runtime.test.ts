@@ -26,6 +26,13 @@ describe('docker-configuration', () => {
     });
   });
 
+  it('keeps a daemon.json that is a link, and needs no change', async () => {
+    const host = withDocker({ '/srv/daemon.json': '{"log-driver": "journald"}' }).answer(/^stat /, '644\n');
+    await host.link(JSON_FILE, '/srv/daemon.json');
+    await apply(runtimeConfiguration(tls), host);
+    expect((await host.stat(JSON_FILE))?.kind).toBe('link');
+  });
+
   it('starts docker after firewalld, and reloads systemd', async () => {
     const host = withDocker();
     await apply(runtimeConfiguration(tls), host);
