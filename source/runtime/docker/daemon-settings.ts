@@ -1,4 +1,4 @@
-import { isObject, object, parseObject, text } from '../../engine/json';
+import { isObject, object, parseObject, text, texts } from '../../engine/json';
 import { aligned, parseNetwork } from '../../inputs/ipv4';
 import { compareVersions } from '../../versions/table';
 import { valuesOf } from './containers';
@@ -98,11 +98,17 @@ const SINCE: readonly (readonly [names: RegExp, version: string])[] = [
 const UNTIL: readonly (readonly [names: RegExp, version: string])[] = [
   [/^disable-legacy-registry$/, '19.03'],
   [/^(?:graph|cluster-(?:store|store-opts|advertise))$/, '23.0'],
+  // Kubernetes' instructions for EL7 had it in storage-opts.
+  [/^overlay2\.override_kernel_check$/, '24.0'],
 ];
 
 /** "docker 1.13.1 does not know data-root, only graph"; undefined if it knows all. */
 export function unknownSetting(json: string, version: string): string | undefined {
-  for (const name of Object.keys(parseObject(json) ?? {})) {
+  const all = parseObject(json) ?? {};
+  for (const name of [
+    ...Object.keys(all),
+    ...texts(all['storage-opts']).map(one => one.replace(/=.*/, '')),
+  ]) {
     const [, since = '0'] = SINCE.find(([names]) => names.test(name)) ?? [];
     const [, until = '999'] = UNTIL.find(([names]) => names.test(name)) ?? [];
     const other = { graph: 'data-root', 'data-root': 'graph' }[name];

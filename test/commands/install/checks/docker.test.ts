@@ -104,6 +104,10 @@ describe('docker', () => {
     ['{"default-runtime": "nvidia"}', /default-runtime is nvidia, which runtimes does not have/],
     ['{"log-driver": "gelf", "log-opts": {"max-size": "9m"}}', /max-size, which the log driver gelf/],
     ['{"graph": "/data"}', /: docker 24\.0\.9 does not know graph, only data-root\./],
+    [
+      '{"storage-opts": ["overlay2.override_kernel_check=true"]}',
+      /24\.0\.9 does not know overlay2\.override/,
+    ],
     ['{"default-ulimits": {"nofile": "65536"}}', /default-ulimits must be an object/],
     ['{"log-opts": {"max_size": "9m"}}', /log-opts has max_size, which the log driver json-file/],
     ['{"log-driver": "journald", "log-opts": {"max-size": "9m"}}', /max-size, which the log driver journald/],
@@ -123,6 +127,7 @@ describe('docker', () => {
 
   it.each([
     ['docker', '1.13.1', '{"insecure-registries": ["http://a:1/"], "registry-mirrors": ["https://m/x"]}'],
+    ['docker-ce', '23.0.6', '{"storage-opts": ["overlay2.override_kernel_check=true"]}'],
     ['docker-ce', '18.09.9', '{"disable-legacy-registry": true}'],
     ['docker-ce', '24.0.9', '{"registry-mirrors": ["https://nexus/repository/docker/"]}'],
   ])('accepts for %s %s settings that only other versions reject', async (name, version, text) => {
