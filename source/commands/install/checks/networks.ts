@@ -1,8 +1,10 @@
 import { readRole } from '../../../cluster/role';
 import { check, fatal, warning, type Check, type Findings, orOk } from '../../../engine/check';
 import type { HostReader } from '../../../engine/host';
+import { ask } from '../../../hosts/ask';
 import { KUBELET_CONF } from '../../../hosts/paths';
 import { freeNetwork, overlap, parseNetwork, type Network } from '../../../inputs/ipv4';
+import { cardOf, isIn } from '../../../inputs/own-address';
 import type { Settings } from '../../../inputs/settings';
 import { takenAddresses, type Taken } from './networks-taken';
 
@@ -20,6 +22,7 @@ export function networks(settings: Settings): Check {
         hidden(taken, [podSubnet, serviceSubnet]),
         judge('POD_SUBNET', podSubnet, pods),
         judge('SERVICE_SUBNET', serviceSubnet, { smallest: 28, others, taken, running }),
+        await diverted(host, settings),
       ],
       `POD_SUBNET ${podSubnet} and SERVICE_SUBNET ${serviceSubnet} overlap with no other network that this host knows`,
     );
@@ -51,6 +54,30 @@ function hidden(taken: readonly Taken[], cluster: readonly string[]): Findings {
   return fatal(
     `this host cannot reach ${whats}: ${first.bridge.what} ${first.bridge.role === 'planned' ? 'will have' : 'has'} these addresses, too`,
     `Give that bridge another network. For docker0, set "bip": "${free?.replace('.0/24', '.1/24') ?? '198.18.0.1/24'}" in docker's daemon.json, and restart docker.`,
+  );
+}
+
+/** flannel's routes are in the main table. With routing by source, the default route of an earlier table takes this host's answers to pods (ip-rule(8)). */
+async function diverted(host: HostReader, settings: Settings): Promise<Findings> {
+  const routes = await ask(host, 'ip', ['-4', 'route', 'show', 'table', 'all']);
+  const tables = [...routes.stdout.matchAll(/^default .*\btable (\S+)/gm)].map(([, table]) => table);
+  if (tables.length === 0) return [];
+  const card = await cardOf(host, settings);
+  if (!('address' in card)) return [];
+  const { stdout } = await ask(host, 'ip', ['-4', 'rule', 'show']);
+  const has = (network: string, address: string): boolean =>
+    network === 'all' || isIn(address, network.includes('/') ? network : `${network}/32`);
+  const [pod = ''] = settings.podSubnet.split('/');
+  const [, rule, , , table = 'main'] =
+    [...stdout.matchAll(/^\d+:\s+(from (\S+)(?: to (\S+))? lookup (\S+))/gm)].find(
+      ([, , from = '', to = 'all', name]) =>
+        has(from, card.address) && has(to, pod) && (name === 'main' || tables.includes(name)),
+    ) ?? [];
+  if (table === 'main') return [];
+  const exception = `to ${settings.podSubnet} lookup main`;
+  return warning(
+    `the routing rule "${rule ?? ''}" sends packets for pods to a router: pods get no answers from ${card.address}`,
+    `Add a rule before it: ip rule add ${exception}. For later boots, add the line "${exception}" at the end of /etc/sysconfig/network-scripts/rule-${card.device}, or wherever that rule is set.`,
   );
 }
 
