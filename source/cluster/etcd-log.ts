@@ -28,8 +28,8 @@ const COLOUR = /\u001b\[[0-9;]*m/g;
 const CAPNSLOG = /^\d{4}[-/]\d\d[-/]\d\d \d\d:\d\d:\d\d(?:\.\d+)?(?: \[[^\]]*\])? ([A-Z]) \| (.*)$/;
 const DEADLY =
   /^(?:panic: |fatal error: |unexpected fault address|runtime: out of memory|flag provided but|invalid value |error verifying flags)/;
-/** Go's stack trace, which does not contain the cause. */
-const TRACE = /^(?:\[signal |goroutine \d+ |\s|\S+\(.*\)$|created by |exit status )/;
+/** Go's stack trace, which does not contain the cause. EL7's journald removes its indent. */
+const TRACE = /^(?:\[signal |goroutine \d+ |\s|\S+\.(?:go|s):\d+(?: |$)|\S+\(.*\)$|created by |exit status )/;
 /** A healthy etcd logs this for each old log file that it still needs (fileutil/purge.go, since 3.4.22 and 3.5.6). */
 const ROUTINE = /failed to lock file/;
 const NESTED = /invalid memory address/;

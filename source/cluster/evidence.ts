@@ -10,7 +10,7 @@ import { etcdCause, etcdLogCause, withoutTrace, type EtcdLogCause } from './etcd
 
 /** Go's stack traces of a large program have some thousand lines. */
 const WHOLE = 5000;
-const TRACE = /^(?:goroutine \d+ \[|\t\S+\.go:\d+ |created by )/m;
+const TRACE = /^(?:goroutine \d+ \[|\t?\S+\.go:\d+ |created by )/m;
 const LOG_MS = 20_000;
 
 /** The last log lines of a container, including those before a stack trace. */
@@ -32,7 +32,8 @@ export async function podLog(host: HostReader, pod: string, tail: number): Promi
   });
 }
 
-async function beforeTrace(tail: number, read: (lines: number) => Promise<string>): Promise<string> {
+/** Reads the last lines of a log, or far more if they are a part of a stack trace. */
+export async function beforeTrace(tail: number, read: (lines: number) => Promise<string>): Promise<string> {
   const last = await read(tail);
   return TRACE.test(last) ? read(WHOLE) : last;
 }

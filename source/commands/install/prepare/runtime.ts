@@ -9,7 +9,8 @@ import {
   type View,
 } from '../../../cluster/disclosure/files';
 import { logMessage } from '../../../engine/log-line';
-import { explain } from '../../../cluster/evidence';
+import { withoutTrace } from '../../../cluster/etcd-log';
+import { beforeTrace, explain } from '../../../cluster/evidence';
 import { reasonIn } from '../../../engine/answer';
 import { until, type Change, type Condition, remove, service, write } from '../../../engine/change';
 import { Failure, type FailureReport } from '../../../engine/failure';
@@ -134,12 +135,17 @@ function isOutdated(registry: Registry, { insecureRegistries, outdated = false }
 const OF_SYSTEMD =
   /^(?:\S+\.service\b|Unit \S+ entered|(?:Failed to start|Starting|Started|Stopping|Stopped) |[Ss]tart request repeated)/;
 
+const TAIL = 20;
+
 /** systemctl only says that the job failed: the reason is in the runtime's own last lines. */
 async function diagnose(host: HostReader, failure: FailureReport, by: Runtime): Promise<FailureReport> {
   // Without --quiet, systemd 219 writes its own first line, or "No entries".
-  const how = ['-n', '20', '--no-pager', '--quiet', '-o', 'cat'];
-  const { stdout } = await ask(host, 'journalctl', ['-u', by.unit, ...how]);
-  const seen = lines(stdout);
+  const how = ['--no-pager', '--quiet', '-o', 'cat'];
+  const log = await beforeTrace(
+    TAIL,
+    async count => (await ask(host, 'journalctl', ['-u', by.unit, '-n', String(count), ...how])).stdout,
+  );
+  const seen = withoutTrace(lines(log)).slice(-TAIL);
   if (seen.length === 0) return failure;
   const why = reasonIn(seen.filter(line => !OF_SYSTEMD.test(line)).map(logMessage));
   const cause =

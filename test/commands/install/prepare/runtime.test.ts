@@ -222,6 +222,18 @@ describe('docker', () => {
     expect(report?.seen).toEqual(['unable to configure the Docker daemon']);
   });
 
+  it('finds the reason above a long stack trace, whose indent the journal has removed', async () => {
+    const call = ['go.etcd.io/bbolt.(*DB).Update(0xc0, 0x1)', '/go/src/go.etcd.io/bbolt/db.go:662 +0x3e'];
+    const panic = 'panic: invalid freelist page: 48, page type is leaf';
+    const journal = [panic, 'goroutine 1 [running]:', ...Array.from({ length: 30 }, () => call).flat()];
+    const host = withDocker().answer(/^journalctl -u docker/, ({ args }) =>
+      [...journal, 'docker.service failed.'].slice(-Number(args[args.indexOf('-n') + 1])).join('\n'),
+    );
+    const report = await runtimeService(plainHttp).diagnose?.(host, { code: 'command-failed', message: 'y' });
+    expect(report?.seen).toEqual([panic, 'docker.service failed.']);
+    expect(report?.message).toMatch(/one of its own databases is damaged/);
+  });
+
   it.each([
     [
       'of docker 20.10',
