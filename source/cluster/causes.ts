@@ -239,6 +239,12 @@ export const causes = (): readonly Cause[] => [
 /** Messages that many causes lead to. They count only if no other is known. */
 export const generalCauses: readonly Cause[] = [
   {
+    pattern:
+      /(?<!exec failed: .*)(?:starting container process caused|unable to start container process):? (?<path>.+?)(?:: unknown|\.?$)/,
+    message: 'A container does not start: PATH.',
+    hint: `Fix that, and run again. \`journalctl -u ${runtime.name}\` and \`dmesg\` may show more.`,
+  },
+  {
     pattern: /CrashLoopBackOff/,
     message: 'A container exits again and again soon after its start.',
     hint: 'Fix the cause that its last lines show, then run again.',

@@ -66,7 +66,7 @@ export function explain(lines: readonly string[]): Explanation | undefined {
 function firstCause(known: readonly Cause[], messages: readonly string[]): Explanation | undefined {
   for (const { pattern, message, hint } of known) {
     const found = messages.map(line => pattern.exec(line)).find(match => match !== null);
-    const path = found?.groups?.['path'] ?? '';
+    const path = () => shortened(found?.groups?.['path'] ?? '', LONGEST);
     if (found) return { message: message.replace('PATH', path), hint: hint.replace('PATH', path) };
   }
   return undefined;
@@ -150,7 +150,8 @@ async function kubeletErrors(host: HostReader): Promise<readonly string[]> {
     .split('\n')
     .filter(
       line =>
-        (/^[EF]\d{4} |^Error: |^\{"ts":.*"err":"/.test(line) || /failed to run Kubelet/i.test(line)) &&
+        (/^[EF]\d{4} |^(?:Error|panic|fatal error): |^\{"ts":.*"err":"/.test(line) ||
+          /failed to run Kubelet/i.test(line)) &&
         !NOISE.test(line),
     )
     // The same error may occur many times.

@@ -114,6 +114,13 @@ export const nodeCauses = (): readonly Cause[] => [
     hint: 'If the host runs, open the port there (`firewall-cmd --list-all` shows the open ones), and run again.',
   },
   {
+    // The messages with which the kubelet exits, whatever the reason.
+    pattern:
+      /(?:(?:failed to run Kubelet|Failed to start (?:ContainerManager|cAdvisor)):? |(?=failed to load Kubelet config file)|^kubelet: (?=panic: |fatal error: ))(?<path>.*[^\s.])/,
+    message: 'The kubelet does not start: PATH.',
+    hint: 'Fix that, and run again. `journalctl -u kubelet` shows more.',
+  },
+  {
     // kubeadm from 1.30 on also names the address while it waits.
     pattern:
       /(?<!healthy kubelet at http:\/\/)(?:localhost|127\.0\.0\.1):10248\b|kubelet is not healthy after|crisocket/i,

@@ -144,3 +144,35 @@ it('omits errors that a healthy kubelet also prints', async () => {
   const failure = { code: 'timed-out', message: 'no answer' };
   expect(await withEvidence(new FakeHost().answer(/^journalctl /, log), failure, [])).toEqual(failure);
 });
+
+it.each([
+  [
+    'F1203 21:33:42.466504   46672 kubelet.go:1359] Failed to start ContainerManager failed to get rootfs info: unable to find data in memory cache',
+    'failed to get rootfs info: unable to find data in memory cache',
+  ],
+  [
+    'E0101 10:00:00.000000 1 server.go:294] "Failed to run kubelet" err="failed to run Kubelet: could not init cloud provider \\"$&\\"."',
+    'could not init cloud provider "$&"',
+  ],
+  [
+    'F0101 10:00:00.000000 1 server.go:198] failed to load Kubelet config file /c.yaml, error kubelet config file "/c.yaml" was empty',
+    'failed to load Kubelet config file /c.yaml, error kubelet config file "/c.yaml" was empty',
+  ],
+  [
+    'panic: runtime error: index out of range\ngoroutine 1 [running]:',
+    'panic: runtime error: index out of range',
+  ],
+])("shows the kubelet's own reason for an exit with an unknown cause: %s", async (log, reason) => {
+  const seen = ['[kubelet-check] dial tcp 127.0.0.1:10248: connect: connection refused'];
+  const host = new FakeHost().answer(/^journalctl /, log);
+  const { message } = await withEvidence(host, { code: 'timed-out', message: 'no answer', seen }, []);
+  expect(message).toBe(`The kubelet does not start: ${reason}.`);
+});
+
+it("shows runc's own reason for a container that does not start", () => {
+  const reason = 'error adding seccomp filter rule for syscall clone3: permission denied';
+  const line = `OCI runtime create failed: container_linux.go:380: starting container process caused: ${reason}: unknown`;
+  expect(explain([line, 'CrashLoopBackOff'])?.message).toBe(`A container does not start: ${reason}.`);
+  // A probe of a running container.
+  expect(explain([line.replace('create failed', 'exec failed')])).toBeUndefined();
+});
