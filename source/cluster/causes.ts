@@ -17,6 +17,13 @@ export const causes = (): readonly Cause[] => [
     hint: 'The last line shows the address: check that it belongs to this cluster, and that this host has no certificates of an earlier one (`kube-el7-install reset` removes them). Then run again.',
   },
   {
+    // Go names only the status with which a proxy refuses to connect (kubernetes#123596).
+    pattern:
+      /:6443\/\S*: (?:proxyconnect tcp|Proxy Authentication|Forbidden|Service Unavailable|Bad Gateway|Gateway Time|http: server gave HTTP)/,
+    message: 'A program of the cluster reaches an HTTP proxy instead of the API.',
+    hint: 'Add the address in the last line to NO_PROXY of the kubelet (systemctl cat kubelet), and restart it. A load balancer at that address must forward TCP, not HTTP. Then run again.',
+  },
+  {
     // The kubelet then looks for bootstrap-kubelet.conf, so its last log lines name only that file (kubernetes#98150).
     pattern: /existing bootstrap client certificate.* is expired/i,
     message:
@@ -41,8 +48,8 @@ export const causes = (): readonly Cause[] => [
     hint: 'Reboot this host. Then update its kernel to 3.10.0-1062.4.1 or later, or boot with cgroup.memory=nokmem, and run again.',
   },
   {
-    // EL7's kernel needs 64 KiB in one piece for each container (moby#40835).
-    pattern: /final child's pid from pipe/i,
+    // EL7's kernel needs 64 KiB in one piece for each container (moby#40835, #31037).
+    pattern: /final child's pid from pipe|setns process for init caused:? "?exit status/i,
     message: 'No container starts, because the free memory of this host is too fragmented.',
     hint: 'Run `echo 3 >/proc/sys/vm/drop_caches`, and run again. If that does not help, boot with cgroup.memory=nokmem.',
   },
@@ -51,6 +58,12 @@ export const causes = (): readonly Cause[] => [
     pattern: /session key(?:ring)?: .*quota exceeded/,
     message: 'No container starts, because the kernel allows root too few keys.',
     hint: 'Allow more: printf "kernel.keys.root_maxkeys = 1000000\\nkernel.keys.root_maxbytes = 25000000\\n" >/etc/sysctl.d/99-keys.conf; sysctl --system. Then run again.',
+  },
+  {
+    // This comes before the causes that treat these errors as those of an image.
+    pattern: /fork\/exec (?<path>\/opt\/cni\/bin\/\S+): (?:permission denied|exec format error)/,
+    message: 'No pod starts, because PATH, a program for the pod network, cannot be run.',
+    hint: 'Check `findmnt --target /opt/cni/bin` for noexec. If the file is damaged, run `yum --disableexcludes=all reinstall kubernetes-cni`; for flannel, also delete its pod there. Then run again.',
   },
   ...runtime.causes,
   {
@@ -99,7 +112,7 @@ export const causes = (): readonly Cause[] => [
   },
   {
     pattern:
-      /lookup \S+( on \S+)?: (no such host|server misbehaving|.*(?:i\/o timeout|connection refused|cannot assign requested address)|Temporary failure)/,
+      /lookup \S+(?: on \S+:53: |: (?:no such host|server misbehaving|.*(?:i\/o timeout|connection refused|cannot assign requested address)|Temporary failure))/,
     message: 'A host name cannot be resolved.',
     hint: 'The last line shows which one: check /etc/resolv.conf and /etc/hosts, and run again.',
   },
@@ -187,10 +200,17 @@ export const causes = (): readonly Cause[] => [
   },
   {
     // Before 219-74, of EL7.9, systemd keeps the units of all mounts as soon as the path of one is too long (systemd-rhel7#118).
-    pattern: /Failed to start transient scope unit: Argument list too long/,
+    pattern: /(?:transient scope unit|\[kubepods[^\]]*\] ?): Argument list too long/,
     message:
       'No pod with volumes starts, because the systemd of this host still counts mounts that are long gone, and has reached its limit.',
     hint: 'Run `yum update systemd`, reboot, and run again.',
+  },
+  {
+    // kubernetes#100328, cri-o#3808
+    pattern:
+      /dbus: connection closed by user|org\.freedesktop\.systemd1'?:? timed out|active connections for UID 0 has been reached/,
+    message: 'No pod starts, because systemd, which creates its cgroups, does not answer over D-Bus.',
+    hint: 'Run `systemctl daemon-reexec; systemctl restart kubelet`. If that does not help, run `yum update systemd dbus`, and reboot. Then run again.',
   },
   {
     // keepalived 2.0 to 2.2: vrrp.c, vrrp_check_packet.

@@ -36,6 +36,18 @@ export const nodeCauses = (): readonly Cause[] => [
     hint: 'Check `findmnt --target /var/lib/kubelet`, put the directory on a local disk with XFS or ext4, and run again.',
   },
   {
+    // kubernetes#98218, k3s#4356
+    pattern: /initial containers from runtime: no PodsandBox found/,
+    message: "The kubelet does not start, because a container is left whose pod's sandbox is gone.",
+    hint: `Remove the containers of pods that have exited (\`${runtime.advice.all()}\` lists them), and run again.`,
+  },
+  {
+    // pkg/kubelet/config/file.go
+    pattern: /(?<path>\/etc\/kubernetes\/manifests\/[\w-]+\.yaml): couldn't parse as pod/,
+    message: 'A static pod does not start, because the kubelet cannot parse PATH.',
+    hint: 'The last line shows where: correct PATH, and run again.',
+  },
+  {
     // pkg/kubelet/eviction and images/image_gc_manager.go; the limits are the kubelet's defaults.
     pattern:
       /wanted to free \d+ bytes, but freed|had condition: \[[^\]]*DiskPressure|low on resource: \[?(?:DiskPressure|ephemeral-storage|nodefs|imagefs)/,

@@ -202,7 +202,7 @@ export const causesOf = (runtime: string, root: string): readonly Cause[] => [
   {
     // Excludes /proc and /sys, because unprivileged containers get the same error there.
     pattern:
-      /(?<![^\s:"'=])(?<path>\/(?!(?:proc|sys)\/)[^\s:"']+): (?:read-only file system|input\/output error)/i,
+      /(?<![^\s:"'=])(?<path>\/(?!(?:proc|sys)\/)[^\s:"']+): (?:read-only file system|input\/output error|structure needs cleaning)/i,
     message: 'A disk has failed, or was mounted read-only: PATH cannot be used.',
     hint: 'See `dmesg` and `findmnt`, repair it, and run again.',
   },

@@ -154,6 +154,52 @@ it.each([
     `error parsing HTTP 404 response body: invalid character 'p' after top-level value: "404 page not found\\n"`,
     /NO_PROXY/,
   ],
+  [
+    'E0229 20:10:36.045742  162023 kubelet_node_status.go:92] "Unable to register node with API server" err="Post \\"https://10.0.0.100:6443/api/v1/nodes\\": Forbidden" node="m1"',
+    /NO_PROXY of the kubelet/,
+  ],
+  ['Get https://10.0.0.100:6443/api/v1/nodes?limit=500: proxyconnect tcp: EOF', /NO_PROXY of the kubelet/],
+  ['Get https://lb:6443/api/v1/pods: http: server gave HTTP response to HTTPS client', /forward TCP/],
+  [
+    'failed to create container for [kubepods burstable pod1] : dbus: connection closed by user',
+    /daemon-reexec/,
+  ],
+  ["Failed to activate service 'org.freedesktop.systemd1': timed out", /daemon-reexec/],
+  ['oci runtime error: The maximum number of active connections for UID 0 has been reached', /daemon-reexec/],
+  [
+    'failed to create container for [kubepods besteffort pod1] : Argument list too long',
+    /yum update systemd/,
+  ],
+  [
+    'process_linux.go:301: running exec setns process for init caused \\"exit status 40\\"": unknown',
+    /drop_caches/,
+  ],
+  [
+    "Failed to start ContainerManager failed to build map of initial containers from runtime: no PodsandBox found with Id '9f14'",
+    /containers of pods that have exited/,
+  ],
+  [
+    'time="2022-03-24T00:00:00Z" level=fatal msg="Failed to run CRI service" error="failed to recover state: failed to reserve sandbox name \\"a\\""',
+    /move the content of/,
+  ],
+  ['dial tcp: lookup r.example on 10.0.0.2:53: no answer from DNS server', /resolv\.conf/],
+  [
+    'lookup r.example on 10.0.0.2:53: read udp 10.0.0.5:3->10.0.0.2:53: read: no route to host',
+    /resolv\.conf/,
+  ],
+  ['mkdir /var/lib/docker/overlay2/a-init: structure needs cleaning', /dmesg/],
+  [
+    "/etc/kubernetes/manifests/kube-apiserver.yaml: couldn't parse as pod(yaml: line 20: did not find expected key), please check config file",
+    /correct \/etc\/kubernetes\/manifests\/kube-apiserver\.yaml/,
+  ],
+  [
+    'networkPlugin cni failed to set up pod "a" network: fork/exec /opt/cni/bin/flannel: permission denied',
+    /findmnt --target \/opt\/cni\/bin/,
+  ],
+  [
+    'networkPlugin cni failed to set up pod "a" network: fork/exec /opt/cni/bin/bridge: exec format error',
+    /reinstall kubernetes-cni/,
+  ],
 ])('gives a hint for the log line: %s', (line, hint) => {
   expect(explain(['something else', line])?.hint).toMatch(hint);
 });
