@@ -68,6 +68,7 @@ export function firstGood(version: string): string {
 const BY_HAND: ReadonlySet<string> = new Set([
   ...['1.7', '1.8', '1.9'],
   '1.17',
+  '1.18',
   '1.19',
   '1.21',
   '1.22',
