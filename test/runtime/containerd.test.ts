@@ -147,6 +147,21 @@ it('runs a program from a mounted rootfs, not by image name, so that ctr 1.6 run
   );
 });
 
+it("lists the operator's running containers in all namespaces, but no pods and none of ours", async () => {
+  const tasks = (...rows: readonly string[]): string => ['TASK    PID    STATUS    ', ...rows, ''].join('\n');
+  const host = new FakeHost()
+    .answer(/^ctr namespaces list --quiet$/, 'default\nk8s.io\nmoby\n')
+    .answer(/^ctr --namespace default tasks list$/, tasks('db    7    RUNNING', 'old    8    STOPPED'))
+    .answer(/^ctr --namespace moby tasks list$/, tasks(`${'b'.repeat(64)}    9    PAUSED`))
+    .answer(
+      /^ctr --namespace k8s.io tasks list$/,
+      tasks(...['a'.repeat(64), 'kube-el7-install-opened', 'debug'].map(id => `${id}    10    RUNNING`)),
+    );
+  const { others } = runtime.containers;
+  expect(await others(host)).toEqual(['default/db', 'k8s.io/debug', 'moby/bbbbbbbbbbbb']);
+  expect(await others(host.answer(/^ctr namespaces/, { code: 1 }))).toEqual([]);
+});
+
 it('restarts containerd if it does not answer, its configuration is newer, or its CNI directory is gone', async () => {
   const host = new El7({ [SOCKET]: '' }).unit('containerd.service', 'active', 'enabled');
   await host.makeDirectory('/etc/cni/net.d', 0o755);

@@ -5,6 +5,8 @@ import type { Runtime } from '../runtime';
 
 const SOCKET = '/run/containerd/containerd.sock';
 export const ENDPOINT = `unix://${SOCKET}`;
+/** A generated ID, as the containers of pods have. */
+const ID = /^[0-9a-f]{64}$/;
 
 /** For pods. By default, it waits only 2 s for each answer. */
 export function crictl(...args: readonly string[]): Command {
@@ -113,7 +115,19 @@ export const containers: Runtime['containers'] = {
     return { id, status };
   },
   ofPods: host => listed(host, '--all'),
-  others: () => Promise.resolve([]),
+  others: async host => {
+    const lines = async (...args: readonly string[]): Promise<readonly string[]> => {
+      const { code, stdout } = await host.query({ file: 'ctr', args });
+      return code === 0 ? stdout.split('\n').filter(line => line !== '') : [];
+    };
+    const found = (await lines('namespaces', 'list', '--quiet')).map(async namespace =>
+      (await lines('--namespace', namespace, 'tasks', 'list'))
+        .flatMap(line => /^(\S+) +\d+ +(?:RUNNING|PAUS)/.exec(line)?.[1] ?? [])
+        .filter(id => namespace !== 'k8s.io' || !(ID.test(id) || id.startsWith('kube-el7-install-')))
+        .map(id => `${namespace}/${ID.test(id) ? id.slice(0, 12) : id}`),
+    );
+    return (await Promise.all(found)).flat();
+  },
   left: async host => {
     const { code, stdout } = await host.query(crictl('pods', '--quiet'));
     return code === 0 && stdout.trim() !== '';
@@ -129,7 +143,7 @@ export const containers: Runtime['containers'] = {
     return reason === 'StartError' ? text(message) : '';
   },
   log: (id, lines, ...more) =>
-    /^[0-9a-f]{64}$/.test(id)
+    ID.test(id)
       ? crictl('logs', ...more, '--tail', String(lines), id)
       : { file: 'tail', args: ['-n', String(lines), logOf(id)] },
   run: ({ image, program, network, environment, directory }, ...args) => {

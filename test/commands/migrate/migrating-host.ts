@@ -127,6 +127,7 @@ export class MigratingHost extends El7 {
           : down,
       )
       .answer(crictl('version'), 'Version: 0.1.0\n')
+      .answer(/^ctr namespaces list/, '')
       .answer(/^find /, '')
       .answer(crictl('inspecti'), ({ args }) => ({ code: this.pulled.has(args.at(-1) ?? '') ? 0 : 1 }))
       .answer(crictl('pull'), ({ args }) => (this.pulled.add(args.at(-1) ?? ''), {}))
