@@ -1,7 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { apiAccess } from '../../cluster/access';
 import { readRecord, recordOf } from '../../cluster/record';
-import { check, ok, type Check, type fatal, type Finding } from '../../engine/check';
+import { check, ok, refusing, warning, type Check, type fatal, type Finding } from '../../engine/check';
 import type { HostReader } from '../../engine/host';
 import { listed } from '../../engine/format';
 import { KEEPALIVED_CONFIGURATION, KEEPALIVED_MANIFEST } from '../../hosts/paths';
@@ -43,11 +43,21 @@ export function verdictCheck(flags: ReaddFlags, pauseMs = PAUSE_MS): Check {
       diagnosis.readd.length === 0
         ? []
         : [
-            await storedVersions(host),
+            await versionFindings(host, diagnosis),
             await silentKubelets(host, readdOf(await recordOf(host), diagnosis), pauseMs),
           ],
     ];
   });
+}
+
+/** Outdated stored files do not keep an alarm from being cleared: `upgrade` needs an etcd that accepts writes. */
+async function versionFindings(host: HostReader, { alarms = [] }: Diagnosis): Promise<readonly Finding[]> {
+  const report = await storedVersions(host);
+  if (report === undefined) return [];
+  const { message, hint = '' } = report;
+  return [
+    alarms.length === 0 ? refusing(report) : warning(message, `This run only clears the alarm. ${hint}`),
+  ];
 }
 
 /** Examines etcd's members, and repeats that while the state may improve by itself. */

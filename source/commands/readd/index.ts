@@ -55,7 +55,7 @@ function backStages(readd: Readd): readonly Stage[] {
   const isRemoved = isCorrupt(readd);
   const startsKeepalived = isChange(readd) && settings.vip?.carrier === 'keepalived';
   return [
-    ...clearStages(readd),
+    ...clearStages(readd, [readdVersion(readd)]),
     {
       id: 'out',
       title: `Remove ${names}`,
@@ -106,7 +106,7 @@ function inPlaceStages(readd: Readd): readonly Stage[] {
 }
 
 /** Saves a snapshot of etcd, then makes it accept writes again. Members are removed for that only under CORRUPT. */
-function clearStages(readd: Readd): readonly Stage[] {
+export function clearStages(readd: Readd, first: readonly Step[] = []): readonly Stage[] {
   const { due, settings } = readd;
   const kinds = kindsOf(readd.alarms);
   const corrupt = isCorrupt(readd) ? [...due.map(one => removeSteps(readd, one)), clearCorrupt(readd)] : [];
@@ -114,13 +114,7 @@ function clearStages(readd: Readd): readonly Stage[] {
     {
       id: 'save',
       title: 'Save a snapshot',
-      steps: sequence(
-        // Clearing an alarm starts no control plane, and `upgrade` cannot store newer files before.
-        due.length === 0 ? [] : readdVersion(readd),
-        etcdctl(settings),
-        readdSave(readd),
-        readdCopy(readd),
-      ),
+      steps: sequence(first, etcdctl(settings), readdSave(readd), readdCopy(readd)),
     },
     {
       id: 'clear',

@@ -29,8 +29,9 @@ import { giveUpStages } from '../restore/steps/restore-give-up';
 import { restoreNotes } from '../restore/steps/restore-start';
 import { keepalivedRestarts, settled, sourceOf, verdictCheck } from './check';
 import { examine } from './diagnosis/examine';
-import { readdStages } from './index';
+import { clearStages, readdStages } from './index';
 import { type Readd, readdOf } from './plan';
+import { storedVersions } from './steps/save';
 
 /**
  * Determines the work of readd-member on this cluster. If all members are healthy, only the end remains:
@@ -52,9 +53,24 @@ export async function recoveryWork(host: HostReader, args: Arguments): Promise<W
   if (diagnosis.verdict === 'whole' && !diagnosis.members.every(({ condition }) => condition === 'well'))
     return { stages: [], notes: [diagnosis.summary] };
   const readd = await withHolder(host, readdOf(record, diagnosis));
+  const observers = [
+    etcdMembers([readd.here, ...readd.settings.others]),
+    masters(readd.settings, readd.here),
+  ];
+  const outdated = readd.alarms.length > 0 && readd.due.length > 0 ? await storedVersions(host) : undefined;
+  // Clearing an alarm starts no control plane, and `upgrade` cannot store newer files before.
+  if (outdated !== undefined) {
+    const next = `${outdated.message} ${outdated.hint ?? ''}`;
+    return {
+      stages: stageSequence(...clearStages(readd)),
+      observers,
+      summarize: () => summaryOf(host, readd.settings, readd.here, [clearedText(readd), next]),
+      notes: [diagnosis.summary, next],
+    };
+  }
   return {
     stages: readdStages(readd),
-    observers: [etcdMembers([readd.here, ...readd.settings.others]), masters(readd.settings, readd.here)],
+    observers,
     summarize: () => summaryOf(host, readd.settings, readd.here, backNotes(readd, diagnosis)),
     notes: [diagnosis.summary, `Quorum: ${diagnosis.quorum.join('; ')}.`],
   };
@@ -179,11 +195,14 @@ export async function restoreWork(
   };
 }
 
+function clearedText({ alarms }: Readd): string {
+  return `The alarm ${kindsOf(alarms).join(', ')} is cleared: etcd accepts writes again.`;
+}
+
 /** The summary after readd-member. */
 function backNotes(readd: Readd, diagnosis: Diagnosis): readonly string[] {
   const { alarms, due } = readd;
-  const kinds = kindsOf(alarms).join(', ');
-  const cleared = alarms.length === 0 ? [] : [`The alarm ${kinds} is cleared: etcd accepts writes again.`];
+  const cleared = alarms.length === 0 ? [] : [clearedText(readd)];
   if (due.length > 0) return [...cleared, ...membersNotes(readd, diagnosis)];
   return alarms.length === 0
     ? [diagnosis.summary]

@@ -65,6 +65,26 @@ describe('the stored control plane version of a master', () => {
     expect(ids).not.toContain('readd-version');
   });
 
+  it.each([
+    ['NOSPACE', ['master1', 'master2', 'master3']],
+    ['CORRUPT', ['master1', 'master2']],
+  ])('does not block clearing %s if a master is to be replaced too, which then waits', async (kind, left) => {
+    const host = running(new AlarmedHost(made), '1.20.2', '1.21.0') as AlarmedHost;
+    if (kind === 'NOSPACE') host.fill('master1').raise(kind, 'master1').empty('master3');
+    else host.raise(kind, 'master3').hashes.set('master3', 78);
+    expect(await refusals(host)).toEqual([]);
+    const { stages, notes } = await recoveryWork(host, { command: 'readd-member' } as never);
+    expect(notes?.join(' ')).toContain('kube-el7-install upgrade 1.21.0');
+    await apply(
+      stages.flatMap(({ steps }) => steps).filter(({ id }) => id !== 'etcdctl'),
+      host,
+    );
+    expect(host.alarms).toEqual([]);
+    expect([...host.who].sort()).toEqual(left);
+    const after = await verdictCheck({}).run(host);
+    expect(after.find(({ level }) => level === 'fatal')?.fix).toContain('upgrade 1.21.0');
+  });
+
   it('is accepted if it matches the running version', async () => {
     const host = await putBack('1.20.2', '1.20.2');
     expect(host.changes.length).toBeGreaterThan(0);

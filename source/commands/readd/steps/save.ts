@@ -7,7 +7,6 @@ import {
 } from '../../../cluster/control-plane-version';
 import { recordOf } from '../../../cluster/record';
 import { storedText, readStored, storedFor } from '../../../cluster/stored';
-import { type Findings, refusing } from '../../../engine/check';
 import { Failure, type FailureReport } from '../../../engine/failure';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
@@ -72,10 +71,9 @@ function refusalOf({ newest, stored }: Observed): FailureReport | undefined {
 }
 
 /** Reports outdated stored files before a run that replaces masters. If the API does not answer, the diagnosis says what to do. */
-export async function storedVersions(host: HostReader): Promise<Findings> {
+export async function storedVersions(host: HostReader): Promise<FailureReport | undefined> {
   const { here, masters } = await recordOf(host);
-  const report = refusalOf(await observe(host, here, { steady: masters, all: masters }, readStored));
-  return report === undefined ? [] : refusing(report);
+  return refusalOf(await observe(host, here, { steady: masters, all: masters }, readStored));
 }
 
 /** Repeats the check of the stored versions during the run. Changes nothing. */
@@ -98,6 +96,6 @@ function refusal(newest: Running, old: Observed['stored']): FailureReport {
   return {
     code: 'older-than-running',
     message: `The stored files for ${names} are older than the running control plane, v${newest.version} (${newest.where}): an older one is not started next to it.`,
-    hint: `Nothing was changed. Run \`kube-el7-install upgrade ${newest.version}\` first: it updates the stored files. Then run this again.`,
+    hint: `No master is replaced until \`kube-el7-install upgrade ${newest.version}\` has updated the stored files. Run that, then run this again.`,
   };
 }
