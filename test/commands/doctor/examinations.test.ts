@@ -168,6 +168,16 @@ describe('certificates', () => {
     expect(codes(certificates.judge({ ...read, damaged: ['/x.key'] }))).toEqual(['certificate-damaged']);
   });
 
+  it("are reported if super-admin.conf is not from the cluster's CA, unlike an operator's own", () => {
+    const foreign = { ...listed('valid', '2027-12-19T00:00:00.000Z'), matchesCa: false };
+    const judge = (one: ListedCertificate) =>
+      certificates.judge({ certificates: [one], renewals: [], automatic: true, unknown: [], now: NOW });
+    const path = '/etc/kubernetes/super-admin.conf';
+    expect(codes(judge({ ...foreign, path }))).toEqual(['certificate-renewal']);
+    expect(codes(judge({ ...foreign, path, matchesCa: true }))).toEqual(['ok']);
+    expect(codes(judge(foreign))).toEqual(['ok']);
+  });
+
   it('are reported if they expire soon, and if they have expired', () => {
     const fine = listed('valid', '2027-12-19T00:00:00.000Z');
     const judge = (all: readonly ListedCertificate[], renewals: readonly AutomaticRenewal[] = []) =>

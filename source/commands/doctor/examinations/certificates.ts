@@ -9,7 +9,7 @@ import {
 import { REPLACE_DAMAGED } from '../../../cluster/certificates';
 import { lastRenewal, type AutomaticRenewal } from '../../../cluster/renewals';
 import { listed } from '../../../engine/format';
-import { RENEWAL_TIMER } from '../../../hosts/paths';
+import { RENEWAL_TIMER, SUPER_ADMIN_CONF } from '../../../hosts/paths';
 import type { Code } from '../codes';
 import { examination, notice, orWell, problem, type Found } from '../examination';
 
@@ -50,6 +50,14 @@ export const certificates = examination<Certificates & { readonly now: Date }>({
               'Check the clock. If it is correct, run `kube-el7-install certs renew --all`.',
             ),
         renewals.map(one => renewalProblem(one, now)),
+        // The cluster does not store this file, so `certs rotate-ca` on another master leaves it behind.
+        all.some(({ path, matchesCa }) => path === SUPER_ADMIN_CONF && !matchesCa)
+          ? problem(
+              'certificate-renewal',
+              `${SUPER_ADMIN_CONF} on this host was not signed by the cluster's CA, so it does not work and is not renewed.`,
+              'Run `kubeadm certs renew super-admin.conf` here.',
+            )
+          : [],
         rotation === undefined
           ? []
           : problem(
