@@ -8,7 +8,8 @@ work=${WORK:-/work}
 retry=${RETRY:-10}
 # Parts of the go-templates, for readability.
 rules='{{with .spec.template.spec}}{{with .affinity}}{{with .podAntiAffinity}}{{range .requiredDuringSchedulingIgnoredDuringExecution}}rule {{end}}{{end}}{{with .nodeAffinity}}{{with .requiredDuringSchedulingIgnoredDuringExecution}}rule {{end}}{{end}}{{end}}{{range .topologySpreadConstraints}}rule {{end}}{{end}}'
-state='{{range .status.conditions}}{{if eq .type "Ready"}}{{.status}}{{end}}{{end}}'
+# Before 1.12, a cordoned node has no taint.
+state='{{if .spec.unschedulable}}Cordoned,{{end}}{{range .status.conditions}}{{if eq .type "Ready"}}{{.status}}{{end}}{{end}}'
 taints='{{range .spec.taints}}{{if ne .effect "PreferNoSchedule"}} {{.key}}{{end}}{{end}}'
 node="{{.metadata.name}} $state$taints{{\"\\n\"}}"
 

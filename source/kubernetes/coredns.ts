@@ -159,7 +159,7 @@ function givesWay(maxUnavailable: number | string, replicas: number): boolean {
 function settled(node: Node): Node {
   const stays = ({ key }: Taint): boolean =>
     key === 'node.kubernetes.io/unschedulable' || !/^node\.(?:cloudprovider\.)?kubernetes\.io\//.test(key);
-  return { ...node, spec: { taints: (node.spec?.taints ?? []).filter(stays) } };
+  return { ...node, spec: { ...node.spec, taints: (node.spec?.taints ?? []).filter(stays) } };
 }
 
 function holds(
@@ -169,6 +169,8 @@ function holds(
   const taints = (spec?.taints ?? []).filter(({ effect }) => effect !== 'PreferNoSchedule');
   return (
     isTrue(status.conditions, 'Ready') &&
+    // Before 1.12, a cordoned node has no taint (kubernetes#62111).
+    spec?.unschedulable !== true &&
     Object.entries(selector).every(([key, value]) => metadata.labels?.[key] === value) &&
     (tolerated === undefined || taints.every(({ key }) => tolerated.includes(key)))
   );

@@ -94,6 +94,12 @@ describe('the replicas of CoreDNS', () => {
     expect(hasRoom(together(placementOf(deployment(), [...two.slice(0, 1), other])).room)).toBe(false);
   });
 
+  it('are not moved to a cordoned node without a taint, as in Kubernetes 1.11', () => {
+    const cordoned = { ...node('worker1'), spec: { unschedulable: true } };
+    const { room, refusing } = together(placementOf(deployment(), [...two.slice(0, 1), cordoned]));
+    expect([room.usable, refusing]).toEqual([['master1'], ['worker1']]);
+  });
+
   it('are moved to a node whose taint is PreferNoSchedule or is tolerated', () => {
     const rather = node('worker1', { taints: [tainted('dedicated', 'PreferNoSchedule')] });
     const kept = node('worker1', { taints: [tainted('dedicated')] });

@@ -157,6 +157,17 @@ describe.each(shells)('spread-dns.sh in %s', shell => {
     expect(patches()).toBe(1);
   });
 
+  it('asks whether a node is cordoned, because Kubernetes 1.11 sets no taint for that', async () => {
+    set('nodes', 'master1 True role/master\nworker1 Cordoned,True\n');
+    void start(shell);
+    await until(() => {
+      expect(watches()).toBe(1);
+    });
+    const queries = asked().filter(line => line.includes(' get nodes '));
+    expect(queries.map(line => line.includes(' {{if .spec.unschedulable}}Cordoned,'))).toEqual([true, true]);
+    expect(patches()).toBe(0);
+  });
+
   it('counts nodes with any taint if all taints are tolerated', async () => {
     set('nodes', 'master1 True role/master\nworker1 True dedicated other\n');
     expect(await start(shell, { TOLERATED: 'all' })).toBe(0);
