@@ -23,7 +23,7 @@ import { summarize } from '../install/summary';
 import { restoreStages } from '../restore';
 import { unfinishedAttempt, attemptFor } from '../restore/attempt';
 import { decryptionOf } from '../restore/encryption';
-import { masterNamed, savedMasters } from '../restore/snapshot-masters';
+import { masterNamed, olderFilesNotes, savedMasters } from '../restore/snapshot-masters';
 import { findSources } from '../restore/sources';
 import { giveUpStages } from '../restore/steps/restore-give-up';
 import { restoreNotes } from '../restore/steps/restore-start';
@@ -152,7 +152,11 @@ export async function restoreWork(
     };
   }
   const { masters: saved = [], notes: aboutMasters = [] } =
-    source.id === OWN || newHost !== undefined ? {} : await savedMasters(host, record, source.id);
+    source.id === OWN
+      ? {}
+      : newHost === undefined
+        ? await savedMasters(host, record, source.id)
+        : { notes: await olderFilesNotes(host, record, source.id) };
   const earlier = masterNamed(saved, here.hostname)?.address ?? here.address;
   // The DaemonSet would not accept the node as that master.
   if (earlier !== here.address) {

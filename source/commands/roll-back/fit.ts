@@ -8,7 +8,7 @@ import { CLUSTER_CA, ETCD_CA } from '../../hosts/paths';
 import { APISERVER_KEY } from '../../kubernetes/master-files';
 import { filesOf, withFiles, type LostFile } from '../rebuild/lost-files';
 import { decryptionOf, encryptionConfigOf } from '../restore/encryption';
-import { masterNamed, mastersIn } from '../restore/snapshot-masters';
+import { masterNamed, mastersIn, versionIn } from '../restore/snapshot-masters';
 
 const LATER = 'Choose a later snapshot: `kube-el7-install snapshot list` shows those on this host.';
 
@@ -18,14 +18,18 @@ const LATER = 'Choose a later snapshot: `kube-el7-install snapshot list` shows t
  */
 export async function fitOf(host: HostReader, record: ClusterRecord, path: string): Promise<Findings> {
   const { settings, here } = record;
+  const otherVersion = (version: string): string =>
+    `the snapshot has Kubernetes ${version}, but the cluster has ${settings.kubeVersion}`;
   // A single master stores no files, and encrypted ones cannot be read.
   if (!storesFiles(record) || settings.hardened || (await encryptionConfigOf(host)) !== undefined) {
     const { missing, unusable } = await decryptionOf(host, record, path);
     if (unusable !== undefined) return fatal(`${path} cannot be used: ${unusable}`, LATER);
     if (missing !== undefined)
       return fatal(`the snapshot ${missing}`, `${LATER} Or add that key to the end of \`keys\` again.`);
+    const version = await versionIn(host, record, path);
+    if (version !== undefined && version !== settings.kubeVersion) return fatal(otherVersion(version), LATER);
     return warning(
-      'etcd opens the snapshot, but its version of Kubernetes, masters and CAs cannot be compared with the present ones',
+      `etcd opens the snapshot, but its ${version === undefined ? 'version of Kubernetes, ' : ''}masters and CAs cannot be compared with the present ones`,
       'Do not go back to before a completed upgrade, `masters add`, `masters remove` or `certs rotate-ca`.',
     );
   }
@@ -40,7 +44,7 @@ export async function fitOf(host: HostReader, record: ClusterRecord, path: strin
     // During an upgrade, the record still has the version before.
     [...new Set([then.settings.kubeVersion, ...stored.flatMap(versionOf)])]
       .filter(version => version !== settings.kubeVersion)
-      .map(version => `the snapshot has Kubernetes ${version}, but the cluster has ${settings.kubeVersion}`),
+      .map(otherVersion),
     mastersOf(then) === mastersOf(record)
       ? []
       : [`the snapshot has the masters ${mastersOf(then)}, but the cluster has ${mastersOf(record)}`],
