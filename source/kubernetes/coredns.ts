@@ -31,6 +31,12 @@ interface Toleration {
   readonly value?: string;
 }
 
+interface Container {
+  readonly name?: string;
+  readonly image: string;
+  readonly volumeMounts?: readonly { readonly mountPath: string }[];
+}
+
 export interface Deployment {
   readonly spec?: {
     readonly replicas?: number;
@@ -42,7 +48,7 @@ export interface Deployment {
     readonly template?: {
       readonly metadata?: { readonly labels?: Readonly<Record<string, string>> };
       readonly spec?: {
-        readonly containers?: readonly { readonly image: string }[];
+        readonly containers?: readonly Container[];
         readonly nodeSelector?: Readonly<Record<string, string>>;
         readonly tolerations?: readonly Toleration[];
         readonly topologySpreadConstraints?: readonly unknown[];
@@ -95,7 +101,7 @@ export async function readPlacement(host: HostReader, access: ApiAccess): Promis
 /** Determines it from a Deployment and the nodes. */
 export function placementOf(deployment: Deployment, nodes: readonly Node[]): Placement {
   const { replicas = 1, strategy, template, minReadySeconds = 0 } = deployment.spec ?? {};
-  const { affinity, topologySpreadConstraints = [] } = template?.spec ?? {};
+  const { affinity, containers = [], topologySpreadConstraints = [] } = template?.spec ?? {};
   const rules = affinity?.podAntiAffinity?.requiredDuringSchedulingIgnoredDuringExecution ?? [];
   const { labels } = template?.metadata ?? {};
   // Our rule selects its pods by kubeadm's label, which another CoreDNS, for example of its Helm chart, does not have.
@@ -108,21 +114,33 @@ export function placementOf(deployment: Deployment, nodes: readonly Node[]): Pla
     return { kind: 'left' };
   const ready = nodes.filter(({ status }) => isTrue(status.conditions, 'Ready'));
   const refusing = ready.filter(one => !holds(settled(one), room)).map(({ metadata }) => metadata.name);
-  return { kind: 'together', room, patch: patchOf(minReadySeconds === 0), refusing };
+  return { kind: 'together', room, patch: patchOf(minReadySeconds === 0, containers[0]), refusing };
 }
 
 /** kubeadm's own values, before there is a cluster. */
 export const PATCH_TO_COME = patchOf(true);
 
 /** As a strategic merge patch, which keeps all other fields. It would replace the list of required rules, so it is only for Deployments without any. */
-function patchOf(waits: boolean): string {
+function patchOf(waits: boolean, container?: Container): string {
   const podAntiAffinity = { requiredDuringSchedulingIgnoredDuringExecution: [SPREAD] };
   return JSON.stringify({
     spec: {
       ...(waits ? { minReadySeconds: MIN_READY_S } : {}),
-      template: { spec: { affinity: { podAntiAffinity } } },
+      template: { spec: { affinity: { podAntiAffinity }, ...(container && tmpFor(container)) } },
     },
   });
+}
+
+/**
+ * CoreDNS 1.3.1 logs to /tmp when it loses its apiserver, and exits if it cannot (coredns#2464).
+ * Only later patch releases of Kubernetes 1.14 and 1.15 mount one (kubernetes#82128, #85212).
+ */
+function tmpFor({ name, image, volumeMounts = [] }: Container): object {
+  if (!image.endsWith(':1.3.1') || volumeMounts.some(({ mountPath }) => mountPath === '/tmp')) return {};
+  return {
+    containers: [{ name, volumeMounts: [{ name: 'tmp', mountPath: '/tmp' }] }],
+    volumes: [{ name: 'tmp', emptyDir: {} }],
+  };
 }
 
 function isOurs(rule: unknown): boolean {

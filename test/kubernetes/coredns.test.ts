@@ -86,6 +86,23 @@ describe('the replicas of CoreDNS', () => {
   });
 
   it.each([
+    ['1.3.1', '/etc/coredns', true],
+    ['1.3.1', '/tmp', false],
+    ['1.6.2', '/etc/coredns', false],
+  ])('get a /tmp only if they would exit without it: %s with %s', (tag, mountPath, gets) => {
+    const containers = [{ name: 'dns', image: `r:5000/coredns:${tag}`, volumeMounts: [{ mountPath }] }];
+    const { patch } = together(placementOf(deployment({}, { containers }), two));
+    const tmp = {
+      containers: [{ name: 'dns', volumeMounts: [{ name: 'tmp', mountPath: '/tmp' }] }],
+      volumes: [{ name: 'tmp', emptyDir: {} }],
+    };
+    expect((JSON.parse(patch) as Deployment).spec?.template?.spec).toEqual({
+      affinity: rule('kubernetes.io/hostname', 'kube-dns'),
+      ...(gets ? tmp : {}),
+    });
+  });
+
+  it.each([
     ['is not Ready', node('worker1', { ready: false })],
     ['is cordoned', node('worker1', { taints: [tainted('node.kubernetes.io/unschedulable')] })],
     ['is kept for others', node('worker1', { taints: [tainted('dedicated', 'NoExecute')] })],
