@@ -157,6 +157,7 @@ async function execute(
   context.note(`$ ${commandLine(command)}`);
   const result = await host.execute(command, {
     timeoutMs,
+    ...(context.signal && { signal: context.signal }),
     onLine: (stream, line) => {
       context.output(stream, line);
       last.push(line);

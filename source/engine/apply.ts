@@ -198,6 +198,10 @@ export async function performChange(
   };
   if ('retry' in change) {
     await performWithRetry(change, change.retry, context, into);
+  } else if ('stoppable' in change) {
+    await context.changes.perform(change, { ...into, signal: context.halt }).catch((error: unknown) => {
+      throw context.halt.aborted ? new Stopped() : error;
+    });
   } else {
     await context.changes.perform(change, into);
   }

@@ -141,6 +141,8 @@ export type Change =
       readonly retry?: Retry;
       /** If it fails and its output matches this regular expression, the desired result already exists. */
       readonly already?: string;
+      /** It mostly waits, and may be ended at any point: a run that is stopped does not let it finish. */
+      readonly stoppable?: true;
       /** The file for its standard output, written when it has succeeded. */
       readonly keepOutput?: { readonly path: string; readonly mode: number };
       /** How it is reverted; if absent it cannot be, and is reported as remaining. */
@@ -170,6 +172,8 @@ export interface ChangeContext {
   readonly note: (line: string) => void;
   /** A new secret, which must be masked from now on. */
   readonly secret: (secret: Secret) => void;
+  /** Ends the change's program. */
+  readonly signal?: AbortSignal;
   readonly step?: { readonly id: string; readonly title: string };
 }
 

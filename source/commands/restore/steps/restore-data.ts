@@ -249,6 +249,8 @@ function extract({ settings, here }: ClusterRecord, attempt: Attempt): readonly 
       'Start etcd with the copy, without a network, and let it read the log to its end',
       withStartAlone(START, [CONTAINER, image, work, copy, here.hostname, String(READ_MS / 1000)]),
       TIMEOUT_MS,
+      // The container stays: the next run removes it, and so does an abort.
+      { stoppable: true },
     ),
     run(
       'Save a snapshot',

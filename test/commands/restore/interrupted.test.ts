@@ -1,0 +1,38 @@
+import { beforeAll, expect, it } from 'vitest';
+import { changesOn } from '../../../source/changes';
+import { restorePaths } from '../../../source/commands/restore/attempt';
+import { restoreCopy, restoreExtract, restoreLog } from '../../../source/commands/restore/steps/restore-data';
+import { sequence } from '../../../source/engine/schedule';
+import { RunFixture, stage } from '../../engine/run-fixture';
+import { apply } from '../../support/apply';
+import { recorded, recordOf } from '../readd/diagnosis/recorded';
+import { RestoreHost } from './restore-host';
+
+const ATTEMPT = { id: '20261125T181553Z', source: 'member', revision: 900, known: 900, own: '' };
+const { verdict } = restorePaths(ATTEMPT.id);
+
+beforeAll(recorded);
+
+const stepsOf = ({ record }: RestoreHost) =>
+  sequence(...[restoreCopy, restoreLog, restoreExtract].map(one => one(record, ATTEMPT)));
+
+it.each([
+  ['ends the wait for etcd to open the copy', 'start_alone "$@"', true],
+  ['lets the copying finish', 'cp --archive', false],
+])('the first Ctrl-C %s, and the next run continues', async (_, script, ends) => {
+  const fixture = new RunFixture();
+  const host = new RestoreHost(recordOf(3));
+  const execute = host.execute.bind(host);
+  let ended: boolean | undefined;
+  host.execute = async (command, options) => {
+    const result = await execute(command, options);
+    if (ended !== undefined || command.args[1]?.includes(script) !== true) return result;
+    fixture.abort.abort();
+    ended = options.signal?.aborted === true;
+    return ended ? { ...result, code: 130 } : result;
+  };
+  const outcome = await fixture.run([stage(...stepsOf(host))], { host, changes: changesOn(host) });
+  expect([outcome, ended, fixture.of('step-failed')]).toEqual(['interrupted', ends, []]);
+  await apply(stepsOf(host), host);
+  expect([host.text(verdict), host.container]).toEqual([expect.stringContaining('900'), false]);
+});
