@@ -6,10 +6,11 @@ import { sequence } from '../../../source/engine/schedule';
 import { RunFixture, stage } from '../../engine/run-fixture';
 import { apply } from '../../support/apply';
 import { recorded, recordOf } from '../readd/diagnosis/recorded';
-import { RestoreHost } from './restore-host';
+import { LOG_FILE, RestoreHost } from './restore-host';
+import { LOG } from './wal/written';
 
 const ATTEMPT = { id: '20261125T181553Z', source: 'member', revision: 900, known: 900, own: '' };
-const { verdict } = restorePaths(ATTEMPT.id);
+const { copy, verdict } = restorePaths(ATTEMPT.id);
 
 beforeAll(recorded);
 
@@ -35,4 +36,16 @@ it.each([
   expect([outcome, ended, fixture.of('step-failed')]).toEqual(['interrupted', ends, []]);
   await apply(stepsOf(host), host);
   expect([host.text(verdict), host.container]).toEqual([expect.stringContaining('900'), false]);
+});
+
+it('a continued restore does not truncate the log of a copy that etcd still has open', async () => {
+  const host = new RestoreHost(recordOf(3));
+  await apply(stepsOf(host).slice(0, 2), host);
+  // The record that etcd is writing looks like one that a power cut has torn.
+  const path = `${copy}/member/${LOG_FILE}`;
+  host.put(path, Buffer.concat([(await host.read(path)) ?? Buffer.of(), LOG.subarray(424, 450)]));
+  const log = restoreLog(host.record, ATTEMPT);
+  expect(log.plan(await log.probe(host))).toHaveLength(1);
+  host.container = true;
+  expect(await apply(stepsOf(host), host)).toEqual(['restore-extract']);
 });
