@@ -191,7 +191,12 @@ export async function etcdCertificateFault(
         `${place.path} or its key is missing or damaged`,
         `${(await isKeyPair(host, ETCD_CA)) ? '' : COPY_KEY}Run \`${RENEW}\`. ${FILES_FIRST}`,
       );
-    const { status = 'valid' } = found.find(one => one.place === place) ?? {};
+    const { status = 'valid', ours } = found.find(one => one.place === place) ?? {};
+    if (ours === false && place.path === ETCD_HEALTH_CHECK.certPath)
+      return fault(
+        `${place.path} is not signed by ${ETCD_CA.certPath}`,
+        'Copy the one that was replaced, with its key, from another master or a backup.',
+      );
     if (isInvalid({ status }))
       return fault(
         `${place.path} ${status === 'expired' ? 'has expired' : 'is not valid yet'}`,

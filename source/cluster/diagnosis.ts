@@ -3,11 +3,12 @@ import type { EtcdAlarm } from '../kubernetes/etcd-cluster';
 
 /**
  * The condition of one master's etcd. `node-address`: healthy, but its node reports another address; `full`: healthy, but its quota is used up;
- * `ended`: stopped for removal by an interrupted run; `absent`: not a member; `unlisted`: healthy, but the member list cannot be read.
+ * `ended`: stopped for removal by an interrupted run; `absent`: not a member; `unlisted`: healthy, but the member list cannot be read; `unasked`: this host's certificates cannot be used.
  */
 export type MemberCondition =
   | 'well'
   | 'unreachable'
+  | 'unasked'
   | 'wiped'
   | 'ended'
   | 'other-cluster'
@@ -120,6 +121,7 @@ export interface Diagnosis {
 export const CONDITION_WORDS: Readonly<Record<MemberCondition, string>> = {
   well: 'ok',
   unreachable: 'does not answer',
+  unasked: 'cannot be asked',
   wiped: 'has lost its data',
   'other-cluster': 'belongs to another cluster',
   'address-changed': 'has another address',
@@ -148,7 +150,17 @@ export function illMembers({ members }: Diagnosis): readonly ExaminedMember[] {
   return members.filter(({ condition }) => condition !== 'well');
 }
 
-export const VERDICT_WORDS: Readonly<Record<Diagnosis['verdict'], string>> = {
+/** Whether this host cannot ask the members, so that nothing is known about them. */
+export function isUnasked({ members }: Pick<Diagnosis, 'members'>): boolean {
+  return members.some(({ condition }) => condition === 'unasked');
+}
+
+/** The first line of a diagnosis. */
+export function verdictText(diagnosis: Diagnosis): string {
+  return isUnasked(diagnosis) ? 'It is not known whether etcd works' : VERDICT_WORDS[diagnosis.verdict];
+}
+
+const VERDICT_WORDS: Readonly<Record<Diagnosis['verdict'], string>> = {
   whole: 'All members are healthy: there is nothing to do',
   readd: 'A repair is possible now',
   wait: 'No member can be replaced yet',

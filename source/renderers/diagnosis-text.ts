@@ -6,7 +6,7 @@ import {
   noSourceText,
   OWN,
   sourceName,
-  VERDICT_WORDS,
+  verdictText,
 } from '../cluster/diagnosis';
 import { table } from './texts';
 
@@ -37,7 +37,7 @@ function restoreLines({ verdict, members, sources = [] }: Diagnosis): readonly s
 export function diagnosisLines(diagnosis: Diagnosis): readonly string[] {
   const { cluster, here, members, verdict, summary, hint, quorum, willDo } = diagnosis;
   return [
-    `etcd of the cluster ${cluster}, seen from ${here}: ${VERDICT_WORDS[verdict]}`,
+    `etcd of the cluster ${cluster}, seen from ${here}: ${verdictText(diagnosis)}`,
     '',
     ...table([['MEMBER', 'ROLE', 'ADDRESS', 'ID', 'CONDITION'], ...members.map(memberCells)]),
     '',

@@ -3,6 +3,7 @@ import {
   type ExaminedMember,
   CONDITION_WORDS,
   illMembers,
+  isUnasked,
   memberText,
 } from '../../cluster/diagnosis';
 import { count } from '../../engine/format';
@@ -51,7 +52,7 @@ function hostRows({ hostState, examination }: ScreensState, columns: number): re
 /** etcd's problems: with their evidence if that fits, otherwise in a few words; the recovery screen has the rest. */
 function illText(found: Diagnosis, fits: (text: string) => boolean): string {
   const ill = illMembers(found);
-  const lost = found.verdict === 'quorum-lost' ? 'etcd accepts no writes. ' : '';
+  const lost = found.verdict === 'quorum-lost' && !isUnasked(found) ? 'etcd accepts no writes. ' : '';
   const describe = (words: (member: ExaminedMember) => string): string =>
     lost + ill.map(member => `${member.name} ${words(member)}`).join('; ');
   if (ill.length === 0) return lost + found.summary;

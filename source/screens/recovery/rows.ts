@@ -3,7 +3,7 @@ import {
   type MemberCondition,
   memberText,
   type Diagnosis,
-  VERDICT_WORDS,
+  verdictText,
 } from '../../cluster/diagnosis';
 import { listed } from '../../engine/format';
 import { plain, type Row, type Span, labelledRows, type Tone, durationText } from '../frame/rows';
@@ -17,7 +17,7 @@ const LEAST = 24;
 /** The number of lines for one member. */
 const MOST_LINES = 4;
 
-/** The conditions of a member that runs, but has a problem. */
+/** The conditions of a member that runs or may run, but has a problem. */
 const PRESENT: readonly MemberCondition[] = [
   'node-address',
   'clock-off',
@@ -26,6 +26,7 @@ const PRESENT: readonly MemberCondition[] = [
   'never-started',
   'absent',
   'unlisted',
+  'unasked',
 ];
 
 function signOf({ condition, role }: ExaminedMember): Span {
@@ -96,11 +97,12 @@ const HINTS: Partial<Readonly<Record<Diagnosis['verdict'], string>>> = {
 };
 
 /** The verdict, in one line, or in several if its names are long. */
-export function verdictRows({ verdict, readd }: Diagnosis, columns: number): readonly Row[] {
+export function verdictRows(found: Diagnosis, columns: number): readonly Row[] {
+  const { verdict, readd } = found;
   const [glyph, tone] = SIGNS[verdict];
   const back =
     readd.length === 0 ? "etcd's alarm can be cleared now" : `${listed(readd)} can be replaced now`;
-  const words = verdict === 'readd' ? back : VERDICT_WORDS[verdict];
+  const words = verdict === 'readd' ? back : verdictText(found);
   return wrap(words, columns - 4).map((line, index) => [
     { text: ` ${index === 0 ? glyph : ' '} ${line}`, bold: true, tone },
   ]);

@@ -96,7 +96,7 @@ async function networkFault(
 const IF_LOST = 'Only if the data is lost for good, restore the cluster from a snapshot.';
 
 function misled(diagnosis: Diagnosis, { message, hint = '' }: Cause): Diagnosis {
-  return { ...diagnosis, verdict: 'wait', summary: message, hint, readd: [], willDo: [] };
+  return { ...diagnosis, verdict: 'wait', summary: message, hint, quorum: [], readd: [], willDo: [] };
 }
 
 /** No source is offered: the newest one would be the data that the operator wants to discard. */

@@ -29,7 +29,7 @@ import {
 import type { Examined } from './verdict-parts';
 
 /** Replaces OpenSSL's error, which would look like a fault of the member. */
-const UNASKED = { healthy: false, reason: "this host's certificates for etcd cannot be used" };
+const UNASKED = { condition: 'unasked', detail: "this host's certificates for etcd cannot be used" } as const;
 
 /** The input of the diagnosis. */
 export async function survey(host: HostReader, record: ClusterRecord): Promise<Examined> {
@@ -60,11 +60,14 @@ export async function survey(host: HostReader, record: ClusterRecord): Promise<E
   const compared = await compareWhereDoubtful(host, record, alarms, looked, voting);
   const clock = commonClock(looked);
   const isSilent = looked.every(({ answer }) => answer.roundTripMs === undefined);
-  const unasked = isSilent && !(await canAskEtcd(host, new Date())) ? { answer: UNASKED } : {};
+  const unasked = isSilent && !(await canAskEtcd(host, new Date()));
   const seen = looked.map(({ clockMs = clock, ...one }) =>
-    withComparison({ ...one, ...unasked, clockMs: clockMs - clock }, compared, voters.length),
+    withComparison({ ...one, clockMs: clockMs - clock }, compared, voters.length),
   );
-  const found = seen.map(one => examined(one, common));
+  const found = seen.map(one => ({
+    ...examined(one, common),
+    ...(unasked && one.logCause === undefined ? UNASKED : {}),
+  }));
   // Members list each other at the port for peers: if a firewall blocks it everywhere, they may all run without a leader.
   const isListed = members.length > 0;
   const answers = seen.flatMap(one => {

@@ -1,5 +1,6 @@
 import {
   isMemberHealthy,
+  isUnasked,
   type Diagnosis,
   type ExaminedMember,
   type MemberCondition,
@@ -37,10 +38,14 @@ const MENDABLE: readonly MemberCondition[] = [
   'absent',
 ];
 
+const UNASKED =
+  "This host cannot ask etcd's members, because its certificates for etcd cannot be used. They may be healthy.";
+
 /** Decides what to do; `only` limits it to some of the masters. Pure. */
 export function verdictOf(examined: Examined, only: readonly string[] = []): Diagnosis {
   const { cluster, here, members, voters, alive, healthy, led = 0, alarms } = examined;
   const common = { cluster, here, members, quorum: [nowText(voters, healthy)], readd: [], willDo: [] };
+  if (isUnasked(examined)) return { ...common, ...quorumLost(examined), summary: UNASKED, quorum: [] };
   const rivalled = contested(examined);
   if (rivalled !== undefined) return { ...common, ...rivalled };
   // A healthy member proves that there is a quorum, even if others vote that are no masters.
