@@ -142,6 +142,7 @@ export class ReaddHost extends EtcdHost {
           url.startsWith(`https://${this.here.address}:6443/ap`) && !/\/jobs\/|component%3Detcd/.test(url),
         ({ url }) => this.#object(new URL(url).pathname),
       )
+      .respond(/:(?:22|10250)\//, { error: 'connect ETIMEDOUT' })
       .respond(/maintenance\/alarm$/, answer({}));
   }
 

@@ -10,6 +10,7 @@ import { readAddresses } from '../../../hosts/ip';
 import { continuedBy, unfinishedAttempt, progressOf, type Attempt } from '../../restore/attempt';
 import { findLivePeers, type LivePeers } from '../../restore/opened';
 import { findSources, type SearchOptions } from '../../restore/sources';
+import { withLiveHosts } from './live-hosts';
 import { survey } from './survey';
 import { verdictOf } from './verdict';
 
@@ -25,7 +26,7 @@ export async function examine(
 ): Promise<Diagnosis | undefined> {
   const record = await readRecord(host);
   if (record === undefined) return undefined;
-  const diagnosis = verdictOf(
+  let diagnosis = verdictOf(
     await survey(host, record),
     only?.map(name => name.toLowerCase()),
   );
@@ -41,6 +42,8 @@ export async function examine(
     const certificate = fault === undefined ? await etcdCertificateFault(host, new Date()) : undefined;
     const cause = (await networkFault(host, record)) ?? certificate;
     if (cause !== undefined) return misled(diagnosis, cause);
+    diagnosis = await withLiveHosts(host, diagnosis);
+    if (diagnosis.verdict !== 'quorum-lost') return diagnosis;
   }
   const mayGiveUp = unfinished !== undefined && (await progressOf(host, unfinished)) !== 'replaced';
   if (unfinished?.rollsBack !== undefined) return rollingBack(diagnosis, unfinished, mayGiveUp);

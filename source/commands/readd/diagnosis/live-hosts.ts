@@ -1,0 +1,71 @@
+import { apiAccess } from '../../../cluster/access';
+import type { Diagnosis, ExaminedMember } from '../../../cluster/diagnosis';
+import { listed } from '../../../engine/format';
+import type { HostReader } from '../../../engine/host';
+import { readNeighbours } from '../../../hosts/ip';
+import { askApi } from '../../../kubernetes/api';
+
+/** The apiserver, the kubelet, and sshd, which firewalld allows by default. */
+const PORTS = [6443, 10250, 22];
+const ALLOW = 'Allow TCP 2379-2381 between the masters, in their firewalls and in the network';
+
+/**
+ * Adds to the diagnosis of a lost quorum which of the silent masters are up: a firewall makes them look lost.
+ * That alone forbids no restore, because their data may be lost, or another host may have the address.
+ */
+export async function withLiveHosts(host: HostReader, diagnosis: Diagnosis): Promise<Diagnosis> {
+  const { here, summary, hint = '' } = diagnosis;
+  const looked = await Promise.all(
+    diagnosis.members.map(async member => {
+      const isSilent = member.name !== here && member.roundTripMs === undefined;
+      const sign = isSilent && member.condition !== 'unasked' ? await signOfLife(host, member) : undefined;
+      if (sign === undefined) return { member };
+      const detail = `${member.detail}; its host ${sign}`;
+      return { member: { ...member, detail }, serves: await serves(host, member) };
+    }),
+  );
+  const members = looked.map(({ member }) => member);
+  const up = looked.flatMap(one => (one.serves === undefined ? [] : [one.member.name]));
+  const serving = looked.find(one => one.serves === true)?.member.name;
+  if (up.length === 0) return diagnosis;
+  if (serving !== undefined) {
+    return {
+      ...diagnosis,
+      members,
+      verdict: 'wait',
+      summary: `etcd has its quorum: the apiserver on ${serving} reads from it. But ${here} does not reach etcd there.`,
+      hint: `A restore would create a second cluster. ${ALLOW}, and check again.`,
+      quorum: [],
+    };
+  }
+  return {
+    ...diagnosis,
+    members,
+    summary: `${listed(up)} ${up.length === 1 ? 'seems' : 'seem'} to be up: a firewall may block etcd's ports, TCP 2379-2381, or etcd has stopped there. ${summary}`,
+    hint: `${ALLOW}, and check etcd on ${listed(up)}. ${hint}`,
+  };
+}
+
+/** What shows that a host is up. A failed TLS handshake is an answer, too. */
+async function signOfLife(host: HostReader, { address }: ExaminedMember): Promise<string | undefined> {
+  const errors = await Promise.all(
+    PORTS.map(async port => {
+      const outcome = await host.request({ url: `https://${address}:${port}/healthz`, timeoutMs: 3000 });
+      return 'error' in outcome ? outcome.error : '';
+    }),
+  );
+  const open = PORTS.find((_, at) => !/^(?:connect E|no answer)/.test(errors[at] ?? ''));
+  if (open !== undefined) return `answers on port ${open}`;
+  // firewalld's ICMP rejection gives the same error as an unanswered ARP request (icmp_err_convert in net/ipv4/icmp.c).
+  const isRejected =
+    errors.some(error => error.includes('ECONNREFUSED')) ||
+    (errors.some(error => error.includes('EHOSTUNREACH')) &&
+      (await readNeighbours(host)).some(one => one.address === address && one.hardware !== ''));
+  return isRejected ? 'rejects connections' : undefined;
+}
+
+/** Reading an object needs a quorum, whatever /healthz checks in that version. */
+async function serves(host: HostReader, { name, address }: ExaminedMember): Promise<boolean> {
+  const access = apiAccess({ hostname: name, address });
+  return (await askApi(host, access, '/api/v1/namespaces/kube-system', { timeoutMs: 3000 })).kind === 'found';
+}

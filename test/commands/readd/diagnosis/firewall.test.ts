@@ -1,0 +1,65 @@
+import { beforeAll, expect, it } from 'vitest';
+import { examine } from '../../../../source/commands/readd/diagnosis/examine';
+import { certified } from '../../renew/certified';
+import type { Installed } from '../installed';
+import { ReaddHost } from '../readd-host';
+
+const DROPPED = { error: 'no answer within 5 s' };
+const NO_ROUTE = { error: 'connect EHOSTUNREACH 10.0.0.2:2381' };
+const ANSWER = { headers: {}, roundTripMs: 1 };
+
+let made: Installed;
+
+beforeAll(async () => {
+  made = await certified({ age: 0 });
+}, 120_000);
+
+/** etcd here has no quorum, and every request to the other masters ends like that. */
+function cutOff(outcome = DROPPED): ReaddHost {
+  const host = new ReaddHost(made);
+  for (const name of ['master2', 'master3']) host.broken.add(name);
+  return host
+    .respond(/:6443\//, { error: 'connect ECONNREFUSED' })
+    .respond(/v3\/maintenance\/status$/, { error: 'connect ECONNREFUSED' })
+    .respond(/\/\/10\.0\.0\.[23]:/, outcome);
+}
+
+const arp = (entry: string) => cutOff(NO_ROUTE).answer('ip -4 neigh show', `10.0.0.2 dev eth0 ${entry}\n`);
+
+it.each<readonly [string, () => ReaddHost]>([
+  ['its host answers on port 22', () => cutOff(NO_ROUTE).respond(/\.2:22\//, { error: 'write EPROTO' })],
+  [
+    'its host answers on port 10250',
+    () => cutOff().respond(/\.2:10250\//, { error: 'self signed certificate in certificate chain' }),
+  ],
+  [
+    'its host answers on port 6443',
+    () => cutOff().respond(/\.2:6443\//, { ...ANSWER, status: 500, body: '[-]etcd failed' }),
+  ],
+  ['its host rejects connections', () => cutOff({ error: 'connect ECONNREFUSED' })],
+  ['its host rejects connections', () => arp('lladdr 52:54:00:00:00:02 REACHABLE')],
+])("the diagnosis names etcd's ports before it offers a restore, if %s", async (sign, begin) => {
+  const found = await examine(begin());
+  expect(found?.verdict).toBe('quorum-lost');
+  expect(found?.members[1]?.detail).toContain(sign);
+  expect(found?.summary).toMatch(/^master2 .*to be up: a firewall may block .*TCP 2379-2381/);
+  expect(found?.hint).toContain('Allow TCP 2379-2381');
+});
+
+it.each<readonly [string, () => ReaddHost]>([
+  ['nothing answers', cutOff],
+  ['nobody answers ARP', () => arp(' FAILED')],
+  [
+    'only a cloud answers ARP',
+    () => cutOff().answer('ip -4 neigh show', '10.0.0.2 dev eth0 lladdr 12:34:56:78:9a:bc REACHABLE\n'),
+  ],
+])('no master is said to be up if %s', async (_, begin) => {
+  expect((await examine(begin()))?.summary).toMatch(/^1 of etcd's 3 voters is left/);
+});
+
+it("no restore is offered if another master's apiserver reads from etcd", async () => {
+  const found = await examine(cutOff().respond(/\.3:6443\//, { ...ANSWER, status: 200, body: '{}' }));
+  expect([found?.verdict, found?.sources]).toEqual(['wait', undefined]);
+  expect(found?.summary).toMatch(/^etcd has its quorum: the apiserver on master3 reads from it/);
+  expect(found?.hint).toContain('Allow TCP 2379-2381');
+});
