@@ -108,7 +108,7 @@ export const LAYERS: readonly Layer[] = [
   },
   {
     name: 'commands/restore',
-    imports: 'engine hosts versions inputs runtime kubernetes cluster commands/install commands/renew',
+    imports: 'engine pki hosts versions inputs runtime kubernetes cluster commands/install commands/renew',
     holds:
       "the restore of a cluster that lost its quorum, from a survivor's data or a snapshot; `wal` reads etcd's log",
   },

@@ -23,7 +23,8 @@ import { summarize } from '../install/summary';
 import { restoreStages } from '../restore';
 import { unfinishedAttempt, attemptFor } from '../restore/attempt';
 import { decryptionOf } from '../restore/encryption';
-import { masterNamed, olderFilesNotes, savedMasters } from '../restore/snapshot-masters';
+import { ageNotes } from '../restore/snapshot-age';
+import { masterNamed, savedMasters } from '../restore/snapshot-masters';
 import { findSources } from '../restore/sources';
 import { giveUpStages } from '../restore/steps/restore-give-up';
 import { restoreNotes } from '../restore/steps/restore-start';
@@ -152,11 +153,7 @@ export async function restoreWork(
     };
   }
   const { masters: saved = [], notes: aboutMasters = [] } =
-    source.id === OWN
-      ? {}
-      : newHost === undefined
-        ? await savedMasters(host, record, source.id)
-        : { notes: await olderFilesNotes(host, record, source.id) };
+    source.id === OWN || newHost !== undefined ? {} : await savedMasters(host, record, source.id);
   const earlier = masterNamed(saved, here.hostname)?.address ?? here.address;
   // The DaemonSet would not accept the node as that master.
   if (earlier !== here.address) {
@@ -164,12 +161,14 @@ export async function restoreWork(
     const hint = `Choose a later snapshot. Or restore this one on a prepared host that has the name ${here.hostname} and the address ${earlier}.`;
     return { stages: [], refused: { code: 'restore-other-address', message, hint } };
   }
+  const aboutAge = source.id === OWN ? [] : await ageNotes(host, record, source.id);
   const { known, estimated } = await findSources(host, record, source.id, { chosen: true });
   const attempt = await attemptFor(host, source, known);
   const lost = settings.others.map(({ hostname }) => hostname).join(', ');
   const after = [
     `etcd has one voter, ${here.hostname}.`,
     source.loss,
+    ...aboutAge,
     ...(lost === ''
       ? []
       : [
@@ -195,7 +194,14 @@ export async function restoreWork(
     stages: stageSequence(renewal, ...restoreStages(record, source, { attempt })),
     observers: [etcdMembers([here, ...settings.others])],
     summarize: () => summaryOf(host, settings, here, after),
-    notes: [diagnosis.summary, source.loss, ...aboutMasters, ...restoreNotes(attempt, estimated)],
+    // The plan's screen shows only the first lines.
+    notes: [
+      ...aboutAge,
+      diagnosis.summary,
+      source.loss,
+      ...aboutMasters,
+      ...restoreNotes(attempt, estimated),
+    ],
   };
 }
 

@@ -54,7 +54,7 @@ async function rebuildWork(settings: Settings, host: HostReader, args: Arguments
   const { here } = record;
   const then = withFiles(host, files);
   const { sources } = await findSources(then, record, args.snapshot);
-  const summary = `${here.hostname} is created again from the snapshot, with its certificates and settings.`;
+  const summary = `${here.hostname} is created again from the snapshot, with its certificates and settings. If the cluster was upgraded from ${record.settings.kubeVersion} or got new CAs after it, use a later snapshot: the nodes would be too new, or could not connect.`;
   const flags = { ...args, acceptDataLoss: true } as const;
   const work = await restoreWork(then, record, { summary, sources }, flags, {
     renews: settings.renewsCertificates,

@@ -1,4 +1,3 @@
-import { configuredVersion } from '../../cluster/control-plane-version';
 import { storesFiles, type ClusterRecord } from '../../cluster/record';
 import { storedFrom, type StoredMaster } from '../../cluster/stored';
 import { listed } from '../../engine/format';
@@ -6,7 +5,6 @@ import type { HostReader } from '../../engine/host';
 import type { Settings } from '../../inputs/settings';
 import { masterSecret } from '../../kubernetes/master-secret';
 import { KUBE_SYSTEM } from '../../kubernetes/names';
-import { compareVersions } from '../../versions/table';
 import { unfinishedAttempt } from './attempt';
 import { valuesIn } from './opened';
 import { fieldAt } from './wal/codec';
@@ -55,32 +53,6 @@ export async function savedMasters(
         ],
       }
     : { masters, notes: removedNotes(record, masters) };
-}
-
-/** The Kubernetes version in a snapshot, from kubeadm's ConfigMap, which a hardened cluster does not encrypt; undefined if it cannot be read. */
-export async function versionIn(
-  host: HostReader,
-  record: ClusterRecord,
-  snapshot: string,
-): Promise<string | undefined> {
-  const key = `/registry/configmaps/${KUBE_SYSTEM}/kubeadm-config`;
-  const values = await valuesIn(host, record, snapshot, key);
-  if ('unusable' in values) return undefined;
-  return /\d+\.\d+\.\d+/.exec(configuredVersion(values.get(key)?.toString('utf8') ?? '') ?? '')?.[0];
-}
-
-/** For a new host with copies of a master's files, which may be from before an upgrade. It refuses nothing: there may be no other copies. */
-export async function olderFilesNotes(
-  host: HostReader,
-  record: ClusterRecord,
-  snapshot: string,
-): Promise<readonly string[]> {
-  const { kubeVersion, hardened } = record.settings;
-  const version = storesFiles(record) && !hardened ? undefined : await versionIn(host, record, snapshot);
-  if (version === undefined || compareVersions(version, kubeVersion) <= 0) return [];
-  return [
-    `The snapshot has Kubernetes ${version}, but the files on this host have ${kubeVersion}. An older apiserver may not read all objects. If you can, restore with copies of the files from after that upgrade, or from a snapshot from before it.`,
-  ];
 }
 
 /** What to do about the masters that were removed after a snapshot: its restore brings their nodes and records back. */

@@ -8,7 +8,8 @@ import { CLUSTER_CA, ETCD_CA } from '../../hosts/paths';
 import { APISERVER_KEY } from '../../kubernetes/master-files';
 import { filesOf, withFiles, type LostFile } from '../rebuild/lost-files';
 import { decryptionOf, encryptionConfigOf } from '../restore/encryption';
-import { masterNamed, mastersIn, versionIn } from '../restore/snapshot-masters';
+import { ageOf } from '../restore/snapshot-age';
+import { masterNamed, mastersIn } from '../restore/snapshot-masters';
 
 const LATER = 'Choose a later snapshot: `kube-el7-install snapshot list` shows those on this host.';
 
@@ -26,7 +27,8 @@ export async function fitOf(host: HostReader, record: ClusterRecord, path: strin
     if (unusable !== undefined) return fatal(`${path} cannot be used: ${unusable}`, LATER);
     if (missing !== undefined)
       return fatal(`the snapshot ${missing}`, `${LATER} Or add that key to the end of \`keys\` again.`);
-    const version = await versionIn(host, record, path);
+    const age = await ageOf(host, record, path);
+    const version = 'version' in age ? age.version : undefined;
     if (version !== undefined && version !== settings.kubeVersion) return fatal(otherVersion(version), LATER);
     return warning(
       `etcd opens the snapshot, but its ${version === undefined ? 'version of Kubernetes, ' : ''}masters and CAs cannot be compared with the present ones`,

@@ -41,8 +41,8 @@ describe.each([
   it.each([
     ['1.21.2', true],
     ['1.20.2', false],
-    ['1.19.1', false],
-  ])('is named before a restore if it is newer than the files on a new host: %s', async (version, named) => {
+    ['1.19.1', true],
+  ])('is named before a restore if it differs from that of the files on a new host: %s', async (version, named) => {
     const { host, record } = await withSnapshot(version);
     const diagnosis = { summary: '', sources: [{ id: SNAPSHOT, revision: 900, loss: '' }] };
     const args = { snapshot: SNAPSHOT, acceptDataLoss: true };
@@ -50,6 +50,6 @@ describe.each([
     const work = restoreWork(host, record, diagnosis as never, args as never, { renews: true });
     const { stages, notes = [] } = await work;
     expect(stages).not.toEqual([]);
-    expect(notes.join(' ').includes(`The snapshot has Kubernetes ${version}`)).toBe(named);
+    expect(notes.join(' ').includes(`The snapshot is from Kubernetes ${version}`)).toBe(named);
   });
 });

@@ -1,0 +1,62 @@
+import { beforeAll, expect, it } from 'vitest';
+import { recordOf } from '../../../source/cluster/record';
+import { restoreWork } from '../../../source/commands/readd/recipe';
+import { APISERVER_MANIFEST, CLUSTER_CA } from '../../../source/hosts/paths';
+import type { Arguments } from '../../../source/installer';
+import { keyOf } from '../../../source/kubernetes/master-files';
+import type { Installed } from '../readd/installed';
+import { openedWith, stored } from '../rebuild/stored-secret';
+import { certified } from '../renew/certified';
+import { RenewHost } from '../renew/renew-host';
+
+let present: Installed;
+let earlier: Installed;
+
+beforeAll(async () => {
+  present = await certified({ age: 10 });
+  earlier = await certified({ age: 20 });
+}, 600_000);
+
+function running(files: Installed): RenewHost {
+  return new RenewHost(files).put(
+    APISERVER_MANIFEST,
+    'kind: Pod\n    image: r:5000/kube-apiserver:v1.20.2\n',
+  );
+}
+
+/** The notes of the plan, for a snapshot with that version and the CA of `saved`. */
+async function notesFor(version: string, saved = present, files = present): Promise<string> {
+  const ca = Buffer.from(saved.secrets.get('master1')?.get(keyOf(CLUSTER_CA.certPath)) ?? '');
+  const maps = openedWith({
+    '/registry/configmaps/kube-system/kubeadm-config': stored({
+      ClusterConfiguration: `kind: ClusterConfiguration\nkubernetesVersion: v${version}\n`,
+    }),
+    '/registry/configmaps/kube-public/cluster-info': stored({
+      kubeconfig: `clusters:\n- cluster:\n    certificate-authority-data: ${ca.toString('base64')}\n    server: a\n`,
+    }),
+  });
+  const host = running(files).answer(/^sh -c [^]*# Starts etcd with a copy/, ({ args }) =>
+    args.some(word => word.startsWith('/registry/configmaps/')) ? maps : openedWith({}),
+  );
+  const sources = [{ id: '/a.db', revision: 1, time: '', bytes: 1, loss: '' }];
+  const args = { snapshot: '/a.db', acceptDataLoss: true } as Arguments;
+  const { notes = [] } = await restoreWork(host, await recordOf(host), { summary: '', sources }, args);
+  return notes.join('\n');
+}
+
+it.each([
+  ['1.19.4', /^The snapshot is from Kubernetes 1\.19\.4.*`kube-el7-install upgrade 1\.20\.2`/],
+  ['1.18.9', /^The snapshot is from Kubernetes 1\.18\.9.*cannot bring them to 1\.20\.2/],
+  ['1.21.5', /^The snapshot is from Kubernetes 1\.21\.5, but this host's files start 1\.20\.2/],
+])('the plan of a restore on 1.20.2 begins with a warning about a snapshot of %s', async (version, note) => {
+  expect(await notesFor(version)).toMatch(note);
+});
+
+it('the plan says whether the snapshot or the files of this host have a replaced CA', async () => {
+  expect(await notesFor('1.20.2', earlier)).toMatch(/^The snapshot has an earlier CA.*restart all pods/);
+  expect(await notesFor('1.20.2', present, earlier)).toMatch(/^This host's files have an earlier CA/);
+});
+
+it('the plan has no such warning if the version and the CA are the same', async () => {
+  expect(await notesFor('1.20.2')).not.toMatch(/is from Kubernetes|earlier CA/);
+});
