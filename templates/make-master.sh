@@ -141,12 +141,14 @@ see_version() {
   mkdir -p "$own" && echo "$runs" >"$own/.version" && mv -f "$own/.version" "$own/version" || cannot "$own/version"
 }
 
-# older KEY: succeeds if the manifest in the Secret is older than the running control plane, as after `kubeadm upgrade`.
+# older KEY FILE: succeeds if the manifest in the Secret is older than the running control plane, as after `kubeadm upgrade`.
 older() {
   [ -n "$runs_known" ] || see_version
   stored=$(value "$1" | sed -n 's/^[- ]*image: .*:v\([0-9.]*\).*/\1/p')
   # The upgrade to that version was taken back.
   reverted=$(value taken-back)
+  # A restored snapshot does not know that the upgrade was repeated.
+  if [ -d "$data/kube-el7-install-restore" ] && grep -qs "image: .*:v$runs" "$2"; then reverted=; fi
   [ -n "$runs" ] && [ -n "$stored" ] && newer "$runs" "$stored" && newer "$runs" "${reverted:-0}"
 }
 
@@ -328,7 +330,7 @@ make_files() {
         held=yes
         continue
       fi
-      if older "$key"; then
+      if older "$key" "$file"; then
         outdated="$path is stored as v$stored, but the control plane runs v$runs"
         missing="$missing,\"$path\""
         say "nothing is written: $outdated"

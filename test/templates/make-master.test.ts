@@ -81,6 +81,18 @@ describe.each(shells)('make-master.sh, in %s', shell => {
     );
   });
 
+  it('keeps the control plane if a restored snapshot is from before a repeated upgrade', async () => {
+    trial = new MasterTrial(shell, true);
+    trial.runs('v1.20.15');
+    trial.store('    image: r:5000/kube-apiserver:v1.20.15');
+    trial.start();
+    await trial.until(() => trial.report.complete === true);
+    trial.write('/var/lib/etcd/kube-el7-install-restore/attempt', '');
+    const digest = trial.store('    image: r:5000/kube-apiserver:v1.20.2', '1.20.15');
+    await trial.until(() => trial.report.digest === digest);
+    expect(trial.text(APISERVER)).toContain('v1.20.15');
+  });
+
   it('writes updates from the Secret, except over files that somebody else changed', async () => {
     startTrial(shell, true);
     await trial.until(() => trial.report.complete === true);

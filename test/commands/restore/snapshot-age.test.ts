@@ -1,9 +1,11 @@
 import { beforeAll, expect, it } from 'vitest';
 import { recordOf } from '../../../source/cluster/record';
 import { restoreWork } from '../../../source/commands/readd/recipe';
+import { restoreSecrets } from '../../../source/commands/restore/steps/restore-secrets';
 import { APISERVER_MANIFEST, CLUSTER_CA } from '../../../source/hosts/paths';
 import type { Arguments } from '../../../source/installer';
 import { keyOf } from '../../../source/kubernetes/master-files';
+import { planOf } from '../install/prepare/el7';
 import type { Installed } from '../readd/installed';
 import { openedWith, stored } from '../rebuild/stored-secret';
 import { certified } from '../renew/certified';
@@ -59,4 +61,15 @@ it('the plan says whether the snapshot or the files of this host have a replaced
 
 it('the plan has no such warning if the version and the CA are the same', async () => {
   expect(await notesFor('1.20.2')).not.toMatch(/is from Kubernetes|earlier CA/);
+});
+
+it.each([
+  ['1.20.2', true],
+  ['1.21.0', false],
+])('a master on 1.20.2 forgets that the upgrade to %s was reverted: %s', async (version, forgets) => {
+  const host = running(present);
+  host.secrets.get('master1')?.set('taken-back', version);
+  const attempt = { id: '20261125T181553Z', source: '/a.db', revision: 1, known: 1, own: '' };
+  const changes = JSON.stringify(await planOf(restoreSecrets(await recordOf(host), attempt), host));
+  expect(changes.includes('taken-back')).toBe(forgets);
 });

@@ -1,4 +1,5 @@
 import { apiAccess } from '../../../cluster/access';
+import { manifestVersion } from '../../../cluster/control-plane-version';
 import type { ClusterRecord } from '../../../cluster/record';
 import type { Change } from '../../../engine/change';
 import { sha256 } from '../../../engine/digest';
@@ -12,6 +13,7 @@ import { askApi, WHILE_UNANSWERED, dataIn, patchObject } from '../../../kubernet
 import { withLocalEtcd } from '../../../kubernetes/etcd-manifests';
 import { APISERVER_KEY } from '../../../kubernetes/master-files';
 import { masterSecretPath, TAKEN_BACK_KEY, TURN_KEY, turnText } from '../../../kubernetes/master-secret';
+import { latestVersion } from '../../../versions/table';
 import { awaitApi, type Attempt } from '../attempt';
 import { restoredManifest } from '../data';
 
@@ -76,8 +78,12 @@ async function storedOf(host: HostReader, record: ClusterRecord, attempt: Attemp
   };
 }
 
-function patchOf(stored: Stored, { here }: ClusterRecord, { takenBack = stored.takenBack }: Attempt) {
+function patchOf(stored: Stored, { here }: ClusterRecord, attempt: Attempt) {
   const { master, manifest, files, turn, wanted } = stored;
+  // If this master has that version, the upgrade was repeated, and the snapshot's manifests must not replace its own.
+  const runs = master.hostname === here.hostname ? manifestVersion(wanted)?.slice(1) : undefined;
+  const isRepeated = runs !== undefined && latestVersion(runs, stored.takenBack) === runs;
+  const { takenBack = isRepeated ? '' : stored.takenBack } = attempt;
   const turnNow = master.hostname === here.hostname ? 'cluster' : OUT;
   const sum = sha256(wanted);
   // One line each: checksum, mode, key, path.
