@@ -42,9 +42,10 @@ export async function ageNotes(
   if ('unusable' in age)
     return [`The snapshot's version and CA were not compared with this host's: ${age.unusable}.`];
   const { version: saved, cas } = age;
-  const own = manifestVersion(await readText(host, APISERVER_MANIFEST))?.replace(/^v/, '');
+  const own =
+    manifestVersion(await readText(host, APISERVER_MANIFEST))?.slice(1) ?? record.settings.kubeVersion;
   return [
-    ...(saved === undefined || own === undefined || saved === own ? [] : [versionNote(record, saved, own)]),
+    ...(saved === undefined || saved === own ? [] : [versionNote(record, saved, own)]),
     ...caNotes(cas, await readText(host, CLUSTER_CA.certPath)),
   ];
 }
