@@ -49,15 +49,21 @@ export const migrateRecipe: Recipe = {
 async function notes(host: HostReader, { record, hostname, started, migrated }: Migration) {
   if (migrated && !started) return [`${hostname} uses ${runtime.name} already.`];
   const former = formerRuntime();
-  const others = await former.containers.others(host);
+  // containerd has no spare units: docker may need it, and its data.
+  const isSpare = former.spareUnits.length > 0;
+  const others = isSpare ? await former.containers.others(host) : [];
   return [
     ...(record?.masters.length === 1 && !migrated
       ? [`The API does not answer for about a minute, because ${hostname} is the only master.`]
       : []),
     others.length > 0
       ? `${former.name} stays enabled, because it also runs ${listed(others)}.`
-      : `${former.name} stays installed with its images, but is disabled. To go back: kube-el7-install runtime migrate ${former.name}`,
-    `When you no longer need to go back, remove ${former.name}'s package without its dependencies (yum remove --setopt=clean_requirements_on_remove=0), and its data: ${former.remains.join(', ')}`,
+      : `${former.name} stays installed with its images${isSpare ? ', but is disabled' : ''}. To go back: kube-el7-install runtime migrate ${former.name}`,
+    ...(isSpare
+      ? [
+          `When you no longer need to go back, remove ${former.name}'s package without its dependencies (yum remove --setopt=clean_requirements_on_remove=0), and its data: ${former.remains.join(', ')}`,
+        ]
+      : []),
     `Once all nodes use ${runtime.name}, set CONTAINER_RUNTIME=${runtime.name} in your variables file. New nodes use this setting.`,
   ];
 }

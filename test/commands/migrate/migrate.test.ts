@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import { migrationStages } from '../../../source/commands/migrate/index';
 import { nodeSettings, readMigration } from '../../../source/commands/migrate/migration';
-import { clients, neighbours, otherRegistries } from '../../../source/commands/migrate/recipe';
+import { clients, migrateRecipe, neighbours, otherRegistries } from '../../../source/commands/migrate/recipe';
 import { flagsFor } from '../../../source/commands/migrate/steps/pods';
 import { upgradedSettings } from '../../../source/commands/upgrade/target';
 import type { Step } from '../../../source/engine/step';
@@ -105,6 +105,19 @@ describe('a worker', () => {
     host.ownDocker = 'registry\nk8s_POD_a\n';
     await apply(await steps(host), host);
     expect(host.units.get('docker.service')).toEqual({ active: 'active', file: 'enabled' });
+  });
+
+  it("says on the way back to docker-ce that containerd stays, and does not list docker's containers", async () => {
+    const host = new MigratingHost();
+    await apply(await steps(host), host);
+    host.answer(/^ctr namespaces list/, 'moby\n').answer(/^ctr --namespace moby tasks list/, 'a 7 RUNNING\n');
+    await recognizeRuntime(host);
+    const loaded = await nodeSettings(host, { words: ['docker'] } as unknown as Arguments);
+    if (!('settings' in loaded)) throw new Error(JSON.stringify(loaded.problems));
+    useRuntime('docker');
+    const notes = (await migrateRecipe.work(loaded.settings, host, {} as Arguments)).notes?.join(' ');
+    expect(notes).toContain('To go back: kube-el7-install runtime migrate containerd');
+    expect(notes).not.toMatch(/moby|disabled|yum remove/);
   });
 
   it("is drained before containerd restarts if docker's service is bound to it", async () => {

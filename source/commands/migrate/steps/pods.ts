@@ -81,6 +81,7 @@ export function retire(): Step {
     id: 'migrate-retire',
     title: `Disable ${former.name}`,
     probe: async host => {
+      if (former.spareUnits.length === 0) return [];
       const others = await former.containers.others(requiringRuntime(host, former));
       const units = await Promise.all(
         former.spareUnits.map(async unit => ({ unit, state: await readUnit(host, unit) })),
