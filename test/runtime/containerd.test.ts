@@ -173,7 +173,8 @@ it('restarts containerd if it does not answer, its configuration is newer, or it
   expect(await actions()).toEqual(['restart', 'await']);
   host
     .answer(`${CRICTL} info --output json`, { stdout: '{"config": {"cni": {"confDir": "/etc/cni/net.d"}}}' })
-    .answer(/^find /, { stdout: `${CONFIG}\n` });
+    // -H, because the file may be a link.
+    .answer(/^find -H /, { stdout: `${CONFIG}\n` });
   expect(await actions()).toEqual(['restart', 'await']);
   host.answer(/^find /, '');
   expect(await actions()).toEqual([]);

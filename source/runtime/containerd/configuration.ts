@@ -34,7 +34,7 @@ export async function info(host: HostReader): Promise<RuntimeInfo | undefined> {
   const { containerd, containerdRootDir: root, cni } = object(config);
   const { snapshotter, defaultRuntimeName: name, runtimes } = object(containerd);
   const { SystemdCgroup: systemd } = object(object(object(runtimes)[text(name)])['options']);
-  const newer = await ask(host, 'find', [CONFIG_TOML, '-newer', SOCKET]);
+  const newer = await ask(host, 'find', ['-H', CONFIG_TOML, '-newer', SOCKET]);
   // It creates and watches this directory when it starts. If somebody has removed it, it does not find flannel's settings (containerd#6490).
   const networks = text(object(cni)['confDir']);
   const isGone = networks !== '' && (await host.stat(networks)) === undefined;

@@ -47,7 +47,7 @@ export function runtimeConfiguration(settings: Settings): Step {
       const configuration = await runtime.configuration.read(host, settings);
       const { caFile } = settings.registry;
       const caText = caFile === undefined ? undefined : await readText(host, caFile);
-      // A link of the site is replaced only if its text has to change.
+      // A link of the site is replaced only if its text has to change, or contains a login.
       const stays = await Promise.all(
         configuration.files.map(
           async ({ path, content }) =>

@@ -88,7 +88,7 @@ export class El7 extends FakeHost {
       .answer(/^kubelet --version/, () => this.kubelet())
       .answer(/^docker info/, () => this.dockerInfo())
       .answer('docker ps --format {{.Names}}', '')
-      .answer(/^find \S+ -newer /, '')
+      .answer(/^find (?:-H )?\S+ -newer /, '')
       .answer(/^sh -c [^]*primary\\\.xml/, '')
       .answer('hostname', 'master1\n')
       .answer('ip -o link show', '1: lo: <LOOPBACK,UP>\n2: eth0: <BROADCAST,UP>\n3: docker0: <BROADCAST>\n')
