@@ -44,7 +44,7 @@ const LONGEST = 239;
 
 /** Errors in the kubelet's log that do not indicate a problem. */
 const NOISE =
-  /summary_sys_containers|aws_credentials|cri_stats_provider|failed to collect filesystem stats|network not ready|has not yet been|orphaned pod|Nameserver limits|node \\?"[^"]+" not found/i;
+  /summary_sys_containers|aws_credentials|cri_stats_provider|failed to collect filesystem stats|network not ready|has not yet been|orphaned pod|Nameserver limits|process watch event.*Kind' is missing|node \\?"[^"]+" not found/i;
 
 /** A server logs these for any client with an outdated certificate, and for a port scan, while it works. */
 const ABOUT_CLIENT = /Unable to authenticate the request|rejected connection/;

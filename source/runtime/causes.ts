@@ -54,11 +54,17 @@ export const causesOf = (runtime: string, root: string): readonly Cause[] => [
     hint: 'Check /etc/containerd/config.toml for disabled_plugins, and for what the last line names; then `containerd --version` and `journalctl -u containerd`. Then run again.',
   },
   {
+    // rancher#8984
+    pattern: /volume store metadata database: invalid database/,
+    message: 'docker does not start, because its list of volumes is damaged.',
+    hint: `Move ${root}/volumes/metadata.db elsewhere, and run again. docker finds its local volumes without it.`,
+  },
+  {
     // moby#42099, containerd#3347, #9929, containerd/cri#1014
     pattern:
-      /^(?:docker|containerd): panic: .*(?:[Pp]age|freelist)|metadata database: invalid database|failed to recover state: failed to reserve/,
+      /^(?:docker|containerd): panic: .*(?:[Pp]age|freelist)|failed to recover state: failed to reserve/,
     message: `${runtime} does not start, because one of its own databases is damaged, as after a power cut.`,
-    hint: `Stop the kubelet and ${runtime}, move the content of ${root} elsewhere, and reboot. That includes its images, containers and volumes, but not etcd's data. Then run again.`,
+    hint: `Stop the kubelet and ${runtime}, move the content of ${root} elsewhere, and reboot. That includes its images, containers and volumes, but not etcd's data. If it uses an LVM thin pool, create that again, too. Then run again.`,
   },
   {
     // containerd#4604

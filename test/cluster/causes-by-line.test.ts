@@ -182,6 +182,7 @@ it.each([
     'time="2022-03-24T00:00:00Z" level=fatal msg="Failed to run CRI service" error="failed to recover state: failed to reserve sandbox name \\"a\\""',
     /move the content of/,
   ],
+  ['error while opening volume store metadata database: invalid database', /Move \S+metadata\.db/],
   ['dial tcp: lookup r.example on 10.0.0.2:53: no answer from DNS server', /resolv\.conf/],
   [
     'lookup r.example on 10.0.0.2:53: read udp 10.0.0.5:3->10.0.0.2:53: read: no route to host',

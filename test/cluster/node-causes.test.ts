@@ -139,6 +139,7 @@ it('omits errors that a healthy kubelet also prints', async () => {
     'E1123 06:41:50.225841    1031 kubelet.go:2243] node "m1" not found',
     'E1123 06:41:50.225841    1031 kubelet.go:2412] "Error getting node" err="node \\"m1\\" not found"',
     'E1123 06:41:50.225841    1031 dns.go:135] Nameserver limits were exceeded, some nameservers have been omitted',
+    `E1123 06:41:50.225841    1031 file_linux.go:60] can't process watch event: /etc/kubernetes/manifests/a.yaml: couldn't parse as pod(Object 'Kind' is missing in 'null')`,
     'E1123 06:41:50.225841    1031 kubelet_volumes.go:154] Orphaned pod "1" found, but volume paths are still present on disk',
   ].join('\n');
   const failure = { code: 'timed-out', message: 'no answer' };
