@@ -1,6 +1,6 @@
 import type { FailureReport } from '../engine/failure';
 import type { HostReader } from '../engine/host';
-import { askApi, items, type Pod } from '../kubernetes/api';
+import { askApi, askObject, items, type Pod } from '../kubernetes/api';
 import { compareVersions } from '../versions/table';
 import { apiAccess } from './access';
 import { CONTROL_PLANE_MANIFESTS } from '../hosts/paths';
@@ -34,10 +34,8 @@ export async function runningVersions(
 }
 
 async function ofApiserver(host: HostReader, master: Master): Promise<Running | undefined> {
-  const answer = await askApi(host, apiAccess(master), '/version');
-  if (answer.kind !== 'found') return undefined;
-  const { gitVersion } = answer.body as { readonly gitVersion?: string };
-  return at(`the apiserver on ${master.hostname}`, gitVersion);
+  const found = await askObject<{ gitVersion?: string }>(host, apiAccess(master), '/version');
+  return at(`the apiserver on ${master.hostname}`, found?.gitVersion);
 }
 
 /** The image tag in a control plane manifest. */

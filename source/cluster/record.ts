@@ -25,7 +25,7 @@ import type { Master } from '../inputs/master';
 import { OWN_TIMINGS } from '../inputs/timings';
 import type { ImageName, Settings, Vip } from '../inputs/settings';
 import { hostnameOf, readText } from '../hosts/ask';
-import { askApi } from '../kubernetes/api';
+import { askObject } from '../kubernetes/api';
 import { imageIn } from '../kubernetes/etcd-version';
 import { MASTERS_CONTAINER, MASTERS_DAEMON_PATH, type DaemonSet } from '../kubernetes/master-objects';
 import { texts } from '../engine/json';
@@ -203,10 +203,8 @@ function noMaster(message: string, hint: string): Failure {
 /** The image of the programs on the masters, if it is flannel's: unlike kube-proxy's, its name is not in kubeadm's configuration. */
 async function scriptImage(host: HostReader, here: Master, facts: VersionFacts): Promise<string | undefined> {
   if (facts.scriptImage !== 'flannel') return undefined;
-  const answer = await askApi(host, apiAccess(here), MASTERS_DAEMON_PATH);
-  if (answer.kind !== 'found') return undefined;
-  const { spec } = answer.body as DaemonSet;
-  return spec?.template?.spec?.containers?.find(({ name }) => name === MASTERS_CONTAINER)?.image;
+  const daemon = await askObject<DaemonSet>(host, apiAccess(here), MASTERS_DAEMON_PATH);
+  return daemon?.spec?.template?.spec?.containers?.find(({ name }) => name === MASTERS_CONTAINER)?.image;
 }
 
 /** The cluster's name: its endpoint, or the name of the only master. */

@@ -40,6 +40,16 @@ export async function askApi(
   }
 }
 
+/** An object of the API; undefined if it does not exist, or the apiserver does not answer. */
+export async function askObject<Body>(
+  host: HostReader,
+  access: ApiAccess,
+  path: string,
+): Promise<Body | undefined> {
+  const answer = await askApi(host, access, path);
+  return answer.kind === 'found' ? (answer.body as Body) : undefined;
+}
+
 /** For a list of all namespaces, which may have thousands of objects. The apiserver itself gives up after a minute (--request-timeout). */
 export const LONG_LIST = { timeoutMs: 70_000 } as const;
 

@@ -2,7 +2,7 @@ import type { Settings } from '../inputs/settings';
 import type { Master } from '../inputs/master';
 import type { HostReader } from '../engine/host';
 import { object, parseObject, text } from '../engine/json';
-import { askApi, type ApiAccess } from './api';
+import { askApi, dataIn, type ApiAccess } from './api';
 import { clusterRoleBinding, DIRECT, type KubeObject } from './objects';
 import { isCniConfiguration, POD_NETWORKS } from './pod-networks';
 import { CNI_NETWORKS } from '../hosts/paths';
@@ -44,8 +44,7 @@ export async function keepingNetwork(
   const own = objects.find(({ metadata }) => metadata.name === CONFIG);
   for (const namespace of [own?.metadata.namespace ?? '', ...FLANNEL_NAMESPACES]) {
     const answer = await askApi(host, access, `/api/v1/namespaces/${namespace}/configmaps/${CONFIG}`);
-    if (answer.kind !== 'found') continue;
-    const network = text(object(object(answer.body)['data'])[NETWORK]);
+    const network = text(dataIn(answer)?.[NETWORK]);
     if (parseObject(network)?.['Network'] !== podSubnet) continue;
     return objects.map(one =>
       one === own ? { ...one, data: { ...object(one['data']), [NETWORK]: network } } : one,

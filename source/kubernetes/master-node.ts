@@ -6,7 +6,7 @@ import type { HostReader } from '../engine/host';
 import { isObject, parsed } from '../engine/json';
 import { completed, text, texts, bool, type Infer } from '../engine/schema';
 import { FLANNEL_SUBNET } from '../hosts/paths';
-import { askApi, isTrue, items, listCondition, type ApiAccess, type Node } from './api';
+import { askApi, askObject, isTrue, items, listCondition, type ApiAccess, type Node } from './api';
 import { MASTER_ANNOTATION } from './master-secret';
 
 /** The report of the DaemonSet kube-el7-install-masters, in an annotation of its node. Anyone who can change a node can change it, so its fields are validated. */
@@ -66,9 +66,8 @@ export async function askNodes(host: HostReader, access: ApiAccess): Promise<rea
 }
 
 /** One of them; undefined if there is none with that name, or no answer. */
-export async function askNode(host: HostReader, access: ApiAccess, name: string): Promise<Node | undefined> {
-  const answer = await askApi(host, access, `/api/v1/nodes/${name}`);
-  return answer.kind === 'found' ? (answer.body as Node) : undefined;
+export function askNode(host: HostReader, access: ApiAccess, name: string): Promise<Node | undefined> {
+  return askObject(host, access, `/api/v1/nodes/${name}`);
 }
 
 /** The address of a node: the recorded one if the node has it (kubernetes pkg/kubelet/nodestatus/setters.go, NodeAddress), otherwise its first IPv4 address. */

@@ -48,7 +48,7 @@ export function mastersObjects(settings: Settings, master: Master): readonly Kub
   ];
 }
 
-type Containers = readonly { readonly name: string; readonly image?: string }[];
+export type Containers = readonly { readonly name: string; readonly image?: string }[];
 
 /** The parts of a DaemonSet in the cluster that are used. */
 export interface DaemonSet {

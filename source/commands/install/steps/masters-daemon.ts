@@ -4,7 +4,7 @@ import type { HostReader } from '../../../engine/host';
 import type { Step } from '../../../engine/step';
 import type { Master } from '../../../inputs/master';
 import type { Settings } from '../../../inputs/settings';
-import { askApi, dataIn } from '../../../kubernetes/api';
+import { askApi, askObject, dataIn } from '../../../kubernetes/api';
 import { allMasters } from '../../../kubernetes/api-endpoint';
 import {
   mastersObjects,
@@ -13,6 +13,7 @@ import {
   MASTERS_DAEMON_PATH,
   MASTERS_SCRIPT,
   type DaemonSet,
+  type Containers,
 } from '../../../kubernetes/master-objects';
 import { KUBE_SYSTEM } from '../../../kubernetes/names';
 import { templateText } from '../../../kubernetes/yaml';
@@ -44,12 +45,12 @@ export async function mastersCurrent(
   settings: Settings,
   here: Master,
 ): Promise<readonly Change[]> {
-  const [script, daemon] = await Promise.all(
-    [SCRIPT, MASTERS_DAEMON_PATH].map(path => askApi(host, apiAccess(here), path)),
-  );
-  const found = daemon?.kind === 'found' ? (daemon.body as DaemonSet) : undefined;
+  const [script, found] = await Promise.all([
+    askApi(host, apiAccess(here), SCRIPT),
+    askObject<DaemonSet>(host, apiAccess(here), MASTERS_DAEMON_PATH),
+  ]);
   const names = allMasters(settings, here).map(({ hostname }) => hostname);
-  const isCurrent = script !== undefined && dataIn(script)?.[MASTERS_SCRIPT] === templateText(MASTERS_SCRIPT);
+  const isCurrent = dataIn(script)?.[MASTERS_SCRIPT] === templateText(MASTERS_SCRIPT);
   if (found !== undefined && isCurrent && isFor(found, names)) return [];
   const { initContainers = [], containers = [] } = found?.spec?.template?.spec ?? {};
   const { scriptImage: scripts } = settings.facts;
@@ -69,9 +70,6 @@ function isFor({ spec }: DaemonSet, names: readonly string[]): boolean {
   return [...selected].sort().join() === [...names].sort().join();
 }
 
-function imageOf(
-  all: readonly { readonly name: string; readonly image?: string }[],
-  name: string,
-): string | undefined {
+function imageOf(all: Containers, name: string): string | undefined {
   return all.find(one => one.name === name)?.image;
 }

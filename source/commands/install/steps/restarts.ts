@@ -5,10 +5,10 @@ import { apiserverHealthy } from '../../../cluster/etcd-health';
 import { storedText, type StoredMaster } from '../../../cluster/stored';
 import { until, type Change, type Probe } from '../../../engine/change';
 import type { HostReader } from '../../../engine/host';
-import { object, text } from '../../../engine/json';
+import { text } from '../../../engine/json';
 import { APISERVER_MANIFEST, CONTROL_PLANE_MANIFESTS, KEEPALIVED_MANIFEST } from '../../../hosts/paths';
 import type { Master } from '../../../inputs/master';
-import { askApi, type Node } from '../../../kubernetes/api';
+import { askObject, type Node, type Pod } from '../../../kubernetes/api';
 import { hashIn } from '../../../kubernetes/keepalived';
 import { keyOf } from '../../../kubernetes/master-files';
 import { isReporting, masterReport } from '../../../kubernetes/master-node';
@@ -84,9 +84,8 @@ export function awaitRunning(here: Master, node: Node, stored: StoredMaster): re
 
 /** A pattern for a mirror pod of another manifest than the current one. */
 async function anotherHash(host: HostReader, here: Master, pod: string): Promise<string> {
-  const answer = await askApi(host, apiAccess(here), `${SYSTEM_PODS}/${pod}`);
-  const { annotations } = object(object(answer.kind === 'found' ? answer.body : undefined)['metadata']);
-  const hash = text(object(annotations)[CONFIG_HASH]);
+  const found = await askObject<Partial<Pod>>(host, apiAccess(here), `${SYSTEM_PODS}/${pod}`);
+  const hash = text(found?.metadata?.annotations?.[CONFIG_HASH]);
   return hash === '' ? '' : `"${CONFIG_HASH}":"(?!${hash}")`;
 }
 

@@ -20,7 +20,7 @@ import { present, readText } from '../../../hosts/ask';
 import { HELM_CA, HELM_CLIENT, HELM_HOME, type Pair, TILLER_CA, TILLER_SERVER } from '../../../hosts/paths';
 import type { Master } from '../../../inputs/master';
 import type { Settings } from '../../../inputs/settings';
-import { askApi, runKubectl, dataIn } from '../../../kubernetes/api';
+import { askApi, askObject, runKubectl, dataIn } from '../../../kubernetes/api';
 import { KEPT_TILLER } from '../../../kubernetes/master-files';
 import { hasAppliedCopy, pathOf } from '../../../kubernetes/objects';
 import { podsRun } from '../../../kubernetes/pods-run';
@@ -278,13 +278,8 @@ function client(address: string, certificate: readonly string[]): Command {
 }
 
 async function serviceAddress(host: HostReader, master: Master): Promise<string | undefined> {
-  const answer = await askApi(
-    host,
-    apiAccess(master),
-    '/api/v1/namespaces/kube-system/services/tiller-deploy',
-  );
-  if (answer.kind !== 'found') return undefined;
-  return (answer.body as { readonly spec?: { readonly clusterIP?: string } }).spec?.clusterIP;
+  const path = '/api/v1/namespaces/kube-system/services/tiller-deploy';
+  return (await askObject<{ spec?: { clusterIP?: string } }>(host, apiAccess(master), path))?.spec?.clusterIP;
 }
 
 function answersAnybody(address: string): ConstructorParameters<typeof Failure>[0] {

@@ -20,7 +20,7 @@ import { tagOf } from '../../../inputs/images';
 import type { Master } from '../../../inputs/master';
 import type { Settings } from '../../../inputs/settings';
 import { OWN_TIMINGS } from '../../../inputs/timings';
-import { askApi, runKubectl } from '../../../kubernetes/api';
+import { askObject, runKubectl } from '../../../kubernetes/api';
 import { imageIn } from '../../../kubernetes/etcd-version';
 import { askFlannel, isNotMoved, FLANNEL_DAEMON } from '../../../kubernetes/flannel';
 import { COREDNS, PROXY } from '../../../kubernetes/kubeadm-config';
@@ -177,10 +177,8 @@ export async function haveNewAddons(host: HostReader, upgrade: Upgrade): Promise
 
 /** The tag of an addon's image; undefined if the cluster does not have it: kubeadm does not create it again. */
 async function addonTag(host: HostReader, { here }: Upgrade, path: string): Promise<string | undefined> {
-  const answer = await askApi(host, apiAccess(here), path);
-  if (answer.kind !== 'found') return undefined;
-  const { spec } = answer.body as { readonly spec?: { readonly template?: object } };
-  const image = imageIn(toYaml(spec?.template ?? {}));
+  const addon = await askObject<{ spec?: { template?: object } }>(host, apiAccess(here), path);
+  const image = imageIn(toYaml(addon?.spec?.template ?? {}));
   return image && tagOf(image);
 }
 

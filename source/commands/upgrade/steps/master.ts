@@ -19,7 +19,7 @@ import {
 } from '../../../hosts/paths';
 import { isNewerTag, tagOf } from '../../../inputs/images';
 import type { Master } from '../../../inputs/master';
-import { askApi, items, type Pod } from '../../../kubernetes/api';
+import { askApi, askObject, items, type Pod } from '../../../kubernetes/api';
 import { withLocalEtcd } from '../../../kubernetes/etcd-manifests';
 import { withImage } from '../../../kubernetes/etcd-version';
 import { clientCertificate, clientGroup } from '../../../kubernetes/kubeconfig';
@@ -150,9 +150,8 @@ async function recordFor(host: HostReader, upgrade: Upgrade, stored: string): Pr
 }
 
 async function runsOld(host: HostReader, master: Master, version: string): Promise<boolean> {
-  const answer = await askApi(host, apiAccess(master), '/version');
-  if (answer.kind !== 'found') return false;
-  return (answer.body as { readonly gitVersion?: string }).gitVersion !== `v${version}`;
+  const found = await askObject<{ gitVersion?: string }>(host, apiAccess(master), '/version');
+  return found !== undefined && found.gitVersion !== `v${version}`;
 }
 
 /** What shows that the control plane on a master runs the version of the settings. */
