@@ -1,5 +1,5 @@
 import type { ApiAccess } from '../kubernetes/api';
-import type { Probe } from '../engine/change';
+import { answered, type Probe } from '../engine/change';
 import type { Command, HttpRequest } from '../engine/host';
 import type { Master } from '../inputs/master';
 import { ADMINISTRATOR, CLUSTER_CA, ETCD_CA, ETCD_HEALTH_CHECK, ETCDCTL, type Pair } from '../hosts/paths';
@@ -67,25 +67,14 @@ export const ETCD_HEALTHY = '"health":\\s*"?true';
 
 /** The condition that a member is healthy. */
 export function etcdHealthy(title: string, address: string): Probe {
-  return {
-    kind: 'request',
-    title,
-    request: etcdRequest(address, '/health'),
-    status: 200,
-    matches: ETCD_HEALTHY,
-  };
+  return answered(title, etcdRequest(address, '/health'), ETCD_HEALTHY);
 }
 
 /** The condition that a member is a voter and has a leader. */
 export function etcdVotes({ hostname, address }: Master): Probe {
-  return {
-    kind: 'request',
-    title: `etcd on ${hostname} can vote, and has a leader`,
-    request: etcdRequest(address, '/metrics'),
-    status: 200,
-    // The metrics are in alphabetical order; 3.3 has none for learners.
-    matches: 'etcd_server_has_leader 1\\n(?![^]*etcd_server_is_learner 1\\n)',
-  };
+  // The metrics are in alphabetical order; 3.3 has none for learners.
+  const votes = 'etcd_server_has_leader 1\\n(?![^]*etcd_server_is_learner 1\\n)';
+  return answered(`etcd on ${hostname} can vote, and has a leader`, etcdRequest(address, '/metrics'), votes);
 }
 
 /**

@@ -1,5 +1,5 @@
 import { isMet } from '../engine/condition';
-import { until, type Change, type Probe, type Condition } from '../engine/change';
+import { answered, until, type Change, type Probe, type Condition } from '../engine/change';
 import { Failure, type FailureReport } from '../engine/failure';
 import type { HostReader } from '../engine/host';
 import { namesOf, type Master } from '../inputs/master';
@@ -123,8 +123,7 @@ export function strangerRemoval({ id }: EtcdMember, through: Master | undefined)
 
 /** The condition that one apiserver is healthy, at its own address or through another one. */
 export function apiserverHealthy(title: string, master: Master, address = master.address): Probe {
-  const request = apiRequest({ ...apiAccess(master), address }, '/healthz');
-  return { kind: 'request', title, request, status: 200, matches: '^ok' };
+  return answered(title, apiRequest({ ...apiAccess(master), address }, '/healthz'), '^ok');
 }
 
 /** The condition that the API answers at the VIP; undefined without a VIP. */

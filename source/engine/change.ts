@@ -241,4 +241,13 @@ export function until(condition: Condition, timeoutMs: number): Extract<Change, 
   return { kind: 'await', condition, timeoutMs };
 }
 
+/** The condition that a request is answered with 200, and with a body that matches the pattern, if there is one. */
+export function answered(
+  title: string,
+  request: HttpRequest,
+  matches?: string,
+): Extract<Probe, { kind: 'request' }> {
+  return { kind: 'request', title, request, status: 200, ...(matches === undefined ? {} : { matches }) };
+}
+
 export type { ChangeSummary };

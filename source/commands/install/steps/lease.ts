@@ -1,6 +1,6 @@
 import { apiAccess } from '../../../cluster/access';
 import { certificatesOn, isInvalid } from '../../../cluster/certificates';
-import { run, until, type Probe } from '../../../engine/change';
+import { answered, run, until, type Probe } from '../../../engine/change';
 import type { RunName } from '../../../engine/event';
 import { Failure } from '../../../engine/failure';
 import { step, type Guard, type Step, type Upkeep } from '../../../engine/step';
@@ -88,16 +88,9 @@ export function takeLease(leased: Leased, command: RunName, clock: Clock = syste
       plan: ({ lease, needsRenewal, now }) => {
         const isOwn = lease !== undefined && holderOf(lease) === here.hostname;
         if (needsRenewal || (isOwn && lease.metadata.annotations?.[COMMAND] === command)) return [];
+        const healthz = apiRequest(apiAccess(here), '/healthz');
         return [
-          until(
-            {
-              kind: 'request',
-              title: `the apiserver on ${here.hostname} answers`,
-              status: 200,
-              request: apiRequest(apiAccess(here), '/healthz'),
-            },
-            5 * 60_000,
-          ),
+          until(answered(`the apiserver on ${here.hostname} answers`, healthz), 5 * 60_000),
           ...(lease === undefined || isOwn
             ? []
             : [until(hasEnded(lease, leased, apiAccess(here), clock), ENDED_TIMEOUT_MS)]),

@@ -1,7 +1,7 @@
 import { apiAccess, etcdRequest, OUR_ETCD, etcdctlOver } from '../../../cluster/access';
 import { etcdView, type EtcdView } from '../../../cluster/etcd-view';
 import { readStored } from '../../../cluster/stored';
-import { until, type Change, run } from '../../../engine/change';
+import { answered, until, type Change, run } from '../../../engine/change';
 import type { HostReader } from '../../../engine/host';
 import { escapeRegExp } from '../../../engine/format';
 import type { Master } from '../../../inputs/master';
@@ -83,18 +83,9 @@ export const ID_TO_COME = 'ID';
 /** Until etcd lists its members, nothing is decided: the step waits and then checks again. */
 export function awaitMembers({ all: [first] }: Pick<MemberAddition, 'all'>): readonly Change[] {
   if (first === undefined) return [];
-  return [
-    until(
-      {
-        kind: 'request',
-        title: `etcd on ${first.hostname} lists its members`,
-        request: etcdRequest(first.address, '/members', { port: 'peers' }),
-        status: 200,
-        matches: escapeRegExp(peerUrl(first)),
-      },
-      5 * 60_000,
-    ),
-  ];
+  const title = `etcd on ${first.hostname} lists its members`;
+  const members = etcdRequest(first.address, '/members', { port: 'peers' });
+  return [until(answered(title, members, escapeRegExp(peerUrl(first))), 5 * 60_000)];
 }
 
 type Repetition = Required<Pick<Extract<Change, { kind: 'run' }>, 'retry' | 'already'>>;

@@ -1,7 +1,7 @@
 import { isIPv4 } from 'node:net';
 import { apiAccess } from '../../../cluster/access';
 import { withEvidence } from '../../../cluster/evidence';
-import { until, type Change, type Condition } from '../../../engine/change';
+import { answered, until, type Change } from '../../../engine/change';
 import type { HostReader } from '../../../engine/host';
 import { type Step, step } from '../../../engine/step';
 import type { Master } from '../../../inputs/master';
@@ -59,12 +59,7 @@ export function isNamed(endpoint: string): boolean {
  */
 export function kubeProxies(endpoint: string, master: Master): Step {
   const path = `${SYSTEM_PODS}?labelSelector=k8s-app%3Dkube-proxy`;
-  const listed: Condition = {
-    kind: 'request',
-    title: 'the API lists the pods of kube-proxy',
-    request: apiRequest(apiAccess(master), path),
-    status: 200,
-  };
+  const listed = answered('the API lists the pods of kube-proxy', apiRequest(apiAccess(master), path));
   return step({
     id: 'kube-proxies',
     title: `Make kube-proxy on every node resolve ${endpoint}`,

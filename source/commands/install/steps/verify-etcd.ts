@@ -3,7 +3,7 @@ import { clusterIdOf } from '../../../cluster/etcd-data';
 import { areVoters, refuseUnknownMembers, withAlarm } from '../../../cluster/etcd-health';
 import { etcdView, isAgreed, type EtcdView } from '../../../cluster/etcd-view';
 import { unmet } from '../../../engine/condition';
-import { until, type Change, type Condition, type Probe, write } from '../../../engine/change';
+import { answered, until, type Change, type Condition, type Probe, write } from '../../../engine/change';
 import { Failure, type FailureReport } from '../../../engine/failure';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
@@ -68,13 +68,8 @@ async function unrecordedId(host: HostReader, master: Master): Promise<string | 
 }
 
 function clientsServed({ hostname, address }: Master): Probe {
-  return {
-    kind: 'request',
-    title: `etcd answers clients at ${hostname}'s address, ${address}`,
-    request: etcdRequest(address, '/health', { port: 'clients' }),
-    status: 200,
-    matches: ETCD_HEALTHY,
-  };
+  const title = `etcd answers clients at ${hostname}'s address, ${address}`;
+  return answered(title, etcdRequest(address, '/health', { port: 'clients' }), ETCD_HEALTHY);
 }
 
 async function openPorts(host: HostReader, { address }: Master): Promise<readonly string[]> {

@@ -4,7 +4,7 @@ import { certificatesOn, type FoundCertificate } from '../../../cluster/certific
 import { apiserverHealthy } from '../../../cluster/etcd-health';
 import { withEvidence } from '../../../cluster/evidence';
 import { isMet, unmet } from '../../../engine/condition';
-import { until, type Probe, type PlannedChanges, write } from '../../../engine/change';
+import { answered, until, type Probe, type PlannedChanges, write } from '../../../engine/change';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
 import { present, readText } from '../../../hosts/ask';
@@ -137,14 +137,10 @@ export function conditionsOf(
     mark,
   );
   if (pod !== 'kube-apiserver') return blocked ? [] : [started];
+  // Uses the same certificate as the client port, where a new process answers only with a quorum (embed/serve.go, ReadyNotify).
+  const metrics = etcdRequest(master.address, '/metrics');
   const etcd = handshake(
-    {
-      kind: 'request',
-      title: `etcd on ${master.hostname} uses its new certificate`,
-      // Uses the same certificate as the client port, where a new process answers only with a quorum (embed/serve.go, ReadyNotify).
-      request: etcdRequest(master.address, '/metrics'),
-      status: 200,
-    },
+    answered(`etcd on ${master.hostname} uses its new certificate`, metrics),
     shown.get(`${ETCD_PKI}/server.crt`),
   );
   const title = `the apiserver on ${master.hostname} is healthy, with its new certificate`;

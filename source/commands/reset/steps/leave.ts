@@ -8,7 +8,7 @@ import {
   readMembership,
   type Membership,
 } from '../../../cluster/membership';
-import { run, until, type Change, type PlannedChanges } from '../../../engine/change';
+import { answered, run, until, type Change, type PlannedChanges } from '../../../engine/change';
 import { Failure, type FailureReport } from '../../../engine/failure';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
@@ -73,16 +73,9 @@ function leave(keeping: Keeping, membership: Membership): PlannedChanges {
 function gone({ own, access }: Membership, mine: EtcdMember, survivor: Master): Change {
   // The list has decimal IDs.
   const id = BigInt(`0x${mine.id}`).toString();
-  return until(
-    {
-      kind: 'request',
-      title: `${survivor.hostname} does not list ${own.hostname} as an etcd member any more`,
-      request: etcdRequest(survivor.address, '/members', { port: 'peers', access }),
-      status: 200,
-      matches: `^(?![^]*"id":\\s*${id}\\b)`,
-    },
-    60_000,
-  );
+  const title = `${survivor.hostname} does not list ${own.hostname} as an etcd member any more`;
+  const members = etcdRequest(survivor.address, '/members', { port: 'peers', access });
+  return until(answered(title, members, `^(?![^]*"id":\\s*${id}\\b)`), 60_000);
 }
 
 function quorumCost({ hostname }: Master, figures: Figures): FailureReport {
