@@ -126,6 +126,10 @@ export function apiserverHealthy(title: string, master: Master, address = master
   return answered(title, apiRequest({ ...apiAccess(master), address }, '/healthz'), '^ok');
 }
 
+export function apiserverHealthyOn(master: Master): Probe {
+  return apiserverHealthy(`the apiserver on ${master.hostname} is healthy`, master);
+}
+
 /** The condition that the API answers at the VIP; undefined without a VIP. */
 export function endpointHealthy({ vip }: Settings, master: Master): Condition | undefined {
   return vip && apiserverHealthy(`the API answers at ${vip.endpoint}`, master, vip.endpoint);

@@ -1,7 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { apiAccess } from '../../cluster/access';
 import { manifestVersion, runningVersions } from '../../cluster/control-plane-version';
-import { apiserverHealthy, areVoters } from '../../cluster/etcd-health';
+import { apiserverHealthyOn, areVoters } from '../../cluster/etcd-health';
 import { aboutCopies, manifestCopies } from '../../cluster/manifest-copies';
 import { unmet } from '../../engine/condition';
 import { check, fatal, ok, orOk, warning, type Check, type Finding } from '../../engine/check';
@@ -134,11 +134,7 @@ export async function healthProblemOf(
   access: ApiAccess,
   master: Master,
 ): Promise<string | undefined> {
-  const questions = [
-    ...areVoters([master]),
-    apiserverHealthy(`the apiserver on ${master.hostname} is healthy`, master),
-    nodeReady(access, master.hostname),
-  ];
+  const questions = [...areVoters([master]), apiserverHealthyOn(master), nodeReady(access, master.hostname)];
   const lacking = await unmet(host, questions);
   return lacking.length > 0
     ? `these checks fail: ${lacking.map(({ title }) => title).join(', ')}`

@@ -2,6 +2,7 @@ import { difference } from '../../../changes/desired';
 import { apiAccess } from '../../../cluster/access';
 import {
   apiserverHealthy,
+  apiserverHealthyOn,
   areVoters,
   awaitVoters,
   refuseUnknownMembers,
@@ -125,9 +126,7 @@ function prepared(view: EtcdView, all: readonly Master[], one: Master, answering
   const ended = view.started && view.answers.get(one.hostname)?.healthy !== true;
   const voters = awaitVoters(ended ? all.filter(other => other !== one) : all);
   if (answering === undefined) return [voters];
-  const { hostname } = answering;
-  const condition = apiserverHealthy(`the apiserver on ${hostname} is healthy`, answering);
-  return [voters, until(condition, ANSWERS_TIMEOUT_MS)];
+  return [voters, until(apiserverHealthyOn(answering), ANSWERS_TIMEOUT_MS)];
 }
 
 /** With two masters, only the other one can take the VIP; its keepalived may just be starting, after it has handed the VIP over itself. */

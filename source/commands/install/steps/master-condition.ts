@@ -1,5 +1,5 @@
 import { apiAccess } from '../../../cluster/access';
-import { apiserverHealthy } from '../../../cluster/etcd-health';
+import { apiserverHealthyOn } from '../../../cluster/etcd-health';
 import { explain } from '../../../cluster/evidence';
 import { until, type Change, type Probe } from '../../../engine/change';
 import { Failure, type FailureReport } from '../../../engine/failure';
@@ -66,10 +66,9 @@ export function awaitJoinPhase(
     }
     case 'ready': {
       const ready = shows(`node ${hostname} is Ready`, `${hostname} is not Ready`, isReady);
-      const healthy = apiserverHealthy(`the apiserver on ${hostname} is healthy`, other);
       const title = `node ${hostname} is Ready, and its apiserver is healthy`;
       // Check the node first: if it is the wrong one, there is nothing to wait for.
-      return until({ kind: 'all', title, of: [ready, healthy] }, MADE_TIMEOUT_MS);
+      return until({ kind: 'all', title, of: [ready, apiserverHealthyOn(other)] }, MADE_TIMEOUT_MS);
     }
   }
 }

@@ -1,6 +1,6 @@
 import { apiAccess } from '../../../cluster/access';
 import { clusterConfiguration, writeClusterConfiguration } from '../../../cluster/configuration';
-import { apiserverHealthy, endpointHealthy, awaitVoters, withQuorum } from '../../../cluster/etcd-health';
+import { apiserverHealthyOn, endpointHealthy, awaitVoters, withQuorum } from '../../../cluster/etcd-health';
 import { etcdView, isVoter } from '../../../cluster/etcd-view';
 import { vipHolder } from '../../../cluster/membership';
 import { storedText, readStored, type StoredMaster } from '../../../cluster/stored';
@@ -178,8 +178,7 @@ function move(
     `the apiserver on ${hostname} uses its local etcd`,
     `--etcd-servers=${escapeRegExp(OWN_ETCD)}"`,
   );
-  const endpoint = endpointHealthy(settings, here);
-  const waits = [pod, apiserverHealthy(`the apiserver on ${hostname} is healthy`, master), endpoint];
+  const waits = [pod, apiserverHealthyOn(master), endpointHealthy(settings, here)];
   return [
     awaitVoters([master]),
     ...(stored !== undefined && holds
@@ -201,6 +200,5 @@ function store(here: Master, master: Master, stored: StoredMaster): readonly Cha
 }
 
 function writeHere(here: Master, content: string): readonly Change[] {
-  const condition = apiserverHealthy(`the apiserver on ${here.hostname} is healthy`, here);
-  return [write(APISERVER_MANIFEST, content, 0o600), until(condition, STARTED_MS)];
+  return [write(APISERVER_MANIFEST, content, 0o600), until(apiserverHealthyOn(here), STARTED_MS)];
 }

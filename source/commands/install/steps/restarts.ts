@@ -1,7 +1,7 @@
 import { posix } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { apiAccess } from '../../../cluster/access';
-import { apiserverHealthy } from '../../../cluster/etcd-health';
+import { apiserverHealthyOn } from '../../../cluster/etcd-health';
 import { storedText, type StoredMaster } from '../../../cluster/stored';
 import { until, type Change, type Probe } from '../../../engine/change';
 import type { HostReader } from '../../../engine/host';
@@ -91,6 +91,5 @@ async function anotherHash(host: HostReader, here: Master, pod: string): Promise
 
 /** Waits until those pods are Ready, and the apiserver there answers. */
 export function awaitRestarts(master: Master, { pods }: Restarts): readonly Change[] {
-  const healthy = apiserverHealthy(`the apiserver on ${master.hostname} is healthy`, master);
-  return [...pods, healthy].map(condition => until(condition, RESTART_TIMEOUT_MS));
+  return [...pods, apiserverHealthyOn(master)].map(condition => until(condition, RESTART_TIMEOUT_MS));
 }

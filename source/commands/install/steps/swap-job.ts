@@ -1,5 +1,5 @@
 import { apiAccess } from '../../../cluster/access';
-import { apiserverHealthy } from '../../../cluster/etcd-health';
+import { apiserverHealthyOn } from '../../../cluster/etcd-health';
 import { type Change, type Probe, run, until } from '../../../engine/change';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
@@ -38,12 +38,11 @@ function swapSucceeded(asked: Master, one: Master): Probe {
  * the init pod has closed its ports, so a healthy member runs in the cluster pod: the API lists that as running up to two seconds later.
  */
 export function awaitSwap(asked: Master, one: Master, voters: readonly Probe[]): Change {
-  const own = apiserverHealthy(`the apiserver on ${one.hostname} is healthy`, one);
   return until(
     {
       kind: 'all',
       title: `etcd on ${one.hostname} runs as the cluster pod, and all voters and the apiserver there are healthy`,
-      of: [swapSucceeded(asked, one), ...voters, own],
+      of: [swapSucceeded(asked, one), ...voters, apiserverHealthyOn(one)],
     },
     SWAP_TIMEOUT_MS,
   );

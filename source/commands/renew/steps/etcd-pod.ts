@@ -1,5 +1,5 @@
 import { apiAccess } from '../../../cluster/access';
-import { apiserverHealthy, awaitVoters, withQuorum } from '../../../cluster/etcd-health';
+import { apiserverHealthyOn, awaitVoters, withQuorum } from '../../../cluster/etcd-health';
 import { storesFiles, type ClusterRecord } from '../../../cluster/record';
 import { ETCD_MANIFEST_KEY, storedFor } from '../../../cluster/stored';
 import { isMet } from '../../../engine/condition';
@@ -67,7 +67,7 @@ export function restartEtcd(record: ClusterRecord, master: Master, { id, what, c
           ? []
           : [storeChange(here, master, { files: [], texts: { [ETCD_MANIFEST_KEY]: renewed }, list: files })];
       if (runs) return [kept, hasJob ? [awaitVoters(masters), deleteJob(job)] : []];
-      const apiserver = apiserverHealthy(`the apiserver on ${hostname} is healthy`, master);
+      const apiserver = apiserverHealthyOn(master);
       const restarted = etcdRuns(record, master, what, change);
       return [
         kept,

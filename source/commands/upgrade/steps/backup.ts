@@ -2,7 +2,7 @@ import { posix } from 'node:path';
 import * as v from 'valibot';
 import { apiAccess } from '../../../cluster/access';
 import { manifestVersion } from '../../../cluster/control-plane-version';
-import { apiserverHealthy } from '../../../cluster/etcd-health';
+import { apiserverHealthy, apiserverHealthyOn } from '../../../cluster/etcd-health';
 import { withEvidence } from '../../../cluster/evidence';
 import { requiringApi } from '../../../cluster/required-answers';
 import { isMet, unmet } from '../../../engine/condition';
@@ -232,13 +232,7 @@ export function restoreLost({ here }: Upgrade): Step {
     id: 'upgrade-restore-lost',
     title: 'Restore manifests that an interrupted kubeadm has removed',
     probe: lostManifests,
-    plan: lost =>
-      lost.length === 0
-        ? []
-        : [
-            lost.map(putBack),
-            awaitAll([apiserverHealthy(`the apiserver on ${here.hostname} is healthy`, here)]),
-          ],
+    plan: lost => (lost.length === 0 ? [] : [lost.map(putBack), awaitAll([apiserverHealthyOn(here)])]),
     diagnose: (host, failure) => withEvidence(host, failure, [...CONTROL_PLANE]),
   });
 }

@@ -2,7 +2,7 @@ import { rewriteStep } from '../../../changes/desired';
 import { apiAccess } from '../../../cluster/access';
 import { clusterConfiguration, writeClusterConfiguration } from '../../../cluster/configuration';
 import { configuredVersion, manifestVersion } from '../../../cluster/control-plane-version';
-import { apiserverHealthy } from '../../../cluster/etcd-health';
+import { apiserverHealthyOn } from '../../../cluster/etcd-health';
 import { withEvidence } from '../../../cluster/evidence';
 import { directory, run, until, write, type Change } from '../../../engine/change';
 import type { HostReader } from '../../../engine/host';
@@ -100,7 +100,7 @@ function apply({ here, settings }: Upgrade): readonly Change[] {
       ],
       APPLY_MS,
     ),
-    until(apiserverHealthy(`the apiserver on ${here.hostname} is healthy`, here), API_MS),
+    until(apiserverHealthyOn(here), API_MS),
   ];
 }
 

@@ -1,7 +1,7 @@
 import { apiAccess } from '../../../cluster/access';
 import { withSums } from '../../../cluster/address-change';
 import { manifestVersion } from '../../../cluster/control-plane-version';
-import { apiserverHealthy } from '../../../cluster/etcd-health';
+import { apiserverHealthyOn } from '../../../cluster/etcd-health';
 import { storedText, listOf, storedFor, type StoredMaster } from '../../../cluster/stored';
 import { unmet } from '../../../engine/condition';
 import { sha256 } from '../../../engine/digest';
@@ -158,7 +158,7 @@ async function runsOld(host: HostReader, master: Master, version: string): Promi
 export function runsNew({ here, settings }: Upgrade, master: Master): readonly Probe[] {
   const version = `v${settings.kubeVersion}`;
   return [
-    apiserverHealthy(`the apiserver on ${master.hostname} is healthy`, master),
+    apiserverHealthyOn(master),
     ...CONTROL_PLANE.map(pod =>
       podRestarted(
         here,

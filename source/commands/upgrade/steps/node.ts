@@ -11,7 +11,7 @@ import type { Settings } from '../../../inputs/settings';
 import { RUNTIMES } from '../../../runtime';
 import type { Runtime } from '../../../runtime/runtime';
 import { withFix } from '../../install/checks/yum-errors';
-import { apiserverHealthy, areVoters } from '../../../cluster/etcd-health';
+import { apiserverHealthyOn, areVoters } from '../../../cluster/etcd-health';
 import { KUBELET_FLAGS, FLANNEL_PLUGIN, KUBELET_SYSCONFIG } from '../../../hosts/paths';
 import { withoutTag } from '../../../inputs/images';
 import { handVipOver } from '../../install/steps/hand-vip-over';
@@ -157,10 +157,7 @@ export function pullPause({ images: { pause } }: Settings, by: Runtime): readonl
  * because it computes their container hash or UID differently (kubernetes#87461). Only one master may do so at a time.
  */
 export function awaitMasters(masters: readonly Master[], next: Master): Step {
-  const healthy = [
-    ...areVoters(masters),
-    ...masters.map(one => apiserverHealthy(`the apiserver on ${one.hostname} is healthy`, one)),
-  ];
+  const healthy = [...areVoters(masters), ...masters.map(apiserverHealthyOn)];
   return step({
     id: `upgrade-await-${next.hostname}`,
     title: `Wait for all masters before the kubelet on ${next.hostname} is upgraded`,
