@@ -252,22 +252,20 @@ export const WHILE_UNANSWERED = {
  */
 export const CHANGED_SINCE = 'Error from server \\((?:AlreadyExists|Conflict)\\)';
 
+type KubectlOptions = Parameters<typeof run>[3] & Pick<Command, 'input'> & { readonly timeoutMs?: number };
+
 /** A change by kubectl, which is repeated while the API does not answer. */
 export function runKubectl(
   title: string,
   args: readonly string[],
-  more: Parameters<typeof run>[3] = {},
+  { input, timeoutMs = KUBECTL_TIMEOUT_MS, ...more }: KubectlOptions = {},
 ): Change {
-  return run(title, kubectl(...args), KUBECTL_TIMEOUT_MS, { retry: WHILE_UNANSWERED, ...more });
+  const command = { ...kubectl(...args), ...(input === undefined ? {} : { input }) };
+  return run(title, command, timeoutMs, { retry: WHILE_UNANSWERED, ...more });
 }
 
 /** Merges a patch into an object, by its path in the API. */
-export function patchObject(
-  title: string,
-  path: string,
-  patch: object,
-  more: Parameters<typeof run>[3] = {},
-): Change {
+export function patchObject(title: string, path: string, patch: object, more: KubectlOptions = {}): Change {
   const [name = '', kind = '', namespace = ''] = path.split('/').reverse();
   const object = [kind.replace(/s$/, ''), name, '--namespace', namespace];
   return runKubectl(title, ['patch', ...object, '--type', 'merge', '--patch', JSON.stringify(patch)], more);

@@ -25,13 +25,11 @@ import type { Settings } from '../../../inputs/settings';
 import {
   askApi,
   items,
+  runKubectl,
   type Metadata,
   patchObject,
   type ApiAnswer,
   dataIn,
-  kubectl,
-  KUBECTL_TIMEOUT_MS,
-  WHILE_UNANSWERED,
 } from '../../../kubernetes/api';
 import { endpointHost } from '../../../kubernetes/api-endpoint';
 import { CLUSTER_INFO_MAP, kubeadmConfig, phaseCommand } from '../../../kubernetes/kubeadm-config';
@@ -133,9 +131,8 @@ function storeToken(token: Secret): Change {
       },
     });
   });
-  const command = { ...kubectl('create', '--filename', '-'), input };
-  const more = { retry: WHILE_UNANSWERED, already: 'AlreadyExists' };
-  return run('Store the new token in the cluster', command, KUBECTL_TIMEOUT_MS, more);
+  const more = { input, already: 'AlreadyExists' };
+  return runKubectl('Store the new token in the cluster', ['create', '--filename', '-'], more);
 }
 
 /** Whether the cluster accepts the token for long enough; undefined if it does not answer. */

@@ -10,7 +10,7 @@ import { isFinished } from '../../../hosts/ask';
 import { STATE, KUBEADM_CONFIG, KUBELET_CONFIG, STATIC_PODS, CONTROL_PLANE } from '../../../hosts/paths';
 import type { Master } from '../../../inputs/master';
 import type { Settings } from '../../../inputs/settings';
-import { kubectl, runKubectl, WHILE_UNANSWERED } from '../../../kubernetes/api';
+import { runKubectl } from '../../../kubernetes/api';
 import { CRI_ANNOTATION, kubeadmConfig, KUBE_DNS, phaseCommand } from '../../../kubernetes/kubeadm-config';
 import { unmadeObjects } from '../../../kubernetes/lost-objects';
 import { askNode } from '../../../kubernetes/master-node';
@@ -28,8 +28,8 @@ export function kubeadmPhase(settings: Settings, title: string, words: readonly 
   const { facts } = settings;
   if (facts.earlyKubeadm && words.includes('kubelet-start')) return service('restart', 'kubelet.service');
   if (facts.earlyKubeadm && words.includes('coredns')) {
-    const command = { ...kubectl('apply', '--filename', '-'), input: toYaml(...corednsObjects(settings)) };
-    return run(title, command, TIMEOUT_MS, { retry: WHILE_UNANSWERED });
+    const input = toYaml(...corednsObjects(settings));
+    return runKubectl(title, ['apply', '--filename', '-'], { input, timeoutMs: TIMEOUT_MS });
   }
   return run(title, [...phaseCommand(facts, ...words), '--config', PHASE_CONFIG], TIMEOUT_MS);
 }

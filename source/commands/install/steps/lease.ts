@@ -1,6 +1,6 @@
 import { apiAccess } from '../../../cluster/access';
 import { certificatesOn, isInvalid } from '../../../cluster/certificates';
-import { answered, run, until, type Probe } from '../../../engine/change';
+import { answered, until, type Probe } from '../../../engine/change';
 import type { RunName } from '../../../engine/event';
 import { Failure } from '../../../engine/failure';
 import { step, type Guard, type Step, type Upkeep } from '../../../engine/step';
@@ -11,8 +11,6 @@ import {
   apiRequest,
   askApi,
   CHANGED_SINCE,
-  kubectl,
-  KUBECTL_TIMEOUT_MS,
   listCondition,
   runKubectl,
   WHILE_UNANSWERED,
@@ -88,6 +86,8 @@ export function takeLease(leased: Leased, command: RunName, clock: Clock = syste
       plan: ({ lease, needsRenewal, now }) => {
         const isOwn = lease !== undefined && holderOf(lease) === here.hostname;
         if (needsRenewal || (isOwn && lease.metadata.annotations?.[COMMAND] === command)) return [];
+        // This run renews its own lease, which changes the version.
+        const input = JSON.stringify(heldBy(here, command, object, isOwn ? undefined : lease, now));
         const healthz = apiRequest(apiAccess(here), '/healthz');
         return [
           until(answered(`the apiserver on ${here.hostname} answers`, healthz), 5 * 60_000),
@@ -95,15 +95,10 @@ export function takeLease(leased: Leased, command: RunName, clock: Clock = syste
             ? []
             : [until(hasEnded(lease, leased, apiAccess(here), clock), ENDED_TIMEOUT_MS)]),
           // Both change nothing if another master was faster.
-          run(
+          runKubectl(
             `${lease === undefined ? 'Create' : 'Take over'} the ${object.kind} ${LEASE_NAME}`,
-            {
-              ...kubectl(lease === undefined ? 'create' : 'replace', '--filename', '-'),
-              // This run renews its own lease, which changes the version.
-              input: JSON.stringify(heldBy(here, command, object, isOwn ? undefined : lease, now)),
-            },
-            KUBECTL_TIMEOUT_MS,
-            { retry: WHILE_UNANSWERED, already: CHANGED_SINCE, undo: [] },
+            [lease === undefined ? 'create' : 'replace', '--filename', '-'],
+            { input, already: CHANGED_SINCE, undo: [] },
           ),
         ];
       },

@@ -2,12 +2,12 @@ import type { FailureReport } from '../../../engine/failure';
 import { type Desired, difference } from '../../../changes/desired';
 import { apiAccess } from '../../../cluster/access';
 import { isMet } from '../../../engine/condition';
-import { type Change, type Condition, type Content, type Template, run, write } from '../../../engine/change';
+import { type Change, type Condition, type Content, type Template, write } from '../../../engine/change';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
 import { MANIFESTS } from '../../../hosts/paths';
 import type { Master } from '../../../inputs/master';
-import { apiRequest, kubectl, WHILE_UNANSWERED } from '../../../kubernetes/api';
+import { apiRequest, runKubectl, WHILE_UNANSWERED } from '../../../kubernetes/api';
 import {
   marked,
   observeObjects,
@@ -75,8 +75,8 @@ export function manifestFile(name: string, content: Content): Extract<Desired, {
 
 /** Applies the stored manifest with this name. */
 export function apply(name: string): Change {
-  const command = kubectl('apply', '--filename', `${MANIFESTS}/${name}.yaml`);
-  return run(`kubectl apply ${name}`, command, APPLY_TIMEOUT_MS, { retry: WHILE_UNANSWERED });
+  const words = ['apply', '--filename', `${MANIFESTS}/${name}.yaml`];
+  return runKubectl(`kubectl apply ${name}`, words, { timeoutMs: APPLY_TIMEOUT_MS });
 }
 
 /**
@@ -84,9 +84,11 @@ export function apply(name: string): Change {
  * whole API (kubectl/pkg/cmd/apply/apply.go, Complete), which takes a second on a busy host.
  */
 export function create(name: string): Change {
-  const command = kubectl('create', '--validate=false', '--filename', `${MANIFESTS}/${name}.yaml`);
-  const more = { retry: WHILE_UNANSWERED, already: 'AlreadyExists' };
-  return run(`kubectl create ${name}`, command, APPLY_TIMEOUT_MS, more);
+  const words = ['create', '--validate=false', '--filename', `${MANIFESTS}/${name}.yaml`];
+  return runKubectl(`kubectl create ${name}`, words, {
+    timeoutMs: APPLY_TIMEOUT_MS,
+    already: 'AlreadyExists',
+  });
 }
 
 /** "the ConfigMap coredns", by the object's path in the API. */

@@ -1,11 +1,11 @@
 import { apiAccess } from '../../../cluster/access';
 import { apiserverHealthyOn } from '../../../cluster/etcd-health';
-import { type Change, type Probe, run, until } from '../../../engine/change';
+import { type Change, type Probe, until } from '../../../engine/change';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
 import { listed } from '../../../engine/format';
 import { namesOf, type Master } from '../../../inputs/master';
-import { askApi, kubectl, type StatusCondition, WHILE_UNANSWERED } from '../../../kubernetes/api';
+import { askApi, runKubectl, type StatusCondition } from '../../../kubernetes/api';
 import { swapName, swapPath } from '../../../kubernetes/etcd-swap';
 import { KUBE_SYSTEM, staticPodName } from '../../../kubernetes/names';
 import { jobSucceeded } from '../../../kubernetes/master-job';
@@ -63,16 +63,15 @@ export function awaitJobs(asked: Master, all: readonly Master[]): Change {
 export function deleteSwaps(all: readonly Master[]): Change {
   const jobs = all.map(swapName);
   const names = namesOf(all);
-  return run(
+  return runKubectl(
     `Delete the ${jobs.length === 1 ? 'Job' : 'Jobs'} ${listed(jobs)} and the remaining init pods on ${names}`,
-    kubectl(
+    [
       'delete',
       ...all.flatMap(one => [`job/${swapName(one)}`, `pod/${staticPodName('etcd-init', one.hostname)}`]),
       ...['--namespace', KUBE_SYSTEM, '--ignore-not-found'],
       ...['--grace-period=0', '--force', '--wait=false'],
-    ),
-    2 * 60_000,
-    { retry: WHILE_UNANSWERED },
+    ],
+    { timeoutMs: 2 * 60_000 },
   );
 }
 

@@ -3,7 +3,6 @@ import { trustMark, TRUST_ANNOTATION } from '../../../cluster/authorities';
 import { pairOf } from '../../../cluster/certificates';
 import { podLines } from '../../../cluster/evidence';
 import {
-  run,
   until,
   type CertificateSpec,
   type Change,
@@ -13,14 +12,7 @@ import {
 } from '../../../engine/change';
 import { step, type Step } from '../../../engine/step';
 import { CLUSTER_CA, CLUSTER_SIGNER, KUBELET_CLIENT, MANIFESTS, RENEWAL } from '../../../hosts/paths';
-import {
-  kubectl,
-  listCondition,
-  runKubectl,
-  WHILE_UNANSWERED,
-  type Metadata,
-  type Node,
-} from '../../../kubernetes/api';
+import { listCondition, runKubectl, type Metadata, type Node } from '../../../kubernetes/api';
 import { masterJob } from '../../../kubernetes/master-job';
 import { askNodes, isReady } from '../../../kubernetes/master-node';
 import { KUBE_SYSTEM, jobName } from '../../../kubernetes/names';
@@ -155,12 +147,9 @@ function manifestOf(
 }
 
 function deleteAll(path: string): Change {
-  return run(
-    'Delete the Jobs and their copies of the certificates',
-    kubectl('delete', '--ignore-not-found', '--filename', path),
-    POD_TIMEOUT_MS,
-    { retry: WHILE_UNANSWERED, undo: [] },
-  );
+  const words = ['delete', '--ignore-not-found', '--filename', path];
+  const more = { timeoutMs: POD_TIMEOUT_MS, undo: [] };
+  return runKubectl('Delete the Jobs and their copies of the certificates', words, more);
 }
 
 interface Job {

@@ -7,9 +7,8 @@ import type { Settings } from '../../../inputs/settings';
 import {
   askApi,
   items,
-  kubectl,
   LONG_LIST,
-  WHILE_UNANSWERED,
+  runKubectl,
   type ApiAccess,
   type Node,
   type Pod,
@@ -164,5 +163,5 @@ export function leaves(pod: Pod): boolean {
 }
 
 function run(title: string, ...args: readonly string[]): Change {
-  return { kind: 'run', title, command: kubectl(...args), timeoutMs: DRAIN_MS, retry: WHILE_UNANSWERED };
+  return runKubectl(title, args, { timeoutMs: DRAIN_MS });
 }
