@@ -29,7 +29,7 @@ import { ownCopy, ownDirectories } from '../../../kubernetes/master-files';
 import { toYaml } from '../../../kubernetes/yaml';
 import { shortcomings } from '../../../pki/holds';
 import { certificateFacts, parseCertificate } from '../../../pki/parse';
-import { memberCertificates } from './etcd-certificates';
+import { clientSpec, memberCertificates } from './etcd-certificates';
 import { areUsed, lostRoot, readKubeadmFiles, SA_PUBLIC, type KubeadmFiles } from './kubeadm-files';
 
 interface Observed extends KubeadmFiles {
@@ -92,26 +92,12 @@ function makeAll({ facts }: Settings, files: KubeadmFiles['files']): readonly Ch
 
 /** The administrator's client certificate, signed by the cluster's CA and separate from kubeadm's own, so that each can be revoked or renewed independently. */
 export function administratorCertificate(settings: Settings): Step {
-  const desired: readonly Desired[] = [
-    {
-      kind: 'certificate',
-      certificate: {
-        ...ADMINISTRATOR,
-        commonName: ADMINISTRATOR_NAME,
-        // The group that RBAC binds to cluster-admin.
-        organization: 'system:masters',
-        dnsNames: [],
-        addresses: [],
-        usage: 'client',
-        issuer: CLUSTER_CA,
-        minutes: settings.certificateMinutes,
-      },
-    },
-  ];
-  return desiredStep(
-    { id: 'administrator-certificate', title: "Create the administrator's certificate" },
-    desired,
-  );
+  const client = clientSpec(ADMINISTRATOR, ADMINISTRATOR_NAME, CLUSTER_CA, settings.certificateMinutes);
+  // The group that RBAC binds to cluster-admin.
+  const certificate = { ...client, organization: 'system:masters' };
+  return desiredStep({ id: 'administrator-certificate', title: "Create the administrator's certificate" }, [
+    { kind: 'certificate', certificate },
+  ]);
 }
 
 /** The certificates with another master's name, for each of them: created here, because the CAs are here. */

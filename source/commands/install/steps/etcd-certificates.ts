@@ -31,8 +31,8 @@ function signedByEtcdCa(settings: Settings, master: Master): readonly Certificat
   const { certificateMinutes: minutes } = settings;
   return [
     ...memberCertificates(allMasters(settings, master), master, ETCD_PKI, minutes),
-    client(ETCD_HEALTH_CHECK, 'kube-etcd-healthcheck-client', minutes),
-    client(ETCD_CLIENT, 'kube-apiserver-etcd-client', minutes),
+    clientSpec(ETCD_HEALTH_CHECK, 'kube-etcd-healthcheck-client', ETCD_CA, minutes),
+    clientSpec(ETCD_CLIENT, 'kube-apiserver-etcd-client', ETCD_CA, minutes),
   ];
 }
 
@@ -66,14 +66,7 @@ export function memberCertificates(
   ];
 }
 
-function client(pair: Pair, commonName: string, minutes: number): CertificateSpec {
-  return {
-    ...pair,
-    commonName,
-    dnsNames: [],
-    addresses: [],
-    usage: 'client',
-    issuer: ETCD_CA,
-    minutes,
-  };
+/** The certificate of a client, which names no host. */
+export function clientSpec(pair: Pair, commonName: string, issuer: Pair, minutes: number): CertificateSpec {
+  return { ...pair, commonName, dnsNames: [], addresses: [], usage: 'client', issuer, minutes };
 }

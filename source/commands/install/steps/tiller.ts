@@ -28,6 +28,7 @@ import { TILLER_SELECTOR, tillerObjects, tillerSecret, TILLER_PORT } from '../..
 import { fromYaml, toYaml } from '../../../kubernetes/yaml';
 import { CA_MINUTES } from '../../../pki/holds';
 import { copyOf, keepForeign } from './cluster-certificates';
+import { clientSpec } from './etcd-certificates';
 import { manifestStep, storeSecret } from './manifest-step';
 
 /** Deploys the server side of Helm 2; from Kubernetes 1.17 on only on request, because Helm 3 does not need it. */
@@ -160,7 +161,7 @@ function tillerPki(settings: Settings): readonly CertificateSpec[] {
       addresses: ['127.0.0.1'],
       usage: 'server',
     },
-    { ...HELM_CLIENT, ...signed, commonName: 'helm', dnsNames: [], addresses: [], usage: 'client' },
+    clientSpec(HELM_CLIENT, 'helm', TILLER_CA, settings.certificateMinutes),
   ];
 }
 

@@ -17,6 +17,7 @@ import { masterJob } from '../../../kubernetes/master-job';
 import { askNodes, isReady } from '../../../kubernetes/master-node';
 import { KUBE_SYSTEM, jobName } from '../../../kubernetes/names';
 import { templateText, toYaml } from '../../../kubernetes/yaml';
+import { clientSpec } from '../../install/steps/etcd-certificates';
 import { create } from '../../install/steps/manifest-step';
 import { POD_TIMEOUT_MS } from '../../renew/steps/control-plane';
 import type { Rotation } from '../rotation';
@@ -84,16 +85,9 @@ export function rotateKubelets(rotation: Rotation, which: 'own' | 'others'): Ste
 
 /** A kubelet certificate like those that kube-controller-manager signs. The kubelet later rotates it, with a new key. */
 function certificateOf(hostname: string, { choice }: Rotation): CertificateSpec {
-  return {
-    ...pairOf(`${RENEWAL}/kubelet-${hostname}.crt`),
-    commonName: `system:node:${hostname}`,
-    organization: 'system:nodes',
-    dnsNames: [],
-    addresses: [],
-    usage: 'client',
-    issuer: CLUSTER_CA,
-    minutes: choice.minutes,
-  };
+  const pair = pairOf(`${RENEWAL}/kubelet-${hostname}.crt`);
+  const client = clientSpec(pair, `system:node:${hostname}`, CLUSTER_CA, choice.minutes);
+  return { ...client, organization: 'system:nodes' };
 }
 
 function manifestOf(
