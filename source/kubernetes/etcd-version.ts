@@ -1,7 +1,5 @@
 import type { Settings } from '../inputs/settings';
-
-/** A release of etcd. */
-type Version = readonly [major: number, minor: number, patch: number];
+import { compareVersions } from '../versions/table';
 
 /** The differences between versions of etcd; steps never compare versions. */
 export interface EtcdFacts {
@@ -31,24 +29,24 @@ export interface EtcdFault {
 }
 
 /** From etcd's CHANGELOG-3.5.md (pull requests 13908, 14424, 14733); worst first. The last patch releases of Kubernetes 1.22 and 1.23 use 3.5.6 (kubernetes#114108). */
-const FAULTS: readonly (EtcdFault & { readonly from: Version; readonly to: Version })[] = [
+const FAULTS: readonly (EtcdFault & { readonly from: string; readonly to: string })[] = [
   {
-    from: [3, 5, 0],
-    to: [3, 5, 2],
+    from: '3.5.0',
+    to: '3.5.2',
     versions: '3.5.0 to 3.5.2',
     what: 'the data of members can differ silently after one is killed during many writes (etcd#13766, #13514)',
     fixedIn: '3.5.6',
   },
   {
-    from: [3, 5, 3],
-    to: [3, 5, 4],
+    from: '3.5.3',
+    to: '3.5.4',
     versions: '3.5.3 and 3.5.4',
     what: 'a single member can lose acknowledged writes in a crash (etcd#14370)',
     fixedIn: '3.5.6',
   },
   {
-    from: [3, 5, 5],
-    to: [3, 5, 5],
+    from: '3.5.5',
+    to: '3.5.5',
     versions: '3.5.5',
     what: 'the data of members can differ after one crashes during its defragmentation (etcd#14685)',
     fixedIn: '3.5.6',
@@ -57,31 +55,28 @@ const FAULTS: readonly (EtcdFault & { readonly from: Version; readonly to: Versi
 
 /** The features of the etcd in these settings, from the image's tag, or from Kubernetes' default etcd if the tag is not a version. */
 export function etcdFacts({ images, facts }: Pick<Settings, 'images' | 'facts'>): EtcdFacts {
-  const version = versionOf(images.etcd) ?? versionOf(`:${facts.tags.etcd}`) ?? [3, 4, 13];
+  const version = versionOf(images.etcd) ?? versionOf(`:${facts.tags.etcd}`) ?? '3.4.13';
+  const from = (release: string): boolean => compareVersions(version, release) >= 0;
   return {
-    learners: isAtLeast(version, [3, 4, 4]),
-    preVote: isAtLeast(version, [3, 4, 0]),
-    corruptCheck: isAtLeast(version, [3, 4, 4]) && !isAtLeast(version, [3, 7, 0]),
-    limitsRecords: !isAtLeast(version, [3, 5, 0]),
-    gateway: isAtLeast(version, [3, 4, 0]) ? 'v3' : 'v3beta',
+    learners: from('3.4.4'),
+    preVote: from('3.4.0'),
+    corruptCheck: from('3.4.4') && !from('3.7.0'),
+    limitsRecords: !from('3.5.0'),
+    gateway: from('3.4.0') ? 'v3' : 'v3beta',
   };
 }
 
 /** The known bugs of an etcd image, from its tag; undefined if there are none, or the tag is not a version. */
 export function faultIn(image: string): EtcdFault | undefined {
   const version = versionOf(image);
-  return version && FAULTS.find(({ from, to }) => isAtLeast(version, from) && isAtLeast(to, version));
+  if (version === undefined) return undefined;
+  return FAULTS.find(
+    ({ from, to }) => compareVersions(version, from) >= 0 && compareVersions(version, to) <= 0,
+  );
 }
 
-function versionOf(image: string): Version | undefined {
-  const match = /:v?(\d+)\.(\d+)(?:\.(\d+))?/.exec(image.slice(image.lastIndexOf('/') + 1));
-  return match === null ? undefined : [Number(match[1]), Number(match[2]), Number(match[3] ?? 0)];
-}
-
-function isAtLeast(version: Version, least: Version): boolean {
-  const [major, minor, patch] = version;
-  if (major !== least[0]) return major > least[0];
-  return minor === least[1] ? patch >= least[2] : minor > least[1];
+function versionOf(image: string): string | undefined {
+  return /:v?(\d+\.\d+(?:\.\d+)?)/.exec(image.slice(image.lastIndexOf('/') + 1))?.[1];
 }
 
 /** The first image in a manifest. */

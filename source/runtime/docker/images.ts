@@ -1,6 +1,7 @@
 import type { HostReader } from '../../engine/host';
 import { object, parseObject, text } from '../../engine/json';
 import { ask, readText } from '../../hosts/ask';
+import { compareVersions } from '../../versions/table';
 import { type Abilities, type Proxies, type Puller, proxiesIn, unitEnvironment } from '../puller';
 import type { Runtime } from '../runtime';
 import {
@@ -55,17 +56,8 @@ function tlsOf(newer: boolean, go: number): Abilities['rules']['tls'] {
 
 /** The version formats of docker's packages: "1.13.1", "18.06.3-ce", "20.10.24+dfsg1". */
 function atLeast(version: string, other: string): boolean {
-  const [left, right] = [version, other].map(text =>
-    text
-      .split(/[.+~-]/)
-      .slice(0, 3)
-      .map(Number),
-  );
-  for (let at = 0; at < 3; at += 1) {
-    const difference = (left?.[at] ?? 0) - (right?.[at] ?? 0);
-    if (difference !== 0) return difference > 0;
-  }
-  return true;
+  // A suffix such as -ce or +azure may follow each number.
+  return compareVersions(version.replace(/[+~-]/g, '.'), other) >= 0;
 }
 
 /** The running docker on a host, or the version of its package. */

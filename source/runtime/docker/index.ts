@@ -120,9 +120,8 @@ function checkDocker({ registry, facts, images: { coredns } }: Parameters<Runtim
 
 function running(info: DockerInfo): Findings {
   const { serverVersion, storageDriver, storageStatus, cgroupDriver, logDriver } = info;
-  const [major = 0, minor = 0] = serverVersion.split('.').map(Number);
   const findings: Finding[] = [];
-  if (major < 1 || (major === 1 && minor < 13)) {
+  if (compareVersions(serverVersion, '1.13') < 0) {
     findings.push(fatal(`docker ${serverVersion} is older than 1.13`, 'Update docker: yum update docker.'));
   }
   const loop = storageStatus.get('Data loop file') ?? '';
@@ -144,7 +143,7 @@ function running(info: DockerInfo): Findings {
   // Later versions keep a copy that can be read (docker 20.10, dual logging).
   if (
     !['json-file', 'journald', 'local', ''].includes(logDriver) &&
-    (major < 20 || (major === 20 && minor < 10))
+    compareVersions(serverVersion, '20.10') < 0
   ) {
     findings.push(
       warning(
