@@ -28,7 +28,7 @@ export async function startRun(
   context: ProcessContext,
   commands: Commands,
 ): Promise<number> {
-  const { signal, now, hangUp, print, complain, root } = context;
+  const { print, complain, root } = context;
   const args = withKeyPath(root ? await withSnapshot(named) : named, context.workingDirectory);
   const open = async (other: Arguments): Promise<Opened> => {
     const opened = await openInstaller(other, await recipeOf(commands, other.command), portsOf(context));
@@ -39,17 +39,7 @@ export async function startRun(
   const { installer, problems } = await open(args);
   if (args.output !== 'screens') {
     const listener = args.output === 'json' ? jsonListener(print) : plainListener(print);
-    return runHeadless({
-      installer,
-      problems,
-      arguments: args,
-      listener,
-      print,
-      complain,
-      signal,
-      now,
-      hangUp,
-    });
+    return runHeadless({ ...context, installer, problems, arguments: args, listener });
   }
   // Only one run is possible at a time, so show the current one instead.
   const atWork = root ? await engineAtWork() : undefined;
@@ -114,18 +104,12 @@ export async function readHostState(host: HostReader, underWay: boolean): Promis
   };
 }
 
-interface Shown {
+interface Shown extends Omit<Offers, 'commands' | 'titles' | 'open'> {
   readonly args: Arguments;
   readonly context: ProcessContext;
   readonly installer: Installer;
   readonly commands: Commands;
   readonly open: (args: Arguments) => Promise<Installer>;
-  readonly hostState: Offers['hostState'];
-  readonly attach: () => Promise<number>;
-  readonly print?: NonNullable<Offers['print']>;
-  readonly list?: NonNullable<Offers['list']>;
-  readonly doctor: NonNullable<Offers['doctor']>;
-  readonly supportBundle?: () => Promise<string>;
 }
 
 /** The first screen: questions on a new host, the menu on others. */
@@ -158,8 +142,7 @@ export function titlesOf(commands: Commands): Titles {
 }
 
 export async function showScreens(shown: Shown): Promise<number> {
-  const { args, context, installer, commands, open, hostState, attach, print, list, doctor, supportBundle } =
-    shown;
+  const { args, context, installer, commands, open, ...offers } = shown;
   const { product, signal, now, workingDirectory } = context;
   const [opening, { openScreens }] = await Promise.all([openingOf(shown), import('../screens')]);
   return openScreens({
@@ -174,16 +157,11 @@ export async function showScreens(shown: Shown): Promise<number> {
       return path;
     },
     offers: {
-      hostState,
-      attach,
-      doctor,
+      ...offers,
       titles: titlesOf(commands),
       commands: screensCommands(commands),
       // The flags of the command line apply to the other commands, too.
       open: (changes: OpenChanges) => open({ ...flagsFor(changes.command, args), ...changes }),
-      ...(supportBundle === undefined ? {} : { supportBundle }),
-      ...(print === undefined ? {} : { print }),
-      ...(list === undefined ? {} : { list }),
     },
   });
 }

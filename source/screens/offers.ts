@@ -45,7 +45,7 @@ export interface Offers {
   readonly titles: Titles;
   /** Opens an installer for another command, or for the same one with other settings. */
   open(changes: OpenChanges): Promise<Installer>;
-  hostState(): Promise<HostState>;
+  readonly hostState: () => Promise<HostState>;
   /** Shows the run in progress after the screens have closed; returns the exit code. */
   readonly attach?: () => Promise<number>;
   /** Runs a command that prints text after the screens have closed; returns the exit code. */
