@@ -6,7 +6,7 @@ import type { Nested } from '../../../engine/nested';
 import { DAY_MS, listed } from '../../../engine/format';
 import { isTrue, type Node, type Pod } from '../../../kubernetes/api';
 import { dnsHosts, hasRoom, readPlacement } from '../../../kubernetes/coredns';
-import { missingObjects, type Lost } from '../../../kubernetes/lost-objects';
+import { missingObjects } from '../../../kubernetes/lost-objects';
 import { isReady, MIGRATES, readyCondition } from '../../../kubernetes/master-node';
 import { neededImages } from '../../../registry/needed';
 import { imagesMissing } from '../../../registry/presence';
@@ -155,18 +155,13 @@ function restarts(
   });
 }
 
-interface ReadObjects {
-  /** The master that restores them. */
-  readonly first: string;
-  readonly lost: readonly Lost[];
-}
-
 /** The objects of kubeadm that a run would restore. Others may have been removed intentionally. */
-export const objects = examination<ReadObjects>({
+export const objects = examination({
   id: 'objects',
   title: 'kubeadm objects',
   read: async (host, { record: { settings, here, masters } }) => {
     const found = await readKubeadmObjects(host, settings, here);
+    // The first master restores them.
     return found && { first: (masters[0] ?? here).hostname, lost: missingObjects(found, settings) };
   },
   judge: ({ first, lost }) => {

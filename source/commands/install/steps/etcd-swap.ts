@@ -22,24 +22,14 @@ import { quorumOf, quorumText } from '../../../kubernetes/etcd-cluster';
 import { clusterPodRuns, swapJob, swapName, swapPath } from '../../../kubernetes/etcd-swap';
 import { keepalivedRuns } from '../../../kubernetes/keepalived';
 import { deleteJob } from '../../../kubernetes/master-job';
-import { giveTurn, type EtcdTurn } from '../../../kubernetes/master-secret';
+import { giveTurn } from '../../../kubernetes/master-secret';
 import { staticPodName } from '../../../kubernetes/names';
 import { toYaml, templateText } from '../../../kubernetes/yaml';
 import { create, manifestFile } from './manifest-step';
 import { awaitMembers, turnOf, type MemberAddition } from './member-addition';
-import { awaitSwap, jobState, type JobState, swapsEnd } from './swap-job';
+import { awaitSwap, jobState, swapsEnd } from './swap-job';
 
 const ANSWERS_TIMEOUT_MS = 10 * 60_000;
-
-interface Observed {
-  readonly view: EtcdView;
-  readonly turn?: EtcdTurn;
-  readonly files: readonly Change[];
-  readonly job: JobState;
-  readonly swapped: boolean;
-  /** Another master with a healthy apiserver. */
-  readonly answering?: Master;
-}
 
 /**
  * Replaces etcd's init pod on one master with the cluster pod, with a Job there, while all others are healthy.
@@ -63,7 +53,7 @@ export function etcdSwap(
   const image = settings.images[settings.facts.scriptImage];
   const job = swapJob(one, image, templateText('swap-etcd.sh'), vip);
   const runs = clusterPodRuns(apiAccess(asked), one);
-  return step<Observed>({
+  return step({
     id,
     title: title(all.length + silent, all.length - 1, one),
     probe: async host => {
@@ -75,14 +65,7 @@ export function etcdSwap(
         isMet(host, runs),
         firstAnswering(host, others),
       ]);
-      return {
-        view,
-        files,
-        job: state,
-        swapped,
-        ...(turn === undefined ? {} : { turn }),
-        ...(answering === undefined ? {} : { answering }),
-      };
+      return { view, files, job: state, swapped, turn, answering };
     },
     plan: observed => {
       const { view, turn, swapped, files } = observed;

@@ -40,28 +40,11 @@ import { storeEtcdManifest } from './store-masters';
 
 const HEALTHY_TIMEOUT_MS = 10 * 60_000;
 
-interface Observed {
-  /** What must change in its directories and its manifest. */
-  readonly files: readonly Change[];
-  readonly healthy: boolean;
-  /** Whether the kubelet runs; checked only if etcd is not healthy. */
-  readonly running: boolean;
-  /** Its data is gone, but it is still a member of the other masters' etcd. */
-  readonly lost: boolean;
-  /** What is wrong with its data if an installation has finished here, or with its timings. */
-  readonly fault: FailureReport | undefined;
-  /** The files that start the kubelet without a cluster. */
-  readonly alone: readonly Desired[];
-  readonly dropIn: boolean;
-  /** kubeadm has configured the kubelet, or it needs only flags: then it runs static pods by itself. */
-  readonly configured: boolean;
-}
-
 /** Runs etcd's first member as a static pod, before there is a cluster: until kubeadm configures the kubelet, a drop-in starts it without one. */
 export function etcd(settings: Settings, master: Master): Step {
   const condition = etcdHealthy('etcd is healthy', master.address);
   const awaitHealth: Change = until(condition, HEALTHY_TIMEOUT_MS);
-  return step<Observed>({
+  return step({
     id: 'etcd',
     title: 'Start etcd',
     probe: async host => {
@@ -74,6 +57,7 @@ export function etcd(settings: Settings, master: Master): Step {
         difference(host, desired),
         host.stat(KUBELET_ALONE),
         cgroupDriver(host),
+        // kubeadm has configured the kubelet, or it needs only flags: then it runs static pods by itself.
         settings.facts.earlyKubeadm || isConfigured(host),
         isMet(host, condition),
         memberFault(host, settings, master),
@@ -82,16 +66,17 @@ export function etcd(settings: Settings, master: Master): Step {
       return {
         files: [...(restarts ? await storeEtcdManifest(host, settings, master) : []), ...files],
         healthy,
+        // Checked only if etcd is not healthy.
         running: !healthy && (await kubeletRuns(host)),
         fault,
+        // Its data is gone, but it is still a member of the other masters' etcd.
         lost: !healthy && (await isLost(host, settings, master)),
         alone: kubeletAlone(settings, master, driver),
         dropIn: dropIn !== undefined,
         configured,
       };
     },
-    plan: observed => {
-      const { files, healthy, running, lost, fault, alone, dropIn, configured } = observed;
+    plan: ({ files, healthy, running, lost, fault, alone, dropIn, configured }) => {
       if (lost) throw new Failure(dataLost(master));
       if (fault !== undefined) throw new Failure(fault);
       const leftover = dropIn ? removeDropIn : [];

@@ -14,7 +14,6 @@ import {
   pathOf,
   withoutAppliedCopy,
   type KubeObject,
-  type ObservedObjects,
 } from '../../../kubernetes/objects';
 import { toYaml } from '../../../kubernetes/yaml';
 
@@ -33,17 +32,11 @@ interface ManifestStep {
   readonly diagnose?: (host: HostReader, failure: FailureReport) => Promise<FailureReport>;
 }
 
-interface Observed {
-  readonly file: readonly Change[];
-  readonly objects: ObservedObjects;
-  readonly ready: boolean;
-}
-
 /** A step that stores a manifest on the host, applies it if the cluster differs from it, and waits for the result. */
 export function manifestStep(definition: ManifestStep, master: Master): Step {
   const { id, title, ready, diagnose, keeping } = definition;
   const all = definition.objects.map(marked);
-  return step<Observed>({
+  return step({
     id,
     title,
     probe: async host => {

@@ -225,17 +225,9 @@ function repositoriesFile(text: string, url: string): readonly Desired[] {
 
 const localIndex = { apiVersion: 'v1', entries: {}, generated: GENERATED };
 
-interface Observed {
-  /** tiller's Service, undefined if it cannot be determined. */
-  readonly address: string | undefined;
-  readonly answers: boolean;
-  /** It accepted a client without a certificate. */
-  readonly open: boolean;
-}
-
 /** Verifies that tiller answers over TLS through its Service, and only to the certificate in the Helm home. */
 export function verifyTiller(master: Master): Step {
-  return step<Observed>({
+  return step({
     id: 'verify-tiller',
     title: 'Verify tiller',
     probe: async host => {
@@ -245,6 +237,7 @@ export function verifyTiller(master: Master): Step {
         isMet(host, handshake(address)),
         host.query(client(address, []), { timeoutMs: 15_000 }),
       ]);
+      // Open: it accepted a client without a certificate.
       return { address, answers, open: bare.code === 0 };
     },
     plan: ({ address, answers, open }): readonly Change[] => {

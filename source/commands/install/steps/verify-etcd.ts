@@ -1,7 +1,7 @@
 import { ETCD_HEALTHY, ETCD_PORTS, etcdRequest } from '../../../cluster/access';
 import { clusterIdOf } from '../../../cluster/etcd-data';
 import { areVoters, refuseUnknownMembers, withAlarm } from '../../../cluster/etcd-health';
-import { etcdView, isAgreed, type EtcdView } from '../../../cluster/etcd-view';
+import { etcdView, isAgreed } from '../../../cluster/etcd-view';
 import { unmet } from '../../../engine/condition';
 import { answered, until, type Change, type Condition, type Probe, write } from '../../../engine/change';
 import { Failure, type FailureReport } from '../../../engine/failure';
@@ -12,16 +12,6 @@ import { ETCD_CLUSTER_ID } from '../../../hosts/paths';
 import { namesOf, type Master } from '../../../inputs/master';
 import type { Settings } from '../../../inputs/settings';
 import { allMasters } from '../../../kubernetes/api-endpoint';
-
-interface Observed {
-  readonly view: EtcdView;
-  /** Whether all masters accept clients with a certificate. */
-  readonly served: boolean;
-  /** Addresses that answered a client without a certificate: "10.0.0.1:2379". */
-  readonly open: readonly string[];
-  /** etcd's cluster ID, if it is not recorded here yet. */
-  readonly unrecorded: string | undefined;
-}
 
 /**
  * Verifies that all masters are healthy voters, and answer at their addresses only to clients with a certificate. Lost masters (`away`)
@@ -35,7 +25,7 @@ export function verifyEtcd(
 ): Step {
   const all = allMasters(settings, master);
   const conditions = all.map(one => clientsServed(one));
-  return step<Observed>({
+  return step({
     id: 'verify-etcd',
     title: 'Verify etcd',
     probe: async host => {
@@ -72,6 +62,7 @@ function clientsServed({ hostname, address }: Master): Probe {
   return answered(title, etcdRequest(address, '/health', { port: 'clients' }), ETCD_HEALTHY);
 }
 
+/** Addresses that answered a client without a certificate: "10.0.0.1:2379". */
 async function openPorts(host: HostReader, { address }: Master): Promise<readonly string[]> {
   const ports = Object.keys(ETCD_PORTS) as (keyof typeof ETCD_PORTS)[];
   const answers = await Promise.all(
