@@ -1,6 +1,5 @@
 import { constants } from 'node:os';
-import type { CertificateSpec, Change, Content } from '../engine/change';
-import type { ChangeContext, PerformableChange } from '../engine/change';
+import type { CertificateSpec, Change, Content, ChangeContext, PerformableChange } from '../engine/change';
 import { reasonIn, sentenceOf } from '../engine/answer';
 import { Failure, fileReason } from '../engine/failure';
 import type { Command, CommandResult, Host } from '../engine/host';

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import type { MasterStatus, MemberStatus, Question } from '../engine/event';
 import type { FailureReport } from '../engine/failure';
 import { holderOf } from '../engine/lock';
-import { type RunState, type StepStatus, memberState } from '../engine/view/run-types';
+import { type RunState, type StepStatus, memberState, type Wait } from '../engine/view/run-types';
 import { stageStatus, stepTitle, waits } from '../engine/view/stage';
 import { failureLines } from '../renderers/texts';
 import { lastRun, recordedRun, type RecordedRun, peek } from './last-run';
@@ -29,12 +29,7 @@ export interface Status {
     readonly log: string;
     readonly outcome?: 'succeeded' | 'failed' | 'interrupted';
     readonly stages: readonly ShownStage[];
-    readonly awaited: readonly {
-      readonly title: string;
-      readonly since: string;
-      readonly timeoutMs: number;
-      readonly lastError?: string;
-    }[];
+    readonly awaited: readonly (Omit<Wait, 'since'> & { readonly since: string })[];
     readonly members: readonly MemberStatus[];
     readonly masters: readonly MasterStatus[];
     readonly failure?: FailureReport;

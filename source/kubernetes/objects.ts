@@ -4,7 +4,7 @@ import { list as listOf, object as objectOf } from '../engine/json';
 import type { Master } from '../inputs/master';
 import { tenthAddress } from '../inputs/ipv4';
 import type { Settings } from '../inputs/settings';
-import { askApi, type ApiAccess } from './api';
+import { askApi, type ApiAccess, type Metadata } from './api';
 import { apiEndpoint } from './api-endpoint';
 import { CLUSTER_INFO } from './kubeconfig';
 import { toYaml } from './yaml';
@@ -13,12 +13,7 @@ import { toYaml } from './yaml';
 export interface KubeObject {
   readonly apiVersion: string;
   readonly kind: string;
-  readonly metadata: {
-    readonly name: string;
-    readonly namespace?: string;
-    readonly labels?: Readonly<Record<string, string>>;
-    readonly annotations?: Readonly<Record<string, string>>;
-  };
+  readonly metadata: Pick<Metadata, 'name' | 'namespace' | 'labels' | 'annotations'>;
   readonly [field: string]: unknown;
 }
 

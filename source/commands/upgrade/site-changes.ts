@@ -18,7 +18,7 @@ import { fromYaml } from '../../kubernetes/yaml';
 import { ownKubectl } from '../install/steps/join-other';
 import { apiAccess } from '../../cluster/access';
 import { askApi, items, LONG_LIST, type Metadata } from '../../kubernetes/api';
-import { apiHost } from './steps/backup';
+import { apiHost, readKept } from './steps/backup';
 import { tagOf, withoutTag } from '../../inputs/images';
 import { imageOf, type Deployment } from '../../kubernetes/coredns';
 import { isKubeadms } from '../../kubernetes/corefile';
@@ -26,7 +26,6 @@ import { COREDNS } from '../../kubernetes/kubeadm-config';
 import { readCorefile } from '../install/steps/dns';
 import { stopsKubeadm } from './steps/dns';
 import { configuredFlags } from './configured-flags';
-import { readKept } from './steps/backup';
 
 /** What kubeadm writes by itself, of 1.10 to 1.26 (cmd/kubeadm/app/phases/controlplane/manifests.go). */
 const OF_KUBEADM = new Set(

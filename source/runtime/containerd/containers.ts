@@ -1,7 +1,7 @@
 import type { Command, HostReader } from '../../engine/host';
 import { list, object, parseObject, text } from '../../engine/json';
 import { isFault, parseImage } from '../../inputs/images';
-import type { Runtime } from '../runtime';
+import type { Runtime, PodContainer } from '../runtime';
 
 const SOCKET = '/run/containerd/containerd.sock';
 export const ENDPOINT = `unix://${SOCKET}`;
@@ -24,12 +24,7 @@ export function referenceOf(image: string): string {
   return isFault(parsed) ? image : `${parsed.registry}/${parsed.path}:${parsed.tag}`;
 }
 
-interface Listed {
-  readonly id: string;
-  readonly name: string;
-  readonly pod: string;
-  readonly namespace: string;
-  readonly attempt: string;
+interface Listed extends PodContainer {
   readonly runs: boolean;
 }
 

@@ -1,5 +1,4 @@
-import type { Purpose } from '../../../engine/check';
-import type { Check } from '../../../engine/check';
+import type { Purpose, Check } from '../../../engine/check';
 import type { HostReader } from '../../../engine/host';
 import { BUNDLE_REGISTRY } from '../../../hosts/paths';
 import { runtime } from '../../../runtime';

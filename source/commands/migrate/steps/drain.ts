@@ -1,5 +1,5 @@
 import { requiringApi } from '../../../cluster/required-answers';
-import { run, until, type Change } from '../../../engine/change';
+import { run, until, type Change, type Probe } from '../../../engine/change';
 import { step, type Step } from '../../../engine/step';
 import { KUBECTL_TIMEOUT_MS, listCondition, WHILE_UNANSWERED, type Pod } from '../../../kubernetes/api';
 import { askNode, MIGRATES } from '../../../kubernetes/master-node';
@@ -39,7 +39,7 @@ export function drain({ hostname, access, settings }: Migration): Step {
     ],
   });
 
-  function left(): ReturnType<typeof listCondition> {
+  function left(): Probe {
     const query = { fieldSelector: `spec.nodeName=${hostname}` };
     return listCondition(`the pods have left ${hostname}`, access, { path: '/api/v1/pods', query }, pods => {
       const names = (pods as readonly Pod[]).filter(leaves).map(({ metadata }) => metadata.name);
