@@ -5,7 +5,6 @@ import { etcdView, isVoter } from '../../../cluster/etcd-view';
 import { vipHolder } from '../../../cluster/membership';
 import { storedText, readStored, type StoredMaster } from '../../../cluster/stored';
 import { type Change, until, write } from '../../../engine/change';
-import { sha256 } from '../../../engine/digest';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
 import { escapeRegExp } from '../../../engine/format';
@@ -21,7 +20,7 @@ import { SYSTEM_PODS } from '../../../kubernetes/names';
 import { handVipOver } from './hand-vip-over';
 import { podShows } from './master-condition';
 import { mastersCurrent } from './masters-daemon';
-import { giveFiles } from './store-masters';
+import { giveText } from './store-masters';
 
 /** In kubeadm's ConfigMap: the list of etcd's members. */
 const ENDPOINTS = /^(\s+endpoints:\n)((\s+- )https:\/\/[\d.]+:2379\n)+/m;
@@ -184,19 +183,13 @@ function move(
     ...(stored !== undefined && holds
       ? handVipOver({ settings, here, masters: allMasters(settings, here) }, master)
       : []),
-    ...(stored === undefined ? [] : store(here, master, stored)),
+    ...(stored === undefined
+      ? []
+      : giveText(here, master, stored, APISERVER_MANIFEST, withLocalEtcd(storedManifest(stored)))),
     ...waits.flatMap((condition): readonly Change[] =>
       condition === undefined ? [] : [until(condition, STARTED_MS)],
     ),
   ];
-}
-
-function store(here: Master, master: Master, stored: StoredMaster): readonly Change[] {
-  const text = withLocalEtcd(storedManifest(stored));
-  const list = stored.files.map(file =>
-    file.path === APISERVER_MANIFEST ? { ...file, sum: sha256(text) } : file,
-  );
-  return giveFiles(here, master, { files: [], texts: { [APISERVER_KEY]: text }, list });
 }
 
 function writeHere(here: Master, content: string): readonly Change[] {

@@ -24,7 +24,7 @@ import { namesOf, type Master } from '../../../inputs/master';
 import type { Settings } from '../../../inputs/settings';
 import { allMasters } from '../../../kubernetes/api-endpoint';
 import { withEtcdSettings } from '../../../kubernetes/etcd-manifests';
-import { type FileSet, ownCopy } from '../../../kubernetes/master-files';
+import { keyOf, type FileSet, ownCopy } from '../../../kubernetes/master-files';
 import { askNode, hasFiles, nodeShows } from '../../../kubernetes/master-node';
 import { masterSecret } from '../../../kubernetes/master-secret';
 import { KUBE_SYSTEM } from '../../../kubernetes/names';
@@ -150,6 +150,12 @@ export function awaitTaken(master: Master, digest: string, first: Master): Chang
 /** Stores a change to a master's files, and waits until that master has applied it. */
 export function giveFiles(here: Master, master: Master, change: StoredChange): readonly Change[] {
   return [storeChange(here, master, change), awaitTaken(master, listOf(change.list).digest, here)];
+}
+
+/** Replaces the text of one stored file, and waits until its master has it. */
+export function giveText(here: Master, master: Master, stored: StoredMaster, path: string, text: string) {
+  const list = withSums(stored.files, new Map([[path, sha256(text)]]));
+  return giveFiles(here, master, { files: [], texts: { [keyOf(path)]: text }, list });
 }
 
 function takenTitle({ hostname }: Master): string {

@@ -11,7 +11,7 @@ import type { Master } from '../../../inputs/master';
 import { withCa } from '../../../kubernetes/keepalived';
 import { keyOf } from '../../../kubernetes/master-files';
 import { evidenceOn, podShows } from '../../install/steps/master-condition';
-import { giveFiles } from '../../install/steps/store-masters';
+import { giveText } from '../../install/steps/store-masters';
 import { POD_TIMEOUT_MS } from '../../renew/steps/control-plane';
 import type { Rotation } from '../rotation';
 
@@ -41,11 +41,7 @@ export function rotateKeepalived(rotation: Rotation, master: Master): Step {
       if (done) return [];
       if (text === next) return [until(runs, POD_TIMEOUT_MS)];
       if (stored === undefined) return [write(KEEPALIVED_MANIFEST, next, 0o600), until(runs, POD_TIMEOUT_MS)];
-      const list = stored.files.map(file =>
-        file.path === KEEPALIVED_MANIFEST ? { ...file, sum: sha256(next) } : file,
-      );
-      const change = { files: [], texts: { [keyOf(KEEPALIVED_MANIFEST)]: next }, list };
-      return [...giveFiles(here, master, change), until(runs, POD_TIMEOUT_MS)];
+      return [...giveText(here, master, stored, KEEPALIVED_MANIFEST, next), until(runs, POD_TIMEOUT_MS)];
     },
     diagnose: (host, failure) => evidenceOn(host, failure, here, hostname),
   });
