@@ -94,12 +94,10 @@ export async function withEvidence(
   const logCause = containers.map(one => one.logCause).find(one => one !== undefined);
   if (EXPLAINED.includes(failure.code))
     return { ...failure, seen: seen.map(line => shortened(line, LONGEST)) };
-  const { message = failure.message, hint = failure.hint } =
-    logCause === undefined ? (explain(seen) ?? {}) : { message: sentence(logCause), hint: logCause.hint };
+  const cause = logCause === undefined ? explain(seen) : { message: sentence(logCause), hint: logCause.hint };
   return {
     ...failure,
-    message,
-    ...(hint === undefined ? {} : { hint }),
+    ...cause,
     ...(seen.length === 0 ? {} : { seen: seen.map(line => shortened(line, LONGEST)) }),
   };
 }

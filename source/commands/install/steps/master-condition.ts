@@ -130,13 +130,7 @@ export async function masterEvidence(
 ): Promise<FailureReport> {
   const log = await podLines(host, node.metadata.name);
   const lines = [...(failure.seen ?? []), ...reported(node), ...log];
-  const { message = failure.message, hint = failure.hint } = explain(lines) ?? {};
-  return {
-    ...failure,
-    message,
-    ...(hint === undefined ? {} : { hint }),
-    ...(lines.length === 0 ? {} : { seen: lines }),
-  };
+  return { ...failure, ...explain(lines), ...(lines.length === 0 ? {} : { seen: lines }) };
 }
 
 /** The same by the name of its node. */
