@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { difference } from '../../../changes/desired';
+import { difference, type Desired } from '../../../changes/desired';
 import { runningVersions, versionRefusal } from '../../../cluster/control-plane-version';
 import { type Template, write } from '../../../engine/change';
 import { Failure, type FailureReport } from '../../../engine/failure';
@@ -9,11 +9,14 @@ import { step, type Step } from '../../../engine/step';
 import { isFinished, readText } from '../../../hosts/ask';
 import {
   BOOTSTRAP_TOKEN,
+  KEEPALIVED_PASSWORD,
   KEPT_KUBEADM_CONFIG,
   KUBEADM_CONFIG,
   APISERVER_MANIFEST,
   AUDIT_POLICY,
   ENCRYPTION_CONFIG,
+  TILLER_CA,
+  TILLER_SERVER,
 } from '../../../hosts/paths';
 import type { Master } from '../../../inputs/master';
 import type { Settings } from '../../../inputs/settings';
@@ -22,7 +25,8 @@ import { kubeadmConfig, TOKEN_PLACE } from '../../../kubernetes/kubeadm-config';
 import { templateText, toYaml } from '../../../kubernetes/yaml';
 import { runtime } from '../../../runtime';
 import { otherSettings, type OtherSetting } from './created-with';
-import { takenOver } from './take-over';
+import { fromKeptCopies } from './tiller';
+import { passwordInUse } from './vip';
 
 /** Writes kubeadm's configuration to a file that only root can read, because it contains the token. */
 export function kubeadmConfigFile(settings: Settings, master: Master): Step {
@@ -55,6 +59,19 @@ export function kubeadmConfigFile(settings: Settings, master: Master): Step {
       return changes;
     },
   });
+}
+
+/**
+ * The secrets that only the first master has in their original places, for a host that has become it. New ones would lock out
+ * every Helm client, and separate the masters' keepalived. Empty once kubeadm's configuration exists: an operator may then replace them.
+ */
+async function takenOver(host: HostReader): Promise<readonly Desired[]> {
+  if ((await host.stat(KUBEADM_CONFIG)) !== undefined) return [];
+  const [ca, password] = await Promise.all([host.stat(TILLER_CA.certPath), passwordInUse(host)]);
+  return [
+    ...(ca === undefined ? await fromKeptCopies(host, [TILLER_SERVER, TILLER_CA]) : []),
+    ...(password === undefined ? [] : [write(KEEPALIVED_PASSWORD, new Secret(password), 0o600)]),
+  ];
 }
 
 /** EL7's docker uses systemd's driver; the runtime's own value counts as soon as it runs. */
