@@ -144,16 +144,12 @@ function certificateOf(
 /** keepalived's manifest contains a hash of its configuration, so a change that keepalived cannot reload restarts the pod. */
 function withHash(stored: StoredMaster, texts: ReadonlyMap<string, string>): ReadonlyMap<string, string> {
   const configuration = texts.get(KEEPALIVED_CONFIGURATION);
-  const manifest = texts.get(KEEPALIVED_MANIFEST) ?? textOf(stored, KEEPALIVED_MANIFEST);
+  const manifest = texts.get(KEEPALIVED_MANIFEST) ?? storedText(stored, keyOf(KEEPALIVED_MANIFEST));
   if (configuration === undefined || manifest === '') return texts;
-  const scripts = KEEPALIVED_SCRIPTS.map(path => textOf(stored, path));
+  const scripts = KEEPALIVED_SCRIPTS.map(path => storedText(stored, keyOf(path)));
   const hash = configurationHash(configuration, scripts);
   const line = new RegExp(`^(\\s*${KEEPALIVED_HASH}: ).*$`, 'm');
   return new Map([...texts, [KEEPALIVED_MANIFEST, manifest.replace(line, `$1${hash}`)]]);
-}
-
-function textOf({ values }: StoredMaster, path: string): string {
-  return storedText({ values }, keyOf(path));
 }
 
 /** Files of a master with new contents. All other files stay unchanged. */

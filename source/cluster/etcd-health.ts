@@ -24,18 +24,14 @@ export function areVoters(masters: readonly Master[]): readonly Probe[] {
 
 /** Waits until all these masters are healthy voters at the same time: before a change during which one more failure would cost the quorum, and after it. */
 export function awaitVoters(masters: readonly Master[]): Change {
-  const names = namesOf(masters);
-  const title = `etcd on ${names} is healthy, can vote and has a leader`;
-  return awaitAll(title, areVoters(masters));
+  const title = `etcd on ${namesOf(masters)} is healthy, can vote and has a leader`;
+  return until({ kind: 'all', title, of: areVoters(masters) }, HEALTHY_TIMEOUT_MS);
 }
 
 /** The same while an alarm is raised, which makes all members unhealthy: waits until each can vote and has a leader. */
 export function awaitVotersBehindAlarm(masters: readonly Master[]): Change {
-  return awaitAll(`etcd on ${namesOf(masters)} can vote and has a leader`, masters.map(etcdVotes));
-}
-
-function awaitAll(title: string, of: readonly Probe[]): Change {
-  return until({ kind: 'all', title, of }, HEALTHY_TIMEOUT_MS);
+  const title = `etcd on ${namesOf(masters)} can vote and has a leader`;
+  return until({ kind: 'all', title, of: masters.map(etcdVotes) }, HEALTHY_TIMEOUT_MS);
 }
 
 /** Reports an alarm if there is one, otherwise the log of etcd's container. */

@@ -4,7 +4,7 @@ import { listed } from '../engine/format';
 import { ETCD_CLUSTER_MANIFEST, ETCD_INIT_MANIFEST } from '../hosts/paths';
 import type { Master } from '../inputs/master';
 import { type EtcdAlarm, memberOf, parseMembers, type EtcdMember, kindsOf } from '../kubernetes/etcd-cluster';
-import { etcdRequest, type EtcdAccess } from './access';
+import { etcdRequest, OUR_ETCD } from './access';
 import { askMembers, type MemberAnswer } from './etcd-answers';
 
 /** The state of etcd at one moment: its members, and the health of each master's etcd. */
@@ -35,11 +35,10 @@ export async function etcdView(host: HostReader, all: readonly Master[]): Promis
 export async function listMembers(
   host: HostReader,
   all: readonly Master[],
-  access?: EtcdAccess,
+  access = OUR_ETCD,
 ): Promise<readonly EtcdMember[] | undefined> {
   for (const { address } of all) {
-    const over = access === undefined ? {} : { access };
-    const answer = await host.request(etcdRequest(address, '/members', { port: 'peers', ...over }));
+    const answer = await host.request(etcdRequest(address, '/members', { port: 'peers', access }));
     const members = 'status' in answer && answer.status === 200 ? parseMembers(answer.body) : undefined;
     if (members !== undefined) return members;
   }

@@ -10,7 +10,7 @@ import type { Loaded } from '../../inputs/load';
 import type { Master } from '../../inputs/master';
 import type { Arguments } from '../../installer';
 import type { Node } from '../../kubernetes/api';
-import { kubeletVersionOf, askNodes, internalAddress } from '../../kubernetes/master-node';
+import { kubeletVersionOf, askNodes, internalAddress, ofMasters } from '../../kubernetes/master-node';
 import { versionsOnOffer } from '../../versions/on-offer';
 import { targetFault, targetFor } from '../../versions/skew';
 import type { VersionFacts } from '../../versions/facts';
@@ -91,8 +91,7 @@ export function startedWith(
   { masters, settings }: ClusterRecord,
   nodes: readonly Node[],
 ): VersionFacts | undefined {
-  const [oldest] = nodes
-    .filter(({ metadata }) => masters.some(({ hostname }) => hostname === metadata.name))
+  const [oldest] = ofMasters(nodes, masters)
     .map(kubeletVersionOf)
     .filter(version => version !== '' && compareVersions(version, settings.kubeVersion) < 0)
     .sort(compareVersions);

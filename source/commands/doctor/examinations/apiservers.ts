@@ -39,7 +39,7 @@ export const apiservers = examination<Read>({
     const here = record.here.hostname;
     const reason = await silence;
     if (reason !== undefined) {
-      const report = { code: SILENT, message: '', hint: lookText('kube-apiserver'), seen: [reason] };
+      const report = { code: SILENT, message: '', hint: lookText(), seen: [reason] };
       return { here, masters: [], silent: await withEvidence(host, report, ['kube-apiserver']) };
     }
     const events = await masters(record.settings, record.here).observe(host);
@@ -67,17 +67,13 @@ export const apiservers = examination<Read>({
         );
       }
       const what = apiserver === 'absent' ? 'does not answer' : 'is not healthy';
-      return problem(
-        'apiserver-down',
-        `The API server on ${name} ${what}.`,
-        `On ${name}: ${lookText('kube-apiserver')}`,
-      );
+      return problem('apiserver-down', `The API server on ${name} ${what}.`, `On ${name}: ${lookText()}`);
     });
   },
 });
 
-function lookText(pod: string): string {
-  return `Check the kubelet (\`systemctl status kubelet\`) and the container (\`${runtime.advice.all(pod)}\`, \`${runtime.advice.logs}\`).`;
+function lookText(): string {
+  return `Check the kubelet (\`systemctl status kubelet\`) and the container (\`${runtime.advice.all('kube-apiserver')}\`, \`${runtime.advice.logs}\`).`;
 }
 
 /** keepalived logs little else than changes of its state. */

@@ -24,11 +24,8 @@ export function clusterStatus(settings: Settings, master: Master, left: readonly
     title: `${left.length === 0 ? 'Add the masters to' : 'Update the masters in'} kubeadm's ClusterStatus`,
     probe: async host => {
       const [status, joined] = await Promise.all([readStatus(host, master), joinedOf(host, master, all)]);
-      return {
-        // undefined if the ConfigMap, or this part of it, does not exist.
-        status,
-        joined,
-      };
+      // The status is undefined if the ConfigMap, or this part of it, does not exist.
+      return { status, joined };
     },
     plan: ({ status, joined }) => {
       const listed = status?.apiEndpoints ?? {};

@@ -1,6 +1,6 @@
 import { etcdctlCommand, ETCDCTL_LONG } from '../../../cluster/access';
 import { parseVerdict, type Verdict } from '../../../cluster/etcdctl';
-import { type Change, directory, write } from '../../../engine/change';
+import { run, type Change, directory, write } from '../../../engine/change';
 import { Failure } from '../../../engine/failure';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
@@ -121,19 +121,16 @@ export function saveSnapshot(master: Master, name: string, old: readonly string[
   const marker = startMark(name);
   // An interrupted one from the same second has the same name.
   const others = old.filter(file => !file.startsWith(`${SNAPSHOTS}/${name}.`) && file !== marker.path);
-  const run = (title: string, ...args: readonly string[]): Extract<Change, { kind: 'run' }> => ({
-    kind: 'run',
-    title,
-    command: etcdctlCommand(master, 'snapshot', ...args),
-    timeoutMs: ETCDCTL_LONG.timeoutMs,
-    undo: [{ kind: 'stays', what: `snapshots of etcd (${SNAPSHOTS})` }],
-  });
+  const snapshot = (title: string, ...args: readonly string[]) =>
+    run(title, etcdctlCommand(master, 'snapshot', ...args), ETCDCTL_LONG.timeoutMs, {
+      undo: [{ kind: 'stays', what: `snapshots of etcd (${SNAPSHOTS})` }],
+    });
   return [
     directory(SNAPSHOTS, 0o700),
     write(marker.path, marker.text, 0o600),
-    run(`Save a snapshot of etcd to ${path}`, 'save', ETCDCTL_LONG.flag, path),
+    snapshot(`Save a snapshot of etcd to ${path}`, 'save', ETCDCTL_LONG.flag, path),
     {
-      ...run('Verify the snapshot', 'status', path, '--write-out=json'),
+      ...snapshot('Verify the snapshot', 'status', path, '--write-out=json'),
       keepOutput: { path: `${SNAPSHOTS}/${name}.json`, mode: 0o600 },
     },
     ...removals([marker.path, ...others]),

@@ -26,9 +26,7 @@ export function verifyCluster(settings: Settings, master: Master): Step {
   return step({
     id: 'verify-cluster',
     title: 'Verify the cluster',
-    probe: async host => {
-      return unmet(host, conditionsOf(settings, master, await deployed(host, settings, master)));
-    },
+    probe: async host => unmet(host, conditionsOf(settings, master, await deployed(host, settings, master))),
     plan: lacking => lacking.map(condition => until(condition, READY_TIMEOUT_MS)),
     diagnose: async (host, failure) =>
       (await silentEndpoint(host, settings, master, failure)) ??

@@ -83,9 +83,7 @@ async function textsOf(host: HostReader, renewal: Renewal, kept: KeptMaster): Pr
   });
   return [
     ...(await Promise.all(texts)),
-    ...kept.manifests.map(({ source, kept: text }): Desired => {
-      return write(source, restartedBy(renewal, mark, text), 0o600);
-    }),
+    ...kept.manifests.map(({ source, kept: text }) => write(source, restartedBy(renewal, mark, text), 0o600)),
   ];
 }
 

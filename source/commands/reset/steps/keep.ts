@@ -75,12 +75,10 @@ export function keepFiles({ path }: Keeping): Step {
           return there !== undefined && kept === undefined ? [[source, name] as const] : [];
         }),
       );
-      return {
-        // Existing files that are not kept yet, by their name in the directory.
-        due: found.flat(),
-      };
+      // Existing files that are not kept yet, by their name in the directory.
+      return found.flat();
     },
-    plan: ({ due }) => due.flatMap(([source, name]) => copyWhole(source, `${path}/${name}`)),
+    plan: due => due.flatMap(([source, name]) => copyWhole(source, `${path}/${name}`)),
   });
 }
 
