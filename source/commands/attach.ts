@@ -9,7 +9,7 @@ import type { HostReader } from '../engine/host';
 import { LocalHost } from '../hosts/local';
 import { RUN_DIRECTORY, STATE } from '../hosts/paths';
 import type { Arguments } from '../installer';
-import { fullnessText, isNearlyFull } from '../kubernetes/etcd-cluster';
+import { nearlyFullText } from '../kubernetes/etcd-cluster';
 import { nearlyFullFix } from '../cluster/access';
 import { ownCommand } from '../package-root';
 import { jsonListener, plainListener } from '../renderers/plain';
@@ -125,13 +125,12 @@ export async function etcdNow(host: HostReader): Promise<EtcdNow | undefined> {
   const order = [here, ...masters.filter(one => one !== here)];
   const view = await etcdView(host, order);
   const { message, hint = '' } = alarmReport(view, order);
-  const full = [...view.answers].filter(([, answer]) => isNearlyFull(answer));
-  const nearly = full.map(([name, answer]) => `${name}: ${fullnessText(answer)}`).join('; ');
+  const nearly = nearlyFullText(view.answers);
   return {
     members: masters.map(master => memberStatusOf(view, order, master)),
     notes: [
       ...(view.alarms.length === 0 ? [] : [message, hint]),
-      ...(view.alarms.length > 0 || full.length === 0
+      ...(view.alarms.length > 0 || nearly === ''
         ? []
         : [`etcd's quota is almost used up: ${nearly}.`, nearlyFullFix(here)]),
     ],

@@ -213,10 +213,12 @@ export async function mastersOf(
   return [master, ...masters.filter(one => one !== master)];
 }
 
-/** The disadvantage of an even number of masters, for a note and a warning; undefined for an odd number. */
-export function quorumNote(count: number): string | undefined {
-  if (count % 2 === 1 || count < 2) return undefined;
+/** The disadvantage of an even number of masters, for a note and a warning; none for an odd number. */
+export function quorumNotes(count: number): readonly string[] {
+  if (count % 2 === 1 || count < 2) return [];
   const lost = count / 2 - 1;
   const fewer = count === 2 ? 'a single master' : `${count - 1} masters`;
-  return `${count} masters: quorum ${count / 2 + 1}, may lose ${lost}, no more than ${fewer}; ${count + 1} would survive the loss of ${lost + 1}.`;
+  return [
+    `${count} masters: quorum ${count / 2 + 1}, may lose ${lost}, no more than ${fewer}; ${count + 1} would survive the loss of ${lost + 1}.`,
+  ];
 }

@@ -192,6 +192,12 @@ export function fullnessText({ databaseBytes, quotaBytes, usedBytes }: Fullness)
   return `its database has ${sizeText(databaseBytes)}${quota}${used}`;
 }
 
+/** "master1: 1.9 GiB …; master2: …" for the members that are nearly full; empty if none is. */
+export function nearlyFullText(members: ReadonlyMap<string, Fullness>): string {
+  const full = [...members].filter(([, one]) => isNearlyFull(one));
+  return full.map(([name, one]) => `${name}: ${fullnessText(one)}`).join('; ');
+}
+
 /** "1.9 GiB" */
 export function sizeText(bytes: number): string {
   const units = ['bytes', 'KiB', 'MiB', 'GiB', 'TiB'];

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { quorumNote } from '../../source/inputs/masters';
+import { quorumNotes } from '../../source/inputs/masters';
 
 describe('the quorum note for an even number of masters', () => {
   it.each([
@@ -7,10 +7,10 @@ describe('the quorum note for an even number of masters', () => {
     [4, '4 masters: quorum 3, may lose 1, no more than 3 masters; 5 would survive the loss of 2.'],
     [6, '6 masters: quorum 4, may lose 2, no more than 5 masters; 7 would survive the loss of 3.'],
   ])('is given for %d masters', (count, note) => {
-    expect(quorumNote(count)).toBe(note);
+    expect(quorumNotes(count)).toEqual([note]);
   });
 
   it.each([1, 3, 5, 7])('is not given for %d masters', count => {
-    expect(quorumNote(count)).toBeUndefined();
+    expect(quorumNotes(count)).toEqual([]);
   });
 });

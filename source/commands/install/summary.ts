@@ -19,7 +19,7 @@ import {
   SNAPSHOTS,
 } from '../../hosts/paths';
 import { type Master, namesOf } from '../../inputs/master';
-import { quorumNote } from '../../inputs/masters';
+import { quorumNotes } from '../../inputs/masters';
 import type { Settings, Vip } from '../../inputs/settings';
 import { isTrue, type Node } from '../../kubernetes/api';
 import { dnsHosts } from '../../kubernetes/coredns';
@@ -134,7 +134,7 @@ export function planNotes(settings: Settings): readonly string[] {
   return [
     ...(vip === undefined ? [] : carrierNotes(settings, vip)),
     ...(others.length === 0 ? [] : [awaitedNote(settings)]),
-    ...evenNote(settings),
+    ...quorumNotes(settings.others.length + 1),
     ...(others.length === 1 ? [RESTARTED_OF_TWO] : []),
     ...tillerNotes(settings),
   ];
@@ -158,7 +158,7 @@ function mastersNotes(settings: Settings, master: Master): readonly string[] {
   const quorum = quorumOf(voters);
   return [
     `Masters: ${masters.map(({ hostname }) => hostname).join(', ')}. etcd has ${voters} voters: quorum ${quorum}, may lose ${voters - quorum}.`,
-    ...evenNote(settings),
+    ...quorumNotes(settings.others.length + 1),
     `Workers join with the same command as the masters; it is in ${JOIN_WORKER}.`,
     `The snapshots of etcd that were taken before members were added are in ${SNAPSHOTS} on ${master.hostname}; take your own regularly.`,
   ];
@@ -185,11 +185,6 @@ function awaitedNote({ others, ssh }: Settings): string {
   const subject = `${namesOf(others)} ${others.length === 1 ? 'is' : 'are'}`;
   if (ssh !== undefined) return `${subject} prepared and joined over ssh as ${ssh.user}.`;
   return `${subject} expected to join: prepare them with \`kube-el7-install prepare\`, and wait until the control plane on this host runs. Then, on each of them, run the command that \`kube-el7-install join-command\` prints here. They then become masters automatically.`;
-}
-
-function evenNote({ others }: Settings): readonly string[] {
-  const note = quorumNote(others.length + 1);
-  return note === undefined ? [] : [note];
 }
 
 /** tiller is optional from the Kubernetes version on that was current when Helm 3 was released. */

@@ -3,7 +3,7 @@ import { alarmReport, type EtcdView } from '../../cluster/etcd-view';
 import type { ClusterRecord } from '../../cluster/record';
 import type { FailureReport } from '../../engine/failure';
 import { namesOf, type Master } from '../../inputs/master';
-import { quorumNote } from '../../inputs/masters';
+import { quorumNotes } from '../../inputs/masters';
 import { memberOf, quorumOf } from '../../kubernetes/etcd-cluster';
 import { contested, unlisted } from '../readd/diagnosis/verdict';
 import type { Examined } from '../readd/diagnosis/verdict-parts';
@@ -75,7 +75,10 @@ export function additionOf(
     due: due.map(master => ({ master, recorded: master })),
   };
   const count = after.masters.length;
-  return { readd, notes: [toleranceText(examined, { voters: count, healthy: count }), ...evenNote(count)] };
+  return {
+    readd,
+    notes: [toleranceText(examined, { voters: count, healthy: count }), ...quorumNotes(count)],
+  };
 }
 
 /** Why no master is added or removed, whichever it is. */
@@ -149,7 +152,7 @@ export function removalOf(
     record,
     order: { masters, voters: before },
     alive: masters.filter(one => isHealthy(one) && !lacksKubelet(one, examined)),
-    notes: [toleranceText(examined, { voters, healthy }), ...evenNote(voters)],
+    notes: [toleranceText(examined, { voters, healthy }), ...quorumNotes(voters)],
   };
 }
 
@@ -223,11 +226,6 @@ function toleranceText(before: Voters, after: Voters): string {
     return `${healthy} of ${voters} voters are healthy, the quorum is ${quorum}, and ${Math.max(0, healthy - quorum)} may fail`;
   };
   return `etcd now: ${text(before)}. Afterwards: ${text(after)}.`;
-}
-
-function evenNote(count: number): readonly string[] {
-  const note = quorumNote(count);
-  return note === undefined ? [] : [note];
 }
 
 function nameList(masters: readonly Master[]): string {

@@ -18,7 +18,7 @@ import {
   refusing,
 } from '../../engine/check';
 import { type FailureReport } from '../../engine/failure';
-import { quorumNote } from '../../inputs/masters';
+import { quorumNotes } from '../../inputs/masters';
 import { findKeeping, RESET } from './kept';
 
 /** What the operator has confirmed with flags. */
@@ -102,13 +102,11 @@ function findings(membership: Membership, flags: ResetFlags): Findings {
       return unknownOthers(membership, flags);
     case 'alarm':
       return refusing(alarmReport(membership, [own, ...others]));
-    case 'leaves': {
-      const note = quorumNote(found.figures.votersAfter);
+    case 'leaves':
       return [
         ok(`etcd keeps its quorum without this master: ${figuresText(found.figures)}`),
-        note === undefined ? [] : warning(note, putBack(membership)),
+        quorumNotes(found.figures.votersAfter).map(note => warning(note, putBack(membership))),
       ];
-    }
     case 'costs-quorum':
       return fatal(...quorumLoss(membership, found.figures));
   }

@@ -4,13 +4,7 @@ import type { HostReader } from '../../../engine/host';
 import type { Nested } from '../../../engine/nested';
 import { count, DAY_MS, listed } from '../../../engine/format';
 import { ETCD_MEMBER, SNAPSHOTS } from '../../../hosts/paths';
-import {
-  fullnessText,
-  isNearlyFull,
-  parseMetrics,
-  sizeText,
-  type EtcdMetrics,
-} from '../../../kubernetes/etcd-cluster';
+import { nearlyFullText, parseMetrics, sizeText, type EtcdMetrics } from '../../../kubernetes/etcd-cluster';
 import { droppedEntries, type Entries } from '../../restore/wal/log';
 import {
   listSnapshots,
@@ -75,9 +69,8 @@ function shortened({ here, members, dropped }: Read): Nested<Found> {
 }
 
 function quota({ members, here }: Read): Nested<Found> {
-  const full = [...members].filter(([, one]) => isNearlyFull(one));
-  if (full.length === 0) return [];
-  const what = full.map(([name, one]) => `${name}: ${fullnessText(one)}`).join('; ');
+  const what = nearlyFullText(members);
+  if (what === '') return [];
   return problem('etcd-quota', `etcd's quota is nearly used up. ${what}.`, nearlyFullFix(here));
 }
 

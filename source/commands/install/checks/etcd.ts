@@ -8,7 +8,7 @@ import { ETCD_CLUSTER_MANIFEST, ETCD_INIT_MANIFEST } from '../../../hosts/paths'
 import { masterHere } from '../../../inputs/own-address';
 import type { Settings } from '../../../inputs/settings';
 import { allMasters } from '../../../kubernetes/api-endpoint';
-import { fullnessText, isNearlyFull } from '../../../kubernetes/etcd-cluster';
+import { nearlyFullText } from '../../../kubernetes/etcd-cluster';
 import { nearlyFullFix } from '../../../cluster/access';
 import { faultIn, imageIn, type EtcdFault } from '../../../kubernetes/etcd-version';
 
@@ -60,14 +60,11 @@ async function state(host: HostReader, settings: Settings): Promise<Findings> {
   if (fault !== undefined) return refusing(fault);
   const all = allMasters(settings, own);
   const view = await etcdView(host, all);
-  const full = [...view.answers].filter(([, answer]) => isNearlyFull(answer));
+  const nearly = nearlyFullText(view.answers);
   return [
     view.alarms.length === 0 ? [] : refusing(alarmReport(view, all)),
-    view.alarms.length > 0 || full.length === 0
+    view.alarms.length > 0 || nearly === ''
       ? []
-      : warning(
-          `etcd's quota is almost used up: ${full.map(([name, answer]) => `${name}: ${fullnessText(answer)}`).join('; ')}`,
-          nearlyFullFix(own),
-        ),
+      : warning(`etcd's quota is almost used up: ${nearly}`, nearlyFullFix(own)),
   ];
 }

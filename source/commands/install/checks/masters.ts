@@ -11,7 +11,7 @@ import { ETCD_CLUSTER_MANIFEST, ETCD_INIT_MANIFEST, KUBEADM_CONFIG } from '../..
 import { readRecord } from '../../../cluster/record';
 import { readText } from '../../../hosts/ask';
 import type { Master } from '../../../inputs/master';
-import { quorumNote } from '../../../inputs/masters';
+import { quorumNotes } from '../../../inputs/masters';
 import { isInside } from '../../../inputs/own-address';
 import type { Settings } from '../../../inputs/settings';
 import { isPodManifest } from '../../../kubernetes/etcd-manifests';
@@ -25,12 +25,13 @@ export function masters(settings: Settings): Check {
     const bootstrap = await readBootstrapState(host, role);
     const elsewhere = await madeElsewhere(host, role.began);
     if (elsewhere !== undefined) return elsewhere;
-    const note = quorumNote(others.length + 1);
     const found = await Promise.all(others.map(other => look(host, other, bootstrap !== undefined)));
     const names = others.map(({ hostname }) => `, ${hostname}`).join('');
     return orOk(
       [
-        note === undefined ? [] : warning(note, 'Use an odd number of masters, if possible.'),
+        quorumNotes(others.length + 1).map(note =>
+          warning(note, 'Use an odd number of masters, if possible.'),
+        ),
         bootstrap?.finished === true ? otherwise(settings, bootstrap) : [],
         bootstrap?.finished === true ? await outOfOrder(host, settings) : [],
         await otherForm(host, others),
