@@ -29,11 +29,14 @@ export function unlisted({ files }: Archive, sums: ReadonlyMap<string, string>):
   return files.filter(name => !sums.has(name) && name !== SUMS && name !== SIGNATURE);
 }
 
+/** The components in a bill of materials. */
+export function componentsOf(bill: Readonly<Record<string, unknown>>) {
+  return list(bill['components']).map(object);
+}
+
 /** The version of Kubernetes in a bill of materials; empty if it has none. */
 export function kubernetesIn(bill: Readonly<Record<string, unknown>>): string {
-  const kubelet = list(bill['components'])
-    .map(object)
-    .find(({ name }) => name === 'kubelet');
+  const kubelet = componentsOf(bill).find(({ name }) => name === 'kubelet');
   return text(kubelet?.['version']).replace(/-.*$/, '');
 }
 

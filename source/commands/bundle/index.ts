@@ -1,5 +1,5 @@
 import { resolve } from 'node:path';
-import { list, object, parseObject, text } from '../../engine/json';
+import { object, parseObject, text } from '../../engine/json';
 import { LocalHost } from '../../hosts/local';
 import { BUNDLE_KEY } from '../../hosts/paths';
 import type { Arguments } from '../../installer';
@@ -9,7 +9,7 @@ import { openArchive, type Archive } from '../images/archive-reader';
 import { fromSystem } from '../images/copies';
 import { EXIT } from '../run/headless';
 import { printResult, type ProcessContext } from '../run/process-context';
-import { BILL, kubernetesIn, SUMS, sumsOf, unlisted, signatureFault } from './contents';
+import { BILL, componentsOf, kubernetesIn, SUMS, sumsOf, unlisted, signatureFault } from './contents';
 
 /** Shows what a bundle has. */
 export async function inspect(args: Arguments, context: ProcessContext): Promise<number> {
@@ -20,9 +20,9 @@ export async function inspect(args: Arguments, context: ProcessContext): Promise
   const kubernetes = kubernetesIn(bill);
   const { name, version } = object(object(bill['metadata'])['component']);
   const program = `${text(name)} ${text(version)}`;
-  const packages = list(bill['components'])
-    .map(object)
-    .flatMap(one => (one['type'] === 'library' ? [[text(one['name']), text(one['version'])] as const] : []));
+  const packages = componentsOf(bill).flatMap(one =>
+    one['type'] === 'library' ? [[text(one['name']), text(one['version'])] as const] : [],
+  );
   printResult(args, context, { program, kubernetes, images, packages: Object.fromEntries(packages) }, [
     `${program}, with Kubernetes ${kubernetes}`,
     '',

@@ -9,7 +9,7 @@ import { sha256 } from '../../engine/digest';
 import { Failure } from '../../engine/failure';
 import { listed } from '../../engine/format';
 import type { HostReader } from '../../engine/host';
-import { list, object, parseObject, text } from '../../engine/json';
+import { parseObject, text } from '../../engine/json';
 import { sequence } from '../../engine/schedule';
 import { step, type Step } from '../../engine/step';
 import { ask, readText } from '../../hosts/ask';
@@ -42,6 +42,7 @@ import { startTimer, unitFile } from '../install/steps/timer';
 import { settingsAt } from '../upgrade/upgrade';
 import {
   BILL,
+  componentsOf,
   kubernetesIn,
   PROGRAM_DIRECTORY,
   readIn,
@@ -212,7 +213,7 @@ export async function fits(host: HostReader, file: string): Promise<Finding> {
   const keepalived = /([^/:@]+)[:@][^/]*$/.exec(
     imageIn(await readText(host, KEEPALIVED_MANIFEST)) ?? '',
   )?.[1];
-  if (keepalived !== undefined && !list(bill['components']).some(one => object(one)['name'] === keepalived)) {
+  if (keepalived !== undefined && !componentsOf(bill).some(({ name }) => name === keepalived)) {
     return fatal(
       `this master runs keepalived, and the bundle does not have its image, ${keepalived}`,
       'Create the bundle again with --vip.',
@@ -262,9 +263,7 @@ function missingImages(recorded: Settings, kubelet: string, bill: Readonly<Recor
 }
 
 function hasImage(bill: Readonly<Record<string, unknown>>, image: string): boolean {
-  return list(bill['components'])
-    .map(object)
-    .some(one => image.endsWith(`/${text(one['name'])}:${text(one['version'])}`));
+  return componentsOf(bill).some(one => image.endsWith(`/${text(one['name'])}:${text(one['version'])}`));
 }
 
 /** Asks the cluster: tiller may run on any master, but only one has its files. */

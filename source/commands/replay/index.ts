@@ -3,6 +3,7 @@ import { resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { constants, gunzip } from 'node:zlib';
 import { parseJournal, type Event, type JournalText } from '../../engine/event';
+import { count } from '../../engine/format';
 import { LARGEST_JOURNAL } from '../../engine/journal';
 import { clean } from '../../engine/view/stage';
 import type { Problem } from '../../inputs/settings';
@@ -73,7 +74,7 @@ export async function readRecording(
   const { events, skipped, newer } = parseJournal(text);
   if (events.length > 0) return { recording: { events: events.map(drawable), skipped, newer } };
   if (newer > 0) return refused('was written by a later version of this program');
-  return refused(`is not a journal: none of its ${lineCount(skipped)} is an event`);
+  return refused(`is not a journal: none of its ${count(skipped, 'line')} is an event`);
 }
 
 /** The skipped lines of a recording, in a sentence; empty if there are none. */
@@ -81,11 +82,7 @@ export function leftOut({ skipped, newer }: JournalText): string {
   if (skipped === 0) return '';
   const are = skipped === 1 ? 'is' : 'are';
   const late = newer === 0 ? '' : `; ${newer} of them ${newer === 1 ? 'is' : 'are'} from a later version`;
-  return `${lineCount(skipped)} ${are} skipped: truncated, or altered${late}.`;
-}
-
-function lineCount(lines: number): string {
-  return `${lines} ${lines === 1 ? 'line' : 'lines'}`;
+  return `${count(skipped, 'line')} ${are} skipped: truncated, or altered${late}.`;
 }
 
 async function readAtMost(path: string, most: number): Promise<Buffer | undefined> {
