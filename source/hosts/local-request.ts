@@ -18,6 +18,12 @@ const CLOSED: ReadonlySet<string | undefined> = new Set(['ECONNRESET', 'EPIPE'])
 /** In MiB. The list of a cluster's pods or nodes has about 10 KiB for each. */
 const LONGEST_BODY = 256;
 
+/**
+ * Go reads headers that Node refuses, such as the cookies of Imperva's firewall (nodejs/node#27711).
+ * Requests to registries share no connections, so one answer cannot be taken for another.
+ */
+const LIKE_GO = { insecureHTTPParser: true, maxHeaderSize: 2 ** 20 };
+
 /** Only LocalHost sends methods that change something. */
 type Asked = Omit<HttpRequest, 'method'> & Pick<Reached, 'method' | 'origin'>;
 
@@ -52,6 +58,7 @@ export async function connectionOptions(asked: Reached): Promise<RequestOptions>
     method: asked.method ?? 'GET',
     headers: revealed(asked.headers ?? {}),
     agent: false,
+    ...(asked.trust && LIKE_GO),
     ...(tls ? {} : await (asked.proxy === undefined ? plainly(asked) : byProxy(asked, asked.proxy))),
     ...(tls ? await (asked.trust === undefined ? verified(asked) : asDocker(asked, asked.trust)) : {}),
   };

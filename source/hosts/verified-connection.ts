@@ -1,4 +1,4 @@
-import { X509Certificate } from 'node:crypto';
+import { constants, X509Certificate } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { isIP, type Socket } from 'node:net';
 import { connect, type DetailedPeerCertificate, type TLSSocket } from 'node:tls';
@@ -38,6 +38,8 @@ export async function verifiedConnection(peer: Peer): Promise<TLSSocket> {
     rejectUnauthorized: false,
     ciphers: 'DEFAULT@SECLEVEL=0',
     minVersion: 'TLSv1',
+    // Unlike Go, OpenSSL 3 refuses servers without RFC 5746, such as a NetScaler that denies renegotiation.
+    secureOptions: constants.SSL_OP_LEGACY_SERVER_CONNECT,
     ...(trust !== 'anyone' && trust.tls),
   });
   await new Promise<void>((resolve, reject) => {
@@ -52,6 +54,8 @@ export async function verifiedConnection(peer: Peer): Promise<TLSSocket> {
     socket.destroy();
     throw error;
   });
+  // Go refuses a second handshake (crypto/tls, RenegotiateNever), and its certificate would not be verified here.
+  socket.once('secure', () => socket.destroy(new Error('tls: no renegotiation')));
   if (trust === 'anyone' || anchors === undefined) return socket;
   const fault = serverFault(sentBy(socket), anchors, { ...trust, server, now: new Date() });
   if (fault === undefined) return socket;

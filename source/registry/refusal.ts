@@ -59,6 +59,10 @@ const KNOWN: readonly (readonly [RegExp, string])[] = [
     'it has no TLS version or cipher in common with docker; let it, or the proxy in front of it, accept TLS 1.2 with ECDHE and AES, or update docker (TLS 1.3: from 19.03.9 on)',
   ],
   [
+    /no renegotiation/,
+    'it renegotiates TLS, which docker does not support; let it ask for client certificates for the whole server, not for a path (Apache: SSLVerifyClient outside of <Location>)',
+  ],
+  [
     /unknown authority/i,
     "its certificate is signed by an unknown CA, and the server does not send the CA's certificate; set DOCKER_REGISTRY_CA to the CA's PEM file",
   ],
