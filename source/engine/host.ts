@@ -39,6 +39,8 @@ export interface HttpRequest {
   readonly method?: 'GET' | 'HEAD' | 'POST';
   /** The body of a POST request. */
   readonly body?: string;
+  /** Instead of body, if it has a password. */
+  readonly form?: Secret;
   /** Several values become several header lines. */
   readonly headers?: Readonly<Record<string, string | readonly string[] | Secret>>;
   /** PEM files on the host. */

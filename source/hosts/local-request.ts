@@ -132,7 +132,7 @@ interface Answer {
 function answer(
   request: typeof tlsRequest,
   options: RequestOptions,
-  { body, timeoutMs = TIMEOUT_MS, firstLine }: Asked,
+  { body, form, timeoutMs = TIMEOUT_MS, firstLine }: Asked,
 ): Promise<Answer> {
   const began = process.hrtime.bigint();
   return new Promise(resolve => {
@@ -177,7 +177,7 @@ function answer(
       resolve({ outcome: { error: oneLine(error) }, stale: sent.reusedSocket && closed });
     };
     sent.on('error', fail);
-    sent.end(body);
+    sent.end(form?.reveal() ?? body);
   });
 }
 

@@ -18,7 +18,7 @@ export interface LocatedImage extends OfferedImage {
 interface ClientOptions {
   /** The message if a login is required but not set. */
   readonly wantsLogin?: string;
-  /** Whether images are pushed to it, too. */
+  /** Set if images are copied: whether they are pushed to it, too. */
   readonly pushes?: boolean;
   /** The runtime of the host, if it may differ from the selected one. */
   readonly by?: Runtime;
@@ -92,6 +92,12 @@ export class RegistryClient {
       return [...(await Promise.all(mirrors)), this.#endpoint(HUB, { trust: { ...this.#rules, files: [] } })];
     }
     if (this.#site?.plainHttp === true) {
+      // containerd tries TLS first only if its hosts.toml has settings for that (containerd#9283).
+      if (this.#images.abilities(this.puller).needsHead && this.options.pushes === undefined) {
+        const { files, unverified } = await this.#images.certificates(this.host, this.registry);
+        const trust = { ...this.#rules, files };
+        if (unverified !== true) return [this.#endpoint(`http://${this.registry}`, { trust })];
+      }
       return ['https', 'http'].map(scheme =>
         this.#endpoint(`${scheme}://${this.registry}`, { trust: 'anyone' }),
       );
@@ -112,9 +118,12 @@ export class RegistryClient {
   }
 
   async #verified(registry: string, ca: string | undefined): Promise<EndpointOptions['manner']> {
-    const { problem, files, ...pair } = await this.#images.certificates(this.host, registry, ca);
+    const { problem, files, certFile, keyFile } = await this.#images.certificates(this.host, registry, ca);
     if (problem !== undefined) throw refusal('registry', problem.reason, problem.fix);
-    return { trust: { ...this.#rules, files }, ...pair };
+    return {
+      trust: { ...this.#rules, files },
+      ...(certFile !== undefined && keyFile !== undefined && { certFile, keyFile }),
+    };
   }
 
   #endpoint(base: string, manner: EndpointOptions['manner']): Endpoint {
@@ -135,7 +144,7 @@ export class RegistryClient {
         (this.#site === undefined
           ? 'it requires a login, but only DOCKER_REGISTRY can have one'
           : 'it requires a login; set DOCKER_REGISTRY_USER and DOCKER_REGISTRY_PASSWORD_FILE'),
-      pushes: this.options.pushes === true,
+      pushes: this.options.pushes,
       docker: able,
     });
   }

@@ -18,6 +18,7 @@ import {
 } from './manifest';
 import { errorText, isSuccess, refusal, withManifest, type Answer } from './refusal';
 import { refusedImage, type Ping } from './refused';
+import { answerFor, byDigest } from './tag';
 import { basic, parseChallenges, Tokens, type Challenge, type Login } from './token';
 import { follow, get, type Headers, type TransportOptions } from './transport';
 
@@ -31,8 +32,8 @@ export interface EndpointOptions {
   /** The message if a login is required but not set. */
   readonly wantsLogin: string;
   readonly docker: Abilities;
-  /** Whether images are pushed to it, too. */
-  readonly pushes?: boolean;
+  /** Set if images are copied: whether they are pushed to it, too. */
+  readonly pushes: boolean | undefined;
 }
 
 /** An image as its registry has it. */
@@ -53,11 +54,7 @@ const CACHED_MS = 60_000;
 const STORAGE =
   "Check the registry's storage, its access to that, and the clocks of both; or turn off its redirects to the storage.";
 
-const HEAD = 'Let the registry, or the proxy in front of it, answer HEAD like GET.';
-
 type Tagged = Readonly<{ manifest: Manifest; answer: Answer }>;
-
-const UNKNOWN = ['DENIED', 'MANIFEST_UNKNOWN', 'NAME_UNKNOWN'];
 
 /** One address of a registry, with the same requests as docker (moby distribution.NewV2Repository, pullV2Tag). Throws Refusals. */
 export class Endpoint {
@@ -98,7 +95,7 @@ export class Endpoint {
     for (let lists = 1; manifest.kind === 'list'; lists += 1) {
       if (lists > (docker.anyList ? MOST_LISTS : 1))
         throw refusal('image', `is a manifest list of manifest lists, which ${docker.name} cannot pull`);
-      ({ manifest, answer: found } = await this.#manifest(image, manifest.digest));
+      ({ manifest, answer: found } = await this.#manifest(image, manifest.digest, manifest.size));
     }
     if (manifest.kind === 'none') throw refusal('image', manifest.reason, manifest.fix);
     const offered = { digest, type: mediaType(found.headers), text: found.body };
@@ -162,9 +159,15 @@ export class Endpoint {
     return ask();
   }
 
-  async #manifest(image: ImageReference, tag: string): Promise<Tagged> {
+  async #manifest(image: ImageReference, tag: string, size = NaN): Promise<Tagged> {
     const { docker } = this.options;
-    const answer = await this.#answerFor(image, tag);
+    const ask = (what: string, method?: 'HEAD') =>
+      this.#get(image, `manifests/${what}`, acceptedBy(docker), method);
+    // A copy has only the manifest itself, so what the registry says about it does not matter.
+    const copies = this.options.pushes !== undefined;
+    const answer = await (tag.includes(':')
+      ? byDigest(ask, tag, copies ? NaN : size, docker)
+      : answerFor(ask, tag, docker, copies));
     if (isSuccess(answer)) return { manifest: readManifest(answer, docker), answer };
     if (answer.status === 404 && !docker.oci) {
       // Newer registries answer 404 if they have the manifest only in formats that were not requested.
@@ -174,44 +177,6 @@ export class Endpoint {
     const ping = await this.ping();
     const challenges = this.#asked(image.path, ping.challenges);
     throw refusedImage(answer, { ...ping, challenges }, image, this.options.login);
-  }
-
-  /** HEAD counts only if it returns a digest; if that cannot be fetched, the tag is requested again. */
-  async #answerFor(image: ImageReference, tag: string): Promise<Answer> {
-    const { docker } = this.options;
-    const ask = (what: string, method?: 'HEAD') =>
-      this.#get(image, `manifests/${what}`, acceptedBy(docker), method);
-    if (!(docker.byDigest || docker.needsHead) || tag.includes(':')) return ask(tag);
-    const head = await ask(tag, 'HEAD').catch(async (error: unknown) => {
-      if (!(await ask(tag).then(isSuccess, () => false))) throw error;
-      const why = String(error).replace(/^[^]*\((.*)\)$|^Error: /, '$1');
-      const what = `it answers GET, but not HEAD, which ${docker.name} sends first (${why})`;
-      throw refusal('registry', what, HEAD);
-    });
-    if (docker.needsHead) {
-      const found = await ask(tag);
-      if (isSuccess(head) || head.status === 405 || !isSuccess(found)) return found;
-      throw refusal(
-        'image',
-        `the registry answers ${head.status} to HEAD for its manifest, and ${docker.name} does not fall back to GET`,
-        HEAD,
-      );
-    }
-    const described = isSuccess(head) && digestIn(head) !== undefined ? head : await ask(tag);
-    const digest = digestIn(described);
-    if (!isSuccess(described) || digest === undefined) return described;
-    const missing = ['Content-Type', 'Content-Length'].find(
-      name => (described.headers[name.toLowerCase()] ?? '') === '',
-    );
-    if (missing !== undefined) {
-      throw refusal(
-        'image',
-        `the registry returns its manifest without ${missing}, which ${docker.name} requires`,
-        'Check the proxy in front of the registry: a proxy that compresses responses removes their length. Satellite and Katello releases before 2022 do not send it: update them.',
-      );
-    }
-    const found = await ask(digest);
-    return isSuccess(found) || !isUnknown(found) ? found : ask(tag);
   }
 
   async #get(
@@ -245,8 +210,10 @@ export class Endpoint {
   async #authorization(at: URL, repository: string): Promise<Headers> {
     const { url, challenges } = await this.ping();
     const root = /^.*?\/v2\//.exec(at.pathname)?.[0];
-    if (at.origin !== url.origin || root !== url.pathname) return {};
-    const { login, plainHttp, manner, wantsLogin, pushes = false } = this.options;
+    const { login, plainHttp, manner, wantsLogin, pushes, docker } = this.options;
+    // containerd does not ask for /v2/, so it does not matter where that leads.
+    const roots = docker.needsHead ? [url, this.#url('/v2/')] : [url];
+    if (!roots.some(one => at.origin === one.origin && root === one.pathname)) return {};
     let authorization: Headers = {};
     const asked = this.#asked(repository, challenges);
     const challenge = asked.find(({ scheme }) => scheme === 'bearer');
@@ -259,6 +226,7 @@ export class Endpoint {
         login,
         plainHttp,
         pushes,
+        containerd: docker.needsHead,
       });
       authorization = { authorization: await token };
     }
@@ -279,17 +247,4 @@ export class Endpoint {
   #url(path: string): URL {
     return new URL(`${this.options.base.replace(/\/+$/, '')}${path}`);
   }
-}
-
-/** Docker parses errors without details as another type, for which it does not fall back to the tag (moby isNotFound; errcode.Errors UnmarshalJSON). */
-function isUnknown({ body }: Answer): boolean {
-  const errors = parseObject(body)?.['errors'];
-  return (Array.isArray(errors) ? (errors as readonly unknown[]) : []).some(one => {
-    const { code, detail } = Object(one) as { readonly code?: unknown; readonly detail?: unknown };
-    return UNKNOWN.includes(String(code)) && detail !== undefined && detail !== null;
-  });
-}
-
-function digestIn({ headers }: Answer): string | undefined {
-  return headers['docker-content-digest']?.split('\n')[0];
 }

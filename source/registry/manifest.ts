@@ -29,7 +29,7 @@ export function digestOf(text: string): string {
 /** The reference in a manifest: an image's configuration, or one platform's manifest. Undefined if there is none. */
 export type Manifest =
   | { readonly kind: 'image'; readonly configuration: string | undefined }
-  | { readonly kind: 'list'; readonly digest: string }
+  | { readonly kind: 'list'; readonly digest: string; readonly size: number }
   | { readonly kind: 'none'; readonly reason: string; readonly fix?: string };
 
 /** The media types that docker requests (docker/distribution ManifestMediaTypes). */
@@ -101,13 +101,14 @@ function ofList(content: Content, type: string, { name, anyList }: Abilities): M
   }
   const platforms = list(content['manifests']).map(one => {
     const { os, architecture } = object(object(one)['platform']);
-    return { digest: text(object(one)['digest']), os: text(os), architecture: text(architecture) };
+    const { digest, size } = object(one);
+    return { digest: text(digest), size: Number(size), os: text(os), architecture: text(architecture) };
   });
   const fit = platforms.find(one => one.os === 'linux' && one.architecture === ARCHITECTURE);
-  if (fit !== undefined) return { kind: 'list', digest: fit.digest };
+  if (fit !== undefined) return { kind: 'list', digest: fit.digest, size: fit.size };
   const unlabelled = platforms.find(one => one.os === '' && one.architecture === '');
   if (unlabelled !== undefined) {
-    if (anyList) return { kind: 'list', digest: unlabelled.digest };
+    if (anyList) return { kind: 'list', digest: unlabelled.digest, size: unlabelled.size };
     return none(`is in a list without platforms, which ${name} cannot pull (23.0 and later can)`, NO_LIST);
   }
   const others = platforms.map(one => `${one.os || '?'}/${one.architecture || '?'}`).join(', ');

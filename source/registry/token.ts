@@ -59,7 +59,9 @@ interface Asked {
   readonly login: Login | undefined;
   /** Whether the login may be sent unencrypted. */
   readonly plainHttp: boolean;
-  readonly pushes: boolean;
+  /** Undefined if the runtime pulls, and nothing is copied. */
+  readonly pushes: boolean | undefined;
+  readonly containerd?: boolean;
 }
 
 /** A token is valid for 60 s at least (docker/distribution auth/session.go, minimumTokenLifetimeSeconds). */
@@ -82,13 +84,16 @@ export class Tokens extends Map<string, { readonly token: Promise<Secret>; reado
   }
 }
 
-/** Requests a token like docker (docker/distribution auth/session.go, fetchTokenWithBasicAuth): with its own scope, whatever the challenge contains. */
+/** Requests a token like docker (docker/distribution auth/session.go, fetchTokenWithBasicAuth): with its own scope. containerd adds the challenge's. */
 async function tokenFor(asked: Asked): Promise<Secret> {
   const { login, repository } = asked;
   const url = realmOf(asked.challenge);
   const service = asked.challenge.parameters.get('service');
   if (service !== undefined) url.searchParams.append('service', service);
-  url.searchParams.append('scope', `repository:${repository}:pull${asked.pushes ? ',push' : ''}`);
+  const own = `repository:${repository}:pull${asked.pushes === true ? ',push' : ''}`;
+  const named =
+    asked.containerd === true && asked.pushes !== true ? asked.challenge.parameters.get('scope') : undefined;
+  for (const scope of new Set([...(named?.split(' ') ?? []), own])) url.searchParams.append('scope', scope);
   if (login !== undefined) url.searchParams.append('account', login.username);
   const encrypted = (at: URL): boolean => at.protocol === 'https:' || asked.plainHttp;
   if (login !== undefined && !encrypted(url)) {
@@ -117,7 +122,36 @@ async function tokenFor(asked: Asked): Promise<Secret> {
     const what = isPage(answer) ? 'answers with a web page' : 'returns no token that docker can read';
     throw refusal('registry', `${from} ${what}`, `See what it answers: curl '${url.href}'`);
   }
+  if (asked.containerd === true && asked.pushes === undefined && login !== undefined)
+    await byPost(asked, login, url);
   return new Secret(`Bearer ${token}`);
+}
+
+/** containerd sends a login with POST, and uses GET only after some errors. Some releases of Harbor 1.8 to 1.10 answer 403 (harbor#10305). */
+async function byPost({ host, manner, challenge }: Asked, login: Login, got: URL): Promise<void> {
+  const fields = {
+    grant_type: 'password',
+    client_id: 'containerd-client',
+    service: challenge.parameters.get('service') ?? '',
+    scope: got.searchParams.getAll('scope').join(' '),
+    username: login.username,
+  };
+  const { proxyTo, agent, ...same } = manner;
+  const proxy = proxyTo?.(got);
+  const answer = await host.request({
+    ...same,
+    ...(proxy && { proxy }),
+    url: realmOf(challenge).href,
+    method: 'POST',
+    headers: { 'content-type': 'application/x-www-form-urlencoded', 'user-agent': agent ?? '' },
+    form: login.password.derive(password => new URLSearchParams({ ...fields, password }).toString()),
+  });
+  if ('error' in answer || answer.status !== 403) return;
+  throw refusal(
+    'registry',
+    `its token service ${got.host} answers 403 to POST, and containerd does not fall back to GET`,
+    'Update the registry (Harbor: to 1.10.1 or later), or let the proxy in front of it answer 405 to POST there.',
+  );
 }
 
 /** The header for a login. */

@@ -136,6 +136,8 @@ export interface Certificates {
   readonly files: readonly string[];
   readonly certFile?: string;
   readonly keyFile?: string;
+  /** The site has turned off the verification there. */
+  readonly unverified?: boolean;
   /** Why it cannot pull from there. */
   readonly problem?: { readonly reason: string; readonly fix: string };
 }

@@ -103,7 +103,8 @@ export async function standIn(options: StandInOptions): Promise<StandIn> {
 function answer(options: StandInOptions, asked: Asked, respond: Respond): void {
   const { make, images } = options;
   if (asked.path === make.tokens) {
-    giveToken(options, asked, respond);
+    if (asked.method === 'POST') respond(404);
+    else giveToken(options, asked, respond);
     return;
   }
   if (make.answers?.(asked, respond) === true) return;

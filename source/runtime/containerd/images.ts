@@ -1,10 +1,11 @@
+import { posix } from 'node:path';
 import type { FailureReport } from '../../engine/failure';
 import type { HostReader } from '../../engine/host';
 import { escapeRegExp } from '../../engine/format';
 import { ask, readText } from '../../hosts/ask';
 import { registryHost } from '../../inputs/images';
 import type { Registry } from '../../inputs/settings';
-import { type Abilities, type Puller, proxiesIn, unitEnvironment, registryFiles } from '../puller';
+import { type Abilities, type Puller, OWN_CA, proxiesIn, unitEnvironment, registryFiles } from '../puller';
 import type { Runtime, Configured } from '../runtime';
 import { crictl, ctr, FETCH, referenceOf } from './containers';
 
@@ -88,7 +89,18 @@ export const images: Runtime['images'] = {
   ],
   puller,
   abilities,
-  certificates: registryFiles('containerd', CERTIFICATES),
+  certificates: async (host, registry, ca) => {
+    const found = await registryFiles('containerd', CERTIFICATES)(host, registry, ca);
+    const text = await readText(host, pathOf(registry));
+    // A hosts.toml of the site may name CAs anywhere. Our own file may not be written yet.
+    const directory = `${CERTIFICATES}/${registry}`;
+    const named = [...text.matchAll(/^\s*ca\s*=\s*(\[[^\]]*|.*)/gm)]
+      .flatMap(([, value = '']) => [...value.replace(/#.*/g, '').matchAll(/["']([^"']+)["']/g)])
+      .map(([, path = '']) => posix.resolve(directory, path))
+      .filter(path => path !== `${directory}/${OWN_CA}`);
+    const unverified = /^\s*skip_verify\s*=\s*true/m.test(text);
+    return { ...found, files: [...new Set([...found.files, ...named])], unverified };
+  },
 };
 
 /** The commands for people. */
