@@ -3,6 +3,9 @@ import { parseObject } from './json';
 /** The short format of journald: "Sep 13 17:30:09 host kubelet[18094]: ". */
 const JOURNAL = /^[A-Z][a-z]{2} [ \d]\d \d{2}:\d{2}:\d{2} \S+ [^\s:]+: /;
 
+/** What journald, or the runtime with --timestamps, puts before each line of a program. */
+export const LINE_START = new RegExp(String.raw`${JOURNAL.source}|^\d{4}-\d\d-\d\dT[\d:.]+(?:Z|[+-][\d:]+) `);
+
 /** The header of klog: "E1123 06:41:51.937984    1031 pod_workers.go:191] ". */
 const KLOG = /^[IWEF]\d{4} \S+\s+\d+ \S+\] /;
 

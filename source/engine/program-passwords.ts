@@ -3,7 +3,7 @@ export const NO_WORD = String.raw`(?=[^\s\d]*\d)(?=\S*[A-Za-z])[^\s"'/([:][^\s"'
 
 /** Programs, and their short flags for a password. */
 const FLAGS: readonly (readonly [programs: string, flags: string])[] = [
-  ['sshpass|mysql[a-z]*|fence_\\w+|useradd|usermod|7za?|hammer|tower-cli|doveadm|pkcs11-tool', 'p'],
+  ['sshpass|mysql[a-z]*|cqlsh|fence_\\w+|useradd|usermod|7za?|hammer|tower-cli|doveadm|pkcs11-tool', 'p'],
   ['(?:docker|podman|nerdctl|buildah|skopeo|helm|oc)["\',\\s][^\\n]{0,100}login', 'p'],
   ['ldap[a-z-]{1,20}|ipa-[a-z-]{1,20}|kadmin|dsconf|dsidm', 'w'],
   ['ldappasswd', '[as]'],
@@ -32,6 +32,7 @@ const BEFORE: readonly string[] = [
   String.raw`\bnpm\sconfig\sset\s\S*(?:_auth\w*|_password)\s`,
   String.raw`\bsecret-set-value\s\S+\s`,
   String.raw`\betcdctl\s[^\n]{0,200}?\buser\sadd\s[^\s:]+:`,
+  String.raw`\b(?:Unseal|Recovery) Key(?: \d+)?:\s`,
   String.raw`\bmc\salias\sset\s\S+\s\S+\s\S+\s`,
   String.raw`\b(?:(?:sqlplus|impdp|expdp|rman\starget)\s+|oracle:thin:)[\w.]+/`,
   String.raw`\bdb2\s[^\n]{0,100}?\suser\s\S+\susing\s`,

@@ -6,7 +6,7 @@ const PASSWORD =
   'pass(?:w[oö]r[dt](?:er)?|ord|wd|phrase|code|command)|kennwort|senha|contraseñ?a?|(?<![a-z])clave|wachtwoord|mot de passe|has[łl]o|heslo|parola|lozinka|şifre|jelszó|salasana|lösenord|adgangskode|kodeord|geslo|парол[ья]|κωδικός|密[码碼]|口令|パスワード|비밀번호';
 /** Names that indicate a secret value, whatever it looks like: of flags, fields, variables and headers. */
 const SECRET_NAME = new RegExp(
-  String.raw`${PASSWORD}|pass(?![a-z])|pwd|pw(?![a-z])|psk(?![a-z])|passe(?![a-z])|pass(?:nt|lm)|mdp(?![a-z])|secret|token|credential|creds?(?![a-z])|api[-_.]?key|(?:access|account|storage|private|shared|activation|licen[cs]e|signing|encryption|master|certificate|client|sas|routing|session|hmac|user)[-_.]?key|key[-_.]?data|(?<!public|host|[rd]sa|25519)_key(?![a-z])|auth(?:tok)?(?![a-z])|auth[-_.]?pass|authorization|bind[-_.]?pw|cookie|community|webhook|connection[-_.]?string|signature|jwt(?![a-z])|^sig$|(?<![a-z])(?:pin|[ht]?otp)(?:[-_.]?(?:code|value))?$`,
+  String.raw`${PASSWORD}|pass(?![a-z])|pwd|pw(?![a-z])|psk(?![a-z])|passe(?![a-z])|pass(?:nt|lm)|mdp(?![a-z])|secret|token|credential|creds?(?![a-z])|api[-_.]?key|(?:access|account|admin|storage|private|shared|activation|licen[cs]e|signing|encryption|master|certificate|client|sas|routing|session|hmac|user)[-_.]?key|key[-_.]?data|(?<!public|host|[rd]sa|25519)_key(?![a-z])|auth(?:tok)?(?![a-z])|auth[-_.]?pass|authorization|bind[-_.]?pw|cookie|community|webhook|connection[-_.]?string|signature|jwt(?![a-z])|^(?:u0026)?sig$|(?<![a-z])(?:pin|[ht]?otp)(?:[-_.]?(?:code|value))?$`,
   'i',
 );
 /** Names that only refer to a secret: its path, name, duration or type. */
@@ -29,20 +29,22 @@ const NEXT = String.raw`\\?["'],(?=\\?["'])|\n[ \t]*- `;
 /** A value without quotes. It continues after a separator, unless another word, field or option follows. */
 const BARE = String.raw`(?:[^\s"',;}&)\]\\]|[,;}&)\]](?=[A-Za-z_-]*[^\sA-Za-z"',;}&)\]\\=:_.-][^\s"',;}&)\]\\=:]*(?:[\s"',;}&)\]\\]|$)))+`;
 /** A value in quotes; the end of one that a program has cut off is missing. */
-const QUOTED = String.raw`\\+"(?:(?!\\+").)*(?:\\+"|$)|"(?:[^"\\\n]|\\.)*(?:"|$)|'[^'\n]*(?:'|$)`;
+const QUOTED = String.raw`\\+"(?:(?!\\+").)*(?:\\+"|$)|"(?:[^"\\\n]|\\.)*(?:"|$)|'(?:'\\''|[^'\n])*(?:'|$)`;
 /** Between an error about a secret and its reason: "failed to fetch anonymous token: unexpected status". */
 const REASON = String.raw`(?<=\b(?:fail\w*|error|unable|cannot|could ?n[o']t)\s[^\n:=,"]{0,80}(?:tokens?|secrets?|credentials?)): (?:[A-Za-z/]+|x509):?(?=\s|$)`;
+/** A quote in a URL, in HTML, and in the log of nginx. */
+const ESCAPED_QUOTE = String.raw`%22|&quot;|\\x22`;
 const SEPARATOR = '[:=：]';
 const NAMED = new RegExp(
-  String.raw`([A-Za-z0-9_.-]{0,60}(?:pass|pwd?|psk|${PASSWORD}|mdp|secret|token|cred|key|auth|cookie|community|webhook|connection|sig|pin|otp)[A-Za-z0-9_.-]{0,40})(?!${REASON})((?:\\*["']\]?)?[ \t]{0,4}(?::=|=>|->|::(?=[ \t])|${SEPARATOR}|%(?:25)*3[AD])[ \t]{0,4}(?:u(?=["']))?)(${QUOTED}|${BARE})`,
+  String.raw`([A-Za-z0-9_.-]{0,60}(?:pass|pwd?|psk|${PASSWORD}|mdp|secret|token|cred|key|auth|cookie|community|webhook|connection|sig|pin|otp)[A-Za-z0-9_.-]{0,40})(?!${REASON})((?:\\*["']\]?|${ESCAPED_QUOTE})?[ \t]{0,4}(?::=|=>|->|::(?=[ \t])|${SEPARATOR}|%(?:25)*3[AD])[ \t]{0,4}(?:u(?=["'])|\[\]string\{|${ESCAPED_QUOTE})?)(${QUOTED}|${BARE})`,
   'gi',
 );
 /**
  * A name and its value in two fields: variables of containers in JSON, in YAML, in XML, and as the kubelet logs them with a container that does not start
- * (`EnvVar{Name:X,Value:Y Z,ValueFrom:nil,}`).
+ * (`EnvVar{Name:X,Value:Y Z,ValueFrom:nil,}`). Settings of iSCSI, as iscsiadm takes them and the kubelet logs them (kubernetes#81130).
  */
 const IN_TWO_FIELDS = new RegExp(
-  String.raw`(?<=\b(?:name|key)\\{0,15}["']?[ \t]{0,4}[:=][ \t]{0,4}\\{0,15}["']?|\s-n[ \t]{1,4})([\w.-]{1,100})(["']>|\\*["']?(?:\s*,\s*|\s+)(?:\\*["']?value\\*["']?[ \t]*[:=][ \t]*|-v[ \t]+))(${QUOTED}|[^\n"']+?(?=,ValueFrom:|,\}|<\/)|[^\s"',;}&)\]\\]+)`,
+  String.raw`(?<=\b(?:name|key)\\{0,15}["']?[ \t]{0,4}[:=][ \t]{0,4}\\{0,15}["']?|\s(?:-n|--name)[ \t]{1,4}|\bkey \\{0,15}")([\w.-]{1,100})(["']>|\\*["']?(?:\s*,\s*|\s+)(?:\\*["']?value\\*["']?[ \t]*[:=][ \t]*|(?:-v|--value|with value)[ \t]+))(${QUOTED}|(?:(?!Name:).){1,1000}?(?=[, ]ValueFrom:)|[^\n"']+?(?=,ValueFrom:|,\}|<\/)|[^\s"',;}&)\]\\]+)`,
   'gi',
 );
 /** A variable and its value in the same quotes, as in a unit of systemd: Environment="DB_PASSWORD=a b". */
@@ -64,10 +66,12 @@ const FLAG_AND_VALUE = new RegExp(
 const PROSE =
   /^(?:[A-Z_]{2,}|<.*>|\[.*|a|an|and|are|as|at|by|can|cannot|do|does|file|flag|flags|for|from|given|has|have|if|in|is|it|may|must|names|needs|nor|not|of|on|only|or|that|the|to|was|were|which|will|with|without)[.,;:]?$/;
 const HEADER =
-  /(\b(?:(?:proxy-)?authorization|(?:set-)?cookie|x-[a-z0-9-]*(?:token|key|auth|secret|art-api)[a-z0-9-]*)\\?["']?[ \t]{0,4}:[ \t]{0,4}\\?["']?)([^\r\n"'\\]{3,})/gi;
+  /(\b(?:(?:proxy-)?authorization|(?:set-)?cookie|x-[a-z0-9-]*(?:token|key|auth|secret|art-api)[a-z0-9-]*)\\?["']?[ \t]{0,4}:[ \t]{0,4}(?:\[\]string\{)?\\?["']?)([^\r\n"'\\]{3,})/gi;
 /** Its flags, also as in a .curlrc: `user = "bob:hunter2"`. */
 const USER_OF_CURL =
   /((?:^|[\s"'])(?:(?:-[a-zA-Z]{0,5}u|--user|--proxy-user|-U|(?:proxy-)?user(?=\s*[=:]))(?:[ \t]{0,4}[=:]?[ \t]{0,4}|\\?["'],[ \t]?|\n[ \t]*- )\\?["']?(?!system:|\d+:\d)[^\s:"'\\]{1,100}|(?:-E|--(?:proxy-)?cert)[= ]\\?["']?[^\s:"'\\]+\.\w{2,5}):)([^\s"'\\]+)/gm;
+/** The same for etcdctl, in its environment. */
+const USER_OF_ETCDCTL = /(\bETCDCTL_USER(?:=|[, ]Value:)["']?[^\s:,]+:)([^\s"']+?)(?=,ValueFrom:|[\s"']|$)/g;
 /** An entry of a .netrc. */
 const NETRC = /(\b(?:machine\s+\S+|default)\s+(?:(?:login|account)\s+\S+\s+)*password\s+)(\S+)/g;
 /** A command as a block list of YAML, with one word on each line. */
@@ -105,7 +109,7 @@ const SHELL_WORD =
   /((?<![\w.-])(--?[A-Za-z][\w.-]*|[A-Z][A-Z0-9_]{2,})=)((?:[^\s"'\\,;)\]]|[,;)\]](?=[^\s"'])|\\(?!["'nrt]))+)/g;
 /** An element of XML, as in the settings of Java programs. */
 const ELEMENT = /(<([\w:.-]+)(?:\s[^<>]*)?>)([^<>\n]+)(?=<\/\2>)/g;
-const BEARER = /(\bBearer\s+)((?=[^\s"']*\d)[\w.~+/-]{16,}=*)/g;
+const BEARER = /(\bBearer\s+|\btoken (?=[A-Za-z0-9]{20}))((?=[^\s"']*\d)[\w.~+/-]{16,}=*)/g;
 const IS = 'is|was|ist|lautet|è|es|est|set to|changed to';
 const IS_IN_CHINESE = '[是为為]';
 const FOR = 'for|of|für|vom|von|de|du|del|pour|para|per';
@@ -137,7 +141,14 @@ const INVALID_PORT =
 const LOGIN_OF_PROXY =
   /(proxy[\w.-]{0,40}\\?["']?[ \t]{0,4}[=:][ \t]{0,4}\\?["']?(?:[^\s"':=\\/]|\\(?!["'])){1,60}:)(?!\/\/)([^\s"'<>]{1,200})@(?!sha256:)/gi;
 /** user:password@host without a scheme, as for proxies and shares. */
-const LOGIN_AND_HOST = /(?<![\w.@:-])([\w.%+-]{1,60}:)([^\s@"'/:,]{3,})@(?=\(?[a-z0-9][\w.-]*)(?!sha256:)/gi;
+const LOGIN_AND_HOST =
+  /(?:(?<![\w.@:-])|(?<=Value:))([\w.%+-]{1,60}:)([^\s@"'/:,]{3,})@(?=\(?[a-z0-9][\w.-]*)(?!sha256:)/gi;
+/**
+ * Places where any value may be secret: the login of an iSCSI root on the kernel's command line (dracut.cmdline(7)), the Secret that
+ * the kubelet gives to a flex volume's driver, and the arguments in a URL of kubectl exec.
+ */
+const ANY_VALUE =
+  /(root=iscsi:(?=[^\s@]+@)|\bkubernetes\.io\/secret\/[\w.-]+\\*":\\*"|(?:&|\\u0026)command=(?<=\bcommand=\S{1,4000}command=))((?<=iscsi:)\S+(?=@)|[^\s"&\\]+)/g;
 /** Tokens, keys of Ceph, and hashes of passwords with a recognizable prefix, or in a line of a shadow file. */
 const TOKENS =
   /\b(?:gh[pousr]_[A-Za-z0-9]{20,}|github_pat_\w{20,}|gl(?:pat|dt|rt|ptt|cbt|ft|soat|agent)-[\w-]{16,}|AKCp[A-Za-z0-9]{16,}|xox[abeprs]-[\w-]{10,}|hv[sbr]\.[\w-]{20,}|s\.[A-Za-z0-9]{24}(?!\w)|AIza[\w-]{30,}|npm_[A-Za-z0-9]{30,}|SG\.[\w-]{16,}\.[\w-]{16,}|sk-[A-Za-z0-9_-]{20,}|dckr_pat_[\w-]{16,}|AQ[A-Za-z0-9+/]{36}==|ey[A-Za-z0-9]{10,}\.ey[\w-]{10,}\.[\w-]+)|GR1348941[\w-]{16,}|(?<=\/bot\d{6,12}:)[\w-]+|(?<=[?&]key=)[\w-]{16,}|\{(?:S?SHA\d*|S?MD5|CRYPT)\}[\w+/=$.]{12,}|(?<=(?:^|[\s"'])[\w.-]{1,32}:)(?!\d+:)[\w./]{13}(?=:\d{1,5}:)|(?:(?<!\w)\$(?:1|2[abxy]?|5|6|y|apr1)\$[\w./=]{1,20}\$|\bgrub\.pbkdf2\.)[\w./$=-]{12,}/g;
@@ -183,10 +194,12 @@ export function replaceSecrets(text: string, replace: Replace): string {
       const user = isUser ? login.slice(0, at + 1) : '';
       return `${scheme}${user}${replace(login.slice(user.length))}@`;
     })
+    .replace(ANY_VALUE, (_, before: string, value: string) => before + replace(value))
     .replace(INVALID_PORT, (_, before: string, value: string) => before + replace(value))
     .replace(LOGIN_OF_PROXY, (_, before: string, value: string) => `${before}${replace(value)}@`)
     .replace(LOGIN_AND_HOST, (_, user: string, value: string) => `${user}${replace(value)}@`)
     .replace(USER_OF_CURL, (_, before: string, value: string) => before + replace(value))
+    .replace(USER_OF_ETCDCTL, (_, before: string, value: string) => before + replace(value))
     .replace(NETRC, (_, before: string, value: string) => before + replace(value))
     .replace(PASSWORD_OF_PROGRAM, (_, before: string, value: string) => before + replace(value))
     .replace(WORD_LIST, list => inWordList(list, replace))

@@ -1,10 +1,11 @@
+import { LINE_START } from '../../engine/log-line';
 import { MASK } from '../../engine/secret';
 import { isSecretName, replaceSecrets } from '../../engine/secret-shapes';
 
 const WORD =
   /^(?:true|false|yes|no|on|off|null|none|nil|always|never|auto|default|enabled|disabled|unknown)$/i;
 /** Numbers with units, as in Kubernetes, Go and systemd: 110, 10s, 1h30m, 100Mi, 50m, 0.5, 80%. */
-const QUANTITY = /^[+-]?(?:\d{1,7}(?:\.\d{1,6})?(?:ns|us|\u00b5s|ms|s|m|h|d|[kKMGTPE]i?B?|b|%)?)+$/;
+const QUANTITY = /^[+-]?(?:\d+(?:\.\d+)?(?:ns|us|\u00b5s|ms|s|m|h|d|[kKMGTPE]i?B?|b|%|$))+$/;
 const DATE = /^\d{4}-\d{2}-\d{2}(?:[T ]\d{2}:\d{2}:\d{2}(?:\.\d+)?(?:Z|[+-]\d{2}:?\d{2})?)?$/;
 const IPV4 = String.raw`\d{1,3}(?:\.\d{1,3}){3}`;
 const ADDRESS = new RegExp(
@@ -161,8 +162,20 @@ function flagValue(name: string, value: string): string {
 const FLAG =
   /(?<![\w-])(--?)([A-Za-z][\w.-]*)=(\\"(?:(?!\\").)*\\"|"(?:[^"\\\n]|\\.)*"|'[^'\n]*'|[^\s"'\]})]+)/g;
 
-/** The output of a program: flag values only if they are harmless; secrets are masked by name and form. */
+/** Colours, also as syslog and JSON write them: logrus puts one between a name and its value. */
+const COLOUR = /(?:\x1b|#033|\\{1,16}(?:u001b|x1b))\[[\d;]*m/g;
+
+/**
+ * The output of a program: flag values only if they are harmless; secrets are masked by name and form.
+ * The times of a log are set aside meanwhile, because many forms begin at the start of a line.
+ */
 export function shownText(text: string): string {
+  const lines = text.replace(COLOUR, '').split('\n');
+  const shown = shownLines(lines.map(line => line.replace(LINE_START, '')).join('\n')).split('\n');
+  return shown.map((line, at) => (LINE_START.exec(lines[at] ?? '')?.[0] ?? '') + line).join('\n');
+}
+
+function shownLines(text: string): string {
   return masked(
     text.replace(FLAG, (_, dashes: string, name: string, value: string) => {
       const [, quote = '', inner = value] = /^(\\?["'])([^]*)\1$/.exec(value) ?? [];

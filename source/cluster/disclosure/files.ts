@@ -18,7 +18,7 @@ import {
 } from './allowlist';
 
 /** Fields whose keys are chosen by the operator, and so say nothing about the values. */
-const FREE_NAMES = /^(?:labels|annotations|matchLabels|nodeSelector|selector)$/;
+const FREE_NAMES = /^(?:labels|annotations|matchLabels|nodeSelector|selector|options|volumeAttributes)$/;
 const KNOWN_LABEL =
   /^(?!kubectl\.)(?:[a-z0-9.-]*\.)?(?:kubernetes\.io|k8s\.io|coreos\.com)\/|^kube-el7-install(?:\.io)?\/|^(?:app|name|component|tier|k8s-app|controller-revision-hash|pod-template-hash|pod-template-generation|job-name|controller-uid)$/;
 const DROPPED = ['managedFields'];
