@@ -8,13 +8,15 @@ import { restoreWork } from '../../../source/commands/readd/recipe';
 import { renewalWork } from '../../../source/commands/renew/recipe';
 import { RENEWAL_STARTED, renewExpired } from '../../../source/commands/renew/steps/own';
 import { restoreKeys } from '../../../source/commands/restore/steps/restore-keys';
+import { isMet } from '../../../source/engine/condition';
 import { sha256 } from '../../../source/engine/digest';
 import { CLUSTER_CA, ENCRYPTION_CONFIG, PKI } from '../../../source/hosts/paths';
 import type { Arguments } from '../../../source/installer';
 import { CLUSTER_INFO_MAP } from '../../../source/kubernetes/kubeadm-config';
 import { trustedCas } from '../../../source/kubernetes/kubeconfig';
 import { keyOf, WRITTEN_FILES } from '../../../source/kubernetes/master-files';
-import { apply, planAndApply } from '../../support/apply';
+import { MASTER_ANNOTATION } from '../../../source/kubernetes/master-secret';
+import { apply, perform, planAndApply } from '../../support/apply';
 import { MASTERS } from '../install/etcd-host';
 import { planOf } from '../install/prepare/el7';
 import type { Installed } from '../readd/installed';
@@ -70,6 +72,23 @@ describe('after a restore', () => {
     expect(files.map(({ path }) => path)).toContain('/etc/kubernetes/admin.conf');
     expect(files.filter(({ path }) => path === APISERVER || path.includes('manifests'))).toEqual([]);
     expect(more.map(({ kind }) => kind)).toEqual(['await']);
+  });
+
+  it('the DaemonSet has to read the keys, but may refuse manifests from before an upgrade', async () => {
+    const host = restored(new RenewHost(young), other, HERE);
+    const [store, wait] = await planned(host);
+    if (store?.kind !== 'merge' || wait?.kind !== 'await') throw new Error('nothing is stored');
+    const list = () => host.secrets.get('master1')?.get('files') ?? '';
+    let read = list();
+    host.respond(/\/nodes\?/, () => {
+      const annotations = { [MASTER_ANNOTATION]: JSON.stringify({ digest: sha256(read), complete: false }) };
+      const items = [{ metadata: { name: 'master1', annotations }, status: {} }];
+      return { status: 200, headers: {}, roundTripMs: 1, body: JSON.stringify({ items }) };
+    });
+    await perform(store, host);
+    expect(await isMet(host, wait.condition)).toBe(false);
+    read = list();
+    expect(await isMet(host, wait.condition)).toBe(true);
   });
 
   it('certificates that the restore has renewed replace the expired ones', async () => {

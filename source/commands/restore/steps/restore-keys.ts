@@ -3,8 +3,8 @@ import { isSecretFile, withSums } from '../../../cluster/address-change';
 import { publishCas } from '../../../cluster/cluster-info';
 import { isKeyFile, keySource, renewedSince, trustsSigner } from '../../../cluster/current-keys';
 import type { ClusterRecord } from '../../../cluster/record';
-import { storedFor } from '../../../cluster/stored';
-import type { Change } from '../../../engine/change';
+import { listOf, storedFor } from '../../../cluster/stored';
+import { until, type Change } from '../../../engine/change';
 import { sha256 } from '../../../engine/digest';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
@@ -12,8 +12,9 @@ import { readText } from '../../../hosts/ask';
 import type { Master } from '../../../inputs/master';
 import { askApi } from '../../../kubernetes/api';
 import { WRITTEN_FILES } from '../../../kubernetes/master-files';
+import { masterReport, nodeShows } from '../../../kubernetes/master-node';
 import { masterSecretPath } from '../../../kubernetes/master-secret';
-import { giveFiles } from '../../install/steps/store-masters';
+import { storeChange } from '../../install/steps/store-masters';
 import { awaitApi } from '../attempt';
 
 /**
@@ -47,7 +48,20 @@ async function storeOwn(host: HostReader, here: Master): Promise<readonly Change
     sums.set(path, present);
     files.push({ key, source, secret: isSecretFile(path) });
   }
+  if (files.length === 0) return [];
   const list = withSums(stored.files, sums);
-  // Until it has read them, the DaemonSet would write the earlier ones as soon as the restore ends.
-  return files.length === 0 ? [] : giveFiles(here, here, { files, texts: {}, list });
+  return [storeChange(here, here, { files, texts: {}, list }), awaitRead(here, listOf(list).digest)];
+}
+
+/**
+ * Until it has read the keys, the DaemonSet would write the earlier ones as soon as the restore ends.
+ * Its report may stay incomplete: it refuses the manifests of a snapshot from before an upgrade.
+ */
+function awaitRead(here: Master, digest: string): Change {
+  const read = nodeShows(`${here.hostname} has read its stored keys`, apiAccess(here), here.hostname, node =>
+    masterReport(node)?.digest === digest
+      ? undefined
+      : 'the DaemonSet kube-el7-install-masters has not reported it yet',
+  );
+  return until(read, 10 * 60_000);
 }
