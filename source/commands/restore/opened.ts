@@ -1,6 +1,7 @@
 import { ETCD_HEALTHY, etcdRequest } from '../../cluster/access';
 import { etcdLogCause } from '../../cluster/etcd-log';
 import type { ClusterRecord } from '../../cluster/record';
+import { run, type Change } from '../../engine/change';
 import { Failure } from '../../engine/failure';
 import type { Command, HostReader } from '../../engine/host';
 import { list, object, parseObject, text } from '../../engine/json';
@@ -95,6 +96,17 @@ async function open(
 export function withStartAlone(script: string, words: readonly string[]): Command {
   const functions = runtime.containers.functions + templateText('start-alone.sh');
   return { file: 'sh', args: ['-c', functions + script, 'sh', ...words] };
+}
+
+/** The container in which a restore opens its copy. */
+export const CONTAINER = 'kube-el7-install-restore';
+
+/** Removes the container that an interrupted run has left, if there is one. */
+export async function leftContainer(host: HostReader): Promise<readonly Change[]> {
+  const isLeft = await runtime.containers.named(host, CONTAINER);
+  return isLeft
+    ? [run(`Remove the container ${CONTAINER}`, runtime.containers.remove(CONTAINER), 10 * 60_000)]
+    : [];
 }
 
 interface Known {

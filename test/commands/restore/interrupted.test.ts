@@ -2,6 +2,7 @@ import { beforeAll, expect, it } from 'vitest';
 import { changesOn } from '../../../source/changes';
 import { restorePaths } from '../../../source/commands/restore/attempt';
 import { restoreCopy, restoreExtract, restoreLog } from '../../../source/commands/restore/steps/restore-data';
+import { restoreBegin } from '../../../source/commands/restore/steps/restore-keep';
 import { sequence } from '../../../source/engine/schedule';
 import { RunFixture, stage } from '../../engine/run-fixture';
 import { apply } from '../../support/apply';
@@ -48,4 +49,11 @@ it('a continued restore does not truncate the log of a copy that etcd still has 
   expect(log.plan(await log.probe(host))).toHaveLength(1);
   host.container = true;
   expect(await apply(stepsOf(host), host)).toEqual(['restore-extract']);
+});
+
+it('a new attempt completes the log of its copy, although an earlier one has left its container', async () => {
+  const host = new RestoreHost(recordOf(3));
+  host.container = true;
+  const begin = restoreBegin(host.record, { ...ATTEMPT, own: '/var/lib/etcd/member' });
+  expect(await apply([begin, ...stepsOf(host)], host)).toContain('restore-log');
 });

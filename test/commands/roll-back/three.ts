@@ -21,6 +21,7 @@ export function threeOf(
   const secrets = { '/registry/secrets/kube-system/kube-el7-install-master-master1': stored(files) };
   return host
     .put(SNAPSHOT, 'a snapshot')
+    .answer(/^docker ps .*kube-el7-install-restore/, '')
     .answer(SUMS, WHOLE)
     .answer(/etcdctl snapshot status /, '{"hash":7,"revision":900}')
     .answer(/^systemctl (?:is-active|restart kubelet)/, {})

@@ -14,7 +14,7 @@ import { peerUrl } from '../../../kubernetes/etcd-cluster';
 import { runtime } from '../../../runtime';
 import { isInPlace, type Attempt, RESTORED_MARKER, restorePaths, memberDirectory } from '../attempt';
 import { isUnsigned } from '../data';
-import { findLivePeers, refuseLivePeers, withStartAlone } from '../opened';
+import { CONTAINER, findLivePeers, leftContainer, refuseLivePeers, withStartAlone } from '../opened';
 import { logIn, commitAll, printable } from '../wal/log';
 import { AWAIT_STOPPED, isIntended } from './restore-keep';
 
@@ -187,15 +187,8 @@ export function restoreLog(record: ClusterRecord, attempt: Attempt): Step {
 /** Removes an entry that was truncated by a power cut, like etcd itself does. */
 const APPEND = `truncate --size="$2" "$1" && printf "$3" >>"$1" && ${flush('"$1"')}`;
 
-const CONTAINER = 'kube-el7-install-restore';
 const READ_MS = 10 * 60_000;
 const START = 'start_alone "$@" || { code=$?; log_of "$1" | tail -n 20 >&2; exit "$code"; }';
-
-/** Removes the container that an interrupted run has left, if there is one. */
-export async function leftContainer(host: HostReader): Promise<readonly Change[]> {
-  const isLeft = await runtime.containers.named(host, CONTAINER);
-  return isLeft ? [run('Remove its container', runtime.containers.remove(CONTAINER), READ_MS)] : [];
-}
 
 /**
  * Opens the copy with etcd, alone and without a network, up to the end of its log, and saves a snapshot.

@@ -12,8 +12,7 @@ import { quorumOf } from '../../../kubernetes/etcd-cluster';
 import { runningText } from '../../../kubernetes/etcd-manifests';
 import { continuedBy, endAttempt, progressOf, type Attempt, type Progress, restorePaths } from '../attempt';
 import { kindOf, controlPlaneOn, unhide } from '../data';
-import { findLivePeers } from '../opened';
-import { leftContainer } from './restore-data';
+import { findLivePeers, leftContainer } from '../opened';
 
 const HEALTHY_MS = 10 * 60_000;
 

@@ -26,7 +26,7 @@ import {
   WORK,
 } from '../attempt';
 import { ETCD_MANIFESTS, kindOf, waitingText, type Kind, controlPlaneOn } from '../data';
-import { findLivePeers, refuseLivePeers, type LivePeers } from '../opened';
+import { findLivePeers, leftContainer, refuseLivePeers, type LivePeers } from '../opened';
 
 /** Verifies that the cluster is lost, and records the restore, so that an interrupted run continues. */
 export function restoreBegin(record: ClusterRecord, attempt: Attempt): Step {
@@ -40,6 +40,7 @@ export function restoreBegin(record: ClusterRecord, attempt: Attempt): Step {
       inPlace: await isInPlace(host, attempt.id),
       written: (await readOptionalText(host, RESTORE)) === attemptText(attempt),
       unfinished: await unfinishedAttempt(host),
+      container: await leftContainer(host),
       mounts: await memberMounts(host),
       isNew: (await host.stat(ETCD_DATA)) === undefined,
       lack: await lackOfRoom(host, record, attempt.source),
@@ -52,6 +53,8 @@ export function restoreBegin(record: ClusterRecord, attempt: Attempt): Step {
       if (observed.written) return [];
       if (observed.lack !== undefined) throw new Failure(observed.lack);
       return [
+        // restoreLog would take it for this attempt's.
+        observed.container,
         // A new host does not have it.
         ...(observed.isNew ? [directory(ETCD_DATA, 0o700)] : []),
         directory(WORK, 0o700),
