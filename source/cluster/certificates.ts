@@ -168,14 +168,17 @@ export const REPLACE_DAMAGED =
 
 /** Whether this host has what it needs to ask etcd's members. If not, their silence means nothing. */
 export async function canAskEtcd(host: HostReader, now: Date): Promise<boolean> {
-  return (await etcdCertificateFault(host, now, ETCD_HEALTH_CHECK.certPath)) === undefined;
+  return (await etcdCertificateFault(host, now, { prefix: ETCD_HEALTH_CHECK.certPath })) === undefined;
 }
 
-/** Why etcd on this host cannot be reached, whether it runs or not; undefined if its certificates can be used. */
+/**
+ * Why etcd on this host cannot be reached, whether it runs or not; undefined if its certificates can be used.
+ * `renews` skips the lost and expired ones that a restore replaces.
+ */
 export async function etcdCertificateFault(
   host: HostReader,
   now: Date,
-  prefix: string = ETCD_PKI,
+  { prefix = ETCD_PKI, renews = false }: { readonly prefix?: string; readonly renews?: boolean } = {},
 ): Promise<FailureReport | undefined> {
   const fault = (what: string, hint: string): FailureReport => ({
     code: 'etcd-certificate',
@@ -185,17 +188,20 @@ export async function etcdCertificateFault(
   const found = await certificatesOn(host, now);
   if (!found.some(({ place }) => place.path === ETCD_CA.certPath))
     return fault(`${ETCD_CA.certPath} is missing or damaged`, 'Copy it from another master or a backup.');
+  const canSign = await isKeyPair(host, ETCD_CA);
   for (const place of CERTIFICATE_PLACES.filter(({ path, ca }) => ca && path.startsWith(prefix))) {
-    if (!(await isKeyPair(host, pairOf(place.path))))
+    const isLost = !(await isKeyPair(host, pairOf(place.path)));
+    const { status = 'valid', ours, endsWithCa } = found.find(one => one.place === place) ?? {};
+    if (renews && canSign && (isLost || (status === 'expired' && ours && !endsWithCa))) continue;
+    if (isLost)
       return fault(
         `${place.path} or its key is missing or damaged`,
-        `${(await isKeyPair(host, ETCD_CA)) ? '' : COPY_KEY}Run \`${RENEW}\`. ${FILES_FIRST}`,
+        `${canSign ? '' : COPY_KEY}Run \`${RENEW}\`. ${FILES_FIRST}`,
       );
-    const { status = 'valid', ours } = found.find(one => one.place === place) ?? {};
     if (ours === false && place.path === ETCD_HEALTH_CHECK.certPath)
       return fault(
         `${place.path} is not signed by ${ETCD_CA.certPath}`,
-        'Copy the one that was replaced, with its key, from another master or a backup.',
+        `Copy the one that was replaced, with its key, from another master or a backup. If that is not the CA, you can instead move it and its key away, and run \`${RENEW}\`. ${FILES_FIRST}`,
       );
     if (isInvalid({ status }))
       return fault(

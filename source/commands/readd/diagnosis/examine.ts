@@ -38,8 +38,8 @@ export async function examine(
   if (diagnosis.verdict !== 'quorum-lost' && unfinished === undefined) return diagnosis;
   // A restore would stop a cluster that may be healthy.
   if (unfinished === undefined) {
-    // Without data here, the restore replaces such certificates itself.
-    const certificate = fault === undefined ? await etcdCertificateFault(host, new Date()) : undefined;
+    // Without data here, the restore replaces lost and expired certificates itself.
+    const certificate = await etcdCertificateFault(host, new Date(), { renews: fault !== undefined });
     const cause = (await networkFault(host, record)) ?? certificate;
     if (cause !== undefined) return misled(diagnosis, cause);
     diagnosis = await withLiveHosts(host, diagnosis);

@@ -1,14 +1,24 @@
 import { beforeAll, expect, it } from 'vitest';
+import { canAskEtcd } from '../../../../source/cluster/certificates';
 import { examine } from '../../../../source/commands/readd/diagnosis/examine';
-import { ETCD_CLIENT, ETCD_HEALTH_CHECK, ADMINISTRATOR, type Pair } from '../../../../source/hosts/paths';
+import { renewalWork } from '../../../../source/commands/renew/recipe';
+import {
+  ETCD_CA,
+  ETCD_CLIENT,
+  ETCD_HEALTH_CHECK,
+  ADMINISTRATOR,
+  type Pair,
+} from '../../../../source/hosts/paths';
 import { diagnosisLines } from '../../../../source/renderers/diagnosis-text';
 import { diagnosisRows, examinedRows, verdictRows } from '../../../../source/screens/recovery/rows';
+import { apply } from '../../../support/apply';
 import { certified } from '../../renew/certified';
 import type { Installed } from '../installed';
 import { ReaddHost } from '../readd-host';
 
 const { certPath, keyPath } = ETCD_HEALTH_CHECK;
 const LOG = '/var/lib/etcd/member/wal/0000000000000000-0000000000000000.wal';
+const SERVER = '/etc/kubernetes/pki/etcd/server.crt';
 const LOSS = /no (?:etcd )?member answers|does not answer|has no quorum/i;
 
 let made: Installed;
@@ -17,8 +27,8 @@ beforeAll(async () => {
   made = await certified({ age: 0 });
 }, 120_000);
 
-function silent(): ReaddHost {
-  return new ReaddHost(made)
+function silent(files = made): ReaddHost {
+  return new ReaddHost(files)
     .respond(/:23(?:79|80|81)\//, { error: 'an error of OpenSSL' })
     .respond(/:6443\//, { error: 'connect ECONNREFUSED' })
     .answer(/^docker ps /, '');
@@ -52,4 +62,29 @@ it("a host without etcd's data can still be restored, but does not claim that th
   expect(verdict).toBe('quorum-lost');
   expect(text).not.toMatch(LOSS);
   expect(text).toContain('They may be healthy.');
+});
+
+it.each<readonly [string, (host: ReaddHost) => ReaddHost]>([
+  ['is from another CA', host => withPair(host, ADMINISTRATOR)],
+  ['is from another CA, and another one is lost', host => withPair(host, ADMINISTRATOR).drop(SERVER)],
+  ['is lost with the key of the CA', host => host.drop(certPath).drop(ETCD_CA.keyPath)],
+])('no restore is offered without data either, if the certificate %s', async (_, spoil) => {
+  const [verdict, text] = await shown(spoil(silent()));
+  expect([verdict, text]).toEqual(['wait', expect.stringContaining(`because ${certPath}`)]);
+});
+
+it('a host without data is offered a restore that renews its expired certificates', async () => {
+  expect((await shown(silent(await certified({ age: 400 }))))[0]).toBe('quorum-lost');
+}, 120_000);
+
+it('a certificate from another CA can be replaced without a backup, as the hint says', async () => {
+  const host = withPair(silent(), ADMINISTRATOR);
+  expect((await examine(host))?.hint).toContain(
+    'move it and its key away, and run `kube-el7-install certs renew`',
+  );
+  const { stages } = await renewalWork(host.drop(certPath).drop(keyPath), {
+    command: 'certs renew',
+  } as never);
+  await apply(stages[0]?.steps.slice(0, 2) ?? [], host);
+  expect(await canAskEtcd(host, new Date())).toBe(true);
 });
