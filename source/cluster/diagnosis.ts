@@ -110,6 +110,8 @@ export interface Diagnosis {
   readonly willDo: readonly string[];
   /** The alarms that the repair clears. */
   readonly alarms?: readonly EtcdAlarm[];
+  /** Why the repair adds no master after it has cleared the alarms, and which members it removes. */
+  readonly postponed?: string;
   /** How many seconds to wait for the state to improve by itself, for example because a host has just joined. */
   readonly retryForS?: number;
   /** The best first; only if the quorum is lost. */

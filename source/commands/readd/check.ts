@@ -50,14 +50,10 @@ export function verdictCheck(flags: ReaddFlags, pauseMs = PAUSE_MS): Check {
   });
 }
 
-/** Outdated stored files do not keep an alarm from being cleared: `upgrade` needs an etcd that accepts writes. */
-async function versionFindings(host: HostReader, { alarms = [] }: Diagnosis): Promise<readonly Finding[]> {
+async function versionFindings(host: HostReader, { postponed }: Diagnosis): Promise<readonly Finding[]> {
+  if (postponed !== undefined) return [warning('No master can be replaced yet.', postponed)];
   const report = await storedVersions(host);
-  if (report === undefined) return [];
-  const { message, hint = '' } = report;
-  return [
-    alarms.length === 0 ? refusing(report) : warning(message, `This run only clears the alarm. ${hint}`),
-  ];
+  return report === undefined ? [] : [refusing(report)];
 }
 
 /** Examines etcd's members, and repeats that while the state may improve by itself. */

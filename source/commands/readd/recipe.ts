@@ -32,7 +32,6 @@ import { keepalivedRestarts, settled, sourceOf, verdictCheck } from './check';
 import { examine } from './diagnosis/examine';
 import { clearStages, readdStages } from './index';
 import { type Readd, readdOf } from './plan';
-import { storedVersions } from './steps/save';
 
 /**
  * Determines the work of readd-member on this cluster. If all members are healthy, only the end remains:
@@ -58,22 +57,21 @@ export async function recoveryWork(host: HostReader, args: Arguments): Promise<W
     etcdMembers([readd.here, ...readd.settings.others]),
     masters(readd.settings, readd.here),
   ];
-  const outdated = readd.alarms.length > 0 && readd.due.length > 0 ? await storedVersions(host) : undefined;
-  // Clearing an alarm starts no control plane, and `upgrade` cannot store newer files before.
-  if (outdated !== undefined) {
-    const next = `${outdated.message} ${outdated.hint ?? ''}`;
+  const { summary, postponed } = diagnosis;
+  const quorum = `Quorum: ${diagnosis.quorum.join('; ')}.`;
+  if (postponed !== undefined) {
     return {
       stages: stageSequence(...clearStages(readd)),
       observers,
-      summarize: () => summaryOf(host, readd.settings, readd.here, [clearedText(readd), next]),
-      notes: [diagnosis.summary, next],
+      summarize: () => summaryOf(host, readd.settings, readd.here, [clearedText(readd), postponed, quorum]),
+      notes: [summary, quorum, postponed],
     };
   }
   return {
     stages: readdStages(readd),
     observers,
     summarize: () => summaryOf(host, readd.settings, readd.here, backNotes(readd, diagnosis)),
-    notes: [diagnosis.summary, `Quorum: ${diagnosis.quorum.join('; ')}.`],
+    notes: [summary, quorum],
   };
 }
 

@@ -35,7 +35,9 @@ function recoveryTitle({ examination }: ScreensState): string {
     case 'whole':
       return 'Show the etcd members: all are healthy';
     case 'readd':
-      return found.readd.length === 0 ? "Clear etcd's alarm" : `Replace ${listed(found.readd)}`;
+      return found.readd.length === 0 || found.postponed !== undefined
+        ? "Clear etcd's alarm"
+        : `Replace ${listed(found.readd)}`;
     case 'give-up':
       return 'Abort the restore that was started here';
     case 'quorum-lost':

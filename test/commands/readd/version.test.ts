@@ -1,5 +1,6 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { verdictCheck } from '../../../source/commands/readd/check';
+import { examine } from '../../../source/commands/readd/diagnosis/examine';
 import { recoveryWork } from '../../../source/commands/readd/recipe';
 import { found } from '../install/checks/found';
 import { apply } from '../../support/apply';
@@ -83,6 +84,24 @@ describe('the stored control plane version of a master', () => {
     expect([...host.who].sort()).toEqual(left);
     const after = await verdictCheck({}).run(host);
     expect(after.find(({ level }) => level === 'fatal')?.fix).toContain('upgrade 1.21.0');
+  });
+
+  it.each([
+    ['NOSPACE', 'now 2 of 3 voters, quorum 2', false],
+    ['CORRUPT', 'now 3 of 3 voters, quorum 2; after remove 2 of 2, quorum 2', true],
+  ])('shows what clearing %s does to the members and the quorum', async (kind, quorum, removes) => {
+    const host = running(new AlarmedHost(made), '1.20.2', '1.21.0') as AlarmedHost;
+    if (kind === 'NOSPACE') host.fill('master1').raise(kind, 'master1').empty('master3');
+    else host.raise(kind, 'master3').hashes.set('master3', 78);
+    const diagnosis = await examine(host);
+    expect.soft(diagnosis?.quorum.join('; ')).toBe(quorum);
+    expect.soft(diagnosis?.willDo.at(-1)).toContain(`clear the alarm ${kind}`);
+    expect.soft(diagnosis?.willDo.join().includes('remove master3')).toBe(removes);
+    const { notes, summarize } = await recoveryWork(host, { command: 'readd-member' } as never);
+    for (const shown of [notes, (await summarize?.())?.notes, await verdictCheck({}).run(host)]) {
+      expect.soft(JSON.stringify(shown)).toContain(`Quorum: ${quorum}.`);
+      expect.soft(JSON.stringify(shown).includes('removes master3 from etcd')).toBe(removes);
+    }
   });
 
   it('is accepted if it matches the running version', async () => {

@@ -1,8 +1,10 @@
 import { ownEtcdctl } from '../../../cluster/access';
-import { isMemberHealthy } from '../../../cluster/diagnosis';
+import { isMemberHealthy, type Diagnosis } from '../../../cluster/diagnosis';
 import { majorityOf, type Comparison } from '../../../cluster/hashes';
+import type { FailureReport } from '../../../engine/failure';
 import { listed } from '../../../engine/format';
 import { kindsOf } from '../../../kubernetes/etcd-cluster';
+import { isCorrupt } from '../plan';
 import { type Examined, type Ruling, willDo } from './verdict-parts';
 
 /** The alarms that can be cleared here. */
@@ -91,6 +93,26 @@ export function clearing(part: Ruling, examined: Examined): Ruling {
     alarms,
     willDo: willDo([], examined),
     hint: hint.filter(text => text !== undefined).join(' '),
+  };
+}
+
+/** Outdated stored files keep masters from being added, but not an alarm from being cleared: `upgrade` needs an etcd that accepts writes. */
+export function withoutAddition(
+  diagnosis: Diagnosis,
+  examined: Examined,
+  outdated: FailureReport,
+): Diagnosis {
+  const { members, readd, quorum, hint = '' } = diagnosis;
+  const due = isCorrupt(examined) ? members.filter(({ name }) => readd.includes(name)) : [];
+  const removed = due.flatMap(({ name, outgoing }) => (outgoing === undefined ? [] : [name]));
+  const removes = removed.length === 0 ? '' : `removes ${listed(removed)} from etcd and `;
+  const postponed = `This run ${removes}clears the alarm, but adds no member. ${outdated.message} ${outdated.hint ?? ''}`;
+  return {
+    ...diagnosis,
+    postponed,
+    hint: `${postponed} ${hint}`.trim(),
+    quorum: quorum.filter((text, at) => at === 0 || (removed.length > 0 && text.startsWith('after remove'))),
+    willDo: willDo(due, examined),
   };
 }
 

@@ -10,6 +10,8 @@ import { readAddresses } from '../../../hosts/ip';
 import { continuedBy, unfinishedAttempt, progressOf, type Attempt } from '../../restore/attempt';
 import { findLivePeers, type LivePeers } from '../../restore/opened';
 import { findSources, type SearchOptions } from '../../restore/sources';
+import { storedVersions } from '../steps/save';
+import { withoutAddition } from './alarm-parts';
 import { withLiveHosts } from './live-hosts';
 import { survey } from './survey';
 import { verdictOf } from './verdict';
@@ -26,10 +28,13 @@ export async function examine(
 ): Promise<Diagnosis | undefined> {
   const record = await readRecord(host);
   if (record === undefined) return undefined;
+  const examined = await survey(host, record);
   let diagnosis = verdictOf(
-    await survey(host, record),
+    examined,
     only?.map(name => name.toLowerCase()),
   );
+  const outdated = diagnosis.alarms && diagnosis.readd.length > 0 ? await storedVersions(host) : undefined;
+  if (outdated !== undefined) diagnosis = withoutAddition(diagnosis, examined, outdated);
   const unfinished = await unfinishedAttempt(host);
   const fault =
     unfinished === undefined ? await dataFault(host, record.here, record.settings.others) : undefined;

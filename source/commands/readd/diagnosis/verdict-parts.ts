@@ -257,10 +257,10 @@ export interface Examined {
   readonly learners: boolean;
 }
 
-/** The repair actions, in order. Alarms are cleared after members with different data are removed, and before any is added. */
+/** The repair actions before a member is added, in order. Alarms are cleared after members with different data are removed. */
 export function willDo(
   due: readonly ExaminedMember[],
-  { here, members, learners, alarms }: Examined,
+  { here, members, alarms }: Examined,
 ): readonly string[] {
   const copy = members.find(one => isMemberHealthy(one) && one.name !== here && !due.includes(one))?.name;
   const outgoing = due.filter(one => one.outgoing !== undefined);
@@ -276,7 +276,6 @@ export function willDo(
       : []),
     ...(kinds.includes('NOSPACE') ? MAKE_ROOM : []),
     ...(kinds.includes('CORRUPT') ? [] : out),
-    ...(due.length === 0 ? [] : back(due, learners)),
   ];
 }
 
@@ -286,7 +285,7 @@ const MAKE_ROOM = [
   'verify that each is smaller than its quota, and clear the alarm NOSPACE',
 ];
 
-function back(due: readonly ExaminedMember[], learners: boolean): readonly string[] {
+export function addition(due: readonly ExaminedMember[], learners: boolean): readonly string[] {
   const who = names(due);
   return [
     `move old data on ${who} aside`,

@@ -9,6 +9,7 @@ import { listed } from '../../../engine/format';
 import { quorumOf } from '../../../kubernetes/etcd-cluster';
 import { clearing, doubted, unlistedAlarm } from './alarm-parts';
 import {
+  addition,
   type Examined,
   otherMaster,
   notYet,
@@ -192,7 +193,7 @@ function readd(due: readonly ExaminedMember[], ill: readonly ExaminedMember[], e
     summary: due.map(summaryOf).join(' '),
     quorum,
     readd: due.map(({ name }) => name),
-    willDo: willDo(due, examined),
+    willDo: [...willDo(due, examined), ...addition(due, examined.learners)],
     ...(hints.length === 0 ? {} : { hint: hints.join(' ') }),
   };
 }
