@@ -2,6 +2,7 @@ import { beforeAll, expect, it } from 'vitest';
 import { recordOf } from '../../../source/cluster/record';
 import { restoreWork } from '../../../source/commands/readd/recipe';
 import { restoreSecrets } from '../../../source/commands/restore/steps/restore-secrets';
+import { ageNotes } from '../../../source/commands/restore/snapshot-age';
 import { APISERVER_MANIFEST, CLUSTER_CA } from '../../../source/hosts/paths';
 import type { Arguments } from '../../../source/installer';
 import { keyOf } from '../../../source/kubernetes/master-files';
@@ -26,8 +27,8 @@ function running(files: Installed): RenewHost {
   );
 }
 
-/** The notes of the plan, for a snapshot with that version and the CA of `saved`. */
-async function notesFor(version: string, saved = present, files = present): Promise<string> {
+/** A host whose snapshot has that version and the CA of `saved`. */
+function withSnapshot(version: string, saved = present, files = present): RenewHost {
   const ca = Buffer.from(saved.secrets.get('master1')?.get(keyOf(CLUSTER_CA.certPath)) ?? '');
   const maps = openedWith({
     '/registry/configmaps/kube-system/kubeadm-config': stored({
@@ -37,12 +38,19 @@ async function notesFor(version: string, saved = present, files = present): Prom
       kubeconfig: `clusters:\n- cluster:\n    certificate-authority-data: ${ca.toString('base64')}\n    server: a\n`,
     }),
   });
-  const host = running(files).answer(/^sh -c [^]*# Starts etcd with a copy/, ({ args }) =>
+  return running(files).answer(/^sh -c [^]*# Starts etcd with a copy/, ({ args }) =>
     args.some(word => word.startsWith('/registry/configmaps/')) ? maps : openedWith({}),
   );
+}
+
+async function workOn(host: RenewHost) {
   const sources = [{ id: '/a.db', revision: 1, time: '', bytes: 1, loss: '' }];
   const args = { snapshot: '/a.db', acceptDataLoss: true } as Arguments;
-  const { notes = [] } = await restoreWork(host, await recordOf(host), { summary: '', sources }, args);
+  return restoreWork(host, await recordOf(host), { summary: '', sources }, args);
+}
+
+async function notesFor(...snapshot: Parameters<typeof withSnapshot>): Promise<string> {
+  const { notes = [] } = await workOn(withSnapshot(...snapshot));
   return notes.join('\n');
 }
 
@@ -72,4 +80,11 @@ it.each([
   const attempt = { id: '20261125T181553Z', source: '/a.db', revision: 1, known: 1, own: '' };
   const changes = JSON.stringify(await planOf(restoreSecrets(await recordOf(host), attempt), host));
   expect(changes.includes('taken-back')).toBe(forgets);
+});
+
+it('a single master is told that the upgrade does not bring back CoreDNS and flannel', async () => {
+  const host = withSnapshot('1.19.4');
+  const record = await recordOf(host);
+  const [single] = await ageNotes(host, { ...record, masters: [record.here] }, '/a.db');
+  expect(single).toMatch(/upgrade 1\.20\.2`.*CoreDNS and flannel may keep the snapshot's versions/);
 });
