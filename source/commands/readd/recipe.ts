@@ -161,7 +161,8 @@ export async function restoreWork(
   }
   const aboutAge = source.id === OWN ? [] : await ageNotes(host, record, source.id);
   const { known, estimated } = await findSources(host, record, source.id, { chosen: true });
-  const attempt = await attemptFor(host, source, known);
+  const begun = await attemptFor(host, source, known);
+  const attempt = aboutAge.length === 0 ? begun : { ...begun, ageNotes: [...aboutAge] };
   const lost = settings.others.map(({ hostname }) => hostname).join(', ');
   const after = [
     `etcd has one voter, ${here.hostname}.`,

@@ -4,7 +4,7 @@ import type { RestoreSource } from '../../cluster/diagnosis';
 import { remove, run, until, write, type Change } from '../../engine/change';
 import type { HostReader } from '../../engine/host';
 import { parsed } from '../../engine/json';
-import { fits, text, type Infer } from '../../engine/schema';
+import { fits, text, texts, type Infer } from '../../engine/schema';
 import { stamp } from '../../engine/format';
 import { readOptionalText, readText } from '../../hosts/ask';
 import { ETCD_MEMBER, ETCD_DATA, RESTORE, SNAPSHOTS } from '../../hosts/paths';
@@ -62,6 +62,8 @@ const attempt = v.object({
   rollsBack: v.exactOptional(v.picklist(['snapshot restore', 'undo'])),
   /** The version of an upgrade that was reverted, which the snapshot does not know of. */
   takenBack: v.exactOptional(text),
+  /** What to do about the snapshot's version and CA. A continued restore does not open the snapshot for that again. */
+  ageNotes: v.exactOptional(texts),
 });
 
 export type Attempt = Infer<typeof attempt>;

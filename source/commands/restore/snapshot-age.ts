@@ -37,7 +37,8 @@ export async function ageNotes(
   record: ClusterRecord,
   snapshot: string,
 ): Promise<readonly string[]> {
-  if ((await unfinishedAttempt(host))?.source === snapshot) return [];
+  const unfinished = await unfinishedAttempt(host);
+  if (unfinished?.source === snapshot) return unfinished.ageNotes ?? [];
   const age = await ageOf(host, record, snapshot);
   if ('unusable' in age)
     return [`The snapshot's version and CA were not compared with this host's: ${age.unusable}.`];

@@ -3,9 +3,10 @@ import { recordOf } from '../../../source/cluster/record';
 import { restoreWork } from '../../../source/commands/readd/recipe';
 import { restoreSecrets } from '../../../source/commands/restore/steps/restore-secrets';
 import { ageNotes } from '../../../source/commands/restore/snapshot-age';
-import { APISERVER_MANIFEST, CLUSTER_CA } from '../../../source/hosts/paths';
+import { APISERVER_MANIFEST, CLUSTER_CA, RESTORE } from '../../../source/hosts/paths';
 import type { Arguments } from '../../../source/installer';
 import { keyOf } from '../../../source/kubernetes/master-files';
+import { perform } from '../../support/apply';
 import { planOf } from '../install/prepare/el7';
 import type { Installed } from '../readd/installed';
 import { openedWith, stored } from '../rebuild/stored-secret';
@@ -87,4 +88,20 @@ it('a single master is told that the upgrade does not bring back CoreDNS and fla
   const record = await recordOf(host);
   const [single] = await ageNotes(host, { ...record, masters: [record.here] }, '/a.db');
   expect(single).toMatch(/upgrade 1\.20\.2`.*CoreDNS and flannel may keep the snapshot's versions/);
+});
+
+it('a continued restore still has the instructions for the version and the CA', async () => {
+  const host = withSnapshot('1.19.4', earlier)
+    .answer(/^docker ps /, '')
+    .respond(/:238[01]\//, { error: 'connect ECONNREFUSED' });
+  const begin = async () => {
+    const step = (await workOn(host)).stages
+      .flatMap(({ steps }) => steps)
+      .find(({ id }) => id === 'restore-begin');
+    return step?.plan(await step.probe(host)) ?? [];
+  };
+  for (const change of await begin()) if (change.kind === 'write') await perform(change, host);
+  expect([host.text(RESTORE), await begin()]).toEqual([expect.stringContaining('/a.db'), []]);
+  const summary = await (await workOn(host)).summarize?.();
+  expect(summary?.notes?.join(' ')).toMatch(/upgrade 1\.20\.2.*restart all pods/);
 });
