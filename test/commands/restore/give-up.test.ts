@@ -35,7 +35,7 @@ function master(): RestoreHost {
   host.put(APISERVER, toYaml({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'kube-apiserver' } }));
   return host
     .answer('hostname', 'master1\n')
-    .respond(/maintenance\/alarm$/, { error: 'connect ECONNREFUSED' });
+    .respond(/maintenance\/alarm$|\.[23]:6443\//, { error: 'connect ECONNREFUSED' });
 }
 
 /** Interrupts a restore of the host's own data before the first change of that step. */

@@ -12,7 +12,7 @@ import { findLivePeers, type LivePeers } from '../../restore/opened';
 import { findSources, type SearchOptions } from '../../restore/sources';
 import { storedVersions } from '../steps/save';
 import { withoutAddition } from './alarm-parts';
-import { withLiveHosts } from './live-hosts';
+import { servingAmong, withLiveHosts } from './live-hosts';
 import { survey } from './survey';
 import { verdictOf } from './verdict';
 
@@ -53,7 +53,12 @@ export async function examine(
   const mayGiveUp = unfinished !== undefined && (await progressOf(host, unfinished)) !== 'replaced';
   if (unfinished?.rollsBack !== undefined) return rollingBack(diagnosis, unfinished, mayGiveUp);
   const there = mayGiveUp ? await findLivePeers(host, record) : undefined;
-  if (there?.healthy === true || (there?.answering ?? []).length > 0) return givenUp(diagnosis, there);
+  if (there?.healthy === true || (there?.answering ?? []).length > 0)
+    return givenUp(diagnosis, whoIsBack(there));
+  const others = diagnosis.members.filter(({ name }) => name !== diagnosis.here);
+  const serving = mayGiveUp ? await servingAmong(host, others) : undefined;
+  if (serving !== undefined)
+    return givenUp(diagnosis, `the apiserver on ${serving} reads from etcd, so that has a quorum`);
   const { sources, rejected } = await findSources(host, record, also, search);
   const unusable = rejected
     .map(({ id, reason }) => `${id === OWN ? "This host's own etcd data" : id} cannot be used: ${reason}.`)
@@ -129,14 +134,14 @@ function goOn({ source }: Attempt): string {
 const OR_GIVE_UP =
   'Nothing has been replaced yet: you can abort it as soon as another master is back, or at once with --give-up-restore.';
 
-/** The other members are back: the files that the restore has hidden are restored, and nothing is created again. */
-function givenUp(
-  diagnosis: Diagnosis,
-  { answering = [], elsewhere = [], healthy = false }: Partial<LivePeers> = {},
-): Diagnosis {
-  const who = healthy
+function whoIsBack({ answering = [], elsewhere = [], healthy = false }: Partial<LivePeers> = {}): string {
+  return healthy
     ? 'etcd here has its quorum again'
     : `${listed(answering)} ${answering.length === 1 ? 'is' : 'are'} back${elsewhere.length === 0 ? '' : `, with another cluster on ${listed(elsewhere)}`}`;
+}
+
+/** The other members are back: the files that the restore has hidden are restored, and nothing is created again. */
+function givenUp(diagnosis: Diagnosis, who: string): Diagnosis {
   return {
     ...diagnosis,
     verdict: 'give-up',

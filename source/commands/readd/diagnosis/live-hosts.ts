@@ -15,29 +15,29 @@ const ALLOW = 'Allow TCP 2379-2381 between the masters, in their firewalls and i
  */
 export async function withLiveHosts(host: HostReader, diagnosis: Diagnosis): Promise<Diagnosis> {
   const { here, summary, hint = '' } = diagnosis;
-  const looked = await Promise.all(
+  const members = await Promise.all(
     diagnosis.members.map(async member => {
       const isSilent = member.name !== here && member.roundTripMs === undefined;
       const sign = isSilent && member.condition !== 'unasked' ? await signOfLife(host, member) : undefined;
-      if (sign === undefined) return { member };
-      const detail = `${member.detail}; its host ${sign}`;
-      return { member: { ...member, detail }, serves: await serves(host, member) };
+      return sign === undefined ? member : { ...member, detail: `${member.detail}; its host ${sign}` };
     }),
   );
-  const members = looked.map(({ member }) => member);
-  const up = looked.flatMap(one => (one.serves === undefined ? [] : [one.member.name]));
-  const serving = looked.find(one => one.serves === true)?.member.name;
-  if (up.length === 0) return diagnosis;
+  const up = members.filter(one => !diagnosis.members.includes(one)).map(({ name }) => name);
+  const serving = await servingAmong(
+    host,
+    members.filter(({ name, condition }) => up.includes(name) || (name !== here && condition === 'unasked')),
+  );
   if (serving !== undefined) {
     return {
       ...diagnosis,
       members,
       verdict: 'wait',
       summary: `etcd has its quorum: the apiserver on ${serving} reads from it. But ${here} does not reach etcd there.`,
-      hint: `A restore would create a second cluster. ${ALLOW}, and check again.`,
+      hint: `A restore would create a second cluster. ${up.includes(serving) ? `${ALLOW}, and check again` : `Run this on ${serving}`}.`,
       quorum: [],
     };
   }
+  if (up.length === 0) return diagnosis;
   return {
     ...diagnosis,
     members,
@@ -64,8 +64,17 @@ async function signOfLife(host: HostReader, { address }: ExaminedMember): Promis
   return isRejected ? 'rejects connections' : undefined;
 }
 
-/** Reading an object needs a quorum, whatever /healthz checks in that version. */
-async function serves(host: HostReader, { name, address }: ExaminedMember): Promise<boolean> {
-  const access = apiAccess({ hostname: name, address });
-  return (await askApi(host, access, '/api/v1/namespaces/kube-system', { timeoutMs: 3000 })).kind === 'found';
+/** The first of these masters whose apiserver reads an object. That needs a quorum, whatever /healthz checks in that version. */
+export async function servingAmong(
+  host: HostReader,
+  members: readonly ExaminedMember[],
+): Promise<string | undefined> {
+  const answers = await Promise.all(
+    members.map(({ name, address }) =>
+      askApi(host, apiAccess({ hostname: name, address }), '/api/v1/namespaces/kube-system', {
+        timeoutMs: 3000,
+      }),
+    ),
+  );
+  return members.find((_, at) => answers[at]?.kind === 'found')?.name;
 }

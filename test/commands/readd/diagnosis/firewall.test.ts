@@ -1,5 +1,6 @@
 import { beforeAll, expect, it } from 'vitest';
 import { examine } from '../../../../source/commands/readd/diagnosis/examine';
+import { ETCD_HEALTH_CHECK, ETCD_MEMBER, RESTORE } from '../../../../source/hosts/paths';
 import { certified } from '../../renew/certified';
 import type { Installed } from '../installed';
 import { ReaddHost } from '../readd-host';
@@ -62,4 +63,20 @@ it("no restore is offered if another master's apiserver reads from etcd", async 
   expect([found?.verdict, found?.sources]).toEqual(['wait', undefined]);
   expect(found?.summary).toMatch(/^etcd has its quorum: the apiserver on master3 reads from it/);
   expect(found?.hint).toContain('Allow TCP 2379-2381');
+});
+
+const served = () => cutOff().respond(/\.3:6443\//, { ...ANSWER, status: 200, body: '{}' });
+
+it("a restore that has replaced nothing is aborted if another master's apiserver reads from etcd", async () => {
+  const attempt = { id: '20261125T181553Z', source: '/a.db', revision: 1, known: 1, own: ETCD_MEMBER };
+  const found = await examine(served().put(RESTORE, JSON.stringify(attempt)));
+  expect([found?.verdict, found?.sources]).toEqual(['give-up', undefined]);
+  expect(found?.summary).toContain('the apiserver on master3 reads from etcd');
+});
+
+it('the apiservers are also asked by a host without data that cannot ask etcd', async () => {
+  const host = served().respond(/:23(?:79|80|81)\//, { error: 'an error of OpenSSL' });
+  const found = await examine(host.answer(/^docker ps /, '').drop(ETCD_HEALTH_CHECK.certPath));
+  expect([found?.verdict, found?.members[2]?.condition]).toEqual(['wait', 'unasked']);
+  expect(found?.hint).toBe('A restore would create a second cluster. Run this on master3.');
 });
