@@ -26,9 +26,13 @@ export async function ageOf(
   if ('unusable' in maps) return maps;
   const text = (name: string): string => maps.get(`${MAPS}${name}`)?.toString('utf8') ?? '';
   return {
-    version: /\d+\.\d+\.\d+/.exec(configuredVersion(text('system/kubeadm-config')) ?? '')?.[0],
+    version: withoutSuffix(configuredVersion(text('system/kubeadm-config'))),
     cas: trustedCas(text('public/cluster-info')) ?? '',
   };
+}
+
+function withoutSuffix(version = ''): string | undefined {
+  return /\d+\.\d+\.\d+/.exec(version)?.[0];
 }
 
 /** What the operator must know if an upgrade or a replacement of the CAs lies between a snapshot and this host's files. */
@@ -44,7 +48,7 @@ export async function ageNotes(
     return [`The snapshot's version and CA were not compared with this host's: ${age.unusable}.`];
   const { version: saved, cas } = age;
   const own =
-    manifestVersion(await readText(host, APISERVER_MANIFEST))?.slice(1) ?? record.settings.kubeVersion;
+    withoutSuffix(manifestVersion(await readText(host, APISERVER_MANIFEST))) ?? record.settings.kubeVersion;
   return [
     ...(saved === undefined || saved === own ? [] : [versionNote(record, saved, own)]),
     ...caNotes(cas, await readText(host, CLUSTER_CA.certPath)),

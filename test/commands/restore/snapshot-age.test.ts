@@ -105,3 +105,11 @@ it('a continued restore still has the instructions for the version and the CA', 
   const summary = await (await workOn(host)).summarize?.();
   expect(summary?.notes?.join(' ')).toMatch(/upgrade 1\.20\.2.*restart all pods/);
 });
+
+it("a vendor's suffix in the tag of the apiserver is not another version", async () => {
+  const host = withSnapshot('1.20.2-x').put(
+    APISERVER_MANIFEST,
+    '    image: r:5000/kube-apiserver:v1.20.2-x\n',
+  );
+  expect(await ageNotes(host, await recordOf(host), '/a.db')).toEqual([]);
+});
