@@ -18,7 +18,9 @@ import {
 } from './allowlist';
 
 /** Fields whose keys are chosen by the operator, and so say nothing about the values. */
-const FREE_NAMES = /^(?:labels|annotations|matchLabels|nodeSelector|selector|options|volumeAttributes)$/;
+const FREE_NAMES = /^(?:labels|annotations|matchLabels|nodeSelector|selector)$/;
+/** The settings of a volume's driver: no name there is known to be harmless. */
+const OF_DRIVER = /^(?:options|volumeAttributes)$/;
 const KNOWN_LABEL =
   /^(?!kubectl\.)(?:[a-z0-9.-]*\.)?(?:kubernetes\.io|k8s\.io|coreos\.com)\/|^kube-el7-install(?:\.io)?\/|^(?:app|name|component|tier|k8s-app|controller-revision-hash|pod-template-hash|pod-template-generation|job-name|controller-uid)$/;
 const DROPPED = ['managedFields'];
@@ -85,6 +87,9 @@ function embedded(text: unknown): unknown {
 function shownField(name: string, value: unknown, parent: string, within: boolean): unknown {
   if (/[eE]xtraArgs$/.test(parent) && typeof value === 'string') {
     return (shownArguments([`--${name}=${value}`])[0] ?? '').slice(name.length + 3);
+  }
+  if (OF_DRIVER.test(parent) && typeof value === 'string') {
+    return shownString(value, '', within || isSecretName(name));
   }
   if (FREE_NAMES.test(parent) && typeof value === 'string') {
     const fits = KNOWN_LABEL.test(name) && value.length <= LONGEST;

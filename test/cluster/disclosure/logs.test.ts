@@ -32,7 +32,11 @@ it.each([
   'Env:[{Name:DB_PASSWORD Value:§ ValueFrom:nil} {Name:A Value:b ValueFrom:nil}]',
   'HTTPHeader{Name:A,Value:b,},EnvVar{Name:DB_PASSWORD,Value:§,ValueFrom:nil,}',
 ])('a secret of several parts is masked: %s', text => {
-  const parts = text.includes('Value:') ? "hun t'er" : text.includes('netroot') ? 'bob:hunter' : 'hunter';
+  const parts = text.includes('Value:')
+    ? "hun t'er"
+    : text.includes('netroot')
+      ? 'bob:hunter'
+      : 'hunter';
   expectMasked(text, parts);
 });
 
@@ -70,6 +74,16 @@ it("the options of a volume's driver are not taken for known fields", () => {
     'flexVolume:\n  options:\n    key: hunter\ncsi:\n  volumeAttributes:\n    key: hunter\n',
   );
   expect(shown).not.toContain('hunter');
+});
+
+it.each([
+  'flexVolume: {options: {password: "1234567"}}',
+  'flexVolume: {options: {pin: "1234"}}',
+  'flexVolume: {options: {kubernetes.io/secret/password: hunter}}',
+  'csi: {volumeAttributes: {kubernetes.io/secret/key: hunter}}',
+  'csi: {volumeAttributes: {name: hunter}}',
+])("a secret among the options of a volume's driver is not shown: %s", text => {
+  expect(yamlView(text)).not.toMatch(/1234|hunter/);
 });
 
 it('a long number that is followed by a letter is judged at all', () => {
