@@ -167,19 +167,15 @@ const COLOUR = /(?:\x1b|#033|\\{1,16}(?:u001b|x1b))\[[\d;]*m/g;
 
 /**
  * The output of a program: flag values only if they are harmless; secrets are masked by name and form.
- * The times of a log are set aside meanwhile, because many forms begin at the start of a line.
+ * A log is masked without the starts of its lines, because many forms begin there, and then with them.
  */
 export function shownText(text: string): string {
-  const lines = text.replace(COLOUR, '').split('\n');
-  const shown = shownLines(lines.map(line => line.replace(LINE_START, '')).join('\n')).split('\n');
-  return shown.map((line, at) => (LINE_START.exec(lines[at] ?? '')?.[0] ?? '') + line).join('\n');
-}
-
-function shownLines(text: string): string {
-  return masked(
-    text.replace(FLAG, (_, dashes: string, name: string, value: string) => {
-      const [, quote = '', inner = value] = /^(\\?["'])([^]*)\1$/.exec(value) ?? [];
-      return `${dashes}${name}=${quote}${namedValue(name, inner, KNOWN_FLAGS)}${quote}`;
-    }),
-  );
+  const plain = text.replace(COLOUR, '').replace(FLAG, (_, dashes: string, name: string, value: string) => {
+    const [, quote = '', inner = value] = /^(\\?["'])([^]*)\1$/.exec(value) ?? [];
+    return `${dashes}${name}=${quote}${namedValue(name, inner, KNOWN_FLAGS)}${quote}`;
+  });
+  const lines = plain.split('\n');
+  if (!lines.some(line => LINE_START.test(line))) return masked(plain);
+  const shown = masked(lines.map(line => line.replace(LINE_START, '')).join('\n')).split('\n');
+  return masked(shown.map((line, at) => (LINE_START.exec(lines[at] ?? '')?.[0] ?? '') + line).join('\n'));
 }

@@ -19,6 +19,19 @@ describe.each(['2024-01-01T00:00:00.123456789Z ', 'Jan 01 00:00:00 master1 docke
   },
 );
 
+it.each([
+  'm1 DB_PASSWORD: §',
+  'password=§ error: y',
+  'm1 chpasswd[3]: input "root:§"',
+  'm1 mount[12]: options user=bob,password=§ /mnt',
+])('the start of a line is masked too, and counts as context: %s', text => {
+  expectMasked(`Jan 01 00:00:00 ${text}`, text.includes('mount') ? 'hun ter x' : 'hunter');
+});
+
+it('a flag is hidden once, also in the start of a line', () => {
+  expect(shownText('Jan 01 00:00:00 --a=b c: --d=e')).toBe('Jan 01 00:00:00 --a=[hidden] c: --d=[hidden]');
+});
+
 it.each(['\x1b', '#033', '\\u001b'])('colours do not hide the name of a secret: %j', escape => {
   expect(shownText(`login ${escape}[36mpassword${escape}[0m=hunter`)).toBe('login password=[secret]');
 });
