@@ -29,28 +29,40 @@ const NEXT = String.raw`\\?["'],(?=\\?["'])|\n[ \t]*- `;
 /** A value without quotes. It continues after a separator, unless another word, field or option follows. */
 const BARE = String.raw`(?:[^\s"',;}&)\]\\]|[,;}&)\]](?=[A-Za-z_-]*[^\sA-Za-z"',;}&)\]\\=:_.-][^\s"',;}&)\]\\=:]*(?:[\s"',;}&)\]\\]|$)))+`;
 /** A value in quotes; the end of one that a program has cut off is missing. */
-const QUOTED = String.raw`\\+"(?:(?!\\+").)*(?:\\+"|$)|"(?:[^"\\\n]|\\.)*(?:"|$)|'(?:'\\''|[^'\n])*(?:'|$)`;
+const QUOTED = String.raw`\\+"(?:(?!\\+").)*(?:\\+"|$)|"(?:[^"\\\n]|\\.)*(?:"|$)|'[^'\n]*(?:'|$)`;
 /** Between an error about a secret and its reason: "failed to fetch anonymous token: unexpected status". */
 const REASON = String.raw`(?<=\b(?:fail\w*|error|unable|cannot|could ?n[o']t)\s[^\n:=,"]{0,80}(?:tokens?|secrets?|credentials?)): (?:[A-Za-z/]+|x509):?(?=\s|$)`;
-/** A quote in a URL, in HTML, and in the log of nginx. */
-const ESCAPED_QUOTE = String.raw`%22|&quot;|\\x22`;
 const SEPARATOR = '[:=：]';
 const NAMED = new RegExp(
-  String.raw`([A-Za-z0-9_.-]{0,60}(?:pass|pwd?|psk|${PASSWORD}|mdp|secret|token|cred|key|auth|cookie|community|webhook|connection|sig|pin|otp)[A-Za-z0-9_.-]{0,40})(?!${REASON})((?:\\*["']\]?|${ESCAPED_QUOTE})?[ \t]{0,4}(?::=|=>|->|::(?=[ \t])|${SEPARATOR}|%(?:25)*3[AD])[ \t]{0,4}(?:u(?=["'])|\[\]string\{|${ESCAPED_QUOTE})?)(${QUOTED}|${BARE})`,
+  String.raw`([A-Za-z0-9_.-]{0,60}(?:pass|pwd?|psk|${PASSWORD}|mdp|secret|token|cred|key|auth|cookie|community|webhook|connection|sig|pin|otp)[A-Za-z0-9_.-]{0,40})(?!${REASON})((?:\\*["']\]?)?[ \t]{0,4}(?::=|=>|->|::(?=[ \t])|${SEPARATOR}|%(?:25)*3[AD])[ \t]{0,4}(?:u(?=["']))?)(${QUOTED}|${BARE})`,
   'gi',
 );
 /**
  * A name and its value in two fields: variables of containers in JSON, in YAML, in XML, and as the kubelet logs them with a container that does not start
- * (`EnvVar{Name:X,Value:Y Z,ValueFrom:nil,}`). Settings of iSCSI, as iscsiadm takes them and the kubelet logs them (kubernetes#81130).
+ * (`EnvVar{Name:X,Value:Y Z,ValueFrom:nil,}`).
  */
 const IN_TWO_FIELDS = new RegExp(
-  String.raw`(?<=\b(?:name|key)\\{0,15}["']?[ \t]{0,4}[:=][ \t]{0,4}\\{0,15}["']?|\s(?:-n|--name)[ \t]{1,4}|\bkey \\{0,15}")([\w.-]{1,100})(["']>|\\*["']?(?:\s*,\s*|\s+)(?:\\*["']?value\\*["']?[ \t]*[:=][ \t]*|(?:-v|--value|with value)[ \t]+))(${QUOTED}|(?:(?!Name:).){1,1000}?(?=[, ]ValueFrom:)|[^\n"']+?(?=,ValueFrom:|,\}|<\/)|[^\s"',;}&)\]\\]+)`,
+  String.raw`(?<=\b(?:name|key)\\{0,15}["']?[ \t]{0,4}[:=][ \t]{0,4}\\{0,15}["']?|\s-n[ \t]{1,4})([\w.-]{1,100})(["']>|\\*["']?(?:\s*,\s*|\s+)(?:\\*["']?value\\*["']?[ \t]*[:=][ \t]*|-v[ \t]+))(${QUOTED}|[^\n"']+?(?=,ValueFrom:|,\}|<\/)|[^\s"',;}&)\]\\]+)`,
   'gi',
 );
+/** The same as the kubelet prints it with blanks, and settings of iSCSI for iscsiadm and in the kubelet's log (kubernetes#81130). */
+const SETTING = new RegExp(
+  String.raw`(?<=\bName:|\s(?:-n|--name)[ \t]{1,4}|\bkey \\{0,15}")([\w.-]{1,100})([, ]Value:|\\*["']?\s+(?:-v|--value|with value)[ \t]+)(${QUOTED}|(?:(?!Name:).){1,1000}?(?=[, ]ValueFrom:)|[^\s"',;}&)\]\\]+)`,
+  'g',
+);
+/** A quote in a URL, in HTML, and in the log of nginx. */
+const QUOTE = String.raw`(?:%22|&quot;|\\x22)`;
+const IN_ESCAPED_QUOTES = new RegExp(
+  String.raw`(?<![\w.-])([\w.-]{1,100})(${QUOTE} ?(?:[:=]|%3[AD])(?: |\+|%20)?${QUOTE}?|[:=] ?${QUOTE})((?:%5C%22|(?!${QUOTE}).)+)`,
+  'g',
+);
+/** A value with an apostrophe, as a shell traces it: 'a'\''b'. */
+const TRACED = /((?<![\w.-])([\w.-]{1,100})=')((?:[^'\n]*'\\'')+[^'\n]*)/g;
 /** A variable and its value in the same quotes, as in a unit of systemd: Environment="DB_PASSWORD=a b". */
 const QUOTED_TOGETHER = /((\\{0,15}["'])(-{0,2}[A-Za-z_][\w.-]*)=)((?:(?!\2)(?:\\.|[^\n\\]))+)(?=\2)/g;
-/** Several values: a list in JSON, TOML or YAML, or the lines of a YAML block. */
-const LIST = /((?<![\w.-])([\w.-]{1,60})\\*["']?[ \t]*[:=][ \t]*\[)(?!secret\]|hidden\])([^[\]{}\n]+)(?=\])/g;
+/** Several values: a list in JSON, TOML, YAML or Go, or the lines of a YAML block. */
+const LIST =
+  /((?<![\w.-])([\w.-]{1,60})\\*["']?[ \t]*[:=][ \t]*\[(?:\]string\{)?)(?!secret\]|hidden\])([^[\]{}\n]+)(?=[\]}])/g;
 const LINES_BELOW =
   /^(([ \t]*)(?:- )?["']?([A-Za-z][\w.-]*)["']?:[ \t]*(?:[|>][+-]?\d?[ \t]*\n(?=\2[ \t])|\n(?=[ \t]*- (?![^\n]*:(?:\s|$)))))((?:\2(?:[ \t]+|- )[^\n]+(?:\n|$))+)/gm;
 const ITEM = new RegExp(String.raw`${QUOTED}|[^\s,"'\\]+`, 'g');
@@ -143,12 +155,11 @@ const LOGIN_OF_PROXY =
 /** user:password@host without a scheme, as for proxies and shares. */
 const LOGIN_AND_HOST =
   /(?:(?<![\w.@:-])|(?<=Value:))([\w.%+-]{1,60}:)([^\s@"'/:,]{3,})@(?=\(?[a-z0-9][\w.-]*)(?!sha256:)/gi;
-/**
- * Places where any value may be secret: the login of an iSCSI root on the kernel's command line (dracut.cmdline(7)), the Secret that
- * the kubelet gives to a flex volume's driver, and the arguments in a URL of kubectl exec.
- */
+/** The logins of an iSCSI root on the kernel's command line (dracut.cmdline(7)). */
+const ISCSI_ROOT = /(root=iscsi:)([^\s@]\S*)(?=@)/g;
+/** Any value may be secret in the Secret that the kubelet gives to a flex volume's driver, and in a URL of kubectl exec. */
 const ANY_VALUE =
-  /(root=iscsi:(?=[^\s@]+@)|\bkubernetes\.io\/secret\/[\w.-]+\\*":\\*"|(?:&|\\u0026)command=(?<=\bcommand=\S{1,4000}command=))((?<=iscsi:)\S+(?=@)|[^\s"&\\]+)/g;
+  /(\bkubernetes\.io\/secret\/[\w.-]+\\*":\\*"|(?:&|\\u0026)command=(?<=\bcommand=\S{1,4000}command=))([^\s"&\\]+)/g;
 /** Tokens, keys of Ceph, and hashes of passwords with a recognizable prefix, or in a line of a shadow file. */
 const TOKENS =
   /\b(?:gh[pousr]_[A-Za-z0-9]{20,}|github_pat_\w{20,}|gl(?:pat|dt|rt|ptt|cbt|ft|soat|agent)-[\w-]{16,}|AKCp[A-Za-z0-9]{16,}|xox[abeprs]-[\w-]{10,}|hv[sbr]\.[\w-]{20,}|s\.[A-Za-z0-9]{24}(?!\w)|AIza[\w-]{30,}|npm_[A-Za-z0-9]{30,}|SG\.[\w-]{16,}\.[\w-]{16,}|sk-[A-Za-z0-9_-]{20,}|dckr_pat_[\w-]{16,}|AQ[A-Za-z0-9+/]{36}==|ey[A-Za-z0-9]{10,}\.ey[\w-]{10,}\.[\w-]+)|GR1348941[\w-]{16,}|(?<=\/bot\d{6,12}:)[\w-]+|(?<=[?&]key=)[\w-]{16,}|\{(?:S?SHA\d*|S?MD5|CRYPT)\}[\w+/=$.]{12,}|(?<=(?:^|[\s"'])[\w.-]{1,32}:)(?!\d+:)[\w./]{13}(?=:\d{1,5}:)|(?:(?<!\w)\$(?:1|2[abxy]?|5|6|y|apr1)\$[\w./=]{1,20}\$|\bgrub\.pbkdf2\.)[\w./$=-]{12,}/g;
@@ -183,6 +194,7 @@ export function replaceSecrets(text: string, replace: Replace): string {
       : whole;
   const after = (whole: string, before: string, name: string, value: string): string =>
     isSecretName(name) && !NO_SECRET.test(value) ? before + replace(value) : whole;
+  // Forms with wide values come last, because a value may contain the name of another secret.
   return text
     .replace(HEADER, (_, before: string, value: string) => before + replace(value))
     .replace(WEBHOOK, (_, before: string, value: string) => before + replace(value))
@@ -194,12 +206,11 @@ export function replaceSecrets(text: string, replace: Replace): string {
       const user = isUser ? login.slice(0, at + 1) : '';
       return `${scheme}${user}${replace(login.slice(user.length))}@`;
     })
-    .replace(ANY_VALUE, (_, before: string, value: string) => before + replace(value))
+    .replace(ISCSI_ROOT, (_, before: string, value: string) => before + replace(value))
     .replace(INVALID_PORT, (_, before: string, value: string) => before + replace(value))
     .replace(LOGIN_OF_PROXY, (_, before: string, value: string) => `${before}${replace(value)}@`)
     .replace(LOGIN_AND_HOST, (_, user: string, value: string) => `${user}${replace(value)}@`)
     .replace(USER_OF_CURL, (_, before: string, value: string) => before + replace(value))
-    .replace(USER_OF_ETCDCTL, (_, before: string, value: string) => before + replace(value))
     .replace(NETRC, (_, before: string, value: string) => before + replace(value))
     .replace(PASSWORD_OF_PROGRAM, (_, before: string, value: string) => before + replace(value))
     .replace(WORD_LIST, list => inWordList(list, replace))
@@ -244,7 +255,12 @@ export function replaceSecrets(text: string, replace: Replace): string {
       NO_SECRET.test(value) ? whole : before + bare(value),
     )
     .replace(USER_AND_PASSWORD, (_, before: string, value: string) => before + replace(value))
-    .replace(TOKENS, replace);
+    .replace(TOKENS, replace)
+    .replace(SETTING, named)
+    .replace(IN_ESCAPED_QUOTES, named)
+    .replace(TRACED, after)
+    .replace(USER_OF_ETCDCTL, (_, before: string, value: string) => before + replace(value))
+    .replace(ANY_VALUE, (_, before: string, value: string) => before + replace(value));
 }
 
 /** Finds the passwords in a list of words as in the same words on one line. */

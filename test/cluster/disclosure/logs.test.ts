@@ -32,6 +32,19 @@ it('a flag is hidden once, also in the start of a line', () => {
   expect(shownText('Jan 01 00:00:00 --a=b c: --d=e')).toBe('Jan 01 00:00:00 --a=[hidden] c: --d=[hidden]');
 });
 
+it.each([
+  '%7B%22key%22%3A%22password%3Dhunter%22%7D',
+  '%7B%22key%22%3A%22a%22%2C%22password%22%3A%22hunter%22%7D',
+  '{\\x22key\\x22:\\x22password=hunter\\x22}',
+  '{\\x22auth\\x22:\\x22password: hunter\\x22}',
+  'keys=[]string{"password: hunter"}',
+  'url.Values{"password":[]string{"a", "hunter"}}',
+  'key=A value=1 key=password value=hunter ValueFrom:nil',
+  "key='a'\\''password=hunter'",
+])('a value does not hide the name of a secret in it: %s', text => {
+  expect(shownText(text)).not.toContain('hunter');
+});
+
 it.each(['\x1b', '#033', '\\u001b'])('colours do not hide the name of a secret: %j', escape => {
   expect(shownText(`login ${escape}[36mpassword${escape}[0m=hunter`)).toBe('login password=[secret]');
 });
@@ -48,7 +61,7 @@ it.each([
   const parts = text.includes('Value:')
     ? "hun t'er"
     : text.includes('netroot')
-      ? 'bob:hunter'
+      ? 'bob:hunter:in:Other9pw'
       : 'hunter';
   expectMasked(text, parts);
 });
