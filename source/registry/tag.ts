@@ -52,7 +52,8 @@ export async function answerFor(ask: Ask, tag: string, docker: Abilities, copies
       'Check the proxy in front of the registry: a proxy that compresses responses removes their length. Satellite and Katello releases before 2022 do not send it: update them.',
     );
   }
-  const found = await byDigest(ask, digest, NaN, docker);
+  // docker only logs it if the manifest of a tag has another digest (moby distribution, manifestStore.Get).
+  const found = await ask(digest);
   return isSuccess(found) || !isUnknown(found) ? found : ask(tag);
 }
 

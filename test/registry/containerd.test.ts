@@ -60,6 +60,16 @@ describe("containerd's manifests", () => {
   ])('are requested by digest, and verified: %s', async (_, answers, expected) => {
     expect((await pulled(having(answers))) ?? '').toMatch(expected);
   });
+
+  it('differ from docker, which verifies only the entries of a list', async () => {
+    useRuntime('docker');
+    const changed = { [at(one.body)]: sent({ ...one, body: one.body.replace('[]', '[ ]') }) };
+    const byDocker = (answers: Record<string, HttpOutcome>) =>
+      reason(having(answers), SITE, IMAGE, { ...DOCKER, version: '20.10.24' });
+    expect(await byDocker(changed)).toBeUndefined();
+    const listed = { ...changed, [MANIFEST]: sent(all), [at(all.body)]: sent(all) };
+    expect(await byDocker(listed)).toMatch(/does not match its digest/);
+  });
 });
 
 describe("containerd's tokens", () => {
