@@ -92,11 +92,12 @@ export class RegistryClient {
       return [...(await Promise.all(mirrors)), this.#endpoint(HUB, { trust: { ...this.#rules, files: [] } })];
     }
     if (this.#site?.plainHttp === true) {
-      // containerd tries TLS first only if its hosts.toml has settings for that (containerd#9283).
       if (this.#images.abilities(this.puller).needsHead && this.options.pushes === undefined) {
-        const { files, unverified } = await this.#images.certificates(this.host, this.registry);
+        const { files, unverified, triesTls } = await this.#images.certificates(this.host, this.registry);
         const trust = { ...this.#rules, files };
-        if (unverified !== true) return [this.#endpoint(`http://${this.registry}`, { trust })];
+        const schemes = triesTls === true ? ['https', 'http'] : ['http'];
+        if (unverified !== true)
+          return schemes.map(scheme => this.#endpoint(`${scheme}://${this.registry}`, { trust }));
       }
       return ['https', 'http'].map(scheme =>
         this.#endpoint(`${scheme}://${this.registry}`, { trust: 'anyone' }),

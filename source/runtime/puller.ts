@@ -138,6 +138,8 @@ export interface Certificates {
   readonly keyFile?: string;
   /** The site has turned off the verification there. */
   readonly unverified?: boolean;
+  /** It uses TLS there even if plain HTTP is set. */
+  readonly triesTls?: boolean;
   /** Why it cannot pull from there. */
   readonly problem?: { readonly reason: string; readonly fix: string };
 }

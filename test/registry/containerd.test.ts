@@ -119,6 +119,32 @@ describe("containerd's hosts.toml", () => {
     expect(await pulled(host, { ...SITE, plainHttp: true })).toBeUndefined();
   });
 
+  const HTTP = `[host."http://${ADDRESS}"]\n`;
+  const SERVER = `server = "http://${ADDRESS}"\n`;
+  const MIRROR = '[host."https://mirror.example"]\nca = "/mirror.pem"\nskip_verify = true\n';
+
+  it.each([
+    `${SERVER}${HTTP}ca = "/a.pem"`,
+    `${SERVER}${HTTP}client = "/a.pem"`,
+    `${SERVER}${HTTP}skip_verify = false`,
+    `${SERVER}${HTTP}[host."https://${ADDRESS}"]`,
+    `server = "https://${ADDRESS}"\n${HTTP}`,
+    HTTP,
+    `${MIRROR}${HTTP}`,
+  ])('for plain HTTP also reaches a registry with TLS, which is verified: %j', async text => {
+    const host = registry({ [MANIFEST]: there });
+    host.put(HOSTS_TOML, text);
+    expect(await pulled(host, { ...SITE, plainHttp: true })).toBeUndefined();
+    expect(host.requests[0]?.trust).toHaveProperty('files');
+  });
+
+  it("does not lend a mirror's CA to the registry", async () => {
+    const host = registry({ [MANIFEST]: there });
+    host.put(HOSTS_TOML, `ca = "/top.pem"\n${MIRROR}[host.'${ADDRESS}']\nca = "/own.pem"\n`);
+    await pulled(host);
+    expect(host.requests[0]?.trust).toMatchObject({ files: ['/top.pem', '/own.pem'] });
+  });
+
   it('names CAs in other places', async () => {
     const host = registry({ [MANIFEST]: there });
     host.put(

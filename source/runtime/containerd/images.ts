@@ -92,14 +92,16 @@ export const images: Runtime['images'] = {
   certificates: async (host, registry, ca) => {
     const found = await registryFiles('containerd', CERTIFICATES)(host, registry, ca);
     const text = await readText(host, pathOf(registry));
+    const own = settingsFor(registry, text);
     // A hosts.toml of the site may name CAs anywhere. Our own file may not be written yet.
     const directory = `${CERTIFICATES}/${registry}`;
-    const named = [...text.matchAll(/^\s*ca\s*=\s*(\[[^\]]*|.*)/gm)]
+    const named = [...own.matchAll(/^\s*ca\s*=\s*(\[[^\]]*|.*)/gm)]
       .flatMap(([, value = '']) => [...value.replace(/#.*/g, '').matchAll(/["']([^"']+)["']/g)])
       .map(([, path = '']) => posix.resolve(directory, path))
       .filter(path => path !== `${directory}/${OWN_CA}`);
-    const unverified = /^\s*skip_verify\s*=\s*true/m.test(text);
-    return { ...found, files: [...new Set([...found.files, ...named])], unverified };
+    const unverified = /^\s*skip_verify\s*=\s*true/m.test(own);
+    const files = [...new Set([...found.files, ...named])];
+    return { ...found, files, unverified, triesTls: triesTls(registry, text) };
   },
 };
 
@@ -120,6 +122,20 @@ const pathOf = (registry: string): string => `${CERTIFICATES}/${registry}/hosts.
 /** Whether a hosts.toml names a registry with http, in either kind of quotes. */
 function namesHttp(text: string, name: string): boolean {
   return new RegExp(`^[^#\\n]*["']http://${escapeRegExp(name)}/?["']`, 'm').test(text);
+}
+
+/** The top level of a hosts.toml and the registry's own tables, without those of mirrors. */
+function settingsFor(registry: string, text: string): string {
+  const name = escapeRegExp(registry.replace(/:443$/, ''));
+  const own = new RegExp(String.raw`^\.["']?(?:https?://)?${name}(?::443|:80)?(?:/[^"']*)?["']?\s*\]`);
+  const [top = '', ...tables] = text.split(/^[ \t]*\[[ \t]*host\b/m);
+  return [top, ...tables.filter(table => own.test(table))].join('\n');
+}
+
+/** containerd tries TLS first if there are settings for it (containerd#9283). Its last resort is `server`, by default with https. */
+function triesTls(registry: string, text: string): boolean {
+  const tls = String.raw`^[^#\n]*(?:\b(?:ca|client|skip_verify)\s*=|["'](?:https://)?${escapeRegExp(registry)}["'/])`;
+  return text !== '' && (new RegExp(tls, 'm').test(text) || !/^\s*server\s*=\s*["']http:/m.test(text));
 }
 
 /** The registries that are used over plain HTTP, by host[:port]. */
