@@ -20,7 +20,7 @@ const LONGEST_BODY = 256;
 
 /**
  * Go reads headers that Node refuses, such as the cookies of Imperva's firewall (nodejs/node#27711).
- * Requests to registries share no connections, so one answer cannot be taken for another.
+ * Requests with `trust` share no connections, so one answer cannot be taken for another.
  */
 const LIKE_GO = { insecureHTTPParser: true, maxHeaderSize: 2 ** 20 };
 

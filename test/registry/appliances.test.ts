@@ -24,7 +24,7 @@ it.each([
   ["Imperva's cookie with a control character", 'Set-Cookie: ___utmva=a\x01b'],
   ['a header on two lines', 'Content-Security-Policy: a;\r\n  b'],
   ['a long header', `Content-Security-Policy: ${'a'.repeat(20_000)}`],
-])('a registry, and only a registry, may answer with %s', async (_, header) => {
+])('only a request with its own trust, as to a registry, accepts %s', async (_, header) => {
   const url = await urlOf('http', answering(`HTTP/1.1 200 OK\r\n${header}\r\nContent-Length: 2\r\n\r\n{}`));
   expect(await localRequest({ url, trust: 'anyone' })).toMatchObject({ status: 200, body: '{}' });
   expect(await localRequest({ url })).toHaveProperty('error');
