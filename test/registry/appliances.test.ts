@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { createServer as createHttps } from 'node:https';
 import { createServer, type AddressInfo, type Server } from 'node:net';
-import type { TLSSocket } from 'node:tls';
+import { TLSSocket } from 'node:tls';
 import { afterEach, expect, it } from 'vitest';
 import { localRequest } from '../../source/hosts/local-request';
 import { make } from '../support/certificates';
@@ -41,7 +41,8 @@ it('the handshake continues with a server that does not announce secure renegoti
 it('a server that renegotiates is refused, as by Go', async () => {
   const { key, pem } = make({ name: 'server' });
   const server = createHttps({ key: key.pem, cert: pem, maxVersion: 'TLSv1.2' }, ({ socket }, response) => {
-    (socket as TLSSocket).renegotiate({ requestCert: true, rejectUnauthorized: false }, () => response.end());
+    if (socket instanceof TLSSocket)
+      socket.renegotiate({ requestCert: true, rejectUnauthorized: false }, () => response.end());
   });
   const outcome = await localRequest({ url: await urlOf('https', server), trust: 'anyone' });
   expect(outcome).toEqual({ error: 'tls: no renegotiation' });

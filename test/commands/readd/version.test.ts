@@ -70,7 +70,8 @@ describe('the stored control plane version of a master', () => {
     ['NOSPACE', ['master1', 'master2', 'master3']],
     ['CORRUPT', ['master1', 'master2']],
   ])('does not block clearing %s if a master is to be replaced too, which then waits', async (kind, left) => {
-    const host = running(new AlarmedHost(made), '1.20.2', '1.21.0') as AlarmedHost;
+    const host = new AlarmedHost(made);
+    running(host, '1.20.2', '1.21.0');
     if (kind === 'NOSPACE') host.fill('master1').raise(kind, 'master1').empty('master3');
     else host.raise(kind, 'master3').hashes.set('master3', 78);
     expect(await refusals(host)).toEqual([]);
@@ -90,7 +91,8 @@ describe('the stored control plane version of a master', () => {
     ['NOSPACE', 'now 2 of 3 voters, quorum 2', false],
     ['CORRUPT', 'now 3 of 3 voters, quorum 2; after remove 2 of 2, quorum 2', true],
   ])('shows what clearing %s does to the members and the quorum', async (kind, quorum, removes) => {
-    const host = running(new AlarmedHost(made), '1.20.2', '1.21.0') as AlarmedHost;
+    const host = new AlarmedHost(made);
+    running(host, '1.20.2', '1.21.0');
     if (kind === 'NOSPACE') host.fill('master1').raise(kind, 'master1').empty('master3');
     else host.raise(kind, 'master3').hashes.set('master3', 78);
     const diagnosis = await examine(host);

@@ -103,7 +103,7 @@ it('a continued restore still has the instructions for the version and the CA', 
   for (const change of await begin()) if (change.kind === 'write') await perform(change, host);
   expect([host.text(RESTORE), await begin()]).toEqual([expect.stringContaining('/a.db'), []]);
   const summary = await (await workOn(host)).summarize?.();
-  expect(summary?.notes?.join(' ')).toMatch(/upgrade 1\.20\.2.*restart all pods/);
+  expect(summary?.notes.join(' ')).toMatch(/upgrade 1\.20\.2.*restart all pods/);
 });
 
 it("a vendor's suffix in the tag of the apiserver is not another version", async () => {
