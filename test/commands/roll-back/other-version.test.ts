@@ -42,14 +42,17 @@ describe.each([
     ['1.21.2', true],
     ['1.20.2', false],
     ['1.19.1', true],
-  ])('is named before a restore if it differs from that of the files on a new host: %s', async (version, named) => {
-    const { host, record } = await withSnapshot(version);
-    const diagnosis = { summary: '', sources: [{ id: SNAPSHOT, revision: 900, loss: '' }] };
-    const args = { snapshot: SNAPSHOT, acceptDataLoss: true };
-    host.answer(/^grep -a -o /, { code: 1 });
-    const work = restoreWork(host, record, diagnosis as never, args as never, { renews: true });
-    const { stages, notes = [] } = await work;
-    expect(stages).not.toEqual([]);
-    expect(notes.join(' ').includes(`The snapshot is from Kubernetes ${version}`)).toBe(named);
-  });
+  ])(
+    'is named before a restore if it differs from that of the files on a new host: %s',
+    async (version, named) => {
+      const { host, record } = await withSnapshot(version);
+      const diagnosis = { summary: '', sources: [{ id: SNAPSHOT, revision: 900, loss: '' }] };
+      const args = { snapshot: SNAPSHOT, acceptDataLoss: true };
+      host.answer(/^grep -a -o /, { code: 1 });
+      const work = restoreWork(host, record, diagnosis as never, args as never, { renews: true });
+      const { stages, notes = [] } = await work;
+      expect(stages).not.toEqual([]);
+      expect(notes.join(' ').includes(`The snapshot is from Kubernetes ${version}`)).toBe(named);
+    },
+  );
 });
