@@ -1,6 +1,8 @@
+import { isDeepStrictEqual } from 'node:util';
 import { EXCLUDES, expireMetadata, onlyBundleOn, type YumAction } from '../../../changes/yum';
 import { check, fatal, ok, warning, type Check, type Finding, type Findings } from '../../../engine/check';
 import type { HostReader } from '../../../engine/host';
+import { flattened } from '../../../engine/nested';
 import type { Settings } from '../../../inputs/settings';
 import { listed } from '../../../engine/format';
 import { ask, lines, readText, readUnit, stopsWith } from '../../../hosts/ask';
@@ -36,7 +38,12 @@ export function packages(settings: Settings, { withRuntime = true } = {}): Check
     const repositoryText = await unwrittenRepository(host, settings);
     const look = async (action: YumAction, names: readonly string[]): Promise<Findings> =>
       names.length === 0 ? [] : transaction(host, settings, { action, names, repositoryText });
-    return [await look('install', install), await look('downgrade', downgrade), nightly];
+    const found = flattened([await look('install', install), await look('downgrade', downgrade), nightly]);
+    // The yum of a killed run may have installed the packages while this one waited for its lock.
+    const isOutdated =
+      found.some(({ level }) => level === 'fatal') &&
+      !isDeepStrictEqual(await readInstalled(host), installed);
+    return isOutdated ? packages(settings, { withRuntime }).run(host) : found;
   });
 }
 

@@ -220,6 +220,15 @@ describe('packages', () => {
     expect(findings[0]?.fix).toMatch(fix);
   });
 
+  it('passes if the yum of a killed run installs the packages while this one waits for the lock', async () => {
+    const host = new El7({ '/opt/cni/bin/flannel': '' }).answer(/^yum /, () => {
+      for (const name of ['kubelet', 'kubeadm', 'kubectl']) host.packages.set(name, '1.20.2');
+      host.packages.set('bind-utils', '9').set('docker-ce', '20.10.24');
+      return 'Package kubelet-1.20.2-0.x86_64 already installed and latest version\nNothing to do\n';
+    });
+    expect(await found(check, host)).toEqual([{ level: 'ok', message: 'all packages are installed' }]);
+  });
+
   it('reports a yum lock held by another process, and a repository that times out', async () => {
     const held = 'Another app is currently holding the yum lock; waiting for it to exit...\n';
     const [first] = await found(check, asking({ first: { code: 124, stdout: held } }));
