@@ -1,7 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { complaints, fixFor } from '../../../../source/commands/install/checks/yum-errors';
 import { packages } from '../../../../source/commands/install/checks/packages';
-import { parseTransaction } from '../../../../source/commands/install/checks/transaction';
 import { BUNDLE, REPOSITORY_FILE } from '../../../../source/hosts/paths';
 import { DNF, yumResolves, yumTable } from '../../../support/yum';
 import { El7, settingsWith } from '../prepare/el7';
@@ -269,35 +267,5 @@ describe('packages', () => {
     const [finding] = await found(packages(withUrl), host);
     expect(finding?.message).toContain('reposdir=/etc/yum/site');
     expect((await levels(check, host))[0]).toBe('ok');
-  });
-});
-
-describe('parseTransaction', () => {
-  it('parses wrapped rows, epochs and sizes without a unit', () => {
-    const { packages: rows } = parseTransaction(
-      yumTable({ 'Updating for dependencies': [['libnetfilter_cthelper-devel', '1.0.0', 'base']] }),
-    );
-    expect(rows).toEqual([
-      {
-        name: 'libnetfilter_cthelper-devel',
-        version: '1.0.0',
-        full: 'libnetfilter_cthelper-devel-1.0.0-0.el7.x86_64',
-        repository: 'base',
-        does: 'update',
-        along: true,
-      },
-    ]);
-    expect(parseTransaction(DNF.replace('5.5 k', '320  ')).packages).toHaveLength(7);
-  });
-
-  it('returns no packages if there is no transaction', () => {
-    expect(parseTransaction('Nothing to do\n').packages).toBeUndefined();
-  });
-});
-
-describe('complaints', () => {
-  it('returns nothing if yum printed only advice', () => {
-    expect(complaints('You could try using --skip-broken\nOperation aborted.\n')).toEqual([]);
-    expect(fixFor('')).toContain('YUM_REPOSITORY');
   });
 });

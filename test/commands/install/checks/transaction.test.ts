@@ -1,7 +1,7 @@
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { packages } from '../../../../source/commands/install/checks/packages';
 import { parseTransaction } from '../../../../source/commands/install/checks/transaction';
-import { yumResolves } from '../../../support/yum';
+import { DNF, yumResolves, yumTable } from '../../../support/yum';
 import { settingsWith } from '../prepare/el7';
 import { asking, found } from './found';
 
@@ -110,4 +110,27 @@ it('accepts a repository that excludes the Kubernetes packages', async () => {
   const withExcludes = { code: 1, stdout: none.join('') + yumResolves(WANTED.slice(0, 2)) };
   const findings = await found(packages(await settingsWith()), asking({ first, withExcludes }));
   expect(findings.map(one => one.level)).toEqual(['ok']);
+});
+
+describe('parseTransaction', () => {
+  it('parses wrapped rows, epochs and sizes without a unit', () => {
+    const { packages: rows } = parseTransaction(
+      yumTable({ 'Updating for dependencies': [['libnetfilter_cthelper-devel', '1.0.0', 'base']] }),
+    );
+    expect(rows).toEqual([
+      {
+        name: 'libnetfilter_cthelper-devel',
+        version: '1.0.0',
+        full: 'libnetfilter_cthelper-devel-1.0.0-0.el7.x86_64',
+        repository: 'base',
+        does: 'update',
+        along: true,
+      },
+    ]);
+    expect(parseTransaction(DNF.replace('5.5 k', '320  ')).packages).toHaveLength(7);
+  });
+
+  it('returns no packages if there is no transaction', () => {
+    expect(parseTransaction('Nothing to do\n').packages).toBeUndefined();
+  });
 });

@@ -1,4 +1,4 @@
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { complaints, fixFor } from '../../../../source/commands/install/checks/yum-errors';
 
 it.each([
@@ -144,4 +144,11 @@ it('names the update that would break the dependency of another package', () => 
     'systemd-python-219-62.el7.x86_64 requires systemd = 219-62.el7, but systemd-219-78.el7_9.9.x86_64 would replace systemd-219-62.el7.x86_64',
   ]);
   expect(fixFor(output)).toContain('yum update');
+});
+
+describe('complaints', () => {
+  it('returns nothing if yum printed only advice', () => {
+    expect(complaints('You could try using --skip-broken\nOperation aborted.\n')).toEqual([]);
+    expect(fixFor('')).toContain('YUM_REPOSITORY');
+  });
 });
