@@ -495,7 +495,17 @@ start() {
     put etcd-init.yaml 600 "$init" Pod || cannot "$init"
     did "started etcd, attempt $attempt"
   fi
+  record_cluster
   etcd_state=$turn
+}
+
+# Records the ID of the cluster to which the member is added: after a restore, it is not the one that this host knows.
+# The value names its attempt, because the instruction is heard before the Secret is loaded.
+record_cluster() {
+  given=$(value etcd-cluster-id)
+  [ "${given% *}" = "$attempt" ] && [ "${given#* }" != "$(cat "$own/etcd-cluster-id" 2>/dev/null)" ] || return 0
+  mkdir -p "$own" && echo "${given#* }" >"$own/.etcd-cluster-id" && flush "$own/.etcd-cluster-id" &&
+    mv -f "$own/.etcd-cluster-id" "$own/etcd-cluster-id" && flush "$own" || cannot "$own/etcd-cluster-id"
 }
 
 # Succeeds if etcd's log is there: `member` and `wal` may be the mount points of disks that are not.

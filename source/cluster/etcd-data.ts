@@ -1,7 +1,14 @@
 import type { FailureReport } from '../engine/failure';
 import type { HostReader } from '../engine/host';
 import { readText, isFinished, targetOf } from '../hosts/ask';
-import { APISERVER_MANIFEST, ETCD_DATA, ETCD_LOG, ETCD_CLUSTER_ID, UNIT_FOLDERS } from '../hosts/paths';
+import {
+  APISERVER_MANIFEST,
+  ETCD_ADDED_TO,
+  ETCD_DATA,
+  ETCD_LOG,
+  ETCD_CLUSTER_ID,
+  UNIT_FOLDERS,
+} from '../hosts/paths';
 import type { Master } from '../inputs/master';
 import { etcdRequest } from './access';
 import { askGateway } from './etcd-answers';
@@ -131,6 +138,12 @@ export async function hasFinished(host: HostReader): Promise<boolean> {
   return (await isFinished(host)) || (await host.stat(ETCD_CLUSTER_ID)) !== undefined;
 }
 
+/** The cluster ID that this host expects; empty if it has no record. If it was added again since, that cluster's ID counts. */
+export async function recordedClusterId(host: HostReader): Promise<string> {
+  const recorded = (await readText(host, ETCD_CLUSTER_ID)).trim();
+  return recorded === '' ? '' : (await readText(host, ETCD_ADDED_TO)).trim() || recorded;
+}
+
 /** The cluster ID of a master's etcd; undefined if it does not answer. */
 export async function clusterIdOf(host: HostReader, { address }: Master): Promise<string | undefined> {
   const answer = await host.request(etcdRequest(address, '/members', { port: 'peers' }));
@@ -149,15 +162,14 @@ export async function dataFault(
   const finished = await hasFinished(host);
   // If /var is not mounted, the records are missing, too.
   if (!finished && (await host.stat(APISERVER_MANIFEST)) === undefined) return undefined;
-  const [there, recorded, answered] = await Promise.all([
+  const [there, known, answered] = await Promise.all([
     hasLog(host),
-    readText(host, ETCD_CLUSTER_ID),
+    recordedClusterId(host),
     clusterIdOf(host, master),
   ]);
   const { hostname } = master;
   if (!there && answered === undefined) return missing(hostname);
   if (!finished || answered === undefined) return undefined;
-  const known = recorded.trim();
   if (known !== '' && known !== answered)
     return (await isShared(host, others, answered)) ? undefined : foreign(hostname, known, answered);
   return known === '' && (await isEmpty(host, master)) ? emptied(hostname) : undefined;

@@ -3,7 +3,6 @@ import { hostnameOf, readText } from '../hosts/ask';
 import { readAddresses, readNeighbours } from '../hosts/ip';
 import {
   APISERVER_MANIFEST,
-  ETCD_CLUSTER_ID,
   ETCD_CLUSTER_MANIFEST,
   ETCD_INIT_MANIFEST,
   KEPT_KUBEADM_CONFIG,
@@ -17,7 +16,7 @@ import { type EtcdAlarm, memberOf, type EtcdMember, quorumOf } from '../kubernet
 import { OUR_ETCD, type EtcdAccess } from './access';
 import { readConfiguration, recordedMasters, stillRecorded } from './configuration';
 import { askMember, askMembers, type MemberAnswer } from './etcd-answers';
-import { clusterIdOf } from './etcd-data';
+import { clusterIdOf, recordedClusterId } from './etcd-data';
 import { listMembers } from './etcd-view';
 import { readRole, type Role } from './role';
 import type { StaticEtcd } from './static-pods';
@@ -96,7 +95,7 @@ export async function readMembership(host: HostReader): Promise<Membership> {
 /** If etcd here has the data of another cluster, returns the masters with the recorded cluster ID, or with the most common one. */
 async function inOtherCluster(host: HostReader, own: Master, others: readonly Master[]) {
   const [mine, ...ids] = await Promise.all([own, ...others].map(one => clusterIdOf(host, one)));
-  const recorded = (await readText(host, ETCD_CLUSTER_ID)).trim();
+  const recorded = await recordedClusterId(host);
   const weight = (id: string | undefined): number =>
     id === recorded ? Infinity : ids.filter(one => one === id).length;
   if (mine === undefined) return [];

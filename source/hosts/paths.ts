@@ -77,6 +77,8 @@ export const ETCD_DATA = '/var/lib/etcd';
 export const ETCD_LOG = `${ETCD_DATA}/member/wal`;
 /** The ID of the etcd cluster of this master: data with another ID belongs to another cluster. */
 export const ETCD_CLUSTER_ID = `${STATE}/etcd-cluster-id`;
+/** The ID of the cluster to which this master was added later. make-master.sh writes it, and cannot reach the file above. */
+export const ETCD_ADDED_TO = `${KUBERNETES}/kube-el7-install/etcd-cluster-id`;
 /** etcdctl, copied from its image. */
 export const ETCDCTL = `${STATE}/bin/etcdctl`;
 /** Snapshots of etcd, each with a .json file with its revision and hash. */

@@ -60,8 +60,10 @@ const TURNS = {
   out: name => `Stop etcd on ${name}, because it is removed from the cluster`,
 } as const satisfies Readonly<Record<EtcdTurn['kind'], (name: string) => string>>;
 
-/** Changes the instruction for etcd's pod on a master; it takes effect within a second or two. */
-export function giveTurn(hostname: string, turn: EtcdTurn): Change {
-  const patch = { stringData: { [TURN_KEY]: turnText(turn) } };
+/** Changes the instruction for etcd's pod on a master; it takes effect within a second or two. The master records `clusterId`. */
+export function giveTurn(hostname: string, turn: EtcdTurn, clusterId?: string): Change {
+  const id =
+    clusterId !== undefined && 'attempt' in turn ? { 'etcd-cluster-id': `${turn.attempt} ${clusterId}` } : {};
+  const patch = { stringData: { [TURN_KEY]: turnText(turn), ...id } };
   return patchObject(TURNS[turn.kind](hostname), masterSecretPath(hostname), patch);
 }

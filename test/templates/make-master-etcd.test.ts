@@ -5,6 +5,7 @@ const ADMIN = '/etc/kubernetes/admin.conf';
 const INIT = '/etc/kubernetes/manifests/etcd-init.yaml';
 const CLUSTER = '/etc/kubernetes/manifests/etcd-cluster.yaml';
 const MEMBER = '/var/lib/etcd/member';
+const CLUSTER_ID = '/etc/kubernetes/kube-el7-install/etcd-cluster-id';
 
 let trial: MasterTrial;
 afterEach(() => trial.remove());
@@ -32,6 +33,26 @@ describe.each(shells)("etcd's turn in make-master.sh, in %s", shell => {
     expect(kind(INIT)).toBe('Pod');
     expect(trial.text(`${MEMBER}.before-a2/of-a1`)).toBe('');
     expect(trial.text(`${MEMBER}/of-a1`)).toBeUndefined();
+  });
+
+  it('records the cluster ID that is given for an attempt, once the earlier data is moved aside', async () => {
+    startTrial(shell);
+    trial.write('cluster/secret/etcd-cluster-id', 'a0 c1');
+    trial.turn('start a1');
+    await trial.until(() => trial.report.etcd === 'start a1');
+    trial.write(`${MEMBER}/wal/0.wal`, '');
+    trial.write('/proc/net/tcp', ' 0: 0200000A:094C 00000000:0000 0A 0\n');
+    trial.write('cluster/secret/etcd-cluster-id', 'a2 c2');
+    trial.turn('start a2');
+    await trial.until(() => trial.report.etcd?.includes('still ending') === true);
+    expect(trial.text(CLUSTER_ID)).toBeUndefined();
+    trial.write('/proc/net/tcp', '');
+    await trial.until(() => trial.text(CLUSTER_ID) === 'c2\n');
+    // As if it had been killed between the start of etcd and the record.
+    await trial.kill();
+    trial.drop(CLUSTER_ID);
+    trial.start();
+    await trial.until(() => trial.text(CLUSTER_ID) === 'c2\n');
   });
 
   it('is not taken from a watch event that is older than the last read', async () => {

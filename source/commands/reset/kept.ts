@@ -1,11 +1,11 @@
-import { clusterIdOf } from '../../cluster/etcd-data';
+import { clusterIdOf, recordedClusterId } from '../../cluster/etcd-data';
 import type { Membership } from '../../cluster/membership';
 import { run, type Change, directory, write, remove } from '../../engine/change';
 import type { HostReader } from '../../engine/host';
 import { step, type Step } from '../../engine/step';
 import { stamp } from '../../engine/format';
 import { present, readText, readUnit } from '../../hosts/ask';
-import { ETCD_CLUSTER_ID, KEPT, KUBELET_CONF } from '../../hosts/paths';
+import { KEPT, KUBELET_CONF } from '../../hosts/paths';
 import { timeOf } from '../../kubernetes/renewal-mark';
 
 /** Where one reset stores the data that it keeps. */
@@ -86,9 +86,9 @@ export async function findKeeping(
   };
 }
 
-/** Only the first master records the ID; the others ask their etcd. */
+/** A master without a record of the ID asks its etcd. */
 async function knownClusterId(host: HostReader, { own, role, strange }: Membership): Promise<string> {
-  const recorded = (await readText(host, ETCD_CLUSTER_ID)).trim();
+  const recorded = await recordedClusterId(host);
   if (recorded !== '' || strange || role.maker !== 'ours' || role.kind !== 'master') return recorded;
   return (await clusterIdOf(host, own)) ?? '';
 }

@@ -1,12 +1,12 @@
 import { apiAccess, ETCD_HEALTHY, etcdRequest } from '../../cluster/access';
+import { recordedClusterId } from '../../cluster/etcd-data';
 import { etcdLogCause } from '../../cluster/etcd-log';
 import type { ClusterRecord } from '../../cluster/record';
 import { run, type Change } from '../../engine/change';
 import { Failure } from '../../engine/failure';
 import type { Command, HostReader } from '../../engine/host';
 import { list, object, parseObject, text } from '../../engine/json';
-import { readText } from '../../hosts/ask';
-import { ETCD_CLUSTER_ID, ETCD_DATA } from '../../hosts/paths';
+import { ETCD_DATA } from '../../hosts/paths';
 import type { Master } from '../../inputs/master';
 import { askApi } from '../../kubernetes/api';
 import { templateText } from '../../kubernetes/yaml';
@@ -168,7 +168,7 @@ const NOBODY = /ECONNREFUSED|EHOSTUNREACH|ENETUNREACH|EHOSTDOWN|ETIMEDOUT|ECONNR
 /** Checks every other master's peer port and apiserver, and this host's own etcd. */
 export async function findLivePeers(host: HostReader, { here, masters }: ClusterRecord): Promise<LivePeers> {
   const others = masters.filter(({ hostname }) => hostname !== here.hostname);
-  const [answers, serving, health, recorded] = await Promise.all([
+  const [answers, serving, health, own] = await Promise.all([
     Promise.all(
       others.map(async ({ hostname, address }) => {
         const answer = await host.request(etcdRequest(address, '/members', { port: 'peers' }));
@@ -178,9 +178,8 @@ export async function findLivePeers(host: HostReader, { here, masters }: Cluster
     ),
     servingAmong(host, others),
     host.request(etcdRequest(here.address, '/health')),
-    readText(host, ETCD_CLUSTER_ID),
+    recordedClusterId(host),
   ]);
-  const own = recorded.trim();
   const there = answers.flat();
   const elsewhere = there.filter(({ id }) => own !== '' && id !== undefined && id !== own);
   const healthy = 'status' in health && health.status === 200 && new RegExp(ETCD_HEALTHY).test(health.body);

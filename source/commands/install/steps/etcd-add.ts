@@ -51,7 +51,7 @@ export function etcdAdd(addition: MemberAddition): Step {
       if (addition.clearing !== true) refuseAlarms(observed.view, all);
       refuseOutOfOrder(observed.view, addition);
       return [
-        ...(learners ? [] : stage(addition, observed.now)),
+        ...(learners ? [] : stage(addition, observed.now, observed.clusterId)),
         awaitVoters(before),
         run(
           `Add ${other.hostname} to etcd${learners ? ' as a learner' : ''}`,
@@ -89,12 +89,12 @@ function title(addition: MemberAddition): string {
  * Without learners, the new member counts for the quorum as soon as it is added, so its container must already run and wait for that.
  * If the quorum needs all members, the API does not work in between, so everything is configured beforehand.
  */
-function stage({ other: { hostname } }: MemberAddition, now: Date): readonly Change[] {
+function stage({ other: { hostname } }: MemberAddition, now: Date, clusterId?: string): readonly Change[] {
   const attempt = String(now.getTime());
   const annotation = `go-template={{index .metadata.annotations "${MASTER_ANNOTATION}"}}`;
   const running = 'go-template={{range .status.containerStatuses}}{{if .state.running}}running{{end}}{{end}}';
   return [
-    giveTurn(hostname, { kind: 'start', attempt }),
+    giveTurn(hostname, { kind: 'start', attempt }, clusterId),
     until(
       {
         kind: 'command',

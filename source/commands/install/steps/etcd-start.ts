@@ -68,7 +68,7 @@ function start(observed: ObservedAddition, addition: MemberAddition): readonly C
   // Each `member add` returns another id, so the data of an earlier attempt is never used for this one.
   const attempt = member?.id ?? ID_TO_COME;
   if (storedAttempt === attempt) return [];
-  return [giveTurn(addition.other.hostname, { kind: 'start', attempt })];
+  return [giveTurn(addition.other.hostname, { kind: 'start', attempt }, observed.clusterId)];
 }
 
 /** Restores the previous members, if the quorum allows it and no voter is lost. */

@@ -1,4 +1,5 @@
 import { apiAccess, etcdRequest, OUR_ETCD, etcdctlOver } from '../../../cluster/access';
+import { clusterIdOf } from '../../../cluster/etcd-data';
 import { etcdView, type EtcdView } from '../../../cluster/etcd-view';
 import { readStored } from '../../../cluster/stored';
 import { answered, until, type Change, run } from '../../../engine/change';
@@ -24,6 +25,8 @@ export interface MemberAddition {
   readonly learners: boolean;
   /** The new member's manifest lists only the members before it. */
   readonly inOrder?: true;
+  /** It may have been a master before a restore, so it is told the cluster's ID. */
+  readonly again?: true;
   /** The ID of its earlier member, if there was one, to distinguish it from the new one. */
   readonly outgoing?: string;
   /** Alarms are cleared before it is added. */
@@ -53,12 +56,18 @@ export interface ObservedAddition {
   readonly view: EtcdView;
   /** The last instruction for the new member's pod; undefined if it cannot be read. */
   readonly turn?: EtcdTurn;
+  /** The ID that the new member's host records. */
+  readonly clusterId?: string | undefined;
 }
 
 export async function observeAddition(host: HostReader, addition: MemberAddition): Promise<ObservedAddition> {
-  const { master, other, all } = addition;
-  const [view, turn] = await Promise.all([etcdView(host, all), turnOf(host, master, other)]);
-  return { view, ...(turn === undefined ? {} : { turn }) };
+  const { master, other, all, again } = addition;
+  const [view, turn, clusterId] = await Promise.all([
+    etcdView(host, all),
+    turnOf(host, master, other),
+    again && clusterIdOf(host, master),
+  ]);
+  return { view, clusterId, ...(turn === undefined ? {} : { turn }) };
 }
 
 /** The instruction for etcd's pod in a master's Secret. */

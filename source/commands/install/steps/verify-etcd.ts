@@ -1,5 +1,5 @@
 import { ETCD_HEALTHY, ETCD_PORTS, etcdRequest } from '../../../cluster/access';
-import { clusterIdOf } from '../../../cluster/etcd-data';
+import { clusterIdOf, recordedClusterId } from '../../../cluster/etcd-data';
 import { areVoters, refuseUnknownMembers, withAlarm } from '../../../cluster/etcd-health';
 import { etcdView, isAgreed } from '../../../cluster/etcd-view';
 import { unmet } from '../../../engine/condition';
@@ -8,7 +8,7 @@ import { Failure, type FailureReport } from '../../../engine/failure';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
 import { readText } from '../../../hosts/ask';
-import { ETCD_CLUSTER_ID } from '../../../hosts/paths';
+import { ETCD_ADDED_TO, ETCD_CLUSTER_ID } from '../../../hosts/paths';
 import { namesOf, type Master } from '../../../inputs/master';
 import type { Settings } from '../../../inputs/settings';
 import { allMasters } from '../../../kubernetes/api-endpoint';
@@ -29,19 +29,17 @@ export function verifyEtcd(
     id: 'verify-etcd',
     title: 'Verify etcd',
     probe: async host => {
-      const [view, unserved, open, unrecorded] = await Promise.all([
+      const [view, unserved, open, record] = await Promise.all([
         etcdView(host, all),
         unmet(host, conditions),
         Promise.all(all.map(one => openPorts(host, one))),
-        unrecordedId(host, master),
+        recordId(host, master),
       ]);
-      return { view, served: unserved.length === 0, open: open.flat(), unrecorded };
+      return { view, served: unserved.length === 0, open: open.flat(), record };
     },
-    plan: ({ view, served, open, unrecorded }): readonly Change[] => {
+    plan: ({ view, served, open, record }): readonly Change[] => {
       if (open.length > 0) throw new Failure(answersAnybody(open));
       refuseUnknownMembers(view, [...all, ...away], leaving);
-      const record: readonly Change[] =
-        unrecorded === undefined ? [] : [write(ETCD_CLUSTER_ID, `${unrecorded}\n`, 0o600)];
       if (isAgreed(view, all) && served) return record;
       const title = `etcd on ${namesOf(all)} is healthy, has a leader, can vote, and answers clients`;
       const condition: Condition = { kind: 'all', title, of: [...areVoters(all), ...conditions] };
@@ -51,10 +49,16 @@ export function verifyEtcd(
   });
 }
 
-/** The cluster ID is recorded here once, when etcd is complete, and updated after a restore from a snapshot. */
-async function unrecordedId(host: HostReader, master: Master): Promise<string | undefined> {
-  const [id, recorded] = await Promise.all([clusterIdOf(host, master), readText(host, ETCD_CLUSTER_ID)]);
-  return id === undefined || recorded.trim() === id ? undefined : id;
+/** Records the cluster ID when etcd is complete, and again after a restore. The file that takes precedence is written first. */
+async function recordId(host: HostReader, master: Master): Promise<readonly Change[]> {
+  const [id, recorded, added] = await Promise.all([
+    clusterIdOf(host, master),
+    recordedClusterId(host),
+    readText(host, ETCD_ADDED_TO),
+  ]);
+  if (id === undefined || recorded === id) return [];
+  const outdated = ['', id].includes(added.trim()) ? [] : [ETCD_ADDED_TO];
+  return [...outdated, ETCD_CLUSTER_ID].map(path => write(path, `${id}\n`, 0o600));
 }
 
 function clientsServed({ hostname, address }: Master): Probe {

@@ -46,7 +46,10 @@ test(
     expect(complaint(await install(master, 'readd-member --yes --output json'))).toBe('');
     await becomesWhole(first(nodes), nodes.masters, nodes.workers);
     expect(await keys()).toBe(renewed);
-    // The first master has recorded the cluster ID from before.
+    // The first master has recorded the cluster ID from before, and the new one when it was added again.
+    expect(await first(nodes).succeed('cat /etc/kubernetes/kube-el7-install/etcd-cluster-id')).toBe(
+      await master.succeed('cat /var/lib/kube-el7-install/etcd-cluster-id'),
+    );
     expect((await install(first(nodes), 'readd-member --plan')).stdout).not.toContain('another cluster');
     await first(nodes).succeed(`LC_ALL=C grep -a -q -e '${RESTORE_ID}' /var/lib/etcd/member/snap/db`);
     // With resourceVersion=0, an apiserver answers from its cache.
