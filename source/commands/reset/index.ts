@@ -17,7 +17,7 @@ import { departure, stillNeeded } from './check';
 import { endKeeping, findKeeping, RESET, type Keeping, beginKeeping } from './kept';
 import { clearState, endChecks, endSchedule, podNetwork, type Networks } from './steps/clear';
 import { rootCredentials } from './steps/credentials';
-import { etcdData, keepEtcd, keepFiles } from './steps/keep';
+import { etcdData, keepEtcd, keepFiles, remainingSnapshots } from './steps/keep';
 import { leaveEtcd, deleteNode, keepEtcdStopped } from './steps/leave';
 import { nodeFiles } from './steps/node-files';
 import { handVipOver, startRuntime, stopKeepalived, stopKubelet } from './steps/stop';
@@ -33,11 +33,12 @@ export const resetRecipe: Recipe = {
   ],
   async work(settings, host, { keepNothing }) {
     const membership = await readMembership(host);
-    const keeping = await findKeeping(host, RESET, {
+    const found = await findKeeping(host, RESET, {
       now: new Date(),
       keeps: keepNothing !== true,
       membership,
     });
+    const keeping = found.keeps ? found : { ...found, remaining: await remainingSnapshots(host, found) };
     const refused = keeping.left ? undefined : stillNeeded(membership);
     if (refused !== undefined) return { stages: [], refused };
     // Otherwise, the run would fail when the cluster is already gone.
@@ -76,6 +77,7 @@ export function resetNotes(
   keeping: Keeping,
 ): readonly string[] {
   const { hostname } = own;
+  const { remaining = [] } = keeping;
   return [
     ...(role.kind === 'nothing' || role.kind === 'prepared'
       ? ['This host is not part of a cluster: only what an earlier one has left is removed.']
@@ -85,6 +87,11 @@ export function resetNotes(
       : keeping.filled === true
         ? `Nothing more is kept. What an interrupted reset has kept in ${keeping.path} stays: delete it if you do not need it.`
         : "Nothing is kept: neither etcd's data nor the cluster's keys.",
+    ...(remaining.length === 0
+      ? []
+      : [
+          `Scheduled snapshots with Secrets remain: ${remaining.join(', ')}. They may be from this cluster before a restore, or from another cluster. Delete them if you do not need them.`,
+        ]),
     ...(role.kind === 'worker'
       ? [
           `${hostname} is a worker and cannot delete its own Node object: run \`kubectl delete node ${hostname}\` on a master afterwards. Its pods are stopped, not drained; to move them, run \`kubectl drain ${hostname}\` first.`,

@@ -23,6 +23,8 @@ export interface Keeping {
   readonly data?: string;
   /** The ID of that etcd's cluster; empty if it is not known. */
   readonly clusterId: string;
+  /** With nothing to keep: the scheduled snapshots that stay nevertheless. */
+  readonly remaining?: readonly string[];
   /** The directories of earlier resets that were abandoned. They stay, but nothing continues them. */
   readonly abandoned: readonly string[];
 }
@@ -146,11 +148,13 @@ export function noteLeft({ path }: Keeping): Change {
 }
 
 /** Finishes the reset; the next one starts from the beginning. */
-export function endKeeping({ path, keeps, filled }: Keeping): Step {
+export function endKeeping({ path, keeps, filled, remaining = [] }: Keeping): Step {
   const stays = keeps || filled === true;
+  const done = stays ? `Done: the kept data is in ${path}` : 'Done: nothing was kept';
   return step({
     id: 'keep-end',
-    title: stays ? `Done: the kept data is in ${path}` : 'Done: nothing was kept',
+    title:
+      remaining.length === 0 ? done : `${done}, but snapshots with Secrets remain: ${remaining.join(', ')}`,
     probe: async host => (await host.stat(stays ? `${path}/${UNFINISHED}` : path)) !== undefined,
     plan: open => {
       if (!open) return [];

@@ -170,3 +170,27 @@ it('the plan of a reset that would be refused has no steps, and no notes that hi
   const { stages, notes } = await resetRecipe.work(await settingsOf({}), host, given);
   expect([stages.length, notes]).toEqual([0, undefined]);
 });
+
+it('reset --keep-nothing names the scheduled snapshots that stay, in its plan and in its last step', async () => {
+  const host = new ResetHost().answer(/^(systemctl cat|docker info|rpm -q) /, { code: 1 });
+  const said = async () => {
+    const args = { ...given, keepNothing: true as const };
+    const { stages, notes = [] } = await resetRecipe.work(await settingsOf({}), host, args);
+    return [notes.join(' '), stages.at(-1)?.steps.at(-1)?.title];
+  };
+  const places = ['/var/lib/kube-el7-install/snapshots', '/var/lib/etcd/kube-el7-install-snapshots'];
+  const save = (id: string) => {
+    for (const place of places)
+      for (const file of ['20T000000Z-%.db', '20T000000Z-%.sha256', '21T000000Z-%.db', '21T000000Z-%.json'])
+        host.put(`${place}/202611${file.replace('%', `scheduled-prod-${id}`)}`, 'data');
+  };
+  host.put('/var/lib/kube-el7-install/etcd-cluster-id', 'c2\n');
+  save('c2');
+  expect((await said()).join()).not.toContain('Secrets');
+  save('c1');
+  const files = places.map(place => `${place}/*-scheduled-prod-c1.db`).join(', ');
+  for (const text of await said()) {
+    expect(text).toContain('Secrets');
+    expect(text).toContain(files);
+  }
+});

@@ -7,7 +7,7 @@ import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
 import { present } from '../../../hosts/ask';
 import { flushPaths } from '../../../hosts/flush';
-import { KUBEADM_CONFIG, KUBERNETES, SNAPSHOTS } from '../../../hosts/paths';
+import { ETCD_DATA, KUBEADM_CONFIG, KUBERNETES, SNAPSHOTS } from '../../../hosts/paths';
 import type { Master } from '../../../inputs/master';
 import { type Keeping, removeTree } from '../kept';
 import { ownSnapshots } from './clear';
@@ -162,6 +162,22 @@ async function ownEntries(host: HostReader, directory: string, { keeps, clusterI
   ];
   if (own.length === files.length) return names;
   return [...names.filter(name => name !== COPIES), ...own.map(file => `${COPIES}/${file}`)];
+}
+
+/** Scheduled snapshots that are not deleted, as patterns: those from before a restore cannot be told from another cluster's. */
+export async function remainingSnapshots(
+  host: HostReader,
+  { clusterId }: Keeping,
+): Promise<readonly string[]> {
+  const found = [SNAPSHOTS, `${ETCD_DATA}/${COPIES}`].map(async directory => {
+    const files = (await host.list(directory)) ?? [];
+    const own = ownSnapshots(files, clusterId);
+    return files
+      .filter(file => !own.includes(file))
+      .flatMap(file => /^\d{8}T\d{6}Z(-scheduled-.+\.db)$/.exec(file)?.[1] ?? [])
+      .map(end => `${directory}/*${end}`);
+  });
+  return [...new Set((await Promise.all(found)).flat())];
 }
 
 function plan(
