@@ -123,6 +123,7 @@ export interface Metadata {
   readonly annotations?: Readonly<Record<string, string>>;
   readonly creationTimestamp?: string;
   readonly deletionTimestamp?: string;
+  readonly managedFields?: readonly { readonly fieldsV1?: { readonly 'f:spec'?: object } }[];
   readonly ownerReferences?: readonly {
     readonly apiVersion?: string;
     readonly kind: string;

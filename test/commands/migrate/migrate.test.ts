@@ -69,6 +69,14 @@ describe('a worker', () => {
     expect(await apply(await steps(host), host)).toEqual([]);
   });
 
+  it('does not evict a pod whose template names the node', async () => {
+    const host = new MigratingHost();
+    host.pods.push({ name: 'pinned-1', owner: 'pinned', kind: 'ReplicaSet', pinned: true });
+    await apply(await steps(host), host);
+    expectMoved(host);
+    expect(host.seen.filter(one => one.includes('evicted'))).toEqual(['web-1 evicted']);
+  });
+
   it('can finish or revert the migration after the run is killed', async () => {
     const whole = new MigratingHost();
     const moments = await momentsOf(

@@ -12,6 +12,8 @@ interface Pod {
   readonly name: string;
   readonly owner: string;
   readonly kind: 'Node' | 'DaemonSet' | 'ReplicaSet';
+  /** Its template has a nodeName, so it comes back after an eviction. */
+  readonly pinned?: true;
 }
 const answer = (body: unknown, status = 200): HttpOutcome => ({
   ...{ status, headers: {}, body: typeof body === 'string' ? body : JSON.stringify(body), roundTripMs: 1 },
@@ -194,7 +196,7 @@ export class MigratingHost extends El7 {
   #evict(args: readonly string[]): Answer {
     const name = /pods\/([^/]+)\/eviction/.exec(args.join(' '))?.[1] ?? '';
     this.seen.push(`${name} evicted${this.unschedulable ? '' : ' from an open node'}`);
-    this.pods = this.pods.filter(one => one.name !== name);
+    this.pods = this.pods.filter(one => one.name !== name || one.pinned);
     this.running.docker = this.running.docker.filter(one => one !== name);
     this.running.containerd = this.running.containerd.filter(one => one !== name);
     return {};
@@ -228,13 +230,17 @@ export class MigratingHost extends El7 {
     };
   }
 
-  #pod({ name, owner, kind }: Pod): object {
+  #pod({ name, owner, kind, pinned }: Pod): object {
     const by = this.running.containerd.includes(name) ? 'containerd' : 'docker';
     return {
       metadata: {
         name,
         namespace: 'kube-system',
         ownerReferences: [{ kind, name: owner, controller: true }],
+        managedFields: [
+          { fieldsV1: { 'f:spec': { 'f:containers': {}, ...(pinned && { 'f:nodeName': {} }) } } },
+          { fieldsV1: { 'f:status': {} } },
+        ],
       },
       spec: {
         containers: [{ image: `${this.podRegistry}/${name}:1` }],

@@ -156,20 +156,22 @@ function hasController({ metadata }: Pod): boolean {
   return metadata.ownerReferences?.some(({ controller }) => controller === true) === true;
 }
 
-/** Whether an evicted pod is replaced on another node. One that tolerates the cordon could come back. */
+/** Whether an evicted pod is replaced on another node. One that tolerates the cordon, or was created with a nodeName, could come back. */
 export function leaves(pod: Pod): boolean {
   const ignoresCordon = pod.spec?.tolerations?.some(
     ({ key = '', effect = 'NoSchedule' }) =>
       ['', 'node.kubernetes.io/unschedulable'].includes(key) && effect === 'NoSchedule',
   );
-  return isMovable(pod) && hasController(pod) && ignoresCordon !== true;
+  // A node may not read the controller. The scheduler's binding is not recorded in these fields (BindingREST in pkg/registry/core/pod).
+  const isPinned = pod.metadata.managedFields?.some(one => 'f:nodeName' in (one.fieldsV1?.['f:spec'] ?? {}));
+  return isMovable(pod) && hasController(pod) && ignoresCordon !== true && isPinned !== true;
 }
 
 interface Controller {
   readonly spec?: { readonly template?: { readonly spec?: { readonly nodeName?: string } } };
 }
 
-/** A pod whose template names the node needs no scheduler, so it comes back despite the cordon. */
+/** Before 1.18, a pod has no managedFields, and only its controller shows that the template names the node. */
 async function anyLeaves(host: HostReader, access: ApiAccess, pods: readonly Pod[]): Promise<boolean> {
   for (const { metadata } of pods.filter(leaves)) {
     const { apiVersion, kind = '', name = '' } = metadata.ownerReferences?.find(one => one.controller) ?? {};
