@@ -95,7 +95,7 @@ export const FORGET_NETWORK = `rm -f ${FLANNEL_SUBNET}; ip link delete cni0`;
 export function deletedNode(hostname: string): { readonly message: string; readonly fix: string } {
   return {
     message: `The control plane of ${hostname} runs, but its node was deleted from the cluster.`,
-    fix: `On ${hostname}, run \`${FORGET_NETWORK}; systemctl restart kubelet\`: the kubelet creates the node again.`,
+    fix: `On ${hostname}, run \`${FORGET_NETWORK}; systemctl restart kubelet\`: the kubelet creates the node again. Do that only when \`kubectl get pods --all-namespaces -o wide\` shows no pod of flannel there.`,
   };
 }
 

@@ -54,6 +54,7 @@ export class ClusterHost extends FakeHost {
       )
       .answer(/^docker pull /, ({ args }) => (this.state.images.add(args[1] ?? ''), {}))
       .answer(/^sh -c [^]* etcd --name=/, () => (this.put('/var/lib/etcd/member/wal/0.wal', ''), {}))
+      .answer(/^kubectl .* get --raw \/api\/v1\/pods\?/, '{"items":[]}')
       .answer(/^sh -c rm -f \/run\/flannel\/subnet.env; ip link delete cni0 /)
       .answer(/^docker (create|rm|ps) .*kube-el7-install-etcdctl/)
       .answer(/^sh -c docker cp .* kube-el7-install-etcdctl /, () => (this.put(ETCDCTL, 'a program'), {}))

@@ -43,6 +43,7 @@ function master2(files: Record<string, string> = {}) {
       cluster.node = args.at(-1)?.split('=')[1] ?? '';
       return {};
     })
+    .answer(/kubectl .* get --raw \/api\/v1\/pods\?/, '{"kind":"PodList","items":[]}')
     .answer(/^sh -c rm -f .*subnet.env; ip link delete cni0 /)
     .answer('systemctl restart kubelet.service', () => {
       cluster.node ??= '';
@@ -116,6 +117,19 @@ describe('joining another master', () => {
     expect(host.executed.map(line => line.split(' ')[0])).toEqual(['sh', 'systemctl', 'kubectl']);
     expect(cluster.node).toBe('/var/run/dockershim.sock');
     expect(host.text(CONFIG)).toBeUndefined();
+  });
+
+  it("keeps the network of a deleted node until flannel's pod is gone, which would not set it up again", async () => {
+    const { host } = master2({ [KUBELET_CONF]: kubeletConf('https://vip.lab:6443') });
+    const lists = ['[{"metadata":{"name":"kube-flannel-ds-1"}}]', '[]'];
+    const pods = /get --raw \/api\/v1\/pods\?labelSelector=app=flannel&fieldSelector=spec.nodeName=master2$/;
+    host.answer(pods, () => {
+      expect(host.executed).toEqual([]);
+      return `{"kind":"PodList","items":${lists.shift() ?? '[]'}}`;
+    });
+    await joined(host);
+    expect(lists).toEqual([]);
+    expect(host.executed).toContain('systemctl restart kubelet.service');
   });
 
   it('adds the CRI socket annotation if only that is missing', async () => {

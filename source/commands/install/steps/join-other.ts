@@ -17,6 +17,7 @@ import { present, readText } from '../../../hosts/ask';
 import { KUBECTL_CACHE, CLUSTER_CA, FIRST_JOIN_WORKER, KUBELET_CONF, STATE } from '../../../hosts/paths';
 import type { Master } from '../../../inputs/master';
 import type { Settings } from '../../../inputs/settings';
+import { FLANNEL_SELECTOR } from '../../../kubernetes/flannel';
 import { CRI_ANNOTATION } from '../../../kubernetes/kubeadm-config';
 import { joinConfiguration, parseJoinCommand, type JoinCommand } from '../../../kubernetes/kubeadm-join';
 import { FORGET_NETWORK } from '../../../kubernetes/master-node';
@@ -105,15 +106,25 @@ function plan(settings: Settings, other: Master, observed: Observed): readonly C
   if (node === 'joined' || node === 'silent') return cleared;
   return [
     ...cleared,
-    ...(node === 'absent' ? [...reregister(), until(registered(other), REGISTER_MS)] : []),
+    ...(node === 'absent' ? [...reregister(other), until(registered(other), REGISTER_MS)] : []),
     finish(other),
   ];
 }
 
 /** Makes the kubelet create its node again, which somebody has deleted: it does so only when it starts. */
-export function reregister(): readonly Change[] {
+export function reregister({ hostname }: Master): readonly Change[] {
   const forget = ['sh', '-c', `${FORGET_NETWORK} || true`];
+  const pods = `/api/v1/pods?labelSelector=${FLANNEL_SELECTOR}&fieldSelector=spec.nodeName=${hostname}`;
+  const gone: Condition = {
+    kind: 'command',
+    title: `flannel's pod of the deleted node ${hostname} is gone`,
+    command: ownKubectl('get', '--raw', pods),
+    matches: '"items":\\s*\\[\\]',
+    unmet: 'kube-controller-manager deletes it about a minute after the node',
+  };
   return [
+    // Otherwise the new node keeps its pods (pkg/controller/podgc), and flannel sets up the network only when it starts.
+    until(gone, REGISTER_MS),
     run("Remove the deleted node's pod network", forget, 30_000, { undo: [] }),
     service('restart', 'kubelet.service'),
   ];

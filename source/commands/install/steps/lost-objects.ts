@@ -86,7 +86,7 @@ function mend(
   switch (remedy) {
     case 'node':
       return [
-        ...reregister(),
+        ...reregister(master),
         until(nodeReady(apiAccess(master), master.hostname), NODE_TIMEOUT_MS),
         ...mark(settings, `Label and taint ${what}`, master, settings.facts.masterTaints),
       ];
