@@ -20,7 +20,7 @@ import { tagOf } from '../../../inputs/images';
 import type { Master } from '../../../inputs/master';
 import type { Settings } from '../../../inputs/settings';
 import { OWN_TIMINGS } from '../../../inputs/timings';
-import { askObject, runKubectl } from '../../../kubernetes/api';
+import { askObject, runKubectl, WHILE_UNANSWERED } from '../../../kubernetes/api';
 import { imageIn } from '../../../kubernetes/etcd-version';
 import { askFlannel, isNotMoved, FLANNEL_DAEMON } from '../../../kubernetes/flannel';
 import { COREDNS, PROXY } from '../../../kubernetes/kubeadm-config';
@@ -35,6 +35,17 @@ import { runtime } from '../../../runtime';
 /** kubeadm waits up to five minutes for each of three pods, and pulls images before (cmd/kubeadm/app/phases/upgrade/staticpods.go). */
 const APPLY_MS = 40 * 60_000;
 const API_MS = 10 * 60_000;
+
+/**
+ * A load balancer may still lead to the restarted apiserver. A second run skips equal manifests, and etcd is external for kubeadm.
+ * Not after "[upgrade/apply] FATAL": kubeadm has then put the old manifests back, and their pods are restarting.
+ */
+const UNANSWERED = {
+  ...WHILE_UNANSWERED,
+  while: `\\[upgrade/(?:config|health|version|postupgrade)\\] FATAL[^]*(?:${WHILE_UNANSWERED.while})`,
+  // It includes the first run.
+  withinMs: API_MS,
+};
 
 interface Observed {
   /** Whether the control plane on this host has the new version. */
@@ -99,6 +110,7 @@ function apply({ here, settings }: Upgrade): readonly Change[] {
         ...(patches.length === 0 ? [] : [`--patches=${PATCHES}`]),
       ],
       APPLY_MS,
+      { retry: UNANSWERED },
     ),
     until(apiserverHealthyOn(here), API_MS),
   ];

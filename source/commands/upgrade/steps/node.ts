@@ -8,6 +8,7 @@ import { escapeRegExp } from '../../../engine/format';
 import { ask, fileMode, lines, readText, readToEdit } from '../../../hosts/ask';
 import type { Master } from '../../../inputs/master';
 import type { Settings } from '../../../inputs/settings';
+import { WHILE_UNANSWERED } from '../../../kubernetes/api';
 import { RUNTIMES } from '../../../runtime';
 import type { Runtime } from '../../../runtime/runtime';
 import { withFix } from '../../install/checks/yum-errors';
@@ -176,6 +177,7 @@ const CONFIGURE: Change = run(
   "Update the kubelet's configuration from the cluster",
   ['kubeadm', 'upgrade', 'node', 'phase', 'kubelet-config'],
   5 * 60_000,
+  { retry: WHILE_UNANSWERED },
 );
 
 /** `state` is the beginning of "1.20.2 True": the version of the kubelet, and whether the node is Ready. */
