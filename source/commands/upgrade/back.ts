@@ -26,7 +26,7 @@ import { lostMasters } from './check';
 import { backStages } from './index';
 import { readKept, replacedIn } from './steps/backup';
 import { nodesOf } from './target';
-import { settingsAt, type Upgrade } from './upgrade';
+import { revertsKubelet, settingsAt, type Upgrade } from './upgrade';
 
 /** The rollback of an unfinished upgrade; `since` is when the upgrade started. */
 interface Back {
@@ -62,22 +62,26 @@ async function wayBack(host: HostReader): Promise<Back | Finding> {
       complete,
     );
   }
-  const newer = (await nodesOf(host, record)).filter(
-    node => compareVersions(releaseOf(kubeletVersionOf(node)), releaseOf(from)) > 0,
-  );
-  if (newer.length > 0) {
-    return fatal(
-      `${listed(newer.map(({ metadata }) => metadata.name))}: the kubelet is newer than ${from}, and does not work with an older apiserver`,
-      complete,
-    );
-  }
   const registry = await registryOf(host, settings.registry);
   // The record does not have it; yum must not look elsewhere for the older packages.
   const yum = registry.address === BUNDLE_REGISTRY ? { yumRepository: `file://${BUNDLE}/rpms` } : {};
-  return {
-    since,
-    back: { ...record, before, settings: { ...settings, registry, ...yum }, isBack: true, attempted },
+  const back: Upgrade = {
+    ...record,
+    before,
+    settings: { ...settings, registry, ...yum },
+    isBack: true,
+    attempted,
   };
+  const newer = (await nodesOf(host, record))
+    .filter(node => compareVersions(releaseOf(kubeletVersionOf(node)), releaseOf(from)) > 0)
+    .map(({ metadata }) => metadata.name);
+  const isOnlyHere = newer.length === 1 && newer[0] === record.here.hostname;
+  if (newer.length === 0 || (isOnlyHere && revertsKubelet(back, await lostMasters(host, back))))
+    return { since, back };
+  return fatal(
+    `${listed(newer)}: the kubelet is newer than ${from}, and does not work with an older apiserver`,
+    complete,
+  );
 }
 
 /** "3.5" of "3.5.6-0" */

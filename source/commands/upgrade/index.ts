@@ -28,8 +28,15 @@ import { upgradeDns } from './steps/dns';
 import { drainWorker, uncordon } from './steps/drain';
 import { forgetBefore, keepBefore, restoreHere, restoreLost, restoreObjects } from './steps/backup';
 import { upgradeEtcd, upgradeSave, upgradeMaster } from './steps/master';
-import { awaitMasters, pullPause, upgradeKubeadm, upgradeKubelet, upgradePause } from './steps/node';
-import { usesContainerd, type Upgrade } from './upgrade';
+import {
+  awaitMasters,
+  pullPause,
+  restoreKubelet,
+  upgradeKubeadm,
+  upgradeKubelet,
+  upgradePause,
+} from './steps/node';
+import { revertsKubelet, usesContainerd, type Upgrade } from './upgrade';
 
 /**
  * Upgrades this master, the other masters, etcd, and then the kubelets: none may be newer than an apiserver,
@@ -151,6 +158,7 @@ function sharedStages(upgrade: Upgrade, lost: readonly Master[]): readonly [Stag
 /** Reverts an upgrade that the cluster has not recorded yet. Restores this host first, then updates the others as in an upgrade. */
 export function backStages(back: Upgrade, lost: readonly Master[], end: readonly Step[]): readonly Stage[] {
   const { here, settings } = back;
+  const [masters, etcd, network, verify] = sharedStages(back, lost);
   return stageSequence(
     {
       id: 'here',
@@ -163,7 +171,20 @@ export function backStages(back: Upgrade, lost: readonly Master[], end: readonly
         packages(settings),
       ),
     },
-    ...sharedStages(back, lost),
+    masters,
+    etcd,
+    network,
+    {
+      id: 'nodes',
+      title: 'Restore the kubelet',
+      steps: revertsKubelet(back, lost)
+        ? sequence(
+            settings.others.length < 2 ? [] : awaitMasters(settings.others, here),
+            restoreKubelet(back),
+          )
+        : [],
+    },
+    verify,
     { id: 'end', title: 'End', steps: end },
   );
 }

@@ -31,6 +31,11 @@ export function usesContainerd({ settings, here, onContainerd = [] }: Upgrade, n
   return node === here.hostname ? settings.runtime === 'containerd' : onContainerd.includes(node);
 }
 
+/** Whether a rollback restarts a kubelet here that was installed with kubeadm. That may restart etcd, so no master may be lost. */
+export function revertsKubelet({ attempted = '' }: Upgrade, lost: readonly unknown[]): boolean {
+  return factsFor(attempted)?.kubeadmNeedsKubelet === true && lost.length === 0;
+}
+
 /** The cluster's settings with another version and its images. `from` has the old default tags. Throws for an unknown version. */
 export function settingsAt(before: Settings, kubeVersion: string, from = before.facts): Settings {
   const facts = factsFor(kubeVersion);

@@ -19,6 +19,7 @@ import { handVipOver } from '../../install/steps/hand-vip-over';
 import { ownKubectl } from '../../install/steps/join-other';
 import { pullStep } from '../../install/steps/pull-images';
 import { awaitAll } from '../../renew/steps/control-plane';
+import type { Upgrade } from '../upgrade';
 
 const READY_MS = 10 * 60_000;
 const PAUSE_FLAG = /(--pod-infra-container-image=)[^\s"']+/g;
@@ -109,13 +110,31 @@ export function upgradeKubelet(settings: Settings, node: Master, masters: readon
               return write(path, content, mode);
             }),
             sameMinor ? [] : release,
-            service('reload-units', 'kubelet.service'),
-            service('restart', 'kubelet.service'),
-            until(runs, READY_MS),
+            restart(runs),
           ];
     },
     diagnose: (_, failure) => Promise.resolve(withFix(failure)),
   });
+}
+
+/** Restarts this host's kubelet with the old package, if a reboot has started the one that was installed with kubeadm. */
+export function restoreKubelet(back: Upgrade): Step {
+  const { kubeVersion, facts } = back.settings;
+  return step({
+    id: 'upgrade-restore-kubelet',
+    title: `Restore the kubelet of ${kubeVersion}`,
+    probe: host => isMet(host, kubeletRuns(back.here, `${facts.minor}.`)),
+    plan: isOld =>
+      isOld ? [] : [handVipOver(back, back.here), restart(kubeletRuns(back.here, `${kubeVersion} True`))],
+  });
+}
+
+function restart(runs: Probe): readonly Change[] {
+  return [
+    service('reload-units', 'kubelet.service'),
+    service('restart', 'kubelet.service'),
+    until(runs, READY_MS),
+  ];
 }
 
 /** containerd's setting for that image, with the image without its tag. */
