@@ -14,11 +14,13 @@ export async function doctorCodes(host: LabHost): Promise<readonly string[]> {
 export interface Fault {
   readonly codes: readonly string[];
   readonly on: string;
+  /** Ends the name of its test, if several faults have the same code. */
+  readonly cause?: string;
   readonly breaks: string;
   readonly mends: string;
 }
 
-const container = (name: string): string => `$(docker ps --quiet --filter name=k8s_${name}_)`;
+export const container = (name: string): string => `$(docker ps --quiet --filter name=k8s_${name}_)`;
 const paused = (code: string, on: string, name: string): Fault => ({
   ...{ codes: [code], on },
   breaks: `docker pause ${container(name)}`,

@@ -1,4 +1,4 @@
-import { etcd, pki, snapshots } from './doctor-faults';
+import { container, etcd, pki, snapshots } from './doctor-faults';
 import type { Fault } from './doctor-faults';
 import { home } from './support';
 
@@ -70,5 +70,46 @@ const astray: readonly Fault[] = [
   },
 ];
 
+/** The state after a boot without etcd's disk. The kubelet stays stopped, so that it does not delay the next start of the pods. */
+const unmounted: Fault = {
+  ...{ codes: ['etcd-data'], on: 'master1' },
+  breaks: `systemctl stop kubelet && docker stop ${container('kube-apiserver')} ${container('etcd')} && mount -t tmpfs -o size=64m none /var/lib/etcd`,
+  mends: 'umount /var/lib/etcd && systemctl start kubelet',
+};
+
+const subnet = '/run/flannel/subnet.env';
+const earlierNetwork = '10.244.200.1/24';
+/** Unlike flannel, the stand-in repairs its file and its node's annotations at once. */
+const flannel = (action: string): string => `docker ${action} ${container('kube-flannel')}`;
+const bridgeAt = (address: string): string =>
+  `{ ip link show cni0 || ip link add cni0 type bridge; } && ip -4 addr flush dev cni0 && ip addr replace ${address} dev cni0`;
+const ownBridge = `. ${subnet} && ${bridgeAt('"$FLANNEL_SUBNET"')}`;
+/** It runs the image of the sandboxes, which the host has. */
+const newPod = `kubectl run lab-network --image "$(docker inspect --format '{{.Config.Image}}' ${container('POD')} | head -n 1)" --overrides '{"apiVersion":"v1","spec":{"nodeName":"master1"}}'`;
+const awaitPod = 'kubectl wait --for condition=Ready pod/lab-network --timeout=180s';
+
+/** The three signs of an outdated pod network. The first harms no pod while doctor waits for a flannel that has just started. */
+const outdated: readonly Fault[] = [
+  {
+    ...{ codes: ['pod-network'], on: 'master1', cause: 'the network is not published' },
+    breaks: `${flannel('pause')} && kubectl annotate node master1 flannel.alpha.coreos.com/kube-subnet-manager-`,
+    mends: flannel('unpause'),
+  },
+  {
+    ...{ codes: ['pod-network'], on: 'master1', cause: 'the bridge refuses a pod' },
+    breaks: `${bridgeAt(earlierNetwork)} && ${newPod}`,
+    mends: `${ownBridge} && ${awaitPod} && kubectl delete pod lab-network`,
+  },
+  {
+    ...{ codes: ['pod-network'], on: 'master1', cause: 'a pod is in another network' },
+    breaks: [
+      `${flannel('pause')} && cp -p ${subnet} /root`,
+      `sed -i 's|^FLANNEL_SUBNET=.*|FLANNEL_SUBNET=${earlierNetwork}|' ${subnet} && ${ownBridge}`,
+      `${newPod} && ${awaitPod} && kubectl expose pod lab-network --port 80`,
+    ].join(' && '),
+    mends: `kubectl delete pod,service lab-network && mv /root/subnet.env ${subnet} && ${ownBridge} && ${flannel('unpause')}`,
+  },
+];
+
 /** What nobody notices for a long time, in groups that do not hide one another. */
-export const slow: readonly (readonly Fault[])[] = [aged, astray];
+export const slow: readonly (readonly Fault[])[] = [aged, astray, [unmounted], ...outdated.map(one => [one])];

@@ -11,6 +11,9 @@ import { complaint, eventsOfType, install } from '../support';
 /** The first remains for a day after a container was restarted; the others depend on the machine. */
 const LASTING = ['pod-restarts', 'etcd-slow-disk', 'etcd-slow-network'];
 
+const titleOf = (faults: readonly Fault[]): string =>
+  [...new Set(faults.flatMap(({ codes, cause }) => codes.concat(cause ?? [])))].join(', ');
+
 describe('doctor, on three masters', () => {
   let lab: Lab;
   let masters: readonly LabHost[];
@@ -59,11 +62,10 @@ describe('doctor, on three masters', () => {
     await tells(quiet);
   });
 
-  test.each(
-    [...slow, ...loud].map(
-      faults => [[...new Set(faults.flatMap(({ codes }) => codes))].join(', '), faults] as const,
-    ),
-  )('reports %s', async (_, faults) => tells(faults));
+  test.each([...slow, ...loud].map(faults => [titleOf(faults), faults] as const))(
+    'reports %s',
+    async (_, faults) => tells(faults),
+  );
 
   test('a run whose Job gets no pod names the quota that refuses it, and continues without it', async () => {
     const master = host('master1');
