@@ -178,6 +178,7 @@ export interface Pod {
   };
   readonly status?: {
     readonly phase?: string;
+    readonly podIP?: string;
     readonly reason?: string;
     readonly startTime?: string;
     readonly conditions?: readonly StatusCondition[];

@@ -115,7 +115,7 @@ export class DoctorHost extends ReaddHost {
       .respond(/\/proxy\/metrics$/, answer('kubelet_certificate_manager_client_ttl_seconds 3.1e+07\n'))
       .respond(/:6443\/version$/, answer({ gitVersion: `v${this.installed.settings.kubeVersion}` }))
       .respond(new RegExp(`10\\.0\\.0\\.1:6443${SYSTEM}/pods$`), () => answer({ items: this.systemPods }))
-      .respond(/\/(?:events|endpoints)\?/, answer({ items: [] }))
+      .respond(/\/(?:events|endpoints|v1\/pods)\?/, answer({ items: [] }))
       .respond(/pods\?labelSelector=k8s-app/, () => answer({ items: this.dnsPods }))
       .respond(/deployments\/coredns$/, answer({ spec: { replicas: 2 } }))
       .respond(/^https?:\/\/10\.0\.0\.5:5000\//, () => {

@@ -13,6 +13,12 @@ beforeAll(async () => {
 const NOW = new Date();
 const json = (body: object) => ({ status: 200, headers: {}, roundTripMs: 1, body: JSON.stringify(body) });
 
+const creating = { waiting: { reason: 'ContainerCreating' } };
+const pod = (state: object, nodeName = 'worker1') => ({
+  spec: { nodeName },
+  status: { containerStatuses: [{ state }] },
+});
+
 interface State {
   readonly ready?: string;
   readonly annotations?: object;
@@ -20,7 +26,8 @@ interface State {
   readonly minutes?: number | null;
   readonly ip?: string;
   readonly event?: string;
-  readonly pod?: object;
+  /** Null if it does not exist any more. */
+  readonly pod?: object | null;
   readonly eventMinutes?: number;
   readonly address?: string;
   readonly podCIDR?: string;
@@ -34,7 +41,8 @@ interface State {
 async function examined(state: State) {
   const { address = '10.0.0.11', podCIDR = '10.244.3.0/24', args = ['--kube-subnet-mgr'] } = state;
   const ago = (minutes: number) => new Date(NOW.getTime() - minutes * 60_000).toISOString();
-  const { ready = 'True', minutes = 60, ip = '10.244.3.7', event = '', pod = {} } = state;
+  const { ready = 'True', minutes = 60, ip = '10.244.3.7', event = '' } = state;
+  const { pod = { spec: { nodeName: 'worker1' }, status: { phase: 'Running', podIP: ip } } } = state;
   const { annotations = { 'flannel.alpha.coreos.com/kube-subnet-manager': 'true' } } = state;
   const node = {
     metadata: { name: 'worker1', annotations },
@@ -58,12 +66,14 @@ async function examined(state: State) {
   const host = new DoctorHost(made)
     .respond(/\/api\/v1\/nodes$/, json({ items: [node] }))
     .respond(/\/api\/v1\/endpoints/, json({ items: [{}, { subsets }] }))
-    .respond(/\/api\/v1\/events\?.*FailedCreatePodSandBox/, json({ items: [failed] }))
-    .respond(/\/shop\/pods\/web-0$/, json(pod));
+    .respond(/\/events\?.*FailedCreatePodSandBox/, json({ items: [failed] }))
+    .respond(/\/api\/v1\/pods\?.*Pending/, json({ items: pod ? [{ metadata: web, ...pod }] : [] }))
+    .respond(/\/shop\/pods\/web-0$/, pod ? json(pod) : { ...json({}), status: 404 });
   host.systemPods = minutes === null ? [] : [flannel];
   if (state.cniFile) host.put(`/etc/cni/net.d/${state.cniFile}`, '{}');
   if (state.slow) host.respond(state.slow, { error: 'no answer within 8 s' });
-  return examineCluster(host, { now: NOW });
+  const report = await examineCluster(host, { now: NOW });
+  return { ...report, asked: host.calls.map(({ what }) => what) };
 }
 
 async function found(state: State): Promise<readonly string[]> {
@@ -79,17 +89,18 @@ it("reports a pod whose address is not in its node's network", async () => {
 
 it('reports a bridge with another network while the pod still waits for it', async () => {
   const event = 'failed to set bridge addr: "cni0" already has an IP address different from 10.244.3.1/24';
-  const pod = (state: object, nodeName = 'worker1') => ({
-    spec: { nodeName },
-    status: { containerStatuses: [{ state }] },
-  });
-  const creating = { waiting: { reason: 'ContainerCreating' } };
   expect(await found({ event, pod: pod(creating) })).toEqual([expect.stringMatching(/cni0.*Reboot worker1/)]);
   expect(await found({ event, pod: pod({ running: {} }) })).toEqual([]);
   expect(await found({ event, pod: pod(creating, 'worker2') })).toEqual([]);
   // The node was rebooted since, and the pod is still starting.
   expect(await found({ event, pod: pod(creating), eventMinutes: 9, minutes: 5 })).toEqual([]);
   expect(await found({ event: 'subnet.env: no such file', pod: pod(creating) })).toEqual([]);
+});
+
+it('reads the events about sandboxes only in the namespace of a pod that waits', async () => {
+  const lists = async (state: State) => (await examined(state)).asked.filter(one => one.includes('SandBox'));
+  expect(await lists({})).toEqual([]);
+  expect(await lists({ pod: pod(creating) })).toEqual([expect.stringContaining('/namespaces/shop/events?')]);
 });
 
 it('reports a node that was created again while its flannel kept running', async () => {
@@ -107,6 +118,14 @@ it.each<[string, State]>([
   ['--kube-annotation-prefix', { annotations: { 'example.com/net-kube-subnet-manager': 'true' } }],
   ['a flannel that has its networks in etcd', { annotations: {}, ip: '10.244.5.7', args: [] }],
   ["calico's addresses while flannel still runs", { ip: '10.244.5.7', cniFile: '10-calico.conflist' }],
+  ['Endpoints of a deleted pod', { ip: '10.244.5.7', pod: null }],
+  [
+    'Endpoints with the earlier address of a pod',
+    {
+      ip: '10.244.5.7',
+      pod: { spec: { nodeName: 'worker1' }, status: { phase: 'Running', podIP: '10.244.3.8' } },
+    },
+  ],
   ['a flannel that has just started', { annotations: {}, minutes: 0 }],
   ['another pod network', { annotations: {}, ip: '10.244.5.7', minutes: null }],
   ['a node that is not Ready', { annotations: {}, ip: '10.244.5.7', ready: 'Unknown' }],
@@ -114,10 +133,10 @@ it.each<[string, State]>([
   expect(await found(state)).toEqual([]);
 });
 
-it.each([[/\/endpoints\?/], [/FailedCreatePodSandBox/]])(
+it.each([[/\/endpoints\?/], [/Pending/], [/FailedCreatePodSandBox/]])(
   'checks the nodes if %s takes too long',
   async slow => {
-    const { findings, notExamined } = await examined({ slow });
+    const { findings, notExamined } = await examined({ slow, pod: pod(creating) });
     expect(notExamined.map(one => one.examination)).not.toContain('pod-network');
     expect(findings.find(one => one.examination === 'pod-network')?.message).toMatch(/not checked/);
     expect(await found({ slow, annotations: {} })).toHaveLength(1);

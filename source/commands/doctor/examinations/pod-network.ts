@@ -2,7 +2,7 @@ import { apiAccess } from '../../../cluster/access';
 import type { HostReader } from '../../../engine/host';
 import { CNI_NETWORKS } from '../../../hosts/paths';
 import { isIn } from '../../../inputs/own-address';
-import { askApi, askObject, items, type ApiAccess, type Node, type Pod } from '../../../kubernetes/api';
+import { askApi, items, type ApiAccess, type Node, type Pod } from '../../../kubernetes/api';
 import { FLANNEL_DAEMON } from '../../../kubernetes/flannel';
 import { isReady } from '../../../kubernetes/master-node';
 import { POD_NETWORKS } from '../../../kubernetes/pod-networks';
@@ -65,14 +65,15 @@ export const podNetwork = examination({
     const blocked = (refusals ?? [])
       .filter(({ node, time }) => time > (settled.get(node) ?? NaN))
       .map(({ node }) => node);
+    const strays = (await Promise.all(checked.map(node => strayOn(host, access, node, addresses)))).flat();
     // These lists may take too long in a healthy, large cluster.
-    return { nodes: checked, addresses, blocked, isWhole: endpoints !== undefined && refusals !== undefined };
+    return { nodes: checked, strays, blocked, isWhole: endpoints !== undefined && refusals !== undefined };
   },
-  judge: ({ nodes, addresses, blocked, isWhole }) =>
+  judge: ({ nodes, strays, blocked, isWhole }) =>
     orWell(
       nodes.map(node => {
         const { name } = node.metadata;
-        const fault = faultOf(node, addresses, blocked);
+        const fault = faultOf(node, strays, blocked);
         if (fault === undefined) return [];
         return problem(
           'pod-network',
@@ -97,39 +98,65 @@ function isSettledFlannel(pod: Pod, now: Date): boolean {
   );
 }
 
-function faultOf(node: Node, addresses: readonly Address[], blocked: readonly string[]): string | undefined {
+function faultOf(node: Node, strays: readonly Address[], blocked: readonly string[]): string | undefined {
   const { name, annotations } = node.metadata;
-  const network = node.spec?.podCIDR;
-  if (network === undefined || network.includes(':')) return undefined;
+  const network = networkOf(node);
+  if (network === undefined) return undefined;
   if (blocked.includes(name)) return `no pod starts there: the bridge cni0 is not in its network ${network}`;
   if (!Object.keys(annotations ?? {}).some(key => key.endsWith(PUBLISHED)))
     return 'other nodes cannot reach its pods: flannel has not published its network';
-  const own = (node.status.addresses ?? []).map(({ address }) => address);
-  const stray = addresses.find(
-    ({ ip, nodeName }) => nodeName === name && !isIn(ip, network) && !own.includes(ip),
-  );
-  if (stray?.targetRef?.kind !== 'Pod') return undefined;
+  const stray = strays.find(({ nodeName }) => nodeName === name);
+  if (stray?.targetRef === undefined) return undefined;
   const { ip, targetRef: pod } = stray;
   return `other nodes cannot reach all its pods: ${pod.namespace}/${pod.name} has ${ip}, which is not in its network ${network}`;
 }
 
-/** The nodes on which the plugin `bridge` refuses a pod (ensureAddr in plugins/main/bridge). An event outlasts the repair by an hour. */
+function networkOf({ spec }: Node): string | undefined {
+  return spec?.podCIDR?.includes(':') === false ? spec.podCIDR : undefined;
+}
+
+/** The first pod whose address is outside its node's network. Endpoints may be outdated, so the pod itself is read, too. */
+async function strayOn(host: HostReader, access: ApiAccess, node: Node, addresses: readonly Address[]) {
+  const network = networkOf(node);
+  if (network === undefined) return [];
+  const own = (node.status.addresses ?? []).map(({ address }) => address);
+  for (const address of addresses.filter(({ nodeName }) => nodeName === node.metadata.name)) {
+    const { ip, nodeName, targetRef: pod } = address;
+    if (pod?.kind !== 'Pod' || isIn(ip, network) || own.includes(ip)) continue;
+    const answer = await askApi(host, access, `/api/v1/namespaces/${pod.namespace}/pods/${pod.name}`);
+    const { spec, status } = answer.kind === 'found' ? (answer.body as Pod) : ({} as Partial<Pod>);
+    const isCurrent = status?.phase === 'Running' && status.podIP === ip && spec?.nodeName === nodeName;
+    if (isCurrent || answer.kind === 'silent') return [address];
+  }
+  return [];
+}
+
+/** The nodes on which the plugin `bridge` refuses a pod that still waits (ensureAddr in plugins/main/bridge). */
 async function withOtherBridge(host: HostReader, access: ApiAccess) {
-  const answer = await askApi(host, access, '/api/v1/events?fieldSelector=reason%3DFailedCreatePodSandBox');
-  const events = (items(answer) as readonly Event[] | undefined)
-    ?.filter(({ message = '' }) => /cni0\S* already has an IP address different/.test(message))
-    .sort((one, other) => (one.lastTimestamp ?? '').localeCompare(other.lastTimestamp ?? ''));
-  if (events === undefined) return undefined;
-  const latest = new Map(events.map(event => [event.source?.host ?? '', event]));
-  const found = await Promise.all(
-    [...latest].map(async ([node, { involvedObject, lastTimestamp }]) => {
-      const { namespace, name } = involvedObject;
-      const pod = await askObject<Pod>(host, access, `/api/v1/namespaces/${namespace}/pods/${name}`);
-      const { initContainerStatuses = [], containerStatuses = [] } = pod?.status ?? {};
-      const [first] = [...initContainerStatuses, ...containerStatuses];
-      const waits = /^(?:ContainerCreating|PodInitializing)$/.test(first?.state?.waiting?.reason ?? '');
-      return waits && pod?.spec?.nodeName === node ? [{ node, time: Date.parse(lastTimestamp ?? '') }] : [];
-    }),
+  const list = async (path: string) => items(await askApi(host, access, `/api/v1/${path}`));
+  const pending = await list('pods?resourceVersion=0&fieldSelector=status.phase%3DPending');
+  if (pending === undefined) return undefined;
+  const waiting = (pending as readonly Pod[]).filter(isBeingCreated);
+  // The apiserver caches no events: it reads all of them from etcd, whatever the selector (DefaultWatchCacheSizes).
+  const lists = await Promise.all(
+    [...new Set(waiting.map(({ metadata }) => metadata.namespace ?? ''))].map(namespace =>
+      list(`namespaces/${namespace}/events?fieldSelector=reason%3DFailedCreatePodSandBox`),
+    ),
   );
-  return found.flat();
+  if (lists.includes(undefined)) return undefined;
+  const keys = new Set(
+    waiting.map(({ metadata, spec }) => [metadata.namespace, metadata.name, spec?.nodeName].join()),
+  );
+  return (lists.flat() as readonly Event[])
+    .filter(({ message = '' }) => /cni0\S* already has an IP address different/.test(message))
+    .filter(({ involvedObject: pod, source }) => keys.has([pod.namespace, pod.name, source?.host].join()))
+    .map(({ source, lastTimestamp }) => ({
+      node: source?.host ?? '',
+      time: Date.parse(lastTimestamp ?? ''),
+    }));
+}
+
+function isBeingCreated({ status }: Pod): boolean {
+  const [first] = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])];
+  return /^(?:ContainerCreating|PodInitializing)$/.test(first?.state?.waiting?.reason ?? '');
 }
