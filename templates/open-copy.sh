@@ -19,6 +19,8 @@ shortened() {
 }
 trap clear_up EXIT
 trap 'exit 143' HUP INT TERM
+# The shell prints "Terminated" before it runs a trap, also if the installer has exited and nobody reads that.
+trap : PIPE
 clear_up
 
 # A new host does not have etcd's directory yet.

@@ -71,7 +71,8 @@ export class LocalHost implements Host {
     const { timeoutMs = QUERY_MS, cachedFor, stoppable } = options;
     const stop = stoppable ? this.#stop : undefined;
     const signal = stop ?? this.#signal;
-    const query = () => runProgram(command, { timeoutMs, run: this.#run, ...(signal && { signal }) });
+    const query = () =>
+      runProgram(command, { timeoutMs, run: this.#run, endsAtExit: stoppable, ...(signal && { signal }) });
     const result = await (cachedFor === undefined ? query() : cachedQuery(cachedFor, command, query));
     if (stop?.aborted) throw new Stopped();
     return result;

@@ -32,6 +32,8 @@ export async function runProgram(
     readonly run?: string | undefined;
     /** It keeps running when the installer is killed: for programs that change something. */
     readonly outlive?: boolean;
+    /** It gets SIGTERM when the installer exits: for queries that take minutes. */
+    readonly endsAtExit?: boolean | undefined;
   },
 ): Promise<CommandResult> {
   // Loaded here, because the first screen starts no program.
@@ -75,6 +77,7 @@ export async function runProgram(
   const timer = setTimeout(stop, options.timeoutMs, TIMED_OUT);
   const abort = () => stop(STOPPED);
   options.signal?.addEventListener('abort', abort);
+  if (options.endsAtExit) process.on('exit', abort);
   try {
     const code = await ended;
     await (spools ? Promise.all(spools.map(spool => spool.close())) : drained(child));
@@ -82,6 +85,7 @@ export async function runProgram(
   } finally {
     clearTimeout(timer);
     options.signal?.removeEventListener('abort', abort);
+    process.off('exit', abort);
   }
 }
 
