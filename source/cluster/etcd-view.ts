@@ -37,9 +37,18 @@ export async function listMembers(
   all: readonly Master[],
   access = OUR_ETCD,
 ): Promise<readonly EtcdMember[] | undefined> {
-  for (const { address } of all) {
+  const ask = async ({ address }: Master) => {
     const answer = await host.request(etcdRequest(address, '/members', { port: 'peers', access }));
-    const members = 'status' in answer && answer.status === 200 ? parseMembers(answer.body) : undefined;
+    return 'status' in answer && answer.status === 200 ? parseMembers(answer.body) : undefined;
+  };
+  const [first, ...others] = all;
+  const own = first && (await ask(first));
+  if (own !== undefined) return own;
+  // In parallel, because each master behind a firewall takes a whole timeout.
+  const asked = others.map(ask);
+  for (const one of asked) one.catch(() => undefined);
+  for (const one of asked) {
+    const members = await one;
     if (members !== undefined) return members;
   }
   return undefined;

@@ -17,7 +17,7 @@ import type { Answers, Arguments, Installer, Opened, Recipe } from '../../instal
 import { useRuntime } from '../../runtime';
 import { registryStatus } from '../../registry/presence';
 import { DEFAULT_KUBE_VERSION } from '../../versions/table';
-import { type OtherHosts, preflight, tolerant, removeUnfinished } from './preflight';
+import { type OtherHosts, preflight, tolerant, removeUnfinished, waitingOnce } from './preflight';
 import { type InputContext, gather, withAnswers } from './raw-inputs';
 
 /** All external dependencies of an installation. */
@@ -89,6 +89,8 @@ export async function openInstaller(
     masters: inputs.topology.masters,
   };
   const needs = recipe.registry === undefined ? {} : { registry: recipe.registry };
+  // Such a command prints one diagnosis and one plan, and ends. The screens ask again and again.
+  const planned = args.planOnly && args.output !== 'screens' ? waitingOnce(host) : host;
   const installer: Installer = {
     defaults,
     async settings(answers) {
@@ -99,7 +101,7 @@ export async function openInstaller(
     },
     examine: async onProgress =>
       (await import('../readd/diagnosis/examine')).examine(
-        host,
+        planned,
         args.snapshot,
         args.command === 'readd-member' ? args.words : undefined,
         { onProgress },
@@ -126,12 +128,12 @@ export async function openInstaller(
       }
     },
     async plan(settings) {
-      const reader = tolerant(host);
+      const reader = tolerant(planned);
       const { stages, refused, ...work } = await recipe.work(settings, reader.host, args);
       const notes = work.notes ?? (refused ? [`${refused.message} ${refused.hint ?? ''}`.trim()] : []);
       const others = await ports.others(settings, host);
       const steps = await plan(stages, {
-        host: reader.host,
+        host: waitingOnce(reader.host),
         changes: changesOn(host),
         hosts: changeable(others),
         redactor: redactorFor(settings),

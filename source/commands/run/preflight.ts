@@ -1,8 +1,9 @@
 import { posix } from 'node:path';
+import { ETCD_PORTS } from '../../cluster/access';
 import type { Check, Finding } from '../../engine/check';
 import type { EventStream } from '../../engine/events';
 import { failureIn, messageOf } from '../../engine/failure';
-import { withOverrides, type HostReader, type Host } from '../../engine/host';
+import { withOverrides, type HostReader, type Host, type HttpOutcome } from '../../engine/host';
 import type { Unfinished } from '../../engine/journal';
 import { replacedBy } from '../../hosts/paths';
 import type { Settings } from '../../inputs/settings';
@@ -83,6 +84,27 @@ export function tolerant(host: HostReader): {
       list: path => attempt(path, () => host.list(path)),
     }),
   };
+}
+
+/**
+ * A reader for one plan: if etcd's peer port on a master has timed out, no request to that master waits for its timeout twice.
+ * Never for checks or runs, which must notice a master that comes back.
+ */
+export function waitingOnce(host: HostReader): HostReader {
+  const dropping = new Set<string>();
+  const late = new Map<string, HttpOutcome>();
+  return withOverrides(host, {
+    request: async request => {
+      const [, address = '', port] = /\/\/([^/]+):(\d+)\//.exec(request.url) ?? [];
+      const key = JSON.stringify(request);
+      const outcome = (dropping.has(address) ? late.get(key) : undefined) ?? (await host.request(request));
+      if ('error' in outcome && outcome.error.includes('no answer within')) {
+        late.set(key, outcome);
+        if (Number(port) === ETCD_PORTS.peers) dropping.add(address);
+      }
+      return outcome;
+    },
+  });
 }
 
 /**
