@@ -1,4 +1,5 @@
 import { escapeRegExp } from '../engine/format';
+import type { Command } from '../engine/host';
 import { FLANNEL_SUBNET } from '../hosts/paths';
 import { aligned, contains, parseNetwork } from '../inputs/ipv4';
 
@@ -93,6 +94,33 @@ export function withoutCluster(saved: string, podSubnet: string | undefined): st
   return tables.length === 0 ? undefined : `${tables.join('\n')}\n`;
 }
 
+/** Arguments: iptables or ip6tables, and the rules as NUMBER:RULE. The input is that of iptables-restore. */
+const UNLESS_MOVED = `family=$1 && shift
+now=$("$family-save" -t nat | grep '^-A POSTROUTING ' | grep -n .)
+for rule; do
+  printf '%s\\n' "$now" | grep -qxF -e "$rule" && continue
+  echo 'Another program has changed the chain POSTROUTING, so no rule was removed. Run the same command again.' >&2
+  exit 1
+done
+exec "$family-restore" --noflush`;
+
+/** The command that removes these rules. It first verifies that those that it deletes by number still have that number. */
+export function rulesRemoval(
+  family: string,
+  saved: string,
+  podSubnet: string | undefined,
+): Command | undefined {
+  const input = withoutCluster(saved, podSubnet);
+  if (input === undefined) return undefined;
+  const chain = /^\*nat$[^]*?^COMMIT$/m.exec(saved)?.[0].match(/^-A POSTROUTING .*/gm) ?? [];
+  const numbered = [...input.matchAll(/^-D POSTROUTING (\d+)$/gm)].map(
+    ([, number = '']) => `${number}:${chain[Number(number) - 1] ?? ''}`,
+  );
+  return numbered.length === 0
+    ? { file: `${family}-restore`, args: ['--noflush'], input }
+    : { file: 'sh', args: ['-c', UNLESS_MOVED, 'sh', family, ...numbered], input };
+}
+
 function tableWithout(lines: readonly string[], own: RegExp, podSubnet: string | undefined) {
   const [table = ''] = lines;
   if (!table.startsWith('*')) return undefined;
@@ -106,7 +134,7 @@ function tableWithout(lines: readonly string[], own: RegExp, podSubnet: string |
     table,
     // Declaring a chain flushes it, so no rule refers to the chains any more when they are deleted.
     ...chains.map(chain => `:${chain} - [0:0]`),
-    // If the chain has changed meanwhile, a number hits one of flannel's RETURN rules: deleting that again fails, and nothing is applied.
+    // If the chain moves by a rule after the last check, a number hits one of flannel's RETURN rules: deleting that again fails, and nothing is applied.
     ...byNumber.reverse(),
     ...rules.filter(rule => !HIDES_FLAG.test(rule)).map(rule => rule.replace(/^-A /, '-D ')),
     ...chains.map(chain => `-X ${chain}`),

@@ -1,5 +1,5 @@
 import { remove, run, type Change, service } from '../../../engine/change';
-import type { HostReader } from '../../../engine/host';
+import type { Command, HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
 import { ask, readText, present } from '../../../hosts/ask';
 import {
@@ -29,7 +29,7 @@ import {
   STATE,
 } from '../../../hosts/paths';
 import type { Settings } from '../../../inputs/settings';
-import { podRoutes, withoutCluster } from '../../../kubernetes/pod-networks';
+import { podRoutes, rulesRemoval } from '../../../kubernetes/pod-networks';
 import { runtime } from '../../../runtime';
 import { isLauncher, runsFromCopy } from '../../install/steps/automatic-renewal';
 import { STANDALONE } from '../../install/steps/etcd';
@@ -190,7 +190,7 @@ export function podNetwork({ podSubnet: configured, serviceSubnet }: Networks): 
           ...(podSubnet === undefined ? [] : podRoutes(routes.stdout, podSubnet)),
           ...servicesRoute(routes.stdout, serviceSubnet),
         ],
-        rules: rules.flatMap(([family, input]) => (input === undefined ? [] : [[family, input] as const])),
+        rules: rules.flatMap(([family, command]) => (command ? [[family, command] as const] : [])),
       };
     },
     plan: ({ files, links, routes, rules }) => [
@@ -198,13 +198,7 @@ export function podNetwork({ podSubnet: configured, serviceSubnet }: Networks): 
       routes.map(route =>
         run(`Remove the route to ${route}`, ['ip', '-4', 'route', 'delete', route], 30_000),
       ),
-      rules.map(([family, input]) =>
-        run(
-          `Remove the cluster's rules from ${family}`,
-          { file: `${family}-restore`, args: ['--noflush'], input },
-          60_000,
-        ),
-      ),
+      rules.map(([family, command]) => run(`Remove the cluster's rules from ${family}`, command, 60_000)),
       // Removed last, because it shows which network it was.
       files.map(remove),
     ],
@@ -221,7 +215,7 @@ async function clusterRules(
   host: HostReader,
   family: (typeof FAMILIES)[number],
   podSubnet: string | undefined,
-): Promise<string | undefined> {
+): Promise<Command | undefined> {
   const { code, stdout } = await ask(host, `${family}-save`, []);
-  return code === 0 ? withoutCluster(stdout, podSubnet) : undefined;
+  return code === 0 ? rulesRemoval(family, stdout, podSubnet) : undefined;
 }
