@@ -26,8 +26,15 @@ import {
 import { localKubeconfigs } from './steps/kubeconfigs';
 import { upgradeDns } from './steps/dns';
 import { drainWorker, uncordon } from './steps/drain';
-import { forgetBefore, keepBefore, restoreHere, restoreLost, restoreObjects } from './steps/backup';
-import { upgradeEtcd, upgradeSave, upgradeMaster } from './steps/master';
+import {
+  forgetBefore,
+  keepBefore,
+  restoreHere,
+  restoreLost,
+  restoreObjects,
+  upgradeSave,
+} from './steps/backup';
+import { upgradeEtcd, upgradeMaster } from './steps/master';
 import {
   awaitMasters,
   pullPause,

@@ -33,11 +33,12 @@ import {
 } from '../../../kubernetes/kubeadm-config';
 import { type KubeObject, observeObjects } from '../../../kubernetes/objects';
 import { latestVersion } from '../../../versions/table';
+import { saveBefore } from '../../install/steps/etcd-snapshot';
 import { handVipOver } from '../../install/steps/hand-vip-over';
 import { awaitAll } from '../../renew/steps/control-plane';
 import { removeTree } from '../../reset/kept';
 import type { Upgrade } from '../upgrade';
-import { FRESH_MS, runsNew } from './master';
+import { runsNew } from './master';
 
 /** The files here that `kubeadm upgrade apply` replaces. */
 const REPLACED = [...CONTROL_PLANE_MANIFESTS, KUBELET_CONFIG];
@@ -103,6 +104,21 @@ export async function lostManifests(
 /** The host for requests that a decision depends on. An unfinished upgrade may have broken the apiserver here, and must go on or back without it. */
 export async function apiHost(host: HostReader, { unlessDown = true } = {}): Promise<HostReader> {
   return (await readKept(host)) === undefined ? requiringApi(host, { unlessDown }) : host;
+}
+
+/** An upgrade that was interrupted continues with its first snapshot: a later one would contain what the new version has written. */
+const FRESH_MS = 24 * 60 * 60_000;
+
+/** Saves and verifies a snapshot of etcd before anything is upgraded. That of an upgrade which was reverted lacks what was written since. */
+export function upgradeSave({ here, before, settings }: Upgrade): Step {
+  const within = (ms: number) =>
+    saveBefore(here, 'upgrade-save', `before-upgrade-${settings.kubeVersion}`, ms);
+  const [begun, continued] = [within(30 * 60_000), within(FRESH_MS)];
+  return {
+    ...begun,
+    probe: async host =>
+      ((await readKept(host))?.from === before.kubeVersion ? continued : begun).probe(host),
+  };
 }
 
 /** Backs up what kubeadm replaces, so that the upgrade can be reverted. An interrupted upgrade already has this backup. */

@@ -30,7 +30,6 @@ import { askNode, hasFiles } from '../../../kubernetes/master-node';
 import { TAKEN_BACK_KEY } from '../../../kubernetes/master-secret';
 import { SYSTEM_PODS } from '../../../kubernetes/names';
 import { latestVersion } from '../../../versions/table';
-import { saveBefore } from '../../install/steps/etcd-snapshot';
 import { handVipOver } from '../../install/steps/hand-vip-over';
 import { evidenceOn, podRestarted } from '../../install/steps/master-condition';
 import { withOwnAddress } from '../../install/steps/master-files';
@@ -212,12 +211,4 @@ export async function withEtcdLeft(host: HostReader, upgrade: Upgrade): Promise<
     .filter(({ spec }) => masters.some(({ hostname }) => hostname === spec?.nodeName))
     .flatMap(({ spec }) => spec?.containers.map(({ image }) => tagOf(image)) ?? []);
   return { ...upgrade, etcdLeft: tags.some(tag => isNewerTag(tagOf(settings.images.etcd), tag)) };
-}
-
-/** An upgrade that was interrupted continues with its first snapshot: a later one would contain what the new version has written. */
-export const FRESH_MS = 24 * 60 * 60_000;
-
-/** Saves and verifies a snapshot of etcd before anything is upgraded. */
-export function upgradeSave({ here, settings }: Upgrade): Step {
-  return saveBefore(here, 'upgrade-save', `before-upgrade-${settings.kubeVersion}`, FRESH_MS);
 }
