@@ -17,6 +17,7 @@ import { compareVersions, latestVersion } from '../../versions/table';
 import { images } from '../install/checks/images';
 import { otherRun } from '../install/checks/other-run';
 import { packages } from '../install/checks/packages';
+import { noRotation } from '../install/checks/rotation';
 import { registryOf } from '../install/prepare/runtime';
 import { summarize } from '../install/summary';
 import { verifiedSnapshots } from '../install/steps/etcd-snapshot';
@@ -122,7 +123,7 @@ export async function upgradeBack(host: HostReader, withData = false): Promise<r
   if (withData && (await snapshotBefore(host)) === undefined) return [refusing(NO_SNAPSHOT)];
   const { before, settings } = found.back;
   const checks = await Promise.all(
-    [otherRun, packages(settings), images(settings)].map(check => check.run(host)),
+    [otherRun, noRotation, packages(settings), images(settings)].map(check => check.run(host)),
   );
   return [
     ok(`the upgrade from ${settings.kubeVersion} to ${before.kubeVersion} can be reverted`),

@@ -1,7 +1,8 @@
 import { beforeAll, expect, it } from 'vitest';
-import { snapshotBefore } from '../../../source/commands/upgrade/back';
+import { snapshotBefore, upgradeBack } from '../../../source/commands/upgrade/back';
 import { forgetBefore } from '../../../source/commands/upgrade/steps/backup';
 import { stamp } from '../../../source/engine/format';
+import { TRUST_ANNOTATION } from '../../../source/cluster/authorities';
 import { SNAPSHOTS } from '../../../source/hosts/paths';
 import { apply } from '../../support/apply';
 import type { Installed } from '../readd/installed';
@@ -32,4 +33,22 @@ it('an upgrade that starts again after undo saves its own snapshot; one that con
   await apply([...(await backSteps(host)), forgetBefore], host);
   expect(await upgradeUntil(host, 'upgrade-apply')).toContain('upgrade-save');
   expect((await snapshotBefore(host))?.path).not.toContain(earlier);
+});
+
+it('undo of an upgrade is refused while the CAs are being replaced', async () => {
+  const host = new UpgradeHost(installed);
+  await upgradeUntil(host, 'upgrade-keep');
+  const items = [{ metadata: { name: 'master1', annotations: { [TRUST_ANNOTATION]: 'ca-1' } }, status: {} }];
+  host
+    .answer(/^(?:rpm|yum|lsattr) /, '')
+    .respond(/:5000\//, { error: 'ECONNREFUSED' })
+    .respond(/\/api\/v1\/nodes$/, {
+      status: 200,
+      headers: {},
+      body: JSON.stringify({ items }),
+      roundTripMs: 1,
+    });
+  expect(await upgradeBack(host)).toContainEqual(
+    expect.objectContaining({ level: 'fatal', fix: expect.stringContaining('certs rotate-ca') as string }),
+  );
 });
