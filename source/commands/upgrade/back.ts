@@ -25,7 +25,7 @@ import { unfinishedAttempt } from '../restore/attempt';
 import { rollBackWork, type Target } from '../roll-back';
 import { lostMasters } from './check';
 import { backStages } from './index';
-import { readKept, replacedIn } from './steps/backup';
+import { isKeptLate, readKept, replacedIn } from './steps/backup';
 import { nodesOf } from './target';
 import { revertsKubelet, settingsAt, type Upgrade } from './upgrade';
 
@@ -111,7 +111,7 @@ const ROLLING_BACK = fatal(
 
 const NO_SNAPSHOT = {
   code: 'no-snapshot',
-  message: `The snapshot from before the upgrade is not in ${SNAPSHOTS} any more.`,
+  message: `The snapshot from before the upgrade is not in ${SNAPSHOTS} on this host.`,
   hint: 'Run undo without --roll-back-data. If you have a copy, then run: kube-el7-install snapshot restore FILE --roll-back-data',
 } as const;
 
@@ -141,6 +141,9 @@ export async function upgradeBack(host: HostReader, withData = false): Promise<r
 
 const REVERTED = `the control plane's manifests, ${KUBELET_CONFIG} on this host, CoreDNS, kube-proxy, and the ConfigMaps of kubeadm and the kubelet`;
 
+const STARTED_ELSEWHERE =
+  "The upgrade was started on another master. CoreDNS, kube-proxy and kubeadm's configuration are reverted only by undo on that master.";
+
 const EARLIER_BUNDLE =
   'Each host pulls from its own bundle. Before you continue, unpack the earlier one on all other masters and workers: kube-el7-install bundle unpack FILE';
 
@@ -169,9 +172,10 @@ export async function backWork(
     const first = { stages: backStages(back, lost, []), notes: [reverts, ...bundled] };
     return withRollBack(host, first, end(since));
   }
+  const elsewhere = (await isKeptLate(host, settings.kubeVersion)) ? [STARTED_ELSEWHERE] : [];
   const data =
     saved === undefined
-      ? []
+      ? elsewhere
       : [
           `To revert etcd's data too, and lose everything that was written since the upgrade began, run this afterwards: kube-el7-install snapshot restore ${posix.basename(saved.path)} --roll-back-data`,
         ];
@@ -214,6 +218,7 @@ export async function snapshotBefore(host: HostReader): Promise<Target | undefin
   if (kept === undefined) return undefined;
   const reverted = kept.attempted ?? kept.to;
   if (attempt?.rollsBack === 'undo') return { path: attempt.source, reverted };
+  if (await isKeptLate(host, kept.from)) return undefined;
   const began = stamp(new Date(kept.since));
   const name = verifiedSnapshots((await host.list(SNAPSHOTS)) ?? [])
     .filter(one => one.endsWith(`-before-upgrade-${kept.to}`))

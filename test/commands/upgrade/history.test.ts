@@ -1,10 +1,12 @@
 import { beforeAll, expect, it } from 'vitest';
-import { snapshotBefore, upgradeBack } from '../../../source/commands/upgrade/back';
+import { backWork, snapshotBefore, upgradeBack } from '../../../source/commands/upgrade/back';
 import { forgetBefore } from '../../../source/commands/upgrade/steps/backup';
 import { stamp } from '../../../source/engine/format';
 import { TRUST_ANNOTATION } from '../../../source/cluster/authorities';
 import { SNAPSHOTS } from '../../../source/hosts/paths';
+import { KUBEADM_CONFIG_MAP, PROXY } from '../../../source/kubernetes/kubeadm-config';
 import { apply } from '../../support/apply';
+import { MASTERS } from '../install/etcd-host';
 import type { Installed } from '../readd/installed';
 import { certified } from '../renew/certified';
 import { backSteps, steps, UpgradeHost } from './upgrade-host';
@@ -51,4 +53,35 @@ it('undo of an upgrade is refused while the CAs are being replaced', async () =>
   expect(await upgradeBack(host)).toContainEqual(
     expect.objectContaining({ level: 'fatal', fix: expect.stringContaining('certs rotate-ca') as string }),
   );
+});
+
+/** master2 has continued the upgrade that master1 began, and has stopped, too. */
+async function continuedElsewhere(): Promise<readonly [UpgradeHost, UpgradeHost]> {
+  const [first, second] = [new UpgradeHost(installed), new UpgradeHost(installed, MASTERS[1])];
+  await upgradeUntil(first, 'upgrade-apply');
+  shareObjects(first, second);
+  await upgradeUntil(second, 'upgrade-apply');
+  return [first, second];
+}
+
+function shareObjects(from: UpgradeHost, to: UpgradeHost): void {
+  for (const path of [KUBEADM_CONFIG_MAP, PROXY]) to.objects.set(path, from.objects.get(path) ?? {});
+}
+
+it('undo on a master that only continued an upgrade does not bring the new objects back', async () => {
+  const [first, second] = await continuedElsewhere();
+  await apply(await backSteps(first), first);
+  shareObjects(first, second);
+  await apply(await backSteps(second), second);
+  expect(second.packages.get('kubeadm')).toBe('1.20.2');
+  for (const path of [KUBEADM_CONFIG_MAP, PROXY])
+    expect(JSON.stringify(second.objects.get(path))).toContain('v1.20.2');
+});
+
+it('undo there says where the objects are reverted, and offers no snapshot from during the upgrade', async () => {
+  const [first, second] = await continuedElsewhere();
+  const notes = async (host: UpgradeHost) => (await backWork(host, () => [])).notes?.join('\n');
+  expect(await notes(second)).toContain('started on another master');
+  expect(await notes(first)).not.toContain('started on another master');
+  expect(await backWork(second, () => [], true)).toMatchObject({ refused: { code: 'no-snapshot' } });
 });

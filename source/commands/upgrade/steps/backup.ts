@@ -1,7 +1,7 @@
 import { posix } from 'node:path';
 import * as v from 'valibot';
 import { apiAccess } from '../../../cluster/access';
-import { manifestVersion } from '../../../cluster/control-plane-version';
+import { configuredVersion, manifestVersion } from '../../../cluster/control-plane-version';
 import { apiserverHealthy, apiserverHealthyOn } from '../../../cluster/etcd-health';
 import { withEvidence } from '../../../cluster/evidence';
 import { requiringApi } from '../../../cluster/required-answers';
@@ -10,7 +10,7 @@ import { type Change, directory, write } from '../../../engine/change';
 import { Failure } from '../../../engine/failure';
 import { stamp } from '../../../engine/format';
 import type { HostReader } from '../../../engine/host';
-import { parsed, list, parseObject } from '../../../engine/json';
+import { parsed, list, object, parseObject } from '../../../engine/json';
 import { fits, text, time, type Infer } from '../../../engine/schema';
 import { step, type Step } from '../../../engine/step';
 import { fileMode, readText } from '../../../hosts/ask';
@@ -31,8 +31,8 @@ import {
   PROXY,
   PROXY_MAP,
 } from '../../../kubernetes/kubeadm-config';
-import { type KubeObject, observeObjects } from '../../../kubernetes/objects';
-import { latestVersion } from '../../../versions/table';
+import { type KubeObject, observeObjects, pathOf } from '../../../kubernetes/objects';
+import { compareVersions, latestVersion } from '../../../versions/table';
 import { saveBefore } from '../../install/steps/etcd-snapshot';
 import { handVipOver } from '../../install/steps/hand-vip-over';
 import { awaitAll } from '../../renew/steps/control-plane';
@@ -265,13 +265,20 @@ export async function keptObjects(host: HostReader): Promise<readonly KubeObject
   return items.filter(item => fits(KEPT_OBJECT, item));
 }
 
+/** Whether the upgrade was started on another master: the objects and the snapshot that were kept here have the new version. */
+export async function isKeptLate(host: HostReader, from: string): Promise<boolean> {
+  const map = (await keptObjects(host)).find(one => pathOf(one) === KUBEADM_CONFIG_MAP);
+  const version = configuredVersion(Object.values(object(object(map)['data'])).join('\n'));
+  return version !== undefined && compareVersions(version.replace(/^v/, ''), from) > 0;
+}
+
 /** Puts kubeadm's configuration in the cluster back, CoreDNS, and kube-proxy. */
 export function restoreObjects({ here, settings }: Upgrade): Step {
   return step({
     id: 'upgrade-restore-objects',
     title: `Restore kubeadm's configuration, CoreDNS and kube-proxy of ${settings.kubeVersion}`,
     probe: async host => {
-      const kept = await keptObjects(host);
+      const kept = (await isKeptLate(host, settings.kubeVersion)) ? [] : await keptObjects(host);
       // The apiserver here has just restarted.
       const api = requiringApi(host, { unlessDown: true });
       const observed = await observeObjects(api, apiAccess(here), kept);
