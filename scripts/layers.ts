@@ -98,7 +98,7 @@ export const LAYERS: readonly Layer[] = [
   },
   {
     name: 'commands/reset',
-    imports: 'engine hosts inputs runtime kubernetes cluster installer.ts commands/install',
+    imports: 'engine hosts versions inputs runtime kubernetes cluster installer.ts commands/install',
     holds: 'the removal of a host from its cluster',
   },
   {

@@ -1,12 +1,15 @@
 import { readMembership, type Membership, departureOf } from '../../cluster/membership';
 import type { Role } from '../../cluster/role';
+import type { HostReader } from '../../engine/host';
 import { sequence, stageSequence } from '../../engine/schedule';
 import type { Stage } from '../../engine/step';
+import { kubeletVersion } from '../../hosts/ask';
 import { ETCD_DATA } from '../../hosts/paths';
 import { hasRegistry } from '../../inputs/registry-access';
 import type { Settings } from '../../inputs/settings';
 import type { Recipe } from '../../installer';
 import { runtime } from '../../runtime';
+import { compareVersions } from '../../versions/table';
 import { otherRun } from '../install/checks/other-run';
 import { root } from '../install/checks/root';
 import { system } from '../install/checks/system';
@@ -43,7 +46,7 @@ export const resetRecipe: Recipe = {
     if (refused !== undefined) return { stages: [], refused };
     // Otherwise, the run would fail when the cluster is already gone.
     const problem = hasRegistry(settings)
-      ? (await runtime.configuration.read(host, settings)).problem
+      ? ((await runtime.configuration.read(host, settings)).problem ?? (await newerKubelet(host, settings)))
       : undefined;
     const stages = resetStages(settings, membership, keeping, problem === undefined);
     const unprepared =
@@ -53,6 +56,16 @@ export const resetRecipe: Recipe = {
     return { stages, notes };
   },
 };
+
+/** An upgrade changes no variables file. With older packages, the host might not be able to join its cluster again. */
+async function newerKubelet(host: HostReader, { kubeVersion }: Settings) {
+  const version = await kubeletVersion(host);
+  if (version === undefined || compareVersions(version, kubeVersion) <= 0) return undefined;
+  return {
+    message: `KUBE_VERSION is ${kubeVersion}, which is older than the kubelet here.`,
+    hint: `To keep that kubelet, set KUBE_VERSION=${version}.`,
+  };
+}
 
 /** The host is prepared again only if the site's settings are available, and the runtime's configuration allows it. */
 export function resetStages(

@@ -175,6 +175,7 @@ export class ResetHost extends EtcdHost {
       .answer(/^sh -c (?:find|for one;) .* conv=fsync /)
       .answer('systemctl daemon-reload')
       .answer(/^rpm -qf /, { code: 1 })
+      .answer('kubelet --version', 'Kubernetes v1.20.2\n')
       .answer(/^rmdir /, ({ args }) => (this.drop(args.at(-1) ?? ''), {}));
   }
 
