@@ -19,7 +19,7 @@ import { verifyEtcd } from '../install/steps/verify-etcd';
 import { stopKeepalived, stopKubelet } from '../reset/steps/stop';
 import { type Migration } from './migration';
 import { drain, uncordon } from './steps/drain';
-import { awaitQuorum, retire, stopPods, startKubelet } from './steps/pods';
+import { awaitQuorum, registerAgain, retire, stopPods, startKubelet } from './steps/pods';
 import { systemImages, copyProxies } from './steps/prepare';
 
 /**
@@ -30,7 +30,10 @@ export async function migrationStages(host: HostReader, migration: Migration): P
   const { hostname, record, started, migrated } = migration;
   const ends = record === undefined ? [] : endLease(record);
   // The node uses that runtime; an interrupted run in the other direction may have drained it.
-  if (migrated && !started) return [{ id: 'end', title: 'End', steps: sequence(uncordon(migration), ends) }];
+  if (migrated && !started)
+    return [
+      { id: 'end', title: 'End', steps: sequence(registerAgain(migration), uncordon(migration), ends) },
+    ];
   const before: readonly Stage[] = [
     { id: 'prepare', title: `Prepare ${runtime.name}`, steps: prepareSteps(migration) },
     {

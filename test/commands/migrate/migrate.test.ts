@@ -67,6 +67,10 @@ describe('a worker', () => {
     expect(host.text('/etc/containerd/certs.d/10.0.0.5:5000/hosts.toml')).toContain('http://10.0.0.5:5000');
     expect(host.units.get('docker.service')).toEqual({ active: 'inactive', file: 'disabled' });
     expect(await apply(await steps(host), host)).toEqual([]);
+    // The restore of an earlier snapshot brings docker's socket back.
+    host.annotations.set('kubeadm.alpha.kubernetes.io/cri-socket', '/var/run/dockershim.sock');
+    await apply(await steps(host), host);
+    expect([...host.annotations.values()]).toEqual(['unix:///run/containerd/containerd.sock']);
   });
 
   it('does not evict a pod whose template names the node', async () => {

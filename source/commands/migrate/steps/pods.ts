@@ -158,15 +158,27 @@ export function startKubelet(migration: Migration): Step {
             { kind: 'all', title: `${hostname} is Ready with ${runtime.name}`, of: conditions },
             READY_MS,
           ),
-      // kubeadm reads it for upgrades.
-      registered
-        ? []
-        : byNode(
-            `Record the container runtime of ${hostname}`,
-            ...['annotate', 'node', hostname, '--overwrite', `${CRI_ANNOTATION}=${runtime.criSocket}`],
-          ),
+      registered ? [] : register(hostname),
     ],
     diagnose: (host, failure) => withEvidence(host, failure, ['etcd-cluster', 'kube-apiserver']),
+  });
+}
+
+/** kubeadm reads the annotation for upgrades, and when it restores the kubelet's files. */
+function register(hostname: string): Change {
+  return byNode(
+    `Record the container runtime of ${hostname}`,
+    ...['annotate', 'node', hostname, '--overwrite', `${CRI_ANNOTATION}=${runtime.criSocket}`],
+  );
+}
+
+/** The restore of a snapshot from before the migration brings the former runtime's annotation back. */
+export function registerAgain({ hostname, access }: Migration): Step {
+  return step({
+    id: 'migrate-register',
+    title: `Record that ${hostname} uses ${runtime.name}`,
+    probe: async host => (await askNode(host, access, hostname))?.metadata.annotations?.[CRI_ANNOTATION],
+    plan: socket => (socket === formerRuntime().criSocket ? register(hostname) : []),
   });
 }
 
