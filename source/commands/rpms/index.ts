@@ -18,7 +18,8 @@ export function build(args: Arguments, context: ProcessContext): Promise<number>
   return reported({ args, context }, async report => {
     const host = new LocalHost({ signal: either(context.signal, context.hangUp) });
     const [from = '', to = ''] = (args.words ?? []).map(path => resolve(context.workingDirectory, path));
-    const work = `${to}.unpacked`;
+    // It is deleted, so it needs a name that no directory of the operator has.
+    const work = `${to}.kube-el7-install-work`;
     const found = await findPrograms(host, from, work, args.answers.KUBE_VERSION);
     if ('programs' in found) await writePackages(found, to, report);
     await rm(work, { recursive: true, force: true });

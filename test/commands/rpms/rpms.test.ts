@@ -7,6 +7,7 @@ import { findPrograms } from '../../../source/commands/rpms/binaries';
 import { writePackages } from '../../../source/commands/rpms';
 import type { PackageInputs } from '../../../source/commands/rpms/specifications';
 import { LocalHost } from '../../../source/hosts/local';
+import { printedBy } from '../../support/printed';
 import { temporaryDirectory } from '../../support/temporary-directory';
 
 let directory: string;
@@ -224,4 +225,10 @@ describe('the packages', () => {
     );
     expect(readFileSync(join(root, 'usr/bin/kubelet'), 'utf8')).toContain('Kubernetes v1.20.15');
   });
+});
+
+it('a directory of the operator beside the repository is not deleted', async () => {
+  put('k8s.unpacked/notes', 'mine');
+  await printedBy(path(''), 'rpms', 'build', 'k8s.unpacked', 'k8s');
+  expect(readFileSync(path('k8s.unpacked/notes'), 'utf8')).toBe('mine');
 });
