@@ -3,9 +3,11 @@ import { LocalHost } from '../../hosts/local';
 import { registryAddress } from '../../inputs/images';
 import type { RawInputs } from '../../inputs/load';
 import type { Settings } from '../../inputs/settings';
+import { shownProblem } from '../../inputs/variables-file';
 import type { Arguments } from '../../installer';
 import { usedImages } from '../../registry/needed';
 import { table } from '../../renderers/texts';
+import { runtime } from '../../runtime';
 import { EXIT } from '../run/headless';
 import { printResult, type ProcessContext, siteSettings } from '../run/process-context';
 import { kubeadmLines, onlyOfKubeadm } from './kubeadm';
@@ -23,7 +25,12 @@ export async function withSettings(
   const host = new LocalHost();
   const { address } = originOf(args.from);
   const fault = address === undefined ? undefined : registryAddress(address);
-  const wrong = fault && { field: '--from', value: args.from ?? '', where: 'flag', ...fault };
+  const login = address?.includes('@') === true && {
+    wrong: 'has an @',
+    right: `the registry without a login; \`${runtime.name} login\` stores one`,
+  };
+  const wrong =
+    fault && shownProblem({ field: '--from', value: args.from ?? '', where: 'flag', ...fault, ...login });
   const needs = OUTSIDE.includes(args.command) ? ({ registry: 'name' } as const) : {};
   const site = await siteSettings(args, context, host, wrong && [wrong], needs);
   return site === undefined ? EXIT.invalid : run(site.settings, host, site.inputs);

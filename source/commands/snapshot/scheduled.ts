@@ -8,6 +8,7 @@ import type { HostReader, Command } from '../../engine/host';
 import { type Step, step } from '../../engine/step';
 import { readText } from '../../hosts/ask';
 import { SNAPSHOT_PROGRAM, SNAPSHOT_SERVICE, SNAPSHOT_TIMER, SNAPSHOTS } from '../../hosts/paths';
+import { withoutLogin } from '../../inputs/fields';
 import type { Master } from '../../inputs/master';
 import type { Problem } from '../../inputs/settings';
 import type { Arguments } from '../../installer';
@@ -89,7 +90,7 @@ function countProblems(field: string, value: string | undefined): readonly Probl
 }
 
 function wrong(field: string, value: string | undefined, what: string, right: string): Problem {
-  return { field, value: (value ?? '').slice(0, 60), where: 'flag', wrong: what, right };
+  return { field, value: withoutLogin(value ?? '').slice(0, 60), where: 'flag', wrong: what, right };
 }
 
 /** The program and its two units. systemd runs what it missed while the host was off. */
