@@ -1,42 +1,24 @@
-import { messageOf } from '../engine/failure';
-import type { FileStat, HostReader } from '../engine/host';
+import type { HostReader } from '../engine/host';
 import { parseObject } from '../engine/json';
 import { Secret } from '../engine/secret';
-import { readOptionalText } from '../hosts/ask';
 import { certificatesIn } from '../pki/parse';
 import { type Validator, type Fault, absolutePath, secretIn, userName, yesOrNo, url } from './fields';
 import { DOCKER_IO, registryAddress, registryName } from './images';
+import { readNamed, type NamedFile } from './named-file';
 import type { Collector } from './resolve';
 import type { Registry, Settings } from './settings';
 
 const OTHERS = 0o007;
 const OTHERS_OR_GROUP_WRITE = 0o022;
 
-interface Looked {
-  readonly stat: FileStat | undefined;
-  readonly text: string | undefined;
-  readonly error?: string;
-}
-
-async function look(host: HostReader, path: string): Promise<Looked> {
-  try {
-    return { stat: await host.stat(path), text: await readOptionalText(host, path) };
-  } catch (error) {
-    return {
-      stat: undefined,
-      text: undefined,
-      error: messageOf(error),
-    };
-  }
-}
-
-function unreadable(looked: Looked, host: HostReader, what: string): Fault | undefined {
-  if (looked.error !== undefined) {
-    return { wrong: `cannot be read on ${host.name}: ${looked.error}`, right: `${what} that root can read` };
-  }
-  if (looked.text === undefined)
-    return { wrong: `does not exist on ${host.name}`, right: `${what} that exists` };
-  return undefined;
+function unreadable(
+  looked: Exclude<NamedFile, { text: string }> | undefined,
+  host: HostReader,
+  what: string,
+): Fault {
+  return looked === undefined
+    ? { wrong: `does not exist on ${host.name}`, right: `${what} that exists` }
+    : { wrong: looked.wrong, right: `${what} that root can read` };
 }
 
 /** Two files that were joined, of which the first has no line break at its end: docker reads neither certificate. */
@@ -94,11 +76,10 @@ const OTHER_FORMS: readonly (readonly [sign: RegExp, wrong: string, right: strin
   ],
 ];
 
-function certificateFault(looked: Looked, host: HostReader, path: string): Fault | undefined {
+function certificateFault(looked: NamedFile | undefined, host: HostReader, path: string): Fault | undefined {
   const right = 'the PEM file of the CA that signed the certificate of the registry';
-  const fault = unreadable(looked, host, 'a PEM file');
-  if (fault !== undefined) return fault;
-  const text = looked.text ?? '';
+  if (looked === undefined || 'wrong' in looked) return unreadable(looked, host, 'a PEM file');
+  const { text } = looked;
   if (/-----BEGIN [A-Z ]*PRIVATE KEY-----/.test(text)) {
     return { wrong: 'contains a private key, which every user could read', right };
   }
@@ -125,9 +106,9 @@ function onlyOwn(
   });
 }
 
-function passwordFault(looked: Looked, host: HostReader): Fault | undefined {
-  const fault = unreadable(looked, host, 'a file with the password on its only line');
-  if (fault !== undefined) return fault;
+function passwordFault(looked: NamedFile | undefined, host: HostReader): Fault | undefined {
+  if (looked === undefined || 'wrong' in looked)
+    return unreadable(looked, host, 'a file with the password on its only line');
   const { stat } = looked;
   if (stat?.kind === 'link') return { wrong: 'is a link', right: 'the file itself, with mode 0600' };
   if (stat !== undefined && ((stat.mode & OTHERS) !== 0 || (stat.mode & OTHERS_OR_GROUP_WRITE) !== 0)) {
@@ -136,7 +117,7 @@ function passwordFault(looked: Looked, host: HostReader): Fault | undefined {
       right: 'mode 0600 (chmod 600)',
     };
   }
-  const password = secretIn(looked.text ?? '');
+  const password = secretIn(looked.text);
   if (/[\u0000\ufffd]/.test(password)) {
     const right =
       "the password in UTF-8 (iconv -f LATIN1 -t UTF-8; -f UTF-16 for a file of Windows' PowerShell)";
@@ -181,14 +162,13 @@ export async function registryAccess(
   const username = collector.optional('DOCKER_REGISTRY_USER', userName);
   const passwordFile = collector.optional('DOCKER_REGISTRY_PASSWORD_FILE', absolutePath);
   let password: string | undefined;
-  const isGone = ({ text, error }: Looked): boolean =>
-    need !== undefined && text === undefined && error === undefined;
+  const isGone = (looked: NamedFile | undefined): boolean => need !== undefined && looked === undefined;
   if (registryName({ address }) === DOCKER_IO) {
     if (caFile !== undefined) onlyOwn(collector, 'DOCKER_REGISTRY_CA', caFile);
     if (plainHttp) onlyOwn(collector, 'DOCKER_REGISTRY_PLAIN_HTTP', 'yes');
   }
   if (caFile !== undefined && collector.sound('DOCKER_REGISTRY_CA')) {
-    const looked = await look(host, caFile);
+    const looked = await readNamed(host, caFile);
     const fault = isGone(looked) ? undefined : certificateFault(looked, host, caFile);
     if (isGone(looked)) caFile = undefined;
     else if (fault !== undefined) collector.wrong('DOCKER_REGISTRY_CA', caFile, fault);
@@ -200,10 +180,10 @@ export async function registryAccess(
     }
   }
   if (passwordFile !== undefined && collector.sound('DOCKER_REGISTRY_PASSWORD_FILE')) {
-    const looked = await look(host, passwordFile);
+    const looked = await readNamed(host, passwordFile);
     const fault = isGone(looked) ? undefined : passwordFault(looked, host);
     if (fault !== undefined) collector.wrong('DOCKER_REGISTRY_PASSWORD_FILE', passwordFile, fault);
-    else if (looked.text !== undefined) password = secretIn(looked.text);
+    else if (looked !== undefined && 'text' in looked) password = secretIn(looked.text);
   }
   const both = collector.sound('DOCKER_REGISTRY_USER', 'DOCKER_REGISTRY_PASSWORD_FILE');
   if (both && username !== undefined && passwordFile === undefined) {

@@ -1,11 +1,10 @@
 import { isAbsolute, join } from 'node:path';
 import type { HostReader } from '../engine/host';
 import { Secret } from '../engine/secret';
-import { readOptionalText } from '../hosts/ask';
 import type { Fault } from './fields';
+import { readNamed } from './named-file';
 import type { Collector } from './resolve';
 import type { SshAccess } from './settings';
-import { messageOf } from '../engine/failure';
 
 /** --ssh and its related flags, as given. */
 export interface RawSsh {
@@ -36,33 +35,30 @@ const USER = /^[A-Za-z_][A-Za-z0-9_.@\\-]{0,63}$/;
 
 async function keyFault(host: HostReader, path: string): Promise<Fault | undefined> {
   const right = 'the file of a private key of this host, mode 0600';
-  try {
-    const stat = await host.stat(path);
-    const text = await readOptionalText(host, path);
-    if (text === undefined) return { wrong: `does not exist on ${host.name}`, right };
-    if (text.startsWith('PuTTY-User-Key-File')) {
-      const right = `the key in the form of OpenSSH (puttygen ${path} -O private-openssh -o ${path}.pem)`;
-      return { wrong: 'is a key of PuTTY', right };
-    }
-    if (text.includes('BEGIN OPENSSH PRIVATE KEY') && !WHOLE_KEY.test(text)) {
-      return {
-        wrong: 'has Windows line endings or no final newline, so ssh does not read it',
-        right: `the file with Unix line endings (sed -i -e 's/\\r$//' -e '$a\\' ${path})`,
-      };
-    }
-    if (!/^-----BEGIN [A-Z ]*PRIVATE KEY-----/m.test(text)) {
-      return { wrong: 'is not a private key', right: path.endsWith('.pub') ? path.slice(0, -4) : right };
-    }
-    if (stat?.kind === 'file' && (stat.mode & OTHERS_OR_GROUP) !== 0) {
-      return {
-        wrong: `can be read by other users (mode 0${stat.mode.toString(8)}), so ssh does not use it`,
-        right: 'mode 0600 (chmod 600)',
-      };
-    }
-    return undefined;
-  } catch (error) {
-    return { wrong: `cannot be read: ${messageOf(error)}`, right };
+  const read = await readNamed(host, path);
+  if (read === undefined) return { wrong: `does not exist on ${host.name}`, right };
+  if ('wrong' in read) return { wrong: read.wrong, right };
+  const { text, stat } = read;
+  if (text.startsWith('PuTTY-User-Key-File')) {
+    const right = `the key in the form of OpenSSH (puttygen ${path} -O private-openssh -o ${path}.pem)`;
+    return { wrong: 'is a key of PuTTY', right };
   }
+  if (text.includes('BEGIN OPENSSH PRIVATE KEY') && !WHOLE_KEY.test(text)) {
+    return {
+      wrong: 'has Windows line endings or no final newline, so ssh does not read it',
+      right: `the file with Unix line endings (sed -i -e 's/\\r$//' -e '$a\\' ${path})`,
+    };
+  }
+  if (!/^-----BEGIN [A-Z ]*PRIVATE KEY-----/m.test(text)) {
+    return { wrong: 'is not a private key', right: path.endsWith('.pub') ? path.slice(0, -4) : right };
+  }
+  if (stat?.kind === 'file' && (stat.mode & OTHERS_OR_GROUP) !== 0) {
+    return {
+      wrong: `can be read by other users (mode 0${stat.mode.toString(8)}), so ssh does not use it`,
+      right: 'mode 0600 (chmod 600)',
+    };
+  }
+  return undefined;
 }
 
 /** How to connect to the other masters, with --ssh. The key is only validated; ssh reads it. */

@@ -1,9 +1,9 @@
 import { isAbsolute, join } from 'node:path';
-import { messageOf } from '../../engine/failure';
 import type { Answers, Arguments } from '../../installer';
 import type { HostReader } from '../../engine/host';
 import { secretIn } from '../../inputs/fields';
 import type { RawToken, RawInputs } from '../../inputs/load';
+import { readNamed } from '../../inputs/named-file';
 import type { Problem } from '../../inputs/settings';
 import { rawSsh } from '../../inputs/ssh';
 import { shownProblem } from '../../inputs/variables-file';
@@ -20,26 +20,6 @@ export interface InputContext {
 interface InputsResult {
   readonly inputs: RawInputs;
   readonly problems: readonly Problem[];
-}
-
-type Read = { readonly text: string } | { readonly wrong: string };
-
-/** A variables file has some dozens of lines, and a token file one. */
-const LARGEST = 1024 * 1024;
-
-async function readText(host: HostReader, path: string): Promise<Read | undefined> {
-  try {
-    const found = await host.stat(path);
-    if (found?.kind === 'directory') return { wrong: 'is a directory' };
-    if (found?.kind === 'other') return { wrong: 'is not a regular file' };
-    if (found !== undefined && found.size > LARGEST) return { wrong: 'is larger than 1 MiB' };
-    const content = await host.read(path);
-    if (content === undefined) return undefined;
-    // Other encodings do no harm in a comment; elsewhere, the line is reported.
-    return { text: content.toString('utf8') };
-  } catch (error) {
-    return { wrong: `cannot be read: ${messageOf(error)}` };
-  }
 }
 
 function absolute(path: string, around: Pick<InputContext, 'workingDirectory'>): string {
@@ -62,8 +42,12 @@ async function variablesFile(
             { label: 'variables', path: join(around.packageRoot, 'variables') },
           ];
   for (const { label, path } of candidates) {
-    const read = await readText(host, path);
-    if (read === undefined) continue;
+    const read = await readNamed(host, path);
+    if (read === undefined) {
+      // The next file has other values, which must not take the place of those on a disk that is not mounted.
+      if ((await host.stat(path)) === undefined) continue;
+      return { problem: fileProblem(path, 'is a link to a file that does not exist') };
+    }
     if ('text' in read) return { file: { label, text: read.text } };
     return { problem: fileProblem(path, read.wrong) };
   }
@@ -87,10 +71,10 @@ async function tokenOf(
   const problem = (wrong: string, right: string) => ({
     problem: shownProblem({ field: '--token-file', value: file, where: 'flag', wrong, right }),
   });
-  const read = await readText(host, path);
+  const read = await readNamed(host, path);
   if (read === undefined) return problem('does not exist', 'a file with the token on its first line');
   if ('wrong' in read) return problem(read.wrong, 'a readable file');
-  const stat = await host.stat(path);
+  const { stat } = read;
   if (stat !== undefined && stat.kind === 'file' && (stat.mode & 0o007) !== 0) {
     return problem(`can be read by every user (mode 0${stat.mode.toString(8)})`, 'mode 0600 (chmod 600)');
   }
