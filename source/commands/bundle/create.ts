@@ -129,10 +129,10 @@ async function lacking(host: HostReader, { root, packageRoot, product }: Process
 }
 
 /** The variables file that was used, with other values for some variables. */
-function variablesOf({ file }: RawInputs, values: Readonly<Record<string, string>>): string {
-  let text = file?.text ?? '';
+export function variablesOf({ file }: RawInputs, values: Readonly<Record<string, string>>): string {
+  let text = (file?.text ?? '').replace(/^\ufeff/gm, '');
   for (const [name, value] of Object.entries(values)) {
-    const line = new RegExp(`^[ \\t]*(export[ \\t]+)?${name}=.*$`, 'm');
+    const line = new RegExp(`^[ \\t]*(export[ \\t]+)?${name}=.*$`, 'gm');
     if (line.test(text)) text = text.replace(line, `${name}=${value}`);
     else if (value !== '') text = `${name}=${value}\n${text}`;
   }
