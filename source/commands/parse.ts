@@ -138,6 +138,17 @@ function refuseRelative(reader: Reader): void {
   }
 }
 
+/** The process of a run reads these files again, and has none of this process's open files. */
+function refusePipes(reader: Reader, name: string, { recipe, oneLine }: CommandDefinition): void {
+  if (recipe === undefined || oneLine === true || name === 'plan' || reader.values.has('plan')) return;
+  for (const flag of ['variables', 'token-file', 'ssh-key'] as const) {
+    const path = reader.values.get(flag) ?? '';
+    if (!/^\/(dev\/(stdin$|fd\/)|proc\/self\/)/.test(path)) continue;
+    const wrong = 'is a pipe or standard input, which the separate process of a run cannot read';
+    reader.wrong(`--${flag}`, path, wrong, 'a regular file');
+  }
+}
+
 function refuseBoth(reader: Reader): void {
   for (const [one, other] of EXCLUSIVE) {
     if (!reader.values.has(one) || !reader.values.has(other)) continue;
@@ -198,6 +209,7 @@ export function parseArguments(
   const output = outputOf(reader, name, command, terminal);
   refuseBoth(reader);
   refuseRelative(reader);
+  refusePipes(reader, name, command);
   const ssh = sshOf(reader, name, command, output);
   const speed = speedOf(reader);
   if (problems.length > 0) return { kind: 'problems', problems };
