@@ -14,12 +14,17 @@ export function failureLines(failure: FailureReport): readonly string[] {
   ];
 }
 
+/** A script with Windows line endings adds a carriage return to a word, which would overwrite the start of its line. */
+function visible(text: string): string {
+  return text.replace(/[\x00-\x08\x0b-\x1f]/g, one => JSON.stringify(one).slice(1, -1));
+}
+
 /** All problems in the input, each with its source, what is wrong and what would be right. */
 export function problemsText(problems: readonly Problem[]): string {
   const count = problems.length === 1 ? 'One thing is' : `${problems.length} things are`;
   const blocks = problems.map(({ field, value, where, wrong, right }) => {
     const shown = value === '' ? '' : ` "${value}"`;
-    return `  ${where}: ${field}${shown} ${wrong}\n    instead: ${right}`;
+    return `  ${where}: ${visible(`${field}${shown} ${wrong}`)}\n    instead: ${right}`;
   });
   return [`${count} wrong in the input; nothing was changed.`, ...blocks, ''].join('\n');
 }

@@ -166,3 +166,8 @@ it('shows a failure and all problems in full', () => {
   expect(text).toContain('2 things are wrong');
   expect(text).toContain('  variables:3: TILLER "maybe" is neither yes nor no\n    instead: yes or no');
 });
+
+it('a problem shows control characters, which would overwrite its line in a terminal', () => {
+  const problem = { field: '--yes\r', value: 'a\u001b[2J\r', where: 'flag', wrong: 'is wrong', right: 'b' };
+  expect(problemsText([problem])).toContain('flag: --yes\\r "a\\u001b[2J\\r" is wrong\n    instead: b\n');
+});
