@@ -1,4 +1,4 @@
-import { open, type FileHandle } from 'node:fs/promises';
+import { open, stat, type FileHandle } from 'node:fs/promises';
 import { Failure } from '../../engine/failure';
 import { list, object, parseObject, text } from '../../engine/json';
 import { checksumOf, TAR_BLOCK } from '../../hosts/tar';
@@ -30,8 +30,14 @@ interface TarSpan {
 
 /** Opens an archive of `images save`. Its images are read from it piece by piece. */
 export async function openArchive(path: string): Promise<Archive> {
+  const kind = await stat(path);
+  if (kind.isDirectory() || kind.isFIFO()) {
+    const hint = 'Name the file that `images save` or `bundle create` has written.';
+    throw new Failure({ code: 'not-an-archive', message: `${path} is not a regular file.`, hint });
+  }
   const file = await open(path);
   try {
+    await refuseCompressed(file, path);
     const places = await placesIn(file);
     const read = async (place: string, encoding: BufferEncoding = 'utf8'): Promise<string> => {
       const found = places.get(place);
@@ -70,6 +76,22 @@ export async function openArchive(path: string): Promise<Archive> {
     await file.close();
     throw error;
   }
+}
+
+/** The first bytes of compressed files (RFC 1952; the .xz file format). */
+const COMPRESSED = { gzip: '1f8b', xz: 'fd377a585a00' };
+
+/** An archive may have been compressed for its transport. It is whole, so another copy would not help. */
+async function refuseCompressed(file: FileHandle, path: string): Promise<void> {
+  const { buffer } = await file.read(Buffer.alloc(6), 0, 6, 0);
+  const [program] =
+    Object.entries(COMPRESSED).find(([, sign]) => buffer.toString('hex').startsWith(sign)) ?? [];
+  if (program === undefined) return;
+  throw new Failure({
+    code: 'not-an-archive',
+    message: `${path} is compressed with ${program}.`,
+    hint: `If \`images save\` or \`bundle create\` has written it, decompress it first: ${program} -dc ${path} >NEW`,
+  });
 }
 
 /**
