@@ -52,7 +52,10 @@ export class Reader {
     let value = equals === -1 ? undefined : word.slice(equals + 1);
     const name = FLAG_NAMES.find(one => `--${one}` === flag || word === `-${flagOf(one).short ?? '-'}`);
     if (name === undefined) {
-      const near = nearest(flag.replace(/^\W+(no-)?/, ''), LIKELY);
+      // As in `kubectl -o json`.
+      const near = /^-o(json|plain)?$/.test(flag)
+        ? 'output'
+        : nearest(flag.replace(/^\W+(no-)?/, ''), LIKELY);
       const right = near === undefined ? 'one of the flags in --help' : `--${near}, if you meant that`;
       // As in `docker login -pPASSWORD`.
       const isJoined = /^-p./.test(flag) && near === undefined;

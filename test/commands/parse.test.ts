@@ -165,6 +165,8 @@ describe('command-line problems', () => {
       return parsed.kind === 'problems' ? parsed.problems[0]?.right : undefined;
     };
     expect(right(['--master', 'a'])).toBe('--masters, if you meant that');
+    expect(right(['status', '-o', 'json'])).toBe('--output, if you meant that');
+    expect(right(['status', '-ojson'])).toBe('--output, if you meant that');
     expect(right(['--no-yes'])).toContain('--yes');
     expect(right(['pan'])).toBe('plan, if you meant that');
     expect(right(['--colour'])).toBe('one of the flags in --help');
