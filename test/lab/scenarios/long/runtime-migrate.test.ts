@@ -39,6 +39,11 @@ describe('a single master with two workers', () => {
     const image = `${lab.registry.tls}/lab-probe:1`;
     await kubectl(master, `create deployment web --image=${image} --replicas=3`);
     await kubectl(master, 'rollout status deployment web --timeout=180s');
+    // Its pod would come back to the cordoned node after each eviction.
+    await kubectl(master, `create deployment pinned --image=${image} --replicas=0`);
+    const pinned = { spec: { replicas: 1, template: { spec: { nodeName: 'worker1' } } } };
+    await kubectl(master, `patch deployment pinned -p '${JSON.stringify(pinned)}'`);
+    await kubectl(master, 'rollout status deployment pinned --timeout=180s');
   });
 
   test('is moved node by node: first a worker, whose pods move to the other one', async () => {
@@ -46,6 +51,7 @@ describe('a single master with two workers', () => {
     expect(await runtimes(master)).toEqual({ master1: 'docker', worker1: 'containerd', worker2: 'docker' });
     const web = await kubectl(master, "get pods -l app=web -o jsonpath='{.items[*].spec.nodeName}'");
     expect(new Set(web.split(' '))).toEqual(new Set(['worker2']));
+    await kubectl(master, 'wait pods -l app=pinned --for=condition=Ready --timeout=180s');
     expect(await worker(0).succeed('systemctl is-enabled docker || :')).toBe('disabled\n');
     expect(await kubectl(master, 'get nodes')).not.toContain('SchedulingDisabled');
     const again = await install(worker(0), MIGRATE);
