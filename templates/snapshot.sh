@@ -150,14 +150,15 @@ copy() {
   done' sh "$to" "$kind" </dev/null || fail "$to on $place cannot be created"
   # Less, because the replacement of a master needs this copy, and a file server has no pods.
   room "$(wc -c <"$from.db")" 10
+  # If the connection is lost, the other side only sees the end of its input.
   for end in json db; do
-    there "$writing"'; create "$1/.$2.half" && flush "$1/.$2.half" && mv -f "$1/.$2.half" "$1/$2"' sh "$to" "$name.$end" <"$from.$end" || {
+    own=$(sha256sum <"$from.$end") && there "$writing"'; cd "$1" && create ".$2.half" && flush ".$2.half" && sum=$(sha256sum <".$2.half") &&
+      [ "${sum%% *}" = "$3" ] && mv -f ".$2.half" "$2"' sh "$to" "$name.$end" "${own%% *}" <"$from.$end" || {
       there 'rm -f "$1/.$2.half"' sh "$to" "$name.$end" </dev/null
       fail "$name.$end could not be copied to $place"
     }
   done
   there "$writing"'; cd "$1" && sha256sum <"$2.db" | create "$2.sha256" && flush "$2.sha256" .' sh "$to" "$name" </dev/null
-  compare
   [ -z "$keep" ] || thin_out
 }
 

@@ -108,6 +108,20 @@ describe.each(shells)('the script that copies a snapshot, in %s', shell => {
     expect(run('copy').status).toBe(0);
   });
 
+  it('gives no name to a copy whose connection ends early, and keeps a complete one', () => {
+    // The other side only sees the end of its input.
+    const cutOff = kubectl.replace('"$SHELL_THERE"', 'head -c 30 | $&');
+    writeFileSync(join(root, `${NAME}.db`), 'x'.repeat(100));
+    writeFileSync(join(root, 'kubectl'), cutOff);
+    expect(run('copy').status).toBe(1);
+    expect(readdirSync(copies)).toEqual([`${NAME}.json`]);
+    writeFileSync(join(root, 'kubectl'), kubectl);
+    expect(run('copy').status).toBe(0);
+    writeFileSync(join(root, 'kubectl'), cutOff);
+    expect(run('copy').status).toBe(1);
+    expect(run('check').status).toBe(0);
+  });
+
   /** Creates the files of an earlier copy. */
   function copied(name: string): void {
     mkdirSync(copies, { recursive: true });
