@@ -128,10 +128,10 @@ compare() {
   [ -n "$copy" ] && [ "${own%% *}" = "${copy%% *}" ] || fail "$name.db on $place differs from the snapshot here"
 }
 
-# A copy is on disk before older ones are deleted. The dd of another system may not have conv=fsync.
+# A copy is on disk before older ones are deleted. The dd of another system may not have conv=fsync, so only errors of the disk count.
 # Another user may be able to write to the directory, so no file or link that already has the name is written to.
 writing='umask 077
-flush() { for path; do dd if=/dev/null conv=fsync 1<"$path" 2>/dev/null || :; done; }
+flush() { ! for path; do LC_ALL=C dd if=/dev/null conv=fsync 2>&1 1<"$path"; done | grep -e "put error" -e "I/O error" -e "No space" -e "uota exceeded" >&2; }
 create() {
   rm -f "$1" || return
   if dd conv=excl status=none </dev/null 2>/dev/null; then dd of="$1" bs=1M conv=excl status=none; else (set -C; cat >"$1"); fi
@@ -158,7 +158,8 @@ copy() {
       fail "$name.$end could not be copied to $place"
     }
   done
-  there "$writing"'; cd "$1" && sha256sum <"$2.db" | create "$2.sha256" && flush "$2.sha256" .' sh "$to" "$name" </dev/null
+  there "$writing"'; cd "$1" && sha256sum <"$2.db" | create "$2.sha256" && flush "$2.sha256" .' sh "$to" "$name" </dev/null ||
+    fail "$name.sha256 could not be written to $place"
   [ -z "$keep" ] || thin_out
 }
 

@@ -154,6 +154,32 @@ describe.each(shells)('the script that copies a snapshot, in %s', shell => {
     ]);
   });
 
+  /** Copies with a dd that cannot flush the files that match the pattern. */
+  function copyUnflushed(pattern: string, error: string) {
+    for (const day of [21, 22, 23, 24]) copied(`202611${day}T000000Z-before-x`);
+    const dd = `#!/bin/sh\n[ "$1" = if=/dev/null ] || exit 1\ncase $(readlink /proc/$$/fd/1) in ${pattern}) echo "dd: ${error}" >&2; exit 1 ;; esac\n`;
+    writeFileSync(join(root, 'dd'), dd, { mode: 0o755 });
+    return run('copy');
+  }
+
+  it.each([
+    ['*.db.half', 'Input/output error'],
+    ['*.db.half', 'I/O error'],
+    ['*.db.half', 'Disk quota exceeded'],
+    ['*-snapshots', 'No space left on device'],
+  ])('deletes no earlier copy if the disk does not take %s: %s', (pattern, error) => {
+    const { status, stderr } = copyUnflushed(pattern, error);
+    expect([status, stderr]).toEqual([1, expect.stringContaining(error)]);
+    expect(readdirSync(copies)).toContain('20261121T000000Z-before-x.db');
+  });
+
+  it.each(['unknown conversion fsync', 'Invalid argument'])(
+    'copies where nothing can be flushed: %s',
+    error => {
+      expect(copyUnflushed('*', error)).toMatchObject({ status: 0, stderr: '' });
+    },
+  );
+
   it('removes copies of its kind that were cut off, but none that is complete or in progress', () => {
     const [cut, whole] = ['20261120T000000Z-before-x', '20261121T000000Z-before-x'];
     const foreign = '.20261120T000000Z-scheduled-other-7.db.half';
