@@ -99,7 +99,7 @@ export function mastersHealthy(settings: Settings): Check {
     return ill.map(({ master, fault = '', isLost }) => {
       if (master === here && cutOff.length > 0) {
         return warning(
-          `an interrupted upgrade has removed ${listed(cutOff)}`,
+          `an interrupted upgrade has removed or emptied ${listed(cutOff)}`,
           'No action is needed: it is restored first.',
         );
       }

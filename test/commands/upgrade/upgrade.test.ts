@@ -1,7 +1,7 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { readRecord } from '../../../source/cluster/record';
 import { COREDNS, PROXY } from '../../../source/kubernetes/kubeadm-config';
-import { ETCD_CLUSTER_MANIFEST } from '../../../source/hosts/paths';
+import { APISERVER_MANIFEST, ETCD_CLUSTER_MANIFEST, KUBELET_CONFIG } from '../../../source/hosts/paths';
 
 import { makeCertificate } from '../../../source/pki/make';
 import { mastersHealthy } from '../../../source/commands/upgrade/check';
@@ -87,6 +87,16 @@ describe('three masters', () => {
       .answer('rpm --erase kubeadm-1.20.2', () => ((doubled = ''), {}));
     const done = await apply(await steps(host), host);
     expect(done.slice(0, 3)).toEqual(['upgrade-restore-lost', 'upgrade-kubeadm', 'upgrade-apply']);
+    expectUpgraded(host);
+  });
+
+  it.each([APISERVER_MANIFEST, KUBELET_CONFIG])('get %s back if kubeadm has left it empty', async path => {
+    const host = new UpgradeHost(installed).put(KUBELET_CONFIG, 'before');
+    const all = await steps(host);
+    const first = all.findIndex(({ id }) => id === 'upgrade-apply');
+    await apply(all.slice(0, first), host);
+    host.put(path, '');
+    expect((await apply(await steps(host), host))[0]).toBe('upgrade-restore-lost');
     expectUpgraded(host);
   });
 

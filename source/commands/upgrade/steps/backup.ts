@@ -93,7 +93,8 @@ export async function lostManifests(
   if ((await readKept(host)) === undefined) return [];
   const found = await Promise.all(
     REPLACED.map(async path => {
-      if ((await host.stat(path)) !== undefined) return [];
+      // kubeadm does not sync its files, so a power cut may leave one empty. So may a full disk.
+      if ((await readText(host, path)) !== '') return [];
       const kept = await readText(host, copyOf(path));
       return kept === '' ? [] : [{ path, kept }];
     }),
