@@ -8,6 +8,7 @@ import {
   statSync,
   writeSync,
 } from 'node:fs';
+import { open, type FileHandle } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, it, vi } from 'vitest';
 import { changesOn } from '../../source/changes';
@@ -195,6 +196,32 @@ describe('an undo record', () => {
     expect(text).not.toContain('secret');
     const read = new FakeHost({ [`${UNDO}/run1.jsonl`]: text, [`${UNDO}/nonsense.jsonl`]: 'not json\n' });
     expect(await readUndoRuns(read)).toMatchObject([{ run: 'run1', undone: false, entries: [{ n: 1 }] }]);
+  });
+
+  it.each([0, 1])('is complete if change %i is retried after a full disk has cut its line', async failing => {
+    const directory = temporaryDirectory();
+    const path = join(directory, 'run1.jsonl');
+    const files = new UndoFiles(directory, 'run1');
+    const changes = changesOn(new FakeHost(), { record: new UndoRecord(files, header) });
+    const handle = await open(directory);
+    await handle.close();
+    const paths = ['/a', '/b'];
+    for (const [at, one] of paths.entries()) {
+      const perform = () => changes.perform({ ...write, path: one }, silent);
+      if (at === failing) {
+        const spy = vi.spyOn(Object.getPrototypeOf(handle) as FileHandle, 'writeFile');
+        spy.mockImplementationOnce(line => {
+          appendFileSync(path, (line as string).slice(0, 20));
+          return Promise.reject(new Error('ENOSPC'));
+        });
+        await expect(perform()).rejects.toMatchObject({ report: { code: 'undo-not-written' } });
+        spy.mockRestore();
+      }
+      await perform();
+    }
+    await files.close();
+    const [run] = await readUndoRuns(new FakeHost({ [`${UNDO}/run1.jsonl`]: readFileSync(path) }));
+    expect(run?.entries.map(({ inverse }) => inverse)).toMatchObject(paths.map(one => ({ path: one })));
   });
 
   const entry = { n: 1, step: 'one', title: 'One', inverse: { kind: 'cluster', finished: false } };

@@ -142,6 +142,8 @@ function named(inverse: Inverse, name: string): Inverse {
 /** A record in files that only root can read: RUN.jsonl, and the previous contents in RUN/. */
 export class UndoFiles implements UndoStore {
   #lines: FileHandle | undefined;
+  /** The size before a write that has not succeeded. */
+  #intact: number | undefined;
 
   constructor(
     private readonly directory: string,
@@ -154,7 +156,11 @@ export class UndoFiles implements UndoStore {
       this.#lines = await open(join(this.directory, `${this.run}.jsonl`), 'a', 0o600);
       await syncDirectory(this.directory);
     }
+    // A full disk may have taken a part of a line, which would make the next one unreadable.
+    if (this.#intact !== undefined) await this.#lines.truncate(this.#intact);
+    this.#intact = (await this.#lines.stat()).size;
     await this.#lines.writeFile(line);
+    this.#intact = undefined;
     await this.#lines.sync();
   }
 
