@@ -1,5 +1,13 @@
 import { spawn, spawnSync } from 'node:child_process';
-import { chmodSync, mkdirSync, readFileSync, readlinkSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  mkdirSync,
+  readFileSync,
+  readlinkSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { temporaryDirectory } from '../support/temporary-directory';
@@ -97,6 +105,30 @@ describe.each(SHELLS.map(shell => [shell.join(' '), shell] as const))('trust-ca.
     );
     expect((await run(true)).code).toBe(0);
     expect(text('etc/kubernetes/kubelet.conf')).toBe(CONF.replace('b2xk', 'bmV3'));
+  });
+
+  it('writes each file to disk before it gets its name', async () => {
+    writeFileSync(at('secret/client.pem'), 'pair');
+    // As after a power cut on XFS: a file that was renamed without a sync is empty.
+    const programs = {
+      sync: 'printf "%s\\n" "$@" >>"$ROOT/synced"',
+      mv: '[ -L "$2" ] || grep -qsxF "$2" "$ROOT/synced" || : >"$2"\nexec /bin/mv "$@"',
+    };
+    for (const [name, script] of Object.entries(programs))
+      writeFileSync(at(`bin/${name}`), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
+    expect((await run(true)).code).toBe(0);
+    const files = [
+      'etc/kubernetes/kubelet.conf',
+      'etc/kubernetes/pki/ca.crt',
+      `${FOLDER}/kubelet-client-x.pem`,
+    ];
+    expect(files.map(text)).toEqual([CONF.replace('b2xk', 'bmV3'), 'new', 'pair']);
+  });
+
+  it('does not blame the apiserver for a file that cannot be written', async () => {
+    symlinkSync(at('missing/file'), at('etc/kubernetes/.kube-el7-install.kubelet.conf.trial'));
+    const { code, output } = await run(false);
+    expect([code, output]).toEqual([1, expect.stringMatching(/trial cannot be written\n$/)]);
   });
 
   it('changes nothing if the apiserver refuses the new files', async () => {
