@@ -174,9 +174,12 @@ place() {
   folder=${3%/*}
   half=$folder/.kube-el7-install.${3##*/}
   [ -d "$folder" ] || mkdir -p "$folder" || return 1
-  if [ -n "${4:-}" ]; then value "$1" | sed "s/^kind: Pod.*/kind: $4/" >"$half"; else value "$1" >"$half"; fi || return 1
-  [ -s "$half" ] && chmod "$2" "$half" && flush "$half" && mv -f "$half" "$3" && flush "$folder"
+  if [ -n "${4:-}" ]; then value "$1" | sed "s/^kind: Pod.*/kind: $4/"; else value "$1"; fi | save "$half" || return 1
+  chmod "$2" "$half" && flush "$half" && mv -f "$half" "$3" && flush "$folder"
 }
+
+# busybox's sed and base64 do not fail on a full disk; its cat does.
+save() { cat >"$1" && [ -s "$1" ]; }
 
 # After a power cut, XFS may have a file's new name but not its content, and a member of etcd could then not start.
 # Older versions of sync ignore the names, and flush everything.
@@ -386,7 +389,7 @@ fill() {
     [ "${path%/*}" = "$1" ] || continue
     case $due in *" $path "*) ;; *) continue ;; esac
     file=$half/${path##*/}
-    value "$key" >"$file" && [ -s "$file" ] || return 1
+    value "$key" | save "$file" || return 1
     [ "$mode" = 600 ] || chmod "$mode" "$file" || return 1
   done <"$work/files"
   flush "$half"/* && mv -f "$half"/* "${ROOT:-}$1" && rm -rf "$half"

@@ -100,7 +100,8 @@ fi
 
 if grep -q '^kind: PodERROR$' "$cluster"; then
   await_end
-  sed 's/^kind: PodERROR$/kind: Pod/' "$cluster" >"$half" && chmod 600 "$half" || fail "$half cannot be written"
+  # busybox's sed does not report a full disk; its cat does.
+  sed 's/^kind: PodERROR$/kind: Pod/' "$cluster" | cat >"$half" && [ -s "$half" ] && chmod 600 "$half" || fail "$half cannot be written"
   flush "$half"
   mv -f "$half" "$cluster" || fail "$cluster cannot be replaced"
   say 'the cluster pod starts'

@@ -21,6 +21,9 @@ fail() {
   exit 1
 }
 
+# busybox's sed and base64 do not fail on a full disk; its cat does.
+save() { cat >"$1" && [ -s "$1" ]; }
+
 # After a power cut, XFS may have a file's new name but not its content.
 # Without names, sync also waits for a file server that is down. Older versions ignore the names.
 flush() { sync "$@" 2>/dev/null || :; }
@@ -35,22 +38,22 @@ kubelet() {
 
 [ -s "$conf" ] || fail "$conf does not exist: nothing is changed"
 current=$folder/kubelet-client-current.pem
-sed "s|^\( *certificate-authority-data: \).*|\1$CA|" "$conf" >"$half" || fail "$half cannot be written"
+edit="s|^\( *certificate-authority-data: \).*|\1$CA|"
+# kubeadm up to 1.16 writes the certificate itself to the first master's file, and kubelets up to 1.10 name their first one.
+[ ! -s "$secret" ] || edit="$edit; s|^\( *client-certificate\)\(-data\)\{0,1\}: .*|\1: $current|; s|^\( *client-key\)\(-data\)\{0,1\}: .*|\1: $current|"
+sed "$edit" "$conf" | save "$half" || fail "$half cannot be written"
 if [ -s "$secret" ]; then
-  # kubeadm up to 1.16 writes the certificate itself to the first master's file, and kubelets up to 1.10 name their first one.
-  sed -i -e "s|^\( *client-certificate\)\(-data\)\{0,1\}: .*|\1: $current|" -e "s|^\( *client-key\)\(-data\)\{0,1\}: .*|\1: $current|" "$half" ||
-    fail "$half cannot be written"
   cp "$secret" "$pki/.$NAME" && flush "$pki/.$NAME" && mv -f "$pki/.$NAME" "$pki/$NAME" || fail "$pki/$NAME cannot be written"
   current=$folder/$NAME
 fi
 
 # With files that the apiserver does not accept, the kubelet could not even report it.
-sed "s|$folder/kubelet-client-current.pem|$current|" "$half" >"$half.trial" || fail "$half.trial cannot be written"
+sed "s|$folder/kubelet-client-current.pem|$current|" "$half" | save "$half.trial" || fail "$half.trial cannot be written"
 kubectl --kubeconfig="$half.trial" --cache-dir=/tmp --request-timeout=20s get node "$NODE" -o name ||
   fail 'the apiserver does not accept the new files: nothing is changed'
 rm -f "$half.trial"
 
-printf %s "$CA" | base64 -d >"$kubernetes/pki/.ca.crt" && chmod 644 "$kubernetes/pki/.ca.crt" && flush "$kubernetes/pki/.ca.crt" "$half" &&
+printf %s "$CA" | base64 -d | save "$kubernetes/pki/.ca.crt" && chmod 644 "$kubernetes/pki/.ca.crt" && flush "$kubernetes/pki/.ca.crt" "$half" &&
   mv -f "$kubernetes/pki/.ca.crt" "$kubernetes/pki/ca.crt" || fail "$kubernetes/pki/ca.crt cannot be written"
 if [ -s "$secret" ]; then
   ln -sf "$current" "$pki/.current" && mv -f "$pki/.current" "$pki/kubelet-client-current.pem" || fail 'the certificate cannot be replaced'

@@ -96,6 +96,14 @@ function etcdRuns({ here }: ClusterRecord, { hostname }: Master, what: string, {
   });
 }
 
+/** The kubelet ignores names that start with a dot. After a power cut, XFS may have a file's new name but not its content. */
+export const EDIT_MANIFEST = [
+  // busybox's sed does not report a full disk; its cat does.
+  'sed "$CHANGE" etcd-cluster.yaml | cat >.etcd-cluster.new && [ -s .etcd-cluster.new ] || exit',
+  'sync .etcd-cluster.new 2>/dev/null',
+  'mv -f .etcd-cluster.new etcd-cluster.yaml',
+].join('\n');
+
 /** The DaemonSet for masters leaves the manifest of a running member alone, so a Job changes it. */
 function changeThere({ settings }: ClusterRecord, master: Master, id: string, { sed }: ManifestChange) {
   const { images, facts } = settings;
@@ -105,13 +113,7 @@ function changeThere({ settings }: ClusterRecord, master: Master, id: string, { 
     name,
     container: 'change',
     image: images[facts.scriptImage],
-    // The kubelet ignores names that start with a dot. After a power cut, XFS may have a file's new name but not its content.
-    script: [
-      `cd ${STATIC_PODS} && umask 077`,
-      'sed "$CHANGE" etcd-cluster.yaml >.etcd-cluster.new || exit',
-      'sync .etcd-cluster.new 2>/dev/null',
-      'mv -f .etcd-cluster.new etcd-cluster.yaml',
-    ].join('\n'),
+    script: `cd ${STATIC_PODS} && umask 077\n${EDIT_MANIFEST}`,
     env: [{ name: 'CHANGE', value: sed }],
   });
   return [
