@@ -505,6 +505,8 @@ start() {
 # Records the ID of the cluster to which the member is added: after a restore, it is not the one that this host knows.
 # The value names its attempt, because the instruction is heard before the Secret is loaded.
 record_cluster() {
+  # A restore on this host has replaced the data of that attempt, and the ID with it.
+  [ ! -e "$data/member/kube-el7-install-restored" ] || return 0
   given=$(value etcd-cluster-id)
   [ "${given% *}" = "$attempt" ] && [ "${given#* }" != "$(cat "$own/etcd-cluster-id" 2>/dev/null)" ] || return 0
   mkdir -p "$own" && echo "${given#* }" >"$own/.etcd-cluster-id" && flush "$own/.etcd-cluster-id" &&

@@ -1,4 +1,5 @@
 import { afterEach, describe, expect, it } from 'vitest';
+import { RESTORED_MARKER } from '../../source/commands/restore/attempt';
 import { MasterTrial, shells } from './master-trial';
 
 const ADMIN = '/etc/kubernetes/admin.conf';
@@ -53,6 +54,20 @@ describe.each(shells)("etcd's turn in make-master.sh, in %s", shell => {
     trial.drop(CLUSTER_ID);
     trial.start();
     await trial.until(() => trial.text(CLUSTER_ID) === 'c2\n');
+  });
+
+  it('does not record the cluster ID of an attempt whose data a restore has replaced', async () => {
+    startTrial(shell);
+    trial.write('cluster/secret/etcd-cluster-id', 'a1 c1');
+    trial.turn('start a1');
+    await trial.until(() => trial.text(CLUSTER_ID) === 'c1\n');
+    await trial.kill();
+    trial.write(`${MEMBER}/${RESTORED_MARKER}`, '1\n');
+    trial.write(CLUSTER_ID, 'c2\n');
+    trial.turn('vote a1');
+    trial.start();
+    await trial.until(() => trial.report.etcd === 'vote a1');
+    expect(trial.text(CLUSTER_ID)).toBe('c2\n');
   });
 
   it('is not taken from a watch event that is older than the last read', async () => {
