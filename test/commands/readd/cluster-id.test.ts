@@ -75,6 +75,13 @@ describe('a master of the cluster c1 that was added to the restored cluster c2',
     expect((await dataFault(answering(host, 'c2'), MASTER, []))?.code).toBe('etcd-other-data');
   });
 
+  it('still expects c2 after a run, if /etc/kubernetes is then lost', async () => {
+    const host = master('c2', 'c2', 'c2');
+    await apply([verifyEtcd(made.settings, MASTER)], host);
+    host.drop(ADDED_TO);
+    expect(await dataFault(host, MASTER, [])).toBeUndefined();
+  });
+
   it('is reset as a member of c2, also if a master of c1 is back', async () => {
     const host = answering(new ResetHost(), 'c2', 'c2', 'c1')
       .put(ETCD_CLUSTER_ID, 'c1\n')

@@ -1,5 +1,5 @@
 import { ETCD_HEALTHY, ETCD_PORTS, etcdRequest } from '../../../cluster/access';
-import { clusterIdOf, recordedClusterId } from '../../../cluster/etcd-data';
+import { clusterIdOf } from '../../../cluster/etcd-data';
 import { areVoters, refuseUnknownMembers, withAlarm } from '../../../cluster/etcd-health';
 import { etcdView, isAgreed } from '../../../cluster/etcd-view';
 import { unmet } from '../../../engine/condition';
@@ -53,12 +53,14 @@ export function verifyEtcd(
 async function recordId(host: HostReader, master: Master): Promise<readonly Change[]> {
   const [id, recorded, added] = await Promise.all([
     clusterIdOf(host, master),
-    recordedClusterId(host),
+    readText(host, ETCD_CLUSTER_ID),
     readText(host, ETCD_ADDED_TO),
   ]);
-  if (id === undefined || recorded === id) return [];
-  const outdated = ['', id].includes(added.trim()) ? [] : [ETCD_ADDED_TO];
-  return [...outdated, ETCD_CLUSTER_ID].map(path => write(path, `${id}\n`, 0o600));
+  if (id === undefined) return [];
+  return [
+    ...(['', id].includes(added.trim()) ? [] : [ETCD_ADDED_TO]),
+    ...(recorded.trim() === id ? [] : [ETCD_CLUSTER_ID]),
+  ].map(path => write(path, `${id}\n`, 0o600));
 }
 
 function clientsServed({ hostname, address }: Master): Probe {
