@@ -29,6 +29,7 @@ async function upgradeWith(words: string, stderr: string): Promise<UpgradeHost> 
 it.each([
   ['upgrade apply', `[upgrade/postupgrade] FATAL post-upgrade error: Post ${URL}: EOF`],
   ['upgrade apply', `[upgrade/config] FATAL: failed to get config map: ${REFUSED}`],
+  ['upgrade apply', `[upgrade/init config] FATAL: failed to get config map: ${REFUSED}`],
   ['upgrade apply', `[upgrade/health] FATAL: [preflight] Some fatal errors occurred:\n\t[ERROR]: ${REFUSED}`],
   ['upgrade node', `unable to fetch the kubeadm-config ConfigMap: ${REFUSED}`],
 ])('kubeadm %s is repeated after: %s', async (words, stderr) => {

@@ -42,7 +42,7 @@ const API_MS = 10 * 60_000;
  */
 const UNANSWERED = {
   ...WHILE_UNANSWERED,
-  while: `\\[upgrade/(?:config|health|version|postupgrade)\\] FATAL[^]*(?:${WHILE_UNANSWERED.while})`,
+  while: `\\[upgrade/(?:(?:init )?config|health|version|postupgrade)\\] FATAL[^]*(?:${WHILE_UNANSWERED.while})`,
   // It includes the first run.
   withinMs: API_MS,
 };
