@@ -123,7 +123,10 @@ export interface Metadata {
   readonly annotations?: Readonly<Record<string, string>>;
   readonly creationTimestamp?: string;
   readonly deletionTimestamp?: string;
-  readonly managedFields?: readonly { readonly fieldsV1?: { readonly 'f:spec'?: object } }[];
+  readonly managedFields?: readonly {
+    readonly manager?: string;
+    readonly fieldsV1?: { readonly 'f:spec'?: object };
+  }[];
   readonly ownerReferences?: readonly {
     readonly apiVersion?: string;
     readonly kind: string;

@@ -163,7 +163,11 @@ export function leaves(pod: Pod): boolean {
       ['', 'node.kubernetes.io/unschedulable'].includes(key) && effect === 'NoSchedule',
   );
   // A node may not read the controller. The scheduler's binding is not recorded in these fields (BindingREST in pkg/registry/core/pod).
-  const isPinned = pod.metadata.managedFields?.some(one => 'f:nodeName' in (one.fieldsV1?.['f:spec'] ?? {}));
+  // A server-side apply to a pod without them assigns all existing fields to before-first-apply (skipNonAppliedManager).
+  const isPinned = pod.metadata.managedFields?.some(
+    ({ manager, fieldsV1 }) =>
+      manager !== 'before-first-apply' && 'f:nodeName' in (fieldsV1?.['f:spec'] ?? {}),
+  );
   return isMovable(pod) && hasController(pod) && ignoresCordon !== true && isPinned !== true;
 }
 
