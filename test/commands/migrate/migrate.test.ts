@@ -60,9 +60,7 @@ describe('a worker', () => {
     await apply(await steps(host), host);
     expectMoved(host);
     expect(host.seen).toEqual(['web-1 evicted', 'docker stopped: kube-proxy-1']);
-    expect(host.annotations.get('kubeadm.alpha.kubernetes.io/cri-socket')).toBe(
-      'unix:///run/containerd/containerd.sock',
-    );
+    expect([...host.annotations.values()]).toEqual(['unix:///run/containerd/containerd.sock']);
     expect(host.text('/etc/sysconfig/kubelet')).toContain('--cgroup-driver=systemd');
     expect(host.text('/etc/containerd/certs.d/10.0.0.5:5000/hosts.toml')).toContain('http://10.0.0.5:5000');
     expect(host.units.get('docker.service')).toEqual({ active: 'inactive', file: 'disabled' });
