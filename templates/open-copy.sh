@@ -17,7 +17,8 @@ clear_up() {
 shortened() {
   if [ -z "$length" ]; then cat; else LC_ALL=C sed 's/\("value":"[^"]\{'"$length"'\}\)[^"]*/\1/g'; fi
 }
-trap clear_up EXIT
+# The installer may exit meanwhile, and then sends SIGTERM.
+trap "trap '' HUP INT TERM; clear_up" EXIT
 trap 'exit 143' HUP INT TERM
 # The shell prints "Terminated" before it runs a trap, also if the installer has exited and nobody reads that.
 trap : PIPE

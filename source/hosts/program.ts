@@ -71,8 +71,9 @@ export async function runProgram(
 
   let stopped: number | undefined;
   const stop = (code: number) => {
+    // A second SIGTERM would end the programs with which a script cleans up.
+    if (stopped === undefined) endGroup(child);
     stopped ??= code;
-    endGroup(child);
   };
   const timer = setTimeout(stop, options.timeoutMs, TIMED_OUT);
   const abort = () => stop(STOPPED);
