@@ -38,7 +38,8 @@ export function create(
   const answers = { ...args.answers, DOCKER_REGISTRY: BUNDLE_REGISTRY };
   return withSettings({ ...args, answers }, context, async (settings, host, inputs) => {
     const path = fileIn(args, context);
-    const parts = `${path}.parts`;
+    // It is deleted, so it needs a name that no directory of the operator has.
+    const parts = `${path}.kube-el7-install-work`;
     const at = (name: string): string => resolve(context.workingDirectory, name);
     const [work, made] = [`${parts}/unpacked`, `${parts}/made`];
     let found: PackageInputs | undefined;

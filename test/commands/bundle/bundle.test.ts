@@ -154,7 +154,7 @@ it('a bundle contains images, a yum repository and the installer, and passes sha
     'TILLER=no',
     `YUM_REPOSITORY=file://${BUNDLE}/rpms`,
   ]);
-  expect(existsSync(join(directory, 'site.tar.parts'))).toBe(false);
+  expect(existsSync(join(directory, 'site.tar.kube-el7-install-work'))).toBe(false);
   expect(await run('bundle', 'verify', 'site.tar')).toMatchObject({ code: 0 });
   const shown = JSON.parse((await run('bundle', 'inspect', 'site.tar', '--output', 'json')).printed) as {
     images: readonly unknown[];
@@ -172,8 +172,11 @@ it('a bundle has the same bytes when it is created again after an interruption',
   const whole = readFileSync(join(directory, 'whole.tar'));
   for (const end of [5000, whole.indexOf('rpms/') + 700, whole.length - 3000]) {
     writeFileSync(join(directory, 'again.tar.partial'), whole.subarray(0, end));
-    mkdirSync(join(directory, 'again.tar.parts/rpms'), { recursive: true });
-    writeFileSync(join(directory, 'again.tar.parts/rpms/kubelet-1.20.1-0.el7.x86_64.rpm'), 'older');
+    mkdirSync(join(directory, 'again.tar.kube-el7-install-work/rpms'), { recursive: true });
+    writeFileSync(
+      join(directory, 'again.tar.kube-el7-install-work/rpms/kubelet-1.20.1-0.el7.x86_64.rpm'),
+      'older',
+    );
     expect(await make('again.tar')).toMatchObject({ code: 0 });
     expect(readFileSync(join(directory, 'again.tar')).equals(whole), String(end)).toBe(true);
     rmSync(join(directory, 'again.tar'));
@@ -217,7 +220,7 @@ it('bundle create --binaries adds packages built from the official binaries', as
     `${yum.replaceAll(/ \S*kube\S+rpm/g, '')}\ncp /run/kube-el7-install-yum.*/kube-el7-install.repo ${directory}/repo`,
   );
   expect(await make('site.tar', '--binaries', 'binaries')).toMatchObject({ code: 0 });
-  const repository = `baseurl=file://${directory}/site.tar.parts/made\n`;
+  const repository = `baseurl=file://${directory}/site.tar.kube-el7-install-work/made\n`;
   expect(readFileSync(join(directory, 'repo'), 'utf8')).toContain(repository);
   const listed = execFileSync('tar', ['-tf', 'site.tar'], { cwd: directory, encoding: 'utf8' });
   expect(listed.match(/(?<=rpms\/)kube.*(?=\.rpm)/g)).toEqual(made);
