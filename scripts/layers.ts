@@ -188,7 +188,8 @@ export const LAYERS: readonly Layer[] = [
   },
   {
     name: 'commands/rpms',
-    imports: 'engine hosts versions installer.ts commands/install commands/run commands/images',
+    imports:
+      'engine hosts versions inputs installer.ts renderers commands/install commands/run commands/images',
     holds: 'the packages of Kubernetes, made from its official binaries; the metadata of a yum repository',
   },
   {

@@ -58,17 +58,15 @@ export type Loaded = { readonly settings: Settings } | { readonly problems: read
 const HELM_STABLE = 'https://charts.helm.sh/stable';
 const helmUrl = url(['http', 'https'], HELM_STABLE);
 
-function kubeVersion(collector: Collector): string {
-  return collector.take('KUBE_VERSION', DEFAULT_KUBE_VERSION, value => {
-    if (factsFor(value) !== undefined) return undefined;
-    const right = `a full version from ${SUPPORTED_RANGE}, such as ${DEFAULT_KUBE_VERSION}`;
-    const [meant = ''] = /\d+\.\d+\.\d+/.exec(value) ?? [];
-    if (factsFor(meant) !== undefined) return { wrong: 'contains more than a version', right: meant };
-    return /^\d+\.\d+\.\d+$/.test(value)
-      ? { wrong: 'is not a supported version', right }
-      : { wrong: 'is not a full version', right };
-  });
-}
+export const supportedVersion: Validator = value => {
+  if (factsFor(value) !== undefined) return undefined;
+  const right = `a full version from ${SUPPORTED_RANGE}, such as ${DEFAULT_KUBE_VERSION}`;
+  const [meant = ''] = /\d+\.\d+\.\d+/.exec(value) ?? [];
+  if (factsFor(meant) !== undefined) return { wrong: 'contains more than a version', right: meant };
+  return /^\d+\.\d+\.\d+$/.test(value)
+    ? { wrong: 'is not a supported version', right }
+    : { wrong: 'is not a full version', right };
+};
 
 /** Optional values that are not set are not shown. */
 function shownOf({ shown }: Collector, registry: Settings['registry']): Settings['values'] {
@@ -92,7 +90,7 @@ export async function loadSettings(inputs: RawInputs, host: HostReader): Promise
   const isSame =
     cluster?.kubeVersion === (resolution.values.get('KUBE_VERSION')?.value ?? DEFAULT_KUBE_VERSION);
   const collector = new Collector(cluster && isSame ? withNewerImages(resolution, cluster) : resolution);
-  const version = kubeVersion(collector);
+  const version = collector.take('KUBE_VERSION', DEFAULT_KUBE_VERSION, supportedVersion);
   const facts = factsFor(version);
   const runtime = await containerRuntime(collector, host, facts);
   const registry = await registryAccess(collector, host, inputs.registry);

@@ -3,9 +3,13 @@ import { join, resolve } from 'node:path';
 import type { HostReader } from '../../engine/host';
 import { ask } from '../../hosts/ask';
 import { LocalHost } from '../../hosts/local';
+import { supportedVersion } from '../../inputs/load';
+import { shownProblem } from '../../inputs/variables-file';
 import type { Arguments } from '../../installer';
+import { problemsText } from '../../renderers/texts';
 import { reported } from '../images/copies';
 import type { Report } from '../images/progress';
+import { EXIT } from '../run/headless';
 import { either } from '../run/interruptions';
 import type { ProcessContext } from '../run/process-context';
 import { findPrograms, type Problem } from './binaries';
@@ -15,12 +19,20 @@ import { indexer, indexerFlags, INDEXING_MS } from './repository';
 
 /** Builds the Kubernetes packages and adds them to a yum repository, which may contain other packages. */
 export function build(args: Arguments, context: ProcessContext): Promise<number> {
+  const value = args.answers.KUBE_VERSION;
+  const fault = value === undefined ? undefined : supportedVersion(value);
+  if (value !== undefined && fault !== undefined) {
+    context.complain(
+      problemsText([shownProblem({ field: '--kube-version', value, where: 'flag', ...fault })]),
+    );
+    return Promise.resolve(EXIT.invalid);
+  }
   return reported({ args, context }, async report => {
     const host = new LocalHost({ signal: either(context.signal, context.hangUp) });
     const [from = '', to = ''] = (args.words ?? []).map(path => resolve(context.workingDirectory, path));
     // It is deleted, so it needs a name that no directory of the operator has.
     const work = `${to}.kube-el7-install-work`;
-    const found = await findPrograms(host, from, work, args.answers.KUBE_VERSION);
+    const found = await findPrograms(host, from, work, value);
     if ('programs' in found) await writePackages(found, to, report);
     await rm(work, { recursive: true, force: true });
     for (const problem of 'programs' in found ? await index(host, to) : found) report.problem(problem);

@@ -232,3 +232,12 @@ it('a directory of the operator beside the repository is not deleted', async () 
   await printedBy(path(''), 'rpms', 'build', 'k8s.unpacked', 'k8s');
   expect(readFileSync(path('k8s.unpacked/notes'), 'utf8')).toBe('mine');
 });
+
+it.each([
+  ['v1.20', 'is not a full version'],
+  ['v1.20.2', 'contains more than a version'],
+])('--kube-version %s is refused', async (version, wrong) => {
+  const { code, printed } = await printedBy(path(''), 'rpms', 'build', 'a', 'b', '--kube-version', version);
+  expect(printed).toContain(`--kube-version "${version}" ${wrong}`);
+  expect(code).toBe(3);
+});
