@@ -149,6 +149,18 @@ function refusePipes(reader: Reader, name: string, { recipe, oneLine }: CommandD
   }
 }
 
+/** A URL would be taken for a relative path, which later messages repeat with its login. */
+function refuseUrls(reader: Reader, words: readonly string[]): void {
+  const flags = ['bundle', 'variables', 'binaries', 'sign', 'key', 'ssh-key'] as const;
+  for (const [field, value = ''] of [
+    ...words.map(word => ['operand', word] as const),
+    ...flags.map(flag => [`--${flag}`, reader.values.get(flag)] as const),
+  ]) {
+    if (/^[a-z][a-z\d+.-]*:\/\//i.test(value))
+      reader.wrong(field, value, 'is a URL', 'a name, or a path on this host; download a file first');
+  }
+}
+
 function refuseBoth(reader: Reader): void {
   for (const [one, other] of EXCLUSIVE) {
     if (!reader.values.has(one) || !reader.values.has(other)) continue;
@@ -207,6 +219,7 @@ export function parseArguments(
   const words = wordsOf(reader, named, commands);
   if (problems.length === 0) refuseOtherFlags(reader, name, command);
   const output = outputOf(reader, name, command, terminal);
+  refuseUrls(reader, words);
   refuseBoth(reader);
   refuseRelative(reader);
   refusePipes(reader, name, command);

@@ -215,13 +215,22 @@ export function nearest<Known extends string>(name: string, known: readonly Know
 
 /** The secret part of a bootstrap token. */
 const TOKEN = /(?<=\b[a-z\d]{6}\.)[a-z\d]{16}\b(?![.-])/g;
+/** What follows a flag within one quoted word: '--password PASSWORD'. */
+const AFTER_FLAG = /(?<=(?:^|\s)-\S+\s)[^]+/;
 
 /** A problem without a login or a token that was given in the wrong place, and with the foreign characters of its value named. */
 export function shownProblem(problem: Problem): Problem {
-  const value = problem.value.includes(MASK) ? problem.value : withoutLogin(problem.value);
+  const { field, value: given } = problem;
+  const hidden =
+    field === '--ssh-user'
+      ? shownValue('SSH_USER', given)
+      : field === 'command' || field === 'operand'
+        ? given.replace(AFTER_FLAG, MASK)
+        : given;
+  const value = given.includes(MASK) ? hidden : withoutLogin(hidden);
   return withForeign({
     ...problem,
-    field: problem.field.replace(TOKEN, MASK),
+    field: field.replace(AFTER_FLAG, MASK).replace(TOKEN, MASK),
     value: value.replace(TOKEN, MASK),
   });
 }

@@ -7,6 +7,7 @@ import { stamp } from '../../engine/format';
 import type { Loaded } from '../../inputs/load';
 import type { Problem } from '../../inputs/settings';
 import { sshAccess, rawSsh } from '../../inputs/ssh';
+import { shownProblem } from '../../inputs/variables-file';
 import type { Arguments, Recipe } from '../../installer';
 import { root } from '../install/checks/root';
 import { sameRuntime } from '../install/checks/same-runtime';
@@ -85,7 +86,7 @@ export async function withSsh(
 }
 
 function refused(problems: readonly Problem[]): Loaded | undefined {
-  return problems.length === 0 ? undefined : { problems };
+  return problems.length === 0 ? undefined : { problems: problems.map(shownProblem) };
 }
 
 function stageOf(title: string, steps: readonly Step[]): Awaited<ReturnType<Recipe['work']>> {
