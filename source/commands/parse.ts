@@ -1,4 +1,5 @@
 import type { Arguments } from '../installer';
+import { OPEN_FILE } from '../inputs/named-file';
 import { nearest } from '../inputs/variables-file';
 import type { Problem } from '../inputs/settings';
 import {
@@ -143,7 +144,7 @@ function refusePipes(reader: Reader, name: string, { recipe, oneLine }: CommandD
   if (recipe === undefined || oneLine === true || name === 'plan' || reader.values.has('plan')) return;
   for (const flag of ['variables', 'token-file', 'ssh-key'] as const) {
     const path = reader.values.get(flag) ?? '';
-    if (!/^\/(dev\/(stdin$|fd\/)|proc\/self\/)/.test(path)) continue;
+    if (!OPEN_FILE.test(path)) continue;
     const wrong = 'is a pipe or standard input, which the separate process of a run cannot read';
     reader.wrong(`--${flag}`, path, wrong, 'a regular file');
   }
