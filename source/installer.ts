@@ -65,6 +65,8 @@ export interface Arguments {
   readonly keepNothing?: true;
   /** The registry that images are copied from, as given. */
   readonly from?: string;
+  /** The registry that they are copied to; `answers` has it as DOCKER_REGISTRY. */
+  readonly to?: string;
   /** With bundle create: the directory with official binaries, and the private key to sign with. */
   readonly binaries?: string;
   readonly sign?: string;

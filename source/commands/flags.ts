@@ -182,6 +182,7 @@ export const SAME: readonly FlagName[] = [
     'token-file',
     'platform',
     'from',
+    'to',
     'binaries',
     'sign',
     'key',

@@ -11,6 +11,8 @@ export interface RawVariables {
   /** The answers in the wizard. */
   readonly answers: Readonly<Partial<Record<VariableName, string>>>;
   readonly flags: Readonly<Partial<Record<VariableName, string>>>;
+  /** The flags that are not named after their variable. */
+  readonly flagNames?: Readonly<Partial<Record<VariableName, string>>>;
   readonly environment: Readonly<Record<string, string | undefined>>;
   readonly file?: { readonly label: string; readonly text: string };
 }
@@ -40,7 +42,8 @@ function overriding(raw: RawVariables): Map<VariableName, Value> {
     const flag = raw.flags[name];
     const environment = raw.environment[name] ?? '';
     if (answer !== undefined) values.set(name, { value: answer, source: 'answer' });
-    else if (flag !== undefined) values.set(name, { value: flag, source: `flag ${flagOf(name)}` });
+    else if (flag !== undefined)
+      values.set(name, { value: flag, source: `flag ${raw.flagNames?.[name] ?? flagOf(name)}` });
     else if (environment !== '' && FROM_ENVIRONMENT.includes(name)) {
       values.set(name, { value: environment, source: 'environment' });
     }

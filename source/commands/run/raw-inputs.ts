@@ -93,6 +93,7 @@ export async function gather(host: HostReader, args: Arguments, around: InputCon
     inputs: {
       answers: {},
       flags,
+      ...(args.to === undefined ? {} : { flagNames: { DOCKER_REGISTRY: '--to' } }),
       environment: around.environment,
       ...(file === undefined ? {} : { file }),
       topology: {
