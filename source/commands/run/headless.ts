@@ -35,7 +35,11 @@ export function validSettings(
   problems: readonly Problem[],
   complain: Headless['complain'],
 ): Settings | undefined {
-  const found = 'problems' in loaded ? loaded.problems : [];
+  // What is not set may be in the file that could not be read.
+  const isUnread = problems.some(({ field }) => field === 'variables file');
+  const found = ('problems' in loaded ? loaded.problems : []).filter(
+    ({ where, value }) => !(isUnread && where === 'default' && value === ''),
+  );
   const key = (problem: Problem) => JSON.stringify(problem);
   const known = new Set(found.map(key));
   const all = [...problems.filter(problem => !known.has(key(problem))), ...found];
