@@ -5,7 +5,14 @@ import { lostMasters } from '../../../source/commands/upgrade/check';
 import { upgradeStages } from '../../../source/commands/upgrade/index';
 import { settingsAt } from '../../../source/commands/upgrade/upgrade';
 import type { Stage, Step } from '../../../source/engine/step';
-import { COREDNS, COREDNS_MAP, KUBEADM_CONFIG_MAP, PROXY } from '../../../source/kubernetes/kubeadm-config';
+import {
+  COREDNS,
+  COREDNS_MAP,
+  KUBEADM_CONFIG_MAP,
+  kubeadmPhases,
+  kubeletConfigMap,
+  PROXY,
+} from '../../../source/kubernetes/kubeadm-config';
 import { pathOf, type KubeObject } from '../../../source/kubernetes/objects';
 import { keyOf } from '../../../source/kubernetes/master-files';
 import type { Master } from '../../../source/inputs/master';
@@ -119,6 +126,7 @@ export class UpgradeHost extends RenewHost {
     super(withImages(installed), here);
     const configuration = `dns:\n  imageTag: 1.7.0\nkubernetesVersion: v1.20.2\n`;
     this.#give(KUBEADM_CONFIG_MAP, { data: { ClusterConfiguration: configuration } });
+    this.#give(kubeletConfigMap(installed.settings.facts), {});
     this.#deploy('1.7.0', 'v1.20.2');
     this.put('/var/lib/kubelet/kubeadm-flags.env', 'KUBELET_KUBEADM_ARGS="--network-plugin=cni"\n');
     this.put(ETCD_CLUSTER_MANIFEST, `kind: Pod\n    image: ${installed.settings.images.etcd}\n`);
@@ -262,10 +270,15 @@ export class UpgradeHost extends RenewHost {
     if (PODS.map(manifestOf).some(path => this.text(path) === undefined))
       return { code: 1, stderr: "The control plane node doesn't have all manifests" };
     if (this.packages.get('kubeadm') !== version.slice(1)) return { code: 1, stderr: 'kubeadm is too old' };
+    const { data } = this.objects.get(KUBEADM_CONFIG_MAP) as { data: { ClusterConfiguration: string } };
+    const { writes } = kubeadmPhases(settingsAt(this.installed.settings, version.slice(1)).facts).kubelet;
+    // It reads the kubelets' ConfigMap of the version in its configuration.
+    if (data.ClusterConfiguration.includes(`: ${version}\n`) && !this.objects.has(writes[0] ?? ''))
+      return { code: 1, stderr: '[upgrade/config] FATAL: failed to get component configs' };
+    for (const path of writes) if (!this.objects.has(path)) this.#give(path, {});
     for (const path of PODS.map(manifestOf))
       this.put(path, (this.text(path) ?? '').replace(/:v[\d.]+$/m, `:${version}`), 0o600);
     if (this.admin !== undefined) this.put(ADMIN_CONF, this.admin, 0o600);
-    const { data } = this.objects.get(KUBEADM_CONFIG_MAP) as { data: { ClusterConfiguration: string } };
     const text = data.ClusterConfiguration.replace(/^(kubernetesVersion: ).*$/m, `$1${version}`);
     this.#give(KUBEADM_CONFIG_MAP, { data: { ClusterConfiguration: text } });
     const left = MASTERS.filter(({ hostname }) => this.versions(hostname)[0] !== version.slice(1));

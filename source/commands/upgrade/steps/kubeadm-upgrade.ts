@@ -20,10 +20,10 @@ import { tagOf } from '../../../inputs/images';
 import type { Master } from '../../../inputs/master';
 import type { Settings } from '../../../inputs/settings';
 import { OWN_TIMINGS } from '../../../inputs/timings';
-import { askObject, runKubectl, WHILE_UNANSWERED } from '../../../kubernetes/api';
+import { askApi, askObject, runKubectl, WHILE_UNANSWERED } from '../../../kubernetes/api';
 import { imageIn } from '../../../kubernetes/etcd-version';
 import { askFlannel, isNotMoved, FLANNEL_DAEMON } from '../../../kubernetes/flannel';
-import { COREDNS, PROXY } from '../../../kubernetes/kubeadm-config';
+import { COREDNS, kubeadmPhases, kubeletConfigMap, PROXY } from '../../../kubernetes/kubeadm-config';
 import { CONFIG_WITHOUT_TOKEN } from '../../../kubernetes/master-files';
 import { toYaml } from '../../../kubernetes/yaml';
 import { configuredFlags } from '../configured-flags';
@@ -142,15 +142,37 @@ async function probe(host: HostReader, upgrade: Upgrade, version: string): Promi
     mustHideDns(host, upgrade),
   ]);
   const recorded = configuredVersion(text ?? '');
-  const wanted =
+  const lacking = recorded === version ? await lackingForKubelets(host, upgrade, text ?? '') : [];
+  const upgraded =
     text && upgradedConfiguration(text, { ...upgrade, before: configuredWith(text, upgrade.before) });
+  // kubeadm does not start without the ConfigMap of the version that is configured (componentconfigs/kubelet.go, kubeletConfigFromCluster).
+  const wanted = lacking.includes(kubeletConfigMap(upgrade.settings.facts))
+    ? upgraded?.replace(/^(kubernetesVersion:).*$/m, `$1 v${upgrade.before.kubeVersion}`)
+    : upgraded;
   return {
     pods: manifests.every(manifest => manifestVersion(manifest) === version),
-    finished: recorded === version && (addons || areAddonsLast(upgrade)),
+    finished: recorded === version && lacking.length === 0 && (addons || areAddonsLast(upgrade)),
     configuration: wanted === text ? undefined : wanted,
     hidesDns,
     flags: tryFlags(upgrade, wanted ?? ''),
   };
+}
+
+/**
+ * The missing ones of the kubelets' ConfigMap, Role and RoleBinding, if the new version gives them new names.
+ * kubeadm continues with the addons if it cannot create them (phases/upgrade/postupgrade.go, PerformPostUpgradeTasks).
+ */
+async function lackingForKubelets(
+  host: HostReader,
+  { before, settings: { facts }, here }: Upgrade,
+  configuration: string,
+): Promise<readonly string[]> {
+  if (before.facts.kubeletConfig === facts.kubeletConfig) return [];
+  // With this feature gate, a site chooses the names itself.
+  if (configuration.includes('UnversionedKubeletConfigMap')) return [];
+  const { writes } = kubeadmPhases(facts).kubelet;
+  const answers = await Promise.all(writes.map(path => askApi(host, apiAccess(here), path)));
+  return writes.filter((_, at) => answers[at]?.kind === 'absent');
 }
 
 /** Whether kubeadm has to run again for the addons, after the other masters. */
