@@ -3,10 +3,10 @@ import { Failure } from '../engine/failure';
 import type { HostReader } from '../engine/host';
 import { readOptionalText } from '../hosts/ask';
 import type { Arguments, Installer } from '../installer';
-import { problemsText } from '../renderers/texts';
+import type { Problem } from '../inputs/settings';
 import { LocalHost } from '../hosts/local';
 import { JOIN_WORKER } from '../hosts/paths';
-import { EXIT } from './run/headless';
+import { EXIT, validSettings } from './run/headless';
 import { openInstaller } from './run/installation';
 import { portsOf, type ProcessContext } from './run/process-context';
 import { either } from './run/interruptions';
@@ -18,17 +18,16 @@ import { recipeOf, type Commands } from './command';
  */
 export async function printJoinCommand(options: {
   readonly installer: Installer;
+  /** The problems with the files that the settings come from. */
+  readonly problems: readonly Problem[];
   readonly host: HostReader;
   readonly signal: AbortSignal;
   readonly print: (text: string) => void;
   readonly complain: (text: string) => void;
 }): Promise<number> {
   const { installer, host, signal } = options;
-  const loaded = await installer.settings({});
-  if ('problems' in loaded) {
-    options.complain(problemsText(loaded.problems));
-    return EXIT.invalid;
-  }
+  const settings = validSettings(await installer.settings({}), options.problems, options.complain);
+  if (settings === undefined) return EXIT.invalid;
   if ((await host.read('/etc/kubernetes/admin.conf')) === undefined) {
     throw new Failure({
       code: 'no-cluster',
@@ -37,7 +36,7 @@ export async function printJoinCommand(options: {
     });
   }
   // A run would replace the last one in `status`, and its journal would push out an older one.
-  const { steps } = await installer.plan(loaded.settings);
+  const { steps } = await installer.plan(settings);
   const current = (await readOptionalText(host, JOIN_WORKER))?.trim() ?? '';
   if (current !== '' && steps.every(({ changes }) => changes.length === 0)) {
     options.print(`${current}\n`);
@@ -45,7 +44,7 @@ export async function printJoinCommand(options: {
   }
   let last: Event | undefined;
   const outcome = await installer
-    .run(loaded.settings, {
+    .run(settings, {
       listener: event => {
         last = event;
       },
@@ -79,9 +78,9 @@ export async function joinCommand(
   commands: Commands,
 ): Promise<number> {
   const { signal, hangUp, print, complain } = context;
-  const { installer } = await openInstaller(args, await recipeOf(commands, args.command), portsOf(context));
+  const opened = await openInstaller(args, await recipeOf(commands, args.command), portsOf(context));
   const stop = either(signal, hangUp);
-  return printJoinCommand({ installer, host: new LocalHost(), signal: stop, print, complain });
+  return printJoinCommand({ ...opened, host: new LocalHost(), signal: stop, print, complain });
 }
 
 /** While an installation waits for nodes to join, it holds the lock, so print the command that it has written. */

@@ -2,21 +2,32 @@ import { describe, expect, it } from 'vitest';
 import { Failure } from '../../source/engine/failure';
 import { openInstaller } from '../../source/commands/run/installation';
 import { printJoinCommand } from '../../source/commands/join-command';
-import type { Installer } from '../../source/installer';
+import type { Arguments, Installer } from '../../source/installer';
 import { JOIN_WORKER } from '../../source/hosts/paths';
 import { FakeHost } from '../support/fake-host';
 import { fileStep, given, portsOn, recipeOf, TOKEN } from './run/ports';
 
 const JOIN = `kubeadm join 10.0.0.1:6443 --token ${TOKEN}`;
 
-async function join(host: FakeHost, registry = 'registry.invalid', run?: Installer['run']) {
-  const args = { ...given, command: 'join-command' as const, answers: { DOCKER_REGISTRY: registry } };
+async function join(
+  host: FakeHost,
+  registry = 'registry.invalid',
+  run?: Installer['run'],
+  more: Partial<Arguments> = {},
+) {
+  const args = {
+    ...given,
+    ...more,
+    command: 'join-command' as const,
+    answers: { DOCKER_REGISTRY: registry },
+  };
   const recipe = recipeOf([], [fileStep(JOIN_WORKER, `${JOIN}\n`)]);
-  const { installer } = await openInstaller(args, recipe, portsOn(host));
+  const { installer, problems } = await openInstaller(args, recipe, portsOn(host));
   let printed = '';
   let complaint = '';
   const code = await printJoinCommand({
     installer: run === undefined ? installer : { ...installer, run },
+    problems,
     host,
     signal: new AbortController().signal,
     print: text => {
@@ -50,6 +61,16 @@ it('join-command exits with 3 if a variable is invalid', async () => {
   const { code, complaint } = await join(new FakeHost(), 'http://x');
   expect(code).toBe(3);
   expect(complaint).toContain('DOCKER_REGISTRY');
+});
+
+it('join-command does not use the defaults instead of a variables file that is missing', async () => {
+  const host = new FakeHost({ '/etc/kubernetes/admin.conf': 'x' });
+  const { code, printed, complaint } = await join(host, 'registry.invalid', undefined, {
+    variablesFile: '/root/site.vars',
+  });
+  expect({ code, printed }).toEqual({ code: 3, printed: '' });
+  expect(complaint).toContain('/root/site.vars');
+  expect(host.changes).toEqual([]);
 });
 
 describe('join-command during an installation', () => {
