@@ -1,3 +1,4 @@
+import { Failure } from '../engine/failure';
 import type { CommandResult, HostReader } from '../engine/host';
 import { textOf } from '../engine/text-bytes';
 import { JOIN_WORKER, KEPT_KUBEADM_CONFIG } from './paths';
@@ -10,6 +11,39 @@ export function ask(
   timeoutMs = 30_000,
 ): Promise<CommandResult> {
   return host.query({ file, args, env: { LC_ALL: 'C' } }, { timeoutMs });
+}
+
+/** Whether a program was stopped after its timeout, or reports that its daemon did not answer in time. */
+export function isUnanswered({ code, stderr }: CommandResult): boolean {
+  return code === 124 || (code !== 0 && /timed out|deadline exceeded/.test(stderr));
+}
+
+const SILENT = {
+  systemctl: {
+    timeoutMs: 30_000,
+    hint: 'Check the load of the host, and `journalctl -b _PID=1`. If systemd hangs, reboot.',
+  },
+  rpm: {
+    timeoutMs: 120_000,
+    hint: 'Wait until no program uses its database (yum, yum-cron, PackageKit). If `rpm -q rpm` still hangs, stop it, and remove its stale locks: `rm -f /var/lib/rpm/__db.*`.',
+  },
+} as const;
+
+/** Like `ask`, but throws the Failure "program-silent": no answer must not count as a stopped service or a missing package. */
+export async function askOrFail(
+  host: HostReader,
+  file: keyof typeof SILENT,
+  args: readonly string[],
+): Promise<CommandResult> {
+  const { timeoutMs, hint } = SILENT[file];
+  const result = await ask(host, file, args, timeoutMs);
+  if (!isUnanswered(result)) return result;
+  throw new Failure({
+    code: 'program-silent',
+    message: `${file} does not answer on ${host.name}.`,
+    hint: `${hint} Then run the same command again.`,
+    seen: lines(result.stderr).slice(-3),
+  });
 }
 
 /** The content of a text file; empty if it does not exist. */
@@ -84,7 +118,7 @@ const PROPERTIES = 'LoadState,ActiveState,UnitFileState,MainPID';
 
 /** Reads the state of a service; `show` also returns exit code 0 for units that do not exist. */
 export async function readUnit(host: HostReader, unit: string): Promise<Unit> {
-  const { stdout } = await ask(host, 'systemctl', ['show', `--property=${PROPERTIES}`, unit]);
+  const { stdout } = await askOrFail(host, 'systemctl', ['show', `--property=${PROPERTIES}`, unit]);
   const [found = {}] = blocks(stdout);
   return {
     loaded: found['LoadState'] ?? '',

@@ -2,7 +2,7 @@ import { onlyBundle, yumCommand } from '../../../changes/yum';
 import { run, type Change } from '../../../engine/change';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
-import { ask, lines, present, readText } from '../../../hosts/ask';
+import { askOrFail, lines, present, readText } from '../../../hosts/ask';
 import { FLANNEL_PLUGIN, UNIT_FOLDERS, UNVERIFIED_YUM_CACHE } from '../../../hosts/paths';
 import type { Settings } from '../../../inputs/settings';
 import { runtime } from '../../../runtime';
@@ -48,15 +48,15 @@ interface Wanted {
 /** Queries rpm, without using a repository. */
 export async function readInstalled(host: HostReader): Promise<Installed> {
   const names = [...KUBE_PACKAGES, 'kubernetes-cni', ...runtime.packages];
-  const { stdout } = await ask(host, 'rpm', ['-q', '--qf', '%{NAME} %{VERSION}\\n', ...names]);
+  const { stdout } = await askOrFail(host, 'rpm', ['-q', '--qf', '%{NAME} %{VERSION}\\n', ...names]);
   const unprovided: string[] = [];
   for (const capability of CAPABILITIES) {
-    const { code } = await ask(host, 'rpm', ['-q', '--whatprovides', capability]);
+    const { code } = await askOrFail(host, 'rpm', ['-q', '--whatprovides', capability]);
     if (code !== 0) unprovided.push(capability);
   }
   for (const [path, name] of [...PROGRAMS, ...runtime.companions]) {
     if ((await host.stat(path)) !== undefined) continue;
-    if ((await ask(host, 'rpm', ['-q', name])).code !== 0) unprovided.push(name);
+    if ((await askOrFail(host, 'rpm', ['-q', name])).code !== 0) unprovided.push(name);
   }
   return {
     versions: new Map(

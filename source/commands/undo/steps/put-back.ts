@@ -4,7 +4,7 @@ import { run, type Change, directory, remove, write } from '../../../engine/chan
 import { sha256 } from '../../../engine/digest';
 import type { FileStat, HostReader } from '../../../engine/host';
 import { SecretBytes } from '../../../engine/secret';
-import { ask, lines } from '../../../hosts/ask';
+import { askOrFail, lines } from '../../../hosts/ask';
 import { flushPaths } from '../../../hosts/flush';
 
 /** For some gigabytes on a slow disk. */
@@ -101,7 +101,6 @@ async function setAside(
   ];
 }
 
-const RPM_MS = 120_000;
 const REMOVE_MS = 10 * 60_000;
 /** It may be the running kernel, or that of the next boot. */
 const KERNEL = /^kernel(-|$)/;
@@ -133,7 +132,7 @@ export async function removePackages(
 /** The names, with the transaction that installed each. */
 async function installed(host: HostReader, args: readonly string[]) {
   const query = [...args, '--qf', '%{NAME} %{INSTALLTID}\\n'];
-  const { stdout } = await ask(host, 'rpm', query, RPM_MS);
+  const { stdout } = await askOrFail(host, 'rpm', query);
   return lines(stdout)
     .map(line => line.split(' '))
     .flatMap(([name = '', transaction = '', ...rest]) =>
@@ -146,13 +145,13 @@ async function unneeded(host: HostReader, names: readonly string[]): Promise<rea
   let left = names;
   for (;;) {
     if (left.length === 0) return [];
-    const { code, stdout, stderr } = await ask(host, 'rpm', ['-e', '--test', ...left], RPM_MS);
+    const { code, stdout, stderr } = await askOrFail(host, 'rpm', ['-e', '--test', ...left]);
     if (code === 0) return left;
     const needs = [...(stdout + stderr).matchAll(/^\s*(.+) is needed by \(installed\) /gm)];
     const kept = new Set<string>();
     for (const [, what = ''] of needs) {
       const capability = what.split(' ')[0] ?? '';
-      const found = await ask(host, 'rpm', ['-q', '--whatprovides', '--qf', '%{NAME}\\n', capability]);
+      const found = await askOrFail(host, 'rpm', ['-q', '--whatprovides', '--qf', '%{NAME}\\n', capability]);
       for (const name of lines(found.stdout)) kept.add(name);
     }
     const rest = left.filter(name => !kept.has(name));

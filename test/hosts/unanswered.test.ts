@@ -1,0 +1,35 @@
+import { describe, expect, it } from 'vitest';
+import { readInstalled } from '../../source/commands/install/prepare/packages';
+import { stopKubelet } from '../../source/commands/reset/steps/stop';
+import { removePackages } from '../../source/commands/undo/steps/put-back';
+import { readUnit } from '../../source/hosts/ask';
+import { FakeHost } from '../support/fake-host';
+
+describe('a systemd that does not answer', () => {
+  it.each([
+    { code: 124 },
+    { code: 1, stderr: 'Failed to get properties: Connection timed out\n' },
+    { code: 1, stderr: 'Failed to get properties: Activation of org.freedesktop.systemd1 timed out\n' },
+  ])('does not count as a stopped kubelet: %j', async answer => {
+    const host = new FakeHost().answer(/^systemctl show/, answer);
+    await expect(stopKubelet().probe(host)).rejects.toThrow('systemctl does not answer on master1');
+  });
+
+  it('differs from one that does not run, as in the build of an image', async () => {
+    const host = new FakeHost().answer(/^systemctl/, { code: 1, stderr: 'Failed to get D-Bus connection' });
+    expect(await readUnit(host, 'docker.service')).toMatchObject({ active: '' });
+  });
+});
+
+describe('an rpm that waits for a lock', () => {
+  it('is asked once, and its packages do not count as missing', async () => {
+    const host = new FakeHost().answer(/^rpm /, { code: 124 });
+    await expect(readInstalled(host)).rejects.toThrow('rpm does not answer on master1');
+    expect(host.calls).toHaveLength(1);
+  });
+
+  it('does not let undo finish with the packages still installed', async () => {
+    const host = new FakeHost().answer(/^rpm /, { code: 124 });
+    await expect(removePackages(host, ['kubelet'], [])).rejects.toThrow('rpm does not answer');
+  });
+});
