@@ -2,7 +2,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { Failure } from '../engine/failure';
 import { withOverrides, type HostReader, type HttpOutcome } from '../engine/host';
-import { readUnit } from '../hosts/ask';
+import { isUnanswered, readUnit } from '../hosts/ask';
 import type { Runtime } from '../runtime/runtime';
 
 const PAUSE_MS = 1000;
@@ -49,11 +49,14 @@ function silenceOf(answer: HttpOutcome): string | undefined {
 export function requiringRuntime(
   host: HostReader,
   { name, unit }: Pick<Runtime, 'name' | 'unit'>,
+  /** Other errors pass: on a host that was never a node, the runtime may have no client or no interface for pods. */
+  { onlyTimeouts = false } = {},
 ): HostReader {
   return withOverrides(host, {
     query: async (command, options) => {
       const result = await host.query(command, options);
-      if (result.code === 0 || (await readUnit(host, unit)).active !== 'active') return result;
+      const passes = onlyTimeouts ? !isUnanswered(result) : result.code === 0;
+      if (passes || (await readUnit(host, unit)).active !== 'active') return result;
       throw new Failure({
         code: 'runtime-silent',
         message: `${name} is active, but does not list its containers, so some may still run.`,

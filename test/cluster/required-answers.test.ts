@@ -1,9 +1,11 @@
 import { describe, expect, it } from 'vitest';
 import { requiringApi } from '../../source/cluster/required-answers';
 import { stopPods } from '../../source/commands/migrate/steps/pods';
+import { nodeFiles } from '../../source/commands/reset/steps/node-files';
+import { stopKeepalived } from '../../source/commands/reset/steps/stop';
 import type { HttpOutcome } from '../../source/engine/host';
 import { useRuntime } from '../../source/runtime';
-import { FakeHost } from '../support/fake-host';
+import { FakeHost, type Answer } from '../support/fake-host';
 
 const REQUEST = { url: 'https://10.0.0.1:6443/api/v1/nodes' };
 const answer = (status: number): HttpOutcome => ({ status, headers: {}, body: '', roundTripMs: 1 });
@@ -35,4 +37,24 @@ it('a migration does not take a docker that hangs for one without containers', a
     );
   await expect(probed('active')).rejects.toThrow('some may still run');
   expect(await probed('inactive')).toMatchObject({ left: false });
+});
+
+describe.each([
+  ['docker', { code: 124 }],
+  ['containerd', { code: 1, stderr: 'rpc error: code = DeadlineExceeded desc = context deadline exceeded' }],
+] as const)('a reset with an active %s', (name, late) => {
+  const answering = (listed: Answer) => {
+    useRuntime(name);
+    return new FakeHost().answer(/./, listed).answer(/^systemctl show/, 'ActiveState=active\n');
+  };
+
+  it.each([nodeFiles, stopKeepalived])('does not take its silence for no containers: %o', async make => {
+    const host = answering(late);
+    await expect(make().probe(host)).rejects.toThrow('some may still run');
+  });
+
+  it('continues if it has never run pods, and so its client is missing', async () => {
+    const host = answering({ code: 127 });
+    expect(await nodeFiles().probe(host)).toMatchObject({ containers: { left: false } });
+  });
 });

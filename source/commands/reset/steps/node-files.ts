@@ -1,3 +1,4 @@
+import { requiringRuntime } from '../../../cluster/required-answers';
 import { remove, run, type Change } from '../../../engine/change';
 import type { FailureReport } from '../../../engine/failure';
 import type { HostReader } from '../../../engine/host';
@@ -39,13 +40,14 @@ export function nodeFiles(): Step {
     id: 'node-files',
     title: "Remove the node's files",
     probe: async host => {
+      const asked = requiringRuntime(host, runtime, { onlyTimeouts: true });
       const [service, left, full, kubeconfigs] = await Promise.all([
         readUnit(host, runtime.unit),
-        runtime.containers.left(host),
+        runtime.containers.left(asked),
         holding(host, emptied()),
         present(host, KUBECONFIGS),
       ]);
-      const ids = left ? (await runtime.containers.ofPods(host)).map(({ id }) => id) : [];
+      const ids = left ? (await runtime.containers.ofPods(asked)).map(({ id }) => id) : [];
       return {
         runs: service.active === 'active',
         containers: { left, ids },

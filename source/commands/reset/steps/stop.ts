@@ -1,3 +1,4 @@
+import { requiringRuntime } from '../../../cluster/required-answers';
 import { run, until, type Change, type PlannedChanges, service } from '../../../engine/change';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
@@ -70,7 +71,8 @@ const ASIDE: readonly Change[] = [
 ];
 
 async function lookAtVip(host: HostReader, by = runtime): Promise<Vip> {
-  const containers = await by.containers.running(host, 'keepalived');
+  const asked = requiringRuntime(host, by, { onlyTimeouts: true });
+  const containers = await by.containers.running(asked, 'keepalived');
   const text = await readText(host, KEEPALIVED_CONFIGURATION);
   const [, address] = /virtual_ipaddress\s*\{\s*(\d+(?:\.\d+){3})/.exec(text) ?? [];
   if (address === undefined) return { containers };
