@@ -17,6 +17,9 @@ const TIMED_OUT = 124;
 const STOPPED = 130;
 /** The time between SIGTERM and SIGKILL. */
 const GRACE_MS = 5000;
+/** The longest wait for a program after SIGKILL. */
+const KILLED_MS = 15_000;
+const STUCK = 'does not end after SIGKILL: it probably waits for a disk or a file server (see dmesg)';
 /** A child process may keep the pipes open after the program has exited; this is the maximum time to wait for it. */
 const DRAIN_MS = 2000;
 const LONGEST_LINE = 64 * 1024;
@@ -70,21 +73,29 @@ export async function runProgram(
     child.stdin?.end(command.input instanceof Secret ? command.input.reveal() : command.input);
 
   let stopped: number | undefined;
+  let patience: NodeJS.Timeout | undefined;
+  let giveUp: (code: number) => void = nothing;
   const stop = (code: number) => {
     // A second SIGTERM would end the programs with which a script cleans up.
     if (stopped === undefined) endGroup(child);
     stopped ??= code;
+    // A program that waits for a disk ends only when that answers. After SIGKILL, it runs none of its own code.
+    patience ??= setTimeout(() => {
+      stderr.take(Buffer.from(`\nprocess ${child.pid ?? ''} ${STUCK}\n`));
+      giveUp(code);
+    }, GRACE_MS + KILLED_MS);
   };
   const timer = setTimeout(stop, options.timeoutMs, TIMED_OUT);
   const abort = () => stop(STOPPED);
   options.signal?.addEventListener('abort', abort);
   if (options.endsAtExit) process.on('exit', abort);
   try {
-    const code = await ended;
+    const code = await Promise.race([ended, new Promise<number>(resolve => (giveUp = resolve))]);
     await (spools ? Promise.all(spools.map(spool => spool.close())) : drained(child));
     return { code: stopped ?? code, stdout: stdout.end(), stderr: stderr.end() };
   } finally {
     clearTimeout(timer);
+    clearTimeout(patience);
     options.signal?.removeEventListener('abort', abort);
     process.off('exit', abort);
   }
