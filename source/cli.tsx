@@ -3,6 +3,7 @@ import { parseArguments } from './commands/parse';
 import { interruptions, closeLostTerminal } from './commands/run/interruptions';
 import { complain, FAILED, flush, print } from './commands/run/output';
 import { failureIn, stackOf } from './engine/failure';
+import { limitExit } from './hosts/exit';
 import { LOGS, settleUmask, settledDirectory } from './hosts/paths';
 import { packageRoot, product } from './package-root';
 import { failureLines, problemsText } from './renderers/texts';
@@ -75,6 +76,7 @@ async function main(): Promise<number> {
 }
 
 process.on('exit', closeLostTerminal);
+process.on('exit', code => limitExit(code === INTERRUPTED));
 
 main()
   .then(exit)

@@ -1,3 +1,8 @@
+import { execFileSync, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { runProgram } from '../../source/hosts/program';
 
@@ -23,3 +28,21 @@ it('a timeout ends the wait for a program that no signal ends', async () => {
   expect(code).toBe(124);
   expect(stderr).toContain(`process ${await pid} does not end`);
 }, 10_000);
+
+it('Ctrl-C ends the installer while it reads a file that does not answer', async () => {
+  const directory = mkdtempSync(join(tmpdir(), 'hangs-'));
+  const pipe = join(directory, 'pipe');
+  execFileSync('mkfifo', [pipe]);
+  // Nobody writes to the pipe, so opening it blocks a thread.
+  const read = `import { readFile } from 'node:fs';
+    readFile(${JSON.stringify(pipe)}, () => undefined);
+    process.on('newListener', name => name === 'SIGINT' && queueMicrotask(() => process.emit('SIGINT')));`;
+  const cli = new URL('../../source/cli.tsx', import.meta.url).pathname;
+  const before = ['--import', 'tsx', '--import', `data:text/javascript,${encodeURIComponent(read)}`];
+  const installer = spawn(process.execPath, [...before, cli, 'status'], { stdio: 'ignore' });
+  onTestFinished(() => {
+    installer.kill('SIGKILL');
+    rmSync(directory, { recursive: true });
+  });
+  expect(await once(installer, 'exit')).toEqual([null, 'SIGINT']);
+}, 45_000);
