@@ -8,6 +8,7 @@ import type {
   HttpOutcome,
   HttpRequest,
 } from '../../engine/host';
+import { systemClock } from '../../engine/watch';
 import { askApi, items, type ApiAnswer, type Node, type Pod } from '../../kubernetes/api';
 
 /** The data that several examinations need. It is requested once, and awaited only by those that use it. */
@@ -85,12 +86,12 @@ export class TimeLimitedHost implements HostReader {
     private readonly mostMs = REQUEST_MS,
   ) {
     this.name = host.name;
-    this.#until = Date.now() + limitMs;
+    this.#until = systemClock.elapsed() + limitMs;
   }
 
   /** The time that is left for all of them. */
   get leftMs(): number {
-    return this.#until - Date.now();
+    return this.#until - systemClock.elapsed();
   }
 
   read(path: string): Promise<Buffer | undefined> {
@@ -123,6 +124,6 @@ export class TimeLimitedHost implements HostReader {
   }
 
   #limit(wanted: number, most: number): number {
-    return Math.max(1, Math.min(wanted, most, this.#until - Date.now()));
+    return Math.max(1, Math.min(wanted, most, this.#until - systemClock.elapsed()));
   }
 }

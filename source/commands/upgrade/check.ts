@@ -70,8 +70,8 @@ async function settled(host: HostReader, { here, settings }: Masters, version: s
     const faults = await Promise.all([here, ...others].map(one => healthProblemOf(host, access, one)));
     return faults.some(fault => fault !== undefined);
   };
-  const end = Date.now() + SETTLE_MS;
-  while ((await isRestarting()) && Date.now() < end) await delay(PAUSE_MS);
+  const end = performance.now() + SETTLE_MS;
+  while ((await isRestarting()) && performance.now() < end) await delay(PAUSE_MS);
 }
 
 /** Whether every master is healthy. A started upgrade continues without a master that was lost since, so that it can be replaced. */

@@ -1,4 +1,4 @@
-import { beforeAll, describe, expect, it } from 'vitest';
+import { beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { recordOf } from '../../../source/cluster/record';
 import { lostMasters, mastersHealthy } from '../../../source/commands/upgrade/check';
 import type { Settings } from '../../../source/inputs/settings';
@@ -21,15 +21,18 @@ describe('three masters', () => {
     expect(ids.filter(id => order.includes(id))).toEqual(order);
   });
 
-  it('are waited for if the new kubelet of an interrupted upgrade restarts the apiserver here', async () => {
+  it('are waited for if an interrupted upgrade restarts the apiserver here, also if the clock jumps', async () => {
     const host = new UpgradeHost(installed);
     await apply(await steps(host, '1.21.14'), host);
     const request = host.request.bind(host);
-    let refusals = 1;
-    host.request = asked =>
-      /^https:\/\/10\.0\.0\.1:6443\/(healthz|readyz)/.test(asked.url) && refusals-- > 0
-        ? Promise.resolve({ error: 'connect ECONNREFUSED' })
-        : request(asked);
+    let refusals = 2;
+    onTestFinished(() => void vi.useRealTimers());
+    host.request = asked => {
+      const isHere = /^https:\/\/10\.0\.0\.1:6443\/(healthz|readyz)/.test(asked.url);
+      if (!isHere || refusals-- <= 0) return request(asked);
+      vi.setSystemTime(Date.now() + 5 * 60_000);
+      return Promise.resolve({ error: 'connect ECONNREFUSED' });
+    };
     const found = await mastersHealthy({ kubeVersion: '1.21.14' } as Settings).run(host);
     expect([found.map(({ level }) => level), refusals < 1]).toEqual([['ok'], true]);
   });
