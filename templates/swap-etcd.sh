@@ -100,8 +100,9 @@ fi
 
 if grep -q '^kind: PodERROR$' "$cluster"; then
   await_end
-  # busybox's sed does not report a full disk; its cat does.
-  sed 's/^kind: PodERROR$/kind: Pod/' "$cluster" | cat >"$half" && [ -s "$half" ] && chmod 600 "$half" || fail "$half cannot be written"
+  # busybox's sed does not report a full disk; its cat does. A pipe would hide sed's other errors. The dot keeps the last newlines.
+  text=$(sed 's/^kind: PodERROR$/kind: Pod/' "$cluster" && echo .) || fail "$cluster cannot be read"
+  printf %s "${text%.}" | cat >"$half" && [ -s "$half" ] && chmod 600 "$half" || fail "$half cannot be written"
   flush "$half"
   mv -f "$half" "$cluster" || fail "$cluster cannot be replaced"
   say 'the cluster pod starts'

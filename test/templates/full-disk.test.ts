@@ -66,3 +66,19 @@ describe.runIf(existsSync('/bin/busybox'))('on a full disk, in busybox', () => {
     },
   );
 });
+
+describe.each([
+  ["the Job that changes etcd's manifest", EDIT_MANIFEST],
+  ['swap-etcd.sh', templateText('swap-etcd.sh')],
+])('%s', (_, script) => {
+  it('keeps the manifest if sed fails after a part of it', () => {
+    put('etcd-cluster.yaml', LARGE);
+    put('bin/sync', '#!/bin/sh\n');
+    put('bin/sed', '#!/bin/sh\necho "kind: Pod"\nexit 4\n');
+    const { status } = spawnSync('/bin/sh', ['-c', script], {
+      cwd: root,
+      env: { PATH: `${root}/bin:${process.env['PATH'] ?? ''}`, MANIFESTS: root, NET: root },
+    });
+    expect([status === 0, readFileSync(join(root, 'etcd-cluster.yaml'), 'utf8')]).toEqual([false, LARGE]);
+  });
+});

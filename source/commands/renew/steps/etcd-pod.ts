@@ -98,8 +98,9 @@ function etcdRuns({ here }: ClusterRecord, { hostname }: Master, what: string, {
 
 /** The kubelet ignores names that start with a dot. After a power cut, XFS may have a file's new name but not its content. */
 export const EDIT_MANIFEST = [
-  // busybox's sed does not report a full disk; its cat does.
-  'sed "$CHANGE" etcd-cluster.yaml | cat >.etcd-cluster.new && [ -s .etcd-cluster.new ] || exit',
+  // busybox's sed does not report a full disk; its cat does. A pipe would hide sed's other errors. The dot keeps the last newlines.
+  'text=$(sed "$CHANGE" etcd-cluster.yaml && echo .) || exit',
+  'printf %s "${text%.}" | cat >.etcd-cluster.new && [ -s .etcd-cluster.new ] || exit',
   'sync .etcd-cluster.new 2>/dev/null',
   'mv -f .etcd-cluster.new etcd-cluster.yaml',
 ].join('\n');
