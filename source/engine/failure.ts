@@ -59,11 +59,19 @@ export function failureIn(error: unknown): Failure | undefined {
   return new Failure({
     code: 'file-not-read',
     message: `${path} cannot be used: ${fileReason(code)}.`,
-    hint: /^E(ACCES|PERM)$/.test(code)
-      ? 'Run it as root.'
-      : `Check it with ls -ld ${path}, correct or remove it, and run again.`,
+    hint: readHint(code, path),
     seen: [messageOf(error)],
   });
+}
+
+function readHint(code: string, path: string): string {
+  if (code === 'EIO') return 'Check the disk or the file server with dmesg. Do not remove the file.';
+  if (code === 'ESTALE') return 'Unmount its file system, and mount it again. Do not remove the file.';
+  if (!/^E(ACCES|PERM)$/.test(code))
+    return `Check it with ls -ld ${path}, correct or remove it, and run again.`;
+  return process.getuid?.() === 0
+    ? 'Give root access to it, and run again. NFS with root_squash, or SELinux, can refuse root.'
+    : 'Run it as root.';
 }
 
 export type { FailureReport };
