@@ -97,7 +97,7 @@ export class ArchiveWriter {
     const begin = this.#at + TAR_BLOCK;
     if (!there.equals(header)) {
       await this.file.truncate(this.#at);
-      await this.file.write(header, 0, TAR_BLOCK, this.#at);
+      await this.#write(header, this.#at);
     }
     const hash = createHash('sha256');
     let from = 0;
@@ -110,7 +110,13 @@ export class ArchiveWriter {
     if (!isComplete) await this.#fill(begin, blob, read, { hash, from, passed });
     const end = begin + blob.size;
     this.#at = Math.ceil(end / TAR_BLOCK) * TAR_BLOCK;
-    if (this.#at > end) await this.file.write(Buffer.alloc(this.#at - end), 0, this.#at - end, end);
+    if (this.#at > end) await this.#write(Buffer.alloc(this.#at - end), end);
+  }
+
+  /** A disk that is almost full takes a part of the bytes without an error. */
+  async #write(bytes: Buffer, at: number): Promise<void> {
+    for (let done = 0; done < bytes.length;)
+      done += (await this.file.write(bytes, done, bytes.length - done, at + done)).bytesWritten;
   }
 
   async #fill(
@@ -124,7 +130,7 @@ export class ArchiveWriter {
     let at = begin + before.from;
     try {
       for await (const chunk of verified(blob, read(before.from), before)) {
-        await this.file.write(chunk, 0, chunk.length, at);
+        await this.#write(chunk, at);
         at += chunk.length;
         done.passed(chunk.length);
       }
