@@ -140,9 +140,9 @@ create() {
 copy() {
   [ -f "$from.db" ] || fail "$from.db is not there"
   kind_of_name
-  # Copies of this kind that were cut off would fill the disk. A recent one may be in progress on another master.
+  # Copies of this kind, or of `snapshot save`, that were cut off would fill the disk. A recent one may be in progress on another master.
   there 'umask 077; mkdir -p "$1" && cd "$1" || exit
-  for half in .????????T??????Z-$2.db.half; do
+  for half in .????????T??????Z-$2.db.half .????????T??????Z-saved.db.half; do
     old=${half#.} old=${old%.db.half}
     [ -f "$half" ] && written=$(date -r "$half" +%s) && [ "$(date +%s)" -gt $((written + 3600)) ] || continue
     rm -f "$half"

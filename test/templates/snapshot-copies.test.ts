@@ -195,6 +195,19 @@ describe.each(shells)('the script that copies a snapshot, in %s', shell => {
     expect(left).toEqual([foreign, recent, `${whole}.db`, `${whole}.json`, `${whole}.sha256`]);
   });
 
+  it.each([NAME, '20261125T000000Z-saved'])('removes a cut-off copy of `snapshot save` for %s', name => {
+    const cut = '20261120T000000Z-saved';
+    copied('20261119T000000Z-saved');
+    for (const file of [`.${cut}.db.half`, `${cut}.json`]) {
+      writeFileSync(join(copies, file), 'half');
+      utimesSync(join(copies, file), 0, 0);
+    }
+    for (const end of ['db', 'json']) writeFileSync(join(root, `${name}.${end}`), '{}');
+    expect(run('copy', name)).toMatchObject({ status: 0, stderr: '' });
+    expect(readdirSync(copies).filter(file => file.includes(cut))).toEqual([]);
+    expect(readdirSync(copies)).toHaveLength(6);
+  });
+
   it('keeps the snapshot that it copies, even if newer ones exist', () => {
     for (const day of [26, 27, 28, 29]) copied(`202611${day}T000000Z-before-x`);
     expect(run('copy')).toMatchObject({ status: 0, stderr: '' });
