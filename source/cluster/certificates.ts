@@ -1,7 +1,7 @@
 import type { X509Certificate } from 'node:crypto';
 import type { FailureReport } from '../engine/failure';
 import type { HostReader } from '../engine/host';
-import { readText } from '../hosts/ask';
+import { readText, readTolerantOfHome } from '../hosts/ask';
 import {
   ADMIN_CONF,
   ADMIN_KUBECONFIG,
@@ -130,18 +130,18 @@ export async function certificatesIn(
 
 /** The same for the files of a host. */
 export function certificatesOn(host: HostReader, now: Date): Promise<readonly FoundCertificate[]> {
-  return certificatesIn(path => host.read(path), now);
+  return certificatesIn(path => readTolerantOfHome(host, path), now);
 }
 
 /** The files of this host that exist, but whose certificate or key cannot be read, as after a power cut, and keys of other certificates. */
 export async function damagedOn(host: HostReader): Promise<readonly string[]> {
   const unless = async (path: string, parses: (content: Buffer) => unknown) => {
-    const content = await host.read(path);
+    const content = await readTolerantOfHome(host, path);
     return content === undefined || parses(content) ? [] : [path];
   };
   const found = CERTIFICATE_PLACES.map(async ({ path, form }) => {
     if (form !== 'pair') return unless(path, form === 'kubeconfig' ? isKubeconfig : parseCertificate);
-    const content = await host.read(path);
+    const content = await readTolerantOfHome(host, path);
     const certificate = content && parseCertificate(content);
     const key = await unless(pairOf(path).keyPath, found => isKeyOf(certificate, found.toString()));
     return content === undefined || certificate ? key : [path, ...key];

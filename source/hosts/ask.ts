@@ -1,4 +1,4 @@
-import { Failure } from '../engine/failure';
+import { Failure, failureIn } from '../engine/failure';
 import type { CommandResult, HostReader } from '../engine/host';
 import { textOf } from '../engine/text-bytes';
 import { JOIN_WORKER, KEPT_KUBEADM_CONFIG } from './paths';
@@ -54,6 +54,14 @@ export async function readText(host: HostReader, path: string): Promise<string> 
 /** The same; undefined if it does not exist. */
 export async function readOptionalText(host: HostReader, path: string): Promise<string | undefined> {
   return (await host.read(path))?.toString('utf8');
+}
+
+/** Reads a file. One in root's home counts as absent if it cannot be read: a file server may refuse root, and the cluster needs nothing there. */
+export function readTolerantOfHome(host: HostReader, path: string): Promise<Buffer | undefined> {
+  return host.read(path).catch((error: unknown) => {
+    if (!path.startsWith('/root/') || failureIn(error)?.report.code !== 'file-not-read') throw error;
+    return undefined;
+  });
 }
 
 /** Like `readText`, for a site's file that is written again: bytes that are not UTF-8 stay as they are. */

@@ -3,6 +3,7 @@ import { vipHolder } from '../../cluster/membership';
 import type { CertificateExpiry, Summary } from '../../engine/event';
 import type { HostReader } from '../../engine/host';
 import { MASK } from '../../engine/secret';
+import { readTolerantOfHome } from '../../hosts/ask';
 import {
   ADMIN_KUBECONFIG,
   ADMINISTRATOR,
@@ -81,7 +82,7 @@ export async function expiries(host: HostReader, settings: Settings): Promise<re
   ];
   const found = await Promise.all(
     paths.map(async path => {
-      const pem = await host.read(path);
+      const pem = await readTolerantOfHome(host, path);
       const certificate = pem && parseCertificate(pem);
       return certificate ? [{ path, expires: new Date(certificate.validTo).toISOString() }] : [];
     }),

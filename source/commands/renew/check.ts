@@ -1,3 +1,4 @@
+import { posix } from 'node:path';
 import { certificatesOn, damagedOn, pairOf, type FoundCertificate } from '../../cluster/certificates';
 import { canDecrypt } from '../../cluster/current-keys';
 import { check, fatal, ok, warning, type Check, type Finding, type Findings } from '../../engine/check';
@@ -11,7 +12,7 @@ import { apiAccess } from '../../cluster/access';
 import { readRecord } from '../../cluster/record';
 import { storedText, readStored } from '../../cluster/stored';
 import { readText } from '../../hosts/ask';
-import { ENCRYPTION_CONFIG } from '../../hosts/paths';
+import { ADMIN_KUBECONFIG, ENCRYPTION_CONFIG, HELM_CLIENT } from '../../hosts/paths';
 import { keyOf } from '../../kubernetes/master-files';
 
 /** Checks that the CAs can sign, and lists certificates that are damaged or of other CAs. */
@@ -24,10 +25,27 @@ export function authorities(ifDamaged: string): Check {
     const damaged = (await damagedOn(host)).map(path =>
       warning(`${path} is damaged, or is the key of another certificate`, ifDamaged),
     );
-    return faults.length + foreign.length + damaged.length === 0
-      ? ok(`${cas.length} CAs are valid, and their keys are here`)
-      : [faults, foreign, damaged];
+    const skipped = (await unusableInHome(host)).map(path =>
+      warning(
+        `${path} cannot be read or replaced, so it is not renewed`,
+        `The cluster does not need it. To renew it, let root read and write ${posix.dirname(path)}. NFS with root_squash refuses root.`,
+      ),
+    );
+    const all = [...faults, ...foreign, ...damaged, ...skipped];
+    return all.length === 0 ? ok(`${cas.length} CAs are valid, and their keys are here`) : all;
   });
+}
+
+/** The certificates in root's home that cannot be read or replaced. They must not stop the renewal of the cluster. */
+export async function unusableInHome(host: HostReader): Promise<readonly string[]> {
+  const found = [ADMIN_KUBECONFIG, HELM_CLIENT.certPath].map(async path => {
+    const content = await host.read(path).catch(() => null);
+    if (content === undefined) return [];
+    if (content === null) return [path];
+    const { code } = await host.query({ file: 'test', args: ['-w', posix.dirname(path)] });
+    return code === 1 ? [path] : [];
+  });
+  return (await Promise.all(found)).flat();
 }
 
 async function faultOf(host: HostReader, { place, facts, status }: FoundCertificate): Promise<Findings> {

@@ -26,6 +26,8 @@ interface Choice {
   readonly all: boolean;
   /** Renews only the certificates with these uses, whenever they expire. */
   readonly uses?: readonly string[];
+  /** The paths of certificates that cannot be replaced. */
+  readonly skipped?: readonly string[];
   readonly since: Date;
   /** Renews the certificates that are in the last third of their lifetime at this time. */
   readonly lateAt: Date;
@@ -64,6 +66,7 @@ function isLate({ notBefore, expires }: FoundCertificate['facts'], at: Date): bo
  */
 export function isDue(found: FoundCertificate, choice: Choice): boolean {
   const { place, facts, ours, endsWithCa, status } = found;
+  if (choice.skipped?.includes(place.path) === true) return false;
   if (found.leftBehind === true) return choice.uses?.includes(place.use) ?? true;
   if (place.ca === undefined || !ours || place.form === 'copy') return false;
   if (choice.rotation !== undefined && found.outdated && place.use !== 'kubelet') return true;

@@ -27,7 +27,7 @@ import { lostCertificates } from '../install/steps/etcd-certificates';
 import { endLease, takeLease } from '../install/steps/lease';
 import { tillerSecretStep } from '../install/steps/tiller';
 import { summarize } from '../install/summary';
-import { authorities, clock, secretKeys } from './check';
+import { authorities, clock, secretKeys, unusableInHome } from './check';
 import { isDue, withNext, type Renewal, keptFor, whySkipped } from './due';
 import { renewControlPlane, renewEnd } from './steps/control-plane';
 import { renewFiles, renewStored } from './steps/others';
@@ -105,6 +105,7 @@ export async function renewalOn(
   const named = words === undefined ? {} : usesNamed(words);
   const choice = {
     all: all === true,
+    skipped: await unusableInHome(host),
     // A time in the future is from a clock that was wrong: nothing would ever count as renewed.
     since: since === undefined || since > now ? now : since,
     lateAt: now,

@@ -30,6 +30,7 @@ export class RenewHost extends ReaddHost {
     super(installed, here);
     for (const { hostname } of MASTERS) this.#look(hostname);
     this.answer(/^systemctl /)
+      .answer(/^test -w /)
       .answer(/^kubectl .* create .*\/hand-vip-over-/, ({ args }) => this.#handOver(args.at(-1) ?? ''))
       .answer(/^kubectl .* delete job\/kube-el7-install-hand-vip-over-/)
       .respond(/\/jobs\/kube-el7-install-hand-vip-over-/, ({ url }) =>
