@@ -15,7 +15,9 @@ export function ask(
 
 /** Whether a program was stopped after its timeout, or reports that its daemon did not answer in time. */
 export function isUnanswered({ code, stderr }: CommandResult): boolean {
-  return code === 124 || (code !== 0 && /timed out|deadline exceeded/.test(stderr));
+  // Over ssh, `timeout` exits with 137 if it needs SIGKILL, and the output may begin with warnings of sudo.
+  if (code === 124 || code === 137) return true;
+  return code !== 0 && /^(?!sudo: ).*(?:timed out|deadline exceeded)/m.test(stderr);
 }
 
 const SILENT = {

@@ -28,6 +28,17 @@ describe('an rpm that waits for a lock', () => {
     expect(host.calls).toHaveLength(1);
   });
 
+  it('is also recognized over ssh, where it is killed because it ignores SIGTERM', async () => {
+    const host = new FakeHost().answer(/^rpm /, { code: 137 });
+    await expect(readInstalled(host)).rejects.toThrow('rpm does not answer');
+  });
+
+  it('differs from one that finds no package after a warning of sudo', async () => {
+    const stderr = 'sudo: unable to resolve host master1: Connection timed out\n';
+    const host = new FakeHost().answer(/^rpm /, { code: 1, stderr });
+    expect((await readInstalled(host)).versions.size).toBe(0);
+  });
+
   it('does not let undo finish with the packages still installed', async () => {
     const host = new FakeHost().answer(/^rpm /, { code: 124 });
     await expect(removePackages(host, ['kubelet'], [])).rejects.toThrow('rpm does not answer');
