@@ -16,7 +16,7 @@ export interface SshTarget {
 
 /** A failure of ssh itself, distinguished from a command with exit code 255 by ssh's message, from EL7's 6.6 and 7.4 on. */
 export const SSH_FAILED =
-  /^(ssh: |Write failed: |Read from remote host |Unable to negotiate |kex_exchange_identification|ssh_exchange_identification|ssh_dispatch_run_fatal|Host key verification failed|Connection (closed|reset|timed out)|Timeout, server |client_loop: |packet_write_wait|mux_client|Control socket|Shared connection to |(\S+: )?Permission denied|Received disconnect|Connection to \S+ )/m;
+  /^(ssh: |Write failed: |Read from (remote host|socket failed:) |Unable to negotiate |kex_exchange_identification|ssh_exchange_identification|ssh_dispatch_run_fatal|Host key verification failed|Connection (closed|reset|timed out)|Timeout, server |client_loop: |packet_write_wait|mux_client|Control socket|Shared connection to |(\S+: )?Permission denied|Received disconnect|Connection to \S+ )/m;
 
 const HOST_KEY =
   /Host key verification failed|IDENTIFICATION HAS CHANGED|host key is known for|revoked|host key for .* differs/i;

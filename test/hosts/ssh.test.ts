@@ -174,6 +174,7 @@ describe('the connection', () => {
     // OpenSSH 6.6 and 7.4.
     for (const [older, code] of [
       ['Write failed: Broken pipe', 'ssh-unreachable'],
+      ['Read from socket failed: Connection timed out', 'ssh-unreachable'],
       ['Permission denied (publickey,gssapi-with-mic).', 'ssh-login'],
     ] as const) {
       writeFileSync(ssh.program, `#!/bin/sh\necho "${older}" >&2; exit 255\n`);
