@@ -24,6 +24,18 @@ it('doctor cannot tell whether snapshots are missing without the nodes, which gi
   expect(notExamined.map(({ examination }) => examination)).toContain('snapshots');
 }, 120_000);
 
+it('doctor reports a runtime that hangs together with systemd, and nothing about the units', async () => {
+  const host = new DoctorHost(await certified({ age: 0 }));
+  const services = async () => {
+    const { findings, notExamined } = await examineCluster(host);
+    return [...findings, ...notExamined].filter(({ examination }) => examination === 'services');
+  };
+  host.answer(/^systemctl /, { code: 124 });
+  expect(await services()).toMatchObject([{ reason: 'systemctl does not answer on master1.' }]);
+  host.answer(/^docker /, { code: 124 });
+  expect(await services()).toMatchObject([{ code: 'runtime-down' }]);
+}, 120_000);
+
 it.each([
   ['healthcheck-client.key', 'etcd-certificate', /^this host's certificates/],
   ['ca.crt', 'etcd-certificate', /^this host's certificates/],

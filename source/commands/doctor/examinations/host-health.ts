@@ -93,11 +93,14 @@ export const services = examination({
   id: 'services',
   title: 'Services',
   read: async (host, { record: { settings } }) => {
-    const [kubelet, unit, info] = await Promise.all([
-      readUnit(host, 'kubelet.service'),
-      readUnit(host, runtime.unit),
-      runtime.info(host),
-    ]);
+    const asked = runtime.info(host);
+    const unitOf = (name: string) =>
+      readUnit(host, name).catch(async (error: unknown) => {
+        // A runtime that is down is also reported if systemd hangs.
+        if ((await asked) !== undefined) throw error;
+        return undefined;
+      });
+    const [kubelet, unit, info] = await Promise.all([unitOf('kubelet.service'), unitOf(runtime.unit), asked]);
     const check = runtime.check({ ...settings, registry: await registryOf(host, settings.registry) });
     return {
       kubelet,
@@ -110,7 +113,7 @@ export const services = examination({
     orWell(
       [
         configured === undefined ? down() : problemsOf(configured, () => 'runtime'),
-        kubelet.active === 'active' ? [] : kubeletDown(),
+        kubelet === undefined || kubelet.active === 'active' ? [] : kubeletDown(),
         disabled('kubelet.service', kubelet),
         disabled(runtime.unit, unit),
       ],
@@ -134,8 +137,8 @@ function kubeletDown(): Found {
   );
 }
 
-function disabled(unit: string, { file }: Unit): Nested<Found> {
-  if (file === 'enabled') return [];
+function disabled(unit: string, state: Unit | undefined): Nested<Found> {
+  if (state === undefined || state.file === 'enabled') return [];
   return problem(
     'service-disabled',
     `${unit} does not start at boot: after a restart of this host the cluster is one master short.`,
