@@ -39,6 +39,14 @@ export async function askOrFail(
 ): Promise<CommandResult> {
   const { timeoutMs, hint } = SILENT[file];
   const result = await ask(host, file, args, timeoutMs);
+  // Neither program has this exit code. ssh prints nothing if its shared connection is lost.
+  if (result.code === 255) {
+    throw new Failure({
+      code: 'ssh-unreachable',
+      message: `The ssh connection to ${host.name} was lost while ${file} ran.`,
+      hint: 'Run the same command again when the host answers.',
+    });
+  }
   if (!isUnanswered(result)) return result;
   throw new Failure({
     code: 'program-silent',
