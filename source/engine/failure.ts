@@ -69,7 +69,7 @@ function readHint(code: string, path: string): string {
   if (code === 'ESTALE') return 'Unmount its file system, and mount it again. Do not remove the file.';
   if (!/^E(ACCES|PERM)$/.test(code))
     return `Check it with ls -ld ${path}, correct or remove it, and run again.`;
-  return process.getuid?.() === 0
+  return process.getuid() === 0
     ? 'Give root access to it, and run again. NFS with root_squash, or SELinux, can refuse root.'
     : 'Run it as root.';
 }
