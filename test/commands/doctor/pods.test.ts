@@ -42,6 +42,21 @@ describe('system pods', () => {
     ]);
   });
 
+  it('are not reported for a keepalived that was stopped on purpose, as twice in an upgrade', () => {
+    const failed = { ...crashed(4, 2), name: 'keepalived' };
+    const terminated = { ...failed.lastState.terminated, exitCode: 0, reason: 'Completed' };
+    const stopped = { ...failed, lastState: { terminated } };
+    const looping = { ...stopped, state: { waiting: { reason: 'CrashLoopBackOff' } } };
+
+    expect([stopped, failed, looping].map(one => codes(judge(one, 'keepalived-master2')))).toEqual([
+      ['ok'],
+      ['pod-restarts'],
+      ['pod-crashing'],
+    ]);
+    // A failed liveness probe also ends a container with exit code 0.
+    expect(codes(judge({ ...stopped, name: 'kube-scheduler' }))).toEqual(['pod-restarts']);
+  });
+
   it.each([
     ['it ran for days before, as before a restart of its host', crashed(12, 5000), undefined],
     ['that was days ago', crashed(3000, 3), undefined],

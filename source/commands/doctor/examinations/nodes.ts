@@ -144,7 +144,9 @@ function restarts(
     const crashing = state?.waiting?.reason === 'CrashLoopBackOff';
     const ago = now.getTime() - Date.parse(finishedAt);
     const lasted = Date.parse(finishedAt) - Date.parse(startedAt);
-    if (!crashing && !(restartCount > 1 && ago < DAY_MS && lasted < SHORT_MS)) return [];
+    // keepalived has no liveness probe. It is stopped to hand the VIP over, and again by a kubelet of a new minor version.
+    const wasStopped = one.name === 'keepalived' && exitCode === 0;
+    if (!crashing && (wasStopped || !(restartCount > 1 && ago < DAY_MS && lasted < SHORT_MS))) return [];
     const where = spec?.nodeName === undefined ? '' : ` on ${spec.nodeName}`;
     const last = Number.isNaN(ago) ? '' : `, the last time ${ageText(ago)} ago`;
     const why = exitCode === undefined ? '' : ` (${reason === '' ? '' : `${reason}, `}exit code ${exitCode})`;
