@@ -61,7 +61,7 @@ export function additionFor(readd: Readd, one: Replacement, learners: boolean): 
     all: [...steady, ...due.map(({ master }) => master), ...away],
     before,
     learners,
-    again: true,
+    recordsClusterId: true,
     leaving: expectedOf(readd),
     clearing: readd.alarms.length > 0,
     silent: readd.untouched.length,

@@ -26,7 +26,7 @@ export interface MemberAddition {
   /** The new member's manifest lists only the members before it. */
   readonly inOrder?: true;
   /** It may have been a master before a restore, so it is told the cluster's ID. */
-  readonly again?: true;
+  readonly recordsClusterId?: true;
   /** The ID of its earlier member, if there was one, to distinguish it from the new one. */
   readonly outgoing?: string;
   /** Alarms are cleared before it is added. */
@@ -61,11 +61,11 @@ export interface ObservedAddition {
 }
 
 export async function observeAddition(host: HostReader, addition: MemberAddition): Promise<ObservedAddition> {
-  const { master, other, all, again } = addition;
+  const { master, other, all, recordsClusterId } = addition;
   const [view, turn, clusterId] = await Promise.all([
     etcdView(host, all),
     turnOf(host, master, other),
-    again && clusterIdOf(host, master),
+    recordsClusterId && clusterIdOf(host, master),
   ]);
   return { view, clusterId, ...(turn === undefined ? {} : { turn }) };
 }
