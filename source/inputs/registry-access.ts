@@ -12,13 +12,13 @@ const OTHERS = 0o007;
 const OTHERS_OR_GROUP_WRITE = 0o022;
 
 function unreadable(
-  looked: Exclude<NamedFile, { text: string }> | undefined,
+  file: Exclude<NamedFile, { text: string }> | undefined,
   host: HostReader,
   what: string,
 ): Fault {
-  return looked === undefined
+  return file === undefined
     ? { wrong: `does not exist on ${host.name}`, right: `${what} that exists` }
-    : { wrong: looked.wrong, right: `${what} that root can read` };
+    : { wrong: file.wrong, right: `${what} that root can read` };
 }
 
 /** Two files that were joined, of which the first has no line break at its end: docker reads neither certificate. */
@@ -76,10 +76,10 @@ const OTHER_FORMS: readonly (readonly [sign: RegExp, wrong: string, right: strin
   ],
 ];
 
-function certificateFault(looked: NamedFile | undefined, host: HostReader, path: string): Fault | undefined {
+function certificateFault(file: NamedFile | undefined, host: HostReader, path: string): Fault | undefined {
   const right = 'the PEM file of the CA that signed the certificate of the registry';
-  if (looked === undefined || 'wrong' in looked) return unreadable(looked, host, 'a PEM file');
-  const { text } = looked;
+  if (file === undefined || 'wrong' in file) return unreadable(file, host, 'a PEM file');
+  const { text } = file;
   if (/-----BEGIN [A-Z ]*PRIVATE KEY-----/.test(text)) {
     return { wrong: 'contains a private key, which every user could read', right };
   }
@@ -106,10 +106,10 @@ function onlyOwn(
   });
 }
 
-function passwordFault(looked: NamedFile | undefined, host: HostReader): Fault | undefined {
-  if (looked === undefined || 'wrong' in looked)
-    return unreadable(looked, host, 'a file with the password on its only line');
-  const { stat } = looked;
+function passwordFault(file: NamedFile | undefined, host: HostReader): Fault | undefined {
+  if (file === undefined || 'wrong' in file)
+    return unreadable(file, host, 'a file with the password on its only line');
+  const { stat } = file;
   if (stat?.kind === 'link') return { wrong: 'is a link', right: 'the file itself, with mode 0600' };
   if (stat !== undefined && ((stat.mode & OTHERS) !== 0 || (stat.mode & OTHERS_OR_GROUP_WRITE) !== 0)) {
     return {
@@ -117,7 +117,7 @@ function passwordFault(looked: NamedFile | undefined, host: HostReader): Fault |
       right: 'mode 0600 (chmod 600)',
     };
   }
-  const password = secretIn(looked.text);
+  const password = secretIn(file.text);
   if (/[\u0000\ufffd]/.test(password)) {
     const right =
       "the password in UTF-8 (iconv -f LATIN1 -t UTF-8; -f UTF-16 for a file of Windows' PowerShell)";
@@ -162,15 +162,15 @@ export async function registryAccess(
   const username = collector.optional('DOCKER_REGISTRY_USER', userName);
   const passwordFile = collector.optional('DOCKER_REGISTRY_PASSWORD_FILE', absolutePath);
   let password: string | undefined;
-  const isGone = (looked: NamedFile | undefined): boolean => need !== undefined && looked === undefined;
+  const isGone = (file: NamedFile | undefined): boolean => need !== undefined && file === undefined;
   if (registryName({ address }) === DOCKER_IO) {
     if (caFile !== undefined) onlyOwn(collector, 'DOCKER_REGISTRY_CA', caFile);
     if (plainHttp) onlyOwn(collector, 'DOCKER_REGISTRY_PLAIN_HTTP', 'yes');
   }
   if (caFile !== undefined && collector.sound('DOCKER_REGISTRY_CA')) {
-    const looked = await readNamed(host, caFile);
-    const fault = isGone(looked) ? undefined : certificateFault(looked, host, caFile);
-    if (isGone(looked)) caFile = undefined;
+    const file = await readNamed(host, caFile);
+    const fault = isGone(file) ? undefined : certificateFault(file, host, caFile);
+    if (isGone(file)) caFile = undefined;
     else if (fault !== undefined) collector.wrong('DOCKER_REGISTRY_CA', caFile, fault);
     else if (plainHttp) {
       collector.wrong('DOCKER_REGISTRY_CA', caFile, {
@@ -180,10 +180,10 @@ export async function registryAccess(
     }
   }
   if (passwordFile !== undefined && collector.sound('DOCKER_REGISTRY_PASSWORD_FILE')) {
-    const looked = await readNamed(host, passwordFile);
-    const fault = isGone(looked) ? undefined : passwordFault(looked, host);
+    const file = await readNamed(host, passwordFile);
+    const fault = isGone(file) ? undefined : passwordFault(file, host);
     if (fault !== undefined) collector.wrong('DOCKER_REGISTRY_PASSWORD_FILE', passwordFile, fault);
-    else if (looked !== undefined && 'text' in looked) password = secretIn(looked.text);
+    else if (file !== undefined && 'text' in file) password = secretIn(file.text);
   }
   const both = collector.sound('DOCKER_REGISTRY_USER', 'DOCKER_REGISTRY_PASSWORD_FILE');
   if (both && username !== undefined && passwordFile === undefined) {
