@@ -2,7 +2,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { Failure } from '../engine/failure';
 import { withOverrides, type HostReader, type HttpOutcome } from '../engine/host';
-import { isUnanswered, readUnit } from '../hosts/ask';
+import { isUnanswered, lines, readUnit } from '../hosts/ask';
 import type { Runtime } from '../runtime/runtime';
 
 const PAUSE_MS = 1000;
@@ -61,7 +61,7 @@ export function requiringRuntime(
         code: 'runtime-silent',
         message: `${name} is active, but does not list its containers, so some may still run.`,
         hint: `See \`journalctl -u ${unit}\`, restart it if it hangs, and run the same command again.`,
-        seen: result.stderr.trim().split('\n').slice(-3),
+        seen: lines(result.stderr).slice(-3),
       });
     },
   });

@@ -36,6 +36,7 @@ it('a migration does not take a docker that hangs for one without containers', a
       new FakeHost().answer(/^docker ps/, { code: 124 }).answer(/^systemctl show/, `ActiveState=${state}\n`),
     );
   await expect(probed('active')).rejects.toThrow('some may still run');
+  await expect(probed('active')).rejects.toMatchObject({ report: { seen: [] } });
   expect(await probed('inactive')).toMatchObject({ left: false });
 });
 
