@@ -128,6 +128,8 @@ it.each([
 
 it.each([
   ['is down, and that an operator has cordoned', 'Unknown', true, {}, true],
+  ['is not Ready, and that an operator has cordoned', 'False', true, {}, true],
+  ['is not Ready after its upgrade', 'False', true, { 'kube-el7-install/drained': 'yes' }, false],
   ['is down', 'Unknown', false, {}, false],
   ['an operator has cordoned', 'True', true, {}, false],
   ['went down while it was upgraded', 'Unknown', true, { 'kube-el7-install/drained': 'yes' }, false],

@@ -13,7 +13,7 @@ import {
   type Node,
   type Pod,
 } from '../../../kubernetes/api';
-import { askNode, askNodes, isReporting, isReady } from '../../../kubernetes/master-node';
+import { askNode, askNodes, isReady } from '../../../kubernetes/master-node';
 import { roleLabels } from '../../../versions/table';
 import type { Upgrade } from '../upgrade';
 import { apiHost } from './backup';
@@ -120,11 +120,9 @@ export function uncordon({ here }: Upgrade, worker?: Master): Step {
   });
 }
 
-/** Whether an operator has cordoned a node that is down: `--ssh` leaves it out. Any other one stops the upgrade, which may have broken its kubelet. */
+/** Whether an operator has cordoned a node that is not Ready: `--ssh` leaves it out. Any other one stops the upgrade, which may have broken its kubelet. */
 export function isSetAside(node: Node): boolean {
-  return (
-    !isReporting(node) && node.spec?.unschedulable === true && node.metadata.annotations?.[MARK] === undefined
-  );
+  return !isReady(node) && node.spec?.unschedulable === true && node.metadata.annotations?.[MARK] === undefined;
 }
 
 /** These taints outlast their cause by seconds, as on the worker that was upgraded just before. */
