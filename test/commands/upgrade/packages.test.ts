@@ -13,13 +13,15 @@ function nodeWith(running: string) {
   const packages = new Map(['kubeadm', 'kubelet', 'kubectl'].map(name => [name, running]));
   const all = (): readonly string[] => [...packages].map(entry => entry.join('-'));
   const yum = (words: readonly string[]): void => {
+    const isDue = (version: string, present = ''): boolean =>
+      words.includes('downgrade') ? version < present : version > present;
     for (const [, name, version = ''] of words.map(word => /^(kube\w+)-([\d.]+)$/.exec(word) ?? []))
-      if (name !== undefined && version > (packages.get(name) ?? '')) packages.set(name, version);
+      if (name !== undefined && isDue(version, packages.get(name))) packages.set(name, version);
     for (const [name, version] of packages) if (version < '1.19') packages.set(name, '1.28.2');
   };
   const host = new FakeHost()
     .answer(/^rpm -q /, () => `${all().join('\n')}\n`)
-    .answer(/^yum .* install /, ({ args }) => (yum(args), {}))
+    .answer(/^yum .* (install|downgrade) /, ({ args }) => (yum(args), {}))
     .answer(/^systemctl /)
     .answer(/^systemctl restart kubelet/, () => ((running = packages.get('kubelet') ?? ''), {}))
     .answer(/^kubectl .* get node /, () => `v${running} True`)
@@ -45,6 +47,16 @@ describe.each([
     expect(await apply(steps, host)).toEqual([]);
     expect(host.executed.filter(command => command === CONFIGURE)).toHaveLength(1);
   });
+
+  it.each([['kubelet'], ['kubeadm', 'kubelet', 'kubectl']])(
+    'downgrades what a yum update has made too new: %s',
+    async (...names) => {
+      const { host, packages } = nodeWith(from);
+      for (const name of names) packages.set(name, '1.28.2');
+      await apply([upgradeKubeadm(await wanted()), upgradeKubelet(await wanted(), MASTERS[0])], host);
+      expect([...packages.values()]).toEqual([to, to, to]);
+    },
+  );
 
   it('shows a command for other nodes that installs this version of all packages', async () => {
     const { yum, packages } = nodeWith(from);

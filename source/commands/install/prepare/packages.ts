@@ -143,7 +143,7 @@ export function packages(settings: Settings): Step {
       const { install, downgrade } = wantedPackages(settings, installed);
       const changes: Change[] = [];
       if (install.length > 0) changes.push({ kind: 'install', packages: install });
-      if (downgrade.length > 0) changes.push(takeBack(downgrade, settings));
+      if (downgrade.length > 0) changes.push(takeBack(downgrade, onlyBundle(settings.yumRepository)));
       if (cached) changes.push(removeCache);
       return changes;
     },
@@ -158,8 +158,9 @@ const removeCache = run(
   { undo: [] },
 );
 
-function takeBack(names: readonly string[], { yumRepository }: Settings): Change {
-  const command = yumCommand('downgrade', names, onlyBundle(yumRepository));
+/** Downgrades packages. `only` has the arguments that select the repositories. */
+export function takeBack(names: readonly string[], only: readonly string[]): Change {
+  const command = yumCommand('downgrade', names, only);
   return run(`yum ${command.args.join(' ')}`, command, YUM_TIMEOUT_MS, {
     undo: [{ kind: 'packages', packages: names }],
   });

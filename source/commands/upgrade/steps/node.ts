@@ -1,4 +1,5 @@
 import { rewriteStep } from '../../../changes/desired';
+import { onlyBundleOn } from '../../../changes/yum';
 import { run, until, type Change, type Probe, service, write } from '../../../engine/change';
 import { isMet } from '../../../engine/condition';
 import type { HostReader } from '../../../engine/host';
@@ -11,7 +12,9 @@ import type { Settings } from '../../../inputs/settings';
 import { WHILE_UNANSWERED } from '../../../kubernetes/api';
 import { RUNTIMES } from '../../../runtime';
 import type { Runtime } from '../../../runtime/runtime';
+import { compareVersions } from '../../../versions/table';
 import { withFix } from '../../install/checks/yum-errors';
+import { takeBack } from '../../install/prepare/packages';
 import { apiserverHealthyOn, areVoters } from '../../../cluster/etcd-health';
 import { KUBELET_FLAGS, FLANNEL_PLUGIN, KUBELET_SYSCONFIG } from '../../../hosts/paths';
 import { withoutTag } from '../../../inputs/images';
@@ -213,6 +216,9 @@ function kubeletRuns({ hostname }: Master, state: string): Probe {
 /** Packages as yum wants them: "kubelet-1.20.15". */
 interface Packages {
   readonly missing: readonly string[];
+  /** Installed in a newer version, as after a `yum update`. `yum install` does not replace those. */
+  readonly newer: readonly string[];
+  readonly only: readonly string[];
   /** Older versions that are still installed, because yum was interrupted before it removed them. */
   readonly doubled: readonly string[];
 }
@@ -222,17 +228,25 @@ async function readPackages(host: HostReader, version: string, names: readonly s
   const found = lines(stdout);
   const wanted = names.map(name => `${name}-${version}`);
   const done = names.filter(name => found.includes(`${name}-${version}`));
+  const newer = found.flatMap(one => {
+    const [, name = '', present = ''] = /^(\w+)-([\d.]+)$/.exec(one) ?? [];
+    const isDue = names.includes(name) && !done.includes(name);
+    return isDue && compareVersions(present, version) > 0 ? `${name}-${version}` : [];
+  });
   return {
-    missing: wanted.filter(one => !found.includes(one)),
+    missing: wanted.filter(one => !found.includes(one) && !newer.includes(one)),
+    newer,
+    only: await onlyBundleOn(host),
     doubled: found.filter(
       one => !wanted.includes(one) && done.some(name => /^\d/.test(one.replace(`${name}-`, ''))),
     ),
   };
 }
 
-function installed({ missing, doubled }: Packages): readonly Change[] {
+function installed({ missing, newer, only, doubled }: Packages): readonly Change[] {
   return [
     ...(missing.length === 0 ? [] : [{ kind: 'install', packages: missing } as const]),
+    ...(newer.length === 0 ? [] : [takeBack(newer, only)]),
     ...(doubled.length === 0
       ? []
       : [
