@@ -1,10 +1,10 @@
 import { requiringApi } from '../../cluster/required-answers';
-import { check, fatal, ok, warning, type Check, type Finding } from '../../engine/check';
+import { check, fatal, ok, orOk, warning, type Check, type Finding } from '../../engine/check';
 import type { HostReader } from '../../engine/host';
 import { listed } from '../../engine/format';
 import { readText } from '../../hosts/ask';
 import { KUBELET_SYSCONFIG } from '../../hosts/paths';
-import { registryHost } from '../../inputs/images';
+import { DOCKER_IO, registryHost } from '../../inputs/images';
 import type { Settings } from '../../inputs/settings';
 import type { Recipe } from '../../installer';
 import type { Pod } from '../../kubernetes/api';
@@ -147,7 +147,7 @@ export function clients(settings: Settings): Check {
   });
 }
 
-/** Only the settings for the cluster's own registry are copied. Finds other registries of the pods here that need a CA or plain HTTP. */
+/** Only the settings for the cluster's own registry are copied. Finds other registries of the pods here that need a CA or plain HTTP, and mirrors. */
 export function otherRegistries(settings: Settings): Check {
   return check('other-registries', 'Other registries', async host => {
     const pods = await podsHere(host, settings);
@@ -162,10 +162,17 @@ export function otherRegistries(settings: Settings): Check {
     for (const name of names)
       if ((await isConfigured(name, formerRuntime())) && !(await isConfigured(name, runtime)))
         left.push(name);
-    if (left.length === 0) return ok('none that needs settings');
-    return warning(
-      `pods here use ${listed(left)}, for which only ${formerRuntime().name} has a CA or allows plain HTTP: their images could not be pulled any more`,
-      `Configure ${runtime.name} for them before you continue. See "Other registries" in docs/containerd.md.`,
+    // Whatever runs here now: any pod with an image such as redis:6 may come later.
+    const losesMirrors =
+      (await formerRuntime().images.puller(host)).mirrors.length > 0 &&
+      (await runtime.images.mirrors?.(host, DOCKER_IO))?.others.length === 0;
+    const former = formerRuntime().name;
+    const fix = `Configure ${runtime.name} for them before you continue. See "Other registries" in docs/containerd.md.`;
+    const unsettled = `pods here use ${listed(left)}, for which only ${former} has a CA or allows plain HTTP: their images could not be pulled any more`;
+    const unmirrored = `only ${former} has mirrors of ${DOCKER_IO}: ${runtime.name} would pull images such as redis:6 from the Internet`;
+    return orOk(
+      [left.length > 0 ? warning(unsettled, fix) : [], losesMirrors ? warning(unmirrored, fix) : []],
+      'none that needs settings',
     );
   });
 }

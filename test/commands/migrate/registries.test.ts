@@ -27,3 +27,14 @@ it('runtime migrate warns of a registry that only an init container uses', async
   const [found] = await otherRegistries(await settingsOn(host)).run(host);
   expect(found?.message).toContain('pods here use apps.example.org,');
 });
+
+it.each([
+  ['warning', ''],
+  ['ok', '[host."https://mirror.example.org"]\n'],
+])("docker's mirrors give the finding %s if containerd's hosts.toml is %j", async (level, text) => {
+  const host = new MigratingHost().put('/etc/containerd/certs.d/docker.io/hosts.toml', text);
+  const settings = await settingsOn(host);
+  const info = { ServerVersion: '20.10.24', RegistryConfig: { Mirrors: ['https://mirror.example.org/'] } };
+  host.answer(/^docker info/, JSON.stringify(info));
+  expect(await otherRegistries(settings).run(host)).toMatchObject([{ level }]);
+});
