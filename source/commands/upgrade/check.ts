@@ -24,7 +24,8 @@ import { judge } from '../install/checks/kubelet-flags';
 import { readFlags } from '../install/prepare/kubelet-arguments';
 import { registryOf } from '../install/prepare/runtime';
 import { editedFix, whyNotFromHere } from '../renew/due';
-import { lostManifests, readKept } from './steps/backup';
+import { apiHost, lostManifests, readKept } from './steps/backup';
+import { readDrain } from './steps/drain';
 import type { Upgrade } from './upgrade';
 import { recordOf } from '../../cluster/record';
 
@@ -248,6 +249,26 @@ export function nodeImages({ images, registry: { address } }: Settings): Check {
     return missing.map(({ image, reason, fix }) =>
       warning(`${by.name} cannot pull ${image}: ${reason}`, fix),
     );
+  });
+}
+
+/** The pods that stay on a worker while its kubelet is upgraded over ssh. */
+export function stayingPods(settings: Settings): Check {
+  return check('staying-pods', 'Pods on workers', async host => {
+    const [api, { here }] = await Promise.all([apiHost(host), recordOf(host)]);
+    const findings: Finding[] = [];
+    for (const { hostname } of settings.workers ?? []) {
+      const found = await readDrain(api, { here, settings }, hostname);
+      if (found === undefined || found.staying.length === 0) continue;
+      const why = found.elsewhere ? '' : ', because no other worker takes pods';
+      findings.push(
+        warning(
+          `${listed(found.staying)} cannot be moved from ${hostname}${why}`,
+          'A kubelet of another minor version may restart their containers, even with a PodDisruptionBudget. If that is not acceptable, move or stop them first.',
+        ),
+      );
+    }
+    return orOk(findings, 'none has to stay on a worker that is upgraded');
   });
 }
 

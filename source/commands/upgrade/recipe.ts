@@ -29,6 +29,7 @@ import {
   removedApis,
   lostMasters,
   leftFix,
+  stayingPods,
   unlessLost,
 } from './check';
 import { upgradeStages } from '.';
@@ -57,6 +58,7 @@ export const upgradeRecipe: Recipe = {
     const here = [
       ...[mastersHealthy(settings), ownFlags, ownSettings, lostPlugins(settings), removedApis(settings)],
       ...[migratableDns(settings), masterNames(settings), knownBugs(settings)],
+      ...(settings.ssh === undefined ? [] : [stayingPods(settings)]),
       ...[keptFlags(settings), upgradeSpace, packages(settings), images(settings)],
     ];
     return [root, otherRun, ownData, noRotation, ...here, ...there];

@@ -1,12 +1,19 @@
 import { expect, it } from 'vitest';
+import { upgradeRecipe } from '../../../source/commands/upgrade/recipe';
 import { drainWorker, isSetAside, leaves, uncordon } from '../../../source/commands/upgrade/steps/drain';
 import type { Upgrade } from '../../../source/commands/upgrade/upgrade';
+import { isMet } from '../../../source/engine/condition';
+import { withOverrides } from '../../../source/engine/host';
+import type { Arguments } from '../../../source/installer';
 import type { Node } from '../../../source/kubernetes/api';
 import { FakeHost } from '../../support/fake-host';
 import { MASTERS } from '../install/etcd-host';
 import { settingsWith } from '../install/prepare/el7';
+import { MigratingHost } from '../migrate/migrating-host';
+import { configurationOf } from '../readd/diagnosis/recorded';
 
 const [here] = MASTERS;
+const RECORD = '/etc/kubernetes/kube-el7-install/kubeadm-init.yaml';
 const controlled = (kind: string, controller = true, name = 'x') => ({
   metadata: {
     name: kind,
@@ -19,7 +26,7 @@ const tolerating = (toleration: object) => ({
   spec: { containers: [], tolerations: [toleration] },
 });
 const TAINTS: Record<string, string> = { gpu1: 'gpu', gpu2: 'gpu', upgraded: 'node.kubernetes.io/not-ready' };
-const alone = { metadata: { name: 'debug' } };
+const alone = { metadata: { name: 'debug', namespace: 'shop' } };
 
 /** Ready workers that all have these pods. `sent` collects the nodes that the API has answered with. */
 async function cluster(names: readonly string[], pods: readonly object[], isBusy = false) {
@@ -48,7 +55,7 @@ async function cluster(names: readonly string[], pods: readonly object[], isBusy
     )
     .respond(
       /\/api\/v1\/pods\?/,
-      answer({ items: pods.map(pod => ({ ...pod, status: { phase: 'Running' } })) }),
+      answer({ items: pods.map(pod => ({ status: { phase: 'Running' }, ...pod })) }),
     );
   const settings = await settingsWith();
   const upgrade: Upgrade = { here, masters: [here], settings, before: settings };
@@ -62,14 +69,7 @@ it.each([
     ['worker1', 'worker2'],
     2,
   ],
-  [
-    'leaves all where one has no controller, with which kubectl moves none',
-    [controlled('ReplicaSet'), alone],
-    ['worker1', 'worker2'],
-    0,
-  ],
   ['leaves all where no other worker can take them', [controlled('ReplicaSet')], ['worker1'], 0],
-  ['leaves all where an owner is no controller', [controlled('Workflow', false)], ['worker1', 'worker2'], 0],
   ['leaves all where the other worker has a taint', [controlled('ReplicaSet')], ['worker1', 'gpu1'], 0],
   ['moves them to a worker with the same taint', [controlled('ReplicaSet')], ['gpu1', 'gpu2'], 2],
   [
@@ -96,6 +96,46 @@ it.each([
   const { host, upgrade } = await cluster(nodes, pods, changes > 0);
   const step = drainWorker(upgrade, { hostname: nodes[0] ?? '', address: '10.0.0.9' });
   expect(step.plan(await step.probe(host))).toHaveLength(changes);
+});
+
+const [MARK, CORDON] = ['Annotate worker1 as drained', 'Cordon worker1'];
+const EVICT = ['Evict shop/ReplicaSet', 'await'];
+const pinned = { metadata: { ...controlled('ReplicaSet', true, 'pinned').metadata, name: 'pinned-1' } };
+
+async function planOf(hostname: string, pods: readonly object[]) {
+  const { host, upgrade } = await cluster([hostname, 'worker2'], pods);
+  const step = drainWorker(upgrade, { hostname, address: '10.0.0.9' });
+  return step.plan(await step.probe(host));
+}
+
+it.each([
+  ['a pod without a controller', 'worker1', [alone, controlled('ReplicaSet')], [MARK, CORDON, ...EVICT]],
+  ['an owner that is no controller', 'worker1', [controlled('Workflow', false)], [MARK, CORDON]],
+  ['a pod left to move', 'cordoned', [alone, pinned, controlled('ReplicaSet')], EVICT],
+  ['only pods that stay', 'cordoned', [alone, pinned], []],
+])('the drain evicts only the pods that can move, with %s', async (_, hostname, pods, titles) => {
+  expect((await planOf(hostname, pods)).map(one => ('title' in one ? one.title : one.kind))).toEqual(titles);
+});
+
+it('the drain evicts as the administrator, and waits only for the pods that can move', async () => {
+  const pods = [alone, pinned, controlled('ReplicaSet')];
+  const [eviction, wait] = await planOf('cordoned', pods);
+  expect(JSON.stringify(eviction)).toMatch(/admin\.conf.*namespaces\/shop\/pods\/ReplicaSet\/eviction/);
+  if (wait?.kind !== 'await' || wait.condition.kind === 'all') throw new Error('it does not wait');
+  expect(await isMet((await cluster([], pods)).host, wait.condition)).toBe(false);
+  expect(await isMet((await cluster([], [alone, pinned])).host, wait.condition)).toBe(true);
+});
+
+it.each([
+  [['worker1', 'worker2'], 'shop/debug cannot be moved from worker1'],
+  [['worker1'], 'shop/debug and shop/ReplicaSet cannot be moved from worker1, because no other worker takes pods'],
+])('the checks of upgrade --ssh name the pods that stay, with %j', async (names, message) => {
+  const { host, upgrade } = await cluster(names, [alone, controlled('ReplicaSet'), controlled('DaemonSet')]);
+  const master = new MigratingHost(['master1']).put(RECORD, await configurationOf({ vip: '10.0.0.100' }));
+  const settings = { ...upgrade.settings, ssh: { user: 'root' }, workers: [{ hostname: 'worker1', address: '10.0.0.9' }] };
+  const checks = await upgradeRecipe.checks(settings, new Map(), {} as Arguments);
+  const found = await checks.find(({ id }) => id === 'staying-pods')?.run(withOverrides(master, { request: one => host.request(one) }));
+  expect(found).toMatchObject([{ level: 'warning', message }]);
 });
 
 const workers = (count: number): string[] => Array.from({ length: count }, (_, at) => `worker${at}`);

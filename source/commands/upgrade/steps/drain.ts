@@ -1,14 +1,18 @@
 import { apiAccess } from '../../../cluster/access';
-import type { Change } from '../../../engine/change';
+import { run, until, type Change, type PlannedChanges } from '../../../engine/change';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
 import type { Master } from '../../../inputs/master';
 import type { Settings } from '../../../inputs/settings';
 import {
   askApi,
+  askObject,
   items,
+  kubectl,
+  listCondition,
   LONG_LIST,
   runKubectl,
+  WHILE_UNANSWERED,
   type ApiAccess,
   type Node,
   type Pod,
@@ -22,55 +26,107 @@ import { apiHost } from './backup';
 const MARK = 'kube-el7-install/drained';
 const DRAIN_MS = 15 * 60_000;
 /** A PodDisruptionBudget may refuse an eviction for ever. */
-const PATIENCE = '--timeout=600s';
+const PATIENCE_MS = 10 * 60_000;
 
 /** The command that drains a worker, for people and for the step; kubectl here already has the new version. */
 export function drainArguments({ facts }: Settings, hostname: string): readonly string[] {
   return ['drain', hostname, '--ignore-daemonsets', facts.drainFlag];
 }
 
-/**
- * Drains a worker before its kubelet is upgraded. Skips that if no other node can take the pods, or if a pod has no controller:
- * `kubectl drain` would move none, or with --force delete that pod permanently. The pods then keep running during the upgrade.
- */
-export function drainWorker({ here, settings }: Upgrade, { hostname }: Master): Step {
+/** What the drain of a worker has to do. `staying` are the pods that it cannot move. */
+export async function readDrain(
+  api: HostReader,
+  { here, settings }: Pick<Upgrade, 'here' | 'settings'>,
+  hostname: string,
+) {
+  const access = apiAccess(here);
+  const own = await askNode(api, access, hostname);
+  if (own?.status.nodeInfo?.kubeletVersion === `v${settings.kubeVersion}`) return undefined;
+  const cordoned = own?.spec?.unschedulable === true;
+  const [elsewhere, pods] = await Promise.all([
+    hasOtherWorker(api, access, own, settings),
+    // After a drain, the cache may still have its pods.
+    readPods(api, access, hostname, { cached: !cordoned }),
+  ]);
+  const pinned = elsewhere ? await pinnedByTemplate(api, access, pods) : [];
+  const goes = (pod: Pod): boolean => elsewhere && leaves(pod) && !pinned.includes(nameOf(pod));
+  const staying = pods.filter(pod => isMovable(pod) && !goes(pod)).map(nameOf);
+  return { cordoned, elsewhere, pods, goes, staying };
+}
+
+/** Drains a worker before its kubelet is upgraded, if another one can take the pods. A new minor version may restart all containers (kubernetes#129385). */
+export function drainWorker(upgrade: Upgrade, { hostname }: Master): Step {
+  const timeout = `--timeout=${PATIENCE_MS / 1000}s`;
   return step({
     id: `upgrade-drain-${hostname}`,
     title: `Move the pods of ${hostname} to other nodes`,
-    probe: async host => {
-      const api = await apiHost(host, { unlessDown: false });
-      const own = await askNode(api, apiAccess(here), hostname);
-      const upgraded = own?.status.nodeInfo?.kubeletVersion === `v${settings.kubeVersion}`;
-      const cordoned = own?.spec?.unschedulable === true;
-      const [elsewhere, pods] = await Promise.all([
-        hasOtherWorker(api, apiAccess(here), own, settings),
-        // After a drain, the cache may still have its pods.
-        readPods(api, apiAccess(here), hostname, { cached: !cordoned }),
-      ]);
-      const left = pods.filter(isMovable);
-      const moves =
-        elsewhere &&
-        left.every(hasController) &&
-        (!cordoned || (await anyLeaves(api, apiAccess(here), left)));
-      return { due: !upgraded && moves, cordoned };
+    probe: async host => readDrain(await apiHost(host, { unlessDown: false }), upgrade, hostname),
+    plan: found => {
+      if (found?.elsewhere !== true) return [];
+      const { cordoned, pods, goes } = found;
+      if (cordoned && !pods.some(goes)) return [];
+      const mark = ['annotate', 'node', hostname, '--overwrite', `${MARK}=yes`];
+      return [
+        cordoned ? [] : byAdmin(`Annotate ${hostname} as drained`, ...mark),
+        suitsKubectl(pods)
+          ? byAdmin(`Drain ${hostname}`, ...drainArguments(upgrade.settings, hostname), timeout)
+          : [
+              cordoned ? [] : byAdmin(`Cordon ${hostname}`, 'cordon', hostname),
+              evictions({ hostname, access: apiAccess(upgrade.here), by: kubectl }, pods, goes),
+            ],
+      ];
     },
-    plan: ({ due, cordoned }) =>
-      due
-        ? [
-            cordoned
-              ? []
-              : run(
-                  `Annotate ${hostname} as drained`,
-                  'annotate',
-                  'node',
-                  hostname,
-                  '--overwrite',
-                  `${MARK}=yes`,
-                ),
-            run(`Drain ${hostname}`, ...drainArguments(settings, hostname), PATIENCE),
-          ]
-        : [],
   });
+}
+
+/** If a pod has no controller, `kubectl drain` moves none, or with --force deletes that pod permanently. */
+function suitsKubectl(pods: readonly Pod[]): boolean {
+  return pods.filter(isMovable).every(hasController);
+}
+
+interface Evictor {
+  readonly hostname: string;
+  readonly access: ApiAccess;
+  readonly by: typeof kubectl;
+}
+
+/** Evicts those pods of a cordoned node that `goes` selects, and waits until they have left. */
+export function evictions(
+  { hostname, access, by }: Evictor,
+  pods: readonly Pod[],
+  goes: (pod: Pod) => boolean,
+): PlannedChanges {
+  const list = { path: '/api/v1/pods', query: { fieldSelector: `spec.nodeName=${hostname}` } };
+  const left = listCondition(`the pods have left ${hostname}`, access, list, now => {
+    const names = (now as readonly Pod[]).filter(goes).map(nameOf);
+    return names.length === 0 ? undefined : `still there: ${names.join(', ')}`;
+  });
+  const due = pods.filter(goes);
+  return due.length === 0 ? [] : [due.map(pod => evict(pod, by)), until(left, PATIENCE_MS)];
+}
+
+function evict({ metadata: { name, namespace = '' } }: Pod, by: Evictor['by']): Change {
+  const path = `/api/v1/namespaces/${namespace}/pods/${name}/eviction`;
+  // Until 1.21, there is no other version; later ones accept this one, too (EvictionREST.AcceptsGroupVersion).
+  const eviction = { apiVersion: 'policy/v1beta1', kind: 'Eviction', metadata: { name, namespace } };
+  return run(
+    `Evict ${namespace}/${name}`,
+    { ...by('create', '--raw', path, '--filename', '-'), input: JSON.stringify(eviction) },
+    PATIENCE_MS,
+    {
+      retry: {
+        while: `TooManyRequests|disruption budget|${WHILE_UNANSWERED.while}`,
+        meaning: 'a PodDisruptionBudget does not allow it yet, or the cluster does not answer',
+        withinMs: PATIENCE_MS,
+      },
+      already: 'NotFound|not found',
+      undo: [],
+    },
+  );
+}
+
+function nameOf({ metadata: { name, namespace = '' } }: Pod): string {
+  return `${namespace}/${name}`;
 }
 
 /** The pods of a node; none without an answer. Unless `cached`, the apiserver reads all pods of the cluster from etcd for that. */
@@ -114,8 +170,8 @@ export function uncordon({ here }: Upgrade, worker?: Master): Step {
     },
     plan: drained =>
       drained.flatMap(name => [
-        run(`Uncordon ${name}`, 'uncordon', name),
-        run(`Remove the drain's annotation from ${name}`, 'annotate', 'node', name, `${MARK}-`),
+        byAdmin(`Uncordon ${name}`, 'uncordon', name),
+        byAdmin(`Remove the drain's annotation from ${name}`, 'annotate', 'node', name, `${MARK}-`),
       ]),
   });
 }
@@ -154,6 +210,8 @@ function hasController({ metadata }: Pod): boolean {
   return metadata.ownerReferences?.some(({ controller }) => controller === true) === true;
 }
 
+const FIRST_APPLY = 'before-first-apply';
+
 /** Whether an evicted pod is replaced on another node. One that tolerates the cordon, or was created with a nodeName, could come back. */
 export function leaves(pod: Pod): boolean {
   const ignoresCordon = pod.spec?.tolerations?.some(
@@ -164,7 +222,7 @@ export function leaves(pod: Pod): boolean {
   // A server-side apply to a pod without them assigns all existing fields to before-first-apply (skipNonAppliedManager).
   const isPinned = pod.metadata.managedFields?.some(
     ({ manager, fieldsV1 }) =>
-      manager !== 'before-first-apply' && 'f:nodeName' in (fieldsV1?.['f:spec'] ?? {}),
+      manager !== FIRST_APPLY && 'f:nodeName' in (fieldsV1?.['f:spec'] ?? {}),
   );
   return isMovable(pod) && hasController(pod) && ignoresCordon !== true && isPinned !== true;
 }
@@ -174,18 +232,20 @@ interface Controller {
 }
 
 /** Before 1.18, a pod has no managedFields, and only its controller shows that the template names the node. */
-async function anyLeaves(host: HostReader, access: ApiAccess, pods: readonly Pod[]): Promise<boolean> {
-  for (const { metadata } of pods.filter(leaves)) {
-    const { apiVersion, kind = '', name = '' } = metadata.ownerReferences?.find(one => one.controller) ?? {};
-    if (apiVersion === undefined) return true;
+async function pinnedByTemplate(host: HostReader, access: ApiAccess, pods: readonly Pod[]) {
+  const pinned: string[] = [];
+  for (const pod of pods.filter(leaves)) {
+    const { ownerReferences, namespace = '', managedFields } = pod.metadata;
+    const { apiVersion, kind = '', name = '' } = ownerReferences?.find(one => one.controller) ?? {};
+    if (apiVersion === undefined || managedFields?.every(({ manager }) => manager !== FIRST_APPLY)) continue;
     const group = `${apiVersion === 'v1' ? '/api' : '/apis'}/${apiVersion}`;
-    const path = `${group}/namespaces/${metadata.namespace ?? ''}/${kind.toLowerCase()}s/${name}`;
-    const owner = await askApi(host, access, path);
-    if (owner.kind !== 'found' || !(owner.body as Controller).spec?.template?.spec?.nodeName) return true;
+    const path = `${group}/namespaces/${namespace}/${kind.toLowerCase()}s/${name}`;
+    const owner = await askObject<Controller>(host, access, path);
+    if (owner?.spec?.template?.spec?.nodeName) pinned.push(nameOf(pod));
   }
-  return false;
+  return pinned;
 }
 
-function run(title: string, ...args: readonly string[]): Change {
+function byAdmin(title: string, ...args: readonly string[]): Change {
   return runKubectl(title, args, { timeoutMs: DRAIN_MS });
 }

@@ -69,8 +69,8 @@ export function upgradeKubeadm({ kubeVersion, facts }: Settings): Step {
 }
 
 /**
- * Upgrades and restarts the kubelet of a node. Containers keep running, except on a master that gets another minor
- * version (see awaitMasters), which releases the VIP first. `masters` lists all masters if the node is a master.
+ * Upgrades and restarts the kubelet of a node. Another minor version may restart its containers, so a master
+ * releases the VIP first (see awaitMasters). `masters` lists all masters if the node is a master.
  */
 export function upgradeKubelet(settings: Settings, node: Master, masters: readonly Master[] = []): Step {
   const { kubeVersion, images, facts } = settings;

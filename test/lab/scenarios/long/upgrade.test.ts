@@ -158,11 +158,18 @@ describe('three masters and two workers, in use', () => {
     }
     await kubectl(master, `create deployment moved --image=${lab.registry.plain}/lab-probe:1 --replicas=2`);
     await kubectl(master, 'rollout status deployment moved --timeout=120s');
+    // Only worker2 has a pod without a controller. It has all of the Deployment's pods when its turn comes.
+    const overrides = JSON.stringify({ apiVersion: 'v1', spec: { nodeName: 'worker2' } });
+    await kubectl(master, `run bare --image=${lab.registry.plain}/lab-probe:1 --overrides '${overrides}'`);
+    await kubectl(master, 'wait pod/bare --for=condition=Ready --timeout=120s');
     const flags = `--ssh --ssh-key ${siteKey} --yes --output json`;
     const run = await install(master, `upgrade ${version} ${flags}`);
     expect(complaint(run)).toBe('');
     const changes = eventsOfType(run.events, 'change-started').map(({ change }) => change.title);
-    expect(changes).toEqual(expect.arrayContaining(nodes.workers.map(({ name }) => `Drain ${name}`)));
+    expect(changes).toEqual(expect.arrayContaining(['Drain worker1', 'Cordon worker2']));
+    expect(changes.filter(title => title.startsWith('Evict default/moved-'))).toHaveLength(2);
+    expect(run.stdout).toContain('default/bare cannot be moved from worker2');
+    await kubectl(master, 'wait pod/bare --for=condition=Ready --timeout=120s');
     expect([...new Set(await versionsOf(master))]).toEqual([`v${version}`]);
     expect(await kubectl(master, `get nodes -o jsonpath='{.items[*].spec.unschedulable}'`)).toBe('');
     await becomesWhole(master, nodes.masters, nodes.workers);
