@@ -117,6 +117,24 @@ it.each([
   expect((await planOf(hostname, pods)).map(one => ('title' in one ? one.title : one.kind))).toEqual(titles);
 });
 
+const deleted = (deletionTimestamp: string, phase = 'Running') => ({
+  metadata: { ...controlled('ReplicaSet').metadata, name: 'old', deletionTimestamp },
+  status: { phase },
+});
+
+it.each([
+  ['is stuck', 'cordoned', [deleted('2020-01-01T00:00:00Z')], []],
+  [
+    'has failed and is stuck',
+    'cordoned',
+    [deleted('2020-01-01T00:00:00Z', 'Failed'), controlled('ReplicaSet')],
+    EVICT,
+  ],
+  ['is in its grace period', 'cordoned', [deleted('2999-01-01T00:00:00Z')], ['Drain cordoned']],
+])('the drain with a Terminating pod that %s', async (_, hostname, pods, titles) => {
+  expect((await planOf(hostname, pods)).map(one => ('title' in one ? one.title : one.kind))).toEqual(titles);
+});
+
 it('the drain evicts as the administrator, and waits only for the pods that can move', async () => {
   const pods = [alone, pinned, controlled('ReplicaSet')];
   const [eviction, wait] = await planOf('cordoned', pods);
@@ -128,13 +146,22 @@ it('the drain evicts as the administrator, and waits only for the pods that can 
 
 it.each([
   [['worker1', 'worker2'], 'shop/debug cannot be moved from worker1'],
-  [['worker1'], 'shop/debug and shop/ReplicaSet cannot be moved from worker1, because no other worker takes pods'],
+  [
+    ['worker1'],
+    'shop/debug and shop/ReplicaSet cannot be moved from worker1, because no other worker takes pods',
+  ],
 ])('the checks of upgrade --ssh name the pods that stay, with %j', async (names, message) => {
   const { host, upgrade } = await cluster(names, [alone, controlled('ReplicaSet'), controlled('DaemonSet')]);
   const master = new MigratingHost(['master1']).put(RECORD, await configurationOf({ vip: '10.0.0.100' }));
-  const settings = { ...upgrade.settings, ssh: { user: 'root' }, workers: [{ hostname: 'worker1', address: '10.0.0.9' }] };
+  const settings = {
+    ...upgrade.settings,
+    ssh: { user: 'root' },
+    workers: [{ hostname: 'worker1', address: '10.0.0.9' }],
+  };
   const checks = await upgradeRecipe.checks(settings, new Map(), {} as Arguments);
-  const found = await checks.find(({ id }) => id === 'staying-pods')?.run(withOverrides(master, { request: one => host.request(one) }));
+  const found = await checks
+    .find(({ id }) => id === 'staying-pods')
+    ?.run(withOverrides(master, { request: one => host.request(one) }));
   expect(found).toMatchObject([{ level: 'warning', message }]);
 });
 

@@ -1,10 +1,10 @@
 import { requiringApi } from '../../../cluster/required-answers';
 import { run, type Change } from '../../../engine/change';
 import { step, type Step } from '../../../engine/step';
-import { KUBECTL_TIMEOUT_MS, WHILE_UNANSWERED } from '../../../kubernetes/api';
+import { KUBECTL_TIMEOUT_MS, WHILE_UNANSWERED, type Pod } from '../../../kubernetes/api';
 import { askNode, MIGRATES } from '../../../kubernetes/master-node';
 import { ownKubectl } from '../../install/steps/join-other';
-import { evictions, hasOtherWorker, leaves, readPods } from '../../upgrade/steps/drain';
+import { evictions, hasOtherWorker, isStuck, leaves, readPods } from '../../upgrade/steps/drain';
 import type { Migration } from '../migration';
 
 /**
@@ -32,9 +32,18 @@ export function drain({ hostname, access, settings }: Migration): Step {
     plan: ({ noted, cordoned, elsewhere, pods }) => [
       noted ? [] : note(hostname, `${MIGRATES}=${cordoned ? 'cordoned' : 'drained'}`),
       elsewhere && !cordoned ? byNode(`Cordon ${hostname}`, 'cordon', hostname) : [],
-      elsewhere ? evictions({ hostname, access, by: ownKubectl }, pods, leaves) : [],
+      elsewhere ? evictions({ hostname, access, by: ownKubectl }, pods, goes) : [],
     ],
   });
+}
+
+/** A stuck pod is skipped only if its containers have ended. One that cannot be stopped would fail the run when the kubelet and etcd are down. */
+function goes(pod: Pod): boolean {
+  const { initContainerStatuses = [], containerStatuses = [] } = pod.status ?? {};
+  const runs = [...initContainerStatuses, ...containerStatuses].some(
+    ({ state }) => state?.running !== undefined,
+  );
+  return leaves(pod) && (runs || !isStuck(pod));
 }
 
 /** Lets pods run on the node again, unless an operator had cordoned it before. */

@@ -27,6 +27,7 @@ const MARK = 'kube-el7-install/drained';
 const DRAIN_MS = 15 * 60_000;
 /** A PodDisruptionBudget may refuse an eviction for ever. */
 const PATIENCE_MS = 10 * 60_000;
+const STUCK_MS = 5 * 60_000;
 
 /** The command that drains a worker, for people and for the step; kubectl here already has the new version. */
 export function drainArguments({ facts }: Settings, hostname: string): readonly string[] {
@@ -49,7 +50,8 @@ export async function readDrain(
     readPods(api, access, hostname, { cached: !cordoned }),
   ]);
   const pinned = elsewhere ? await pinnedByTemplate(api, access, pods) : [];
-  const goes = (pod: Pod): boolean => elsewhere && leaves(pod) && !pinned.includes(nameOf(pod));
+  const goes = (pod: Pod): boolean =>
+    elsewhere && leaves(pod) && !isStuck(pod) && !pinned.includes(nameOf(pod));
   const staying = pods.filter(pod => isMovable(pod) && !goes(pod)).map(nameOf);
   return { cordoned, elsewhere, pods, goes, staying };
 }
@@ -79,9 +81,17 @@ export function drainWorker(upgrade: Upgrade, { hostname }: Master): Step {
   });
 }
 
-/** If a pod has no controller, `kubectl drain` moves none, or with --force deletes that pod permanently. */
+/**
+ * If a pod has no controller, `kubectl drain` moves none, or with --force deletes that pod permanently.
+ * It also waits for a stuck pod, even a finished one, and has no flag against that before 1.18.
+ */
 function suitsKubectl(pods: readonly Pod[]): boolean {
-  return pods.filter(isMovable).every(hasController);
+  return pods.filter(isMovable).every(hasController) && !pods.some(isStuck);
+}
+
+/** Whether a pod is still Terminating long after its grace period, whose end is `deletionTimestamp`: a finalizer or a busy mount holds it. */
+export function isStuck({ metadata: { deletionTimestamp = '' } }: Pod): boolean {
+  return Date.now() - Date.parse(deletionTimestamp) > STUCK_MS;
 }
 
 interface Evictor {
@@ -102,7 +112,8 @@ export function evictions(
     return names.length === 0 ? undefined : `still there: ${names.join(', ')}`;
   });
   const due = pods.filter(goes);
-  return due.length === 0 ? [] : [due.map(pod => evict(pod, by)), until(left, PATIENCE_MS)];
+  const undeleted = due.filter(({ metadata }) => metadata.deletionTimestamp === undefined);
+  return due.length === 0 ? [] : [undeleted.map(pod => evict(pod, by)), until(left, PATIENCE_MS)];
 }
 
 function evict({ metadata: { name, namespace = '' } }: Pod, by: Evictor['by']): Change {
@@ -178,7 +189,9 @@ export function uncordon({ here }: Upgrade, worker?: Master): Step {
 
 /** Whether an operator has cordoned a node that is not Ready: `--ssh` leaves it out. Any other one stops the upgrade, which may have broken its kubelet. */
 export function isSetAside(node: Node): boolean {
-  return !isReady(node) && node.spec?.unschedulable === true && node.metadata.annotations?.[MARK] === undefined;
+  return (
+    !isReady(node) && node.spec?.unschedulable === true && node.metadata.annotations?.[MARK] === undefined
+  );
 }
 
 /** These taints outlast their cause by seconds, as on the worker that was upgraded just before. */
@@ -221,8 +234,7 @@ export function leaves(pod: Pod): boolean {
   // A node may not read the controller. The scheduler's binding is not recorded in these fields (BindingREST in pkg/registry/core/pod).
   // A server-side apply to a pod without them assigns all existing fields to before-first-apply (skipNonAppliedManager).
   const isPinned = pod.metadata.managedFields?.some(
-    ({ manager, fieldsV1 }) =>
-      manager !== FIRST_APPLY && 'f:nodeName' in (fieldsV1?.['f:spec'] ?? {}),
+    ({ manager, fieldsV1 }) => manager !== FIRST_APPLY && 'f:nodeName' in (fieldsV1?.['f:spec'] ?? {}),
   );
   return isMovable(pod) && hasController(pod) && ignoresCordon !== true && isPinned !== true;
 }
