@@ -1,7 +1,15 @@
-import { expect, it } from 'vitest';
-import { keepProgram, renewalSteps } from '../../../source/commands/install/steps/automatic-renewal';
+import { appendFileSync, cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
+import {
+  keepProgram,
+  programSum,
+  renewalSteps,
+} from '../../../source/commands/install/steps/automatic-renewal';
 import { LAUNCHER } from '../../../source/hosts/paths';
 import type { Node } from '../../../source/kubernetes/api';
+import { packageRoot } from '../../../source/package-root';
 import { settings as settingsOf } from '../../inputs/load-settings';
 import { FakeHost } from '../../support/fake-host';
 import { apply } from '../../support/apply';
@@ -46,6 +54,20 @@ it.each([
   await apply([keepProgram()], host);
   expect(host.text(LAUNCHER)?.includes('exec env') ?? false).toBe(written);
   expect(await apply([keepProgram()], host)).toEqual([]);
+});
+
+it('gives a copy of the program the same sum, and another one if any template differs', () => {
+  const copy = mkdtempSync(join(tmpdir(), 'templates-'));
+  onTestFinished(() => rmSync(copy, { recursive: true }));
+  cpSync(join(packageRoot, 'templates'), copy, { recursive: true });
+  const names = readdirSync(copy);
+  mkdirSync(join(copy, 'backup'));
+  expect(programSum(copy)).toBe(programSum());
+  for (const name of names) {
+    const before = programSum(copy);
+    appendFileSync(join(copy, name), '# newer\n');
+    expect(programSum(copy), name).not.toBe(before);
+  }
 });
 
 it('disables automatic renewal on this host and on the masters that have it', async () => {

@@ -1,9 +1,10 @@
-import { createHash } from 'node:crypto';
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import type { Desired } from '../../../changes/desired';
 import { apiAccess } from '../../../cluster/access';
 import { RENEWAL_ANNOTATION, RENEWAL_OFF } from '../../../cluster/renewals';
 import { run, removeDirectory, type Change, write } from '../../../engine/change';
+import { sha256 } from '../../../engine/digest';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
 import { stamp } from '../../../engine/format';
@@ -122,9 +123,11 @@ for one in "$2/kube-el7-install" "$3/made"; do [ ! -f "$one" ] || cp "$one" "$3.
 ${flushTree('"$3.new"')}
 rm -rf "$3"; mv "$3.new" "$3"; ${flush('"${3%/*}"')}`;
 
-function programSum(): string {
-  const text = templateText('renew-certificates.sh');
-  return createHash('sha256').update(readFileSync(programFile)).update(text).digest('hex');
+/** Includes all templates, because the program reads them when it runs. */
+export function programSum(templates = join(packageRoot, 'templates')): string {
+  const found = readdirSync(templates, { withFileTypes: true }).filter(one => one.isFile());
+  const files = [programFile, ...found.map(({ name }) => join(templates, name)).sort()];
+  return sha256(Buffer.concat(files.map(file => readFileSync(file))));
 }
 
 /**
