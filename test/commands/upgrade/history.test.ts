@@ -23,19 +23,22 @@ async function upgradeUntil(host: UpgradeHost, last: string): Promise<readonly s
   return apply(all.slice(0, all.findIndex(({ id }) => id === last) + 1), host);
 }
 
-it('an upgrade that starts again after undo saves its own snapshot; one that continues does not', async () => {
-  const host = new UpgradeHost(installed);
-  await upgradeUntil(host, 'upgrade-apply');
-  const earlier = stamp(new Date(Date.now() - 20 * 60 * 60_000));
-  for (const name of (await host.list(SNAPSHOTS)) ?? []) {
-    host.put(`${SNAPSHOTS}/${name.replace(/^\w+/, earlier)}`, host.text(`${SNAPSHOTS}/${name}`) ?? '');
-    host.drop(`${SNAPSHOTS}/${name}`);
-  }
-  expect(await upgradeUntil(host, 'upgrade-apply')).not.toContain('upgrade-save');
-  await apply([...(await backSteps(host)), forgetBefore], host);
-  expect(await upgradeUntil(host, 'upgrade-apply')).toContain('upgrade-save');
-  expect((await snapshotBefore(host))?.path).not.toContain(earlier);
-});
+it.each([1, 20 * 60])(
+  'an upgrade that starts again %i minutes later saves its own snapshot only after undo',
+  async minutes => {
+    const host = new UpgradeHost(installed);
+    await upgradeUntil(host, 'upgrade-apply');
+    const earlier = stamp(new Date(Date.now() - minutes * 60_000));
+    for (const name of (await host.list(SNAPSHOTS)) ?? []) {
+      host.put(`${SNAPSHOTS}/${name.replace(/^\w+/, earlier)}`, host.text(`${SNAPSHOTS}/${name}`) ?? '');
+      host.drop(`${SNAPSHOTS}/${name}`);
+    }
+    expect(await upgradeUntil(host, 'upgrade-apply')).not.toContain('upgrade-save');
+    await apply([...(await backSteps(host)), forgetBefore], host);
+    expect(await upgradeUntil(host, 'upgrade-apply')).toContain('upgrade-save');
+    expect((await snapshotBefore(host))?.path).not.toContain(earlier);
+  },
+);
 
 it('undo of an upgrade is refused while the CAs are being replaced', async () => {
   const host = new UpgradeHost(installed);

@@ -114,11 +114,13 @@ const FRESH_MS = 24 * 60 * 60_000;
 export function upgradeSave({ here, before, settings }: Upgrade): Step {
   const within = (ms: number) =>
     saveBefore(here, 'upgrade-save', `before-upgrade-${settings.kubeVersion}`, ms);
-  const [begun, continued] = [within(30 * 60_000), within(FRESH_MS)];
+  const [continued, began] = [within(FRESH_MS), Date.now()];
+  // A new attempt accepts only this run's snapshot. If only etcd is left, no note shows that the run continues.
+  const begun = () => within(before.kubeVersion === settings.kubeVersion ? 30 * 60_000 : Date.now() - began);
   return {
-    ...begun,
+    ...continued,
     probe: async host =>
-      ((await readKept(host))?.from === before.kubeVersion ? continued : begun).probe(host),
+      ((await readKept(host))?.from === before.kubeVersion ? continued : begun()).probe(host),
   };
 }
 
