@@ -6,6 +6,7 @@ import type { Master } from '../../inputs/master';
 import { RUNTIMES } from '../../runtime';
 import { packages } from '../install/prepare/packages';
 import { runtimeService } from '../install/prepare/runtime';
+import { refreshProgram } from '../install/steps/automatic-renewal';
 import { spreadDns } from '../install/steps/dns';
 import { etcdctl } from '../install/steps/etcdctl';
 import { onOther } from '../install/steps/join-other';
@@ -70,6 +71,8 @@ export function upgradeStages(upgrade: Upgrade, lost: readonly Master[]): readon
         restoreLost(upgrade),
         // A renewal elsewhere would store manifests of the version before. A new kubelet may restart its master's etcd.
         changes || upgrade.startedWith !== undefined ? takeLease(upgrade, 'upgrade') : [],
+        // Before the new version is recorded anywhere: the launcher must be able to continue from there.
+        refreshProgram(),
         isNew && settings.others.length > 0 ? localKubeconfigs(upgrade) : [],
         upgradeKubeadm(settings),
         upgradeApply(upgrade),

@@ -8,7 +8,7 @@ import { sha256 } from '../../../engine/digest';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
 import { stamp } from '../../../engine/format';
-import { readText } from '../../../hosts/ask';
+import { ask, present, readText } from '../../../hosts/ask';
 import { flush, flushTree } from '../../../hosts/flush';
 import { KEPT_PROGRAM, LAST_RENEWAL, LAUNCHER, RENEWAL_TIMER } from '../../../hosts/paths';
 import type { Master } from '../../../inputs/master';
@@ -17,8 +17,9 @@ import { runKubectl } from '../../../kubernetes/api';
 import { allMasters } from '../../../kubernetes/api-endpoint';
 import { askNodes, ofMasters } from '../../../kubernetes/master-node';
 import { templateText } from '../../../kubernetes/yaml';
-import { packageRoot, programFile } from '../../../package-root';
+import { packageRoot, product, programFile } from '../../../package-root';
 import { DAY_MINUTES } from '../../../pki/holds';
+import { compareVersions } from '../../../versions/table';
 import { endTimer, startTimer, timerUnits } from './timer';
 
 /** The program as renew-certificates.sh starts it; the time decides which of two masters has the newer one. */
@@ -112,6 +113,25 @@ export function keepProgram(): Step {
         ...start,
       ];
     },
+  });
+}
+
+/** The same where there is a copy, unless that is newer: an earlier one may not know the version that an upgrade records. */
+export function refreshProgram(): Step {
+  const keep = keepProgram();
+  const versionIn = (text: string): string => /\d+\.\d+\.\d+/.exec(text)?.[0] ?? '0';
+  return step<readonly Change[]>({
+    id: keep.id,
+    title: 'Update the kept copy of this program, if there is one',
+    probe: async host => {
+      // An interrupted run may have left only the new copy.
+      if ((await present(host, [KEPT_PROGRAM, `${KEPT_PROGRAM}.new`])).length === 0) return [];
+      const changes = keep.plan(await keep.probe(host));
+      if (changes.length === 0) return [];
+      const { stdout } = await ask(host, 'sh', [`${KEPT_PROGRAM}/templates/launcher.sh`, '--version']);
+      return compareVersions(versionIn(stdout), versionIn(product)) > 0 ? [] : changes;
+    },
+    plan: changes => changes,
   });
 }
 
