@@ -20,7 +20,8 @@ machine=$(cat "${ROOT:-}/etc/machine-id")
 node=$(hostname | tr '[:upper:]' '[:lower:]')
 
 # A check that hangs, as when the master that receives the program loses power, would keep the timer from starting another.
-kubectl() { timeout 20m kubectl --kubeconfig /etc/kubernetes/admin.conf --cache-dir /run/kube-el7-install/kubectl "$@"; }
+# systemd may give all units a proxy (DefaultEnvironment=), which cannot reach the API.
+kubectl() { NO_PROXY='*' timeout 20m kubectl --kubeconfig /etc/kubernetes/admin.conf --cache-dir /run/kube-el7-install/kubectl "$@"; }
 time_now() { date -u +%Y-%m-%dT%H:%M:%SZ; }
 
 # annotation NODE: the one that this script writes.

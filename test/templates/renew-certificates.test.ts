@@ -104,6 +104,13 @@ describe.each(['dash', 'bash'])('the program that renews certificates automatica
     expect(read(`${STATE}/last-renewal`).split(' ')[2]).toBe(renewed);
   });
 
+  it('does not use a proxy that systemd gives to all units', () => {
+    write('bin/kubectl', kubectl.replace('shift 4', '[ "$NO_PROXY" = "*" ] || exit 1\n$&'));
+    inShell(['-c', `HTTPS_PROXY=http://proxy:3128 NO_PROXY=localhost ${shell} ${PROGRAM}`]);
+    expect(read('nodes/master1')).toContain('machine-of-master1');
+    expect(read('overrides')).toContain('master3');
+  });
+
   it('copies itself only to a master with an older program or a different machine ID', () => {
     run();
     const sent = () => read('overrides').trim().split('\n').join('');
