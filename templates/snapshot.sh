@@ -18,17 +18,17 @@ fail() {
 
 # --- places ----------------------------------------------------------------------------------------------------------
 
-kubectl() {
-  command kubectl --kubeconfig /etc/kubernetes/admin.conf --cache-dir /run/kube-el7-install/kubectl --namespace kube-system "$@"
-}
+kubectl() { command kubectl --kubeconfig /etc/kubernetes/admin.conf --cache-dir /run/kube-el7-install/kubectl --namespace kube-system "$@"; }
 quoted() { for word in "$@"; do printf "'%s' " "$(printf '%s\n' "$word" | sed "s/'/'\\\\''/g")"; done; }
+# A command for any login shell, as short words of octal escapes: csh accepts no line break or "!" within quotes.
+packed() { printf %s "sh -c 'eval \"\$(printf %b \"\$@\")\"' sh" && quoted "$@" | od -An -v -to1 | sed "s/ /\\\\0/g; s/.*/ '&'/" | tr -d '\n'; }
 
 # Runs a script where the copies are. On another master, it uses the pod of the DaemonSet there, which mounts etcd's disk, so it needs no ssh.
 there() {
   case $place in
   /*) sh -c "$@" ;;
   # A shared ssh connection that stays open must not keep the lock.
-  *:*) ssh -o BatchMode=yes -o ConnectTimeout=20 -o LogLevel=ERROR "${place%%:*}" "$(quoted sh -c "$@")" 9>&- ;;
+  *:*) ssh -T -o BatchMode=yes -o ConnectTimeout=20 -o LogLevel=ERROR "${place%%:*}" "$(packed sh -c "$@")" 9>&- ;;
   *) kubectl exec -i "$pod" --container make-master -- sh -c "$@" ;;
   esac
 }

@@ -36,13 +36,15 @@ const df = `#!/bin/sh
 echo 'Filesystem 1024-blocks Used Available Capacity Mounted on'
 echo "//nas/etcd backups   1000000     0    $(cat "$TRIAL/free")   1% /mnt/a share"
 `;
-/** A fake ssh that runs the command locally, in a shell, as sshd would. */
+/** A fake ssh with `RequestTTY force`. It runs the command locally, in csh if that is installed, and refuses what csh would. */
 const ssh = `#!/bin/sh
+[ "$1" = -T ] && shift || { echo 'a terminal never ends its input' >&2; exit 1; }
 while [ "$1" = -o ]; do shift 2; done
 echo "$1" >>"$TRIAL/logins"
 [ "$1" != stranger ] || { echo 'Host key verification failed.' >&2; exit 255; }
 shift
-exec sh -c "$*"
+case $* in *!* | *'\n'*) echo 'Unmatched quote, or event not found.' >&2; exit 1 ;; esac
+exec "$(command -v csh || echo sh)" -c "$*"
 `;
 
 let root: string;
@@ -272,6 +274,13 @@ describe.each(shells)('the script that saves an etcd snapshot, in %s', (...shell
     expect(readFileSync(join(there, 'NAME.db'), 'utf8')).toBe('all of etcd');
     expect(statSync(join(there, 'NAME.db')).mode & 0o777).toBe(0o600);
     expect(readFileSync(join(root, 'logins'), 'utf8')).toMatch(/^(backup@nas\n)+$/);
+  });
+
+  it('removes old copies on another host over ssh', () => {
+    const there = join(root, 'there');
+    for (const day of [11, 12]) saved(there, `202001${day}T000000Z-scheduled-vip.example-7`);
+    expect(scheduled({ COPY_TO: `nas:${there}` }).status).toBe(0);
+    expect(snapshotsIn(there)).toEqual([expect.stringMatching(/^20200112/), ...snapshotsIn(own)]);
   });
 
   it('does not create the directory for copies, since its disk may not be mounted', () => {
