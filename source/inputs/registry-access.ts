@@ -4,7 +4,7 @@ import { Secret } from '../engine/secret';
 import { certificatesIn } from '../pki/parse';
 import { type Validator, type Fault, absolutePath, secretIn, userName, yesOrNo, url } from './fields';
 import { DOCKER_IO, registryAddress, registryName } from './images';
-import { readNamed, type NamedFile } from './named-file';
+import { OPEN_FILE, readNamed, type NamedFile } from './named-file';
 import type { Collector } from './resolve';
 import type { Registry, Settings } from './settings';
 
@@ -20,6 +20,9 @@ function unreadable(
     ? { wrong: `does not exist on ${host.name}`, right: `${what} that exists` }
     : { wrong: file.wrong, right: `${what} that root can read` };
 }
+
+/** The CA's file is read again later, also by the separate process of a run. */
+const READ_ONCE = { wrong: 'is a pipe or standard input, not a regular file' };
 
 /** Two files that were joined, of which the first has no line break at its end: docker reads neither certificate. */
 const JOINED = /-----END CERTIFICATE-----[ \t]*\S/;
@@ -168,7 +171,7 @@ export async function registryAccess(
     if (plainHttp) onlyOwn(collector, 'DOCKER_REGISTRY_PLAIN_HTTP', 'yes');
   }
   if (caFile !== undefined && collector.sound('DOCKER_REGISTRY_CA')) {
-    const file = await readNamed(host, caFile);
+    const file = OPEN_FILE.test(caFile) ? READ_ONCE : await readNamed(host, caFile);
     const fault = isGone(file) ? undefined : certificateFault(file, host, caFile);
     if (isGone(file)) caFile = undefined;
     else if (fault !== undefined) collector.wrong('DOCKER_REGISTRY_CA', caFile, fault);

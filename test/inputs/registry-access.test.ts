@@ -50,6 +50,13 @@ describe('the CA of a registry', () => {
     const found = await problems({ text: `DOCKER_REGISTRY=${address}\nDOCKER_REGISTRY_PLAIN_HTTP=yes\n` });
     expect(found.map(problem => problem.field)).toEqual(['DOCKER_REGISTRY_PLAIN_HTTP']);
   });
+
+  it.each(['/dev/stdin', '/dev/fd/63'])('is refused in %s, because it is read again later', async path => {
+    const text = `${R}DOCKER_REGISTRY_CA=${path}\n`;
+    expect(await problems({ text, host: lookedUpHost({ [path]: pem }) })).toMatchObject([
+      { field: 'DOCKER_REGISTRY_CA', wrong: 'is a pipe or standard input, not a regular file' },
+    ]);
+  });
 });
 
 it("commands that pull nothing do not need the registry's CA and password files", async () => {
