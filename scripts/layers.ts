@@ -32,7 +32,7 @@ export const LAYERS: readonly Layer[] = [
   },
   {
     name: 'versions',
-    imports: 'engine',
+    imports: '',
     holds:
       "the differences between Kubernetes versions, in one table; the versions that a host's yum repositories offer",
   },

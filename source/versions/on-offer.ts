@@ -1,7 +1,4 @@
-import type { HostReader } from '../engine/host';
 import { compareVersions, factsFor } from './table';
-
-const TIMEOUT_MS = 60_000;
 
 /** The arguments of yum whose output `parseOffer` reads. */
 export const LIST_KUBELETS = ['--quiet', '--showduplicates', 'list', 'kubelet'] as const;
@@ -20,16 +17,4 @@ export function parseOffer(output: string): readonly string[] {
   return [...new Set(versions)]
     .filter(version => factsFor(version) !== undefined)
     .sort((one, other) => compareVersions(other, one));
-}
-
-/** The kubelet versions in this host's yum repositories; empty if there are none or yum fails, which the checks report. `more` are further arguments for yum. */
-export async function versionsOnOffer(
-  host: HostReader,
-  more: readonly string[] = [],
-): Promise<readonly string[]> {
-  const answer = await host.query(
-    { file: 'yum', args: [...more, ...LIST_KUBELETS] },
-    { timeoutMs: TIMEOUT_MS },
-  );
-  return parseOffer(answer.stdout);
 }

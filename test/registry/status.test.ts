@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
+import { versionsAtSite } from '../../source/commands/install/checks/offer';
 import { registryStatus } from '../../source/registry/presence';
-import { parseOffer, versionsOnOffer } from '../../source/versions/on-offer';
+import { parseOffer } from '../../source/versions/on-offer';
 import { FakeHost } from '../support/fake-host';
 import { settings } from '../inputs/load-settings';
 
@@ -83,6 +84,13 @@ describe('the available Kubernetes versions', () => {
 
   it('are empty if yum fails', async () => {
     const host = new FakeHost().answer(/^yum /, { code: 1, stderr: 'Error: No matching Packages to list' });
-    expect(await versionsOnOffer(host)).toEqual([]);
+    expect(await versionsAtSite(host, undefined)).toEqual([]);
+  });
+
+  it('include those that yum would print in color', async () => {
+    const host = new FakeHost().answer(/^yum /, ({ args }) => ({
+      stdout: `${args.includes('--color=never') ? '' : '\x1b[1m\x1b[34m'}kubelet.x86_64 1.21.14-0 site\n`,
+    }));
+    expect(await versionsAtSite(host, undefined)).toEqual(['1.21.14']);
   });
 });

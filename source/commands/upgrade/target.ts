@@ -1,5 +1,5 @@
 import { withAddonImages } from '../../cluster/addon-images';
-import { expireMetadata, onlyBundleOn, PASS_EXCLUDES } from '../../changes/yum';
+import { expireMetadata, onlyBundleOn } from '../../changes/yum';
 import { apiAccess } from '../../cluster/access';
 import { runningVersions } from '../../cluster/control-plane-version';
 import { recordedSettings, readRecord, type ClusterRecord } from '../../cluster/record';
@@ -11,12 +11,12 @@ import type { Master } from '../../inputs/master';
 import type { Arguments } from '../../installer';
 import type { Node } from '../../kubernetes/api';
 import { kubeletVersionOf, askNodes, internalAddress, ofMasters } from '../../kubernetes/master-node';
-import { versionsOnOffer } from '../../versions/on-offer';
 import { targetFault, targetFor } from '../../versions/skew';
 import type { VersionFacts } from '../../versions/facts';
 import { compareVersions, factsFor } from '../../versions/table';
 import { registryOf } from '../install/prepare/runtime';
 import { isSetAside } from './steps/drain';
+import { versionsAtSite } from '../install/checks/offer';
 import { apiHost } from './steps/backup';
 import { settingsAt } from './upgrade';
 
@@ -31,7 +31,7 @@ export async function upgradedSettings(host: HostReader, args: Arguments): Promi
   const [found, nodes, offered] = await Promise.all([
     runningVersions(host, record.masters),
     nodesOf(host, record),
-    versionsOnOffer(host, [PASS_EXCLUDES, ...onlyBundle]),
+    versionsAtSite(host, undefined),
   ]);
   const { kubeVersion, others } = record.settings;
   const [oldest = kubeVersion, ...newer] = found.map(({ version }) => version).sort(compareVersions);

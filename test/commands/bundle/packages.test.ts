@@ -65,3 +65,14 @@ it.each([
     .answer(/^rpm -q --provides/, 'system-release = 7.9-3.el7\nsystem-release(releasever) = 7Server\n');
   expect(await downloadPackages(host, await settings({}), folder)).toEqual([kubelet]);
 });
+
+it("packages are downloaded if yum's configuration turns off its table", async () => {
+  const folder = temporaryDirectory();
+  const kubelet = 'kubelet-1.20.2-0.el7.x86_64.rpm';
+  mkdirSync(`${folder}/rpms`);
+  writeFileSync(`${folder}/rpms/${kubelet}`, '');
+  const host = new FakeHost().answer(/^yum /, ({ args }) => ({
+    stdout: args.includes('--debuglevel=2') ? yumTable({ Installing: [['kubelet', '1.20.2', 'site']] }) : '',
+  }));
+  expect(await downloadPackages(host, await settings({}), folder)).toEqual([kubelet]);
+});

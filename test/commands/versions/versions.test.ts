@@ -19,7 +19,7 @@ async function offered(text: string) {
   const host = lookedUpHost()
     .answer(/^(docker|rpm|systemctl) /, { code: 127 })
     .answer(/^yum clean expire-cache$/)
-    .answer(/^yum --disableexcludes=all /, `Available Packages\n${OFFER}`)
+    .answer(/^yum .*--disableexcludes=all /, `Available Packages\n${OFFER}`)
     .respond(/./, REGISTRY)
     .respond(/coredns\/manifests\/1\.6\.7/, { ...REGISTRY, status: 404 });
   const inputs = {

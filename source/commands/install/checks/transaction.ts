@@ -43,11 +43,14 @@ export interface YumOptions {
 
 export const TIMEOUT_MS = 180_000;
 
+/** A site's configuration may turn off the table of packages, or color their names. --quiet still applies (yum: cli.py, getOptionsConfig). */
+const PLAIN_OUTPUT = ['--debuglevel=2', '--color=never'];
+
 /** yum 3 saves an aborted transaction in /tmp, unless autosavets is off (yum: yum/__init__.py, buildTransaction). */
 const ONLY_TELL = [
   '--assumeno',
-  // In its configuration, a site may have turned off the table and the prompt that --assumeno answers (yum: cli.py, _promptWanted).
-  ...['--debuglevel=2', '--color=never', '--setopt=alwaysprompt=1', '--setopt=assumeyes=0'],
+  // In its configuration, a site may have turned off the prompt that --assumeno answers (yum: cli.py, _promptWanted).
+  ...['--setopt=alwaysprompt=1', '--setopt=assumeyes=0'],
   '--setopt=autosavets=0',
   // Otherwise, it leaves out packages with unmet dependencies, and does not say what they lack.
   '--setopt=skip_broken=0',
@@ -111,7 +114,7 @@ export async function queryYum(
   };
 }
 
-/** Runs yum with the repositories of the installation. */
+/** Runs yum with the repositories of the installation, and with output that can be parsed. */
 export async function askYum(
   host: HostReader,
   args: readonly string[] | typeof expireMetadata,
@@ -119,7 +122,7 @@ export async function askYum(
   timeoutMs = TIMEOUT_MS,
 ): ReturnType<typeof ask> {
   const only = repositoryText === undefined ? await onlyBundleOn(host) : onlyBundle(repositoryText);
-  const all = typeof args === 'function' ? args(only) : [...only, ...args];
+  const all = typeof args === 'function' ? args(only) : [...PLAIN_OUTPUT, ...only, ...args];
   if (repositoryText === undefined) return ask(host, 'yum', all, timeoutMs);
   return ask(host, 'bash', ['-c', WITH_REPOSITORY, 'bash', repositoryText, ...all], timeoutMs);
 }

@@ -39,7 +39,7 @@ describe('packages', () => {
     await found(check, host);
     const asked = host.calls.filter(call => call.what.startsWith('yum'));
     expect(asked[0]?.what).toBe(
-      `yum --assumeno --debuglevel=2 --color=never --setopt=alwaysprompt=1 --setopt=assumeyes=0 --setopt=autosavets=0 --setopt=skip_broken=0 --disableexcludes=all install ${WANTED.join(' ')}`,
+      `yum --debuglevel=2 --color=never --assumeno --setopt=alwaysprompt=1 --setopt=assumeyes=0 --setopt=autosavets=0 --setopt=skip_broken=0 --disableexcludes=all install ${WANTED.join(' ')}`,
     );
     expect(asked.every(call => call.kind === 'query' && /--assumeno| list available /.test(call.what))).toBe(
       true,
