@@ -45,7 +45,7 @@ export function departure(flags: ResetFlags): Check {
     if (needing !== undefined)
       return fatal(
         `an etcd outside of this cluster uses files below /etc/kubernetes, which reset empties: ${strayText([needing])}`,
-        'Move its files elsewhere and restart it with them, or use kubeadm reset and clean up yourself.',
+        'Move its files elsewhere and restart it with them. Then run this again.',
       );
     return [
       role.maker === 'other' ? warning(`this host is ${otherText(role)}`, PLAN) : [],

@@ -134,9 +134,11 @@ async function notOurs(host: HostReader, { cluster, targets }: Undoing): Promise
   const used = await runtimeInUse(host, targets);
   if (used !== undefined) return used;
   if (cluster || !takes || role.kind === 'nothing' || role.kind === 'prepared') return undefined;
+  const isWorker = role.kind === 'worker';
+  const node = isWorker ? `, then on a master: kubectl delete node ${host.name}` : '';
   return fatal(
-    `this host is a ${role.kind === 'worker' ? 'worker' : 'master'} of a cluster (${role.evidence[0] ?? ''}), which needs what undo would revert: ${runtime.name}, the kubelet, their settings`,
-    `Remove it first: kubectl drain and kubectl delete node ${host.name} on a master, kubeadm reset here. Then run this again.`,
+    `this host is a ${isWorker ? 'worker' : 'master'} of a cluster (${role.evidence[0] ?? ''}), which needs what undo would revert: ${runtime.name}, the kubelet, their settings`,
+    `To remove it from its cluster, run kube-el7-install reset${node}. The packages and settings stay: undo does not revert them after a reset.`,
   );
 }
 

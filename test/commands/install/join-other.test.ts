@@ -154,6 +154,9 @@ describe('joining another master', () => {
     const step = joinOther(settings, other);
     const observed = await step.probe(host);
     expect(() => step.plan(observed)).toThrow('has the server https://10.9.9.9:6443');
+    await expect(step.probe(host).then(one => step.plan(one))).rejects.toMatchObject({
+      report: { hint: expect.stringContaining('kube-el7-install reset on master2') as string },
+    });
   });
 
   it('can be planned before the join command exists', async () => {

@@ -122,7 +122,7 @@ describe('another master', () => {
     const diagnosis = await step.diagnose?.(host, ended);
     expect(diagnosis).toMatchObject({
       code: 'master-other-name',
-      hint: expect.stringContaining('web7') as string,
+      hint: expect.stringContaining('web7` here, `kube-el7-install reset` there') as string,
     });
     expect((await failed(() => planned(host, step))).code).toBe('master-other-name');
   });
@@ -131,7 +131,9 @@ describe('another master', () => {
     const [, made] = await planned(host, step);
     host.setNode('master2', '10.0.0.77');
     const ended = await failed(() => waited(made, 60_000));
-    expect((await step.diagnose?.(host, ended))?.code).toBe('master-other-address');
+    const diagnosis = await step.diagnose?.(host, ended);
+    expect(diagnosis?.code).toBe('master-other-address');
+    expect(diagnosis?.hint).toContain('`kube-el7-install reset` there');
     expect((await failed(() => planned(host, step))).code).toBe('master-other-address');
   });
 

@@ -109,6 +109,7 @@ describe('a new host with the recorded address of another lost master', () => {
     const found = await examine(host);
     expect(found).toMatchObject({ verdict: 'wait', readd: [] });
     expect(found?.summary).toMatch(/^master2 .* 10\.0\.0\.3, .* master3\.$/);
+    expect(found?.hint).toContain('`kube-el7-install reset`');
     expect(await mend(host)).toEqual([]);
   });
 

@@ -132,6 +132,17 @@ describe('undo', () => {
     expect((await found(undoCheck([], flags), host)).at(-1)?.level).toBe(level);
   });
 
+  it.each(['master', 'worker'])('of prepare is refused on a %s, which reset removes', async kind => {
+    const host = withRun('prepare', { kind: 'packages', packages: ['kubelet'], before: 'before.txt' });
+    for (const [path] of kind === 'worker' ? host.modes() : [])
+      if (!path.startsWith(UNDO) && path !== '/etc/kubernetes/kubelet.conf') host.drop(path);
+    const [finding] = await found(undoCheck([]), host);
+    expect(finding?.message).toContain(`this host is a ${kind}`);
+    expect(finding?.fix).toContain('kube-el7-install reset');
+    expect(finding?.fix).not.toMatch(/kubeadm reset|again/);
+    expect(finding?.fix?.includes('kubectl delete node')).toBe(kind === 'worker');
+  });
+
   it('is allowed if the master is the only node', async () => {
     const [first, second] = await found(undoCheck([]), withRun('install', cluster));
     expect(first?.level).toBe('ok');

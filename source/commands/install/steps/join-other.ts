@@ -98,7 +98,7 @@ function plan(settings: Settings, other: Master, observed: Observed): readonly C
     throw new Failure({
       code: 'other-cluster',
       message: `${other.hostname} is a node of another cluster: its ${KUBELET_CONF} has the server ${server}, but this cluster is ${command.endpoint}.`,
-      hint: `If that cluster does not need it, run kubeadm reset on ${other.hostname}, then retry.`,
+      hint: `If that cluster does not need it, run kube-el7-install reset on ${other.hostname}, then retry.`,
     });
   }
   const cleared = removed(CONFIG, BOOTSTRAP_CONF);

@@ -83,7 +83,7 @@ export function unexpectedNode(nodes: readonly Node[], other: Master): FailureRe
     return {
       code: 'master-other-name',
       message: `The host at ${other.address} has joined as ${name}, but it is ${other.hostname} in --masters: it does not become a master.`,
-      hint: `Remove it (\`kubectl delete node ${name}\` here, \`kubeadm reset\` there), set its hostname to ${other.hostname} or name it ${name} in --masters, and join it again.`,
+      hint: `Remove it (\`kubectl delete node ${name}\` here, \`kube-el7-install reset\` there), set its hostname to ${other.hostname} or name it ${name} in --masters, and join it again.`,
     };
   }
   const own = nodes.find(node => node.metadata.name === other.hostname);
@@ -92,7 +92,7 @@ export function unexpectedNode(nodes: readonly Node[], other: Master): FailureRe
   return {
     code: 'master-other-address',
     message: `${other.hostname} has joined with the address ${address}, but ${other.hostname} in --masters has ${other.address}: it does not become a master.`,
-    hint: `If it is the right host, set its kubelet's address (--node-ip=${other.address} in KUBELET_EXTRA_ARGS of /etc/sysconfig/kubelet there, then restart the kubelet) or make the name resolve to ${address} here, and run again. If not, run \`kubectl delete node ${other.hostname}\` here and \`kubeadm reset\` there.`,
+    hint: `If it is the right host, set its kubelet's address (--node-ip=${other.address} in KUBELET_EXTRA_ARGS of /etc/sysconfig/kubelet there, then restart the kubelet) or make the name resolve to ${address} here, and run again. If not, run \`kubectl delete node ${other.hostname}\` here and \`kube-el7-install reset\` there.`,
   };
 }
 

@@ -139,7 +139,7 @@ function addressTaken({ member: { name, address, newAddress = '' }, owner }: Tak
   return {
     verdict: 'wait',
     summary: `${name} cannot be replaced yet: its new host has the address ${newAddress}, which the cluster still knows as that of ${owner.name}.`,
-    hint: `Give the host its recorded address ${address}, or one that no master has had. Then run \`kubeadm reset\` there, join it again, and check again.`,
+    hint: `Run \`kube-el7-install reset\` on that host. Give it its recorded address ${address}, or one that no master has had. Then join it again, and check again.`,
   };
 }
 

@@ -136,6 +136,7 @@ it('reset is refused if an etcd under systemd uses certificates that reset would
   expect(said).toMatch(
     /^fatal: an etcd .* uses files below \/etc\/kubernetes, .*: \/srv\/etcd \(etcd\.service of systemd\)/,
   );
+  expect(said).not.toContain('kubeadm reset');
 });
 
 describe('the check before undo', () => {
