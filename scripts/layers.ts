@@ -103,7 +103,8 @@ export const LAYERS: readonly Layer[] = [
   },
   {
     name: 'commands/renew',
-    imports: 'engine pki hosts versions inputs changes kubernetes cluster installer.ts commands/install',
+    imports:
+      'engine pki hosts versions inputs runtime changes kubernetes cluster installer.ts commands/install',
     holds: 'renewing the certificates of all masters, or only of this one if the cluster is unavailable',
   },
   {

@@ -169,3 +169,8 @@ export function readyCondition({ status }: Pick<Node, 'status'>) {
 export function kubeletVersionOf({ status }: Node): string {
   return /^v(\d+\.\d+\.\d+)/.exec(status.nodeInfo?.kubeletVersion ?? '')?.[1] ?? '';
 }
+
+/** A node that is not Ready keeps the runtime of its last report. */
+export function reportsContainerd({ status }: Node): boolean {
+  return status.nodeInfo?.containerRuntimeVersion?.startsWith('containerd:') === true;
+}

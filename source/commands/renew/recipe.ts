@@ -18,8 +18,9 @@ import { nearest } from '../../inputs/variables-file';
 import type { Problem } from '../../inputs/settings';
 import type { Arguments, Recipe, Work } from '../../installer';
 import { quorumOf } from '../../kubernetes/etcd-cluster';
-import { askNodes, isReady } from '../../kubernetes/master-node';
+import { askNodes, isReady, reportsContainerd } from '../../kubernetes/master-node';
 import { pastMarkIn, timeOf } from '../../kubernetes/renewal-mark';
+import { RUNTIMES } from '../../runtime';
 import { compareVersions } from '../../versions/table';
 import { otherRun } from '../install/checks/other-run';
 import { root } from '../install/checks/root';
@@ -182,20 +183,31 @@ async function workerNotes(
   { here, masters, settings }: ClusterRecord,
 ): Promise<readonly string[]> {
   const nodes = (await askNodes(host, apiAccess(here))) ?? [];
-  const names = nodes
-    .filter(node => !isReady(node) && !masters.some(({ hostname }) => hostname === node.metadata.name))
-    .map(({ metadata }) => metadata.name);
-  if (names.length === 0) return [];
-  const what = `${listed(names)}: not Ready. If this does not change, the kubelet's certificate has expired there, too.`;
-  // kubeadm join has phases from 1.14 on.
-  if (compareVersions(settings.kubeVersion, '1.14.0') < 0)
-    return [`${what} Reset each of these workers, and join it again.`];
-  return [`${what} This command prints the one to run on each of these workers:`, WORKER_COMMAND];
+  const workers = nodes.filter(
+    node => !isReady(node) && !masters.some(({ hostname }) => hostname === node.metadata.name),
+  );
+  return [false, true].flatMap(containerd => {
+    const names = workers
+      .filter(node => reportsContainerd(node) === containerd)
+      .map(({ metadata }) => metadata.name);
+    if (names.length === 0) return [];
+    const what = `${listed(names)}: not Ready. If this does not change, the kubelet's certificate has expired there, too.`;
+    // kubeadm join has phases from 1.14 on.
+    if (compareVersions(settings.kubeVersion, '1.14.0') < 0)
+      return [`${what} Reset each of these workers, and join it again.`];
+    return [
+      `${what} This command prints the one to run on each of these workers:`,
+      workerCommand(containerd),
+    ];
+  });
 }
 
 /** Only the kubelet's part of the join command. An existing kubeconfig would be used as it is, so it is removed first. */
-const WORKER_COMMAND =
-  "kube-el7-install join-command | sed 's|^kubeadm join|rm -f /etc/kubernetes/kubelet.conf; kubeadm join phase kubelet-start|'";
+function workerCommand(containerd: boolean): string {
+  // The phase writes the kubelet's flags again. Up to 1.23, kubeadm prefers docker if that runs, too.
+  const socket = containerd ? ` --cri-socket=${RUNTIMES.containerd.criSocket}` : '';
+  return `kube-el7-install join-command | sed 's|^kubeadm join|rm -f /etc/kubernetes/kubelet.conf; kubeadm join phase kubelet-start${socket}|'`;
+}
 
 /** Excludes kubelets, which renew their own certificates. */
 const RENEWED = CERTIFICATE_PLACES.filter(

@@ -41,7 +41,7 @@ import { FLAG_FILES, KEEP_PROGRAM, RESTORE_PROGRAM, withKubeadm } from './steps/
 import { startedWith, upgradedSettings, nodesOf } from './target';
 import { usesContainerd, type Upgrade } from './upgrade';
 import { recordOf } from '../../cluster/record';
-import { kubeletVersionOf } from '../../kubernetes/master-node';
+import { kubeletVersionOf, reportsContainerd } from '../../kubernetes/master-node';
 
 /** Upgrades a cluster, using its recorded settings. Reads no variables file. */
 export const upgradeRecipe: Recipe = {
@@ -66,9 +66,7 @@ export const upgradeRecipe: Recipe = {
   async work(settings, host) {
     const record = await withAddonImages(host, await recordOf(host));
     const nodes = await nodesOf(host, record);
-    const onContainerd = nodes.flatMap(({ metadata, status }) =>
-      status.nodeInfo?.containerRuntimeVersion?.startsWith('containerd:') === true ? [metadata.name] : [],
-    );
+    const onContainerd = nodes.filter(reportsContainerd).map(({ metadata }) => metadata.name);
     const from = { before: record.settings, startedWith: startedWith(record, nodes), onContainerd };
     const left = await withEtcdLeft(host, await withFlannelLeft(host, { ...record, ...from, settings }));
     const lost = await lostMasters(host, left);
