@@ -75,8 +75,7 @@ export async function nodeSettings(host: HostReader, { words = [] }: Arguments):
   // The run installs the packages of these settings. Only `upgrade` may change a kubelet's version.
   if (kubelet !== settings.kubeVersion) {
     const wrong = `is not the version that the cluster has recorded, ${settings.kubeVersion}`;
-    const right =
-      'that version: first complete the upgrade on this node. `kube-el7-install upgrade` says how';
+    const right = `that version: first complete the upgrade on this node. \`kube-el7-install upgrade ${settings.kubeVersion}\` says how`;
     return { problems: [{ field: 'kubelet', value: kubelet, where: 'here', wrong, right }] };
   }
   return {

@@ -158,7 +158,7 @@ async function planRollBack(host: HostReader, target: Target): Promise<Planned<R
     return { refusal: anotherRestore(unfinished) };
   // The note stays here if another master has finished the upgrade.
   if (upgrade?.['from'] === record.settings.kubeVersion && reverted === undefined)
-    return { refusal: UPGRADING };
+    return { refusal: upgrading(String(upgrade['to'])) };
   const running = stopped || reverted !== undefined ? [] : await runningVersions(host, record.masters);
   const other = running.find(({ version }) => version !== record.settings.kubeVersion);
   if (other !== undefined) return { refusal: upgradingElsewhere(other, record) };
@@ -273,17 +273,19 @@ function anotherRestore(unfinished: Attempt): FailureReport {
   };
 }
 
-const UPGRADING: FailureReport = {
-  code: 'recovery-refused',
-  message: 'An upgrade was started here, and is not finished: the masters may run different versions.',
-  hint: "Complete it with `kube-el7-install upgrade`, or revert it together with etcd's data: `kube-el7-install undo --roll-back-data`.",
-};
+function upgrading(to: string): FailureReport {
+  return {
+    code: 'recovery-refused',
+    message: 'An upgrade was started here, and is not finished: the masters may run different versions.',
+    hint: `Complete it with \`kube-el7-install upgrade ${to}\`, or revert it together with etcd's data: \`kube-el7-install undo --roll-back-data\`.`,
+  };
+}
 
 function upgradingElsewhere({ version, where }: Running, { settings }: ClusterRecord): FailureReport {
   return {
     code: 'recovery-refused',
     message: `An upgrade is not finished: this host has recorded Kubernetes ${settings.kubeVersion}, but ${version} is running (${where}).`,
-    hint: 'Complete it with `kube-el7-install upgrade`. Or run `kube-el7-install undo --roll-back-data` on the master where it was started.',
+    hint: `Complete it with \`kube-el7-install upgrade ${latestVersion(version, settings.kubeVersion) ?? version}\`. Or run \`kube-el7-install undo --roll-back-data\` on the master where it was started.`,
   };
 }
 

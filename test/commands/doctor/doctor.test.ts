@@ -104,6 +104,7 @@ describe('a cluster of three masters', () => {
     const { findings } = await examineCluster(host);
     const found = findings.find(({ code }) => code === 'versions-differ');
     expect(found?.message).toContain('kube-scheduler-master3 v1.19.9');
+    expect(found?.fix).toContain('`kube-el7-install upgrade 1.20.2`');
   });
 
   it('may use its own DNS server instead of CoreDNS, if that has a ready pod', async () => {

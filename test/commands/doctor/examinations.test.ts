@@ -43,7 +43,7 @@ describe('nodes', () => {
   it('are reported if their runtime migration is not finished', () => {
     const annotations = { 'kube-el7-install/runtime-migration': 'drained' };
     const [found] = nodes.judge([{ ...ready, metadata: { name: 'worker1', annotations } }]);
-    expect(found?.fix).toContain('`kube-el7-install runtime migrate` on worker1');
+    expect(found?.fix).toMatch(/on worker1: .*runtime migrate containerd`.*runtime migrate docker`/);
   });
 });
 

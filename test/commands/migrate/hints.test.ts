@@ -1,8 +1,10 @@
 import { beforeEach, expect, it } from 'vitest';
 import { nodeSettings } from '../../../source/commands/migrate/migration';
 import { migrateRecipe } from '../../../source/commands/migrate/recipe';
+import { KEPT_KUBEADM_CONFIG } from '../../../source/hosts/paths';
 import type { Arguments } from '../../../source/installer';
 import { useRuntime } from '../../../source/runtime';
+import { configurationOf } from '../readd/diagnosis/recorded';
 import { MigratingHost } from './migrating-host';
 
 beforeEach(() => useRuntime('docker'));
@@ -18,4 +20,13 @@ it.each([
   useRuntime(loaded.settings.runtime);
   const { notes } = await migrateRecipe.work(loaded.settings, host, {} as Arguments);
   expect(notes?.join().includes('/var/lib/docker')).toBe(advised);
+});
+
+it('runtime migrate names the version of the upgrade that a kubelet lacks', async () => {
+  const host = new MigratingHost(['master1']);
+  host.put(KEPT_KUBEADM_CONFIG, await configurationOf({ vip: '10.0.0.100' }));
+  host.packages.set('kubelet', '1.19.16');
+  expect(await nodeSettings(host, {} as Arguments)).toMatchObject({
+    problems: [{ right: expect.stringContaining('`kube-el7-install upgrade 1.20.2`') as string }],
+  });
 });

@@ -224,7 +224,7 @@ describe('a master', () => {
       const loaded = await nodeSettings(host, {} as Arguments);
       if (!('settings' in loaded)) throw new Error('there are settings');
       return (await neighbours(loaded.settings).run(host))
-        .map(({ level, message }) => `${level} ${message}`)
+        .map(({ level, message, fix = '' }) => `${level} ${message} ${fix}`)
         .join('\n');
     };
     host.others = ['master2', 'master3'].map(name => ({ name, open: true }));
@@ -238,7 +238,7 @@ describe('a master', () => {
     host.put(RUNTIME_MIGRATION, 'containerd\n');
     expect(await check()).toMatch(/^warning master2 is not healthy/);
     host.others = [{ name: 'worker2', open: true, moving: true }];
-    expect(await check()).toMatch(/fatal worker2 is being moved/);
+    expect(await check()).toMatch(/fatal worker2 is being moved.*migrate docker/);
   });
 });
 

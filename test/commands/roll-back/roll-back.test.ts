@@ -87,7 +87,9 @@ describe('the check before a rollback', () => {
   it('refuses during an upgrade, also in the plan', async () => {
     const host = three().put(`${BEFORE_UPGRADE}/upgrade.json`, '{"from":"1.20.2","to":"1.21.2"}');
     expect(await findings(host)).toEqual([expect.stringMatching(/^fatal: An upgrade was started/)]);
-    expect((await rollBackWork(host, { path: SNAPSHOT })).notes?.[0]).toContain('undo --roll-back-data');
+    expect((await rollBackWork(host, { path: SNAPSHOT })).notes?.[0]).toMatch(
+      /upgrade 1\.21\.2`.*undo --roll-back-data/,
+    );
   });
 
   it('ignores the copies of an upgrade that another master has finished', async () => {
@@ -97,12 +99,16 @@ describe('the check before a rollback', () => {
     expect(fatalOf(await findings(earlier.put(...note)))).toEqual([expect.stringContaining('1.20.1')]);
   });
 
-  it('refuses during an upgrade that was started on another master', async () => {
+  it.each([
+    ['1.21.2', '1.21.2'],
+    ['1.19.16', '1.20.2'],
+  ])('refuses while another master runs %s, and names the upgrade to %s', async (there, target) => {
     const host = three().respond(/10\.0\.0\.2:6443\/version$/, {
       ...ANSWER,
-      body: '{"gitVersion":"v1.21.2"}',
+      body: `{"gitVersion":"v${there}"}`,
     });
     expect(await findings(host)).toEqual([expect.stringMatching(/^fatal: An upgrade is not finished/)]);
+    expect((await rollBackWork(host, { path: SNAPSHOT })).notes?.[0]).toContain(`upgrade ${target}\``);
   });
 
   it('accepts a snapshot with Secrets that an operator has had encrypted', async () => {

@@ -238,7 +238,7 @@ function controlPlane({ running: known, controllers }: ReadVersions): Nested<Fou
   return problem(
     'versions-differ',
     `The parts of the control plane have different versions: ${text(running)}.`,
-    'If an upgrade was interrupted, run `kube-el7-install upgrade` again with the same version: it continues.',
+    `If an upgrade was interrupted, run \`kube-el7-install upgrade ${newest ?? 'VERSION'}\` again: it continues.`,
   );
 }
 

@@ -62,7 +62,7 @@ function migrating({ metadata: { name, annotations } }: Node): Nested<Found> {
   return problem(
     'runtime-migration',
     `Node ${name} is being moved to another container runtime, and gets no new pods until that has finished.`,
-    `If the run was interrupted, run \`kube-el7-install runtime migrate\` on ${name} again: it continues.`,
+    `If the run was interrupted, run the same command again on ${name}: \`kube-el7-install runtime migrate containerd\`, or \`runtime migrate docker\` if it was going back.`,
   );
 }
 

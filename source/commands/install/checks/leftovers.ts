@@ -110,7 +110,7 @@ async function otherVersion(host: HostReader, settings: Settings): Promise<Findi
   if (version === undefined || version === settings.kubeVersion) return [];
   return fatal(
     `this host is a node with kubelet ${version}, and KUBE_VERSION is ${settings.kubeVersion}; an installation does not upgrade it`,
-    `Set KUBE_VERSION=${version}, or run \`kube-el7-install upgrade\` on a master first.`,
+    `Set KUBE_VERSION=${version}, or, if ${settings.kubeVersion} is newer, run \`kube-el7-install upgrade ${settings.kubeVersion}\` on a master first.`,
   );
 }
 

@@ -227,7 +227,9 @@ describe('leftovers', () => {
   it('does not upgrade a node by accident', async () => {
     const host = new El7({ '/etc/kubernetes/kubelet.conf': '' });
     host.packages.set('kubelet', '1.19.16');
-    expect(await levels(leftovers(settings, 'prepare'), host)).toEqual(['fatal']);
+    expect(await found(leftovers(settings, 'prepare'), host)).toMatchObject([
+      { level: 'fatal', fix: expect.stringContaining('upgrade 1.20.2`') as string },
+    ]);
     host.packages.set('kubelet', '1.20.2');
     expect(await levels(leftovers(settings, 'prepare'), host)).toEqual(['ok']);
   });
