@@ -68,7 +68,7 @@ it.each([
   [
     'processors that a kubelet has assigned before',
     'start cpu manager error: could not restore state from checkpoint: configured policy \\"none\\" differs from state checkpoint policy \\"static\\", please drain this node and delete the CPU manager checkpoint file \\"/var/lib/kubelet/cpu_manager_state\\" before restarting Kubelet',
-    /rm \/var\/lib\/kubelet\/\*_manager_state/,
+    /--ignore-daemonsets.*rm \/var\/lib\/kubelet\/\*_manager_state.*uncordon/,
   ],
   [
     'a program of EL8',
@@ -122,7 +122,7 @@ it.each([
   [
     'addresses that were never returned',
     'failed to allocate for range 0: no IP addresses available in range set: 10.244.0.1-10.244.0.254',
-    /networks\/cbr0/,
+    /--ignore-daemonsets.*networks\/cbr0.*uncordon/,
   ],
   ['no network for a node', 'failed to acquire lease: node "w1" pod cidr not assigned', /POD_SUBNET has one/],
   [

@@ -107,7 +107,7 @@ export function resetNotes(
         ]),
     ...(role.kind === 'worker'
       ? [
-          `${hostname} is a worker and cannot delete its own Node object: run \`kubectl delete node ${hostname}\` on a master afterwards. Its pods are stopped, not drained; to move them, run \`kubectl drain ${hostname}\` first.`,
+          `${hostname} is a worker and cannot delete its own Node object: run \`kubectl delete node ${hostname}\` on a master afterwards. Its pods are stopped, not drained; to move them, run \`kubectl drain ${hostname} --ignore-daemonsets\` first.`,
         ]
       : []),
     ...(role.kind !== 'worker' && others.length + external.length > 0

@@ -1,4 +1,7 @@
 import { describe, expect, it } from 'vitest';
+import { readMembership } from '../../../source/cluster/membership';
+import { resetNotes } from '../../../source/commands/reset';
+import type { Keeping } from '../../../source/commands/reset/kept';
 import { departure } from '../../../source/commands/reset/check';
 import { clearState } from '../../../source/commands/reset/steps/clear';
 import {
@@ -8,6 +11,7 @@ import {
   LAUNCHER,
   TILLER_CA,
 } from '../../../source/hosts/paths';
+import { settings } from '../../inputs/load-settings';
 import { apply } from '../../support/apply';
 import { KEPT, reset, ResetHost, resetSteps } from './reset-host';
 
@@ -222,6 +226,8 @@ describe('the reset of a worker', () => {
       if (master.test(path)) host.drop(path);
     }
     host.vip = false;
+    const notes = resetNotes(await settings({}), await readMembership(host), {} as Keeping);
+    expect(notes.join()).toContain('`kubectl drain master1 --ignore-daemonsets`');
     await reset(host);
     expect(end(host)).toMatchObject(LEFT);
     expect(host.nodes).toContain('master1');
