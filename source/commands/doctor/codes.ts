@@ -45,6 +45,7 @@ export const CODES = {
   'etcd-slow-disk': 'warning',
   'etcd-slow-network': 'warning',
   'pod-restarts': 'warning',
+  'pod-outdated': 'warning',
   'registry-silent': 'warning',
   'image-missing': 'warning',
   'files-not-stored': 'warning',

@@ -15,6 +15,7 @@ import { isNamed, kubeProxies, flannel } from '../install/steps/pod-network';
 import { otherMaster } from '../install/steps/other-masters';
 import { ownEtcd } from '../install/steps/own-etcd';
 import { pullImages } from '../install/steps/pull-images';
+import { rollOuts } from '../install/steps/roll-outs';
 import { storeSingleMaster } from '../install/steps/store-single-master';
 import { swapsEnd } from '../install/steps/swap-job';
 import { verifyCluster } from '../install/steps/verify-cluster';
@@ -128,6 +129,7 @@ export function vipStage({ settings, here }: Readd): Stage {
       vipObjects(alone, here),
       clusterInfo(here),
       flannel(alone, here),
+      rollOuts(alone, here),
       isNamed(vip.endpoint) ? kubeProxies(vip.endpoint, here) : [],
       { ...joinCommand(alone, here), id: 'vip-join-command' },
       vipRecord(alone, here),

@@ -15,6 +15,7 @@ import { masterCopies } from '../install/steps/master-files';
 import { mastersDaemon } from '../install/steps/masters-daemon';
 import { flannel } from '../install/steps/pod-network';
 import { pullImages } from '../install/steps/pull-images';
+import { rollOuts } from '../install/steps/roll-outs';
 import { verifyCluster } from '../install/steps/verify-cluster';
 import { verifyEtcd } from '../install/steps/verify-etcd';
 import {
@@ -155,7 +156,7 @@ function sharedStages(upgrade: Upgrade, lost: readonly Master[]): readonly [Stag
       id: 'network',
       title: `${verb} the pod network`,
       // kubeadm removes the rule that spreads CoreDNS. Without it, draining one worker could evict all replicas.
-      steps: sequence(networkSteps(upgrade), spreadDns(present, here)),
+      steps: sequence(networkSteps(upgrade), rollOuts(settings, here), spreadDns(present, here)),
     },
     {
       id: 'verify',

@@ -22,6 +22,7 @@ describe('system pods', () => {
       now: NOW,
       ready: [],
       refused: [],
+      stalled: [],
       pods: [
         {
           metadata: { name },
@@ -80,6 +81,6 @@ describe('system pods', () => {
       spec: { nodeName: 'master2', containers: [] },
       status,
     };
-    expect(codes(pods.judge({ now: NOW, ready, refused: [], pods: [pod] }))).toEqual([code]);
+    expect(codes(pods.judge({ now: NOW, ready, refused: [], stalled: [], pods: [pod] }))).toEqual([code]);
   });
 });

@@ -69,6 +69,11 @@ async function vipSteps(host: ClusterHost): Promise<readonly Step[]> {
 }
 
 describe('adding a VIP to a single master', () => {
+  it('finishes stalled roll-outs before the VIP is recorded', async () => {
+    const ids = (await vipSteps(scripted(single.copy()))).map(({ id }) => id);
+    expect(ids.join(' ')).toMatch(/vip-objects .*flannel roll-outs .*vip-record/);
+  });
+
   it('gives the same state as an installation with a VIP, also after an interruption', async () => {
     const whole = scripted(single.copy());
     const moments = await momentsOf(

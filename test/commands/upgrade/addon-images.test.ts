@@ -21,7 +21,7 @@ import { apply } from '../../support/apply';
 import { MASTERS } from '../install/etcd-host';
 import type { Installed } from '../readd/installed';
 import { certified } from '../renew/certified';
-import { UpgradeHost } from './upgrade-host';
+import { allStages, UpgradeHost } from './upgrade-host';
 
 const OWN = { flannel: 'r.example/coreos/flannel:v0.14.0', tiller: 'r.example/helm/tiller:v2.16.1' };
 let installed: Installed;
@@ -130,4 +130,9 @@ it.each([
     host,
   );
   expect(imageOf(host.objects.get(COREDNS) as Deployment)).toBe(`10.0.0.5:5000/coredns:${tag}`);
+});
+
+it('finishes stalled roll-outs before the kubelets are upgraded', async () => {
+  const all = (await allStages(new UpgradeHost(installed), '1.22.17')).flatMap(stage => stage.steps);
+  expect(all.map(({ id }) => id).join(' ')).toMatch(/upgrade-apply .* flannel roll-outs .*upgrade-kubelet/);
 });

@@ -2,6 +2,7 @@ import { withAddonImages } from '../../../cluster/addon-images';
 import { apiAccess } from '../../../cluster/access';
 import { otherDnsAnswers, readKubeadmObjects } from '../../../cluster/kubeadm-state';
 import { admitHint, refusedPods } from '../../../cluster/refused-pods';
+import { stalledRollOuts, type Stalled } from '../../../cluster/roll-outs';
 import type { Nested } from '../../../engine/nested';
 import { DAY_MS, listed } from '../../../engine/format';
 import { isTrue, type Node, type Pod } from '../../../kubernetes/api';
@@ -85,10 +86,14 @@ export const pods = examination({
         isReady(node) &&
         !(now.getTime() - Date.parse(readyCondition(node)?.lastTransitionTime ?? '') < START_MS),
     );
-    const refused = await refusedPods(host, apiAccess(record.here));
-    return all && { now, refused, pods: all, ready: settled.map(({ metadata }) => metadata.name) };
+    const access = apiAccess(record.here);
+    const [refused, stalled = []] = await Promise.all([
+      refusedPods(host, access),
+      stalledRollOuts(host, access, record.settings.facts, nodes),
+    ]);
+    return all && { now, refused, stalled, pods: all, ready: settled.map(({ metadata }) => metadata.name) };
   },
-  judge: ({ now, refused, pods: all, ready }) => {
+  judge: ({ now, refused, stalled, pods: all, ready }) => {
     const own = all.filter(({ metadata }) => OURS.test(metadata.name));
     return orWell(
       [
@@ -100,11 +105,21 @@ export const pods = examination({
             admitHint(reason),
           ),
         ),
+        stalled.map(notReplaced),
       ],
       `none of ${own.length} restarts repeatedly`,
     );
   },
 });
+
+function notReplaced({ name, namespace, away, outdated }: Stalled): Nested<Found> {
+  const pods = outdated.map(({ metadata }) => metadata.name);
+  return problem(
+    'pod-outdated',
+    `The DaemonSet ${name} does not replace its pods while ${listed(away)} ${away.length === 1 ? 'is' : 'are'} not Ready. On the other nodes, ${pods.length} still ${pods.length === 1 ? 'has' : 'have'} the earlier image or settings.`,
+    `Start or remove ${listed(away)}. Or, from 1.15 on, delete the outdated pods one at a time, beginning with \`kubectl --namespace ${namespace} delete pod ${pods[0] ?? ''}\`.`,
+  );
+}
 
 /** Enough to pull an image from a slow registry. */
 const START_MS = 5 * 60_000;

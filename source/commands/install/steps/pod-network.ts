@@ -71,7 +71,7 @@ export function kubeProxies(endpoint: string, master: Master): Step {
       const lost = await Promise.all(names.map(name => isLost(host, endpoint, master, name)));
       return names.filter((_, index) => lost[index] === true);
     },
-    plan: lost => lost?.map(startAnew) ?? [until(listed, API_TIMEOUT_MS)],
+    plan: lost => lost?.map(pod => startAnew(pod, KUBE_SYSTEM)) ?? [until(listed, API_TIMEOUT_MS)],
   });
 }
 
@@ -83,10 +83,10 @@ async function isLost(host: HostReader, endpoint: string, master: Master, pod: s
 }
 
 /** The DaemonSet creates a new pod after the deletion, and the verification waits for it; the existing rules on the node stay in effect meanwhile. */
-function startAnew(pod: string): Change {
+export function startAnew(pod: string, namespace: string): Change {
   return runKubectl(
     `Delete the pod ${pod}, which is created again`,
-    ['delete', `pod/${pod}`, '--namespace', KUBE_SYSTEM, '--ignore-not-found'],
+    ['delete', `pod/${pod}`, '--namespace', namespace, '--ignore-not-found'],
     { undo: [] },
   );
 }

@@ -1,0 +1,78 @@
+import type { HostReader } from '../engine/host';
+import { askApi, items, type ApiAccess, type Metadata, type Node, type Pod } from '../kubernetes/api';
+import { FLANNEL_DAEMON } from '../kubernetes/flannel';
+import { isReady } from '../kubernetes/master-node';
+import { KUBE_SYSTEM } from '../kubernetes/names';
+import { isPodOf } from '../kubernetes/pods-run';
+import { served } from '../kubernetes/served';
+import type { VersionFacts } from '../versions/facts';
+
+/** The parts of a DaemonSet that show how far its roll-out is. */
+export interface Progress {
+  readonly metadata: Metadata & { readonly generation?: number };
+  readonly spec?: { readonly updateStrategy?: { readonly type?: string } };
+  readonly status?: {
+    readonly observedGeneration?: number;
+    readonly desiredNumberScheduled?: number;
+    readonly updatedNumberScheduled?: number;
+    readonly numberReady?: number;
+  };
+}
+
+/** A DaemonSet that has outdated pods on Ready nodes, while other nodes are not Ready. */
+export interface Stalled {
+  readonly name: string;
+  readonly namespace: string;
+  /** The nodes that are not Ready. */
+  readonly away: readonly string[];
+  /** Its pods on the other nodes. */
+  readonly pods: readonly Pod[];
+  readonly outdated: readonly Pod[];
+}
+
+/**
+ * The roll-outs of kube-proxy and flannel that cannot continue; undefined if the API does not answer.
+ * The pod of a node that is down uses up maxUnavailable (pkg/controller/daemon/update.go, kubernetes#117204).
+ */
+export async function stalledRollOuts(
+  host: HostReader,
+  access: ApiAccess,
+  facts: VersionFacts,
+  nodes: readonly Node[],
+): Promise<readonly Stalled[] | undefined> {
+  const away = nodes.filter(node => !isReady(node)).map(({ metadata }) => metadata.name);
+  if (away.length === 0) return [];
+  const ready = new Set(nodes.filter(isReady).map(({ metadata }) => metadata.name));
+  const stalled = async (namespace: string, name: string) => {
+    const path = served(facts, `/apis/apps/v1/namespaces/${namespace}/daemonsets/${name}`);
+    const answer = await askApi(host, access, path);
+    if (answer.kind !== 'found') return answer.kind === 'absent' ? [] : undefined;
+    const generation = pendingGeneration(answer.body as Progress);
+    if (generation === undefined) return [];
+    const all = items(await askApi(host, access, `/api/v1/namespaces/${namespace}/pods`));
+    if (all === undefined) return undefined;
+    const pods = (all as readonly Pod[]).filter(
+      ({ metadata, spec }) =>
+        isPodOf({ kind: 'DaemonSet', name }, metadata) && ready.has(spec?.nodeName ?? ''),
+    );
+    const outdated = pods.filter(
+      ({ metadata }) => metadata.labels?.['pod-template-generation'] !== generation,
+    );
+    return outdated.length === 0 ? [] : [{ name, namespace, away, pods, outdated }];
+  };
+  const [proxy, flannel] = await Promise.all([
+    stalled(KUBE_SYSTEM, 'kube-proxy'),
+    stalled(facts.flannel.namespace, FLANNEL_DAEMON.name),
+  ]);
+  return proxy && flannel && [...proxy, ...flannel];
+}
+
+/** The generation of the template that is being rolled out, if any. New pods have it as a label (pkg/controller/daemon/util). */
+function pendingGeneration({ metadata, spec, status = {} }: Progress): string | undefined {
+  // After a change was reverted, pods of an earlier generation are up to date again.
+  const isComplete =
+    status.observedGeneration === metadata.generation &&
+    status.updatedNumberScheduled === status.desiredNumberScheduled;
+  if (isComplete || spec?.updateStrategy?.type !== 'RollingUpdate') return undefined;
+  return metadata.annotations?.['deprecated.daemonset.template.generation'];
+}

@@ -1,0 +1,62 @@
+import { apiAccess } from '../../../cluster/access';
+import { stalledRollOuts, type Progress, type Stalled } from '../../../cluster/roll-outs';
+import { answered, until, type Change, type Probe } from '../../../engine/change';
+import { step, type Step } from '../../../engine/step';
+import type { Master } from '../../../inputs/master';
+import type { Settings } from '../../../inputs/settings';
+import { apiRequest, isTrue, listCondition, type ApiAccess, type Pod } from '../../../kubernetes/api';
+import { askNodes } from '../../../kubernetes/master-node';
+import { podsRun } from '../../../kubernetes/pods-run';
+import { startAnew } from './pod-network';
+
+const TIMEOUT_MS = 10 * 60_000;
+
+/** Replaces the outdated pods of kube-proxy and flannel, one at a time, if a node that is not Ready stops their DaemonSets. */
+export function rollOuts({ facts }: Settings, master: Master): Step {
+  const access = apiAccess(master);
+  const listed = answered('the API lists the nodes', apiRequest(access, '/api/v1/nodes'));
+  return step({
+    id: 'roll-outs',
+    title: 'Replace outdated pods of kube-proxy and flannel if a node is down',
+    probe: async host => {
+      // Before 1.15, the controller would not create the new pods for minutes (kubernetes#77773).
+      if (!facts.upgrades) return [];
+      const nodes = await askNodes(host, access);
+      return nodes && stalledRollOuts(host, access, facts, nodes);
+    },
+    plan: all => all?.map(one => replace(access, one)) ?? until(listed, TIMEOUT_MS),
+  });
+}
+
+function replace(access: ApiAccess, stalled: Stalled): readonly Change[] {
+  const { name, namespace, pods, outdated } = stalled;
+  const runs = ({ spec }: Pod): Change => {
+    const node = spec?.nodeName ?? '';
+    const title = `${name} runs on ${node}`;
+    return until(podsRun(title, access, { namespace, node }, [{ kind: 'DaemonSet', name }]), TIMEOUT_MS);
+  };
+  const changing = pods.filter(
+    ({ metadata, status }) =>
+      metadata.deletionTimestamp !== undefined || !isTrue(status?.conditions, 'Ready'),
+  );
+  return [
+    // If the new pods do not start, a repeated run must not take the pod of one more node.
+    ...changing.map(runs),
+    until(available(access, stalled), TIMEOUT_MS),
+    ...outdated.flatMap(pod => [startAnew(pod.metadata.name, namespace), runs(pod)]),
+  ];
+}
+
+/** The controller has seen the change, and no Ready node is left without a pod. */
+function available(access: ApiAccess, { name, namespace, away }: Stalled): Probe {
+  const path = `/apis/apps/v1/namespaces/${namespace}/daemonsets`;
+  const query = { fieldSelector: `metadata.name=${name}` };
+  return listCondition(`${name} runs on the nodes that are Ready`, access, { path, query }, ([found]) => {
+    const { metadata, status } = (found ?? {}) as Partial<Progress>;
+    const { observedGeneration, numberReady = 0, desiredNumberScheduled = 0 } = status ?? {};
+    if (observedGeneration !== metadata?.generation)
+      return 'kube-controller-manager has not seen the change yet';
+    const wanted = desiredNumberScheduled - away.length;
+    return numberReady < wanted ? `${numberReady} of ${wanted} pods are ready` : undefined;
+  });
+}

@@ -1,0 +1,79 @@
+import type { HttpOutcome } from '../../../source/engine/host';
+import { FakeHost } from '../../support/fake-host';
+
+const NODES = ['master1', 'worker1', 'worker2'];
+const json = (body: object): HttpOutcome => ({
+  ...{ status: 200, headers: {}, roundTripMs: 1 },
+  body: JSON.stringify(body),
+});
+const ready = (is: boolean) => ({ conditions: [{ type: 'Ready', status: is ? 'True' : 'False' }] });
+
+/** A cluster whose kube-proxy and flannel have a new template. Their pods are replaced only if they are deleted. */
+export class StalledHost extends FakeHost {
+  away: readonly string[] = ['worker2'];
+  strategy = 'RollingUpdate';
+  status: object = {};
+  replacement: 'ready' | 'not ready' | 'missing' = 'ready';
+  readonly deleted: string[] = [];
+
+  constructor(flannel = 'kube-system') {
+    super();
+    const daemons = [
+      ['kube-system', 'kube-proxy'],
+      [flannel, 'kube-flannel-ds'],
+    ] as const;
+    this.respond(/./, ({ url }) => {
+      const { pathname, searchParams } = new URL(url);
+      const [, selected] = searchParams.get('fieldSelector')?.split('=') ?? [];
+      const [, namespace, kind, name = selected] =
+        /namespaces\/([^/]+)\/(\w+)(?:\/(.+))?/.exec(pathname) ?? [];
+      const there = daemons.filter(([one]) => one === namespace);
+      if (pathname.endsWith('/nodes'))
+        return json({
+          items: NODES.map(one => ({ metadata: { name: one }, status: ready(!this.away.includes(one)) })),
+        });
+      if (kind === 'pods') {
+        const pods = there.flatMap(([where, one]) => this.pods(where, one));
+        return json({ items: pods.filter(({ spec }) => spec.nodeName === (selected ?? spec.nodeName)) });
+      }
+      const daemon = there.find(([, one]) => kind === 'daemonsets' && one === name);
+      if (daemon === undefined) return { ...json({}), status: 404 };
+      const found = this.daemonSet(daemon[0], daemon[1]);
+      return json(selected === undefined ? found : { items: [found] });
+    }).answer(/^kubectl .* delete pod\//, ({ args }) => {
+      const [pod = '', , namespace = ''] = args.slice(args.indexOf('delete') + 1);
+      this.deleted.push(pod.replace('pod', namespace));
+      return {};
+    });
+  }
+
+  private pods(namespace: string, name: string) {
+    return NODES.flatMap(nodeName => {
+      const isNew = this.deleted.includes(`${namespace}/${name}-${nodeName}`);
+      if (isNew && this.replacement === 'missing') return [];
+      const metadata = {
+        name: `${name}-${nodeName}${isNew ? '-new' : ''}`,
+        generateName: `${name}-`,
+        labels: { 'pod-template-generation': isNew ? '2' : '1' },
+      };
+      const isReady = isNew ? this.replacement === 'ready' : !this.away.includes(nodeName);
+      return [{ metadata, spec: { nodeName }, status: ready(isReady) }];
+    });
+  }
+
+  private daemonSet(namespace: string, name: string): object {
+    const running = this.pods(namespace, name).filter(
+      ({ status }) => status.conditions[0]?.status === 'True',
+    );
+    return {
+      metadata: { name, generation: 5, annotations: { 'deprecated.daemonset.template.generation': '2' } },
+      spec: { updateStrategy: { type: this.strategy } },
+      status: {
+        observedGeneration: 5,
+        desiredNumberScheduled: 3,
+        numberReady: running.length,
+        ...this.status,
+      },
+    };
+  }
+}
