@@ -3,12 +3,13 @@ import { Lab, until } from '../../lab';
 import { administratorAccess } from '../../watch/api';
 import { Writer } from '../../watch/writer';
 import { expectServiceReachable } from '../cluster';
+import { doctorCodes } from '../doctor-faults';
 import { expectEndpoint } from '../endpoint';
 import { expectKnownImages } from '../known-images';
 import { first, freshNodes, installAndJoin, joinAll, namesOf } from '../masters';
 import type { Nodes } from '../masters';
 import { becomesWhole } from '../masters-state';
-import { complaint, eventsOfType, install } from '../support';
+import { complaint, eventsOfType, install, kubectl } from '../support';
 import { Terminal, wrapped } from '../terminal';
 
 describe('a single master without a VIP, with a worker, while clients write', () => {
@@ -93,5 +94,40 @@ describe('a single master without a VIP, with a worker, while clients write', ()
     for (const worker of nodes.workers) await expectServiceReachable(master, worker, lab.registry.plain);
     expect(complaint(await install(master, flags))).toBe('');
     await expectKnownImages([...nodes.masters, ...nodes.workers], `--vip ${lab.vip.address}`);
+  });
+});
+
+describe('a single master whose worker is switched off', () => {
+  test('gets a VIP, which its kube-proxy and flannel then use', async () => {
+    const lab = await Lab.open(undefined, console.log);
+    const nodes = await freshNodes(lab, { masters: ['master1'], workers: ['worker1'] }, { prepared: true });
+    await installAndJoin(nodes, '');
+    const master = first(nodes);
+    await kubectl(master, 'wait --for=condition=Ready node/worker1 --timeout=180s');
+    for (const worker of nodes.workers) await worker.powerCut();
+    const podsOn = (node: string, path: string) =>
+      kubectl(
+        master,
+        `get pods --all-namespaces --field-selector spec.nodeName=${node} -o jsonpath='${path}'`,
+      );
+    await until('the pods of the worker to be not ready', 180_000, async () => {
+      expect(
+        await podsOn('worker1', '{.items[*].status.conditions[?(@.type=="Ready")].status}'),
+      ).not.toContain('True');
+    });
+
+    const run = await install(master, `masters add --vip ${lab.vip.address} --yes --output json`);
+    expect(complaint(run)).toBe('');
+    const proxy = '{.items[*].metadata.annotations.kube-el7-install/endpoint}';
+    expect(await podsOn('master1', proxy)).toBe(`https://${lab.vip.address}:6443`);
+    const flannel = '{.items[*].spec.containers[*].env[?(@.name=="KUBERNETES_SERVICE_HOST")].value}';
+    expect(await podsOn('master1', flannel)).toBe(lab.vip.address);
+    expect(await doctorCodes(master)).not.toContain('pod-outdated');
+
+    // Kubernetes alone does not finish this one.
+    await kubectl(master, 'rollout restart daemonset kube-proxy --namespace kube-system');
+    await until('doctor to find the roll-out', 60_000, async () => {
+      expect(await doctorCodes(master)).toContain('pod-outdated');
+    });
   });
 });
