@@ -189,6 +189,8 @@ export function nodeCommand(
     'kubeadm upgrade node phase kubelet-config',
     yum('kubelet', 'kubectl'),
     RESTORE_PROGRAM,
+    // yum install keeps a newer package, which must not be started.
+    `rpm -q kubelet-${version}`,
     `sed -i 's|${name}:[[:alnum:]_.-]*|${images.pause}|' ${files.join(' ')}`,
     'systemctl daemon-reload',
     ...(containerd ? ['systemctl restart containerd'] : []),

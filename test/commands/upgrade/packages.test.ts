@@ -1,3 +1,4 @@
+import { spawnSync } from 'node:child_process';
 import { describe, expect, it } from 'vitest';
 import { nodeCommand } from '../../../source/commands/upgrade/recipe';
 import { upgradeKubeadm, upgradeKubelet } from '../../../source/commands/upgrade/steps/node';
@@ -64,4 +65,18 @@ describe.each([
       if (/^yum .* install /.test(part)) yum(part.split(' '));
     expect([...packages.values()]).toEqual([to, to, to]);
   });
+});
+
+it.each([
+  ['1.20.15', true],
+  ['1.28.2', false],
+])('the command for other nodes restarts no kubelet of another version: %s', async (present, restarts) => {
+  const wanted = await settings({ text: 'KUBE_VERSION=1.20.15\nDOCKER_REGISTRY=10.0.0.5:5000\n' });
+  const programs = [
+    ...['docker', 'yum', 'kubeadm', 'sed', 'ln', 'rm'].map(name => `${name}() { :; }`),
+    `rpm() { [ "$2" = kubelet-${present} ]; }`,
+    'systemctl() { echo "$@"; }',
+  ];
+  const { stdout } = spawnSync('sh', ['-c', [...programs, nodeCommand(wanted, false)].join('\n')]);
+  expect(stdout.includes('restart kubelet')).toBe(restarts);
 });
