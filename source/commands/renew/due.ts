@@ -246,5 +246,5 @@ const EDITED = 'files on it differ from those that the cluster stores for it';
 /** What to do if edited files are the reason from `whyNotFromHere`; undefined for other reasons. */
 export function editedFix(reason: string): string | undefined {
   if (!reason.startsWith(EDITED)) return undefined;
-  return 'To keep an edit of a manifest, make it on the master where the cluster was installed, and run the installer there: it stores the edit for all masters. Then move the files away, on one master at a time: the stored ones are put back.';
+  return 'To keep an edit of a manifest, make it on the master where the cluster was installed, and run the installer there: it stores the edit for all masters. Then move the files away, on one master at a time: the stored ones are put back. If `kubeadm upgrade` has changed them, first run `kube-el7-install upgrade` with that version: older manifests are not put back.';
 }
