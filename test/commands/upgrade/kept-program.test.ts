@@ -44,6 +44,14 @@ it.each([
   expect(await apply(await steps(host), host)).not.toContain('keep-program');
 });
 
+it.each([
+  [product, false],
+  ['kube-el7-install 0.0.9', true],
+])("the npm package replaces the archive's copy only if that is older: %s", async (version, replaces) => {
+  const host = keeping(MADE, `${version}\n`).put(`${KEPT_PROGRAM}/kube-el7-install`, '#!/bin/sh\n');
+  expect((await apply(await steps(host), host)).includes('keep-program')).toBe(replaces);
+});
+
 it('undo of an upgrade keeps the new program', async () => {
   const host = keeping(MADE, `${product}\n`);
   const all = await steps(host);

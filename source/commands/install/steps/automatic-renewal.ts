@@ -129,7 +129,12 @@ export function refreshProgram(): Step {
       const changes = keep.plan(await keep.probe(host));
       if (changes.length === 0) return [];
       const { stdout } = await ask(host, 'sh', [`${KEPT_PROGRAM}/templates/launcher.sh`, '--version']);
-      return compareVersions(versionIn(stdout), versionIn(product)) > 0 ? [] : changes;
+      const order = compareVersions(versionIn(stdout), versionIn(product));
+      // Only the archive has this launcher, and a Node.js that starts on every master.
+      const [kept, own] = await Promise.all(
+        [KEPT_PROGRAM, packageRoot].map(one => host.stat(`${one}/kube-el7-install`)),
+      );
+      return order > 0 || (order === 0 && kept !== undefined && own === undefined) ? [] : changes;
     },
     plan: changes => changes,
   });
