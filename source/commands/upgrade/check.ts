@@ -19,7 +19,7 @@ import { kubeletVersionOf, askNodes, isReporting, nodeReady, refusalOf } from '.
 import { imagesMissing } from '../../registry/presence';
 import { RUNTIMES } from '../../runtime';
 import { bugsOf, firstGood } from '../../versions/outlook';
-import { compareVersions, factsFor } from '../../versions/table';
+import { compareVersions, factsFor, minorOf } from '../../versions/table';
 import { judge } from '../install/checks/kubelet-flags';
 import { readFlags } from '../install/prepare/kubelet-arguments';
 import { registryOf } from '../install/prepare/runtime';
@@ -261,12 +261,11 @@ export function stayingPods(settings: Settings): Check {
       const found = await readDrain(api, { here, settings }, hostname);
       if (found === undefined || found.staying.length === 0) continue;
       const why = found.elsewhere ? '' : ', because no other worker takes pods';
-      findings.push(
-        warning(
-          `${listed(found.staying)} cannot be moved from ${hostname}${why}`,
-          'A kubelet of another minor version may restart their containers, even with a PodDisruptionBudget. If that is not acceptable, move or stop them first.',
-        ),
-      );
+      const message = `${listed(found.staying)} cannot be moved from ${hostname}${why}`;
+      const fix =
+        'A kubelet of another minor version may restart their containers, even with a PodDisruptionBudget. If that is not acceptable, move or stop them first.';
+      const isPatch = minorOf(found.running) === minorOf(settings.kubeVersion);
+      findings.push(isPatch ? ok(`${message}; a patch release restarts none`) : warning(message, fix));
     }
     return orOk(findings, 'none has to stay on a worker that is upgraded');
   });

@@ -254,7 +254,7 @@ function nodeSteps(upgrade: Upgrade): readonly (readonly Step[])[] {
     ...workers.map(node =>
       sequence(
         onOther(pauseSteps(upgrade, node), node),
-        drainWorker(upgrade, node),
+        ...drainWorker(upgrade, node),
         there(node),
         uncordon(upgrade, node),
       ),

@@ -2,6 +2,7 @@ import { expect, it } from 'vitest';
 import { upgradeRecipe } from '../../../source/commands/upgrade/recipe';
 import { drainWorker, isSetAside, leaves, uncordon } from '../../../source/commands/upgrade/steps/drain';
 import type { Upgrade } from '../../../source/commands/upgrade/upgrade';
+import type { Change } from '../../../source/engine/change';
 import { isMet } from '../../../source/engine/condition';
 import { withOverrides } from '../../../source/engine/host';
 import type { Arguments } from '../../../source/installer';
@@ -29,9 +30,14 @@ const TAINTS: Record<string, string> = { gpu1: 'gpu', gpu2: 'gpu', upgraded: 'no
 const alone = { metadata: { name: 'debug', namespace: 'shop' } };
 
 /** Ready workers that all have these pods. `sent` collects the nodes that the API has answered with. */
-async function cluster(names: readonly string[], pods: readonly object[], isBusy = false) {
+async function cluster(
+  names: readonly string[],
+  pods: readonly object[],
+  isBusy = false,
+  kubeletVersion = 'v1.10.0',
+) {
   const answer = (body: object) => ({ status: 200, headers: {}, roundTripMs: 1, body: JSON.stringify(body) });
-  const status = { conditions: [{ type: 'Ready', status: 'True' }] };
+  const status = { conditions: [{ type: 'Ready', status: 'True' }], nodeInfo: { kubeletVersion } };
   const node = (name: string) => ({
     metadata: { name },
     spec: {
@@ -62,16 +68,24 @@ async function cluster(names: readonly string[], pods: readonly object[], isBusy
   return { host, upgrade, sent };
 }
 
+/** The changes of the cordon and of the drain. */
+async function changesOf(host: FakeHost, upgrade: Upgrade, hostname: string): Promise<readonly Change[]> {
+  const all: Change[] = [];
+  for (const step of drainWorker(upgrade, { hostname, address: '10.0.0.9' }))
+    all.push(...step.plan(await step.probe(host)));
+  return all;
+}
+
 it.each([
   [
     'moves those with a controller',
     [controlled('ReplicaSet'), controlled('DaemonSet')],
     ['worker1', 'worker2'],
-    2,
+    3,
   ],
   ['leaves all where no other worker can take them', [controlled('ReplicaSet')], ['worker1'], 0],
   ['leaves all where the other worker has a taint', [controlled('ReplicaSet')], ['worker1', 'gpu1'], 0],
-  ['moves them to a worker with the same taint', [controlled('ReplicaSet')], ['gpu1', 'gpu2'], 2],
+  ['moves them to a worker with the same taint', [controlled('ReplicaSet')], ['gpu1', 'gpu2'], 3],
   [
     'ignores a static pod without an owner',
     [{ metadata: { annotations: { 'kubernetes.io/config.source': 'file' } } }],
@@ -82,7 +96,7 @@ it.each([
     'moves them to a worker that has just become Ready',
     [controlled('ReplicaSet')],
     ['worker1', 'upgraded'],
-    2,
+    3,
   ],
   ['goes on while a pod is left', [controlled('ReplicaSet')], ['cordoned', 'worker2'], 1],
   [
@@ -94,8 +108,7 @@ it.each([
   ['is done if a pod has come back despite the cordon', [tolerating({})], ['cordoned', 'worker2'], 0],
 ])('draining a worker before its kubelet is upgraded: %s', async (_, pods, nodes, changes) => {
   const { host, upgrade } = await cluster(nodes, pods, changes > 0);
-  const step = drainWorker(upgrade, { hostname: nodes[0] ?? '', address: '10.0.0.9' });
-  expect(step.plan(await step.probe(host))).toHaveLength(changes);
+  expect(await changesOf(host, upgrade, nodes[0] ?? '')).toHaveLength(changes);
 });
 
 const [MARK, CORDON] = ['Annotate worker1 as drained', 'Cordon worker1'];
@@ -104,9 +117,16 @@ const pinned = { metadata: { ...controlled('ReplicaSet', true, 'pinned').metadat
 
 async function planOf(hostname: string, pods: readonly object[]) {
   const { host, upgrade } = await cluster([hostname, 'worker2'], pods);
-  const step = drainWorker(upgrade, { hostname, address: '10.0.0.9' });
-  return step.plan(await step.probe(host));
+  return changesOf(host, upgrade, hostname);
 }
+
+it('the drain also evicts a pod that arrived before the cordon', async () => {
+  const { host, upgrade } = await cluster(['worker1', 'worker2'], [alone]);
+  const [cordon, drain] = drainWorker(upgrade, { hostname: 'worker1', address: '10.0.0.9' });
+  expect(cordon.plan(await cordon.probe(host))).toMatchObject([{ title: MARK }, { title: CORDON }]);
+  const later = await cluster(['worker1', 'worker2'], [alone, controlled('ReplicaSet')]);
+  expect(drain.plan(await drain.probe(later.host))).toMatchObject([{ title: EVICT[0] }, { kind: 'await' }]);
+});
 
 it.each([
   ['a pod without a controller', 'worker1', [alone, controlled('ReplicaSet')], [MARK, CORDON, ...EVICT]],
@@ -145,25 +165,28 @@ it('the drain evicts as the administrator, and waits only for the pods that can 
 });
 
 it.each([
-  [['worker1', 'worker2'], 'shop/debug cannot be moved from worker1'],
-  [
-    ['worker1'],
-    'shop/debug and shop/ReplicaSet cannot be moved from worker1, because no other worker takes pods',
-  ],
-])('the checks of upgrade --ssh name the pods that stay, with %j', async (names, message) => {
-  const { host, upgrade } = await cluster(names, [alone, controlled('ReplicaSet'), controlled('DaemonSet')]);
-  const master = new MigratingHost(['master1']).put(RECORD, await configurationOf({ vip: '10.0.0.100' }));
-  const settings = {
-    ...upgrade.settings,
-    ssh: { user: 'root' },
-    workers: [{ hostname: 'worker1', address: '10.0.0.9' }],
-  };
-  const checks = await upgradeRecipe.checks(settings, new Map(), {} as Arguments);
-  const found = await checks
-    .find(({ id }) => id === 'staying-pods')
-    ?.run(withOverrides(master, { request: one => host.request(one) }));
-  expect(found).toMatchObject([{ level: 'warning', message }]);
-});
+  [['worker1', 'worker2'], '1.19.16', 'warning', /^shop.debug cannot be moved from worker1$/],
+  [['worker1'], '1.19.16', 'warning', /^shop.debug and shop.ReplicaSet cannot be moved .* no other worker/],
+  [['worker1', 'worker2'], '1.20.2', 'ok', /^shop.debug cannot be moved/],
+])(
+  'the checks of upgrade --ssh name the pods that stay, with %j at %s',
+  async (names, version, level, text) => {
+    const pods = [alone, controlled('ReplicaSet'), controlled('DaemonSet')];
+    const { host, upgrade } = await cluster(names, pods, false, `v${version}`);
+    const master = new MigratingHost(['master1']).put(RECORD, await configurationOf({ vip: '10.0.0.100' }));
+    const settings = {
+      ...upgrade.settings,
+      kubeVersion: '1.20.15',
+      ssh: { user: 'root' },
+      workers: [{ hostname: 'worker1', address: '10.0.0.9' }],
+    };
+    const checks = await upgradeRecipe.checks(settings, new Map(), {} as Arguments);
+    const found = await checks
+      .find(({ id }) => id === 'staying-pods')
+      ?.run(withOverrides(master, { request: one => host.request(one) }));
+    expect(found).toMatchObject([{ level, message: expect.stringMatching(text) as string }]);
+  },
+);
 
 const workers = (count: number): string[] => Array.from({ length: count }, (_, at) => `worker${at}`);
 
@@ -171,7 +194,7 @@ it('the nodes that the plan reads for one worker do not grow with the cluster', 
   const readOf = async (count: number): Promise<number> => {
     const { host, upgrade, sent } = await cluster(workers(count), [controlled('ReplicaSet')]);
     const worker = { hostname: 'worker1', address: '10.0.0.9' };
-    for (const step of [drainWorker(upgrade, worker), uncordon(upgrade, worker)]) await step.probe(host);
+    for (const step of [...drainWorker(upgrade, worker), uncordon(upgrade, worker)]) await step.probe(host);
     return sent.length;
   };
   expect(await readOf(400)).toBe(await readOf(100));
@@ -180,8 +203,7 @@ it('the nodes that the plan reads for one worker do not grow with the cluster', 
 it('a worker is drained if only the last of many can take its pods', async () => {
   const names = [...workers(100).map(name => `cordoned-${name}`), 'worker1', 'worker2'];
   const { host, upgrade } = await cluster(names, [controlled('ReplicaSet')]);
-  const step = drainWorker(upgrade, { hostname: 'worker1', address: '10.0.0.9' });
-  expect(step.plan(await step.probe(host))).toHaveLength(2);
+  expect(await changesOf(host, upgrade, 'worker1')).toHaveLength(3);
 });
 
 it.each([
@@ -189,7 +211,7 @@ it.each([
   ['cordoned', false],
 ])("the pods of %s may come from the apiserver's cache: %s", async (hostname, isCached) => {
   const { host, upgrade } = await cluster([hostname], []);
-  await drainWorker(upgrade, { hostname, address: '10.0.0.9' }).probe(host);
+  await changesOf(host, upgrade, hostname);
   expect(host.calls.some(({ what }) => /pods\?.*resourceVersion=0/.test(what))).toBe(isCached);
 });
 

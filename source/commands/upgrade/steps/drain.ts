@@ -17,7 +17,7 @@ import {
   type Node,
   type Pod,
 } from '../../../kubernetes/api';
-import { askNode, askNodes, isReady } from '../../../kubernetes/master-node';
+import { askNode, askNodes, isReady, kubeletVersionOf } from '../../../kubernetes/master-node';
 import { roleLabels } from '../../../versions/table';
 import type { Upgrade } from '../upgrade';
 import { apiHost } from './backup';
@@ -42,7 +42,8 @@ export async function readDrain(
 ) {
   const access = apiAccess(here);
   const own = await askNode(api, access, hostname);
-  if (own?.status.nodeInfo?.kubeletVersion === `v${settings.kubeVersion}`) return undefined;
+  const running = own === undefined ? '' : kubeletVersionOf(own);
+  if (running === settings.kubeVersion) return undefined;
   const cordoned = own?.spec?.unschedulable === true;
   const [elsewhere, pods] = await Promise.all([
     hasOtherWorker(api, access, own, settings),
@@ -53,32 +54,49 @@ export async function readDrain(
   const goes = (pod: Pod): boolean =>
     elsewhere && leaves(pod) && !isStuck(pod) && !pinned.includes(nameOf(pod));
   const staying = pods.filter(pod => isMovable(pod) && !goes(pod)).map(nameOf);
-  return { cordoned, elsewhere, pods, goes, staying };
+  return { running, cordoned, elsewhere, pods, goes, staying };
 }
 
-/** Drains a worker before its kubelet is upgraded, if another one can take the pods. A new minor version may restart all containers (kubernetes#129385). */
-export function drainWorker(upgrade: Upgrade, { hostname }: Master): Step {
-  const timeout = `--timeout=${PATIENCE_MS / 1000}s`;
-  return step({
-    id: `upgrade-drain-${hostname}`,
-    title: `Move the pods of ${hostname} to other nodes`,
-    probe: async host => readDrain(await apiHost(host, { unlessDown: false }), upgrade, hostname),
-    plan: found => {
-      if (found?.elsewhere !== true) return [];
-      const { cordoned, pods, goes } = found;
-      if (cordoned && !pods.some(goes)) return [];
-      const mark = ['annotate', 'node', hostname, '--overwrite', `${MARK}=yes`];
-      return [
-        cordoned ? [] : byAdmin(`Annotate ${hostname} as drained`, ...mark),
-        suitsKubectl(pods)
-          ? byAdmin(`Drain ${hostname}`, ...drainArguments(upgrade.settings, hostname), timeout)
+/**
+ * Drains a worker before its kubelet is upgraded, if another one can take the pods: a new minor version may restart
+ * all containers (kubernetes#129385). The pods are listed after the cordon, when no more can arrive.
+ */
+export function drainWorker(upgrade: Upgrade, { hostname }: Master): readonly [Step, Step] {
+  const probe = async (host: HostReader) =>
+    readDrain(await apiHost(host, { unlessDown: false }), upgrade, hostname);
+  const drain = [...drainArguments(upgrade.settings, hostname), `--timeout=${PATIENCE_MS / 1000}s`];
+  return [
+    step({
+      id: `upgrade-cordon-${hostname}`,
+      title: `Keep new pods off ${hostname}`,
+      probe,
+      plan: found =>
+        found?.elsewhere !== true || found.cordoned
+          ? []
           : [
-              cordoned ? [] : byAdmin(`Cordon ${hostname}`, 'cordon', hostname),
-              evictions({ hostname, access: apiAccess(upgrade.here), by: kubectl }, pods, goes),
+              byAdmin(
+                `Annotate ${hostname} as drained`,
+                'annotate',
+                'node',
+                hostname,
+                '--overwrite',
+                `${MARK}=yes`,
+              ),
+              byAdmin(`Cordon ${hostname}`, 'cordon', hostname),
             ],
-      ];
-    },
-  });
+    }),
+    step({
+      id: `upgrade-drain-${hostname}`,
+      title: `Move the pods of ${hostname} to other nodes`,
+      probe,
+      plan: found => {
+        if (found?.pods.some(found.goes) !== true) return [];
+        return suitsKubectl(found.pods)
+          ? byAdmin(`Drain ${hostname}`, ...drain)
+          : evictions({ hostname, access: apiAccess(upgrade.here), by: kubectl }, found.pods, found.goes);
+      },
+    }),
+  ];
 }
 
 /**
