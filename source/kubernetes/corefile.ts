@@ -18,18 +18,21 @@ function ownLines(corefile: string): RegExpExecArray | null {
   return /^[ \t]*(?:forward|proxy) \. /m.test(block.replace(found[0], '')) ? null : found;
 }
 
+/** Whether the installer has replaced kubeadm's line. */
+export function isMarked(corefile: string): boolean {
+  return corefile.includes(MARK);
+}
+
 /**
- * Returns the Corefile with these servers, with kubeadm's line for `undefined`, and unchanged if an operator edited that line.
+ * Returns the Corefile with these servers, and unchanged if an operator edited that line.
  * Without servers it forwards nothing, because CoreDNS would exit (plugin/pkg/parse, plugin/loop).
  */
-export function withUpstream(corefile: string, upstream: readonly string[] | undefined): string {
-  const ours = ownLines(corefile);
-  const place = corefile.includes(MARK) ? ours : FORWARD.exec(corefile);
-  if (place === null || (ours === null && upstream === undefined)) return corefile;
+export function withUpstream(corefile: string, upstream: readonly string[]): string {
+  const place = isMarked(corefile) ? ownLines(corefile) : FORWARD.exec(corefile);
+  if (place === null) return corefile;
   const [whole, indent = '    '] = place;
   const put = (lines: readonly string[]): string =>
     corefile.replace(whole, () => lines.map(line => `${indent}${line}\n`).join(''));
-  if (upstream === undefined) return put(['forward . /etc/resolv.conf']).replace(NO_LOOP, '$1loop\n');
   if (upstream.length > 0) {
     const servers = upstream.join(' ');
     return put([`${USABLE} ${servers}`, `forward . ${servers}`]).replace(NO_LOOP, '$1loop\n');
@@ -43,7 +46,7 @@ export function withUpstream(corefile: string, upstream: readonly string[] | und
  */
 export function withMarksOf(before: string, migrated: string): string {
   const ours = ownLines(before);
-  if (ours === null || migrated.includes(MARK)) return migrated;
+  if (ours === null || isMarked(migrated)) return migrated;
   const [lines, , servers] = ours;
   const forward = `^ *forward \\. ${escapeRegExp(servers ?? '')}(?: \\{\\s*max_concurrent \\d+\\s*\\})?\\n`;
   const marked = migrated.replace(/(?<=^\S.* \{\n)(?: .*\n)* +kubernetes .*\n(?: .*\n)*/m, block =>

@@ -12,7 +12,7 @@ it.each([
   ['given options', named.replace('forward . 10.0.0.2', 'forward . 10.0.0.2 {\n policy sequential\n }')],
 ])('a forward line that an operator has %s stays', (_, edited) => {
   expect([none, named]).not.toContain(edited);
-  for (const servers of [undefined, [], ['10.0.0.3']]) expect(withUpstream(edited, servers)).toBe(edited);
+  for (const servers of [[], ['10.0.0.3']]) expect(withUpstream(edited, servers)).toBe(edited);
 });
 
 it("the installer's line is still updated next to an operator's stub domain", () => {

@@ -33,10 +33,11 @@ async function upgraded(servers: readonly string[], edit = (text: string) => tex
 it.each([[[]], [['10.0.0.2']]])(
   "the DNS servers %j can still be changed after kubeadm's migration of the Corefile",
   async servers => {
-    const [stub, main] = withUpstream(await upgraded(servers), undefined).split('\n.:53');
+    const [stub, main] = withUpstream(await upgraded(servers), ['10.0.0.3']).split('\n.:53');
     expect(stub).toBe('corp.example:53 {\n    forward . 10.0.0.2 {\n        max_concurrent 1000\n    }\n}');
     expect(main?.match(/^ {4}(?:#|forward|loop|ready).*/gm)?.sort()).toEqual([
-      '    forward . /etc/resolv.conf',
+      expect.stringMatching(/# kube-el7-install: .* 10\.0\.0\.3$/),
+      '    forward . 10.0.0.3',
       '    loop',
       '    ready',
     ]);

@@ -26,12 +26,12 @@ import {
   changeCoredns,
   type Deployment,
 } from '../../../kubernetes/coredns';
-import { COREFILE_TO_COME, withUpstream } from '../../../kubernetes/corefile';
+import { COREFILE_TO_COME, isMarked, withUpstream } from '../../../kubernetes/corefile';
 import { DNS_JOB, DNS_JOB_PATH, dnsJobObjects, ROOM_TO_COME } from '../../../kubernetes/dns-job';
 import { allMasters } from '../../../kubernetes/api-endpoint';
 import { COREDNS } from '../../../kubernetes/kubeadm-config';
 import { RBAC, clusterRoleBinding, marked, servicePort, type KubeObject } from '../../../kubernetes/objects';
-import { readResolver, upstreamOf } from '../../../kubernetes/resolver';
+import { readResolver, upstreamOf, type Resolver } from '../../../kubernetes/resolver';
 import { toYaml } from '../../../kubernetes/yaml';
 import { apply, manifestFile, manifestStep } from './manifest-step';
 import { jobState, type JobState } from './swap-job';
@@ -140,7 +140,7 @@ interface ObservedCorefile {
   readonly misnamed: boolean;
   /** The ConfigMap of CoreDNS; undefined before there is a cluster, 'absent' if the cluster has another DNS. */
   readonly found: CorefileMap | 'absent' | undefined;
-  readonly upstream: readonly string[] | undefined;
+  readonly resolver: Resolver;
 }
 
 /** Configures the servers to which CoreDNS forwards, or that there are none, if it would exit with the host's own configuration. */
@@ -155,7 +155,7 @@ export function corefile(settings: Settings, master: Master): Step {
       return {
         misnamed: image !== wanted && image === wanted.replace('/coredns:', OTHER_NAME),
         found: await readCorefile(host, master),
-        upstream: upstreamOf(await readResolver(host, settings.clusterDns)),
+        resolver: await readResolver(host, settings.clusterDns),
       };
     },
     plan: observed => [
@@ -167,17 +167,18 @@ export function corefile(settings: Settings, master: Master): Step {
   });
 }
 
-function plan({ found, upstream }: ObservedCorefile): readonly Change[] {
+function plan({ found, resolver }: ObservedCorefile): readonly Change[] {
   if (found === 'absent') return [];
   const text = found?.data['Corefile'] ?? COREFILE_TO_COME;
+  // Never back to /etc/resolv.conf: running pods and other nodes may still have the earlier one, with which CoreDNS exits.
+  const upstream = isMarked(text) ? resolver.usable : upstreamOf(resolver);
+  if (upstream === undefined) return [];
   const wanted = withUpstream(text, upstream);
   if (wanted === text) return [];
   const title =
-    upstream === undefined
-      ? 'Make CoreDNS use the servers of /etc/resolv.conf again'
-      : upstream.length > 0
-        ? `Make CoreDNS forward names outside of the cluster to ${upstream.join(', ')}`
-        : "Make CoreDNS resolve only the cluster's names: this host has no DNS server that pods can use";
+    upstream.length > 0
+      ? `Make CoreDNS forward names outside of the cluster to ${upstream.join(', ')}`
+      : "Make CoreDNS resolve only the cluster's names: this host has no DNS server that pods can use";
   return [replaceCorefile(title, found, wanted)];
 }
 

@@ -122,8 +122,6 @@ describe('the upstream servers of CoreDNS', () => {
       expect(withUpstream(text, ['10.0.0.2', '10.0.0.3'])).toContain('forward . 10.0.0.2 10.0.0.3\n');
       expect(withUpstream(text, ['10.0.0.2'])).toMatch(/^ {4}loop$/m);
       expect(withUpstream(text, [])).toBe(none);
-      expect(withUpstream(text, undefined)).toMatch(/^ {4}forward \. \/etc\/resolv\.conf/m);
-      expect(withUpstream(text, undefined)).toMatch(/^ {4}loop$/m);
     }
     for (const own of [
       COREFILE.replace('/etc/resolv.conf', '10.9.9.9'),
@@ -154,9 +152,11 @@ describe('the upstream servers of CoreDNS', () => {
     const step = corefile(settings, { hostname: 'master1', address: '10.0.0.1' });
     expect((await prepared(step, host)).map(change => change.kind)).toEqual(['run']);
     expect(map.live).toBe(withUpstream(COREFILE, []));
-    host.put(RESOLV, 'nameserver 10.0.0.2\n');
-    await prepared(step, host);
-    expect(map.live).toMatch(/forward \. \/etc\/resolv\.conf\n[^]*loop\n/);
+    // Running pods and other nodes still have the earlier resolv.conf.
+    for (const server of ['10.0.0.2', '10.0.0.3']) {
+      await prepared(step, host.put(RESOLV, `nameserver ${server}\n`));
+      expect(map.live).toBe(withUpstream(COREFILE, [server]));
+    }
     const before = at('').respond(/configmaps\/coredns$/, { error: 'connect ECONNREFUSED' });
     const [change] = step.plan(await step.probe(before));
     expect(change?.kind === 'run' && change.title).toBe(
