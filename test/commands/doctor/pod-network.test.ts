@@ -33,6 +33,10 @@ interface State {
   readonly podCIDR?: string;
   readonly args?: readonly string[];
   readonly cniFile?: string;
+  /** The node, if it is not worker1. doctor runs on master1. */
+  readonly name?: string;
+  /** The interfaces of master1. */
+  readonly links?: readonly string[];
   /** The requests that get no answer. */
   readonly slow?: RegExp;
 }
@@ -41,18 +45,18 @@ interface State {
 async function examined(state: State) {
   const { address = '10.0.0.11', podCIDR = '10.244.3.0/24', args = ['--kube-subnet-mgr'] } = state;
   const ago = (minutes: number) => new Date(NOW.getTime() - minutes * 60_000).toISOString();
-  const { ready = 'True', minutes = 60, ip = '10.244.3.7', event = '' } = state;
+  const { name = 'worker1', ready = 'True', minutes = 60, ip = '10.244.3.7', event = '' } = state;
   const { pod = { spec: { nodeName: 'worker1' }, status: { phase: 'Running', podIP: ip } } } = state;
   const { annotations = { 'flannel.alpha.coreos.com/kube-subnet-manager': 'true' } } = state;
   const node = {
-    metadata: { name: 'worker1', annotations },
+    metadata: { name, annotations },
     spec: { podCIDR },
     status: { addresses: [{ type: 'InternalIP', address }], conditions: [{ type: 'Ready', status: ready }] },
   };
   const startedAt = ago(minutes ?? 0);
   const flannel = {
-    metadata: { name: 'kube-flannel-ds-a', labels: { app: 'flannel' } },
-    spec: { nodeName: 'worker1', containers: [{ image: 'flannel', args }] },
+    metadata: { name: 'kube-flannel-ds-a', namespace: 'kube-system', labels: { app: 'flannel' } },
+    spec: { nodeName: name, containers: [{ image: 'flannel', args }] },
     status: { containerStatuses: [{ name: 'kube-flannel', state: { running: { startedAt } } }] },
   };
   const web = { kind: 'Pod', namespace: 'shop', name: 'web-0' };
@@ -71,6 +75,7 @@ async function examined(state: State) {
     .respond(/\/shop\/pods\/web-0$/, pod ? json(pod) : { ...json({}), status: 404 });
   host.systemPods = minutes === null ? [] : [flannel];
   if (state.cniFile) host.put(`/etc/cni/net.d/${state.cniFile}`, '{}');
+  for (const link of state.links ?? []) host.put(`/sys/class/net/${link}/mtu`, '1500');
   if (state.slow) host.respond(state.slow, { error: 'no answer within 8 s' });
   const report = await examineCluster(host, { now: NOW });
   return { ...report, asked: host.calls.map(({ what }) => what) };
@@ -107,8 +112,28 @@ it('reports a node that was created again while its flannel kept running', async
   expect(await found({ annotations: {} })).toEqual([expect.stringMatching(/not published.*Reboot worker1/)]);
 });
 
+const backend = (type: string) => ({
+  'flannel.alpha.coreos.com/kube-subnet-manager': 'true',
+  'flannel.alpha.coreos.com/backend-type': type,
+});
+const noLink = { name: 'master1', annotations: backend('vxlan'), links: ['bond0', 'cni0'] };
+
+it('reports that this host has lost flannel.1, with the command that creates it again', async () => {
+  expect(await found(noLink)).toEqual([
+    expect.stringMatching(
+      /master1.*flannel\.1.*kubectl --namespace kube-system delete pod kube-flannel-ds-a/,
+    ),
+  ]);
+});
+
 it.each<[string, State]>([
   ['a healthy node', {}],
+  ['a host with flannel.1', { ...noLink, links: ['bond0', 'flannel.1'] }],
+  ['another VNI', { ...noLink, links: ['bond0', 'flannel.4096'] }],
+  ['a backend without an interface', { ...noLink, annotations: backend('host-gw') }],
+  ['VXLAN on another node only', { ...noLink, name: 'worker1' }],
+  ['a flannel that has yet to create its interface', { ...noLink, minutes: 0 }],
+  ['interfaces that cannot be listed', { ...noLink, links: [] }],
   ["a pod on the host's network", { ip: '10.0.0.11' }],
   [
     "a pod on the host's network, which is inside the pod subnet",

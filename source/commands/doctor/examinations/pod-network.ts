@@ -41,13 +41,14 @@ export const podNetwork = examination({
   title: 'Pod network',
   read: async (host, { now, record: { here, settings }, ...asked }) => {
     const access = apiAccess(here);
-    const [nodes, pods, endpoints, refusals, files = []] = await Promise.all([
+    const [nodes, pods, endpoints, refusals, files = [], links] = await Promise.all([
       asked.nodes,
       asked.pods,
       // The list of all pods would take too long in a large cluster.
       askApi(host, access, '/api/v1/endpoints?resourceVersion=0').then(items),
       withOtherBridge(host, access),
       host.list(CNI_NETWORKS),
+      host.list('/sys/class/net'),
     ]);
     if (nodes === undefined || pods === undefined) return undefined;
     // Other pod networks assign addresses in their own way, also while flannel still runs.
@@ -66,15 +67,21 @@ export const podNetwork = examination({
       .filter(({ node, time }) => time > (settled.get(node) ?? NaN))
       .map(({ node }) => node);
     const strays = (await Promise.all(checked.map(node => strayOn(host, access, node, addresses)))).flat();
+    const own = checked.find(({ metadata }) => metadata.name === here.hostname);
+    const cutOff =
+      own && lacksVxlan(own, links)
+        ? pods.find(pod => pod.spec?.nodeName === here.hostname && isSettledFlannel(pod, now))
+        : undefined;
     // These lists may take too long in a healthy, large cluster.
-    return { nodes: checked, strays, blocked, isWhole: endpoints !== undefined && refusals !== undefined };
+    const isWhole = endpoints !== undefined && refusals !== undefined;
+    return { nodes: checked, strays, blocked, cutOff, isWhole };
   },
-  judge: ({ nodes, strays, blocked, isWhole }) =>
+  judge: ({ nodes, strays, blocked, cutOff, isWhole }) =>
     orWell(
       nodes.map(node => {
         const { name } = node.metadata;
         const fault = faultOf(node, strays, blocked);
-        if (fault === undefined) return [];
+        if (fault === undefined) return cutOff?.spec?.nodeName === name ? noVxlan(name, cutOff) : [];
         return problem(
           'pod-network',
           `Node ${name} is Ready, but ${fault}.`,
@@ -95,6 +102,22 @@ function isSettledFlannel(pod: Pod, now: Date): boolean {
     pod.metadata.name.startsWith(FLANNEL_DAEMON.name) &&
     JSON.stringify(pod.spec?.containers ?? []).includes('-kube-subnet-mgr') &&
     now.getTime() - startOf(pod) > PUBLISH_MS
+  );
+}
+
+/** The kernel deletes it with its bond or VLAN, and flannel creates it only when it starts (flannel#869, #877). Its number is the VNI. */
+function lacksVxlan({ metadata }: Node, links: readonly string[] | undefined): boolean {
+  const usesVxlan = Object.entries(metadata.annotations ?? {}).some(
+    ([key, value]) => key.endsWith('backend-type') && value === 'vxlan',
+  );
+  return usesVxlan && links?.some(link => /^flannel\.\d+$/.test(link)) === false;
+}
+
+function noVxlan(node: string, { metadata: { namespace = '', name } }: Pod) {
+  return problem(
+    'pod-network',
+    `Node ${node} is Ready, but other nodes cannot reach its pods: it has no interface flannel.1. A restart of the network can delete it.`,
+    `Restart flannel there: \`kubectl --namespace ${namespace} delete pod ${name}\`.`,
   );
 }
 
