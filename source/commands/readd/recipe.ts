@@ -168,10 +168,18 @@ export async function restoreWork(
     ...(aboutMasters.length === 0 ? {} : { masterNotes: [...aboutMasters] }),
   };
   const lost = settings.others.map(({ hostname }) => hostname).join(', ');
+  // A lost master learns of the restore through the load balancer, which could lead it to the old cluster.
+  const aboutTargets =
+    lost !== '' && settings.vip?.carrier === 'load-balancer'
+      ? [
+          `Take ${lost} out of the load balancer's targets now: it could send clients to the old cluster. Add each again after \`kube-el7-install readd-member\` has brought it back.`,
+        ]
+      : [];
   const after = [
     `etcd has one voter, ${here.hostname}.`,
     source.loss,
     ...aboutAge,
+    ...aboutTargets,
     ...(lost === ''
       ? []
       : [
@@ -203,6 +211,7 @@ export async function restoreWork(
       ...aboutAge,
       diagnosis.summary,
       source.loss,
+      ...aboutTargets,
       ...aboutMasters,
       ...restoreNotes(attempt, estimated),
       ...laterNodesNotes(source),

@@ -1,5 +1,5 @@
 import { beforeAll, expect, it } from 'vitest';
-import { recordOf } from '../../../source/cluster/record';
+import { recordOf, type ClusterRecord } from '../../../source/cluster/record';
 import { ageFindings } from '../../../source/commands/readd/check';
 import { restoreWork } from '../../../source/commands/readd/recipe';
 import { restoreSecrets } from '../../../source/commands/restore/steps/restore-secrets';
@@ -45,10 +45,10 @@ function withSnapshot(version: string, saved = present, files = present): RenewH
   );
 }
 
-async function workOn(host: RenewHost) {
+async function workOn(host: RenewHost, record?: ClusterRecord) {
   const sources = [{ id: '/a.db', revision: 1, time: '', bytes: 1, loss: '' }];
   const args = { snapshot: '/a.db', acceptDataLoss: true } as Arguments;
-  return restoreWork(host, await recordOf(host), { summary: '', sources }, args);
+  return restoreWork(host, record ?? (await recordOf(host)), { summary: '', sources }, args);
 }
 
 async function notesFor(...snapshot: Parameters<typeof withSnapshot>): Promise<string> {
@@ -125,4 +125,19 @@ it("a vendor's suffix in the tag of the apiserver is not another version", async
     '    image: r:5000/kube-apiserver:v1.20.2-x\n',
   );
   expect(await ageNotes(host, await recordOf(host), '/a.db')).toEqual([]);
+});
+
+it.each([
+  ['load-balancer', 1, true],
+  ['load-balancer', 0, false],
+  ['keepalived', 1, false],
+] as const)('with %s and %i lost masters, a note is about its targets: %s', async (carrier, lost, says) => {
+  const host = withSnapshot('1.20.2');
+  const record = await recordOf(host);
+  const vip = { endpoint: 'api.lab', addresses: [], carrier, routerId: 1, vrrpVersion: 3 } as const;
+  const settings = { ...record.settings, vip, others: record.settings.others.slice(0, lost) };
+  const work = await workOn(host, { ...record, settings });
+  const all = [work.notes, (await work.summarize?.())?.notes];
+  const note = /load balancer's targets now/;
+  expect(all.map(notes => note.test(String(notes)))).toEqual([says, says]);
 });
