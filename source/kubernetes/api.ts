@@ -253,6 +253,8 @@ export const WHILE_UNANSWERED = {
     // kubectl's discovery has timed out: all types that are used here are built in.
     "the server doesn't have a resource type",
     'connection reset by peer|connection lost|unexpected EOF|i/o timeout',
+    // kubeadm gives each request ten seconds (ToClientSet in cmd/kubeadm/app/util/kubeconfig).
+    'Client\\.Timeout exceeded',
   ].join('|'),
   meaning: 'the cluster does not answer',
   // On hosts with little CPU, a restarted apiserver takes a minute until it answers.

@@ -31,6 +31,10 @@ it.each([
   ['upgrade apply', `[upgrade/config] FATAL: failed to get config map: ${REFUSED}`],
   ['upgrade apply', `[upgrade/init config] FATAL: failed to get config map: ${REFUSED}`],
   ['upgrade apply', `[upgrade/health] FATAL: [preflight] Some fatal errors occurred:\n\t[ERROR]: ${REFUSED}`],
+  [
+    'upgrade apply',
+    `[upgrade/config] FATAL: Get "${URL}?timeout=10s": net/http: request canceled (Client.Timeout exceeded while awaiting headers)`,
+  ],
   ['upgrade node', `unable to fetch the kubeadm-config ConfigMap: ${REFUSED}`],
 ])('kubeadm %s is repeated after: %s', async (words, stderr) => {
   const host = await upgradeWith(words, stderr);
