@@ -5,6 +5,7 @@ import { runtime } from '../../../runtime';
 import type { Settings } from '../../../inputs/settings';
 import { PLATFORM_FLAG } from '../../../inputs/vip';
 import { bundle } from './bundle';
+import { clusterSettings } from './cluster-settings';
 import { controlPlaneVersion } from './control-plane-version';
 import { cpu } from './cpu';
 import { diskLatency } from './disk-latency';
@@ -64,7 +65,13 @@ export function checks(settings: Settings, purpose: Purpose = 'install'): readon
     ...(purpose === 'install' ? [diskLatency] : []),
     leftovers(settings, purpose),
     ...(purpose === 'install'
-      ? [controlPlaneVersion(settings), noRotation, lostObjects(settings), edits(settings)]
+      ? [
+          controlPlaneVersion(settings),
+          clusterSettings(settings),
+          noRotation,
+          lostObjects(settings),
+          edits(settings),
+        ]
       : []),
     packages(settings),
     images(settings),

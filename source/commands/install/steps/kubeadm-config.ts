@@ -34,20 +34,13 @@ export function kubeadmConfigFile(settings: Settings, master: Master): Step {
     id: 'kubeadm-config',
     title: "Write kubeadm's configuration",
     probe: async host => {
-      const [finished, own] = await Promise.all([isFinished(host), host.read(KUBEADM_CONFIG)]);
-      const text = own?.toString('utf8') ?? '';
-      // A power cut may have emptied it.
-      const made = finished && /^kind: /m.test(text) ? text : undefined;
-      const template = withNode(await configuration(host, settings, master), made);
-      // A replaced master has only the copy that all have.
-      const files = finished ? [text, await readText(host, KEPT_KUBEADM_CONFIG)] : [];
-      const running = finished ? await runningVersions(host, allMasters(settings, master)) : [];
+      const { template, other, running } = await compareWithCluster(host, settings, master);
       return {
         changes: await difference(host, [
           ...(await takenOver(host)),
           write(KUBEADM_CONFIG, withToken(template), 0o600),
         ]),
-        other: otherSettings(settings, template, files),
+        other,
         running,
       };
     },
@@ -59,6 +52,19 @@ export function kubeadmConfigFile(settings: Settings, master: Master): Step {
       return changes;
     },
   });
+}
+
+/** The configuration that the settings give, how it differs from that of a finished cluster, and the versions that run there. */
+export async function compareWithCluster(host: HostReader, settings: Settings, master: Master) {
+  const [finished, own] = await Promise.all([isFinished(host), host.read(KUBEADM_CONFIG)]);
+  const text = own?.toString('utf8') ?? '';
+  // A power cut may have emptied it.
+  const made = finished && /^kind: /m.test(text) ? text : undefined;
+  const template = withNode(await configuration(host, settings, master), made);
+  // A replaced master has only the copy that all have.
+  const files = finished ? [text, await readText(host, KEPT_KUBEADM_CONFIG)] : [];
+  const running = finished ? await runningVersions(host, allMasters(settings, master)) : [];
+  return { template, other: otherSettings(settings, template, files), running };
 }
 
 /**
@@ -96,7 +102,8 @@ export function withToken(template: string, path = BOOTSTRAP_TOKEN): Template {
   return { template, files: { [TOKEN_PLACE]: { path, encoding: 'text', secret: true } } };
 }
 
-function refusal(other: readonly OtherSetting[]): FailureReport {
+/** Why a finished cluster is refused with these settings. */
+export function refusal(other: readonly OtherSetting[]): FailureReport {
   if (other.some(({ name, requested }) => name === 'HARDENING' && requested === 'yes')) {
     return {
       code: 'other-settings',
@@ -108,7 +115,7 @@ function refusal(other: readonly OtherSetting[]): FailureReport {
     code: 'other-settings',
     message:
       'This cluster was created with other settings than those given now, and the installer does not change a running cluster.',
-    hint: 'Use the settings that it was created with, as listed below.',
+    hint: 'Use the settings that it was created with.',
     seen: other.map(({ name, requested, created }) => `${name}: now ${requested}, created with ${created}`),
   };
 }

@@ -18,6 +18,7 @@ describe('all checks', () => {
       'vip',
       'disk-latency',
       'control-plane-version',
+      'cluster-settings',
       'ca-rotation',
       'lost-objects',
       'edits',
