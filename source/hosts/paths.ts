@@ -119,6 +119,8 @@ export const CNI_NETWORKS = '/etc/cni/net.d';
 export const FLANNEL_SUBNET = '/run/flannel/subnet.env';
 /** The kubelet's configuration, written by kubeadm. */
 export const KUBELET_CONFIG = '/var/lib/kubelet/config.yaml';
+/** The first file in which the kubelet looks for logins (kubernetes credentialprovider/config.go). */
+export const KUBELET_LOGIN = '/var/lib/kubelet/config.json';
 
 /** The kubelet's client certificate with its key: a link to the newest one, which it makes itself (client-go, util/certificate/certificate_store.go). */
 export const KUBELET_CLIENT = '/var/lib/kubelet/pki/kubelet-client-current.pem';

@@ -3,7 +3,7 @@ import type { CertificateSpec, Change, Content, Undo, PerformableChange } from '
 import { sha256 } from '../../engine/digest';
 import type { HostReader } from '../../engine/host';
 import { isFinished, readUnit } from '../../hosts/ask';
-import { KUBERNETES, replacedBy, STATIC_PODS } from '../../hosts/paths';
+import { KUBELET_LOGIN, KUBERNETES, replacedBy, STATIC_PODS } from '../../hosts/paths';
 import { runtime } from '../../runtime';
 import { contentBytes } from '../fill-template';
 import { serviceCommand } from '../perform';
@@ -47,8 +47,6 @@ export interface InverseWithContent {
 const TO_KEEP = '';
 /** The digest of a file whose content is not known yet. No file has it, so undo keeps a copy of what it finds. */
 const NOT_YET = 'unknown';
-/** Files that a reset deletes, although they may have existed before the cluster. */
-const KUBELET_LOGIN = '/var/lib/kubelet/config.json';
 /** Files that packages and their programs create implicitly. */
 const byPrograms = (): readonly string[] => [
   ...[`${KUBERNETES}/manifests`, `${KUBERNETES}/pki`, '/etc/cni/net.d', '/opt/cni/bin'],

@@ -13,6 +13,7 @@ import { CORRUPT_CHECK } from '../../kubernetes/etcd-manifests';
 import { RUNTIMES } from '../../runtime';
 import { upgradeSpace } from '../install/checks/disk-space';
 import { images } from '../install/checks/images';
+import { kubeletLogin } from '../install/checks/kubelet-login';
 import { otherRun } from '../install/checks/other-run';
 import { ownData } from '../install/checks/own-data';
 import { packages } from '../install/checks/packages';
@@ -50,7 +51,13 @@ export const upgradeRecipe: Recipe = {
   checks(settings, reached) {
     // Another node may have another container runtime than this host, and an upgrade installs none.
     const theirPackages = packages(settings, { withRuntime: false });
-    const theirs = [ownSettings, theirPackages, keptFlags(settings), nodeImages(settings)];
+    const theirs = [
+      ownSettings,
+      theirPackages,
+      keptFlags(settings),
+      nodeImages(settings),
+      kubeletLogin(settings),
+    ];
     const there = [...settings.others, ...(settings.workers ?? [])].flatMap(node => {
       const host = reached.get(node.hostname);
       return host === undefined ? [] : [unlessLost(settings, node, ssh(host, node, theirs))];
@@ -59,7 +66,7 @@ export const upgradeRecipe: Recipe = {
       ...[mastersHealthy(settings), ownFlags, ownSettings, lostPlugins(settings), removedApis(settings)],
       ...[migratableDns(settings), masterNames(settings), knownBugs(settings)],
       ...(settings.ssh === undefined ? [] : [stayingPods(settings)]),
-      ...[keptFlags(settings), upgradeSpace, packages(settings), images(settings)],
+      ...[keptFlags(settings), upgradeSpace, packages(settings), images(settings), kubeletLogin(settings)],
     ];
     return [root, otherRun, ownData, noRotation, ...here, ...there];
   },

@@ -236,14 +236,18 @@ describe('images', () => {
 
   it('are reported if a repair could not pull them', () => {
     const needed = [gone.image];
-    expect(codes(images.judge({ needed, missing: [], here: [] }))).toEqual(['ok']);
+    expect(codes(images.judge({ needed, login: [], missing: [], here: [] }))).toEqual(['ok']);
     const missing = [{ ...gone, whole: false }];
-    const [found] = images.judge({ needed, missing, here: needed });
+    const [found] = images.judge({ needed, login: [], missing, here: needed });
     expect(found).toMatchObject({ code: 'image-missing' });
     expect(found?.fix).toContain('`docker push r:5000/etcd:3.4.13-0`');
-    expect(images.judge({ needed, missing, here: [] })[0]?.fix).toContain('does not have it either');
+    expect(images.judge({ needed, login: [], missing, here: [] })[0]?.fix).toContain(
+      'does not have it either',
+    );
     const silent = [{ ...gone, reason: 'nothing listens there', whole: true }];
-    expect(codes(images.judge({ needed, missing: silent, here: needed }))).toEqual(['registry-silent']);
+    expect(codes(images.judge({ needed, login: [], missing: silent, here: needed }))).toEqual([
+      'registry-silent',
+    ]);
   });
 });
 

@@ -12,8 +12,9 @@ import { isReady, MIGRATES, readyCondition } from '../../../kubernetes/master-no
 import { neededImages } from '../../../registry/needed';
 import { imagesMissing } from '../../../registry/presence';
 import { runtime } from '../../../runtime';
+import { kubeletLogin } from '../../install/checks/kubelet-login';
 import { registryOf } from '../../install/prepare/runtime';
-import { examination, orWell, problem, well, type Found } from '../examination';
+import { examination, orWell, problem, problemsOf, well, type Found } from '../examination';
 import { ageText } from './database';
 
 /** Conditions that make a kubelet evict pods. */
@@ -238,20 +239,23 @@ export const images = examination({
   read: async (host, { record }) => {
     const { settings } = await withAddonImages(host, record);
     const needed = neededImages(settings);
-    const [puller, registry, found] = await Promise.all([
+    const [puller, registry, login, found] = await Promise.all([
       runtime.images.puller(host),
       registryOf(host, settings.registry),
+      kubeletLogin(settings).run(host),
       Promise.all(needed.map(image => host.query(runtime.images.id(image)))),
     ]);
     return {
       needed,
+      login: problemsOf(login, () => 'registry-silent'),
       // Images that a new host could not pull.
       missing: await imagesMissing(host, registry, needed, puller),
       here: needed.filter((_, at) => found[at]?.code === 0),
     };
   },
-  judge: ({ needed, missing, here }) => {
-    if (missing.length === 0) return well(`all ${needed.length} that a repair needs are in the registry`);
+  judge: ({ needed, missing, here, login }) => {
+    if (missing.length === 0)
+      return orWell(login, `all ${needed.length} that a repair needs are in the registry`);
     const silent = missing.find(({ whole }) => whole);
     if (silent !== undefined) {
       return problem(
@@ -260,7 +264,7 @@ export const images = examination({
         'Check that the registry runs, and that this host reaches it and trusts its certificate.',
       );
     }
-    return missing.map(({ image, reason }) =>
+    const gone = missing.map(({ image, reason }) =>
       problem(
         'image-missing',
         `${image} ${reason}. A new or repaired master could not pull it.`,
@@ -269,5 +273,6 @@ export const images = examination({
           : 'Put it in the registry again. This host does not have it either.',
       ),
     );
+    return [login, gone];
   },
 });

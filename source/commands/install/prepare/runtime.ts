@@ -19,7 +19,7 @@ import { object, parseObject, text } from '../../../engine/json';
 import { Secret } from '../../../engine/secret';
 import { step, type Step } from '../../../engine/step';
 import { readText, ask, lines, readUnit } from '../../../hosts/ask';
-import { dropInOf } from '../../../hosts/paths';
+import { dropInOf, KUBELET_LOGIN } from '../../../hosts/paths';
 import { registryHost, DOCKER_IO, registryName } from '../../../inputs/images';
 import type { Settings, Registry } from '../../../inputs/settings';
 import { runtime } from '../../../runtime';
@@ -167,8 +167,7 @@ type Login = NonNullable<Settings['registry']['login']>;
 /** Stores the registry's login for the runtime and the kubelet; logins for other registries in these files are kept. */
 export function registryLogin(settings: Settings, login: Login): Step {
   const key = loginKey(settings.registry);
-  // The runtime's, and the first path that the kubelet reads.
-  const paths = [...new Set([runtime.loginFile, '/var/lib/kubelet/config.json'])];
+  const paths = [...new Set([runtime.loginFile, KUBELET_LOGIN])];
   return step({
     id: 'registry-login',
     title: "Store the registry's login",
@@ -205,15 +204,26 @@ export async function storedLogin(
   registry: Registry,
   file = runtime.loginFile,
 ): Promise<Login | undefined> {
+  const [, username, password] = /^([^:]+):(.*)$/s.exec(await storedAuth(host, registry, file)) ?? [];
+  if (username === undefined || password === undefined) return undefined;
+  return { username, password: new Secret(password) };
+}
+
+/** Whether the kubelet and that file both have a login for the registry, but not the same. */
+export async function loginsDiffer(host: HostReader, registry: Registry, file: string): Promise<boolean> {
+  const both = await Promise.all([file, KUBELET_LOGIN].map(path => storedAuth(host, registry, path)));
+  return !both.includes('') && both[0] !== both[1];
+}
+
+/** user:password; empty if the file has no login for the registry. */
+async function storedAuth(host: HostReader, registry: Registry, file: string): Promise<string> {
   const { auths } = parseObject(await readText(host, file)) ?? {};
   const key = loginKey(registry);
   const all = object(auths);
   // `docker login` of 1.13.1 keeps the whole URL; docker then compares the host (moby registry.ResolveAuthConfig).
   const other = Object.keys(all).find(name => name.replace(/^https?:\/\/|\/.*$/g, '') === key) ?? '';
   const { auth } = object(all[key] ?? all[other]);
-  const [, username, password] = /^([^:]+):(.*)$/s.exec(Buffer.from(text(auth), 'base64').toString()) ?? [];
-  if (username === undefined || password === undefined) return undefined;
-  return { username, password: new Secret(password) };
+  return Buffer.from(text(auth), 'base64').toString();
 }
 
 /** The key that docker and the kubelet use (moby registry.GetAuthConfigKey, kubernetes credentialprovider/keyring.go); docker.io's is from API version 1. */
