@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { ETCD_CLUSTER_ID } from '../../../source/hosts/paths';
+import { ETCD_CLUSTER_ID, STATE } from '../../../source/hosts/paths';
 import { apply } from '../../support/apply';
 import { KEPT, reset, ResetHost, resetSteps } from './reset-host';
 
@@ -29,6 +29,14 @@ it('reset asks no further apiserver once one has said that the node is gone', as
   await reset(host);
   const asked = host.calls.filter(({ what }) => /^kubectl .* get node /.test(what));
   expect(asked.filter(({ what }) => !what.includes('--server=https://10.0.0.2:6443'))).toEqual([]);
+});
+
+it('reset removes the objects and tokens that interrupted steps have left', async () => {
+  const left = ['former-objects', 'lost-object', 'kubeadm-phase', 'kubeadm-token'];
+  const host = new ResetHost();
+  for (const name of left) host.put(`${STATE}/${name}.yaml`, 'kind: ConfigMap\n');
+  await reset(host);
+  expect(left.filter(name => host.text(`${STATE}/${name}.yaml`) !== undefined)).toEqual([]);
 });
 
 it("reset says how to continue if etcd's data cannot be copied", async () => {

@@ -33,6 +33,7 @@ import { podRoutes, rulesRemoval } from '../../../kubernetes/pod-networks';
 import { runtime } from '../../../runtime';
 import { isLauncher, runsFromCopy } from '../../install/steps/automatic-renewal';
 import { STANDALONE } from '../../install/steps/etcd';
+import { FORMER } from '../../install/steps/lost-objects';
 import { endTimer } from '../../install/steps/timer';
 import { removeTree } from '../kept';
 
@@ -48,8 +49,10 @@ const FILES = [
     KUBELET_ALONE,
   ],
   // Unfinished work of this cluster must not count as that of the next one.
-  ...[RESTORE, RUNTIME_MIGRATION],
-  ...['kubeadm-check', 'kubeadm-join'].map(name => `${STATE}/${name}.yaml`),
+  ...[RESTORE, RUNTIME_MIGRATION, FORMER],
+  ...['kubeadm-check', 'kubeadm-join', 'kubeadm-phase', 'kubeadm-token', 'lost-object'].map(
+    name => `${STATE}/${name}.yaml`,
+  ),
 ];
 const TREES = [
   ...(runsFromCopy ? [] : [KEPT_PROGRAM]),
