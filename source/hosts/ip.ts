@@ -23,6 +23,12 @@ export async function readAddresses(host: HostReader, scope?: 'global'): Promise
   );
 }
 
+/** Whether a host is known not to have an address. Every host has that of lo, so an empty list means that `ip` has failed. */
+export async function lacksAddress(host: HostReader, address: string): Promise<boolean> {
+  const all = await readAddresses(host);
+  return all.length > 0 && all.every(one => one.address !== address);
+}
+
 /** The route of packets to an address. Its parts are undefined if there is none. */
 export interface Route {
   readonly device: string | undefined;

@@ -146,6 +146,19 @@ describe('the reset of a host whose name belongs to a member at another address'
     expect([host.who.length, host.nodes.length]).toEqual([2, 4]);
   });
 
+  it.each([
+    ['10.0.0.77', '10.0.0.1', 4],
+    // The kubelets of a copy and its original take turns in reporting the address.
+    ['10.0.0.77', '10.0.0.77', 4],
+    ['10.0.0.1', '10.0.0.1', 3],
+  ])('at %s without etcd, with a node at %s, leaves %d nodes', async (address, nodeAddress, nodes) => {
+    const host = Object.assign(new ResetHost(), { nodeAddress, vip: false })
+      .answer(/^ip -4 -o addr show/, `2: eth0 inet ${address}/24 scope global eth0\n`)
+      .respond(/:23(?:79|80|81)\//, { error: 'connect ECONNREFUSED' });
+    await reset(host);
+    expect(host.nodes).toHaveLength(nodes);
+  });
+
   it('treats the member as its own if its manifest has that address and nothing answers', async () => {
     const host = replaced();
     const manifest = '/etc/kubernetes/manifests/etcd-cluster.yaml';

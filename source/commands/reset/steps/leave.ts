@@ -12,6 +12,7 @@ import { answered, run, until, type Change, type PlannedChanges } from '../../..
 import { Failure, type FailureReport } from '../../../engine/failure';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
+import { lacksAddress } from '../../../hosts/ip';
 import { ADMIN_CONF } from '../../../hosts/paths';
 import type { Master } from '../../../inputs/master';
 import { assignedTo } from '../../../inputs/own-address';
@@ -121,12 +122,16 @@ export function deleteNode(membership: Membership): Step {
     id: 'leave-node',
     title: `Delete the node ${hostname}, if the cluster answers`,
     probe: async host => {
+      const recorded = membership.role.etcd?.address;
+      // Without etcd's answer, a master with a new address cannot be distinguished from a copy of one that runs.
+      if (membership.members === undefined && recorded !== undefined && (await lacksAddress(host, recorded)))
+        return undefined;
       const [found, assigned] = await Promise.all([
         askCluster(host, membership, ['get', 'node', hostname, `--output=jsonpath=${NODE_ADDRESSES}`]),
         assignedTo(host),
       ]);
       // Its node may still have the address that it had as a member.
-      const own = [membership.role.etcd?.address, ...assigned.map(({ address }) => address)];
+      const own = [recorded, ...assigned.map(({ address }) => address)];
       const addresses: readonly string[] = found?.text.match(/\b\d+(?:\.\d+){3}\b/g) ?? [];
       return addresses.length === 0 || addresses.some(one => own.includes(one)) ? found?.server : undefined;
     },
