@@ -18,6 +18,7 @@ certificate=${ROOT:-}/etc/kubernetes/pki/apiserver.crt
 launcher=${ROOT:-}/usr/bin/kube-el7-install
 machine=$(cat "${ROOT:-}/etc/machine-id")
 node=$(hostname | tr '[:upper:]' '[:lower:]')
+elsewhere=
 
 # A check that hangs, as when the master that receives the program loses power, would keep the timer from starting another.
 # systemd may give all units a proxy (DefaultEnvironment=), which cannot reach the API.
@@ -32,6 +33,8 @@ note() {
   text="$(time_now) $1 $renewed $made $machine
 $2"
   printf '%s\n' "$text" >"$last.new" && mv -f "$last.new" "$last"
+  # If this host is a copy of a master, the node belongs to the original.
+  [ -z "$elsewhere" ] || return 0
   # An operator may have switched the renewal off during this check, or while the API was down.
   was=$(annotation "$node" 2>/dev/null) && [ "$was" != off ] || return 0
   kubectl annotate node "$node" --request-timeout=30s --overwrite "$mark=$text" >/dev/null 2>&1
@@ -139,6 +142,7 @@ before=$(cksum <"$certificate")
 said=$(run_program "$program" certs renew --yes --output plain 2>&1)
 code=$?
 echo "$said"
+elsewhere=$(echo "$said" | grep 'This host does not have its address')
 # One master renews the certificates of all. Where another one does so, or is upgraded, this one has nothing to do, which is no failure.
 if [ "$code" != 0 ] && echo "$said" | grep -Eq 'Another run (is changing|has just changed) the masters'; then
   note 0 ''

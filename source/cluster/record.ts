@@ -25,11 +25,12 @@ import type { Master } from '../inputs/master';
 import { OWN_TIMINGS } from '../inputs/timings';
 import type { ImageName, Settings, Vip } from '../inputs/settings';
 import { hostnameOf, readText } from '../hosts/ask';
+import { lacksAddress } from '../hosts/ip';
 import { askObject } from '../kubernetes/api';
 import { imageIn } from '../kubernetes/etcd-version';
 import { MASTERS_CONTAINER, MASTERS_DAEMON_PATH, type DaemonSet } from '../kubernetes/master-objects';
 import { texts } from '../engine/json';
-import { Failure } from '../engine/failure';
+import { Failure, type FailureReport } from '../engine/failure';
 import { imageBelow } from '../inputs/public-images';
 
 /** The record of a cluster on each of its masters: enough to repair it without the variables file and without its API. */
@@ -193,6 +194,19 @@ async function renamedText(host: HostReader): Promise<Fault | undefined> {
   return {
     wrong: `has the hostname ${name}, and the cluster knows it as ${before}`,
     right: `Restore the name, because a node cannot be renamed: hostnamectl set-hostname ${before}. Then run the same command again.`,
+  };
+}
+
+/**
+ * A master is recognized by its hostname, and reached at its recorded address: from a clone, that is the original.
+ * templates/renew-certificates.sh recognizes the message.
+ */
+export async function addressFault(host: HostReader, here: Master): Promise<FailureReport | undefined> {
+  if (!(await lacksAddress(host, here.address))) return undefined;
+  return {
+    code: 'no-address',
+    message: `This host does not have its address ${here.address}, which the cluster has recorded for ${here.hostname}.`,
+    hint: `If this host is a copy of ${here.hostname}, the command would change the original cluster. Otherwise, check \`ip address\`, and restore the address: the cluster may need no repair. To keep a new address, run \`kube-el7-install reset\` here, join again, and run \`kube-el7-install readd-member\` on another master. A single master cannot change its address.`,
   };
 }
 

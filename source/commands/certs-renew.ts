@@ -1,5 +1,5 @@
 import type { Arguments } from '../installer';
-import { readRecord } from '../cluster/record';
+import { addressFault, readRecord } from '../cluster/record';
 import type { HostReader } from '../engine/host';
 import { LocalHost } from '../hosts/local';
 import type { Commands } from './command';
@@ -16,9 +16,7 @@ export async function renewCertificates(
   commands: Commands,
 ): Promise<number> {
   if (args.output === 'plain' && args.planOnly !== true && args.words === undefined && context.root) {
-    const host = new LocalHost();
-    const { stages, refused, notes = [] } = await renewalWork(host, args);
-    const messages = stages.length === 0 && refused === undefined ? notes : await otherRunOf(host);
+    const messages = await whyNoRun(new LocalHost(), args);
     if (messages !== undefined) {
       context.print(`${messages.join('\n')}\n`);
       return EXIT.done;
@@ -27,9 +25,13 @@ export async function renewCertificates(
   return startRun(args, context, commands);
 }
 
-/** The run on another master that changes the masters now. It may be renewing them; if not, the next day is soon enough. */
-async function otherRunOf(host: HostReader): Promise<readonly string[] | undefined> {
+/** Nothing is due, or a run on another master changes the masters now. That may be renewing them; if not, the next day is soon enough. */
+async function whyNoRun(host: HostReader, args: Arguments): Promise<readonly string[] | undefined> {
   const record = await readRecord(host);
-  const found = record && (await runElsewhere(host, record));
+  // The checks refuse then. After a success, the timer of a copy would write to the original cluster.
+  if (record === undefined || (await addressFault(host, record.here)) !== undefined) return undefined;
+  const { stages, refused, notes = [] } = await renewalWork(host, args);
+  if (stages.length === 0 && refused === undefined) return notes;
+  const found = await runElsewhere(host, record);
   return found !== undefined && 'refused' in found ? [found.refused.message] : undefined;
 }

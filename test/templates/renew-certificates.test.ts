@@ -166,6 +166,13 @@ describe.each(['dash', 'bash'])('the program that renews certificates automatica
     }
   });
 
+  it('reports only on this host if that may be a copy of the master', () => {
+    write('refused', '14:25:39Z   2:00  This host does not have its address 10.0.0.1.\n');
+    expect(run().status).toBe(1);
+    expect(read(`${STATE}/last-renewal`)).toContain('10.0.0.1');
+    expect(existsSync(join(root, 'nodes/master1'))).toBe(false);
+  });
+
   it('uninstalls itself if an operator has switched it off', () => {
     write('nodes/master1', 'off\n');
     write('usr/bin/kube-el7-install', '#!/bin/sh\n# ours\n');

@@ -10,7 +10,7 @@ import type { Settings } from '../../inputs/settings';
 import type { Recipe } from '../../installer';
 import { runtime } from '../../runtime';
 import { compareVersions } from '../../versions/table';
-import { otherRun } from '../install/checks/other-run';
+import { otherRunOnly } from '../install/checks/other-run';
 import { root } from '../install/checks/root';
 import { system } from '../install/checks/system';
 import { prepareSteps } from '../install/prepare';
@@ -31,7 +31,7 @@ export const resetRecipe: Recipe = {
   checks: (_, __, { yes, acceptDataLoss }) => [
     root,
     system,
-    otherRun,
+    otherRunOnly,
     departure({ unasked: yes, acceptsLoss: acceptDataLoss === true }),
   ],
   async work(settings, host, { keepNothing }) {

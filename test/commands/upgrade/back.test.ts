@@ -105,11 +105,13 @@ it('undo keeps a copy of the later edits that it replaces, also if it is killed'
   expect((await backWork(host, () => [])).notes?.join()).toContain(copies);
   const checked = host
     .copy()
-    .answer(/^(?:rpm|yum|lsattr) /, '')
+    .answer(/^(?:rpm|yum|lsattr|ip) /, '')
     .respond(/:5000\//, { error: 'ECONNREFUSED' });
   expect((await upgradeBack(checked)).find(({ level }) => level === 'warning')?.message).toContain(
     '2020-01-02',
   );
+  checked.answer('ip -4 -o addr show', '2: eth0    inet 10.0.0.77/24 scope global\n');
+  expect(JSON.stringify(await upgradeBack(checked))).toContain('does not have its address');
   const moments = await during(host, await backSteps(host));
   for (const { host: killed, at } of moments.filter(({ step }) => step.startsWith('upgrade-restore'))) {
     await apply(await backSteps(killed), killed);

@@ -45,7 +45,7 @@ it('undo of an upgrade is refused while the CAs are being replaced', async () =>
   await upgradeUntil(host, 'upgrade-keep');
   const items = [{ metadata: { name: 'master1', annotations: { [TRUST_ANNOTATION]: 'ca-1' } }, status: {} }];
   host
-    .answer(/^(?:rpm|yum|lsattr) /, '')
+    .answer(/^(?:rpm|yum|lsattr|ip) /, '')
     .respond(/:5000\//, { error: 'ECONNREFUSED' })
     .respond(/\/api\/v1\/nodes$/, {
       status: 200,

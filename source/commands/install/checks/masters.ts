@@ -2,13 +2,22 @@ import { apiAccess } from '../../../cluster/access';
 import { readBootstrapState, type BootstrapState } from '../../../cluster/configuration';
 import { readRole } from '../../../cluster/role';
 import { readStored } from '../../../cluster/stored';
-import { check, fatal, warning, type Check, type Finding, type Findings, orOk } from '../../../engine/check';
+import {
+  check,
+  fatal,
+  warning,
+  type Check,
+  type Finding,
+  type Findings,
+  orOk,
+  refusing,
+} from '../../../engine/check';
 import type { HostReader } from '../../../engine/host';
 import { readRoute } from '../../../hosts/ip';
 import { memberOf } from '../../../kubernetes/etcd-cluster';
 import { listMembers } from '../../../cluster/etcd-view';
 import { ETCD_CLUSTER_MANIFEST, ETCD_INIT_MANIFEST, KUBEADM_CONFIG } from '../../../hosts/paths';
-import { readRecord } from '../../../cluster/record';
+import { addressFault, readRecord } from '../../../cluster/record';
 import { readText } from '../../../hosts/ask';
 import type { Master } from '../../../inputs/master';
 import { quorumNotes } from '../../../inputs/masters';
@@ -23,6 +32,9 @@ export function masters(settings: Settings): Check {
   return check('masters', 'Masters', async host => {
     const role = await readRole(host);
     const bootstrap = await readBootstrapState(host, role);
+    const record = bootstrap?.finished === true ? await readRecord(host) : undefined;
+    const fault = record && (await addressFault(host, record.here));
+    if (fault !== undefined) return refusing(fault);
     const elsewhere = await madeElsewhere(host, role.began);
     if (elsewhere !== undefined) return elsewhere;
     const found = await Promise.all(others.map(other => look(host, other, bootstrap !== undefined)));

@@ -1,7 +1,7 @@
 import { etcdCertificateFault } from '../../../cluster/certificates';
 import { OWN, type Diagnosis } from '../../../cluster/diagnosis';
 import { dataFault, MOUNT_AGAIN } from '../../../cluster/etcd-data';
-import { readRecord, type ClusterRecord } from '../../../cluster/record';
+import { addressFault, readRecord, type ClusterRecord } from '../../../cluster/record';
 import type { FailureReport } from '../../../engine/failure';
 import type { HostReader } from '../../../engine/host';
 import { listed } from '../../../engine/format';
@@ -86,22 +86,16 @@ export async function examine(
 type Cause = Pick<FailureReport, 'message' | 'hint'>;
 
 /** Why this host reaches no etcd, whether the members run or not. */
-async function networkFault(
-  host: HostReader,
-  { here: { address }, masters }: ClusterRecord,
-): Promise<Cause | undefined> {
-  const cause = (what: string): Cause => ({
-    message: `This host cannot tell whether etcd works, because ${what}.`,
-    hint: 'Check `ip address`, and repair its network. Then check again: the cluster may need no repair.',
-  });
-  const all = await readAddresses(host);
-  // Every host has the address of lo, so `ip` has failed.
-  if (all.length === 0) return undefined;
-  const devices = all.filter(one => one.address === address).map(({ device }) => device);
-  if (devices.length === 0) return cause(`it does not have its address ${address}`);
+async function networkFault(host: HostReader, { here, masters }: ClusterRecord): Promise<Cause | undefined> {
+  const own = (await readAddresses(host)).filter(({ address }) => address === here.address);
+  if (own.length === 0) return addressFault(host, here);
+  const devices = own.map(({ device }) => device);
   const states = await Promise.all(devices.map(one => readText(host, `/sys/class/net/${one}/operstate`)));
-  const isDown = masters.length > 1 && states.every(state => state.includes('down'));
-  return isDown ? cause(`its interface ${listed(devices)} is down`) : undefined;
+  if (masters.length === 1 || !states.every(state => state.includes('down'))) return undefined;
+  return {
+    message: `This host cannot tell whether etcd works, because its interface ${listed(devices)} is down.`,
+    hint: 'Check `ip address`, and repair its network. Then check again: the cluster may need no repair.',
+  };
 }
 
 const IF_LOST = 'Only if the data is lost for good, restore the cluster from a snapshot.';

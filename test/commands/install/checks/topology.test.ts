@@ -17,6 +17,8 @@ describe('masters', () => {
   const quiet = (files: ConstructorParameters<typeof FakeHost>[0] = {}) =>
     new FakeHost({ '/proc/sys/kernel/hostname': 'master1\n', ...files })
       .answer(/^ping -c 1 -W 1 /, {})
+      .answer('hostname', 'master1\n')
+      .answer('ip -4 -o addr show', '')
       .respond(/./, REFUSED);
 
   it('are accepted if they answer a ping and run no cluster yet', async () => {

@@ -1,8 +1,10 @@
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { perform } from '../../hosts/command';
+import { inside } from '../../hosts/inside';
 import { until, type LabHost } from '../../lab';
 import { AddressWatch } from '../../watch/address';
 import { installedCluster } from '../replaced';
+import { home } from '../support';
 
 /** Runs a command in a host's network namespace: without its address, ssh does not reach it. */
 async function inNetwork(host: LabHost, command: string): Promise<void> {
@@ -35,7 +37,10 @@ describe('a master that loses its address while its link stays up', () => {
       return Promise.resolve();
     });
     console.log(`two masters had the VIP for ${vip.sharedMs(since, [host.name, ...others]).toFixed(0)} ms`);
+    const renewal = await inside(host, `cd ${home} && ./kube-el7-install certs renew --yes --output plain`);
     await inNetwork(host, `ip address add ${host.address}/24 dev host0 && ip route replace ${route}`);
+    expect(renewal.stdout + renewal.stderr).toContain(`does not have its address ${host.address}`);
+    expect(renewal.code).toBe(2);
     await cluster().expectWhole(`${host.name} lost its address`, since, { withoutRedundancy: true });
   });
 });
