@@ -160,7 +160,7 @@ function unknownOthers({ own, others }: Membership, { acceptsLoss }: ResetFlags)
   return acceptsLoss
     ? warning(
         `${what}; it is removed anyway`,
-        `If the other masters remain, remove it there: kube-el7-install masters remove ${own.hostname}`,
+        `If the other masters remain, and this host is not a clone of ${own.hostname}, remove it there: kube-el7-install masters remove ${own.hostname}`,
       )
     : fatal(
         what,

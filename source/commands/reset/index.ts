@@ -112,7 +112,7 @@ export function resetNotes(
       : []),
     ...(role.kind !== 'worker' && others.length + external.length > 0
       ? [
-          `If the cluster does not answer, ${hostname} stays there as a NotReady node: remove it with \`kubectl delete node ${hostname}\` on another master.`,
+          `If the cluster does not answer, ${hostname} stays there as a NotReady node: remove it with \`kubectl delete node ${hostname}\` on another master, unless this host is a clone of it.`,
         ]
       : []),
     ...(hasRegistry(settings)
