@@ -133,7 +133,7 @@ export const causes = (): readonly Cause[] => [
     pattern: /(?<path>\/\S*\/(?:cpu|memory)_manager_state)/,
     message:
       'The kubelet does not start, because PATH does not match its settings or the processors of this host.',
-    hint: 'Evict the pods that have exclusive CPUs (`kubectl drain NAME --ignore-daemonsets`). While that waits for the kubelet, run on the node: `rm /var/lib/kubelet/*_manager_state; systemctl restart kubelet`. Then run `kubectl uncordon NAME`.',
+    hint: 'Evict the pods that have exclusive CPUs (`kubectl drain` with `--ignore-daemonsets`). While that waits for the kubelet, run on the node: `rm /var/lib/kubelet/*_manager_state; systemctl restart kubelet`. Then uncordon the node.',
   },
   {
     pattern: /"cni0" already has an IP address different from/,
@@ -151,7 +151,7 @@ export const causes = (): readonly Cause[] => [
     pattern: /no IP addresses available in (?:range set|network)/,
     message:
       'No pod starts, because the addresses for pods on this node are used up, or were never released.',
-    hint: 'If the node has few pods, move them away (`kubectl drain NAME --ignore-daemonsets`), and run there: `rm -r /var/lib/cni/networks/cbr0; reboot`. Then run `kubectl uncordon NAME`.',
+    hint: 'If the node has few pods, move them away (`kubectl drain` with `--ignore-daemonsets`), and run there: `rm -r /var/lib/cni/networks/cbr0; reboot`. Then uncordon the node.',
   },
   {
     pattern: /pod cidr not assigned|no remaining CIDRs left/,
