@@ -4,7 +4,7 @@ import { askCluster } from '../../../source/commands/doctor/cluster';
 import { images } from '../../../source/commands/doctor/examinations/nodes';
 import { upgradeRecipe } from '../../../source/commands/upgrade/recipe';
 import type { Arguments } from '../../../source/installer';
-import { there } from '../../registry/asking';
+import { answer, authorization, there } from '../../registry/asking';
 import type { Installed } from '../readd/installed';
 import { certified } from '../renew/certified';
 import { UpgradeHost } from './upgrade-host';
@@ -24,24 +24,27 @@ function withLogins(docker: string | undefined, kubelet: string | undefined): Up
   };
   put('/root/.docker/config.json', 'https://10.0.0.5:5000', docker);
   put('/var/lib/kubelet/config.json', '10.0.0.5:5000', kubelet);
-  host.respond(/\/v2\//, there);
+  host.respond(/\/v2\//, request => {
+    const login = Buffer.from(authorization(request).replace('Basic ', ''), 'base64').toString();
+    return login.endsWith('new') ? there : answer(401, { 'www-authenticate': 'Basic realm="site"' });
+  });
   return host.answer(/^(yum|docker|crictl|containerd|rpm|systemctl cat) /, { code: 1 });
 }
 
 const examined = async (host: UpgradeHost) =>
   (await images.run(host, askCluster(host, await recordOf(host), new Date()))) ?? [];
 
-it("doctor reports that the kubelet's login differs from docker's, and shows neither", async () => {
-  const found = await examined(withLogins('canary:canary-new', 'canary:canary-old'));
+it("doctor reports that the registry refuses the kubelet's login, and shows no login", async () => {
+  const found = await examined(withLogins('a:canary-new', 'a:canary-old'));
   expect(found).toMatchObject([{ code: 'registry-silent', level: 'warning' }]);
   expect(found[0]?.message).toMatch(DIFFER);
-  expect(JSON.stringify(found)).not.toMatch(/canary|Y2FuYXJ5/);
+  expect(JSON.stringify(found)).not.toMatch(/canary|YTpjYW5hcnk/);
 });
 
 it.each([
-  ['a:b', 'a:b'],
-  ['a:b', undefined],
-  [undefined, 'a:b'],
+  ['a:new', 'a:new'],
+  ['a:new', undefined],
+  ['pusher:new', 'puller:new'],
 ])('doctor accepts the logins %s and %s', async (docker, kubelet) => {
   expect(await examined(withLogins(docker, kubelet))).toMatchObject([{ code: 'ok' }]);
 });

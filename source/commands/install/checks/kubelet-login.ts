@@ -1,18 +1,27 @@
-import { check, ok, warning, type Check } from '../../../engine/check';
+import { check, ok, orOk, warning, type Check } from '../../../engine/check';
 import { KUBELET_LOGIN } from '../../../hosts/paths';
 import { runtimeHere } from '../../../inputs/container-runtime';
 import type { Settings } from '../../../inputs/settings';
+import { imagesMissing } from '../../../registry/presence';
 import { RUNTIMES } from '../../../runtime';
-import { loginsDiffer } from '../prepare/runtime';
+import { loginsDiffer, registryOf, storedLogin } from '../prepare/runtime';
 
-/** The registry is checked with the runtime's login, which `docker login` changes alone. It only warns, because both may be valid. */
-export function kubeletLogin({ registry }: Settings): Check {
+/** The other checks use the runtime's login, which `docker login` changes alone. Both may be valid, so the kubelet's is tried. */
+export function kubeletLogin({ registry: { address }, images }: Settings): Check {
   return check('kubelet-login', "The kubelet's login", async host => {
-    const { loginFile } = RUNTIMES[await runtimeHere(host)];
-    if (!(await loginsDiffer(host, registry, loginFile))) return ok('no different login is stored');
-    return warning(
-      `the kubelet's login for ${registry.address} in ${KUBELET_LOGIN} differs from the one in ${loginFile}; if it is outdated, the kubelet cannot pull images`,
-      'Put the current password into the file of DOCKER_REGISTRY_PASSWORD_FILE, and run `kube-el7-install prepare` on every node. See "A new password or CA" in docs/registry.md.',
+    const by = RUNTIMES[await runtimeHere(host)];
+    const site = { address, plainHttp: false };
+    const login = await storedLogin(host, site, KUBELET_LOGIN);
+    if (login === undefined || !(await loginsDiffer(host, site, by.loginFile)))
+      return ok('no different login is stored');
+    const registry = { ...(await registryOf(host, site, by)), login };
+    const missing = await imagesMissing(host, registry, [images['kube-proxy']], undefined, by);
+    const found = missing.map(({ image, reason }) =>
+      warning(
+        `the kubelet cannot pull ${image}: ${reason}. Its login in ${KUBELET_LOGIN} differs from the one in ${by.loginFile}`,
+        'Put the current password into the file of DOCKER_REGISTRY_PASSWORD_FILE, and run `kube-el7-install prepare` on every node. See "A new password or CA" in docs/registry.md.',
+      ),
     );
+    return orOk(found, 'the registry accepts it');
   });
 }
