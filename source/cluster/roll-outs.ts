@@ -1,5 +1,13 @@
 import type { HostReader } from '../engine/host';
-import { askApi, items, type ApiAccess, type Metadata, type Node, type Pod } from '../kubernetes/api';
+import {
+  askApi,
+  items,
+  LONG_LIST,
+  type ApiAccess,
+  type Metadata,
+  type Node,
+  type Pod,
+} from '../kubernetes/api';
 import { FLANNEL_DAEMON } from '../kubernetes/flannel';
 import { isReady } from '../kubernetes/master-node';
 import { KUBE_SYSTEM } from '../kubernetes/names';
@@ -49,7 +57,7 @@ export async function stalledRollOuts(
     if (answer.kind !== 'found') return answer.kind === 'absent' ? [] : undefined;
     const generation = pendingGeneration(answer.body as Progress);
     if (generation === undefined) return [];
-    const all = items(await askApi(host, access, `/api/v1/namespaces/${namespace}/pods`));
+    const all = items(await askApi(host, access, `/api/v1/namespaces/${namespace}/pods`, LONG_LIST));
     if (all === undefined) return undefined;
     const pods = (all as readonly Pod[]).filter(
       ({ metadata, spec }) =>

@@ -3,6 +3,7 @@ import { askCluster } from '../../../source/commands/doctor/cluster';
 import { pods as systemPods } from '../../../source/commands/doctor/examinations/nodes';
 import { rollOuts } from '../../../source/commands/install/steps/roll-outs';
 import type { ClusterRecord } from '../../../source/cluster/record';
+import { withOverrides } from '../../../source/engine/host';
 import type { Settings } from '../../../source/inputs/settings';
 import { settings as settingsOf } from '../../inputs/load-settings';
 import { apply } from '../../support/apply';
@@ -47,6 +48,14 @@ describe('a roll-out that a node stops', () => {
   it('waits for an API that does not answer', async () => {
     const host = new StalledHost().respond(/./, { error: 'connect ECONNREFUSED' });
     await expect(run(host)).rejects.toThrow('the API lists the nodes');
+  });
+
+  it('is found although a busy apiserver refuses the first request', async () => {
+    const host = new StalledHost();
+    const busy = [{ status: 429, headers: {}, roundTripMs: 1, body: '' }];
+    const step = rollOuts(settings, MASTER);
+    const reader = withOverrides(host, { request: async one => busy.shift() ?? host.request(one) });
+    expect(JSON.stringify(step.plan(await step.probe(reader)))).toContain('pod/kube-proxy-worker1');
   });
 
   it.each([

@@ -1,4 +1,5 @@
 import { apiAccess } from '../../../cluster/access';
+import { requiringApi } from '../../../cluster/required-answers';
 import { stalledRollOuts, type Progress, type Stalled } from '../../../cluster/roll-outs';
 import { answered, until, type Change, type Probe } from '../../../engine/change';
 import { step, type Step } from '../../../engine/step';
@@ -10,6 +11,8 @@ import { podsRun } from '../../../kubernetes/pods-run';
 import { startAnew } from './pod-network';
 
 const TIMEOUT_MS = 10 * 60_000;
+const WAY_OUT =
+  'No more pods are replaced while one does not run. Repair that pod, or start or delete the nodes that are not Ready: Kubernetes then continues by itself. Run the same command again.';
 
 /** Replaces the outdated pods of kube-proxy and flannel, one at a time, if a node that is not Ready stops their DaemonSets. */
 export function rollOuts({ facts }: Settings, master: Master): Step {
@@ -21,10 +24,13 @@ export function rollOuts({ facts }: Settings, master: Master): Step {
     probe: async host => {
       // Before 1.15, the controller would not create the new pods for minutes (kubernetes#77773).
       if (!facts.upgrades) return [];
-      const nodes = await askNodes(host, access);
-      return nodes && stalledRollOuts(host, access, facts, nodes);
+      const api = requiringApi(host, { unlessDown: true });
+      const nodes = await askNodes(api, access);
+      return nodes && stalledRollOuts(api, access, facts, nodes);
     },
     plan: all => all?.map(one => replace(access, one)) ?? until(listed, TIMEOUT_MS),
+    diagnose: (_, failure) =>
+      Promise.resolve(failure.code === 'timed-out' ? { ...failure, hint: WAY_OUT } : failure),
   });
 }
 
