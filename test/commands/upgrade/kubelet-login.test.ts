@@ -2,6 +2,7 @@ import { beforeAll, expect, it } from 'vitest';
 import { recordOf } from '../../../source/cluster/record';
 import { askCluster } from '../../../source/commands/doctor/cluster';
 import { images } from '../../../source/commands/doctor/examinations/nodes';
+import { kubeletLogin } from '../../../source/commands/install/checks/kubelet-login';
 import { upgradeRecipe } from '../../../source/commands/upgrade/recipe';
 import type { Arguments } from '../../../source/installer';
 import { answer, authorization, there } from '../../registry/asking';
@@ -47,6 +48,11 @@ it.each([
   ['pusher:new', 'puller:new'],
 ])('doctor accepts the logins %s and %s', async (docker, kubelet) => {
   expect(await examined(withLogins(docker, kubelet))).toMatchObject([{ code: 'ok' }]);
+});
+
+it("the kubelet's login is not blamed if docker cannot pull either", async () => {
+  const host = withLogins('a:old', 'a:older');
+  expect(await kubeletLogin((await recordOf(host)).settings).run(host)).toMatchObject([{ level: 'ok' }]);
 });
 
 it('an upgrade warns of it on this host', async () => {

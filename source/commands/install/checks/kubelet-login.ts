@@ -1,7 +1,7 @@
 import { check, ok, orOk, warning, type Check } from '../../../engine/check';
 import { KUBELET_LOGIN } from '../../../hosts/paths';
 import { runtimeHere } from '../../../inputs/container-runtime';
-import type { Settings } from '../../../inputs/settings';
+import type { Registry, Settings } from '../../../inputs/settings';
 import { imagesMissing } from '../../../registry/presence';
 import { RUNTIMES } from '../../../runtime';
 import { loginsDiffer, registryOf, storedLogin } from '../prepare/runtime';
@@ -14,8 +14,11 @@ export function kubeletLogin({ registry: { address }, images }: Settings): Check
     const login = await storedLogin(host, site, KUBELET_LOGIN);
     if (login === undefined || !(await loginsDiffer(host, site, by.loginFile)))
       return ok('no different login is stored');
-    const registry = { ...(await registryOf(host, site, by)), login };
-    const missing = await imagesMissing(host, registry, [images['kube-proxy']], undefined, by);
+    const registry = await registryOf(host, site, by);
+    const missingIn = (one: Registry) => imagesMissing(host, one, [images['kube-proxy']], undefined, by);
+    // Other checks report that.
+    if ((await missingIn(registry)).length > 0) return ok(`not tried, because ${by.name} cannot pull either`);
+    const missing = await missingIn({ ...registry, login });
     const found = missing.map(({ image, reason }) =>
       warning(
         `the kubelet cannot pull ${image}: ${reason}. Its login in ${KUBELET_LOGIN} differs from the one in ${by.loginFile}`,
