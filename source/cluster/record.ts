@@ -206,7 +206,7 @@ export async function addressFault(host: HostReader, here: Master): Promise<Fail
   return {
     code: 'no-address',
     message: `This host does not have its address ${here.address}, which the cluster has recorded for ${here.hostname}.`,
-    hint: `If this host is a copy of ${here.hostname}, the command would change the original cluster. Otherwise, check \`ip address\`, and restore the address: the cluster may need no repair. To keep a new address, run \`kube-el7-install reset\` here, join again, and run \`kube-el7-install readd-member\` on another master. A single master cannot change its address.`,
+    hint: `If this host is a copy of ${here.hostname}, the command would change the original cluster. If it is replacing ${here.hostname}, finish \`kube-el7-install readd-member\` on another master. Otherwise, check \`ip address\`, and restore the address: the cluster may need no repair. To keep a new address, run \`kube-el7-install reset\` here, join again, and run \`kube-el7-install readd-member\` on another master. A single master cannot change its address.`,
   };
 }
 
