@@ -156,8 +156,10 @@ describe('three masters and two workers, in use', () => {
       await authorize(master, host);
       await know(master, host);
     }
+    await kubectl(master, 'cordon worker2');
     await kubectl(master, `create deployment moved --image=${lab.registry.plain}/lab-probe:1 --replicas=2`);
     await kubectl(master, 'rollout status deployment moved --timeout=120s');
+    await kubectl(master, 'uncordon worker2');
     // Only worker2 has a pod without a controller. It has all of the Deployment's pods when its turn comes.
     const overrides = JSON.stringify({ apiVersion: 'v1', spec: { nodeName: 'worker2' } });
     await kubectl(master, `run bare --image=${lab.registry.plain}/lab-probe:1 --overrides '${overrides}'`);
