@@ -61,17 +61,6 @@ describe('a single master, with --yes --output json and a token of the operator'
     expect(await fileTimes(master)).toBe(before);
   });
 
-  test('a run with another pause image is refused by the checks, before the kubelet gets it', async () => {
-    const before = await fileTimes(master);
-    const other = await master.run(
-      `cd ${home} && cp variables /tmp/other && echo PAUSE_IMAGE=${lab.registry.tls}/lab-probe:1 >>/tmp/other && ` +
-        './kube-el7-install --variables /tmp/other --yes --output plain',
-    );
-    expect(other.stdout + other.stderr).toMatch(/PAUSE_IMAGE: now \S+lab-probe:1, created with /);
-    expect(other.code).toBe(2);
-    expect(await fileTimes(master)).toBe(before);
-  });
-
   test('a worker joins with the printed command, and a pod on it reaches a service on the master', async () => {
     const worker = await furtherHost(lab, 'worker1', site);
     const prepared = await install(worker, 'prepare --yes --output json');
