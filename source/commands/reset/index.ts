@@ -131,9 +131,7 @@ export function takeDown(
   keeping: Keeping,
   purpose: string,
 ): readonly Stage[] {
-  const { own, others, role, external, members, mine } = membership;
-  // While both hosts run, their kubelets take turns in reporting the node's address.
-  const isReplaced = members?.some(one => one !== mine && one.name === own.hostname) === true;
+  const { others, role, external } = membership;
   const data = keeping.data ?? dataOf(role);
   const etcdImage = role.etcd?.image ?? '';
   const leaves = !keeping.left && departureOf(membership).kind === 'leaves';
@@ -170,7 +168,7 @@ export function takeDown(
       steps: sequence(
         stopKubelet(),
         stopKeepalived(),
-        others.length + external.length === 0 || isReplaced ? [] : deleteNode(membership),
+        others.length + external.length === 0 ? [] : deleteNode(membership),
         rootCredentials(),
         nodeFiles(),
         data === undefined ? [] : etcdData(keeping, data),

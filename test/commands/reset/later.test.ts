@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { readMembership } from '../../../source/cluster/membership';
 import { resetRecipe } from '../../../source/commands/reset';
 import { departure } from '../../../source/commands/reset/check';
+import { deleteNode } from '../../../source/commands/reset/steps/leave';
 import { settings as settingsOf } from '../../inputs/load-settings';
 import { apply } from '../../support/apply';
 import { given } from '../run/ports';
@@ -138,6 +139,15 @@ describe('the reset of a host whose name belongs to a member at another address'
       expect(host.text('/etc/kubernetes/pki/ca.key')).toBeUndefined();
     },
   );
+
+  it('keeps the node if the etcd here lists its old members right after a boot', async () => {
+    const [host, stale] = [replaced(), await readMembership(new ResetHost())];
+    // etcd gives a replacement a new ID.
+    host.members = host.members.map(one => (one.name === 'master1' ? { ...one, id: '200' } : one));
+    const step = deleteNode(stale);
+    expect(step.plan(await step.probe(host))).toEqual([]);
+    expect(step.plan(await step.probe(new ResetHost()))).toHaveLength(1);
+  });
 
   it('keeps the node of a replacement that has joined but is not a member yet', async () => {
     const host = new ResetHost();

@@ -1,5 +1,5 @@
 import { etcdRequest } from '../../../cluster/access';
-import { alarmReport } from '../../../cluster/etcd-view';
+import { alarmReport, listMembers } from '../../../cluster/etcd-view';
 import {
   departureOf,
   figuresText,
@@ -126,6 +126,7 @@ export function deleteNode(membership: Membership): Step {
       // Without etcd's answer, a master with a new address cannot be distinguished from a copy of one that runs.
       if (membership.members === undefined && recorded !== undefined && (await lacksAddress(host, recorded)))
         return undefined;
+      if (await isReplaced(host, membership)) return undefined;
       const [found, assigned] = await Promise.all([
         askCluster(host, membership, ['get', 'node', hostname, `--output=jsonpath=${NODE_ADDRESSES}`]),
         assignedTo(host),
@@ -144,6 +145,15 @@ export function deleteNode(membership: Membership): Step {
           )
         : [],
   });
+}
+
+/**
+ * While both hosts run, their kubelets take turns in reporting the node's address, so etcd decides.
+ * The other masters are asked: after a boot, a removed member may still list its old members.
+ */
+async function isReplaced(host: HostReader, { own, others, access, members, mine }: Membership) {
+  const current = (await listMembers(host, others, access)) ?? members ?? [];
+  return current.some(({ id, name }) => name === own.hostname && id !== mine?.id);
 }
 
 /**
