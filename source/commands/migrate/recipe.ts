@@ -162,19 +162,29 @@ export function otherRegistries(settings: Settings): Check {
     for (const name of names)
       if ((await isConfigured(name, formerRuntime())) && !(await isConfigured(name, runtime)))
         left.push(name);
-    // Whatever runs here now: any pod with an image such as redis:6 may come later.
-    const losesMirrors =
-      (await formerRuntime().images.puller(host)).mirrors.length > 0 &&
-      (await runtime.images.mirrors?.(host, DOCKER_IO))?.others.length === 0;
     const former = formerRuntime().name;
+    const losses: string[] = [];
+    if (left.length > 0)
+      losses.push(
+        `pods here use ${listed(left)}, for which only ${former} has a CA or allows plain HTTP: their images could not be pulled any more`,
+      );
+    if (await losesRegistryMirrors(host))
+      losses.push(
+        `only ${former} has mirrors of ${DOCKER_IO}: ${runtime.name} would pull images such as redis:6 from the Internet`,
+      );
     const fix = `Configure ${runtime.name} for them before you continue. See "Other registries" in docs/containerd.md.`;
-    const unsettled = `pods here use ${listed(left)}, for which only ${former} has a CA or allows plain HTTP: their images could not be pulled any more`;
-    const unmirrored = `only ${former} has mirrors of ${DOCKER_IO}: ${runtime.name} would pull images such as redis:6 from the Internet`;
     return orOk(
-      [left.length > 0 ? warning(unsettled, fix) : [], losesMirrors ? warning(unmirrored, fix) : []],
+      losses.map(loss => warning(loss, fix)),
       'none that needs settings',
     );
   });
+}
+
+/** This does not depend on the current pods: one that needs docker.io may be scheduled here later. */
+async function losesRegistryMirrors(host: HostReader): Promise<boolean> {
+  const { mirrors: before } = await formerRuntime().images.puller(host);
+  const { mirrors: configured } = runtime.images;
+  return before.length > 0 && (await configured?.(host, DOCKER_IO))?.others.length === 0;
 }
 
 /** Flags in the kubelet's own file, which win over kubeadm's. */
