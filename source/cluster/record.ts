@@ -201,12 +201,19 @@ async function renamedText(host: HostReader): Promise<Fault | undefined> {
  * A master is recognized by its hostname, and reached at its recorded address: from a clone, that is the original.
  * templates/renew-certificates.sh recognizes the message.
  */
-export async function addressFault(host: HostReader, here: Master): Promise<FailureReport | undefined> {
+export async function addressFault(
+  host: HostReader,
+  { here, masters }: Pick<ClusterRecord, 'here' | 'masters'>,
+): Promise<FailureReport | undefined> {
   if (!(await lacksAddress(host, here.address))) return undefined;
+  const otherwise =
+    masters.length === 1
+      ? 'A single master cannot change its address.'
+      : `If this host is replacing ${here.hostname}, finish \`kube-el7-install readd-member\` on another master. To keep a new address, run \`kube-el7-install reset\` here, join again, and run \`readd-member\` there.`;
   return {
     code: 'no-address',
     message: `This host does not have its address ${here.address}, which the cluster has recorded for ${here.hostname}.`,
-    hint: `If this host is a copy of ${here.hostname}, the command would change the original cluster. If it is replacing ${here.hostname}, finish \`kube-el7-install readd-member\` on another master. Otherwise, check \`ip address\`, and restore the address: the cluster may need no repair. To keep a new address, run \`kube-el7-install reset\` here, join again, and run \`kube-el7-install readd-member\` on another master. A single master cannot change its address.`,
+    hint: `If this host is a copy of ${here.hostname}, the command would change the original cluster. If it is the original, check \`ip address\`, and restore the address: the cluster may need no repair. ${otherwise}`,
   };
 }
 

@@ -29,7 +29,7 @@ export async function renewCertificates(
 async function whyNoRun(host: HostReader, args: Arguments): Promise<readonly string[] | undefined> {
   const record = await readRecord(host);
   // The checks refuse then. After a success, the timer of a copy would write to the original cluster.
-  if (record === undefined || (await addressFault(host, record.here)) !== undefined) return undefined;
+  if (record === undefined || (await addressFault(host, record)) !== undefined) return undefined;
   const { stages, refused, notes = [] } = await renewalWork(host, args);
   if (stages.length === 0 && refused === undefined) return notes;
   const found = await runElsewhere(host, record);

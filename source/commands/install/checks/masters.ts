@@ -33,7 +33,7 @@ export function masters(settings: Settings): Check {
     const role = await readRole(host);
     const bootstrap = await readBootstrapState(host, role);
     const record = bootstrap?.finished === true ? await readRecord(host) : undefined;
-    const fault = record && (await addressFault(host, record.here));
+    const fault = record && (await addressFault(host, record));
     if (fault !== undefined) return refusing(fault);
     const elsewhere = await madeElsewhere(host, role.began);
     if (elsewhere !== undefined) return elsewhere;

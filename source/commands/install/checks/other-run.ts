@@ -17,6 +17,6 @@ export const otherRunOnly = check('other-run', 'Other runs', async host => {
 /** Whether this host may change the masters: it is not a copy of one, and no other run changes them. */
 export const otherRun = check('other-run', 'Address and other runs', async host => {
   const record = await readRecord(host);
-  const fault = record && (await addressFault(host, record.here));
+  const fault = record && (await addressFault(host, record));
   return fault === undefined ? otherRunOnly.run(host) : refusing(fault);
 });

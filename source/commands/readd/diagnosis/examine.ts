@@ -88,7 +88,7 @@ type Cause = Pick<FailureReport, 'message' | 'hint'>;
 /** Why this host reaches no etcd, whether the members run or not. */
 async function networkFault(host: HostReader, { here, masters }: ClusterRecord): Promise<Cause | undefined> {
   const own = (await readAddresses(host)).filter(({ address }) => address === here.address);
-  if (own.length === 0) return addressFault(host, here);
+  if (own.length === 0) return addressFault(host, { here, masters });
   const devices = own.map(({ device }) => device);
   const states = await Promise.all(devices.map(one => readText(host, `/sys/class/net/${one}/operstate`)));
   if (masters.length === 1 || !states.every(state => state.includes('down'))) return undefined;
