@@ -201,7 +201,7 @@ async function renamedText(host: HostReader): Promise<Fault | undefined> {
  * A master is recognized by its hostname, and reached at its recorded address: from a clone, that is the original.
  * templates/renew-certificates.sh recognizes the message.
  */
-export async function addressFault(
+export async function missingAddress(
   host: HostReader,
   { here, masters }: Pick<ClusterRecord, 'here' | 'masters'>,
 ): Promise<FailureReport | undefined> {

@@ -1,5 +1,5 @@
 import type { Arguments } from '../installer';
-import { addressFault, readRecord } from '../cluster/record';
+import { missingAddress, readRecord } from '../cluster/record';
 import type { HostReader } from '../engine/host';
 import { LocalHost } from '../hosts/local';
 import type { Commands } from './command';
@@ -29,7 +29,7 @@ export async function renewCertificates(
 async function whyNoRun(host: HostReader, args: Arguments): Promise<readonly string[] | undefined> {
   const record = await readRecord(host);
   // The checks refuse then. After a success, the timer of a copy would write to the original cluster.
-  if (record === undefined || (await addressFault(host, record)) !== undefined) return undefined;
+  if (record === undefined || (await missingAddress(host, record)) !== undefined) return undefined;
   const { stages, refused, notes = [] } = await renewalWork(host, args);
   if (stages.length === 0 && refused === undefined) return notes;
   const found = await runElsewhere(host, record);

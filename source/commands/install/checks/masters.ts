@@ -17,7 +17,7 @@ import { readRoute } from '../../../hosts/ip';
 import { memberOf } from '../../../kubernetes/etcd-cluster';
 import { listMembers } from '../../../cluster/etcd-view';
 import { ETCD_CLUSTER_MANIFEST, ETCD_INIT_MANIFEST, KUBEADM_CONFIG } from '../../../hosts/paths';
-import { addressFault, readRecord } from '../../../cluster/record';
+import { missingAddress, readRecord } from '../../../cluster/record';
 import { readText } from '../../../hosts/ask';
 import type { Master } from '../../../inputs/master';
 import { quorumNotes } from '../../../inputs/masters';
@@ -33,7 +33,7 @@ export function masters(settings: Settings): Check {
     const role = await readRole(host);
     const bootstrap = await readBootstrapState(host, role);
     const record = bootstrap?.finished === true ? await readRecord(host) : undefined;
-    const fault = record && (await addressFault(host, record));
+    const fault = record && (await missingAddress(host, record));
     if (fault !== undefined) return refusing(fault);
     const elsewhere = await madeElsewhere(host, role.began);
     if (elsewhere !== undefined) return elsewhere;

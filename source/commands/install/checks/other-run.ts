@@ -1,4 +1,4 @@
-import { addressFault, readRecord } from '../../../cluster/record';
+import { missingAddress, readRecord } from '../../../cluster/record';
 import { check, ok, warning, refusing } from '../../../engine/check';
 import { runElsewhere } from '../steps/lease-object';
 
@@ -17,6 +17,6 @@ export const otherRunOnly = check('other-run', 'Other runs', async host => {
 /** Whether this host may change the masters: it is not a copy of one, and no other run changes them. */
 export const otherRun = check('other-run', 'Address and other runs', async host => {
   const record = await readRecord(host);
-  const fault = record && (await addressFault(host, record));
+  const fault = record && (await missingAddress(host, record));
   return fault === undefined ? otherRunOnly.run(host) : refusing(fault);
 });

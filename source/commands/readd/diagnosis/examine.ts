@@ -1,7 +1,7 @@
 import { etcdCertificateFault } from '../../../cluster/certificates';
 import { OWN, type Diagnosis } from '../../../cluster/diagnosis';
 import { dataFault, MOUNT_AGAIN } from '../../../cluster/etcd-data';
-import { addressFault, readRecord, type ClusterRecord } from '../../../cluster/record';
+import { missingAddress, readRecord, type ClusterRecord } from '../../../cluster/record';
 import type { FailureReport } from '../../../engine/failure';
 import type { HostReader } from '../../../engine/host';
 import { listed } from '../../../engine/format';
@@ -88,7 +88,7 @@ type Cause = Pick<FailureReport, 'message' | 'hint'>;
 /** Why this host reaches no etcd, whether the members run or not. */
 async function networkFault(host: HostReader, { here, masters }: ClusterRecord): Promise<Cause | undefined> {
   const own = (await readAddresses(host)).filter(({ address }) => address === here.address);
-  if (own.length === 0) return addressFault(host, { here, masters });
+  if (own.length === 0) return missingAddress(host, { here, masters });
   const devices = own.map(({ device }) => device);
   const states = await Promise.all(devices.map(one => readText(host, `/sys/class/net/${one}/operstate`)));
   if (masters.length === 1 || !states.every(state => state.includes('down'))) return undefined;
