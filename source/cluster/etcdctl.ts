@@ -3,7 +3,7 @@ import { runtime } from '../runtime';
 import type { Settings } from '../inputs/settings';
 import type { ClusterRecord } from './record';
 import { ETCD_PKI, ETCDCTL } from '../hosts/paths';
-import { templateText } from '../kubernetes/yaml';
+import { fillTemplate, templateText } from '../kubernetes/yaml';
 
 /** etcdctl for files: the installed program, or the one in its image. */
 export async function etcdctlFor(
@@ -67,5 +67,10 @@ export function parseVerdict(text: string | undefined): Verdict | undefined {
 
 /** The command that runs snapshot.sh with these arguments. The script saves etcd and keeps copies of snapshots. */
 export function snapshotProgram(...words: readonly string[]): Command {
-  return { file: 'sh', args: ['-c', templateText('snapshot.sh'), 'sh', ...words] };
+  return { file: 'sh', args: ['-c', snapshotProgramText(), 'sh', ...words] };
+}
+
+/** The text of snapshot.sh. */
+export function snapshotProgramText(): string {
+  return fillTemplate('snapshot.sh', { places: templateText('snapshot-places.sh') });
 }

@@ -30,7 +30,7 @@ const table = new Map(
     }),
 );
 
-/** The image that runs each script, or the host; for snapshot.sh, only what is passed to `there`. */
+/** The image that runs each script, or the host; for snapshot-places.sh, only what is passed to `there`. */
 const scripts: Readonly<Record<string, string>> = {
   'create-etcd.sh': 'the host',
   'hand-vip-over.sh': 'kube-proxy',
@@ -41,7 +41,8 @@ const scripts: Readonly<Record<string, string>> = {
   'make-master.sh': 'kube-proxy',
   'open-copy.sh': 'the host',
   'renew-certificates.sh': 'the host',
-  'snapshot.sh': 'kube-proxy',
+  'snapshot-places.sh': 'kube-proxy',
+  'snapshot.sh': 'the host',
   'spread-dns.sh': 'kube-proxy',
   'start-alone.sh': 'the host',
   'swap-etcd.sh': 'kube-proxy',
@@ -88,7 +89,7 @@ describe('the programs that images must contain', () => {
       const text = templateText(name);
       // kubectl is the host's, and mounted.
       const ran =
-        name === 'snapshot.sh'
+        name === 'snapshot-places.sh'
           ? [...text.matchAll(/there '([^']*)'/g)].flatMap(([, script = '']) => [...programsOf(script)])
           : [...programsOf(text)].filter(word => word !== 'kubectl');
       expect(

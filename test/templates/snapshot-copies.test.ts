@@ -14,7 +14,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
-import { templateText } from '../../source/kubernetes/yaml';
+import { snapshotProgramText } from '../../source/cluster/etcdctl';
 import { temporaryDirectory } from '../support/temporary-directory';
 
 const NAME = '20261125T175223Z-before-readd-master3-a3';
@@ -27,7 +27,7 @@ while [ $# -gt 0 ]; do
   case $1 in
   get) cat "$TRIAL/pods"; exit $(cat "$TRIAL/code" 2>/dev/null || echo 0) ;;
   --) shift 3; script=$1; shift
-    "$SHELL_THERE" -c "$(echo "$script" | sed "s|/var/lib/etcd|$TRIAL/there|g")" "$@" ; exit ;;
+    "$SHELL_THERE" -c "$(echo "$script" | sed "s|/etc/kubernetes/pki|$TRIAL|")" "$@" ; exit ;;
   esac
   shift
 done
@@ -42,21 +42,19 @@ beforeEach(() => {
   writeFileSync(join(root, 'kubectl'), kubectl);
   chmodSync(join(root, 'kubectl'), 0o755);
   writeFileSync(join(root, 'pods'), 'pod/kube-el7-install-masters-abcde\n');
+  for (const path of ['run', 'etc/kubernetes/pki']) mkdirSync(join(root, path), { recursive: true });
+  for (const path of ['sa.key', 'etc/kubernetes/pki/sa.key']) writeFileSync(join(root, path), 'key');
   writeFileSync(join(root, `${NAME}.db`), Buffer.from([0, 255, 10, 13, 0]));
   writeFileSync(join(root, `${NAME}.json`), '{"hash":7,"revision":42}\n');
 });
 
 describe.each(shells)('the script that copies a snapshot, in %s', shell => {
   function run(what: 'copy' | 'check' | 'fits', name = NAME) {
-    const script = templateText('snapshot.sh').replace('to=/var/lib/etcd', `to=${root}/there`);
-    const { status, stdout, stderr } = spawnSync(
-      shell,
-      ['-c', script, 'sh', what, 'master2', join(root, name)],
-      {
-        encoding: 'utf8',
-        env: { PATH: `${root}:${process.env['PATH'] ?? ''}`, TRIAL: root, SHELL_THERE: shell, SHLVL: '2' },
-      },
-    );
+    const script = snapshotProgramText().replace('to=/var/lib/etcd', `to=${root}/there`);
+    const PATH = `${root}:${process.env['PATH'] ?? ''}`;
+    const env = { PATH, TRIAL: root, ROOT: root, SHELL_THERE: shell, SHLVL: '2' };
+    const args = ['-c', script, 'sh', what, 'master2', join(root, name)];
+    const { status, stdout, stderr } = spawnSync(shell, args, { encoding: 'utf8', env });
     return { status, stdout, stderr: stderr.trim() };
   }
 
@@ -89,6 +87,17 @@ describe.each(shells)('the script that copies a snapshot, in %s', shell => {
     expect(run('check').status).toBe(0);
     expect(run('copy').status).toBe(0);
     expect(readFileSync(join(root, 'asked'), 'utf8')).toContain('spec.nodeName=master2');
+  });
+
+  it("sends nothing to a host that answers for the master, but lacks the masters' key", () => {
+    writeFileSync(join(root, 'kubectl'), kubectl.replace('"$SHELL_THERE"', 'tee -a "$TRIAL/received" | $&'));
+    writeFileSync(join(root, 'sa.key'), 'guessed');
+    for (const { status, stderr } of [run('copy'), run('fits')]) {
+      expect(status).toBe(1);
+      expect(stderr).toMatch(/^master2 gets no snapshot: .* does not have this master's \S+sa\.key/);
+    }
+    expect(readFileSync(join(root, 'received'), 'utf8')).toBe('');
+    expect(readdirSync(join(root, 'run'))).toEqual([]);
   });
 
   it('does not write to a file or a link that somebody has put there', () => {

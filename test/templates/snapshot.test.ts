@@ -11,10 +11,10 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
+import { snapshotProgramText } from '../../source/cluster/etcdctl';
 import { attemptText } from '../../source/commands/restore/attempt';
 import { temporaryDirectory } from '../support/temporary-directory';
 
-const PROGRAM = join(__dirname, '../../templates/snapshot.sh');
 const shells = [['dash'], ['bash'], ['busybox', 'sh']].filter(([name = '']) =>
   ['/bin', '/usr/bin'].some(folder => existsSync(join(folder, name))),
 );
@@ -78,10 +78,14 @@ describe.each(shells)('the script that saves an etcd snapshot, in %s', (...shell
   const [file = '', ...first] = shell;
   const run = (words: readonly string[], environment: Readonly<Record<string, string>> = {}) => {
     const env = { PATH: `${root}:${process.env['PATH'] ?? ''}`, TRIAL: root, SHLVL: '2', ...environment };
-    const { status, stdout, stderr } = spawnSync(file, [...first, PROGRAM, ...words], {
-      encoding: 'utf8',
-      env,
-    });
+    const { status, stdout, stderr } = spawnSync(
+      file,
+      [...first, '-c', snapshotProgramText(), 'sh', ...words],
+      {
+        encoding: 'utf8',
+        env,
+      },
+    );
     return { status, stdout, stderr };
   };
   const save = (environment = {}) =>

@@ -1,9 +1,8 @@
-import { parseVerdict } from '../../cluster/etcdctl';
+import { parseVerdict, snapshotProgramText } from '../../cluster/etcdctl';
 import type { HostReader } from '../../engine/host';
 import { count } from '../../engine/format';
 import { readText, ask } from '../../hosts/ask';
 import { SNAPSHOT_PROGRAM } from '../../hosts/paths';
-import { templateText } from '../../kubernetes/yaml';
 import { table } from '../../renderers/texts';
 import { timeOf, snapshotPaths } from '../restore/data';
 import { LAST_SCHEDULED, readSchedule, SERVICE_UNIT, TIMER_UNIT, type Schedule } from './scheduled';
@@ -82,7 +81,7 @@ export async function scheduleStatus(host: HostReader): Promise<ScheduleStatus |
   const next = /^[A-Z][a-z]{2} (\d{4}-\d\d-\d\d \d\d:\d\d:\d\d \S+)/m.exec(timers.stdout)?.[1];
   return {
     ...schedule,
-    ...(script === templateText('snapshot.sh') ? {} : { outdated: true }),
+    ...(script === snapshotProgramText() ? {} : { outdated: true }),
     ...(next === undefined ? {} : { next }),
     ...(last === undefined ? {} : { last }),
   };

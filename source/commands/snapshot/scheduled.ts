@@ -1,7 +1,7 @@
 import { posix } from 'node:path';
 import type { Desired } from '../../changes/desired';
 import { etcdctlCommand, ETCDCTL_LONG } from '../../cluster/access';
-import { snapshotProgram } from '../../cluster/etcdctl';
+import { snapshotProgram, snapshotProgramText } from '../../cluster/etcdctl';
 import { clusterName, type ClusterRecord } from '../../cluster/record';
 import { run, write } from '../../engine/change';
 import type { HostReader, Command } from '../../engine/host';
@@ -12,7 +12,6 @@ import { withoutLogin } from '../../inputs/fields';
 import type { Master } from '../../inputs/master';
 import type { Problem } from '../../inputs/settings';
 import type { Arguments } from '../../installer';
-import { templateText } from '../../kubernetes/yaml';
 import { startTimer, timerUnits } from '../install/steps/timer';
 
 /** When snapshots are taken, how many are kept, and where they are copied to. */
@@ -115,7 +114,7 @@ export function scheduleFiles(
   const what = "Save a snapshot of etcd, if this host's etcd leads";
   const when = `*-*-* ${times.join(',')}:00:00`;
   return [
-    write(SNAPSHOT_PROGRAM, templateText('snapshot.sh'), 0o700),
+    write(SNAPSHOT_PROGRAM, snapshotProgramText(), 0o700),
     ...timerUnits({ timer: SNAPSHOT_TIMER }, what, when, service),
   ];
 }

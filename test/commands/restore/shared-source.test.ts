@@ -3,13 +3,13 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeAll, beforeEach, expect, it } from 'vitest';
+import { snapshotProgramText } from '../../../source/cluster/etcdctl';
 import { restoreStages } from '../../../source/commands/restore';
 import { giveUpStages } from '../../../source/commands/restore/steps/restore-give-up';
 import { ETCD_MEMBER } from '../../../source/hosts/paths';
 import { recorded, recordOf } from '../readd/diagnosis/recorded';
 import { apply, RestoreHost, SNAPSHOT, withSnapshot } from './restore-host';
 
-const script = new URL('../../../templates/snapshot.sh', import.meta.url).pathname;
 const nameOf = (day: number): string => `2026110${day}T000000Z-scheduled-lab-c1`;
 
 let root: string;
@@ -33,7 +33,9 @@ function schedule(day: number): string {
   // A disk with room, whatever this one has.
   writeFileSync(join(root, 'df'), '#!/bin/sh\necho "disk 9000 0 9000 0% /"\n', { mode: 0o755 });
   const PATH = `${root}:${process.env['PATH'] ?? ''}`;
-  execFileSync('sh', [script, 'copy', shared, from], { env: { PATH, ROOT: root, KEEP: '1' } });
+  execFileSync('sh', ['-c', snapshotProgramText(), 'sh', 'copy', shared, from], {
+    env: { PATH, ROOT: root, KEEP: '1' },
+  });
   return join(shared, `${nameOf(day)}.db`);
 }
 

@@ -1,5 +1,5 @@
 import { etcdctlCommand, ETCDCTL_LONG } from '../../../cluster/access';
-import { parseVerdict, type Verdict } from '../../../cluster/etcdctl';
+import { parseVerdict, type Verdict, snapshotProgramText } from '../../../cluster/etcdctl';
 import { run, type Change, directory, write } from '../../../engine/change';
 import { Failure } from '../../../engine/failure';
 import type { HostReader } from '../../../engine/host';
@@ -8,7 +8,6 @@ import { stamp } from '../../../engine/format';
 import { readOptionalText, readText } from '../../../hosts/ask';
 import { SNAPSHOT_PROGRAM, SNAPSHOTS } from '../../../hosts/paths';
 import type { Master } from '../../../inputs/master';
-import { templateText } from '../../../kubernetes/yaml';
 import { noRoomForSnapshot } from '../checks/disk-space';
 import { newMember, observeAddition, type MemberAddition } from './member-addition';
 
@@ -184,7 +183,7 @@ export const snapshotScript: Step = step({
   title: 'Update the script of scheduled snapshots',
   probe: host => readText(host, SNAPSHOT_PROGRAM),
   plan: script => {
-    const content = templateText('snapshot.sh');
+    const content = snapshotProgramText();
     return ['', content].includes(script) ? [] : [write(SNAPSHOT_PROGRAM, content, 0o700)];
   },
 });

@@ -1,0 +1,168 @@
+# Part of snapshot.sh: the places where snapshots and their copies are kept.
+
+kubectl() { command kubectl --kubeconfig /etc/kubernetes/admin.conf --cache-dir /run/kube-el7-install/kubectl --namespace kube-system "$@"; }
+quoted() { for word in "$@"; do printf "'%s' " "$(printf '%s\n' "$word" | sed "s/'/'\\\\''/g")"; done; }
+# A command for any login shell, as short words of octal escapes: csh accepts no line break or "!" within quotes.
+packed() { printf %s "sh -c 'eval \"\$(printf %b \"\$@\")\"' sh" && quoted "$@" | od -An -v -to1 | sed "s/ /\\\\0/g; s/.*/ '&'/" | tr -d '\n'; }
+
+# Runs a script where the copies are. On another master, it uses the pod of the DaemonSet there, which mounts etcd's disk, so it needs no ssh.
+there() {
+  case $place in
+  /*) sh -c "$@" ;;
+  # A shared ssh connection that stays open must not keep the lock.
+  *:*) ssh -T -o BatchMode=yes -o ConnectTimeout=20 -o LogLevel=ERROR "${place%%:*}" "$(packed sh -c "$@")" 9>&- ;;
+  *) kubectl exec -i "$pod" --container make-master -- sh -c "$@" ;;
+  esac
+}
+
+# Like `there`, but a master gets the input only after it has shown that it has the masters' key.
+# Root on a worker can give a master's node its own address, and the apiserver does not verify a kubelet's certificate.
+send() {
+  case $place in */*) there "$@"; return ;; esac
+  key=/etc/kubernetes/pki/sa.key pipes=${ROOT:-}/run/kube-el7-install-copy.$$ script=$1
+  shift
+  [ -s "${ROOT:-}$key" ] || fail "$key cannot be read"
+  known=$({ echo copy; cat "${ROOT:-}$key"; } | sha256sum)
+  rm -f "$pipes.in" "$pipes.out" && mkfifo "$pipes.in" "$pipes.out" || return
+  there "{ echo copy; cat $key; } | sha256sum; $script" "$@" <"$pipes.in" >"$pipes.out" &
+  {
+    rm -f "$pipes.in" "$pipes.out"
+    read -r shown _ <&3
+    [ "$shown" = "${known%% *}" ] && cat
+  } >"$pipes.in" 3<"$pipes.out"
+  sent=$?
+  wait $! && [ "$sent" = 0 ] && return
+  [ -z "$shown" ] || [ "$shown" = "${known%% *}" ] ||
+    fail "$place gets no snapshot: the host that answers for it does not have this master's $key. Check its address in \`kubectl get nodes -o wide\`"
+  return 1
+}
+
+# Never creates the operator's directory: if its disk is not mounted, the copies would fill another one.
+find_place() {
+  place=$1
+  case $place in
+  */*)
+    to=${place#*:}
+    there 'test -d "$1" && test -w "$1"' sh "$to" </dev/null || fail "$place cannot be reached, or is not a writable directory"
+    ;;
+  *)
+    to=/var/lib/etcd/kube-el7-install-snapshots
+    pod=$(kubectl get pods --selector app=kube-el7-install-masters --field-selector "spec.nodeName=$place" --output name) || fail "the pods on $place cannot be listed"
+    pod=${pod%%
+*}
+    pod=${pod#pod/}
+    [ -n "$pod" ] || fail "the DaemonSet kube-el7-install-masters does not run on $place"
+    ;;
+  esac
+}
+
+# room BYTES PERCENT: fails unless that much of the disk stays free. The kubelet evicts pods below 15 % on the disk of the images, and below 10 % on its own.
+room() {
+  percent=$2
+  # The name of a file server's share may have spaces.
+  free=$(there 'df -Pk "$1"' sh "$to" </dev/null | sed -n 's/^.* \([0-9][0-9]*\)  *[0-9][0-9]*  *\([0-9][0-9]*\)  *[0-9-][0-9]*%\{0,1\} .*$/\1 \2/p' | {
+    read -r size free
+    echo $((free - size * percent / 100))
+  })
+  need=$(($1 / 1024 + 1))
+  [ "$free" -ge "$need" ] ||
+    fail "not enough disk space in $place: the snapshot needs $((need / 1024 + 1)) MiB, and $((free > 0 ? free / 1024 : 0)) MiB are available if $percent % of the disk stays free"
+}
+
+# Keeps $name and the latest others of its kind. Those with a later time are the oldest: the clock was wrong then.
+# Deletes only unchanged files of this script: each has its checksum next to it.
+# Of those that are only too old, two at most: if the clock jumps ahead, all of them seem to be.
+# Those with a higher revision stay: etcd has lost data since, or was started with the wrong data.
+# The source of an unfinished restore stays, too.
+thin_out() {
+  # The latest ones may have the damaged data. etcd lists its alarms in its status from 3.4 on.
+  case ${status:-} in *alarm:CORRUPT*)
+    echo 'kept all earlier snapshots: etcd has raised the alarm CORRUPT' >&2
+    return
+    ;;
+  esac
+  restored=$(sed -n 's|.*"source":"[^"]*/\([^"/]*\)\.db".*|\1|p' "${ROOT:-}/var/lib/kube-el7-install/restore.json" 2>/dev/null)
+  there 'cd "$1" || exit
+  revision() {
+    text=
+    { read -r text <"$1.json"; } 2>/dev/null
+    text=${text#*revision??}
+    echo "${text%%[!0-9]*}"
+  }
+  now=$(revision "$3")
+  for sum in ????????T??????Z-$2.sha256 ${6:+????????T??????Z-$6.sha256}; do
+    one=${sum%.sha256} had=$(revision "${sum%.sha256}")
+    if [ "${had:-0}" -gt "${now:-${had:-0}}" ]; then
+      echo "kept $one.db: it has revision $had, and etcd has only $now now" >&2
+    elif [ -f "$one.db" ] && [ ! -L "$one.db" ] && [ -f "$sum" ] && [ ! -L "$sum" ] && [ "$one" != "$3" ] && [ "$one" != "$7" ]; then
+      if [ "$one" \> "$3" ]; then echo "0 $one"; else echo "1 $one"; fi
+    fi
+  done | sort -r | {
+    count=1 many= aged=
+    while read -r _ old; do
+      count=$((count + 1))
+      if [ "$count" -gt "$4" ]; then many="$many $old"; elif [ "${old%%T*}" -lt "$5" ]; then aged="$old $aged"; fi
+    done
+    set -- $aged
+    for old in $many ${1:-} ${2:-}; do
+      if [ "$(sha256sum <"$old.db")" = "$(cat "$old.sha256")" ]; then rm -f "$old.db" "$old.json" "$old.sha256"; fi
+    done
+  }' sh "$to" "$kind" "$name" "$keep" "$oldest" "$former" "$restored" </dev/null
+}
+
+# Which snapshots are deleted after $name was saved, and how many are kept. Those from `snapshot save` are never deleted.
+kind_of_name() {
+  kind= keep= oldest=0 former=
+  case $name in
+  *Z-before-*) kind='before-*' keep=4 ;;
+  *Z-scheduled-*)
+    # By the ID of the cluster, whose name changes when it gets a VIP.
+    kind="scheduled-*-${name##*-}" keep=${KEEP:-}
+    # Earlier versions wrote no ID: where several clusters copy to, such a file may belong to another one.
+    former=${name#*Z-} former=${former%-*}
+    case $place in */*) [ "$place" != "${COPY_TO:-}" ] || former= ;; esac
+    [ -z "${DAYS:-}" ] || oldest=$(date -u -d "@$(($(date +%s) - DAYS * 86400))" +%Y%m%d)
+    ;;
+  esac
+}
+
+compare() {
+  own=$(sha256sum <"$from.db") || fail "$from.db cannot be read"
+  copy=$(there 'sha256sum <"$1"' sh "$to/$name.db" </dev/null 2>/dev/null)
+  [ -n "$copy" ] && [ "${own%% *}" = "${copy%% *}" ] || fail "$name.db on $place differs from the snapshot here"
+}
+
+# A copy is on disk before older ones are deleted. The dd of another system may not have conv=fsync, so only errors of the disk count.
+# Another user may be able to write to the directory, so no file or link that already has the name is written to.
+writing='umask 077
+flush() { ! for path; do LC_ALL=C dd if=/dev/null conv=fsync 2>&1 1<"$path"; done | grep -e "put error" -e "I/O error" -e "No space" -e "uota exceeded" >&2; }
+create() {
+  rm -f "$1" || return
+  if dd conv=excl status=none </dev/null 2>/dev/null; then dd of="$1" bs=1M conv=excl status=none; else (set -C; cat >"$1"); fi
+}'
+
+copy() {
+  [ -f "$from.db" ] || fail "$from.db is not there"
+  kind_of_name
+  # Copies of this kind, or of `snapshot save`, that were cut off would fill the disk. A recent one may be in progress on another master.
+  there 'umask 077; mkdir -p "$1" && cd "$1" || exit
+  for half in .????????T??????Z-$2.db.half .????????T??????Z-saved.db.half; do
+    old=${half#.} old=${old%.db.half}
+    [ -f "$half" ] && written=$(date -r "$half" +%s) && [ "$(date +%s)" -gt $((written + 3600)) ] || continue
+    rm -f "$half"
+    [ -e "$old.db" ] || rm -f "$old.json"
+  done' sh "$to" "$kind" </dev/null || fail "$to on $place cannot be created"
+  # Less, because the replacement of a master needs this copy, and a file server has no pods.
+  room "$(wc -c <"$from.db")" 10
+  # If the connection is lost, the other side only sees the end of its input.
+  for end in json db; do
+    own=$(sha256sum <"$from.$end") && send "$writing"'; cd "$1" && create ".$2.half" && flush ".$2.half" && sum=$(sha256sum <".$2.half") &&
+      [ "${sum%% *}" = "$3" ] && mv -f ".$2.half" "$2"' sh "$to" "$name.$end" "${own%% *}" <"$from.$end" || {
+      there 'rm -f "$1/.$2.half"' sh "$to" "$name.$end" </dev/null
+      fail "$name.$end could not be copied to $place"
+    }
+  done
+  there "$writing"'; cd "$1" && sha256sum <"$2.db" | create "$2.sha256" && flush "$2.sha256" .' sh "$to" "$name" </dev/null ||
+    fail "$name.sha256 could not be written to $place"
+  [ -z "$keep" ] || thin_out
+}
