@@ -5,7 +5,7 @@ import { CRI_SOCKETS } from '../runtime';
 import { allMasters } from './api-endpoint';
 import { masterSecret } from './master-secret';
 import { KUBE_SYSTEM } from './names';
-import { accountObjects, DIRECT, ROOT, type KubeObject } from './objects';
+import { accountObjects, DIRECT, onlyOn, ROOT, type KubeObject } from './objects';
 import { templateText } from './yaml';
 
 const NAME = 'kube-el7-install-masters';
@@ -88,7 +88,7 @@ function daemonSet(settings: Settings, all: readonly Master[], scripts: string):
           terminationGracePeriodSeconds: 5,
           // In any state of the node, because it may have to be repaired.
           tolerations: [{ operator: 'Exists' }],
-          affinity: { nodeAffinity: onlyOn(all) },
+          affinity: onlyOn(all.map(({ hostname }) => hostname)),
           // Only to pull etcd's image before it is needed.
           initContainers: [
             {
@@ -102,17 +102,6 @@ function daemonSet(settings: Settings, all: readonly Master[], scripts: string):
           volumes,
         },
       },
-    },
-  };
-}
-
-/** By the node's name, which a node cannot change, unlike its labels. */
-function onlyOn(all: readonly Master[]): object {
-  return {
-    requiredDuringSchedulingIgnoredDuringExecution: {
-      nodeSelectorTerms: all.map(({ hostname }) => ({
-        matchFields: [{ key: 'metadata.name', operator: 'In', values: [hostname] }],
-      })),
     },
   };
 }

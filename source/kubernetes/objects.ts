@@ -41,6 +41,11 @@ export function withoutAppliedCopy(object: KubeObject): object {
   return { ...object, metadata: { ...object.metadata, annotations: { [APPLIED_COPY]: null } } };
 }
 
+/** Whether an API object was applied from a manifest of the installer. */
+export function isMarked({ metadata }: Pick<KubeObject, 'metadata'>): boolean {
+  return HASH in (metadata.annotations ?? {});
+}
+
 /** Adds the hash of the manifest to an object, to notice fields that a later manifest does not have any more. */
 export function marked(object: KubeObject): KubeObject {
   const hash = sha256(JSON.stringify(object)).slice(0, 16);
@@ -60,10 +65,7 @@ export async function observeObjects(
     const answer = answers[index];
     if (answer?.kind === 'silent') return { unknown: answer.reason };
     // "DaemonSet kube-flannel-ds"
-    if (
-      answer?.kind !== 'found' ||
-      !contains(answer.body, object, HASH in (object.metadata.annotations ?? {}))
-    )
+    if (answer?.kind !== 'found' || !contains(answer.body, object, isMarked(object)))
       differing.push(`${object.kind} ${object.metadata.name}`);
   }
   return { differing };
@@ -116,6 +118,25 @@ function isEmpty(wanted: unknown): boolean {
   if (Array.isArray(wanted)) return wanted.length === 0;
   if (typeof wanted === 'object' && wanted !== null) return Object.values(wanted).every(isEmpty);
   return wanted === undefined || wanted === false || wanted === 0 || wanted === '';
+}
+
+const REQUIRED = 'requiredDuringSchedulingIgnoredDuringExecution';
+
+/** The affinity of a pod for these nodes. By name, because flannel's account, which is on every node, can change any node's labels. */
+export function onlyOn(names: readonly string[]): object {
+  const nodeSelectorTerms = names.map(name => ({
+    matchFields: [{ key: 'metadata.name', operator: 'In', values: [name] }],
+  }));
+  return { nodeAffinity: { [REQUIRED]: { nodeSelectorTerms } } };
+}
+
+/** The names of the nodes that such an affinity selects, sorted. */
+export function nodesOf(affinity: unknown): readonly string[] {
+  const required = objectOf(objectOf(objectOf(affinity)['nodeAffinity'])[REQUIRED]);
+  return listOf(required['nodeSelectorTerms'])
+    .flatMap(term => listOf(objectOf(term)['matchFields']))
+    .flatMap(field => listOf(objectOf(field)['values']).map(String))
+    .sort();
 }
 
 export const RBAC = 'rbac.authorization.k8s.io';

@@ -1,6 +1,8 @@
+import type { Master } from '../inputs/master';
 import type { Settings } from '../inputs/settings';
+import { allMasters } from './api-endpoint';
 import { KUBE_SYSTEM } from './names';
-import { clusterRoleBinding, type KubeObject } from './objects';
+import { clusterRoleBinding, onlyOn, type KubeObject } from './objects';
 import { asServed } from './served';
 
 const LABELS = { app: 'helm', name: 'tiller' };
@@ -15,7 +17,8 @@ export const TILLER_SELECTOR = 'app=helm,name=tiller';
 export const TILLER_PORT = 44134;
 
 /** tiller as deployed by `helm init --tiller-tls --tiller-tls-verify` (Helm 2, cmd/helm/installer), but only on masters. */
-export function tillerObjects({ images, facts }: Pick<Settings, 'images' | 'facts'>): readonly KubeObject[] {
+export function tillerObjects(settings: Settings, master: Master): readonly KubeObject[] {
+  const { images, facts } = settings;
   return [
     {
       apiVersion: 'v1',
@@ -37,7 +40,7 @@ export function tillerObjects({ images, facts }: Pick<Settings, 'images' | 'fact
         ports: [{ name: 'tiller', port: TILLER_PORT, targetPort: 'tiller' }],
       },
     },
-    deploymentObject(images.tiller, facts.osLabel),
+    deploymentObject(images.tiller, facts.osLabel, tillerAffinity(settings, master)),
   ].map(object => asServed(facts, object));
 }
 
@@ -55,7 +58,16 @@ export function tillerSecret(values: Readonly<Record<'tls.crt' | 'tls.key' | 'ca
 /** The labels and taints of a master, before and after 1.24. */
 const ROLES = ['master', 'control-plane'].map(role => `node-role.kubernetes.io/${role}`);
 
-function deploymentObject(image: string, osLabel: string): KubeObject {
+/** The kubelet that runs tiller can read its token, which is that of cluster-admin. Before 1.11, only labels can select nodes. */
+export function tillerAffinity(settings: Settings, master: Master): object {
+  // Sorted, so that it is the same on every master.
+  const names = allMasters(settings, master).map(({ hostname }) => hostname);
+  if (settings.facts.severalMasters) return onlyOn(names.sort());
+  const nodeSelectorTerms = ROLES.map(key => ({ matchExpressions: [{ key, operator: 'Exists' }] }));
+  return { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms } } };
+}
+
+function deploymentObject(image: string, osLabel: string, affinity: object): KubeObject {
   const env = (name: string, value: string): object => ({ name, value });
   const probe = (path: string, periodSeconds: number): object => ({
     httpGet: { path, port: 44135 },
@@ -76,14 +88,7 @@ function deploymentObject(image: string, osLabel: string): KubeObject {
           serviceAccountName: 'tiller',
           automountServiceAccountToken: true,
           nodeSelector: { [osLabel]: 'linux' },
-          // The kubelet that runs it can read its token, which is that of cluster-admin.
-          affinity: {
-            nodeAffinity: {
-              requiredDuringSchedulingIgnoredDuringExecution: {
-                nodeSelectorTerms: ROLES.map(key => ({ matchExpressions: [{ key, operator: 'Exists' }] })),
-              },
-            },
-          },
+          affinity,
           tolerations: ROLES.map(key => ({ key, operator: 'Exists', effect: 'NoSchedule' })),
           containers: [
             {

@@ -132,7 +132,7 @@ END
       ...dnsJobObjects(loaded, MASTER, ROOM_TO_COME, PATCH_TO_COME),
       swapJob(MASTER, loaded.images['kube-proxy'], ''),
       ...flannelObjects(loaded, MASTER),
-      ...tillerObjects(loaded),
+      ...tillerObjects(loaded, MASTER),
     ];
     const all = [...containersIn(pods(settings)), ...containersIn(pods(older))];
     expect(all.length).toBeGreaterThan(10);

@@ -32,6 +32,7 @@ import { readdKeepalived, readdUpdate } from '../readd/steps/update-masters';
 import type { Removal } from './plan';
 import { enroll } from './steps/enroll';
 import { forget, leaveEtcd } from './steps/leave';
+import { tillerNodes } from './steps/tiller';
 import { vipApiserver, vipCertificate, vipKubeconfigs, vipRecord } from './steps/vip';
 
 /**
@@ -195,6 +196,7 @@ export function verifyStage(
   const steps = sequence(
     verifyEtcd(present, here, untouched, removed),
     spreadDns(present, here),
+    tillerNodes(settings, here),
     verifyCluster(present, here),
   );
   return { id: 'verify', title: 'Verify', steps };

@@ -43,7 +43,7 @@ async function rendered(inputs: Parameters<typeof settingsOf>[0]): Promise<reado
   const text = [
     firstEtcdManifest(settings, OWN),
     ...all.map((_, at) => etcdManifests(settings, all, at).cluster),
-    toYaml(...flannelObjects(settings, OWN), ...(tiller ? tillerObjects(settings) : [])),
+    toYaml(...flannelObjects(settings, OWN), ...(tiller ? tillerObjects(settings, OWN) : [])),
     ...(others.length > 0 ? [toYaml(...mastersObjects(settings, OWN))] : []),
     ...(vip === undefined ? [] : files),
   ].join('\n');

@@ -33,7 +33,7 @@ async function rendered(minor: string): Promise<Files> {
     'kubelet-flags.txt': `${wantedArguments(settings, HOST.cgroupDriver).join('\n')}\n`,
     'coredns.yaml': toYaml(...corednsObjects(settings)),
     'flannel.yaml': toYaml(...flannelObjects(settings, MASTER)),
-    'tiller.yaml': toYaml(...tillerObjects(settings)),
+    'tiller.yaml': toYaml(...tillerObjects(settings, MASTER)),
   };
   const numberless = ([name, text]: [string, string]) => [name, text.replaceAll(`${minor}.14`, 'VERSION')];
   return Object.fromEntries(Object.entries(files).map(numberless)) as Files;
@@ -56,7 +56,11 @@ describe('what is written for Kubernetes 1.7 to 1.9', () => {
   // 1.7 differs from 1.8 only in RBAC's version, whose types are incomplete in that package.
   it.each(['1.8', '1.9'])('has no field in %s that the oldest types do not know', async minor => {
     const settings = await settingsFor(minor);
-    const objects = [corednsObjects(settings), flannelObjects(settings, MASTER), tillerObjects(settings)];
+    const objects = [
+      corednsObjects(settings),
+      flannelObjects(settings, MASTER),
+      tillerObjects(settings, MASTER),
+    ];
     expect(unknownToApi(minor, objects.flat())).toEqual([]);
   });
 

@@ -65,7 +65,7 @@ function rendered(settings: Settings): Files {
     'etcd-init-master2.yaml': etcdManifests(settings, MASTERS, 1).init ?? '',
     'etcd-cluster-master3.yaml': etcdManifests(settings, MASTERS, 2).cluster,
     'flannel.yaml': toYaml(...flannelObjects(settings, MASTERS[0])),
-    'tiller.yaml': toYaml(...tillerObjects(settings)),
+    'tiller.yaml': toYaml(...tillerObjects(settings, MASTERS[0])),
     'masters.yaml': toYaml(
       ...mastersObjects(several, MASTERS[0]).filter(({ kind }) => kind !== 'ConfigMap'),
     ).replace(/[0-9a-f]{64}/, 'SHA256'),

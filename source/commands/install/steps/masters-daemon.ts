@@ -16,6 +16,7 @@ import {
   type Containers,
 } from '../../../kubernetes/master-objects';
 import { KUBE_SYSTEM } from '../../../kubernetes/names';
+import { nodesOf } from '../../../kubernetes/objects';
 import { templateText } from '../../../kubernetes/yaml';
 import { manifestStep } from './manifest-step';
 
@@ -51,8 +52,8 @@ export async function mastersCurrent(
   ]);
   const names = allMasters(settings, here).map(({ hostname }) => hostname);
   const isCurrent = dataIn(script)?.[MASTERS_SCRIPT] === templateText(MASTERS_SCRIPT);
-  if (found !== undefined && isCurrent && isFor(found, names)) return [];
-  const { initContainers = [], containers = [] } = found?.spec?.template?.spec ?? {};
+  const { initContainers = [], containers = [], affinity } = found?.spec?.template?.spec ?? {};
+  if (isCurrent && nodesOf(affinity).join() === names.sort().join()) return [];
   const { scriptImage: scripts } = settings.facts;
   const images = {
     ...settings.images,
@@ -61,13 +62,6 @@ export async function mastersCurrent(
   };
   const deploy = mastersDaemon({ ...settings, images }, here);
   return deploy.plan(await deploy.probe(host));
-}
-
-/** Each master is selected by the name of its node. */
-function isFor({ spec }: DaemonSet, names: readonly string[]): boolean {
-  const values = JSON.stringify(spec?.template?.spec?.affinity ?? {}).matchAll(/"values":\["([^"]+)"\]/g);
-  const selected = [...values].map(([, name]) => name ?? '');
-  return [...selected].sort().join() === [...names].sort().join();
 }
 
 function imageOf(all: Containers, name: string): string | undefined {

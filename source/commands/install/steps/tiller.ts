@@ -38,7 +38,7 @@ export function tiller(settings: Settings, master: Master): Step {
     {
       id: 'tiller',
       title: 'Deploy tiller',
-      objects: tillerObjects(settings),
+      objects: tillerObjects(settings, master),
       ready: {
         condition: podsRun('tiller runs', apiAccess(master), selection, [
           { kind: 'Deployment', name: 'tiller-deploy' },

@@ -31,10 +31,17 @@ describe('a single master with a VIP, while clients write', () => {
     );
   }
 
+  async function expectTillerOn(masters: readonly LabHost[]): Promise<void> {
+    const tiller = '--namespace kube-system deployment/tiller-deploy';
+    const selected = await kubectl(master(), `get ${tiller} -o jsonpath='{..matchFields[0].values[0]}'`);
+    expect(selected.trim().split(' ')).toEqual(masters.map(({ name }) => name));
+    await kubectl(master(), `rollout status ${tiller} --timeout=100s`);
+  }
+
   beforeAll(async () => {
     lab = await Lab.open(undefined, console.log);
     const names = { masters: ['master1', 'master2', 'master3', 'master4', 'master5'], workers: [] };
-    nodes = await freshNodes(lab, names, { prepared: true });
+    nodes = await freshNodes(lab, names, { prepared: true, variables: { TILLER: 'yes' } });
     expect(complaint(await install(master(), `--yes --output json --vip ${lab.vip.address}`))).toBe('');
     const access = await administratorAccess(master(), { address: lab.vip.address });
     writer = await Writer.start(access);
@@ -57,6 +64,7 @@ describe('a single master with a VIP, while clients write', () => {
     ]);
     expect(complaint(run)).toBe('');
     await becomesWhole(master(), nodes.masters.slice(0, 3));
+    await expectTillerOn(nodes.masters.slice(0, 3));
     await expectWrites('1 → 3', nodes.masters.slice(0, 3), since);
   });
 
@@ -111,6 +119,7 @@ describe('a single master with a VIP, while clients write', () => {
     const three = nodes.masters.slice(0, 3);
     await becomesWhole(master(), three);
     expect(await kubectl(master(), 'get nodes -o name')).not.toContain(fifth.name);
+    await expectTillerOn(three);
     await expectWrites('4 → 3', three, since);
     await expectKnownImages(three, `--vip ${lab.vip.address}`);
   });
@@ -122,6 +131,7 @@ describe('a single master with a VIP, while clients write', () => {
     };
     await run(`masters remove ${others.map(({ name }) => name).join(' ')}`);
     for (const host of others) await host.powerCut();
+    await expectTillerOn([master()]);
     const { to } = upgradeVersions();
     await run('certs renew --all');
     await run(`upgrade ${to}`);
