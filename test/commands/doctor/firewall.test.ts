@@ -20,6 +20,23 @@ it('reports a firewalld that was started after the installation, until its ports
   expect(await examine(host)).toMatchObject([{ code: 'ok' }]);
 });
 
+it.each([
+  ['a rich rule', { rules: ['rule family="ipv4" source address="10.0.0.0/24" accept'] }],
+  ['the sources of a zone', { sources: ['10.0.0.0/24'] }],
+])("accepts that a site has limited etcd's ports to its own hosts with %s", async (_, own) => {
+  const host = running();
+  const limit = () => {
+    for (const [key, zone] of host.firewall)
+      if (key.endsWith(' public')) host.firewall.set(key, { ...zone, ports: ['6443/tcp'], ...own });
+  };
+  await examine(host);
+  limit();
+  expect(await examine(host)).toMatchObject([{ code: 'host-changed' }]);
+  await apply(firewalld(settings), host);
+  limit();
+  expect(await examine(host)).toMatchObject([{ code: 'ok' }]);
+});
+
 it.each(['firewalld.service', 'iptables.service'])(
   'doctor reports that %s starts at the next boot',
   async name => {

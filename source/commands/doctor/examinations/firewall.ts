@@ -31,8 +31,16 @@ export const firewall: Examination = {
 
 async function ofFirewalld(host: HostReader, settings: Settings): Promise<Found> {
   if ((await ask(host, 'firewall-cmd', ['--state'])).code !== 0) throw new Error('firewall-cmd fails');
-  const closed = new Set(missingRules(settings, await readFirewall(host, settings)).map(rule => rule.opens));
-  if (closed.size === 0) return well("firewalld allows the cluster's ports here");
+  const observed = await readFirewall(host, settings);
+  const missing = missingRules(settings, observed);
+  if (missing.length === 0) return well("firewalld allows the cluster's ports here");
+  // The rules for pods show that the host was prepared. Doing that again would open the ports to all hosts.
+  const isLimited = observed.zones.some(
+    ([, { now }]) => now.sources.length > 0 || now.richRules.some(rule => / source .* accept/.test(rule)),
+  );
+  if (isLimited && !missing.some(({ args }) => args.includes('--direct')))
+    return well("firewalld has the site's own rules for certain senders, so its ports are not checked");
+  const closed = new Set(missing.map(rule => rule.opens));
   return problem(
     'host-changed',
     `On this host, firewalld has no rule for ${listed([...closed])}, or will have none after a restart.`,
