@@ -183,6 +183,17 @@ it('the drain evicts as the administrator, and waits only for the pods that can 
   expect(await isMet((await cluster([], [alone, pinned])).host, wait.condition)).toBe(true);
 });
 
+it('the drain only waits for a pod whose namespace was deleted after the pods were listed', async () => {
+  const [eviction] = await planOf('cordoned', [controlled('ReplicaSet')]);
+  if (eviction?.kind !== 'run') throw new Error('it does not evict');
+  const forbidden = (why: string) => `Error from server (Forbidden): pods "ReplicaSet" is forbidden: ${why}`;
+  const done = new RegExp(eviction.already ?? '');
+  expect(forbidden('unable to create new content in namespace shop because it is being terminated')).toMatch(
+    done,
+  );
+  expect(forbidden('User "shop" cannot create resource "pods/eviction"')).not.toMatch(done);
+});
+
 it.each([
   [['worker1', 'worker2'], '1.19.16', 'warning', /^shop.debug cannot be moved from worker1$/],
   [['worker1'], '1.19.16', 'warning', /^shop.debug and shop.ReplicaSet cannot be moved .* no other worker/],

@@ -137,7 +137,8 @@ function evict({ metadata: { name, namespace = '' } }: Pod, by: Evictor['by']): 
         meaning: 'a PodDisruptionBudget does not allow it yet, or the cluster does not answer',
         withinMs: PATIENCE_MS,
       },
-      already: 'NotFound|not found',
+      // A namespace that is being deleted refuses evictions, and deletes its pods itself (kubectl/pkg/drain/drain.go, evictPods).
+      already: 'NotFound|not found|because it is being terminated',
       undo: [],
     },
   );
