@@ -40,7 +40,8 @@ export function interruptions(exitNow: (code: number) => void): Interruptions {
   }
   process.on('SIGHUP', () => {
     // As under nohup. Node resets the signal that nohup ignores (PlatformInit in src/node.cc), so only the streams tell.
-    if (TERMINALS.length > 0 || !fstatSync(1).isFile()) hangUp.abort();
+    const output = fstatSync(1);
+    if (TERMINALS.length > 0 || output.isFIFO() || output.isSocket()) hangUp.abort();
   });
   return { signal: stop.signal, now: now.signal, hangUp: hangUp.signal };
 }

@@ -11,6 +11,7 @@ const PROGRAM = `
 
 it.each([
   ['continues under nohup', 'nohup node_modules/.bin/tsx --eval "$0" >"$1/nohup.out" 2>&1', 0],
+  ['continues under nohup without output', 'nohup node_modules/.bin/tsx --eval "$0" >/dev/null 2>&1', 0],
   ['ends if its output goes to a pipe', 'node_modules/.bin/tsx --eval "$0"', 129],
 ])('after SIGHUP, a command %s', async (_, line, code) => {
   const { exitCode } = await execa('sh', ['-c', line, PROGRAM, temporaryDirectory()], { reject: false });
