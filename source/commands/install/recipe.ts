@@ -41,8 +41,11 @@ export const installRecipe: Recipe = {
 export const prepareRecipe: Recipe = {
   command: 'prepare',
   async checks(settings) {
-    const { checks } = await import('./checks/index');
-    return checks(settings, 'prepare');
+    const [{ checks }, { nodeSettings }] = await Promise.all([
+      import('./checks/index'),
+      import('./checks/node-settings'),
+    ]);
+    return [...checks(settings, 'prepare'), nodeSettings(settings)];
   },
   async work(settings) {
     const { prepareStages } = await import('./index');

@@ -56,6 +56,11 @@ export function kubeletAddress({ nodeSubnet = '', serviceSubnet }: Settings): re
   ];
 }
 
+/** SERVICE_SUBNET of the last run that prepared this host. */
+export async function preparedServiceSubnet(host: HostReader): Promise<string | undefined> {
+  return /^ExecStartPre=.*" (\S+) /m.exec(await readText(host, ADDRESS_DROP_IN))?.[1];
+}
+
 const UNITS = '/etc/systemd/system';
 export const JOINED_PATH = 'kube-el7-install-joined.path';
 const JOINED_SERVICE = 'kube-el7-install-joined.service';
