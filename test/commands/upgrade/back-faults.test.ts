@@ -76,3 +76,16 @@ it("undo keeps the masters in kubeadm's ConfigMap, which another master has chan
   await apply(await backSteps(host), host);
   expect(host.objects.get(KUBEADM_CONFIG_MAP)).toMatchObject({ data: dataOf('1.20.2', '10.0.0.33') });
 });
+
+it.each([1, Infinity])(
+  "undo does not replace kubeadm's ConfigMap without its present masters, if %d requests are refused",
+  async refused => {
+    const host = await halfUpgraded('1.20.15');
+    const step = (await backSteps(host)).find(({ id }) => id === 'upgrade-restore-objects');
+    const request = host.request.bind(host);
+    let asked = 0;
+    host.request = one =>
+      ++asked <= refused ? Promise.resolve({ error: 'connect ECONNREFUSED' }) : request(one);
+    expect(step?.plan(await step.probe(host))).toMatchObject([{ kind: 'await' }]);
+  },
+);

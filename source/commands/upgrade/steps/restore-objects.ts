@@ -2,9 +2,10 @@ import { isDeepStrictEqual } from 'node:util';
 import { apiAccess } from '../../../cluster/access';
 import { withNamesOf } from '../../../cluster/lineup';
 import { requiringApi } from '../../../cluster/required-answers';
+import { answered, until } from '../../../engine/change';
 import { object, text } from '../../../engine/json';
 import { step, type Step } from '../../../engine/step';
-import { askApi, dataIn, runKubectl } from '../../../kubernetes/api';
+import { apiRequest, askApi, dataIn, runKubectl } from '../../../kubernetes/api';
 import { KUBEADM_CONFIG_MAP } from '../../../kubernetes/kubeadm-config';
 import { observeObjects, pathOf, type KubeObject } from '../../../kubernetes/objects';
 import type { Upgrade } from '../upgrade';
@@ -13,17 +14,24 @@ import { isKeptLate, keep, keepReplaced, KEPT_OBJECTS, keptObjects, objectsOf } 
 /** Puts kubeadm's configuration in the cluster back, CoreDNS, and kube-proxy. */
 export function restoreObjects({ here, settings }: Upgrade): Step {
   const replace = runKubectl('Replace the objects', ['replace', '--filename', KEPT_OBJECTS]);
+  const answers = until(
+    answered('the API answers', apiRequest(apiAccess(here), KUBEADM_CONFIG_MAP)),
+    5 * 60_000,
+  );
   return step({
     id: 'upgrade-restore-objects',
     title: `Restore kubeadm's configuration, CoreDNS and kube-proxy of ${settings.kubeVersion}`,
     probe: async host => {
       const kept = (await isKeptLate(host, settings.kubeVersion)) ? [] : await keptObjects(host);
+      if (kept.length === 0) return [];
       // The apiserver here has just restarted.
       const api = requiringApi(host, { unlessDown: true });
-      const now = dataIn(await askApi(api, apiAccess(here), KUBEADM_CONFIG_MAP)) ?? {};
+      const present = await askApi(api, apiAccess(here), KUBEADM_CONFIG_MAP);
+      const now = dataIn(present) ?? {};
       const items = kept.map(one => (pathOf(one) === KUBEADM_CONFIG_MAP ? withMasters(one, now) : one));
       const observed = await observeObjects(api, apiAccess(here), items);
-      if ('unknown' in observed) return [replace];
+      // The kept ConfigMap may have earlier masters, and the present objects need a copy.
+      if (present.kind === 'silent' || 'unknown' in observed) return [answers];
       if (observed.differing.length === 0) return [];
       const list = JSON.stringify({ apiVersion: 'v1', kind: 'List', items });
       return [
