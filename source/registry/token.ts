@@ -2,6 +2,7 @@ import { messageOf } from '../engine/failure';
 import type { HostReader } from '../engine/host';
 import { parseObject, text } from '../engine/json';
 import { Secret } from '../engine/secret';
+import { commandLine } from '../engine/watch';
 import type { Registry } from '../inputs/settings';
 import { isPage, PROJECT, errorText, Refusal, refusal, type Answer } from './refusal';
 import { addCaOf, get, type TransportOptions } from './transport';
@@ -120,7 +121,11 @@ async function tokenFor(asked: Asked): Promise<Secret> {
   const token = tokenOf(answer.body);
   if (token === undefined) {
     const what = isPage(answer) ? 'answers with a web page' : 'returns no token that docker can read';
-    throw refusal('registry', `${from} ${what}`, `See what it answers: curl '${url.href}'`);
+    throw refusal(
+      'registry',
+      `${from} ${what}`,
+      `See what it answers: ${commandLine({ file: 'curl', args: [url.href] })}`,
+    );
   }
   if (asked.containerd === true && asked.pushes === undefined && login !== undefined)
     await byPost(asked, login, url);

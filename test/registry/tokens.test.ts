@@ -95,6 +95,12 @@ describe('registry tokens', () => {
     expect(await reason(withTokens(undefined, answer(200, {}, body)))).toMatch(/returns no token/);
   });
 
+  it('are requested by hand with a command that a quote in the realm cannot extend', async () => {
+    const host = withTokens("https://auth.example/';id;'").respond(/auth\.example/, answer(200));
+    const [missing] = await imagesMissing(host, SITE, [IMAGE], DOCKER);
+    expect(missing?.fix).toContain(String.raw`curl 'https://auth.example/'\'';id;'\''?`);
+  });
+
   it.each([
     '{"access_token":"t","token":"old"}',
     '{"token":"t","access_token":null,"expires_in":300,"issued_at":"2026-01-02T03:04:05.678+01:00"}',
