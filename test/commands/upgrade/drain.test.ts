@@ -135,7 +135,9 @@ it('the drain marks and cordons the node if another worker became available afte
   const [cordon, drain] = drainWorker(upgrade, { hostname: 'worker1', address: '10.0.0.9' });
   expect(cordon.plan(await cordon.probe(host))).toEqual([]);
   const later = await cluster(['worker1', 'worker2'], [controlled('ReplicaSet')]);
-  expect(titlesOf(drain.plan(await drain.probe(later.host)))).toEqual([MARK, CORDON, ...EVICT]);
+  // A plan shows these after the changes of the cordon step.
+  const again = [MARK, CORDON].map(title => `${title}, unless already done`);
+  expect(titlesOf(drain.plan(await drain.probe(later.host)))).toEqual([...again, ...EVICT]);
 });
 
 it.each([

@@ -63,19 +63,19 @@ export async function readDrain(
 export function drainWorker(upgrade: Upgrade, { hostname }: Master): readonly [Step, Step] {
   const probe = async (host: HostReader) =>
     readDrain(await apiHost(host, { unlessDown: false }), upgrade, hostname);
-  const cordon = (found: Awaited<ReturnType<typeof probe>>): PlannedChanges =>
+  const cordon = (found: Awaited<ReturnType<typeof probe>>, note = ''): PlannedChanges =>
     found?.elsewhere !== true || found.cordoned
       ? []
       : [
           byAdmin(
-            `Annotate ${hostname} as drained`,
+            `Annotate ${hostname} as drained${note}`,
             'annotate',
             'node',
             hostname,
             '--overwrite',
             `${MARK}=yes`,
           ),
-          byAdmin(`Cordon ${hostname}`, 'cordon', hostname),
+          byAdmin(`Cordon ${hostname}${note}`, 'cordon', hostname),
         ];
   const evictor = { hostname, access: apiAccess(upgrade.here), by: kubectl };
   return [
@@ -84,10 +84,10 @@ export function drainWorker(upgrade: Upgrade, { hostname }: Master): readonly [S
       id: `upgrade-drain-${hostname}`,
       title: `Move the pods of ${hostname} to other nodes`,
       probe,
-      // Another worker may have become available only after the step before.
+      // Another worker may have become available only after the step before. A plan shows the cordon in both steps.
       plan: found =>
         found?.pods.some(found.goes) === true
-          ? [cordon(found), evictions(evictor, found.pods, found.goes)]
+          ? [cordon(found, ', unless already done'), evictions(evictor, found.pods, found.goes)]
           : [],
     }),
   ];
