@@ -41,33 +41,32 @@ async function variablesFile(
             { label: 'variables', path: join(around.workingDirectory, 'variables') },
             { label: 'variables', path: join(around.packageRoot, 'variables') },
           ];
+  const where = named === undefined && !args.external ? 'default' : 'flag';
+  const fileProblem = (value: string, wrong: string, right = 'a readable file') => ({
+    problem: { field: 'variables file', value, where, wrong, right },
+  });
   for (const { label, path } of candidates) {
     const read = await readNamed(host, path);
     if (read === undefined) {
       // The next file has other values, which must not take the place of those on a disk that is not mounted.
       if ((await host.stat(path)) === undefined) continue;
-      return { problem: fileProblem(path, 'is a link to a file that does not exist') };
+      return fileProblem(path, 'is a link to a file that does not exist');
     }
     if (named === undefined && (await isShared(host, path, around))) {
       const wrong = 'is in a directory that every user can write to, and decides what root installs';
       const right = 'another working directory; or check the file, and name it with --variables';
-      return { problem: { ...fileProblem(path, wrong), right } };
+      return fileProblem(path, wrong, right);
     }
     if ('text' in read) return { file: { label, text: read.text } };
-    return { problem: fileProblem(path, read.wrong) };
+    return fileProblem(path, read.wrong);
   }
-  if (named === undefined && !args.external) return {};
-  return { problem: fileProblem(candidates[0]?.path ?? '', 'does not exist') };
+  return where === 'default' ? {} : fileProblem(candidates[0]?.path ?? '', 'does not exist');
 }
 
 /** Whether any user may have put the file there. Next to the program, that user could change the program, too. */
 async function isShared(host: HostReader, path: string, { packageRoot }: InputContext): Promise<boolean> {
   if (dirname(path) === resolve(packageRoot)) return false;
   return (((await host.stat(dirname(path)))?.mode ?? 0) & 0o002) !== 0;
-}
-
-function fileProblem(path: string, wrong: string): Problem {
-  return { field: 'variables file', value: path, where: 'flag', wrong, right: 'a readable file' };
 }
 
 async function tokenOf(

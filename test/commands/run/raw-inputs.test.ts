@@ -49,7 +49,7 @@ it('a variables file in a directory such as /tmp is used only if it is named', a
   await host.makeDirectory('/site', 0o1777);
   const found = await gather(host, given, around);
   expect(found.inputs.file).toBeUndefined();
-  expect(found.problems).toMatchObject([{ value: '/site/variables' }]);
+  expect(found.problems).toMatchObject([{ value: '/site/variables', where: 'default' }]);
   expect((await gather(host, { ...given, variablesFile: 'variables' }, around)).problems).toEqual([]);
   // Whoever can write there can replace the program, too.
   expect((await gather(host, given, { ...around, packageRoot: '/site/' })).problems).toEqual([]);
