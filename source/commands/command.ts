@@ -21,6 +21,8 @@ export interface CommandDefinition {
     | 'prints'; // It always prints lines.
   /** The hosts that --ssh reaches, if not those of --masters: only this one, or those of a record. */
   readonly hosts?: 'this one' | 'recorded';
+  /** It reads its first operand, which must exist. */
+  readonly reads?: true;
   /** It writes its operand, which --output may name as well. */
   readonly writes?: true;
   /** It prints one line, and has no JSON output. */

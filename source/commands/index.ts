@@ -284,6 +284,9 @@ export async function runCommand(
 }
 
 async function runOne(args: Arguments, context: ProcessContext, commands: Commands): Promise<number> {
+  const { reportMissing } = await import('./missing-files');
+  if (await reportMissing(args, context, commands[args.command]?.reads))
+    return (await import('./run/headless')).EXIT.invalid;
   const run = commands[args.command]?.run ?? (await import('./start')).startRun;
   return run(args, context, commands);
 }

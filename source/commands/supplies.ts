@@ -45,6 +45,7 @@ export const SUPPLIES: Readonly<Record<string, CommandDefinition>> = {
     manner: 'prints',
     flags: [...IMAGES, 'to'],
     operands: { least: 1, most: 1, what: 'the file that images save has written' },
+    reads: true,
     run: async (args, context) => (await import('./images')).load(args, context),
   },
   'rpms build': {
@@ -53,6 +54,7 @@ export const SUPPLIES: Readonly<Record<string, CommandDefinition>> = {
     manner: 'prints',
     flags: ['output', 'kube-version'],
     operands: { least: 2, most: 2, what: 'the directory with the binaries, and the one to write to' },
+    reads: true,
     writes: true,
     run: async (args, context) => (await import('./rpms')).build(args, context),
   },
@@ -72,6 +74,7 @@ export const SUPPLIES: Readonly<Record<string, CommandDefinition>> = {
     manner: 'prints',
     flags: ['output'],
     operands: { least: 1, most: 1, what: 'the bundle' },
+    reads: true,
     run: async (args, context) => (await import('./bundle')).inspect(args, context),
   },
   'bundle verify': {
@@ -80,6 +83,7 @@ export const SUPPLIES: Readonly<Record<string, CommandDefinition>> = {
     manner: 'prints',
     flags: ['output', 'key'],
     operands: { least: 1, most: 1, what: 'the bundle' },
+    reads: true,
     run: async (args, context) => (await import('./bundle')).verify(args, context),
   },
   'bundle unpack': {
@@ -88,6 +92,7 @@ export const SUPPLIES: Readonly<Record<string, CommandDefinition>> = {
     manner: 'prints',
     flags: ['yes', 'output', 'plan'],
     operands: { least: 1, most: 1, what: 'the bundle' },
+    reads: true,
     hosts: 'this one',
     recipe: async () => (await import('./bundle/unpack')).unpackRecipe,
     run: async (args, context, commands) => {

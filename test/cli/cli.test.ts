@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -28,8 +28,9 @@ function run(...args: string[]) {
 
 describe('the program', { timeout: 60_000 }, () => {
   it('prints no escape code, wherever a text comes from', () => {
+    mkdirSync(join(directory, 'a\x1b[2J\x9b2J'));
     const { stderr } = run('bundle', 'inspect', 'a\x1b[2J\x9b2J');
-    expect(stderr).toContain('a\\u001b[2J\\u009b2J cannot be used');
+    expect(stderr).toContain('a\\u001b[2J\\u009b2J is not a regular file');
   });
 
   it('prints its version and its help', () => {

@@ -237,7 +237,7 @@ it.each([
   ['v1.20', 'is not a full version'],
   ['v1.20.2', 'contains more than a version'],
 ])('--kube-version %s is refused', async (version, wrong) => {
-  const { code, printed } = await printedBy(path(''), 'rpms', 'build', 'a', 'b', '--kube-version', version);
+  const { code, printed } = await printedBy(path(''), 'rpms', 'build', '/', 'b', '--kube-version', version);
   expect(printed).toContain(`--kube-version "${version}" ${wrong}`);
   expect(code).toBe(3);
 });
