@@ -23,6 +23,7 @@ it('the timer runs doctor hourly from the installed copy, and --off removes it',
   expect(host.text(`${UNIT}.service`)).toMatch(
     /^ExecStart=\/bin\/sh -c 'sh \S+\/program\/templates\/launcher\.sh doctor --metrics "\/srv\/cluster\.prom" \| head -n 1'$/m,
   );
+  expect(host.text(`${UNIT}.service`)).toMatch(/^After=network-online\.target\n[^]*^\[Service\]/m);
   await apply(await stepsFor({ off: true }), host);
   expect(host.text(`${UNIT}.timer`)).toBeUndefined();
   expect(host.text(`${UNIT}.service`)).toBeUndefined();

@@ -173,11 +173,7 @@ function units({ certificateMinutes: minutes }: Settings): readonly Desired[] {
     `ExecStart=/bin/sh ${KEPT_PROGRAM}/templates/renew-certificates.sh`,
   ];
   const what = "Renew the cluster's certificates in the last third of their life";
-  // A missed check starts at boot, and is refused without the master's address. The kubelet's unit pulls in the target.
-  return timerUnits(TIMER, what, when, service, [
-    `ConditionPathExists=${MADE}`,
-    'After=network-online.target',
-  ]);
+  return timerUnits(TIMER, what, when, service, [`ConditionPathExists=${MADE}`]);
 }
 
 /** An annotation on the masters' nodes switches the renewal off on those that this run does not reach: each reads its own before it does anything. */

@@ -36,8 +36,10 @@ export function timerUnits(
     'Persistent=true',
     ...(conditions.length === 0 ? [AFTER_CLOCK_JUMP] : []),
   ];
+  // A missed run starts at boot, and needs the master's address. The kubelet's unit pulls in the target.
+  const start = [...conditions, 'After=network-online.target'];
   return [
-    unitFile(timer.replace(/timer$/, 'service'), what, [...conditions, '', '[Service]', ...program]),
+    unitFile(timer.replace(/timer$/, 'service'), what, [...start, '', '[Service]', ...program]),
     unitFile(timer, what, ['', '[Timer]', ...times, '', '[Install]', 'WantedBy=timers.target']),
   ];
 }
