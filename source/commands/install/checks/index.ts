@@ -13,6 +13,7 @@ import { diskSpace } from './disk-space';
 import { edits } from './edits';
 import { etcd } from './etcd';
 import { firewall } from './firewall';
+import { home } from './home';
 import { hostname } from './hostname';
 import { images } from './images';
 import { kernel } from './kernel';
@@ -62,7 +63,7 @@ export function checks(settings: Settings, purpose: Purpose = 'install'): readon
     mounts,
     xfs,
     diskSpace(purpose),
-    ...(purpose === 'install' ? [diskLatency] : []),
+    ...(purpose === 'install' ? [diskLatency, home(settings)] : []),
     leftovers(settings, purpose),
     ...(purpose === 'install'
       ? [

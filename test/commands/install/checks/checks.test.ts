@@ -17,6 +17,7 @@ describe('all checks', () => {
       'masters',
       'vip',
       'disk-latency',
+      'home',
       'control-plane-version',
       'cluster-settings',
       'ca-rotation',
