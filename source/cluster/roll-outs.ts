@@ -63,8 +63,10 @@ export async function stalledRollOuts(
       ({ metadata, spec }) =>
         isPodOf({ kind: 'DaemonSet', name }, metadata) && ready.has(spec?.nodeName ?? ''),
     );
+    const hash = await currentHash(host, access, path, answer.body as Progress);
     const outdated = pods.filter(
-      ({ metadata }) => metadata.labels?.['pod-template-generation'] !== generation,
+      ({ metadata: { labels = {} } }) =>
+        labels['pod-template-generation'] !== generation && (hash === undefined || labels[HASH] !== hash),
     );
     return outdated.length === 0 ? [] : [{ name, namespace, away, pods, outdated }];
   };
@@ -83,4 +85,21 @@ function pendingGeneration({ metadata, spec, status = {} }: Progress): string | 
     status.updatedNumberScheduled === status.desiredNumberScheduled;
   if (isComplete || spec?.updateStrategy?.type !== 'RollingUpdate') return undefined;
   return metadata.annotations?.['deprecated.daemonset.template.generation'];
+}
+
+const HASH = 'controller-revision-hash';
+
+/** After a change was reverted, pods of an earlier generation have the hash of the latest revision, and are up to date (IsPodUpdated; constructHistory in update.go). */
+async function currentHash(
+  host: HostReader,
+  access: ApiAccess,
+  path: string,
+  { metadata, status }: Progress,
+) {
+  if (status?.observedGeneration !== metadata.generation) return undefined;
+  const all = items(await askApi(host, access, path.replace(/daemonsets\/.*/, 'controllerrevisions'))) ?? [];
+  const [latest] = (all as readonly { readonly metadata: Metadata; readonly revision: number }[])
+    .filter(one => one.metadata.ownerReferences?.some(({ name }) => name === metadata.name))
+    .sort((one, other) => other.revision - one.revision);
+  return latest?.metadata.labels?.[HASH];
 }

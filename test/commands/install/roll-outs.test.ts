@@ -53,8 +53,17 @@ describe('a roll-out that a node stops', () => {
     await expect(revert()).rejects.toThrow('kube-proxy runs on worker1');
   });
 
+  it('leaves the pods that a reverted change has not reached', async () => {
+    const host = Object.assign(new StalledHost(), { reverted: ['master1'] });
+    await run(host);
+    expect(host.deleted).toEqual(['kube-system/kube-proxy-worker1', 'kube-system/kube-flannel-ds-worker1']);
+  });
+
   it('waits for a controller that has not seen the change', async () => {
-    const host = Object.assign(new StalledHost(), { status: { observedGeneration: 1 } });
+    const host = Object.assign(new StalledHost(), {
+      status: { observedGeneration: 1 },
+      reverted: ['master1', 'worker1'],
+    });
     await expect(run(host)).rejects.toThrow('kube-proxy runs on the nodes that are Ready');
     expect(host.deleted).toEqual([]);
   });

@@ -2,6 +2,7 @@ import type { HttpOutcome } from '../../../source/engine/host';
 import { FakeHost } from '../../support/fake-host';
 
 const NODES = ['master1', 'worker1', 'worker2'];
+const HASH = 'controller-revision-hash';
 const json = (body: object): HttpOutcome => ({
   ...{ status: 200, headers: {}, roundTripMs: 1 },
   body: JSON.stringify(body),
@@ -16,6 +17,8 @@ export class StalledHost extends FakeHost {
   replacement: 'ready' | 'not ready' | 'missing' = 'ready';
   /** The nodes whose pods are not ready, whatever their image. */
   broken: readonly string[] = [];
+  /** The nodes whose pods have the template of the latest revision, under an earlier generation. */
+  reverted: readonly string[] = [];
   readonly deleted: string[] = [];
 
   constructor(flannel = 'kube-system') {
@@ -38,6 +41,15 @@ export class StalledHost extends FakeHost {
         const pods = there.flatMap(([where, one]) => this.pods(where, one));
         return json({ items: pods.filter(({ spec }) => spec.nodeName === (selected ?? spec.nodeName)) });
       }
+      if (kind === 'controllerrevisions') {
+        const revisions = (owner: string, hashes: readonly string[]) =>
+          hashes.map((hash, at) => ({
+            metadata: { labels: { [HASH]: hash }, ownerReferences: [{ kind: 'DaemonSet', name: owner }] },
+            revision: at + 1,
+          }));
+        const own = there.flatMap(([, one]) => revisions(one, ['old', 'new']));
+        return json({ items: [...own, ...revisions('other', ['a', 'b', 'old'])] });
+      }
       const daemon = there.find(([, one]) => kind === 'daemonsets' && one === name);
       if (daemon === undefined) return { ...json({}), status: 404 };
       const found = this.daemonSet(daemon[0], daemon[1]);
@@ -56,7 +68,10 @@ export class StalledHost extends FakeHost {
       const metadata = {
         name: `${name}-${nodeName}${isNew ? '-new' : ''}`,
         generateName: `${name}-`,
-        labels: { 'pod-template-generation': isNew ? '2' : '1' },
+        labels: {
+          'pod-template-generation': isNew ? '2' : '1',
+          [HASH]: isNew || this.reverted.includes(nodeName) ? 'new' : 'old',
+        },
       };
       const isReady = isNew ? this.replacement === 'ready' : !this.away.includes(nodeName);
       return [{ metadata, spec: { nodeName }, status: ready(isReady && !this.broken.includes(nodeName)) }];
