@@ -43,16 +43,19 @@ export async function applyStep(step: Step, context: ApplyContext): Promise<Step
   const elapsed = () => clock.elapsed() - began;
   stream.emit({ type: 'step-started', step: step.id });
   try {
-    const changes = await planStep(step, reader, context);
-    const summaries = changes.map(change => context.changes.describe(change));
-    stream.emit({ type: 'step-planned', step: step.id, changes: summaries });
-    own = changes.length;
-    for (const [index, change] of changes.entries()) {
-      if (context.halt.aborted) throw new Stopped();
-      changed.push(await make(step, change, index, context, note));
-    }
-    if (changes.length > 0) await verify(step, reader, context, note);
-    const outcome = changes.length > 0 ? 'changed' : 'unchanged';
+    const summaries: ChangeSummary[] = [];
+    let changes = await planStep(step, reader, context);
+    do {
+      summaries.push(...changes.map(change => context.changes.describe(change)));
+      stream.emit({ type: 'step-planned', step: step.id, changes: [...summaries] });
+      own = summaries.length;
+      for (const change of changes) {
+        if (context.halt.aborted) throw new Stopped();
+        changed.push(await make(step, change, changed.length, context, note));
+      }
+      if (changes.length > 0) changes = await verify(step, reader, context, note, areWaits(changes));
+    } while (changes.length > 0);
+    const outcome = own > 0 ? 'changed' : 'unchanged';
     stream.emit({ type: 'step-finished', step: step.id, outcome, ms: elapsed() });
     await files.journal.sync();
     return { kind: outcome };
@@ -238,7 +241,18 @@ const LOOK_EVERY_MS = 1000;
 /** On a busy host, a condition that was met may fail again, such as a healthy apiserver. */
 const WAITS_AGAIN = 3;
 
-async function verify(step: Step, host: HostReader, context: ApplyContext, note: (line: string) => void) {
+function areWaits(changes: readonly Change[]): boolean {
+  return changes.every(({ kind }) => kind === 'await');
+}
+
+/** Fails if something is left. But a step that has only waited, as for an answer of etcd, may find its changes only now: those are returned. */
+async function verify(
+  step: Step,
+  host: HostReader,
+  context: ApplyContext,
+  note: (line: string) => void,
+  hasOnlyWaited: boolean,
+): Promise<readonly Change[]> {
   const { clock, halt } = context;
   let left = await planStep(step, host, context);
   // A number of attempts instead of a time, because a single probe may take ten seconds on a busy host.
@@ -246,12 +260,11 @@ async function verify(step: Step, host: HostReader, context: ApplyContext, note:
     await clock.sleep(LOOK_EVERY_MS, halt);
     left = await planStep(step, host, context);
   }
-  for (let again = 0; again < WAITS_AGAIN && left.length > 0; again += 1) {
-    if (left.some(({ kind }) => kind !== 'await')) break;
+  for (let again = 0; again < WAITS_AGAIN && left.length > 0 && areWaits(left); again += 1) {
     for (const change of left) await performChange(step, change, context, note);
     left = await planStep(step, host, context);
   }
-  if (left.length === 0) return;
+  if (left.length === 0 || (hasOnlyWaited && !areWaits(left))) return left;
   if (halt.aborted) throw new Stopped();
   throw new Failure({
     code: 'not-verified',

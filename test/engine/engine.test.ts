@@ -169,6 +169,30 @@ describe('verification', () => {
     expect(fixture.of('step-failed')[0]?.changed).toHaveLength(1);
   });
 
+  it.each([
+    ['makes them', true, 'succeeded'],
+    ['makes them only once if they have no effect', false, 'failed'],
+  ])('a step that knows its changes only after a wait %s', async (_, works, outcome) => {
+    const fixture = new RunFixture();
+    let state = 'silent';
+    fixture.host
+      .answer('answers', () => ((state = 'due'), {}))
+      .answer('init', () => ((state = works ? 'done' : state), {}));
+    const condition = { kind: 'command', title: 'answers', command: { file: 'answers', args: [] } } as const;
+    const unknown = step({
+      ...{ id: 'unknown', title: 'Change what did not answer' },
+      probe: () => Promise.resolve(state),
+      plan: now => {
+        if (now === 'silent') return [{ kind: 'await', condition, timeoutMs: 1000 }];
+        return now === 'due' ? [command('init')] : [];
+      },
+    });
+    expect(await fixture.run([stage(unknown)])).toBe(outcome);
+    expect(fixture.host.executed).toEqual(['init']);
+    expect(fixture.of('step-planned').map(({ changes }) => changes.length)).toEqual([1, 2]);
+    expect(fixture.of('change-started').map(({ index }) => index)).toEqual([0, 1]);
+  });
+
   it('probes again briefly if the result is not visible yet, and repeats no change', async () => {
     const fixture = new RunFixture();
     let looks = 0;
