@@ -62,6 +62,11 @@ export function etcdRequest(
   };
 }
 
+/** Asks etcd's peer port for the members. The answer also has the cluster's ID, in a header. */
+export function membersRequest(address: string, access = OUR_ETCD): HttpRequest {
+  return etcdRequest(address, '/members', { port: 'peers', access });
+}
+
 /** The /health of a healthy member: "true" is a string up to 3.5. A member is healthy only if it has a leader and a quorum. */
 export const ETCD_HEALTHY = '"health":\\s*"?true';
 

@@ -1,4 +1,4 @@
-import type { HostReader, HttpOutcome } from '../engine/host';
+import { okBody, type HostReader, type HttpOutcome } from '../engine/host';
 import type { Master } from '../inputs/master';
 import type { Settings } from '../inputs/settings';
 import {
@@ -58,18 +58,21 @@ interface Asked extends MemberAnswer {
 async function ask(host: HostReader, { address }: Master, access: EtcdAccess): Promise<Asked> {
   const health = await host.request(etcdRequest(address, '/health', { access }));
   if ('error' in health) return { healthy: false, denies: false, reason: health.error };
-  const denies = !saysTrue(health);
-  const metrics = await host.request(etcdRequest(address, '/metrics', { access }));
-  const figures = 'status' in metrics && metrics.status === 200 ? parseMetrics(metrics.body) : {};
+  const denies = !saysHealthy(health);
+  const metrics = okBody(await host.request(etcdRequest(address, '/metrics', { access })));
+  const figures = metrics === undefined ? {} : parseMetrics(metrics);
   const healthy =
     !denies ||
-    saysTrue(await host.request(etcdRequest(address, '/health?exclude=NOSPACE&exclude=CORRUPT', { access })));
+    saysHealthy(
+      await host.request(etcdRequest(address, '/health?exclude=NOSPACE&exclude=CORRUPT', { access })),
+    );
   const reason = reasonOf(health.status, health.body, figures);
   return { healthy, denies, roundTripMs: health.roundTripMs, ...figures, ...(denies ? { reason } : {}) };
 }
 
-function saysTrue(answer: HttpOutcome): boolean {
-  return 'status' in answer && answer.status === 200 && new RegExp(ETCD_HEALTHY).test(answer.body);
+/** Whether an answer of etcd's /health says that the member is healthy. */
+export function saysHealthy(answer: HttpOutcome): boolean {
+  return new RegExp(ETCD_HEALTHY).test(okBody(answer) ?? '');
 }
 
 /** A sentence from the reason of etcd 3.5, or from the metrics. */
@@ -127,8 +130,7 @@ export async function memberStatus(
     method: 'POST',
     body: '{}',
   });
-  if ('error' in answer || answer.status !== 200) return undefined;
-  const revision = Number(/"revision":"(\d+)"/.exec(answer.body)?.[1]);
+  const revision = Number(/"revision":"(\d+)"/.exec(okBody(answer) ?? '')?.[1]);
   return Number.isSafeInteger(revision) ? { revision } : undefined;
 }
 

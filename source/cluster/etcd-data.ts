@@ -10,7 +10,7 @@ import {
   UNIT_FOLDERS,
 } from '../hosts/paths';
 import type { Master } from '../inputs/master';
-import { etcdRequest } from './access';
+import { membersRequest } from './access';
 import { askGateway } from './etcd-answers';
 
 export interface EtcdData {
@@ -146,7 +146,7 @@ export async function recordedClusterId(host: HostReader): Promise<string> {
 
 /** The cluster ID of a master's etcd; undefined if it does not answer. */
 export async function clusterIdOf(host: HostReader, { address }: Master): Promise<string | undefined> {
-  const answer = await host.request(etcdRequest(address, '/members', { port: 'peers' }));
+  const answer = await host.request(membersRequest(address));
   return 'status' in answer ? answer.headers['x-etcd-cluster-id'] : undefined;
 }
 

@@ -1,7 +1,7 @@
 import { isMet } from '../engine/condition';
 import { answered, until, type Change, type Probe, type Condition } from '../engine/change';
 import { Failure, type FailureReport } from '../engine/failure';
-import type { HostReader } from '../engine/host';
+import { okBody, type HostReader } from '../engine/host';
 import { namesOf, type Master } from '../inputs/master';
 import type { Settings, Vip } from '../inputs/settings';
 import { apiRequest } from '../kubernetes/api';
@@ -14,12 +14,14 @@ import { withEvidence, explain } from './evidence';
 
 const HEALTHY_TIMEOUT_MS = 5 * 60_000;
 
+/** The condition that etcd on a master is healthy. */
+export function etcdHealthyOn({ hostname, address }: Master): Probe {
+  return etcdHealthy(`etcd on ${hostname} is healthy`, address);
+}
+
 /** The condition that the etcd of all these masters is healthy, can vote and has a leader. */
 export function areVoters(masters: readonly Master[]): readonly Probe[] {
-  return masters.flatMap(master => [
-    etcdHealthy(`etcd on ${master.hostname} is healthy`, master.address),
-    etcdVotes(master),
-  ]);
+  return masters.flatMap(master => [etcdHealthyOn(master), etcdVotes(master)]);
 }
 
 /** Waits until all these masters are healthy voters at the same time: before a change during which one more failure would cost the quorum, and after it. */
@@ -148,7 +150,7 @@ export async function silentEndpoint(
     isMet(host, apiserverHealthy('', master)),
     host.request(endpoint.request),
   ]);
-  if (!own || ('status' in through && through.status === 200)) return undefined;
+  if (!own || okBody(through) !== undefined) return undefined;
   const reason = 'error' in through ? through.error : `it answers ${through.status}`;
   const line = `${endpoint.request.url}: ${reason}`;
   return vip.carrier === 'keepalived'

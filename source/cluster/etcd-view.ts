@@ -1,10 +1,10 @@
 import { Failure, type FailureReport } from '../engine/failure';
-import type { HostReader } from '../engine/host';
+import { okBody, type HostReader } from '../engine/host';
 import { listed } from '../engine/format';
 import { ETCD_CLUSTER_MANIFEST, ETCD_INIT_MANIFEST } from '../hosts/paths';
 import type { Master } from '../inputs/master';
 import { type EtcdAlarm, memberOf, parseMembers, type EtcdMember, kindsOf } from '../kubernetes/etcd-cluster';
-import { etcdRequest, OUR_ETCD } from './access';
+import { membersRequest, OUR_ETCD } from './access';
 import { askMembers, type MemberAnswer } from './etcd-answers';
 
 /** The state of etcd at one moment: its members, and the health of each master's etcd. */
@@ -37,10 +37,8 @@ export async function listMembers(
   all: readonly Master[],
   access = OUR_ETCD,
 ): Promise<readonly EtcdMember[] | undefined> {
-  const ask = async ({ address }: Master) => {
-    const answer = await host.request(etcdRequest(address, '/members', { port: 'peers', access }));
-    return 'status' in answer && answer.status === 200 ? parseMembers(answer.body) : undefined;
-  };
+  const ask = async ({ address }: Master) =>
+    parseMembers(okBody(await host.request(membersRequest(address, access))) ?? '');
   const [first, ...others] = all;
   const own = first && (await ask(first));
   if (own !== undefined) return own;

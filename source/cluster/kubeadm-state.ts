@@ -1,4 +1,4 @@
-import type { HostReader } from '../engine/host';
+import { okBody, type HostReader } from '../engine/host';
 import { object, texts } from '../engine/json';
 import { askApi, items, type ApiAnswer, type Metadata, type Node } from '../kubernetes/api';
 import { FLANNEL_DAEMON } from '../kubernetes/flannel';
@@ -106,8 +106,7 @@ async function answersAtService(host: HostReader, settings: Settings, master: Ma
   if (subnet === undefined) return false;
   const { caFile, certFile, keyFile } = apiAccess(master);
   const url = `https://${addressText(aligned(subnet).first + 1)}:443/healthz`;
-  const answer = await host.request({ url, caFile, certFile, keyFile, timeoutMs: 3000 });
-  return 'status' in answer && answer.status === 200;
+  return okBody(await host.request({ url, caFile, certFile, keyFile, timeoutMs: 3000 })) !== undefined;
 }
 
 /** Whether a Service has pods, by default ready or not: another DNS may be starting, as after a power cut. */

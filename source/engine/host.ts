@@ -69,6 +69,11 @@ export type HttpOutcome =
     }
   | { readonly error: string };
 
+/** The body of an answer with the status 200; undefined for any other outcome. */
+export function okBody(outcome: HttpOutcome): string | undefined {
+  return 'status' in outcome && outcome.status === 200 ? outcome.body : undefined;
+}
+
 export interface FileStat {
   readonly kind: 'file' | 'directory' | 'link' | 'other';
   /** Permission bits only, e.g. 0o600. */

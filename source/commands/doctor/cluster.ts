@@ -1,12 +1,13 @@
 import { apiAccess, etcdRequest } from '../../cluster/access';
 import type { ClusterRecord } from '../../cluster/record';
-import type {
-  HostReader,
-  Command,
-  CommandResult,
-  FileStat,
-  HttpOutcome,
-  HttpRequest,
+import {
+  okBody,
+  type HostReader,
+  type Command,
+  type CommandResult,
+  type FileStat,
+  type HttpOutcome,
+  type HttpRequest,
 } from '../../engine/host';
 import { systemClock } from '../../engine/watch';
 import { askApi, items, type ApiAnswer, type Node, type Pod } from '../../kubernetes/api';
@@ -53,8 +54,8 @@ export async function etcdMetrics(
 ): Promise<ReadonlyMap<string, string>> {
   const answers = await Promise.all(
     masters.map(async ({ hostname, address }) => {
-      const answer = await host.request(etcdRequest(address, '/metrics'));
-      return 'status' in answer && answer.status === 200 ? [[hostname, answer.body] as const] : [];
+      const body = okBody(await host.request(etcdRequest(address, '/metrics')));
+      return body === undefined ? [] : [[hostname, body] as const];
     }),
   );
   return new Map(answers.flat());

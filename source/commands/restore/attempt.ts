@@ -1,7 +1,7 @@
 import * as v from 'valibot';
-import { apiAccess, etcdRequest } from '../../cluster/access';
+import { apiAccess, membersRequest } from '../../cluster/access';
 import type { RestoreSource } from '../../cluster/diagnosis';
-import { remove, run, until, write, type Change } from '../../engine/change';
+import { answered, remove, run, until, write, type Change } from '../../engine/change';
 import type { HostReader } from '../../engine/host';
 import { parsed } from '../../engine/json';
 import { fits, text, texts, type Infer } from '../../engine/schema';
@@ -159,27 +159,12 @@ export async function memberDirectory(host: HostReader): Promise<string> {
 
 /** Nothing can be decided before the API answers, so the step waits and then checks again. */
 export function awaitApi(here: Master): Change {
-  return until(
-    {
-      kind: 'request',
-      title: `the API on ${here.hostname} answers`,
-      request: apiRequest(apiAccess(here), '/api/v1/namespaces/kube-system'),
-      status: 200,
-    },
-    10 * 60_000,
-  );
+  const request = apiRequest(apiAccess(here), '/api/v1/namespaces/kube-system');
+  return until(answered(`the API on ${here.hostname} answers`, request), 10 * 60_000);
 }
 
 /** Waits until this host's etcd is the only member of its cluster. */
 export function awaitAlone({ hostname, address }: Master): Change {
-  return until(
-    {
-      kind: 'request',
-      title: `etcd has one member, ${hostname}`,
-      request: etcdRequest(address, '/members', { port: 'peers' }),
-      status: 200,
-      matches: '^\\s*\\[\\s*\\{[^{}]*\\}\\s*\\]\\s*$',
-    },
-    5 * 60_000,
-  );
+  const one = '^\\s*\\[\\s*\\{[^{}]*\\}\\s*\\]\\s*$';
+  return until(answered(`etcd has one member, ${hostname}`, membersRequest(address), one), 5 * 60_000);
 }

@@ -2,7 +2,7 @@ import { etcdRequest } from '../../cluster/access';
 import { memberStatus } from '../../cluster/etcd-answers';
 import { etcdctlFor, parseVerdict, transferLimitMs } from '../../cluster/etcdctl';
 import type { ClusterRecord } from '../../cluster/record';
-import type { HostReader, QueryOptions } from '../../engine/host';
+import { okBody, type HostReader, type QueryOptions } from '../../engine/host';
 import { readOptionalText, readText } from '../../hosts/ask';
 import {
   ETCD_MEMBER,
@@ -80,8 +80,7 @@ export async function revisionOf(host: HostReader, record: ClusterRecord, databa
 /** The latest revision of the running member. Without a quorum, it opens no client port after a restart, but still serves its metrics. */
 async function currentRevision(host: HostReader, record: ClusterRecord): Promise<number | undefined> {
   const { here } = record;
-  const metrics = await host.request(etcdRequest(here.address, '/metrics'));
-  const text = 'status' in metrics && metrics.status === 200 ? metrics.body : '';
+  const text = okBody(await host.request(etcdRequest(here.address, '/metrics'))) ?? '';
   const found = /^etcd_debugging_mvcc_current_revision (\S+)$/m.exec(text)?.[1];
   return found === undefined ? (await memberStatus(host, record.settings, here))?.revision : Number(found);
 }

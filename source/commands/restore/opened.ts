@@ -1,4 +1,5 @@
-import { apiAccess, ETCD_HEALTHY, etcdRequest } from '../../cluster/access';
+import { apiAccess, etcdRequest, membersRequest } from '../../cluster/access';
+import { saysHealthy } from '../../cluster/etcd-answers';
 import { recordedClusterId } from '../../cluster/etcd-data';
 import { etcdLogCause } from '../../cluster/etcd-log';
 import type { ClusterRecord } from '../../cluster/record';
@@ -171,7 +172,7 @@ export async function findLivePeers(host: HostReader, { here, masters }: Cluster
   const [answers, serving, health, own] = await Promise.all([
     Promise.all(
       others.map(async ({ hostname, address }) => {
-        const answer = await host.request(etcdRequest(address, '/members', { port: 'peers' }));
+        const answer = await host.request(membersRequest(address));
         if ('error' in answer) return NOBODY.test(answer.error) ? [] : [{ hostname, id: undefined }];
         return [{ hostname, id: answer.headers['x-etcd-cluster-id'] }];
       }),
@@ -182,7 +183,7 @@ export async function findLivePeers(host: HostReader, { here, masters }: Cluster
   ]);
   const there = answers.flat();
   const elsewhere = there.filter(({ id }) => own !== '' && id !== undefined && id !== own);
-  const healthy = 'status' in health && health.status === 200 && new RegExp(ETCD_HEALTHY).test(health.body);
+  const healthy = saysHealthy(health);
   const names = (of: typeof there): readonly string[] => of.map(({ hostname }) => hostname);
   return { answering: names(there), elsewhere: names(elsewhere), serving, healthy };
 }

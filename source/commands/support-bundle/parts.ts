@@ -1,5 +1,5 @@
 import { basename } from 'node:path';
-import { etcdRequest } from '../../cluster/access';
+import { etcdRequest, membersRequest } from '../../cluster/access';
 import {
   type View,
   fstabView,
@@ -219,7 +219,7 @@ async function etcd(host: HostReader): Promise<readonly BundlePart[]> {
     return [{ name: 'etcd', kind: 'missing', why: 'there is no etcd on this host' }];
   }
   const { address: here } = await findMaster(host);
-  const answer = await host.request(etcdRequest(here, '/members', { port: 'peers' }));
+  const answer = await host.request(membersRequest(here));
   const body = 'error' in answer ? '' : answer.body;
   const listed = [...body.matchAll(/https:\/\/(\d{1,3}(?:\.\d{1,3}){3}):2380/g)].map(match => match[1] ?? '');
   return [...new Set([here, ...listed])].slice(0, 9).flatMap(address => {

@@ -5,7 +5,7 @@ import { apiserverHealthyOn, areVoters } from '../../cluster/etcd-health';
 import { aboutCopies, manifestCopies } from '../../cluster/manifest-copies';
 import { unmet } from '../../engine/condition';
 import { check, fatal, ok, orOk, warning, type Check, type Finding } from '../../engine/check';
-import type { HostReader } from '../../engine/host';
+import { okBody, type HostReader } from '../../engine/host';
 import { listed } from '../../engine/format';
 import { readText } from '../../hosts/ask';
 import { KUBELET_SYSCONFIG, BUNDLE_REGISTRY, APISERVER_MANIFEST } from '../../hosts/paths';
@@ -190,9 +190,7 @@ export function removedApis({ facts, kubeVersion }: Settings): Check {
         host.request({ ...apiRequest(apiAccess(master), '/metrics'), timeoutMs: 30_000 }),
       ),
     );
-    const pages = answers.flatMap(answer =>
-      'status' in answer && answer.status === 200 ? [answer.body] : [],
-    );
+    const pages = answers.flatMap(answer => okBody(answer) ?? []);
     if (pages.length === 0)
       return warning(
         `no apiserver reports whether clients use API versions that ${kubeVersion} removes`,

@@ -1,4 +1,4 @@
-import { apiAccess, etcdRequest, OUR_ETCD, etcdctlOver } from '../../../cluster/access';
+import { apiAccess, membersRequest, OUR_ETCD, etcdctlOver } from '../../../cluster/access';
 import { clusterIdOf } from '../../../cluster/etcd-data';
 import { etcdView, type EtcdView } from '../../../cluster/etcd-view';
 import { readStored } from '../../../cluster/stored';
@@ -93,7 +93,7 @@ export const ID_TO_COME = 'ID';
 export function awaitMembers({ all: [first] }: Pick<MemberAddition, 'all'>): readonly Change[] {
   if (first === undefined) return [];
   const title = `etcd on ${first.hostname} lists its members`;
-  const members = etcdRequest(first.address, '/members', { port: 'peers' });
+  const members = membersRequest(first.address);
   return [until(answered(title, members, escapeRegExp(peerUrl(first))), 5 * 60_000)];
 }
 

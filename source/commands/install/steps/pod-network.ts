@@ -2,7 +2,7 @@ import { isIPv4 } from 'node:net';
 import { apiAccess } from '../../../cluster/access';
 import { withEvidence } from '../../../cluster/evidence';
 import { answered, until, type Change } from '../../../engine/change';
-import type { HostReader } from '../../../engine/host';
+import { okBody, type HostReader } from '../../../engine/host';
 import { type Step, step } from '../../../engine/step';
 import type { Master } from '../../../inputs/master';
 import type { Settings } from '../../../inputs/settings';
@@ -79,7 +79,7 @@ export function kubeProxies(endpoint: string, master: Master): Step {
 async function isLost(host: HostReader, endpoint: string, master: Master, pod: string): Promise<boolean> {
   const path = `${SYSTEM_PODS}/${pod}/log?tailLines=20&sinceSeconds=${SINCE_S}`;
   const answer = await host.request(apiRequest(apiAccess(master), path));
-  return 'status' in answer && answer.status === 200 && answer.body.includes(`: lookup ${endpoint}`);
+  return (okBody(answer) ?? '').includes(`: lookup ${endpoint}`);
 }
 
 /** The DaemonSet creates a new pod after the deletion, and the verification waits for it; the existing rules on the node stay in effect meanwhile. */

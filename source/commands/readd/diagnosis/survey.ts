@@ -1,4 +1,4 @@
-import { apiAccess, etcdRequest } from '../../../cluster/access';
+import { apiAccess, etcdRequest, membersRequest } from '../../../cluster/access';
 import { canAskEtcd } from '../../../cluster/certificates';
 import { askMember } from '../../../cluster/etcd-answers';
 import { etcdView, type EtcdView } from '../../../cluster/etcd-view';
@@ -186,7 +186,7 @@ async function isSwapping(host: HostReader, here: Master, master: Master): Promi
 
 /** The cluster ID of a member, and the offset of its clock: both are in the headers of any answer from the peer port. */
 async function askIdentity(host: HostReader, { address }: Master): Promise<Identity> {
-  const answer = await host.request(etcdRequest(address, '/members', { port: 'peers' }));
+  const answer = await host.request(membersRequest(address));
   if (!('status' in answer)) return {};
   const clusterId = answer.headers['x-etcd-cluster-id'];
   const clockMs = clockAhead(answer);

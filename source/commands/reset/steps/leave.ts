@@ -1,4 +1,4 @@
-import { etcdRequest } from '../../../cluster/access';
+import { membersRequest } from '../../../cluster/access';
 import { alarmReport, listMembers } from '../../../cluster/etcd-view';
 import {
   departureOf,
@@ -75,7 +75,7 @@ function gone({ own, access }: Membership, mine: EtcdMember, survivor: Master): 
   // The list has decimal IDs.
   const id = BigInt(`0x${mine.id}`).toString();
   const title = `${survivor.hostname} does not list ${own.hostname} as an etcd member any more`;
-  const members = etcdRequest(survivor.address, '/members', { port: 'peers', access });
+  const members = membersRequest(survivor.address, access);
   return until(answered(title, members, `^(?![^]*"id":\\s*${id}\\b)`), 60_000);
 }
 

@@ -1,6 +1,5 @@
-import { etcdHealthy } from '../../../cluster/access';
 import { withView, yamlView } from '../../../cluster/disclosure/files';
-import { apiserverHealthy } from '../../../cluster/etcd-health';
+import { apiserverHealthyOn, etcdHealthyOn } from '../../../cluster/etcd-health';
 import { withEvidence } from '../../../cluster/evidence';
 import type { ClusterRecord } from '../../../cluster/record';
 import { run, until, type Change, type PlannedChanges, write, service } from '../../../engine/change';
@@ -93,10 +92,7 @@ function plan(
 }
 
 function healthyAgain(here: ClusterRecord['here']): readonly Change[] {
-  const api = apiserverHealthy(`the apiserver on ${here.hostname} is healthy`, here);
-  return [etcdHealthy(`etcd on ${here.hostname} is healthy`, here.address), api].map(condition =>
-    until(condition, HEALTHY_MS),
-  );
+  return [etcdHealthyOn(here), apiserverHealthyOn(here)].map(condition => until(condition, HEALTHY_MS));
 }
 
 function tooLate(attempt: Attempt): FailureReport {

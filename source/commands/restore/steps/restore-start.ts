@@ -1,8 +1,9 @@
-import { apiAccess, etcdRequest, etcdVotes } from '../../../cluster/access';
+import { apiAccess, etcdVotes } from '../../../cluster/access';
 import { OWN } from '../../../cluster/diagnosis';
 import { withView, yamlView } from '../../../cluster/disclosure/files';
 import { memberStatus } from '../../../cluster/etcd-answers';
-import { silentEndpoint, apiserverHealthy, awaitVoters } from '../../../cluster/etcd-health';
+import { apiserverHealthyOn, silentEndpoint, awaitVoters } from '../../../cluster/etcd-health';
+import { listMembers } from '../../../cluster/etcd-view';
 import { withEvidence } from '../../../cluster/evidence';
 import type { ClusterRecord } from '../../../cluster/record';
 import { isMet } from '../../../engine/condition';
@@ -21,7 +22,6 @@ import {
 } from '../../../hosts/paths';
 import { namesOf, type Master } from '../../../inputs/master';
 import { kubectl, askApi, runKubectl, type Metadata } from '../../../kubernetes/api';
-import { parseMembers } from '../../../kubernetes/etcd-cluster';
 import { etcdManifests, runningText } from '../../../kubernetes/etcd-manifests';
 import { etcdFacts } from '../../../kubernetes/etcd-version';
 import { type Attempt, awaitAlone, endAttempt, isInPlace, restorePaths, WORK } from '../attempt';
@@ -103,9 +103,8 @@ function secondCluster(restored: readonly Master[], { hostname }: Master): Failu
   });
 }
 
-async function memberCount(host: HostReader, { address }: Master): Promise<number | undefined> {
-  const answer = await host.request(etcdRequest(address, '/members', { port: 'peers' }));
-  return 'status' in answer && answer.status === 200 ? parseMembers(answer.body)?.length : undefined;
+async function memberCount(host: HostReader, master: Master): Promise<number | undefined> {
+  return (await listMembers(host, [master]))?.length;
 }
 
 /** Recreates the manifest if it is neither hidden nor active. With existing data, etcd ignores its list of initial members. */
@@ -203,7 +202,7 @@ const RAISE = [
  */
 export function restoreControlPlane(record: ClusterRecord, attempt: Attempt): Step {
   const { here } = record;
-  const healthy = apiserverHealthy(`the apiserver on ${here.hostname} is healthy`, here);
+  const healthy = apiserverHealthyOn(here);
   const wanted = (path: string, text: string): string =>
     runningText(path === APISERVER_MANIFEST ? restoredManifest(text, attempt.id) : text);
   return step({
