@@ -1,14 +1,13 @@
 import type { HostReader } from '../engine/host';
 import type { ImageName } from '../inputs/settings';
 import { askApi } from '../kubernetes/api';
-import { FLANNEL_DAEMON } from '../kubernetes/flannel';
+import { flannelPath } from '../kubernetes/flannel';
 import type { DaemonSet } from '../kubernetes/master-objects';
 import { served } from '../kubernetes/served';
 import { apiAccess } from './access';
 import type { ClusterRecord } from './record';
 
-const APPS = '/apis/apps/v1/namespaces';
-export const TILLER = `${APPS}/kube-system/deployments/tiller-deploy`;
+export const TILLER = '/apis/apps/v1/namespaces/kube-system/deployments/tiller-deploy';
 
 /** The image that each container of flannel and tiller has. */
 const CONTAINERS: Readonly<Record<string, ImageName>> = {
@@ -23,10 +22,7 @@ const CONTAINERS: Readonly<Record<string, ImageName>> = {
  */
 export async function withAddonImages(host: HostReader, record: ClusterRecord): Promise<ClusterRecord> {
   const { here, settings } = record;
-  const paths = [
-    `${APPS}/${settings.facts.flannel.namespace}/daemonsets/${FLANNEL_DAEMON.name}`,
-    ...(settings.tiller ? [TILLER] : []),
-  ];
+  const paths = [flannelPath(settings.facts.flannel.namespace), ...(settings.tiller ? [TILLER] : [])];
   const answers = await Promise.all(
     paths.map(path => askApi(host, apiAccess(here), served(settings.facts, path))),
   );

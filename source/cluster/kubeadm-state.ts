@@ -1,7 +1,7 @@
 import { okBody, type HostReader } from '../engine/host';
 import { object, texts } from '../engine/json';
 import { askApi, items, type ApiAnswer, type Metadata, type Node } from '../kubernetes/api';
-import { FLANNEL_DAEMON } from '../kubernetes/flannel';
+import { flannelPath } from '../kubernetes/flannel';
 import {
   CLUSTER_INFO_BINDING,
   CLUSTER_INFO_MAP,
@@ -42,12 +42,11 @@ export async function readKubeadmObjects(
     ...[CLUSTER_INFO_MAP, CLUSTER_INFO_BINDING],
     ...PERMISSIONS.map(({ object }) => pathOf(object)),
   ];
-  const { namespace } = settings.facts.flannel;
   const [answers, node, services, network, dnsAddresses] = await Promise.all([
     Promise.all(paths.map(ask)),
     ask(`/api/v1/nodes/${master.hostname}`),
     ask(SERVICES),
-    ask(`/apis/apps/v1/namespaces/${namespace}/daemonsets/${FLANNEL_DAEMON.name}`),
+    ask(flannelPath(settings.facts.flannel.namespace)),
     kubeletDnsAddresses(host, settings),
   ]);
   if ([...answers, node, services, network].some(answer => answer.kind === 'silent')) return undefined;

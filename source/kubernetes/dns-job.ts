@@ -4,7 +4,7 @@ import type { Room } from './coredns';
 import { allMasters } from './api-endpoint';
 import { jobPath } from './master-job';
 import { KUBE_SYSTEM } from './names';
-import { accountObjects, DIRECT, type KubeObject } from './objects';
+import { accountObjects, DIRECT, onlyOn, type KubeObject } from './objects';
 import { templateText } from './yaml';
 
 const NAME = 'kube-el7-install-dns';
@@ -62,9 +62,6 @@ function job(
   room: Omit<Room, 'usable'>,
   patch: string,
 ): KubeObject {
-  const only = masters.map(({ hostname }) => ({
-    matchFields: [{ key: 'metadata.name', operator: 'In', values: [hostname] }],
-  }));
   return {
     apiVersion: 'batch/v1',
     kind: 'Job',
@@ -80,9 +77,7 @@ function job(
           restartPolicy: 'OnFailure',
           terminationGracePeriodSeconds: 2,
           tolerations: [{ operator: 'Exists', effect: 'NoSchedule' }],
-          affinity: {
-            nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms: only } },
-          },
+          affinity: onlyOn(masters.map(({ hostname }) => hostname)),
           containers: [container(images[facts.scriptImage], room, patch)],
           volumes: [
             { name: 'work', emptyDir: {} },

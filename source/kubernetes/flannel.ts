@@ -63,7 +63,7 @@ export async function isReplaced(host: HostReader, access: ApiAccess): Promise<b
   const [used] = files.filter(isCniConfiguration).sort();
   const answers = await Promise.all(
     FLANNEL_NAMESPACES.flatMap(namespace => [
-      askFlannel(host, access, namespace),
+      askApi(host, access, flannelPath(namespace)),
       ...(isOther(used)
         ? []
         : [askApi(host, access, `/api/v1/namespaces/${namespace}/configmaps/${CONFIG}`)]),
@@ -76,14 +76,14 @@ export async function isReplaced(host: HostReader, access: ApiAccess): Promise<b
 export async function isNotMoved(host: HostReader, access: ApiAccess, namespace: string): Promise<boolean> {
   if (namespace === 'kube-system') return false;
   const [there, left] = await Promise.all(
-    [namespace, 'kube-system'].map(one => askFlannel(host, access, one)),
+    [namespace, 'kube-system'].map(one => askApi(host, access, flannelPath(one))),
   );
   return there?.kind === 'absent' && left?.kind === 'found';
 }
 
-/** Asks for flannel's DaemonSet in a namespace. */
-export function askFlannel(host: HostReader, access: ApiAccess, namespace: string) {
-  return askApi(host, access, `/apis/apps/v1/namespaces/${namespace}/daemonsets/${FLANNEL_DAEMON.name}`);
+/** The path of flannel's DaemonSet in the API. */
+export function flannelPath(namespace: string): string {
+  return `/apis/apps/v1/namespaces/${namespace}/daemonsets/${FLANNEL_DAEMON.name}`;
 }
 
 /** The DaemonSet of flannel. */

@@ -19,6 +19,7 @@ import {
   type KubeadmObjects,
   type KubeadmPhases,
 } from './kubeadm-config';
+import { objectTitle } from './names';
 import { pathOf, type KubeObject } from './objects';
 import { PERMISSIONS } from './permissions';
 import { asServed } from './served';
@@ -73,17 +74,9 @@ type Lacks = (path: string) => boolean;
 /** The configurations that joining nodes read, and their permission to do that. */
 function lostUploads(lacks: Lacks, facts: Settings['facts']): readonly Lost[] {
   return (['kubeadm', 'kubelet'] as const).flatMap(phase => {
-    const names = kubeadmPhases(facts)[phase].writes.filter(lacks).map(nameAt);
+    const names = kubeadmPhases(facts)[phase].writes.filter(lacks).map(objectTitle);
     return names.length === 0 ? [] : [mended(names.join(' and '), phase)];
   });
-}
-
-const KINDS = { configmaps: 'ConfigMap', roles: 'Role', rolebindings: 'RoleBinding' };
-
-/** "the Role kubeadm:nodes-kubeadm-config" */
-function nameAt(path: string): string {
-  const [kind = '', name = ''] = path.split('/').slice(-2);
-  return `the ${KINDS[kind as keyof typeof KINDS]} ${name}`;
 }
 
 /** Another CoreDNS or kube-proxy has an account and permissions of its own. Kubelets that do not renew their certificates have other ones. */

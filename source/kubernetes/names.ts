@@ -31,6 +31,20 @@ export function staticPodName(pod: string, hostname: string): string {
   return `${pod}-${hostname}`;
 }
 
+const KINDS: Readonly<Record<string, string>> = {
+  configmaps: 'ConfigMap',
+  daemonsets: 'DaemonSet',
+  deployments: 'Deployment',
+  roles: 'Role',
+  rolebindings: 'RoleBinding',
+};
+
+/** The object at a path of the API, for a sentence: "the ConfigMap kube-proxy". */
+export function objectTitle(path: string): string {
+  const [name = '', kind = ''] = path.split('/').reverse();
+  return `the ${KINDS[kind] ?? kind} ${name}`;
+}
+
 /** The name itself if it is short enough; otherwise its beginning and a hash of the whole name: the same in every run, and different for every host. */
 function bounded(name: string, longest: number): string {
   if (name.length <= longest) return name;

@@ -29,7 +29,7 @@ import {
 import { COREFILE_TO_COME, isMarked, withUpstream } from '../../../kubernetes/corefile';
 import { DNS_JOB, DNS_JOB_PATH, dnsJobObjects, ROOM_TO_COME } from '../../../kubernetes/dns-job';
 import { allMasters } from '../../../kubernetes/api-endpoint';
-import { COREDNS } from '../../../kubernetes/kubeadm-config';
+import { COREDNS, COREDNS_MAP } from '../../../kubernetes/kubeadm-config';
 import { RBAC, clusterRoleBinding, marked, servicePort, type KubeObject } from '../../../kubernetes/objects';
 import { readResolver, upstreamOf, type Resolver } from '../../../kubernetes/resolver';
 import { toYaml } from '../../../kubernetes/yaml';
@@ -125,8 +125,6 @@ function putJob({ file, state }: Observed['job']): readonly Change[] {
   return [...file, ...(state === 'ended' ? [deleteJob(DNS_JOB)] : []), apply(ID)];
 }
 
-const PATH = '/api/v1/namespaces/kube-system/configmaps/coredns';
-
 export interface CorefileMap {
   readonly data: Readonly<Record<string, string>>;
   readonly [field: string]: unknown;
@@ -191,7 +189,7 @@ export function replaceCorefile(title: string, found: CorefileMap | undefined, w
 
 /** The ConfigMap of CoreDNS. */
 export async function readCorefile(host: HostReader, master: Master): Promise<ObservedCorefile['found']> {
-  const answer = await askApi(host, apiAccess(master), PATH);
+  const answer = await askApi(host, apiAccess(master), COREDNS_MAP);
   if (answer.kind !== 'found') return answer.kind === 'silent' ? undefined : 'absent';
   const { data, ...rest } = answer.body as Partial<CorefileMap>;
   return { apiVersion: 'v1', kind: 'ConfigMap', ...rest, data: data ?? {} };

@@ -84,18 +84,6 @@ export function create(name: string): Change {
   });
 }
 
-/** "the ConfigMap coredns", by the object's path in the API. */
-export function objectTitle(path: string): string {
-  const [name = '', kind = ''] = path.split('/').reverse();
-  return `the ${KINDS[kind] ?? kind} ${name}`;
-}
-
-const KINDS: Readonly<Record<string, string>> = {
-  configmaps: 'ConfigMap',
-  daemonsets: 'DaemonSet',
-  deployments: 'Deployment',
-};
-
 /**
  * Merges a Secret into the one in the cluster, or creates it. Only the keys of `object` change, so that several writers do not
  * revert each other. `object` has placeholders for `files`. Not by `kubectl apply`: it copies the values into an annotation, which is deleted here.

@@ -11,8 +11,8 @@ import { askApi, patchObject } from '../../../kubernetes/api';
 import { apiEndpoint } from '../../../kubernetes/api-endpoint';
 import { CLUSTER_INFO_MAP, KUBEADM_CONFIG_MAP, PROXY, PROXY_MAP } from '../../../kubernetes/kubeadm-config';
 import { withServer } from '../../../kubernetes/kubeconfig';
+import { objectTitle } from '../../../kubernetes/names';
 import { served } from '../../../kubernetes/served';
-import { objectTitle } from './manifest-step';
 
 /** The path of an object of the API, and a change to it. */
 type Patch = readonly [path: string, patch: object];

@@ -1,6 +1,7 @@
 import { apiAccess } from '../../../cluster/access';
 import { manifestVersion } from '../../../cluster/control-plane-version';
 import type { ClusterRecord } from '../../../cluster/record';
+import { findStored, storedText } from '../../../cluster/stored';
 import type { Change } from '../../../engine/change';
 import { sha256 } from '../../../engine/digest';
 import type { HostReader } from '../../../engine/host';
@@ -9,7 +10,7 @@ import { escapeRegExp } from '../../../engine/format';
 import { readOptionalText } from '../../../hosts/ask';
 import { APISERVER_MANIFEST } from '../../../hosts/paths';
 import type { Master } from '../../../inputs/master';
-import { askApi, WHILE_UNANSWERED, dataIn, patchObject } from '../../../kubernetes/api';
+import { WHILE_UNANSWERED, patchObject } from '../../../kubernetes/api';
 import { withLocalEtcd } from '../../../kubernetes/etcd-manifests';
 import { APISERVER_KEY } from '../../../kubernetes/master-files';
 import { masterSecretPath, TAKEN_BACK_KEY, TURN_KEY, turnText } from '../../../kubernetes/master-secret';
@@ -60,10 +61,10 @@ export function restoreSecrets(record: ClusterRecord, attempt: Attempt): Step {
 
 async function storedOf(host: HostReader, record: ClusterRecord, attempt: Attempt, master: Master) {
   const { here } = record;
-  const answer = await askApi(host, apiAccess(here), masterSecretPath(master.hostname));
-  const data = dataIn(answer);
-  if (data === undefined) return answer.kind === 'silent' ? 'silent' : undefined;
-  const text = (key: string): string => Buffer.from(data[key] ?? '', 'base64').toString('utf8');
+  const stored = await findStored(host, apiAccess(here), master.hostname);
+  if (stored === undefined) return 'silent';
+  if (stored === 'absent') return undefined;
+  const text = (key: string): string => storedText(stored, key);
   const manifest = text(APISERVER_KEY);
   const own =
     master.hostname === here.hostname ? await readOptionalText(host, APISERVER_MANIFEST) : undefined;

@@ -1,4 +1,5 @@
 import { apiAccess } from '../../../cluster/access';
+import { TILLER } from '../../../cluster/addon-images';
 import { trustMark, TRUST_ANNOTATION } from '../../../cluster/authorities';
 import { publishCas } from '../../../cluster/cluster-info';
 import { unmet } from '../../../engine/condition';
@@ -7,12 +8,13 @@ import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
 import { CLUSTER_CA } from '../../../hosts/paths';
 import { patchObject, askApi, isTrue, listCondition, type Metadata, type Pod } from '../../../kubernetes/api';
-import { FLANNEL_DAEMON } from '../../../kubernetes/flannel';
+import { flannelPath } from '../../../kubernetes/flannel';
 import { COREDNS, PROXY } from '../../../kubernetes/kubeadm-config';
 import { MASTERS_DAEMON_PATH } from '../../../kubernetes/master-objects';
+import { objectTitle } from '../../../kubernetes/names';
 import { isPodOf } from '../../../kubernetes/pods-run';
 import { served } from '../../../kubernetes/served';
-import { objectTitle } from '../../install/steps/manifest-step';
+
 import { awaitAll, POD_TIMEOUT_MS } from '../../renew/steps/control-plane';
 import type { Rotation } from '../rotation';
 
@@ -72,9 +74,8 @@ function published({ here }: Rotation, ca: Buffer): readonly Probe[] {
 
 /** The installer's own workloads that use the API. */
 function workloadsOf({ settings: { facts } }: Rotation): readonly string[] {
-  const flannel = `/apis/apps/v1/namespaces/${facts.flannel.namespace}/daemonsets/${FLANNEL_DAEMON.name}`;
-  const tiller = COREDNS.replace(/coredns$/, 'tiller-deploy');
-  return [PROXY, flannel, COREDNS, MASTERS_DAEMON_PATH, tiller].map(path => served(facts, path));
+  const flannel = flannelPath(facts.flannel.namespace);
+  return [PROXY, flannel, COREDNS, MASTERS_DAEMON_PATH, TILLER].map(path => served(facts, path));
 }
 
 interface Workload {

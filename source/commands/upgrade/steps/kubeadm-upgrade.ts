@@ -22,7 +22,7 @@ import type { Settings } from '../../../inputs/settings';
 import { OWN_TIMINGS } from '../../../inputs/timings';
 import { askApi, askObject, runKubectl, WHILE_UNANSWERED } from '../../../kubernetes/api';
 import { imageIn } from '../../../kubernetes/etcd-version';
-import { askFlannel, isNotMoved, FLANNEL_DAEMON } from '../../../kubernetes/flannel';
+import { flannelPath, isNotMoved, FLANNEL_DAEMON } from '../../../kubernetes/flannel';
 import { COREDNS, kubeadmPhases, kubeletConfigMap, PROXY } from '../../../kubernetes/kubeadm-config';
 import { CONFIG_WITHOUT_TOKEN } from '../../../kubernetes/master-files';
 import { toYaml } from '../../../kubernetes/yaml';
@@ -235,7 +235,7 @@ export function removeFlannel(namespace: string, here: Master): Step {
   return step({
     id: 'upgrade-remove-flannel',
     title: `Delete flannel in ${namespace}`,
-    probe: async host => (await askFlannel(host, apiAccess(here), namespace)).kind !== 'absent',
+    probe: async host => (await askApi(host, apiAccess(here), flannelPath(namespace))).kind !== 'absent',
     plan: exists =>
       exists
         ? runKubectl(`Delete the DaemonSet ${name} in ${namespace}`, [
