@@ -231,6 +231,11 @@ export function remove(path: string): Of<'remove'> {
   return { kind: 'remove', path };
 }
 
+/** Deletes a file that the installer creates again when it is needed, without saving it for an undo. */
+export function discard(path: string): Of<'remove'> {
+  return { kind: 'remove', path, product: true };
+}
+
 /** Makes systemd do something with a unit. */
 export function service(action: Of<'service'>['action'], unit: string): Of<'service'> {
   return { kind: 'service', unit, action };

@@ -22,7 +22,7 @@ export function flushPaths(title: string, paths: readonly string[], timeoutMs: n
 }
 
 /** Writes those of the files and directories to disk that exist, without the contents of directories: others may be changing them. */
-export function flushExisting(title: string, paths: readonly string[], timeoutMs: number): Change {
+export function flushExisting(title: string, paths: readonly string[]): Change {
   const script = `for one; do [ ! -e "$one" ] || ${flush('"$one"')} || exit; done`;
-  return run(title, ['sh', '-c', script, 'sh', ...new Set(paths)], timeoutMs, { undo: [] });
+  return run(title, ['sh', '-c', script, 'sh', ...new Set(paths)], 120_000, { undo: [] });
 }

@@ -1,6 +1,6 @@
 import { etcdHealthy, etcdRequest } from '../../cluster/access';
 import { isMet } from '../../engine/condition';
-import { write } from '../../engine/change';
+import { discard, write } from '../../engine/change';
 import type { HostReader } from '../../engine/host';
 import { sequence, stageSequence } from '../../engine/schedule';
 import { step, type Stage, type Step } from '../../engine/step';
@@ -130,5 +130,5 @@ const end: Step = step({
   id: 'migrate-end',
   title: 'End',
   probe: async host => (await host.stat(RUNTIME_MIGRATION)) !== undefined,
-  plan: noted => (noted ? { kind: 'remove', path: RUNTIME_MIGRATION, product: true } : []),
+  plan: noted => (noted ? discard(RUNTIME_MIGRATION) : []),
 });

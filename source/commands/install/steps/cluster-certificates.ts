@@ -82,11 +82,12 @@ function makeAll({ facts }: Settings, files: KubeadmFiles['files']): readonly Ch
     phase('certs', "Create the control plane's certificates"),
     phase('kubeconfig', "Create the control plane's kubeconfigs"),
     // Not the whole directory: steps that run in parallel rename their temporary files there.
-    flushExisting(
-      'Sync them to disk',
-      [...files.flatMap(({ paths }) => paths), SUPER_ADMIN_CONF, PKI, KUBERNETES],
-      120_000,
-    ),
+    flushExisting('Sync them to disk', [
+      ...files.flatMap(({ paths }) => paths),
+      SUPER_ADMIN_CONF,
+      PKI,
+      KUBERNETES,
+    ]),
   ];
 }
 

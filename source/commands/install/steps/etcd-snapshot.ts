@@ -1,6 +1,6 @@
 import { etcdctlCommand, ETCDCTL_LONG } from '../../../cluster/access';
 import { parseVerdict, type Verdict, snapshotProgramText } from '../../../cluster/etcdctl';
-import { run, type Change, directory, write } from '../../../engine/change';
+import { discard, run, type Change, directory, write } from '../../../engine/change';
 import { Failure } from '../../../engine/failure';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
@@ -104,7 +104,7 @@ export function etcdSnapshot(addition: MemberAddition): Step {
       return { due, now, old: await (due ? oldSnapshots(host, addition.master) : cutOff(host, files)) };
     },
     plan: ({ due, now, old }) => {
-      if (!due) return removals(old);
+      if (!due) return old.map(discard);
       return saveSnapshot(addition.master, `${stamp(now)}-before-${other.hostname}`, old);
     },
   });
@@ -132,12 +132,8 @@ export function saveSnapshot(master: Master, name: string, old: readonly string[
       ...snapshot('Verify the snapshot', 'status', path, '--write-out=json'),
       keepOutput: { path: `${SNAPSHOTS}/${name}.json`, mode: 0o600 },
     },
-    ...removals([marker.path, ...others]),
+    ...[marker.path, ...others].map(discard),
   ];
-}
-
-export function removals(paths: readonly string[]): readonly Change[] {
-  return paths.map(path => ({ kind: 'remove', path, product: true }));
 }
 
 /** Whether the snapshot with this name is recent enough, and not from the future. */
@@ -172,7 +168,7 @@ export function saveBefore(
     },
     plan: ({ there, now, old, lack }) => {
       if (lack !== undefined) throw new Failure(lack);
-      return there ? removals(old) : saveSnapshot(here, `${stamp(now)}-${name}`, old);
+      return there ? old.map(discard) : saveSnapshot(here, `${stamp(now)}-${name}`, old);
     },
   });
 }

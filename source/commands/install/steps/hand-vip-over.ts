@@ -1,6 +1,6 @@
 import { apiAccess } from '../../../cluster/access';
 import type { ClusterRecord } from '../../../cluster/record';
-import { until, type Change, write } from '../../../engine/change';
+import { discard, until, type Change, write } from '../../../engine/change';
 import { MANIFESTS } from '../../../hosts/paths';
 import type { Master } from '../../../inputs/master';
 import { keepalivedRuns } from '../../../kubernetes/keepalived';
@@ -48,6 +48,6 @@ export function handVipOver(
       TIMEOUT_MS,
     ),
     deleteJob(name),
-    { kind: 'remove', path, product: true },
+    discard(path),
   ];
 }

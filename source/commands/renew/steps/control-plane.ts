@@ -4,7 +4,7 @@ import { certificatesOn, type FoundCertificate } from '../../../cluster/certific
 import { apiserverHealthy } from '../../../cluster/etcd-health';
 import { withEvidence } from '../../../cluster/evidence';
 import { isMet, unmet } from '../../../engine/condition';
-import { answered, until, type Probe, type PlannedChanges, write } from '../../../engine/change';
+import { answered, discard, until, type Probe, type PlannedChanges, write } from '../../../engine/change';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
 import { present, readText } from '../../../hosts/ask';
@@ -178,9 +178,7 @@ export function renewEnd(renewal: Renewal): Step {
       started
         ? [
             awaitAll(renewed.flatMap(one => readyPods(here, one))),
-            [...left.map(name => `${RENEWAL}/${name}`), ...marks].map(
-              path => ({ kind: 'remove', path, product: true }) as const,
-            ),
+            [...left.map(name => `${RENEWAL}/${name}`), ...marks].map(discard),
           ]
         : [],
     diagnose: (host, failure) => withEvidence(host, failure, [...CONTROL_PLANE]),

@@ -2,6 +2,7 @@ import { posix } from 'node:path';
 import { certificatesOn, pairOf, type FoundCertificate } from '../../../cluster/certificates';
 import type { ClusterRecord } from '../../../cluster/record';
 import {
+  discard,
   type Change,
   type Template,
   type PlannedChanges,
@@ -120,7 +121,7 @@ function renewed({ found, around }: Due, { choice, mark }: Renewal): PlannedChan
     write(written, content, 0o600),
     // The kubelet refuses a file in the place of its link.
     form === 'kubelet' ? ({ kind: 'link', path, target: written } as const) : [],
-    [made.certPath, made.keyPath].map(one => ({ kind: 'remove', path: one, product: true }) as const),
+    [made.certPath, made.keyPath].map(discard),
   ];
 }
 

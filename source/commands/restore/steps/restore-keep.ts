@@ -4,7 +4,7 @@ import { apiAccess } from '../../../cluster/access';
 import { withView, yamlView } from '../../../cluster/disclosure/files';
 import { memberStatus } from '../../../cluster/etcd-answers';
 import type { ClusterRecord } from '../../../cluster/record';
-import { run, until, type Change, directory, write, service } from '../../../engine/change';
+import { discard, run, until, type Change, directory, write, service } from '../../../engine/change';
 import { Failure, type FailureReport } from '../../../engine/failure';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
@@ -13,7 +13,7 @@ import { ETCD_DATA, ETCD_INIT_HIDDEN, RESTORE, SNAPSHOTS } from '../../../hosts/
 import { apiRequest } from '../../../kubernetes/api';
 import { runtime } from '../../../runtime';
 import { noRoomForRestore, noRoomForSnapshot } from '../../install/checks/disk-space';
-import { cutOff, removals, saveSnapshot, verifiedSnapshots } from '../../install/steps/etcd-snapshot';
+import { cutOff, saveSnapshot, verifiedSnapshots } from '../../install/steps/etcd-snapshot';
 import {
   attemptText,
   awaitAlone,
@@ -107,7 +107,7 @@ export function restoreSafety(record: ClusterRecord, attempt: Attempt): Step {
       };
     },
     plan: ({ inPlace, runs, saved, left, lack }) => {
-      if (saved) return removals(left);
+      if (saved) return left.map(discard);
       if (inPlace || !runs) return [];
       if (lack !== undefined) throw new Failure(lack);
       return saveSnapshot(record.here, name, left);

@@ -8,7 +8,7 @@ import {
   TRUST_ANNOTATION,
 } from '../../../cluster/authorities';
 import { pairOf } from '../../../cluster/certificates';
-import { directory, type PlannedChanges, type Template, write } from '../../../engine/change';
+import { directory, discard, type PlannedChanges, type Template, write } from '../../../engine/change';
 import { Failure } from '../../../engine/failure';
 import type { HostReader } from '../../../engine/host';
 import { Secret } from '../../../engine/secret';
@@ -126,7 +126,7 @@ function withSuccessor({ pair, certificates, mode }: Observed): PlannedChanges {
     },
     write(pair.keyPath, both('keyPath', true), 0o600),
     write(pair.certPath, both('certPath', false), mode),
-    [next.certPath, next.keyPath].map(path => ({ kind: 'remove', path, product: true }) as const),
+    [next.certPath, next.keyPath].map(discard),
   ];
 }
 

@@ -3,6 +3,7 @@ import { trustMark, TRUST_ANNOTATION } from '../../../cluster/authorities';
 import { pairOf } from '../../../cluster/certificates';
 import { podLines } from '../../../cluster/evidence';
 import {
+  discard,
   until,
   type CertificateSpec,
   type Change,
@@ -54,7 +55,7 @@ export function rotateKubelets(rotation: Rotation, which: 'own' | 'others'): Ste
     },
     plan: ({ due, ca, left }) => {
       // An interrupted run may have left its Jobs, and Secrets with the kubelets' keys.
-      if (due.length === 0) return left ? [deleteAll(path), { kind: 'remove', path, product: true }] : [];
+      if (due.length === 0) return left ? [deleteAll(path), discard(path)] : [];
       const certificates = phase === 'sign' ? due.map(name => certificateOf(name, rotation)) : [];
       return [
         certificates.map((certificate): Change => ({ kind: 'certificate', certificate })),
@@ -69,9 +70,7 @@ export function rotateKubelets(rotation: Rotation, which: 'own' | 'others'): Ste
           { undo: [] },
         ),
         deleteAll(path),
-        [path, ...certificates.flatMap(({ certPath, keyPath }) => [certPath, keyPath])].map(
-          (one): Change => ({ kind: 'remove', path: one, product: true }),
-        ),
+        [path, ...certificates.flatMap(({ certPath, keyPath }) => [certPath, keyPath])].map(discard),
       ];
     },
     diagnose: async (host, failure) => {

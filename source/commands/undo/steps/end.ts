@@ -59,9 +59,7 @@ export function markUndone(runs: readonly string[], changed: readonly string[]):
       };
     },
     plan: ({ open }) =>
-      open.length === 0
-        ? []
-        : [flushExisting('Sync the changes to disk', changed, 120_000), open.flatMap(mark)],
+      open.length === 0 ? [] : [flushExisting('Sync the changes to disk', changed), open.flatMap(mark)],
   });
 }
 
