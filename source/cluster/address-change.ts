@@ -15,6 +15,7 @@ import {
   KEEPALIVED_MANIFEST,
   PKI,
 } from '../hosts/paths';
+import { pairOf } from './certificates';
 import { addedIn, keepalivedIn, withLineup, type Lineup } from './lineup';
 import { storedText, type StoredFile, type StoredMaster } from './stored';
 
@@ -99,11 +100,6 @@ export function isSecretFile(path: string): boolean {
   );
 }
 
-/** Both paths of a pair. The list of files contains only the certificate. */
-export function keyPathOf(certPath: string): string {
-  return certPath.replace(/\.crt$/, '.key');
-}
-
 const APISERVER_CERTIFICATE = `${PKI}/apiserver.crt`;
 /** These certificates contain the addresses of all masters. */
 const NAMING_ALL: readonly string[] = [APISERVER_CERTIFICATE, `${ETCD_PKI}/server.crt`];
@@ -125,8 +121,7 @@ function certificateOf(
   // Only the master's address is used here.
   const copy = ownCopy({ hostname, address: '' }, path);
   return {
-    certPath: copy,
-    keyPath: keyPathOf(copy),
+    ...pairOf(copy),
     commonName,
     ...(organization === '' ? {} : { organization }),
     dnsNames: [...new Set([...dnsNames, ...names])],

@@ -15,7 +15,6 @@ import type { Role } from './role';
 /** The used parts of kubeadm's configuration; the field names are kubeadm's. */
 export interface Configuration {
   readonly nodeRegistration?: { readonly kubeletExtraArgs?: Readonly<Record<string, string>> };
-  readonly localAPIEndpoint?: { readonly advertiseAddress?: string };
   readonly kubernetesVersion?: string;
   readonly imageRepository?: string;
   readonly controlPlaneEndpoint?: string;

@@ -1,4 +1,5 @@
 import type { Command, HostReader } from '../engine/host';
+import { parseObject } from '../engine/json';
 import { runtime } from '../runtime';
 import type { Settings } from '../inputs/settings';
 import type { ClusterRecord } from './record';
@@ -57,12 +58,8 @@ export interface Verdict {
 
 /** Parses it; undefined if it is something else. */
 export function parseVerdict(text: string | undefined): Verdict | undefined {
-  try {
-    const { hash, revision } = JSON.parse(text ?? '') as Partial<Verdict>;
-    return typeof hash === 'number' && typeof revision === 'number' ? { hash, revision } : undefined;
-  } catch {
-    return undefined;
-  }
+  const { hash, revision } = parseObject(text ?? '') ?? {};
+  return typeof hash === 'number' && typeof revision === 'number' ? { hash, revision } : undefined;
 }
 
 /** The command that runs snapshot.sh with these arguments. The script saves etcd and keeps copies of snapshots. */

@@ -2,6 +2,7 @@ import type { FailureReport } from '../engine/failure';
 import type { HostReader } from '../engine/host';
 import { logMessage, withoutBreaks } from '../engine/log-line';
 import { shortened } from '../engine/secret-shapes';
+import { lines as nonBlank } from '../hosts/ask';
 import { kubectl } from '../kubernetes/api';
 import { runtime } from '../runtime';
 import type { Cause } from '../runtime/runtime';
@@ -159,8 +160,5 @@ export async function kubeletErrors(host: HostReader, about = /^/): Promise<read
 }
 
 function lastLines(text: string, count = TAIL): readonly string[] {
-  return text
-    .split('\n')
-    .filter(line => line.trim() !== '')
-    .slice(-count);
+  return nonBlank(text).slice(-count);
 }

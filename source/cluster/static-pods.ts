@@ -1,6 +1,6 @@
 import { posix } from 'node:path';
 import type { HostReader } from '../engine/host';
-import { texts } from '../engine/json';
+import { object, objects, text, texts } from '../engine/json';
 import { readText } from '../hosts/ask';
 import { ETCD_INIT_HIDDEN, KUBELET_CONFIG, STATIC_PODS, ETCD_DATA, pairAt, type Pair } from '../hosts/paths';
 import { OUR_ETCD, type EtcdAccess } from './access';
@@ -26,15 +26,6 @@ export interface StaticPods {
   readonly podSubnet?: string;
   /** Manifests with a name of etcd or the apiserver that cannot be read. */
   readonly damaged: readonly string[];
-}
-
-/** The used parts of a pod; the field names are Kubernetes', and the values are unchecked. */
-interface Container {
-  readonly image?: unknown;
-  readonly command?: unknown;
-  readonly args?: unknown;
-  readonly env?: unknown;
-  readonly volumeMounts?: unknown;
 }
 
 /** The maximum size; a manifest has some kilobytes. */
@@ -99,26 +90,22 @@ async function containersOf(host: HostReader, path: string): Promise<Read> {
 }
 
 function inPod(path: string, document: unknown): Read['containers'] {
-  const { containers, volumes } = fields<{ containers: unknown; volumes: unknown }>(
-    fields<{ spec: unknown }>(document).spec,
-  );
-  const folders = objects<{ name: unknown; hostPath: unknown }>(volumes).flatMap(({ name, hostPath }) => {
-    const from = fields<{ path: unknown }>(hostPath).path;
+  const { containers, volumes } = object(object(document)['spec']);
+  const folders = objects(volumes).flatMap(({ name, hostPath }) => {
+    const from = object(hostPath)['path'];
     return typeof from === 'string' ? [{ name, from }] : [];
   });
-  return objects<Container>(containers).map(one => {
-    const words = [one.command, one.args].flatMap(texts).flatMap(text => text.trim().split(/\s+/));
-    const image = typeof one.image === 'string' ? one.image : '';
-    const mounts = objects<{ name: unknown; mountPath: unknown }>(one.volumeMounts).flatMap(
-      ({ name, mountPath }) => {
-        const from = folders.find(folder => folder.name === name)?.from;
-        return from === undefined || typeof mountPath !== 'string' ? [] : [[mountPath, from] as const];
-      },
-    );
+  return objects(containers).map(({ command, args, env, volumeMounts, image: named }) => {
+    const words = [command, args].flatMap(texts).flatMap(text => text.trim().split(/\s+/));
+    const image = text(named);
+    const mounts = objects(volumeMounts).flatMap(({ name, mountPath }) => {
+      const from = folders.find(folder => folder.name === name)?.from;
+      return from === undefined || typeof mountPath !== 'string' ? [] : [[mountPath, from] as const];
+    });
     const container: StaticContainer = {
       path,
       image,
-      flags: new Map([...variables(one.env), ...flagsIn(words)]),
+      flags: new Map([...variables(env), ...flagsIn(words)]),
       onHost: inside => hostPath(inside, mounts),
     };
     return { program: programOf(words, image), container };
@@ -146,7 +133,7 @@ function flagsIn(words: readonly string[]): readonly (readonly [string, string])
 
 /** etcd accepts each flag also as a variable: ETCD_DATA_DIR (etcd pkg/flags, FlagToEnv). */
 function variables(env: unknown): readonly (readonly [string, string])[] {
-  return objects<{ name: unknown; value: unknown }>(env).flatMap(({ name, value }) =>
+  return objects(env).flatMap(({ name, value }) =>
     typeof name === 'string' && typeof value === 'string' && name.startsWith('ETCD_')
       ? [[name.slice('ETCD_'.length).toLowerCase().replace(/_/g, '-'), value] as const]
       : [],
@@ -164,18 +151,6 @@ function hostPath(inside: string, mounts: readonly (readonly [string, string])[]
 
 function unquoted(text: string): string {
   return text.replace(/^(["'])(.*)\1$/, '$2');
-}
-
-/** The objects in a list. */
-function objects<Fields extends object>(value: unknown): readonly Partial<Fields>[] {
-  return Array.isArray(value)
-    ? value.filter((one): one is Partial<Fields> => typeof one === 'object' && one !== null)
-    : [];
-}
-
-/** The fields of an object; none for other values. */
-function fields<Fields extends object>(value: unknown): Partial<Fields> {
-  return typeof value === 'object' && value !== null ? value : {};
 }
 
 /** An etcd that the kubelet runs as a static pod. */

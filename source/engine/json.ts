@@ -33,6 +33,11 @@ export function list(value: unknown): readonly unknown[] {
   return Array.isArray(value) ? value : [];
 }
 
+/** The objects in a list; other items are left out. */
+export function objects(value: unknown): readonly Readonly<Record<string, unknown>>[] {
+  return list(value).filter(isObject);
+}
+
 /** A text; empty for other values. */
 export function text(value: unknown): string {
   return typeof value === 'string' ? value : '';

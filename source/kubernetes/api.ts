@@ -1,5 +1,6 @@
 import { run, type Change, type Probe } from '../engine/change';
 import type { HostReader, HttpRequest, Command } from '../engine/host';
+import { parsed } from '../engine/json';
 import { KUBECTL_CACHE, ADMIN_CONF } from '../hosts/paths';
 
 /** The connection to a cluster's apiserver: its address, and the client certificate. */
@@ -33,11 +34,9 @@ export async function askApi(
   if ('error' in answer) return { kind: 'silent', reason: answer.error };
   if (answer.status === 404) return { kind: 'absent' };
   if (answer.status !== 200) return { kind: 'silent', reason: `the apiserver answers ${answer.status}` };
-  try {
-    return { kind: 'found', body: JSON.parse(answer.body) as unknown };
-  } catch {
-    return { kind: 'silent', reason: 'the apiserver does not answer with JSON' };
-  }
+  const body = parsed(answer.body);
+  if (body === undefined) return { kind: 'silent', reason: 'the apiserver does not answer with JSON' };
+  return { kind: 'found', body };
 }
 
 /** An object of the API; undefined if it does not exist, or the apiserver does not answer. */

@@ -75,7 +75,6 @@ export function laterFields(document: object): object {
     ...document,
     ...kubeletConfiguration?.baseConfig,
     ...(api.controlPlaneEndpoint ? { controlPlaneEndpoint: api.controlPlaneEndpoint } : {}),
-    localAPIEndpoint: api,
     apiServer: { certSANs: apiServerCertSANs, extraArgs: apiServerExtraArgs },
     controllerManager: { extraArgs: controllerManagerExtraArgs },
   };

@@ -4,7 +4,7 @@ import { count } from '../../engine/format';
 import { readText, ask } from '../../hosts/ask';
 import { SNAPSHOT_PROGRAM } from '../../hosts/paths';
 import { table } from '../../renderers/texts';
-import { timeOf, snapshotPaths } from '../restore/data';
+import { timeOf, snapshotPaths, verdictPath } from '../restore/data';
 import { LAST_SCHEDULED, readSchedule, SERVICE_UNIT, TIMER_UNIT, type Schedule } from './scheduled';
 
 /** A snapshot as described by its name and the metadata next to it. Its content is not read. */
@@ -22,7 +22,7 @@ export async function listSnapshots(host: HostReader): Promise<readonly ListedSn
   for (const path of await snapshotPaths(host)) {
     const stat = await host.stat(path);
     if (stat?.kind !== 'file') continue;
-    const revision = parseVerdict(await readText(host, path.replace(/\.db$/, '.json')))?.revision;
+    const revision = parseVerdict(await readText(host, verdictPath(path)))?.revision;
     const time = await timeOf(host, path);
     found.push({ path, time, bytes: stat.size, ...(revision === undefined ? {} : { revision }) });
   }

@@ -2,7 +2,7 @@ import { clusterConfiguration } from '../../cluster/configuration';
 import { manifestVersion } from '../../cluster/control-plane-version';
 import { check, fatal, ok, warning, type Check } from '../../engine/check';
 import { listed } from '../../engine/format';
-import { readText, ask } from '../../hosts/ask';
+import { kubeletVersion, readText } from '../../hosts/ask';
 import {
   APISERVER_MANIFEST,
   STATIC_PODS,
@@ -141,8 +141,7 @@ export function migratableDns(settings: Settings): Check {
  * If that is maxPods, the pods above the default are lost too.
  */
 export const ownSettings = check('own-settings', "The kubelet's settings", async host => {
-  const { stdout } = await ask(host, 'kubelet', ['--version']);
-  const version = /v([\d.]+)/.exec(stdout)?.[1] ?? '';
+  const version = (await kubeletVersion(host)) ?? '';
   // kubeadm replaces the file long before the kubelet is upgraded, so it may have the values of either version.
   const versions = [version, latestVersion(version, (await readKept(host))?.to) ?? version];
   const maps = await Promise.all(

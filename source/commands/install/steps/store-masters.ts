@@ -1,11 +1,11 @@
 import { apiAccess } from '../../../cluster/access';
 import {
   isSecretFile,
-  keyPathOf,
   readdressedFiles,
   withSums,
   type MasterChanges,
 } from '../../../cluster/address-change';
+import { pairOf } from '../../../cluster/certificates';
 import {
   storedText,
   ETCD_MANIFEST_KEY,
@@ -199,7 +199,7 @@ export async function addressChangeOf(
   const { texts, certificates } = readdressedFiles(stored, changes);
   const copies = new Set(certificates.map(({ certPath }) => certPath));
   const pairs = stored.files.flatMap(({ path }) =>
-    copies.has(ownCopy(master, path)) ? [path, keyPathOf(path)] : [],
+    copies.has(ownCopy(master, path)) ? [path, pairOf(path).keyPath] : [],
   );
   const touched = [...texts.keys(), ...pairs].filter(chosen);
   const sums = new Map<string, string>();
