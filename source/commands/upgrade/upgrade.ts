@@ -1,5 +1,6 @@
 import { configurationIn, word } from '../../cluster/configuration';
 import type { ClusterRecord } from '../../cluster/record';
+import { CONTROL_PLANE } from '../../hosts/paths';
 import type { ImageName, Settings } from '../../inputs/settings';
 import { withoutTag, isNewerTag, tagOf } from '../../inputs/images';
 import { publicImage } from '../../inputs/public-images';
@@ -43,27 +44,17 @@ export function settingsAt(before: Settings, kubeVersion: string, from = before.
   const facts = factsFor(kubeVersion);
   if (facts === undefined) throw new Error(`${kubeVersion} is not in the table`);
   const { images } = before;
-  const control = (name: 'kube-apiserver' | 'kube-controller-manager' | 'kube-scheduler' | 'kube-proxy') => ({
-    [name]: retagged(images[name], `v${kubeVersion}`),
-  });
-  const moved = (name: 'pause' | 'coredns' | 'etcd' | 'flannel') => ({
-    [name]: movedImage(name, images[name], from.tags[name], facts.tags[name]),
-  });
+  const control = ([...CONTROL_PLANE, 'kube-proxy'] as const).map(
+    name => [name, retagged(images[name], `v${kubeVersion}`)] as const,
+  );
+  const moved = (['pause', 'coredns', 'etcd', 'flannel'] as const).map(
+    name => [name, movedImage(name, images[name], from.tags[name], facts.tags[name])] as const,
+  );
   return {
     ...before,
     kubeVersion,
     facts,
-    images: {
-      ...images,
-      ...control('kube-apiserver'),
-      ...control('kube-controller-manager'),
-      ...control('kube-scheduler'),
-      ...control('kube-proxy'),
-      ...moved('pause'),
-      ...moved('coredns'),
-      ...moved('etcd'),
-      ...moved('flannel'),
-    },
+    images: { ...images, ...Object.fromEntries([...control, ...moved]) },
   };
 }
 

@@ -1,11 +1,11 @@
 import { ownEtcdctl } from '../../../cluster/access';
-import { isMemberHealthy, type Diagnosis } from '../../../cluster/diagnosis';
+import type { Diagnosis } from '../../../cluster/diagnosis';
 import { majorityOf, type Comparison } from '../../../cluster/hashes';
 import type { FailureReport } from '../../../engine/failure';
 import { listed } from '../../../engine/format';
 import { kindsOf } from '../../../kubernetes/etcd-cluster';
 import { isCorrupt } from '../plan';
-import { type Examined, type Ruling, willDo } from './verdict-parts';
+import { takesPart, type Examined, type Ruling, willDo } from './verdict-parts';
 
 /** The alarms that can be cleared here. */
 const KNOWN = ['CORRUPT', 'NOSPACE'];
@@ -121,9 +121,9 @@ function leavesNoneThatDiffers({ readd = [] }: Ruling, { members, compared }: Ex
   return members.every(({ name, condition }) => condition !== 'corrupt' || readd.includes(name));
 }
 
+/** Whether this host's own member is ill. */
 function ownIsIll({ members, here }: Examined): boolean {
-  const own = members.find(({ name }) => name === here);
-  return own !== undefined && !isMemberHealthy(own) && own.condition !== 'node-address';
+  return members.some(one => one.name === here && !takesPart(one));
 }
 
 function alarmSummary({ alarms, members, compared }: Examined): string {

@@ -165,7 +165,7 @@ function reportsAnother(misplaced: readonly ExaminedMember[]): Ruling {
 }
 
 /** Whether etcd itself works normally, whatever other problems its host has. */
-function takesPart(one: ExaminedMember): boolean {
+export function takesPart(one: ExaminedMember): boolean {
   return isMemberHealthy(one) || one.condition === 'node-address';
 }
 

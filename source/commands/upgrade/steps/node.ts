@@ -1,7 +1,7 @@
 import { rewriteStep } from '../../../changes/desired';
 import { onlyBundleOn } from '../../../changes/yum';
 import { run, until, type Change, type Probe, service, write } from '../../../engine/change';
-import { isMet } from '../../../engine/condition';
+import { isMet, unmet } from '../../../engine/condition';
 import type { HostReader } from '../../../engine/host';
 import { sequence } from '../../../engine/schedule';
 import { step, type Step } from '../../../engine/step';
@@ -189,7 +189,7 @@ export function awaitMasters(masters: readonly Master[], next: Master): Step {
   return step({
     id: `upgrade-await-${next.hostname}`,
     title: `Wait for all masters before the kubelet on ${next.hostname} is upgraded`,
-    probe: async host => (await Promise.all(healthy.map(one => isMet(host, one)))).every(Boolean),
+    probe: async host => (await unmet(host, healthy)).length === 0,
     plan: well => (well ? [] : awaitAll(healthy)),
   });
 }
