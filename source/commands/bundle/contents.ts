@@ -52,10 +52,13 @@ export const SERVED: Readonly<Partial<Record<VariableName, string>>> = {
   YUM_REPOSITORY_UNSIGNED: '',
 };
 
-/** The text of one file in a bundle. Throws a Failure if the bundle cannot be read. */
-export async function readIn(file: string, name: string): Promise<string> {
+/** Opens a bundle, reads from it, and closes it. */
+export async function inArchive<Found>(
+  file: string,
+  read: (archive: Archive) => Promise<Found>,
+): Promise<Found> {
   const archive = await openArchive(file).catch(fromSystem);
-  return archive.read(name).finally(() => archive.close());
+  return read(archive).finally(() => archive.close());
 }
 
 const MADE_BY =

@@ -5,15 +5,22 @@ import { BUNDLE_KEY } from '../../hosts/paths';
 import type { Arguments } from '../../installer';
 import { table } from '../../renderers/texts';
 import { fileIn } from '../images';
-import { openArchive, type Archive } from '../images/archive-reader';
-import { fromSystem } from '../images/copies';
 import { EXIT } from '../run/headless';
 import { printResult, type ProcessContext } from '../run/process-context';
-import { BILL, componentsOf, kubernetesIn, SUMS, sumsOf, unlisted, signatureFault } from './contents';
+import {
+  BILL,
+  componentsOf,
+  inArchive,
+  kubernetesIn,
+  SUMS,
+  sumsOf,
+  unlisted,
+  signatureFault,
+} from './contents';
 
 /** Shows what a bundle has. */
 export async function inspect(args: Arguments, context: ProcessContext): Promise<number> {
-  const { images, bill } = await inArchive(args, context, async archive => ({
+  const { images, bill } = await inArchive(fileIn(args, context), async archive => ({
     images: archive.images.map(({ role, name }) => ({ role, image: name })),
     bill: parseObject(await archive.read(BILL)) ?? {},
   }));
@@ -38,7 +45,7 @@ export async function verify(args: Arguments, context: ProcessContext): Promise<
   const host = new LocalHost();
   const own = (await host.stat(BUNDLE_KEY)) && BUNDLE_KEY;
   const key = args.key === undefined ? own : resolve(context.workingDirectory, args.key);
-  const { files, damaged, fault } = await inArchive(args, context, async archive => {
+  const { files, damaged, fault } = await inArchive(fileIn(args, context), async archive => {
     const listing = await archive.read(SUMS);
     const fault = key === undefined ? undefined : await signatureFault(archive, listing, host, key);
     const sums = sumsOf(listing);
@@ -59,13 +66,4 @@ export async function verify(args: Arguments, context: ProcessContext): Promise<
       : [`ok       signed with the key that belongs to ${key}`]),
   ]);
   return isWhole && fault === undefined ? EXIT.done : EXIT.failed;
-}
-
-async function inArchive<Found>(
-  args: Arguments,
-  context: ProcessContext,
-  read: (archive: Archive) => Promise<Found>,
-): Promise<Found> {
-  const archive = await openArchive(fileIn(args, context)).catch(fromSystem);
-  return read(archive).finally(() => archive.close());
 }

@@ -34,7 +34,6 @@ import { imageIn } from '../../kubernetes/etcd-version';
 import { served } from '../../kubernetes/served';
 import { targetFault } from '../../versions/skew';
 import { compareVersions, factsFor } from '../../versions/table';
-import { openArchive } from '../images/archive-reader';
 import { fromSystem } from '../images/copies';
 import { roomFor } from '../install/checks/disk-space';
 import { root } from '../install/checks/root';
@@ -43,9 +42,9 @@ import { settingsAt } from '../upgrade/upgrade';
 import {
   BILL,
   componentsOf,
+  inArchive,
   kubernetesIn,
   PROGRAM_DIRECTORY,
-  readIn,
   SIGNATURE,
   SUMS,
   sumsOf,
@@ -104,8 +103,7 @@ function room(file: string): Check {
 /** A bundle's list of digests, and why a host that has a key may not use it. The files are compared with it when they are unpacked. */
 async function signedSums(host: HostReader, file: string) {
   const hasKey = (await host.stat(BUNDLE_KEY)) !== undefined;
-  const archive = await openArchive(file).catch(fromSystem);
-  try {
+  return inArchive(file, async archive => {
     const sums = await archive.read(SUMS);
     if (!hasKey) return { sums, hasKey };
     const [other] = unlisted(archive, sumsOf(sums));
@@ -117,9 +115,7 @@ async function signedSums(host: HostReader, file: string) {
             fix: 'Do not use this bundle.',
           };
     return { sums, hasKey, fault: (await signatureFault(archive, sums, host, BUNDLE_KEY)) ?? added };
-  } finally {
-    await archive.close();
-  }
+  });
 }
 
 const SERVICE = BUNDLE_SOCKET.replace(/socket$/, 'service');
@@ -209,7 +205,7 @@ export async function fits(host: HostReader, file: string): Promise<Finding> {
       `Copy them there: kube-el7-install images load ${file} --to ${registry}. Add the packages (rpms in the bundle) to your yum repository. Then upgrade without --bundle.`,
     );
   }
-  const bill = parseObject(await readIn(file, BILL)) ?? {};
+  const bill = parseObject(await inArchive(file, archive => archive.read(BILL))) ?? {};
   const keepalived = /([^/:@]+)[:@][^/]*$/.exec(
     imageIn(await readText(host, KEEPALIVED_MANIFEST)) ?? '',
   )?.[1];

@@ -1,6 +1,6 @@
 import { Failure, fileReason } from '../../engine/failure';
 import type { HostReader } from '../../engine/host';
-import { registryName } from '../../inputs/images';
+import { registryName, tagOf } from '../../inputs/images';
 import type { Settings } from '../../inputs/settings';
 import type { Arguments } from '../../installer';
 import { blobsOf } from '../../registry/content';
@@ -170,7 +170,6 @@ const PLAIN = 'it answers over plain HTTP';
 
 /** The images of an archive with the names that they have in these settings. */
 function archived(settings: Settings, { images }: Archive, path: string): readonly Source[] {
-  const tagOf = (image: string): string => image.replace(/^.*:/, '');
   const wanted = usedImages(settings);
   const other = wanted.flatMap(({ role, image }) => {
     const there = images.find(one => one.role === role);
