@@ -2,7 +2,7 @@ import { isMet } from '../engine/condition';
 import { answered, until, type Change, type Probe, type Condition } from '../engine/change';
 import { Failure, type FailureReport } from '../engine/failure';
 import { okBody, type HostReader } from '../engine/host';
-import { namesOf, type Master } from '../inputs/master';
+import { mastersText, namesOf, type Master } from '../inputs/master';
 import type { Settings, Vip } from '../inputs/settings';
 import { apiRequest } from '../kubernetes/api';
 import { allMasters } from '../kubernetes/api-endpoint';
@@ -159,7 +159,7 @@ export async function silentEndpoint(
 }
 
 function silentLoadBalancer(vip: Vip, masters: readonly Master[], failure: FailureReport, line: string) {
-  const targets = masters.map(({ hostname, address }) => `${hostname} (${address})`).join(', ');
+  const targets = mastersText(masters);
   return {
     code: 'endpoint-silent',
     message: `The apiserver on ${masters[0]?.hostname ?? 'this host'} is healthy, but the load balancer ${vip.endpoint} does not forward to it.`,

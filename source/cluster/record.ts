@@ -21,7 +21,7 @@ import type { Fault } from '../inputs/fields';
 import { defaultName } from '../inputs/images';
 import { runtimeHere } from '../inputs/container-runtime';
 import type { Loaded } from '../inputs/load';
-import type { Master } from '../inputs/master';
+import { mastersText, type Master } from '../inputs/master';
 import { OWN_TIMINGS } from '../inputs/timings';
 import type { ImageName, Settings, Vip } from '../inputs/settings';
 import { hostnameOf, readText } from '../hosts/ask';
@@ -108,11 +108,7 @@ export async function readRecord(host: HostReader): Promise<ClusterRecord | unde
         ...(vip === undefined
           ? []
           : [{ name: '--vip', value: vip.endpoint, source: "the cluster's record" }]),
-        {
-          name: '--masters',
-          value: masters.map(({ hostname, address }) => `${hostname} (${address})`).join(', '),
-          source: "the cluster's record",
-        },
+        { name: '--masters', value: mastersText(masters), source: "the cluster's record" },
       ],
     },
   };

@@ -18,6 +18,7 @@ import {
   isDnsName,
 } from './fields';
 import { clusterImages, withNewerImages } from './images';
+import { mastersText } from './master';
 import { severalPossible, mastersOf } from './masters';
 import { addressesOf, addressNumber } from './ipv4';
 import { findMaster, assignedTo } from './own-address';
@@ -247,7 +248,7 @@ async function topologyOf(
   if (masters.length > 0) {
     collector.shown.push({
       name: '--masters',
-      value: masters.map(({ hostname, address }) => `${hostname} (${address})`).join(', '),
+      value: mastersText(masters),
       source: `${where.masters === 'flag' ? 'flag --masters' : where.masters}; this host is first`,
     });
   }

@@ -11,3 +11,8 @@ export interface Master {
 export function namesOf(masters: readonly Master[]): string {
   return listed(masters.map(({ hostname }) => hostname));
 }
+
+/** The names with their addresses: "master1 (10.0.0.1), master2 (10.0.0.2)". */
+export function mastersText(masters: readonly Master[]): string {
+  return masters.map(({ hostname, address }) => `${hostname} (${address})`).join(', ');
+}

@@ -5,6 +5,7 @@ import type { HostReader } from '../../engine/host';
 import { stageSequence } from '../../engine/schedule';
 import { hostnameOf, kubeletVersion } from '../../hosts/ask';
 import { loadSettings, type Loaded } from '../../inputs/load';
+import { mastersText } from '../../inputs/master';
 import { assignedTo } from '../../inputs/own-address';
 import type { Problem, Settings } from '../../inputs/settings';
 import type { Arguments, Recipe, Work } from '../../installer';
@@ -123,7 +124,7 @@ function problem(...words: Parameters<typeof one>): { readonly problems: readonl
 
 /** The master whose name and address this host has. */
 async function ownAmong(host: HostReader, masters: readonly StoredMaster[]) {
-  const known = masters.map(({ hostname, address }) => `${hostname} (${address})`).join(', ');
+  const known = mastersText(masters);
   const [name, assigned] = await Promise.all([hostnameOf(host), assignedTo(host, [])]);
   const own = masterNamed(masters, name);
   if (own === undefined)

@@ -5,6 +5,7 @@ import { fatal, ok, warning, type Findings } from '../../engine/check';
 import type { HostReader } from '../../engine/host';
 import { readText } from '../../hosts/ask';
 import { CLUSTER_CA, ETCD_CA } from '../../hosts/paths';
+import { mastersText } from '../../inputs/master';
 import { APISERVER_KEY } from '../../kubernetes/master-files';
 import { filesOf, withFiles, type LostFile } from '../rebuild/lost-files';
 import { decryptionOf, encryptionConfigOf } from '../restore/encryption';
@@ -42,14 +43,13 @@ export async function fitOf(host: HostReader, record: ClusterRecord, path: strin
   const then = own && (await readRecord(withFiles(host, files)));
   if (then === undefined) return fatal(`${here.hostname} is not a master in the snapshot`, LATER);
   const certificates = await changedCertificates(host, files);
+  const [saved, present] = [mastersText(then.masters), mastersText(record.masters)];
   const differences = [
     // During an upgrade, the record still has the version before.
     [...new Set([then.settings.kubeVersion, ...stored.flatMap(versionOf)])]
       .filter(version => version !== settings.kubeVersion)
       .map(otherVersion),
-    mastersOf(then) === mastersOf(record)
-      ? []
-      : [`the snapshot has the masters ${mastersOf(then)}, but the cluster has ${mastersOf(record)}`],
+    saved === present ? [] : [`the snapshot has the masters ${saved}, but the cluster has ${present}`],
     [CLUSTER_CA, ETCD_CA].some(({ certPath }) => certificates.includes(certPath))
       ? ['the snapshot has different CAs than the cluster']
       : [],
@@ -60,10 +60,6 @@ export async function fitOf(host: HostReader, record: ClusterRecord, path: strin
     'certificates were renewed after the snapshot: the other masters get the earlier ones back, unless those expire soon',
     'If they must not be used any more, run `kube-el7-install certs renew --all` afterwards.',
   );
-}
-
-function mastersOf({ masters }: ClusterRecord): string {
-  return masters.map(({ hostname, address }) => `${hostname} (${address})`).join(', ');
 }
 
 function versionOf({ values }: StoredMaster): readonly string[] {

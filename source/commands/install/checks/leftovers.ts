@@ -1,4 +1,4 @@
-import { dirname } from 'node:path';
+import { basename, dirname } from 'node:path';
 import { memberMounts } from '../../../cluster/etcd-data';
 import { aboutCopies, manifestCopies } from '../../../cluster/manifest-copies';
 import { readRole, type Role, otherFix, otherText } from '../../../cluster/role';
@@ -7,6 +7,7 @@ import { check, fatal, type Check, type Purpose, type Findings, orOk } from '../
 import type { HostReader } from '../../../engine/host';
 import {
   CNI_NETWORKS,
+  CONTROL_PLANE_MANIFESTS,
   ETCD_CLUSTER_MANIFEST,
   ETCD_DATA,
   ETCD_INIT_MANIFEST,
@@ -22,15 +23,10 @@ import { readInstalled } from '../prepare/packages';
 import { unusableCas } from '../steps/kubeadm-files';
 import { bridgeFault, FLANNEL_NETWORK, networkOfBefore } from './leftovers-network';
 
-/** The files that kubeadm writes there. */
-const CONTROL_PLANE = ['kube-apiserver.yaml', 'kube-controller-manager.yaml', 'kube-scheduler.yaml'];
 /** The manifests of an installation's etcd, and of the VIP with several masters. */
-const OURS = [
-  ...CONTROL_PLANE,
-  ...[ETCD_INIT_MANIFEST, ETCD_CLUSTER_MANIFEST, KEEPALIVED_MANIFEST].map(path =>
-    path.slice(STATIC_PODS.length + 1),
-  ),
-];
+const OURS = [...CONTROL_PLANE_MANIFESTS, ETCD_INIT_MANIFEST, ETCD_CLUSTER_MANIFEST, KEEPALIVED_MANIFEST].map(
+  path => basename(path),
+);
 
 /** Remains of another installation that a new cluster would conflict with or destroy. */
 export function leftovers(settings: Settings, purpose: Purpose): Check {
