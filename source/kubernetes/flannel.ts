@@ -2,11 +2,12 @@ import type { Settings } from '../inputs/settings';
 import type { Master } from '../inputs/master';
 import type { HostReader } from '../engine/host';
 import { object, parseObject, text } from '../engine/json';
+import type { VersionFacts } from '../versions/facts';
 import { askApi, dataIn, type ApiAccess } from './api';
 import { clusterRoleBinding, DIRECT, type KubeObject } from './objects';
 import { isCniConfiguration, POD_NETWORKS } from './pod-networks';
 import { CNI_NETWORKS } from '../hosts/paths';
-import { asServed, nodeCritical } from './served';
+import { asServed, nodeCritical, served } from './served';
 
 const NAME = 'flannel';
 const CONFIG = 'kube-flannel-cfg';
@@ -54,7 +55,7 @@ export async function keepingNetwork(
 }
 
 /** Whether a site has replaced flannel with another pod network, such as calico: then flannel does not come back. */
-export async function isReplaced(host: HostReader, access: ApiAccess): Promise<boolean> {
+export async function isReplaced(host: HostReader, access: ApiAccess, facts: VersionFacts): Promise<boolean> {
   const files = (await host.list(CNI_NETWORKS)) ?? [];
   const isOther = (file = ''): boolean =>
     POD_NETWORKS.some(({ name, configuration }) => name !== NAME && configuration.test(file));
@@ -63,7 +64,7 @@ export async function isReplaced(host: HostReader, access: ApiAccess): Promise<b
   const [used] = files.filter(isCniConfiguration).sort();
   const answers = await Promise.all(
     FLANNEL_NAMESPACES.flatMap(namespace => [
-      askApi(host, access, flannelPath(namespace)),
+      askApi(host, access, served(facts, flannelPath(namespace))),
       ...(isOther(used)
         ? []
         : [askApi(host, access, `/api/v1/namespaces/${namespace}/configmaps/${CONFIG}`)]),

@@ -108,6 +108,15 @@ describe('an installation of 1.7', () => {
     expect(lost.filter(path => !objects.has(path))).toEqual([]);
   });
 
+  it("restores flannel's objects while its DaemonSet exists, also beside a file of calico", async () => {
+    const { host, run, objects } = await installed();
+    const path = '/api/v1/namespaces/kube-system/configmaps/kube-flannel-cfg';
+    host.put('/etc/cni/net.d/10-calico.conflist', '{}');
+    objects.delete(path);
+    await run();
+    expect(objects.has(path)).toBe(true);
+  });
+
   it('restarts tiller if its Secret has changed', async () => {
     const { host, run, objects } = await installed();
     const path = '/api/v1/namespaces/kube-system/secrets/tiller-secret';

@@ -42,7 +42,7 @@ function reverted(names: readonly string[], variables: string): Findings {
 
 async function ofFlannel(host: HostReader, settings: Settings, master: Master): Promise<readonly string[]> {
   const access = apiAccess(master);
-  if (await isReplaced(host, access)) return [];
+  if (await isReplaced(host, access, settings.facts)) return [];
   const objects = await keepingNetwork(
     host,
     access,

@@ -39,7 +39,8 @@ export function flannel(settings: Settings, master: Master): Step {
   );
   return {
     ...deployed,
-    probe: async host => ((await isReplaced(host, access)) ? undefined : deployed.probe(host)),
+    probe: async host =>
+      (await isReplaced(host, access, settings.facts)) ? undefined : deployed.probe(host),
     plan: observed => (observed === undefined ? [] : deployed.plan(observed)),
   };
 }

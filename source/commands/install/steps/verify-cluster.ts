@@ -66,7 +66,7 @@ async function deployed(host: HostReader, { facts }: Settings, master: Master): 
   const spread = where.kind === 'spread' && hasRoom(where.room);
   const { namespace } = facts.flannel;
   const present = (await isNotMoved(host, apiAccess(master), namespace)) ? KUBE_SYSTEM : namespace;
-  const flannel = (await isReplaced(host, apiAccess(master))) ? undefined : present;
+  const flannel = (await isReplaced(host, apiAccess(master), facts)) ? undefined : present;
   return { coredns: coredns !== false, spread, proxy: proxy !== false, flannel };
 }
 
