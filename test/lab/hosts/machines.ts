@@ -46,8 +46,8 @@ export function freeNumber(instance: Instance, name: string, address?: string): 
     return last;
   }
   const first = hostNumbers[name] ?? 0;
-  const free = [20, 40, 60].map(step => first + step).find(last => !taken.has(last));
-  if (free === undefined) throw new Error(`${name} was replaced three times; name an address for the next`);
+  const free = [20, 40, 60, 80, 100].map(step => first + step).find(last => !taken.has(last));
+  if (free === undefined) throw new Error(`${name} was replaced five times; name an address for the next`);
   return free;
 }
 
