@@ -153,7 +153,7 @@ export const LAYERS: readonly Layer[] = [
   {
     name: 'commands/snapshot',
     imports:
-      'engine hosts inputs runtime changes kubernetes cluster installer.ts renderers commands/install commands/reset commands/restore commands/run',
+      'engine hosts inputs runtime changes cluster installer.ts renderers commands/install commands/reset commands/restore commands/run',
     holds: 'the snapshots of etcd: save, list, verify, schedule',
   },
   {
