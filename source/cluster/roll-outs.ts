@@ -15,6 +15,10 @@ import { isPodOf } from '../kubernetes/pods-run';
 import { served } from '../kubernetes/served';
 import type { VersionFacts } from '../versions/facts';
 
+/** The annotation of a DaemonSet with the generation of its template, and the label of its pods with theirs. */
+export const GENERATION = 'deprecated.daemonset.template.generation';
+export const POD_GENERATION = 'pod-template-generation';
+
 /** The parts of a DaemonSet that show how far its roll-out is. */
 export interface Progress {
   readonly metadata: Metadata & { readonly generation?: number };
@@ -66,7 +70,7 @@ export async function stalledRollOuts(
     const hash = await currentHash(host, access, path, answer.body as Progress);
     const outdated = pods.filter(
       ({ metadata: { labels = {} } }) =>
-        labels['pod-template-generation'] !== generation && (hash === undefined || labels[HASH] !== hash),
+        labels[POD_GENERATION] !== generation && (hash === undefined || labels[HASH] !== hash),
     );
     return outdated.length === 0 ? [] : [{ name, namespace, away, pods, outdated }];
   };
@@ -84,7 +88,7 @@ function pendingGeneration({ metadata, spec, status = {} }: Progress): string | 
     status.observedGeneration === metadata.generation &&
     status.updatedNumberScheduled === status.desiredNumberScheduled;
   if (isComplete || spec?.updateStrategy?.type !== 'RollingUpdate') return undefined;
-  return metadata.annotations?.['deprecated.daemonset.template.generation'];
+  return metadata.annotations?.[GENERATION];
 }
 
 const HASH = 'controller-revision-hash';

@@ -20,7 +20,7 @@ export function isPodOf({ kind, name }: Workload, { name: own, generateName = ''
 }
 
 /** Why a pod is not ready; undefined if it is. */
-function lackOf({ metadata: { name, deletionTimestamp }, status = {} }: Pod): string | undefined {
+export function lackOf({ metadata: { name, deletionTimestamp }, status = {} }: Pod): string | undefined {
   if (deletionTimestamp !== undefined) return `${name} is being removed`;
   if (isTrue(status.conditions, 'Ready')) return undefined;
   const unplaced = status.conditions?.find(one => one.type === 'PodScheduled' && one.status === 'False');

@@ -30,6 +30,7 @@ import { upgradeDns } from './steps/dns';
 import { drainWorker, uncordon } from './steps/drain';
 import { forgetBefore, keepBefore, restoreHere, restoreLost, upgradeSave } from './steps/backup';
 import { upgradeEtcd, upgradeMaster } from './steps/master';
+import { newPods } from './steps/new-pods';
 import {
   awaitMasters,
   pullPause,
@@ -128,6 +129,7 @@ function sharedStages(upgrade: Upgrade, lost: readonly Master[]): readonly [Stag
   const { others } = settings;
   const present = { ...settings, others: others.filter(one => !lost.includes(one)) };
   const isBack = upgrade.isBack === true;
+  const isNew = upgrade.before.kubeVersion !== settings.kubeVersion;
   const verb = isBack ? 'Restore' : 'Upgrade';
   // Each master has to know that the newer version was taken back: otherwise, its DaemonSet restores no lost manifest.
   const stored = isBack ? [...others, here] : others;
@@ -152,7 +154,12 @@ function sharedStages(upgrade: Upgrade, lost: readonly Master[]): readonly [Stag
       id: 'network',
       title: `${verb} the pod network`,
       // kubeadm removes the rule that spreads CoreDNS. Without it, draining one worker could evict all replicas.
-      steps: sequence(networkSteps(upgrade), rollOuts(settings, here, isBack), spreadDns(present, here)),
+      steps: sequence(
+        networkSteps(upgrade),
+        rollOuts(settings, here, isBack),
+        isNew && !isBack ? newPods(upgrade) : [],
+        spreadDns(present, here),
+      ),
     },
     {
       id: 'verify',
