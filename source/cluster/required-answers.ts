@@ -2,11 +2,38 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { Failure } from '../engine/failure';
 import { withOverrides, type HostReader, type HttpOutcome } from '../engine/host';
+import { systemClock, type Clock } from '../engine/watch';
 import { isUnanswered, lines, readUnit } from '../hosts/ask';
 import type { Runtime } from '../runtime/runtime';
 
 const PAUSE_MS = 1000;
 const DOWN = /ECONNREFUSED|EHOSTUNREACH/;
+const LOST = /no answer within|ETIMEDOUT|ECONNRESET|socket hang up/;
+
+/**
+ * A host that repeats a request to etcd or the API once if it is lost or refused as busy: one such request says nothing about the cluster.
+ * What has failed twice is not repeated until it has answered, so a master that is off costs only one more timeout.
+ */
+export function askingTwice(host: HostReader, clock: Clock = systemClock): HostReader {
+  const failing = new Set<string>();
+  const isLost = (answer: HttpOutcome) =>
+    'error' in answer ? LOST.test(answer.error) : isBusy(answer.status);
+  return withOverrides(host, {
+    request: async request => {
+      const { url, certFile, trust, firstLine } = request;
+      let answer = await host.request(request);
+      // Registries and port scans have their own rules, and a watch may end without an answer.
+      if (certFile === undefined || trust !== undefined || firstLine) return answer;
+      if (isLost(answer) && !failing.has(url)) {
+        await clock.sleep(PAUSE_MS);
+        answer = await host.request(request);
+      }
+      if (isLost(answer)) failing.add(url);
+      else failing.delete(url);
+      return answer;
+    },
+  });
+}
 
 interface RetryOptions {
   /** An apiserver that does not run is no error: an interrupted run may have stopped it, or another check reports it. */
@@ -42,7 +69,11 @@ export function requiringApi(
 
 function silenceOf(answer: HttpOutcome): string | undefined {
   if ('error' in answer) return answer.error;
-  return answer.status === 429 || answer.status >= 500 ? `the apiserver answers ${answer.status}` : undefined;
+  return isBusy(answer.status) ? `the apiserver answers ${answer.status}` : undefined;
+}
+
+function isBusy(status: number): boolean {
+  return status === 429 || status >= 500;
 }
 
 /** A host for listing containers. If a query fails although the runtime is active, it throws the Failure "runtime-silent". */

@@ -1,10 +1,11 @@
 import { describe, expect, it } from 'vitest';
-import { requiringApi } from '../../source/cluster/required-answers';
+import { askingTwice, requiringApi } from '../../source/cluster/required-answers';
 import { stopPods } from '../../source/commands/migrate/steps/pods';
 import { nodeFiles } from '../../source/commands/reset/steps/node-files';
 import { stopKeepalived } from '../../source/commands/reset/steps/stop';
 import type { HttpOutcome } from '../../source/engine/host';
 import { useRuntime } from '../../source/runtime';
+import { FakeClock } from '../support/fake-clock';
 import { FakeHost, type Answer } from '../support/fake-host';
 
 const REQUEST = { url: 'https://10.0.0.1:6443/api/v1/nodes' };
@@ -26,6 +27,38 @@ describe('a request that a decision depends on', () => {
     await (fails
       ? expect(host.request(REQUEST)).rejects.toThrow('/api/v1/nodes')
       : expect(host.request(REQUEST)).resolves.toEqual({ error }));
+  });
+});
+
+describe('any request to etcd or the API', () => {
+  const OURS = { ...REQUEST, certFile: '/client.crt' };
+  const LATE = { error: 'no answer within 10 s' };
+
+  it.each([
+    [LATE, OURS, 2],
+    [{ error: 'socket hang up' }, OURS, 2],
+    [answer(429), OURS, 2],
+    [answer(500), OURS, 2],
+    [answer(404), OURS, 1],
+    [{ error: 'connect ECONNREFUSED 10.0.0.1:6443' }, OURS, 1],
+    [{ error: 'connect EHOSTUNREACH 10.0.0.1:6443' }, OURS, 1],
+    [LATE, REQUEST, 1],
+    [LATE, { ...OURS, trust: 'anyone' }, 1],
+    [LATE, { ...OURS, firstLine: true }, 1],
+  ] as const)('with the outcome %j of %j is sent %d times', async (outcome, request, times) => {
+    const host = new FakeHost().respond(/nodes/, outcome);
+    expect(await askingTwice(host, new FakeClock()).request(request)).toEqual(outcome);
+    expect(host.calls).toHaveLength(times);
+  });
+
+  it('is not repeated for a master that is off, until that has answered again', async () => {
+    const answers = [LATE, LATE, LATE, answer(200), LATE, answer(404)];
+    const host = askingTwice(
+      new FakeHost().respond(/nodes/, () => answers.shift() ?? LATE),
+      new FakeClock(),
+    );
+    for (const outcome of [LATE, LATE, answer(200), answer(404)])
+      expect(await host.request(OURS)).toEqual(outcome);
   });
 });
 

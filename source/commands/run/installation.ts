@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { changesOn } from '../../changes';
 import { UndoFiles, UndoRecord } from '../../changes/undo/undo-record';
+import { askingTwice } from '../../cluster/required-answers';
 import { plan, run, type Hosts, type RunOptions } from '../../engine/engine';
 import { EventStream, type RunPosition } from '../../engine/events';
 import { Failure, type FailureReport } from '../../engine/failure';
@@ -25,7 +26,7 @@ export interface Ports extends InputContext {
   /** The host; the programs that it starts are marked with the run, if there is one. */
   host(run?: string): Host;
   /** The other hosts that are reached from this one; their programs are marked, too. */
-  others(settings: Settings, here: Host, run?: string): Promise<OtherHosts>;
+  others(settings: Settings, here: HostReader, run?: string): Promise<OtherHosts>;
   /** Waits for the programs of a killed run, once the lock is held. */
   settleLeftovers(options: SettleOptions): Promise<unknown>;
   readonly directories: { readonly stateDirectory: string; readonly logDirectory: string };
@@ -89,19 +90,21 @@ export async function openInstaller(
     masters: inputs.topology.masters,
   };
   const needs = recipe.registry === undefined ? {} : { registry: recipe.registry };
+  const patient = askingTwice(host);
   // Such a command prints one diagnosis and one plan, and ends. The screens ask again and again.
-  const planned = args.planOnly && args.output !== 'screens' ? waitingOnce(host) : host;
+  const planned = args.planOnly && args.output !== 'screens' ? waitingOnce(host) : patient;
   const installer: Installer = {
     defaults,
     async settings(answers) {
-      const loaded = await (recipe.settings?.(host, args, inputs) ??
+      const loaded = await (recipe.settings?.(patient, args, inputs) ??
         loadSettings({ ...withAnswers(inputs, answers), ...needs, ...(await clusterOn(host)) }, host));
       if ('settings' in loaded) useRuntime(loaded.settings.runtime);
       return loaded;
     },
     examine: async onProgress =>
       (await import('../readd/diagnosis/examine')).examine(
-        planned,
+        // The screens must not wait longer for a master that is off, and their next diagnosis follows at once.
+        args.output === 'screens' ? host : planned,
         args.snapshot,
         args.command === 'readd-member' ? args.words : undefined,
         { onProgress },
@@ -121,7 +124,7 @@ export async function openInstaller(
       const remove = stream.add(listener);
       const others = await ports.others(settings, host);
       try {
-        return await preflight(await recipe.checks(settings, others.hosts, args), host, stream);
+        return await preflight(await recipe.checks(settings, others.hosts, args), patient, stream);
       } finally {
         await others.close();
         remove();
@@ -209,16 +212,17 @@ async function perform(open: OpenRun): ReturnType<typeof run> {
   const { args, recipe, ports, settings, stream, redactor, files, ask, signal, confirmed } = open;
   await settle(ports, stream, signal);
   const host = ports.host(stream.run);
-  const { stages, observers, summarize, refused } = await recipe.work(settings, host, args);
+  const reader = askingTwice(host);
+  const { stages, observers, summarize, refused } = await recipe.work(settings, reader, args);
   if (refused !== undefined) throw new Failure(refused);
   if (confirmed !== undefined && confirmed.join() !== stepIds(stages).join()) throw new Failure(OTHER_PLAN);
-  const others = await ports.others(settings, host, stream.run);
+  const others = await ports.others(settings, reader, stream.run);
   await removeUnfinished(files.journal.unfinished, { here: host, others: others.hosts }, line => {
     files.note(INTERRUPTED, line);
   });
   const undo = undoRecord(recipe, settings, stream.run, ports);
   return run(stages, {
-    host,
+    host: reader,
     changes: changesOn(host, undo),
     hosts: changeable(others, undo.record),
     stream,

@@ -45,7 +45,10 @@ it('--plan waits only once for each request that a firewall drops', async () => 
 it('the steps of a plan on the screens wait once, and the next plan finds a master that is back', async () => {
   const { host, plan, timeouts } = await behindFirewall({ output: 'screens' });
   await plan();
-  expect(timeouts()).toHaveLength(8);
+  // Only the first four requests are repeated.
+  expect(timeouts()).toHaveLength(4 + 8);
+  await plan();
+  expect(timeouts()).toHaveLength(4 + 8 + 8);
   host.respond('https://10.0.0.2:2380/members', { status: 200, headers: {}, body: '[]', roundTripMs: 1 });
   await expect(plan()).rejects.toMatchObject({ report: { code: 'quorum-not-lost' } });
 });
