@@ -1,9 +1,11 @@
-import { expect } from 'vitest';
 import { changesOn } from '../../source/changes';
-import { isMet } from '../../source/engine/condition';
+import { applyStep, performChange, type ApplyContext } from '../../source/engine/apply';
 import type { Change } from '../../source/engine/change';
+import { EventStream } from '../../source/engine/events';
 import { Failure } from '../../source/engine/failure';
+import { Redactor } from '../../source/engine/redact';
 import type { Stage, Step } from '../../source/engine/step';
+import { FakeClock } from './fake-clock';
 import type { FakeHost } from './fake-host';
 
 /** Called before each change; throws to interrupt the run. */
@@ -27,8 +29,8 @@ export function ordered(stages: readonly Stage[]): readonly Step[] {
 }
 
 /**
- * Applies steps as the engine does, one after the other, and returns the ids of those that changed something. Commands with a retry
- * are retried, awaited conditions must hold, and afterwards nothing may be left to do.
+ * Applies steps through the engine, one after the other, and returns the ids of those that changed something. A condition is checked
+ * only once. A failure is thrown without its diagnosis and its rollback, so that the host stays as after a kill.
  */
 export async function apply(
   steps: readonly Step[],
@@ -37,23 +39,46 @@ export async function apply(
 ): Promise<readonly string[]> {
   const changed: string[] = [];
   for (const step of steps) {
-    const changes = step.plan(await step.probe(host));
-    if (changes.length > 0) changed.push(step.id);
-    for (const change of changes) {
-      before(change, step);
-      if (change.kind !== 'await') await perform(change, host);
-      else {
-        const { condition } = change;
-        for (const question of condition.kind === 'all' ? condition.of : [condition]) {
-          if (await isMet(host, question)) continue;
-          const what = [...new Set([condition.title, question.title])].join(': ');
-          throw new Failure({ code: 'timed-out', message: `${what}, and it did not happen` });
+    let due: Change[] = [];
+    let interruption: { readonly error: unknown } | undefined;
+    const plain: Step = {
+      ...{ id: step.id, title: step.title, after: [] },
+      probe: reader => step.probe(reader),
+      plan: observed => {
+        due = [...step.plan(observed)];
+        return due.map(change => (change.kind === 'await' ? { ...change, timeoutMs: 0 } : change));
+      },
+    };
+    const outcome = await applyStep(plain, {
+      ...contextOn(host),
+      mayChange: () => {
+        try {
+          before(due.shift() as Change, step);
+        } catch (error) {
+          interruption = { error };
+          throw error;
         }
-      }
-    }
-    if (changes.length > 0) expect(step.plan(await step.probe(host)), `${step.id} is verified`).toEqual([]);
+        return Promise.resolve();
+      },
+    });
+    if (interruption !== undefined) throw interruption.error;
+    if (outcome.kind === 'failed') throw new Failure(outcome.report);
+    if (outcome.kind === 'changed') changed.push(step.id);
   }
   return changed;
+}
+
+function contextOn(host: FakeHost): ApplyContext {
+  const redactor = new Redactor();
+  const clock = new FakeClock();
+  return {
+    ...{ host, redactor, clock, changes: changesOn(host) },
+    stream: new EventStream({ redactor, clock }),
+    files: { note: () => undefined, journal: { sync: () => Promise.resolve() } },
+    halt: new AbortController().signal,
+    mayChange: () => Promise.resolve(),
+    onFailure: () => undefined,
+  };
 }
 
 /** The same after the plan of the whole run, which an operator sees first: no step may refuse what an earlier one is yet to change. */
@@ -64,17 +89,16 @@ export async function planAndApply(
   return apply(steps, host, before);
 }
 
-export async function perform(change: Exclude<Change, { kind: 'await' }>, host: FakeHost): Promise<void> {
-  for (let tries = 1; ; tries += 1) {
-    try {
-      await changesOn(host).perform(change, silent);
-      return;
-    } catch (error) {
-      const stdout = error instanceof Failure ? (error.report.seen ?? []).join('\n') : '';
-      const again = change.kind === 'run' ? change.retry : undefined;
-      if (again === undefined || tries > 20 || !new RegExp(again.while).test(stdout)) throw error;
-    }
-  }
+/** Makes one change, with the engine's retries. */
+export function perform(change: Exclude<Change, { kind: 'await' }>, host: FakeHost): Promise<void> {
+  const alone = {
+    id: 'alone',
+    title: 'One change',
+    after: [],
+    probe: () => Promise.resolve(),
+    plan: () => [],
+  };
+  return performChange(alone, change, contextOn(host), () => undefined);
 }
 
 export interface Moment<Host> {

@@ -180,7 +180,9 @@ describe('swapping the pods', () => {
     const host = new EtcdHost();
     await apply(memberAdditions(settings), host);
     host.broken.add('master3');
-    await expect(apply(swaps().slice(0, 1), host)).rejects.toThrow(/etcd on master3 is healthy/);
+    await expect(apply(swaps().slice(0, 1), host)).rejects.toMatchObject({
+      report: { seen: [expect.stringContaining('etcd on master3 is healthy')] },
+    });
     expect(host.pods.get('master2')).toBe('etcd-init');
   });
 

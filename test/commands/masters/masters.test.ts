@@ -92,7 +92,7 @@ describe('masters of a running cluster', () => {
       const host = three();
       await remove(host, ['master3']);
       await expect(planAndApply(await stepsOf(host, addRecipe, 'master3'), host)).rejects.toThrow(
-        'it did not happen',
+        'Timed out',
       );
       return host;
     }

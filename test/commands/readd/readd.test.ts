@@ -62,7 +62,7 @@ describe('re-adding masters', () => {
     const mending = mend(host, (_, { id }) => {
       if (id === 'readd-remove-master3') host.broken.add('master2');
     });
-    await expect(mending).rejects.toThrow('it did not happen');
+    await expect(mending).rejects.toThrow('Timed out');
     expect(host.executed.filter(command => command.includes(' member remove '))).toEqual([]);
   });
 
