@@ -14,9 +14,10 @@ import type { HostReader } from '../../engine/host';
 import { readText } from '../../hosts/ask';
 import { CONTROL_PLANE_MANIFESTS } from '../../hosts/paths';
 import type { Master } from '../../inputs/master';
+import { askApi, type Node } from '../../kubernetes/api';
 import { allMasters } from '../../kubernetes/api-endpoint';
 import { masterFilesOf, type MasterFile } from '../../kubernetes/master-files';
-import { askNode, isReporting, masterReport } from '../../kubernetes/master-node';
+import { isReporting, masterReport } from '../../kubernetes/master-node';
 import { pastMarkIn } from '../../kubernetes/renewal-mark';
 import { isMadeSince } from '../../pki/holds';
 
@@ -214,25 +215,30 @@ export async function whySkipped(
   renewal: Renewal,
   master: Master,
 ): Promise<string | undefined> {
+  // A rotation has reached all masters at its start. If it skipped one now, etcd would restart there without the CAs.
+  if (renewal.choice.rotation !== undefined) return undefined;
   const reason = await whyNotFromHere(host, renewal, master);
-  if (reason !== undefined || renewal.choice.rotation !== undefined) return reason;
+  if (reason !== undefined) return reason;
   const old = await notUpgraded(host, renewal);
   return old?.hostnames.includes(master.hostname) === true
     ? `it has not been upgraded to v${old.version} yet`
     : undefined;
 }
 
-/** Why a master's files cannot be changed from here, in words for an operator; undefined where they can. */
+/** Why a master's files cannot be changed from here, in words for an operator; undefined where they can. `api` reads its node. */
 export async function whyNotFromHere(
   host: HostReader,
   { here }: Pick<Renewal, 'here'>,
   { hostname, address }: Master,
+  api = host,
 ): Promise<string | undefined> {
-  const [node, etcd] = await Promise.all([
-    askNode(host, apiAccess(here), hostname),
+  const [answer, etcd] = await Promise.all([
+    askApi(api, apiAccess(here), `/api/v1/nodes/${hostname}`),
     host.request(etcdRequest(address, '/version', { port: 'clients' })),
   ]);
-  if (node === undefined) return 'the API does not know its node';
+  if (answer.kind === 'silent') return `the apiserver on ${here.hostname} does not answer (${answer.reason})`;
+  if (answer.kind === 'absent') return 'the API does not know its node';
+  const node = answer.body as Node;
   const report = masterReport(node);
   if (!isReporting(node) || report === undefined) return 'its kubelet does not report';
   if ('error' in etcd) return `its etcd does not answer (${etcd.error})`;

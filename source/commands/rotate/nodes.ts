@@ -1,6 +1,7 @@
 import { apiAccess } from '../../cluster/access';
 import { notUpgraded } from '../../cluster/control-plane-version';
 import type { ClusterRecord } from '../../cluster/record';
+import { requiringApi } from '../../cluster/required-answers';
 import type { FailureReport } from '../../engine/failure';
 import { listed } from '../../engine/format';
 import type { HostReader } from '../../engine/host';
@@ -16,7 +17,7 @@ export async function reachedNodes(host: HostReader, { here, masters, settings }
   const windows = nodes.filter(({ status }) => status.nodeInfo?.operatingSystem === 'windows');
   if (windows.length > 0) return notLinux(windows.map(({ metadata }) => metadata.name));
   for (const other of settings.others) {
-    const reason = await whyNotFromHere(host, { here }, other);
+    const reason = await whyNotFromHere(host, { here }, other, requiringApi(host, { unlessDown: true }));
     if (reason !== undefined) return masterAway(other.hostname, reason);
   }
   const old = await notUpgraded(host, { here, masters });

@@ -36,7 +36,8 @@ export async function lostMasters(host: HostReader, record: Masters): Promise<re
   const { here, settings } = record;
   if (settings.others.length === 0) return [];
   await settled(host, record, settings.kubeVersion);
-  const reasons = await Promise.all(settings.others.map(other => whyNotFromHere(host, { here }, other)));
+  const api = await apiHost(host);
+  const reasons = await Promise.all(settings.others.map(one => whyNotFromHere(host, { here }, one, api)));
   return settings.others.filter((_, at) => reasons[at] !== undefined);
 }
 

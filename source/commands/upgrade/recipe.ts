@@ -36,6 +36,7 @@ import {
 import { upgradeStages } from '.';
 import { lostPlugins, migratableDns, ownFlags, ownSettings, masterNames } from './site-changes';
 import { haveNewAddons, withFlannelLeft } from './steps/kubeadm-upgrade';
+import { apiHost } from './steps/backup';
 import { drainArguments } from './steps/drain';
 import { withEtcdCheck, withEtcdLeft } from './steps/master';
 import { FLAG_FILES, KEEP_PROGRAM, RESTORE_PROGRAM, withKubeadm } from './steps/node';
@@ -72,12 +73,13 @@ export const upgradeRecipe: Recipe = {
     return [root, otherRun, ownData, rotationAllows(settings), ...here, ...there];
   },
   async work(settings, host) {
-    const record = await withAddonImages(host, await recordOf(host));
+    const api = await apiHost(host);
+    const record = await withAddonImages(api, await recordOf(host));
     const nodes = await nodesOf(host, record);
     const onContainerd = nodes.filter(reportsContainerd).map(({ metadata }) => metadata.name);
     const rotates = (await rotationPhase(host)) !== undefined;
     const from = { before: record.settings, startedWith: startedWith(record, nodes), onContainerd, rotates };
-    const left = await withEtcdLeft(host, await withFlannelLeft(host, { ...record, ...from, settings }));
+    const left = await withEtcdLeft(api, await withFlannelLeft(api, { ...record, ...from, settings }));
     const lost = await lostMasters(host, left);
     // With a lost master, etcd stays as it is, and etcdctl would wait minutes for that member.
     const upgrade = lost.length > 0 ? left : await withEtcdCheck(host, left);

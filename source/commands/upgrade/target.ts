@@ -43,7 +43,7 @@ export async function upgradedSettings(host: HostReader, args: Arguments): Promi
     return { problems: [{ field: 'version', value: target.slice(0, 60), where: 'command line', ...fault }] };
   }
   const settings = settingsAt(
-    (await withAddonImages(host, record)).settings,
+    (await withAddonImages(await apiHost(host), record)).settings,
     target,
     startedWith(record, nodes),
   );

@@ -1,5 +1,6 @@
 import { beforeAll, expect, it } from 'vitest';
 import { noRotation } from '../../../source/commands/install/checks/rotation';
+import { whyNotFromHere } from '../../../source/commands/renew/due';
 import { renewalWork } from '../../../source/commands/renew/recipe';
 import { rotationWork } from '../../../source/commands/rotate/recipe';
 import type { Rotation } from '../../../source/commands/rotate/rotation';
@@ -61,4 +62,20 @@ it('a run that is already complete sets the signer again, which kubeadm upgrade 
   host.put(path, (host.text(path) ?? '').replace(CLUSTER_SIGNER, CLUSTER_CA.certPath));
   await run(['renew-control-plane']);
   expect(host.text(path)).toContain(`-file=${CLUSTER_SIGNER}\n`);
+});
+
+it('a master whose etcd is silent for a moment still gets the CAs', async () => {
+  const host = new RotateHost(installed, { trust: '', certificate: '' });
+  const all = (await rotationWork(host, {} as Arguments)).stages.flatMap(({ steps }) => steps);
+  host.respond('https://10.0.0.2:2379/version', { error: 'no answer within 5 s' });
+  await apply(all.slice(0, all.findIndex(({ id }) => id === 'renew-store-master2') + 1), host);
+  expect(host.disk('master2', CLUSTER_CA.certPath)).toBe(host.text(CLUSTER_CA.certPath));
+});
+
+it('another master is not blamed for a request that the API here has failed', async () => {
+  const host = new RotateHost(installed, { trust: '', certificate: '' });
+  let late = 2;
+  host.respond(({ url }) => url.endsWith('/nodes/master2') && late-- > 0, { error: 'no answer within 10 s' });
+  expect(await whyNotFromHere(host, { here: MASTERS[0] }, MASTERS[1])).toMatch(/^the apiserver on master1 /);
+  expect((await rotationWork(host, {} as Arguments)).refused).toBeUndefined();
 });

@@ -8,6 +8,19 @@ import { FakeHost } from '../../support/fake-host';
 import { MASTERS } from '../install/etcd-host';
 import { planOf, settingsWith } from '../install/prepare/el7';
 
+it('cluster-info gets the CAs even if the API is busy at first', async () => {
+  const answer = { status: 404, headers: {}, body: '', roundTripMs: 1 };
+  const body = JSON.stringify({ data: { kubeconfig: '  certificate-authority-data: b2xk\n' } });
+  const statuses = [429];
+  const host = new FakeHost({ [CLUSTER_CA.certPath]: 'CAs' })
+    .respond(/:6443\//, answer)
+    .respond(/cluster-info$/, () => ({ ...answer, status: statuses.shift() ?? 200, body }));
+  const rotation = { here: MASTERS[0], settings: await settingsWith(), phase: 'sign', nodes: [] };
+  expect(await planOf(rotateObjects(rotation as unknown as Rotation), host)).toContainEqual(
+    expect.objectContaining({ title: 'Write the CAs to the ConfigMap cluster-info' }),
+  );
+});
+
 it("the wait for the cluster's pods shows how many are new, and the one that blocks the others", async () => {
   const pod = (nodeName: string, mark: string, status: string) => ({
     metadata: {

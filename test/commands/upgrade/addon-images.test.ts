@@ -58,6 +58,13 @@ it("an upgrade keeps the site's images of flannel and tiller, and does not apply
   expect(stages.flatMap(({ steps }) => steps.map(({ id }) => id))).not.toContain('flannel');
 });
 
+it("an upgrade does not replace the site's flannel with the default because the API is busy", async () => {
+  const host = master2();
+  let late = 1;
+  host.respond(({ url }) => url.endsWith('/kube-flannel-ds') && late-- > 0, answer(429));
+  expect(settingsIn(await upgradedSettings(host, given('1.20.15'))).images).toMatchObject(OWN);
+});
+
 it("runtime migrate uses the site's addon images, except one that is named by digest", async () => {
   const node = (image?: string) => master2(image).answer('kubelet --version', 'Kubernetes v1.20.2\n');
   expect(settingsIn(await nodeSettings(node(), given())).images).toMatchObject(OWN);

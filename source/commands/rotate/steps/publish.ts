@@ -2,6 +2,7 @@ import { apiAccess } from '../../../cluster/access';
 import { TILLER } from '../../../cluster/addon-images';
 import { trustMark, TRUST_ANNOTATION } from '../../../cluster/authorities';
 import { publishCas } from '../../../cluster/cluster-info';
+import { requiringApi } from '../../../cluster/required-answers';
 import { unmet } from '../../../engine/condition';
 import type { Probe } from '../../../engine/change';
 import type { HostReader } from '../../../engine/host';
@@ -28,12 +29,13 @@ export function rotateObjects(rotation: Rotation): Step {
     id: 'rotate-objects',
     title: restarts ? "Publish the CAs, and restart the cluster's own pods with them" : 'Publish the CAs',
     probe: async host => {
+      const api = requiringApi(host);
       const ca = (await host.read(CLUSTER_CA.certPath)) ?? Buffer.of();
-      const workloads = restarts ? await workloadPatches(host, rotation, trustMark(ca)) : [];
+      const workloads = restarts ? await workloadPatches(api, rotation, trustMark(ca)) : [];
       const restarted = restarts ? ownPods(rotation, trustMark(ca)) : [];
       return {
         patches: [
-          ...(await publishCas(host, rotation.here, (published, own) => published === own)),
+          ...(await publishCas(api, rotation.here, (published, own) => published === own)),
           ...workloads,
         ],
         // The unmet conditions: kube-controller-manager has published the CAs, and pods have restarted with them.

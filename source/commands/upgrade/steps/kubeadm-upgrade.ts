@@ -4,6 +4,7 @@ import { clusterConfiguration, writeClusterConfiguration } from '../../../cluste
 import { configuredVersion, manifestVersion } from '../../../cluster/control-plane-version';
 import { apiserverHealthyOn } from '../../../cluster/etcd-health';
 import { withEvidence } from '../../../cluster/evidence';
+import { requiringApi } from '../../../cluster/required-answers';
 import { directory, run, until, write, type Change } from '../../../engine/change';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
@@ -135,11 +136,14 @@ function probePatches({ facts, timings: { controlPlaneSeconds } }: Settings): re
 }
 
 async function probe(host: HostReader, upgrade: Upgrade, version: string): Promise<Observed> {
-  const [manifests, text, addons, hidesDns] = await Promise.all([
-    Promise.all(CONTROL_PLANE_MANIFESTS.map(path => readText(host, path))),
-    clusterConfiguration(host, upgrade.here),
-    haveNewAddons(host, upgrade),
-    mustHideDns(host, upgrade),
+  const manifests = await Promise.all(CONTROL_PLANE_MANIFESTS.map(path => readText(host, path)));
+  // Without its configuration, kubeadm would run with the old images and untested flags. But a new apiserver may be broken.
+  const isOld = manifests.every(one => manifestVersion(one) === `v${upgrade.before.kubeVersion}`);
+  const api = isOld ? requiringApi(host, { unlessDown: true }) : host;
+  const [text, addons, hidesDns] = await Promise.all([
+    clusterConfiguration(api, upgrade.here),
+    haveNewAddons(api, upgrade),
+    mustHideDns(api, upgrade),
   ]);
   const recorded = configuredVersion(text ?? '');
   const lacking = recorded === version ? await lackingForKubelets(host, upgrade, text ?? '') : [];
@@ -186,8 +190,8 @@ export function upgradeAddons(upgrade: Upgrade): Step {
     id: 'upgrade-addons',
     title: `Upgrade CoreDNS and kube-proxy for v${upgrade.settings.kubeVersion}`,
     probe: async host => ({
-      upgraded: await haveNewAddons(host, upgrade),
-      hidesDns: await mustHideDns(host, upgrade),
+      upgraded: await haveNewAddons(requiringApi(host), upgrade),
+      hidesDns: await mustHideDns(requiringApi(host), upgrade),
     }),
     plan: ({ upgraded, hidesDns }) => (upgraded ? [] : [hidesDns ? HIDE_DNS : [], apply(upgrade)]),
   });

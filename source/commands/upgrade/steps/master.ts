@@ -3,6 +3,7 @@ import { withSums } from '../../../cluster/address-change';
 import { manifestVersion } from '../../../cluster/control-plane-version';
 import { apiserverHealthyOn } from '../../../cluster/etcd-health';
 import { compareHashes } from '../../../cluster/hashes';
+import { requiringApi } from '../../../cluster/required-answers';
 import { storedText, listOf, storedFor, type StoredMaster } from '../../../cluster/stored';
 import { unmet } from '../../../engine/condition';
 import { sha256 } from '../../../engine/digest';
@@ -61,7 +62,7 @@ export function upgradeMaster(upgrade: Upgrade, master: Master): Step {
       if (stored === undefined || stored.files.length === 0)
         return { ...NOTHING, own: isHere ? await recordHere(host, upgrade) : [] };
       const change = await changeOf(host, upgrade, master, stored);
-      const away = !isHere && (await whyNotFromHere(host, upgrade, master)) !== undefined;
+      const away = !isHere && (await whyNotFromHere(host, upgrade, master, requiringApi(host))) !== undefined;
       // Its files were edited manually, so none is updated: no other component may become newer than its apiserver.
       if (away && (await runsOld(host, master, settings.kubeVersion))) return NOTHING;
       const node = await askNode(host, apiAccess(here), hostname);
