@@ -1,5 +1,6 @@
 import type { Arguments } from '../installer';
 import { missingAddress, readRecord } from '../cluster/record';
+import { askingTwice } from '../cluster/required-answers';
 import type { HostReader } from '../engine/host';
 import { LocalHost } from '../hosts/local';
 import type { Commands } from './command';
@@ -16,7 +17,7 @@ export async function renewCertificates(
   host: HostReader = new LocalHost(),
 ): Promise<number> {
   if (args.output === 'plain' && args.planOnly !== true && args.words === undefined && context.root) {
-    const messages = await whyNoRun(host, args);
+    const messages = await whyNoRun(askingTwice(host), args);
     if (messages !== undefined) {
       context.print(`${messages.join('\n')}\n`);
       return EXIT.done;
