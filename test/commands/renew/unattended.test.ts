@@ -15,7 +15,8 @@ const commands = { ...COMMANDS, 'certs renew': { ...COMMANDS.install, recipe } }
 let young: Installed;
 
 beforeAll(async () => {
-  young = await certified({ age: 0 });
+  // Certificates from the last second count as renewed.
+  young = await certified({ age: 1 });
 }, 120_000);
 
 it('while another master has the lease, certs renew succeeds only if nothing is to be renewed', async () => {
