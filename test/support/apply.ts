@@ -1,3 +1,4 @@
+import { setImmediate } from 'node:timers/promises';
 import { changesOn } from '../../source/changes';
 import { applyStep, performChange, type ApplyContext } from '../../source/engine/apply';
 import type { Change } from '../../source/engine/change';
@@ -10,8 +11,6 @@ import type { FakeHost } from './fake-host';
 
 /** Called before each change; throws to interrupt the run. */
 export type Before = (change: Change, step: Step) => void;
-
-export const silent = { output: () => undefined, note: () => undefined, secret: () => undefined };
 
 /** All steps but those that prepare a host, in an order that their dependencies allow. */
 export function ordered(stages: readonly Stage[]): readonly Step[] {
@@ -37,6 +36,8 @@ export async function apply(
   host: FakeHost,
   before: Before = () => undefined,
 ): Promise<readonly string[]> {
+  // For tests that repeat a run many times; see setup.ts.
+  await setImmediate();
   const changed: string[] = [];
   for (const step of steps) {
     let due: Change[] = [];

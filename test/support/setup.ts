@@ -1,5 +1,6 @@
 import type * as crypto from 'node:crypto';
-import { vi } from 'vitest';
+import { setImmediate } from 'node:timers/promises';
+import { beforeEach, vi } from 'vitest';
 import { useRuntime } from '../../source/runtime';
 
 vi.mock('node:crypto', async original => {
@@ -9,3 +10,8 @@ vi.mock('node:crypto', async original => {
 
 // The files of a process share its modules, and a test may have selected another runtime.
 useRuntime('docker');
+
+// Tests with fake hosts never return to the event loop. After a minute of those, vitest fails the run with "Timeout calling onTaskUpdate".
+beforeEach(async () => {
+  await setImmediate();
+});
