@@ -49,6 +49,9 @@ describe('a single master with a VIP', () => {
     for (const worker of nodes.workers)
       await expectServiceReachable(first(nodes), worker, lab.registry.plain);
     await expectUnchanged(nodes, flags);
+    // As for a new password of the registry.
+    for (const host of [...nodes.masters, ...nodes.workers])
+      expect(complaint(await install(host, 'prepare --yes --output json')), host.name).toBe('');
   });
 
   test('from a load balancer on AWS: no keepalived runs, and a worker joins through the name', async () => {
