@@ -49,5 +49,13 @@ export async function compile(entry: string = BUNDLED_FROM): Promise<Compiled> {
       `${entry} compiles to text that is not ASCII, which the bundle would misread: ${other[0]}\nWrite the character as an escape, or in a plain string.`,
     );
   }
-  return { source: output.text, metafile: result.metafile };
+  return { source: withoutHiddenClasses(output.text), metafile: result.metafile };
+}
+
+/**
+ * esbuild wraps each module in an object whose only key is its path. V8 creates a hidden class for each of those keys,
+ * in quadratic time, unless the object has no prototype.
+ */
+function withoutHiddenClasses(source: string): string {
+  return source.replace(/=__(?:esm|commonJS)\(\{(?=")/g, '$&__proto__:null,');
 }

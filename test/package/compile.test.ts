@@ -20,3 +20,8 @@ it('a string is compiled to ASCII, because the bundle reads the program as Latin
 it.each(['/密/', 'String.raw`密`'])('%s is refused, because it is not escaped', async expression => {
   await expect(compiled(`console.log(${expression})`)).rejects.toThrow(/not ASCII.*密/);
 });
+
+it('wraps no module in an object with a prototype', async () => {
+  const starts = (await compile()).source.match(/__(?:esm|commonJS)\(\{[^"]*/g);
+  expect(new Set(starts)).toEqual(new Set(['__esm({__proto__:null,', '__commonJS({__proto__:null,']));
+});
