@@ -29,7 +29,8 @@ function inTerminal(command: string, env: Readonly<Record<string, string>>): Pro
     const sized = `stty cols 80 rows 24; ${command}`;
     const child = spawn('script', ['--quiet', '--flush', '--command', sized, '/dev/null'], {
       stdio: ['pipe', 'pipe', 'inherit'],
-      env: { ...process.env, TERM: 'xterm-256color', LANG: 'C.UTF-8', SHELL: '/bin/bash', ...env },
+      // Not this process's variables: NODE_EXTRA_CA_CERTS adds the same time to every start, which lowers all ratios.
+      env: { PATH: process.env['PATH'], TERM: 'xterm-256color', LANG: 'C.UTF-8', SHELL: '/bin/bash', ...env },
     });
     let output = '';
     const limit = setTimeout(() => {
