@@ -25,16 +25,14 @@ const documents = [
 
 /**
  * Runs the program to its first screen in a terminal of util-linux's `script`, and stores what V8 compiled for it.
- * V8 uses stored code only under the flags that it was made with, so they are read from the launcher.
+ * With a fixed seed for V8's hashes, the result is the same at every build.
  */
 async function storeCode(node: string, program: string, cache: string): Promise<void> {
-  const flags = /bin\/node" (--.*) "\$here/.exec(await readFile(launcherSource, 'utf8'))?.[1];
-  if (flags === undefined) throw new Error(`${launcherSource} names no flags for Node`);
   const work = await mkdtemp(join(tmpdir(), 'kube-el7-install-bundle-'));
   try {
     const store = join(work, 'store.cjs');
     await writeFile(store, (await compile('scripts/runtime/store.ts')).source);
-    const command = [node, ...flags.split(' '), store, basename(program), cache]
+    const command = [node, '--hash-seed=1', '--v8-pool-size=1', store, basename(program), cache]
       .map(word => `'${word}'`)
       .join(' ');
     await execa(

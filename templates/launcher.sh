@@ -5,7 +5,7 @@ if [ ! -x "$program/runtime/bin/node" ]; then
   echo "kube-el7-install: there is no program in $program, or only root can read it. Try: sudo $0" >&2
   exit 1
 fi
-# The archive's own launcher has the flags without which Node.js ignores the code cache, and needs more memory.
+# The archive's own launcher has the flags for its Node.js.
 [ ! -x "$program/kube-el7-install" ] || exec "$program/kube-el7-install" "$@"
 for main in "$program/dist/start.cjs" "$program/dist/kube-el7-install.cjs"; do
   [ ! -f "$main" ] || break

@@ -1,6 +1,6 @@
 import { execa } from 'execa';
 import { existsSync } from 'node:fs';
-import { mkdir, readFile, symlink } from 'node:fs/promises';
+import { mkdir, readFile, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { neededVersions, missingOnEl7 } from '../../scripts/elf';
@@ -24,6 +24,20 @@ const bare = {
   reject: false,
   stdin: 'ignore',
 } as const;
+
+/** Reports what V8 does at the start, and whether many objects make its young generation grow. The tag includes V8's flags. */
+const SPY = `{
+  const [v8, vm] = [require('v8'), require('vm')];
+  const seen = { tag: v8.cachedDataVersionTag() };
+  vm.Script = class extends vm.Script {
+    constructor(...args) { super(...args); seen.rejected = this.cachedDataRejected; }
+  };
+  process.on('exit', () => {
+    globalThis.kept = Array.from({ length: 500000 }, (_, at) => ({ at }));
+    const young = v8.getHeapSpaceStatistics().find(space => space.space_name === 'new_space');
+    require('fs').writeSync(2, JSON.stringify({ ...seen, grew: young.space_size > 2 ** 21 }));
+  });
+}`;
 
 describe('the bundle', () => {
   it('runs from another folder, through symbolic links, on its own Node', async () => {
@@ -136,21 +150,17 @@ describe('the bundle', () => {
     expect(names).toEqual(expect.arrayContaining(expected.map(name => `${bundleName}/${name}`)));
   });
 
-  it('uses its code cache instead of compiling again', async () => {
+  it("uses its code cache and Node's own, and keeps the heap small", async () => {
     await unpacked(async (_folder, top) => {
-      const look = `
-        const { Script } = require('vm');
-        const { readFileSync } = require('fs');
-        const script = new Script(readFileSync('dist/program.cjs', 'latin1'), {
-          filename: 'other.cjs', cachedData: readFileSync('dist/program.cache') });
-        console.log(script.cachedDataRejected);`;
-      const launcher = await readFile(join(top, 'kube-el7-install'), 'utf8');
-      const flags = /bin\/node" (.*) "\$here\/dist/.exec(launcher)?.[1]?.split(' ') ?? [];
-      const looked = await execa(join(top, 'runtime', 'bin', 'node'), [...flags, '-e', look], {
-        ...bare,
-        cwd: top,
-      });
-      expect(looked.stdout).toBe('false');
+      const start = join(top, 'dist', 'start.cjs');
+      await writeFile(start, SPY + (await readFile(start, 'utf8')));
+      const { stderr } = await execa(join(top, 'kube-el7-install'), ['--version'], bare);
+      const plain = await execa(
+        join(top, 'runtime', 'bin', 'node'),
+        ['-p', 'v8.cachedDataVersionTag()'],
+        bare,
+      );
+      expect(JSON.parse(stderr)).toEqual({ tag: Number(plain.stdout), rejected: false, grew: false });
     });
   });
 });
