@@ -1,6 +1,6 @@
 import { Box, Text, render } from 'ink';
 import { EventEmitter } from 'node:events';
-import { type Row, TONES } from './frame/rows';
+import { type Row, rowText, TONES } from './frame/rows';
 import type { ShownSession } from './session/session';
 import { frameOf } from './compose-frame';
 import type { Terminal } from './terminal/terminal';
@@ -45,9 +45,25 @@ class Canvas extends EventEmitter {
   }
 }
 
+/** Replaces a row's digits with zeros, which have the same layout. Not if it has an escape code, whose digits are not shown. */
+function withoutDigits(given: Row): { readonly row: Row; readonly key: string; readonly digits: string } {
+  const text = rowText(given);
+  const digits = /[\x1b\x9b]/.test(text) ? '' : text.replace(/\D+/g, '');
+  const row = digits === '' ? given : given.map(span => ({ ...span, text: span.text.replace(/\d/g, '0') }));
+  return { row, key: JSON.stringify(row), digits };
+}
+
+/** Puts them back into the line that Ink has drawn, outside of its colour codes. */
+function withDigits(line: string, digits: string): string {
+  let at = 0;
+  return digits === ''
+    ? line
+    : line.replace(/\x1b\[[\d;]*m|0/g, one => (one === '0' ? digits.charAt(at++) : one));
+}
+
 /**
  * Draws the session's state on the terminal from now on. This module is loaded after the first frame, because it loads Ink and React.
- * Ink gets only the rows that the last frame did not have: it lays out every character again, and a wait changes only a few rows.
+ * Ink gets only the rows that differ from the last frame's in more than digits: it lays out every character again, and a wait changes only clocks.
  */
 export function show(session: ShownSession, terminal: Terminal): App {
   const canvas = new Canvas();
@@ -68,18 +84,20 @@ export function show(session: ShownSession, terminal: Terminal): App {
     const { columns } = state.size;
     if (columns !== canvas.columns) drawn = new Map();
     canvas.columns = columns;
-    const rows = frameOf(state, terminal.ascii).map(row => ({ row, key: JSON.stringify(row) }));
+    const rows = frameOf(state, terminal.ascii).map(withoutDigits);
     const due = rows.filter(({ key }) => !drawn.has(key));
-    app.rerender(
-      <Box flexDirection="column" width={columns}>
-        {due.map(({ row }, index) => (
-          <Line key={index} row={row} colour={terminal.colour} />
-        ))}
-      </Box>,
-    );
+    if (due.length > 0) {
+      app.rerender(
+        <Box flexDirection="column" width={columns}>
+          {due.map(({ row }, index) => (
+            <Line key={index} row={row} colour={terminal.colour} />
+          ))}
+        </Box>,
+      );
+    }
     due.forEach(({ key }, index) => drawn.set(key, canvas.lines[index] ?? ''));
     drawn = new Map(rows.map(({ key }) => [key, drawn.get(key) ?? '']));
-    terminal.draw(rows.map(({ key }) => drawn.get(key)).join('\n'));
+    terminal.draw(rows.map(({ key, digits }) => withDigits(drawn.get(key) ?? '', digits)).join('\n'));
   };
   const drawOrFail = (): void => {
     try {

@@ -2,6 +2,7 @@ import { expect, it } from 'vitest';
 import { show } from '../../source/screens/screens';
 import { Session } from '../../source/screens/session/session';
 import { frameText } from '../../source/screens/compose-frame';
+import { attachedState } from '../../source/screens/state';
 import { paint } from '../../source/screens/terminal/painter';
 import { Terminal } from '../../source/screens/terminal/terminal';
 import { FakeInstaller } from './support/fake-installer';
@@ -59,4 +60,21 @@ it('later frames are complete although Ink draws only changed rows, also after a
   expect(new Set(frames).size).toBe(actions.length + 1);
   app.close();
   session.close();
+});
+
+it('a row keeps its digits and colours if nothing else changes, also with an escape code in its text', () => {
+  const size = { columns: 80, rows: 24 };
+  let state = attachedState('', size, 0);
+  let redraw = (): void => undefined;
+  let frame = '';
+  const terminal = { colour: true, ascii: false, draw: (drawn: string) => (frame = drawn) };
+  const subscribe = (listener: () => void) => (redraw = listener);
+  const fail = (reason: unknown) => expect.fail(String(reason));
+  const app = show({ getState: () => state, subscribe, fail }, terminal as unknown as Terminal);
+  for (const product of ['v1.20.2', 'v3.09.0', 'v0.00.0', 'v\x1b[32m1.20.2']) {
+    state = { ...state, product };
+    redraw();
+    expect(paint(paint(undefined, frameText(state, terminal), size).painted, frame, size).codes).toBe('');
+  }
+  app.close();
 });

@@ -21,6 +21,7 @@ export function characterWidth(character: string): number {
 
 /** The characters that fit into a number of columns. */
 function fitting(characters: readonly string[], width: number): readonly string[] {
+  if (NARROW.test(characters.join(''))) return characters.slice(0, width);
   let used = 0;
   const end = characters.findIndex(character => (used += textWidth(character)) > width);
   return end < 0 ? characters : characters.slice(0, end);
