@@ -62,22 +62,22 @@ async function askRequest(
   const { never, unmet, status, lacks, changed } = question;
   const outcome = await host.request({ timeoutMs, ...question.request });
   if ('error' in outcome) return { error: outcome.error };
-  const message = sentenceOf(outcome.body);
   if (never !== undefined && matches(never, outcome.body))
     throw new Failure({
       code: 'timed-out',
       message: `Stopped waiting until ${question.title}: the answer shows that it cannot happen.`,
     });
   if (outcome.status !== status) {
+    const message = sentenceOf(outcome.body);
     return { error: unmet ?? `HTTP ${outcome.status}${message ? `: ${message}` : ''}` };
   }
   const known = matches(question.matches, outcome.body);
-  if (lacks === undefined && changed === undefined) {
-    return known ? undefined : { error: unmet ?? message ?? 'an empty answer' };
-  }
+  // Only if needed: the answer may be a long list, which this parses once more.
+  const mismatch = (): string => unmet ?? sentenceOf(outcome.body) ?? 'an empty answer';
+  if (lacks === undefined && changed === undefined) return known ? undefined : { error: mismatch() };
   const body = parsed(outcome.body);
   if (body === undefined) return { error: 'the answer is something other than JSON' };
-  const lacking = known ? lacks?.(body) : (unmet ?? message ?? 'an empty answer');
+  const lacking = known ? lacks?.(body) : mismatch();
   if (lacking === undefined) return undefined;
   const next = changed?.(body);
   return { error: unmet ?? lacking, ...(next === undefined ? {} : { next }) };

@@ -95,9 +95,7 @@ export class Redactor {
   /** Masks a complete text. */
   text(text: string): string {
     const known = this.#knownPattern();
-    let masked = this.#fragments.mask(known ? text.replace(known, MASK) : text, MASK);
-    for (const [pattern, replacement] of PATTERNS) masked = masked.replace(pattern, replacement);
-    return replaceSecrets(masked, () => MASK);
+    return maskForms(this.#fragments.mask(known ? text.replace(known, MASK) : text, MASK));
   }
 
   /** Masks a text line by line, including keys and variables that span lines. Use one for each stream. */
@@ -152,6 +150,20 @@ export class Redactor {
     );
     return this.#pattern;
   }
+}
+
+/** Short texts in which nothing has the form of a secret. Events repeat their types, steps and titles, and there are dozens of patterns. */
+const harmless = new Set<string>();
+const HARMLESS = { length: 200, count: 500 };
+
+function maskForms(text: string): string {
+  if (harmless.has(text)) return text;
+  let masked = text;
+  for (const [pattern, replacement] of PATTERNS) masked = masked.replace(pattern, replacement);
+  masked = replaceSecrets(masked, () => MASK);
+  if (harmless.size >= HARMLESS.count) harmless.clear();
+  if (masked === text && text.length <= HARMLESS.length) harmless.add(text);
+  return masked;
 }
 
 function isLong(line: string): boolean {

@@ -180,3 +180,11 @@ it('a Secret that client-go logs as JSON is masked, but no other object', () => 
   const journal = JSON.stringify({ line: masked, next: 1 });
   expect(new Redactor().text(journal)).toBe(journal);
 });
+
+it('masks a text each time, also if it was harmless before its secret was known', () => {
+  const redactor = new Redactor();
+  const masked = () => ['password=hunter22', 'login with tiger-lily'].map(text => redactor.text(text));
+  expect(masked()).toEqual(['password=[secret]', 'login with tiger-lily']);
+  redactor.add(new Secret('tiger-lily'));
+  expect(masked()).toEqual(['password=[secret]', 'login with [secret]']);
+});
