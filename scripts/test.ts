@@ -21,6 +21,9 @@ const MINUTES = Number(
   process.env['KUBE_EL7_TEST_MINUTES'] ?? Math.round(58 * Math.min(Math.max(slowness, 1), 1.28)),
 );
 const deadline = begun + MINUTES * 60_000;
+/** The limit in minutes for a part that is never skipped. It follows the machine's speed, but ends at the deadline. */
+const againstHangs = (minutes: number): number =>
+  Math.max(minutes, Math.min(minutes * slowness, (deadline - Date.now()) / 60_000));
 /** What `faults --short` takes on a usual machine. */
 const FAULTS_SECONDS = 420;
 
@@ -137,7 +140,7 @@ function startBuild(): Promise<{ readonly exitCode: number; readonly all?: strin
     all: true,
     preferLocal: true,
     reject: false,
-    timeout: 30 * 60_000,
+    timeout: Math.round(againstHangs(30) * 60_000),
   });
 }
 
@@ -178,7 +181,7 @@ await check('tsc', '--noEmit', '-p', '.');
 await check('eslint', '.');
 await check('prettier', '--check', '.');
 await check('knip');
-await tests('unit', 20);
+await tests('unit', againstHangs(20));
 await preparation(5, 'npm', 'run', 'build');
 await preparation(10, 'npm', 'run', 'bundle');
 await tests('package', 15);
