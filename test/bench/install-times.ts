@@ -2,7 +2,7 @@ import { fileURLToPath } from 'node:url';
 import type { Lab, LabHost } from '../lab/lab';
 import { installerDirectory, placeInstaller } from '../lab/installer';
 import type { Figure } from './figures';
-import { peakMemory } from './process';
+import { peakMemory, withoutForks } from './process';
 
 const LIMIT_MS = 15 * 60_000;
 const POLL_MS = 200;
@@ -32,10 +32,11 @@ async function times(host: LabHost, perform: () => Promise<void>): Promise<Times
 
 /** The PIDs, as seen outside the host, of the installer and of the engine that it started. */
 export function installersOf(host: LabHost): readonly number[] {
-  return host
+  const pids = host
     .processes()
     .filter(({ arguments: words }) => words.some(word => word.endsWith('/dist/start.cjs')))
     .map(({ pid }) => pid);
+  return withoutForks(pids);
 }
 
 /** The peak memory of the installer: the sum of the peaks of all observed processes. */

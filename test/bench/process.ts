@@ -28,3 +28,19 @@ export function cpuOfChildren(pid: number): number {
     .split(' ');
   return 10 * (Number(fields[13]) + Number(fields[14]));
 }
+
+/**
+ * Leaves out the children of the others, and processes that are gone. Until its exec, a child has the command line
+ * of its parent and shares its memory; afterwards, it is another program.
+ */
+export function withoutForks(pids: readonly number[]): readonly number[] {
+  return pids.filter(pid => {
+    try {
+      return !pids.includes(
+        Number(/^PPid:\s+(\d+)$/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]),
+      );
+    } catch {
+      return false;
+    }
+  });
+}
