@@ -47,6 +47,8 @@ find_place() {
     ;;
   *)
     to=/var/lib/etcd/kube-el7-install-snapshots
+    pod=${MASTERS_POD:-}
+    [ -z "$pod" ] || return 0
     pod=$(kubectl get pods --selector app=kube-el7-install-masters --field-selector "spec.nodeName=$place" --output name) || fail "the pods on $place cannot be listed"
     pod=${pod%%
 *}
@@ -56,11 +58,12 @@ find_place() {
   esac
 }
 
-# room BYTES PERCENT: fails unless that much of the disk stays free. The kubelet evicts pods below 15 % on the disk of the images, and below 10 % on its own.
+# room BYTES PERCENT [DF]: fails unless that much of the disk stays free. DF is the output of df there, if it is known.
+# The kubelet evicts pods below 15 % on the disk of the images, and below 10 % on its own.
 room() {
-  percent=$2
+  percent=$2 disk=${3:-$(there 'df -Pk "$1"' sh "$to" </dev/null)}
   # The name of a file server's share may have spaces.
-  free=$(there 'df -Pk "$1"' sh "$to" </dev/null | sed -n 's/^.* \([0-9][0-9]*\)  *[0-9][0-9]*  *\([0-9][0-9]*\)  *[0-9-][0-9]*%\{0,1\} .*$/\1 \2/p' | {
+  free=$(printf '%s\n' "$disk" | sed -n 's/^.* \([0-9][0-9]*\)  *[0-9][0-9]*  *\([0-9][0-9]*\)  *[0-9-][0-9]*%\{0,1\} .*$/\1 \2/p' | {
     read -r size free
     echo $((free - size * percent / 100))
   })
@@ -141,28 +144,29 @@ create() {
   if dd conv=excl status=none </dev/null 2>/dev/null; then dd of="$1" bs=1M conv=excl status=none; else (set -C; cat >"$1"); fi
 }'
 
+# Each `there` and `send` starts kubectl or ssh, which takes a second on a busy master: so each does several things.
 copy() {
   [ -f "$from.db" ] || fail "$from.db is not there"
   kind_of_name
   # Copies of this kind, or of `snapshot save`, that were cut off would fill the disk. A recent one may be in progress on another master.
-  there 'umask 077; mkdir -p "$1" && cd "$1" || exit
+  disk=$(there 'umask 077; mkdir -p "$1" && cd "$1" || exit
   for half in .????????T??????Z-$2.db.half .????????T??????Z-saved.db.half; do
     old=${half#.} old=${old%.db.half}
     [ -f "$half" ] && written=$(date -r "$half" +%s) && [ "$(date +%s)" -gt $((written + 3600)) ] || continue
     rm -f "$half"
     [ -e "$old.db" ] || rm -f "$old.json"
-  done' sh "$to" "$kind" </dev/null || fail "$to on $place cannot be created"
+  done
+  df -Pk . || :' sh "$to" "$kind" </dev/null) || fail "$to on $place cannot be created"
   # Less, because the replacement of a master needs this copy, and a file server has no pods.
-  room "$(wc -c <"$from.db")" 10
+  room "$(wc -c <"$from.db")" 10 "$disk"
   # If the connection is lost, the other side only sees the end of its input.
   for end in json db; do
     own=$(sha256sum <"$from.$end") && send "$writing"'; cd "$1" && create ".$2.half" && flush ".$2.half" && sum=$(sha256sum <".$2.half") &&
-      [ "${sum%% *}" = "$3" ] && mv -f ".$2.half" "$2"' sh "$to" "$name.$end" "${own%% *}" <"$from.$end" || {
+      [ "${sum%% *}" = "$3" ] && mv -f ".$2.half" "$2" || exit
+      case $2 in *.db) echo "$sum" | create "${2%.db}.sha256" && flush "${2%.db}.sha256" . ;; esac' sh "$to" "$name.$end" "${own%% *}" <"$from.$end" || {
       there 'rm -f "$1/.$2.half"' sh "$to" "$name.$end" </dev/null
       fail "$name.$end could not be copied to $place"
     }
   done
-  there "$writing"'; cd "$1" && sha256sum <"$2.db" | create "$2.sha256" && flush "$2.sha256" .' sh "$to" "$name" </dev/null ||
-    fail "$name.sha256 could not be written to $place"
   [ -z "$keep" ] || thin_out
 }

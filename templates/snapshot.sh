@@ -6,7 +6,8 @@
 #   snapshot.sh fits MASTER SNAPSHOT                    check that a master can take a copy
 #   snapshot.sh reach PLACE                             check that copies can be written there
 # SNAPSHOT is a path without its extension: .db is etcd's data, .json its hash and revision, .sha256 the checksum by which this script recognizes its own files.
-# Environment: COPY_TO (a PLACE), KEEP (the number of scheduled snapshots to keep), DAYS (their maximum age), PATIENCE (seconds to wait for etcd to start). For tests: ROOT.
+# Environment: COPY_TO (a PLACE), KEEP (the number of scheduled snapshots to keep), DAYS (their maximum age), PATIENCE (seconds to wait for etcd to start),
+# MASTERS_POD (the DaemonSet's pod on the master, if it is known). For tests: ROOT.
 set -u
 umask 077
 export ETCDCTL_API=3

@@ -49,10 +49,10 @@ beforeEach(() => {
 });
 
 describe.each(shells)('the script that copies a snapshot, in %s', shell => {
-  function run(what: 'copy' | 'check' | 'fits', name = NAME) {
+  function run(what: 'copy' | 'check' | 'fits', name = NAME, MASTERS_POD = '') {
     const script = snapshotProgramText().replace('to=/var/lib/etcd', `to=${root}/there`);
     const PATH = `${root}:${process.env['PATH'] ?? ''}`;
-    const env = { PATH, TRIAL: root, ROOT: root, SHELL_THERE: shell, SHLVL: '2' };
+    const env = { PATH, TRIAL: root, ROOT: root, SHELL_THERE: shell, SHLVL: '2', MASTERS_POD };
     const args = ['-c', script, 'sh', what, 'master2', join(root, name)];
     const { status, stdout, stderr } = spawnSync(shell, args, { encoding: 'utf8', env });
     return { status, stdout, stderr: stderr.trim() };
@@ -69,6 +69,7 @@ describe.each(shells)('the script that copies a snapshot, in %s', shell => {
     expect(fits(900).status).toBe(1);
     expect(fits(900).stderr).toMatch(/^not enough disk space in master2/);
     expect(readdirSync(join(root, 'there'))).toEqual([]);
+    expect(run('copy').stderr).toMatch(/^not enough disk space in master2/);
   });
 
   it('makes an exact copy that only its owner can read, and prints its path', () => {
@@ -244,6 +245,14 @@ describe.each(shells)('the script that copies a snapshot, in %s', shell => {
     const after = readdirSync(copies);
     expect(before.filter(name => !after.includes(name))).toEqual([]);
     expect(readFileSync(join(copies, 'nightly.db'), 'utf8')).toBe('nightly.db');
+  });
+
+  it('starts kubectl four times for a copy to a known pod, and records the checksum', () => {
+    expect(run('copy', NAME, 'known').status).toBe(0);
+    const started = readFileSync(join(root, 'asked'), 'utf8').match(/(?<=kube-system )\S+ \S+ \S+/g);
+    expect(started).toEqual(Array(4).fill('exec -i known'));
+    const sum = spawnSync('sha256sum', { input: readFileSync(join(root, `${NAME}.db`)) }).stdout;
+    expect(readFileSync(join(copies, `${NAME}.sha256`))).toEqual(sum);
   });
 
   it('takes the first of several pods', () => {

@@ -41,3 +41,26 @@ it('if no master can take the snapshot, the failure has the cause for each, and 
   full.delete('master3');
   expect(await apply(steps, host)).toEqual(['readd-copy']);
 });
+
+it("the script is given each master's own pod, if the API lists it", async () => {
+  const { host, steps } = await saving(new Set());
+  await apply(steps.slice(0, 1), host);
+  const items = ['master1', 'master3'].map(nodeName => ({
+    metadata: { name: `on-${nodeName}` },
+    spec: { nodeName },
+  }));
+  const given: Record<string, unknown> = {};
+  host
+    .respond(/pods\?.*install-masters/, {
+      status: 200,
+      headers: {},
+      roundTripMs: 1,
+      body: JSON.stringify({ items }),
+    })
+    .answer(/Saves snapshots of etcd/, ({ args, env }) => {
+      given[args.at(-2) ?? ''] = env?.['MASTERS_POD'];
+      return { code: 1 };
+    });
+  await steps[1]?.probe(host);
+  expect(given).toEqual({ master2: '', master3: 'on-master3' });
+});

@@ -1,17 +1,19 @@
+import { apiAccess } from '../../../cluster/access';
 import { snapshotProgram, transferLimitMs } from '../../../cluster/etcdctl';
 import { run } from '../../../engine/change';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
 import { ETCD_DATA, SNAPSHOTS } from '../../../hosts/paths';
-import { WHILE_UNANSWERED } from '../../../kubernetes/api';
+import { askApi, items, type Pod, WHILE_UNANSWERED } from '../../../kubernetes/api';
+import { MASTERS_SELECTOR } from '../../../kubernetes/master-objects';
 import { verifiedSnapshots } from '../../install/steps/etcd-snapshot';
 import { COPIED_SNAPSHOTS } from '../../restore/attempt';
 import type { Readd } from '../plan';
 import { suffix } from './save';
 
 const COPY_TIMEOUT_MS = 10 * 60_000;
-/** snapshot.sh sends the file, computes three checksums, and one more before it deletes an old copy. */
-const COPY_PASSES = 5;
+/** snapshot.sh sends the file, computes two checksums, and one more before it deletes an old copy. */
+const COPY_PASSES = 4;
 
 /** The copy goes through the DaemonSet's pod, which an interrupted run may just have replaced. */
 const WHILE_RESTARTING = {
@@ -69,17 +71,26 @@ async function findPlace(host: HostReader, readd: Readd, others: readonly string
   if (name === undefined) return {};
   const path = `${SNAPSHOTS}/${name}`;
   const { size = 0 } = (await host.stat(`${path}.db`)) ?? {};
+  const pods = await mastersPods(host, readd);
+  const ask = (what: string, place: string, bytes: number) => {
+    // Without the name, the script starts kubectl for it. The copy always does: its pod may be replaced between attempts.
+    const MASTERS_POD = pods.find(({ spec }) => spec?.nodeName === place)?.metadata.name ?? '';
+    const command = { ...snapshotProgram(what, place, path), env: { MASTERS_POD } };
+    return host.query(command, { timeoutMs: transferLimitMs(bytes) });
+  };
   // It reads the file here, and then the one there.
-  const limit = { timeoutMs: transferLimitMs(2 * size) };
-  for (const place of others)
-    if ((await host.query(snapshotProgram('check', place, path), limit)).code === 0) return { copied: true };
+  for (const place of others) if ((await ask('check', place, 2 * size)).code === 0) return { copied: true };
   const causes: string[] = [];
   for (const place of others) {
-    const { code, stderr } = await host.query(snapshotProgram('fits', place, path), {
-      timeoutMs: transferLimitMs(0),
-    });
+    const { code, stderr } = await ask('fits', place, 0);
     if (code === 0) return { path, size, place };
     causes.push(/.+$/.exec(stderr.trim())?.[0] ?? `${place} does not answer`);
   }
   return { path, size, causes };
+}
+
+/** The pods of the DaemonSet kube-el7-install-masters; none if the API does not answer. */
+async function mastersPods(host: HostReader, { here }: Readd): Promise<readonly Pod[]> {
+  const path = `/api/v1/namespaces/kube-system/pods?labelSelector=${encodeURIComponent(MASTERS_SELECTOR)}`;
+  return (items(await askApi(host, apiAccess(here), path)) ?? []) as readonly Pod[];
 }
