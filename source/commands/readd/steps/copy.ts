@@ -12,8 +12,8 @@ import type { Readd } from '../plan';
 import { suffix } from './save';
 
 const COPY_TIMEOUT_MS = 10 * 60_000;
-/** snapshot.sh sends the file, computes two checksums, and one more before it deletes an old copy. */
-const COPY_PASSES = 4;
+/** snapshot.sh sends the file, computes two checksums, and one more before it deletes an old copy; one pass is spare. */
+const COPY_PASSES = 5;
 
 /** The copy goes through the DaemonSet's pod, which an interrupted run may just have replaced. */
 const WHILE_RESTARTING = {
