@@ -54,8 +54,9 @@ describe('a database of 8 GB', () => {
     const host = new LargeHost()
       .put(`${name}.db`, '')
       .put(`${name}.json`, '')
+      .respond(/:6443/, { error: 'connect ECONNREFUSED' })
       .answer(/^sh -c /, { code: 1 });
-    const readd: Partial<Readd> = { snapshot: 'before-adding-master4', steady: [here, second] };
+    const readd: Partial<Readd> = { snapshot: 'before-adding-master4', here, steady: [here, second] };
     const [step] = readdCopy(readd as Readd);
     const [copy] = step?.plan(await step.probe(host)) ?? [];
     const passMs = (8 * GB) / 50_000;
