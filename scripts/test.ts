@@ -22,7 +22,7 @@ const MINUTES = Number(
 );
 const deadline = begun + MINUTES * 60_000;
 /** The limit in minutes for a part that is never skipped. It follows the machine's speed, but ends at the deadline. */
-const againstHangs = (minutes: number): number =>
+const timeoutMinutes = (minutes: number): number =>
   Math.max(minutes, Math.min(minutes * slowness, (deadline - Date.now()) / 60_000));
 /** What `faults --short` takes on a usual machine. */
 const FAULTS_SECONDS = 420;
@@ -140,7 +140,7 @@ function startBuild(): Promise<{ readonly exitCode: number; readonly all?: strin
     all: true,
     preferLocal: true,
     reject: false,
-    timeout: Math.round(againstHangs(30) * 60_000),
+    timeout: Math.round(timeoutMinutes(30) * 60_000),
   });
 }
 
@@ -181,7 +181,7 @@ await check('tsc', '--noEmit', '-p', '.');
 await check('eslint', '.');
 await check('prettier', '--check', '.');
 await check('knip');
-await tests('unit', againstHangs(20));
+await tests('unit', timeoutMinutes(20));
 await preparation(5, 'npm', 'run', 'build');
 await preparation(10, 'npm', 'run', 'bundle');
 await tests('package', 15);
