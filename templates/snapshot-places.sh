@@ -9,8 +9,12 @@ packed() { printf %s "sh -c 'eval \"\$(printf %b \"\$@\")\"' sh" && quoted "$@" 
 there() {
   case $place in
   /*) sh -c "$@" ;;
-  # A shared ssh connection that stays open must not keep the lock.
-  *:*) ssh -T -o BatchMode=yes -o ConnectTimeout=20 -o LogLevel=ERROR "${place%%:*}" "$(packed sh -c "$@")" 9>&- ;;
+  *:*)
+    # A shared ssh connection that stays open must not keep the lock.
+    printed=$(ssh -T -o BatchMode=yes -o ConnectTimeout=20 -o LogLevel=ERROR "${place%%:*}" "printf end-of-login.; $(packed sh -c "$@")" 9>&-) || return
+    # The login may print something first, such as the free space of other disks.
+    printf %s "${printed#*end-of-login.}"
+    ;;
   *) kubectl exec -i "$pod" --container make-master -- sh -c "$@" ;;
   esac
 }

@@ -36,7 +36,7 @@ const df = `#!/bin/sh
 echo 'Filesystem 1024-blocks Used Available Capacity Mounted on'
 echo "//nas/etcd backups   1000000     0    $(cat "$TRIAL/free")   1% /mnt/a share"
 `;
-/** A fake ssh with `RequestTTY force`. It runs the command locally, in csh if that is installed, and refuses what csh would. */
+/** A fake ssh with `RequestTTY force`, whose login prints a full disk. It runs the command locally, in csh if that is installed, and refuses what csh would. */
 const ssh = `#!/bin/sh
 [ "$1" = -T ] && shift || { echo 'a terminal never ends its input' >&2; exit 1; }
 while [ "$1" = -o ]; do shift 2; done
@@ -44,6 +44,7 @@ echo "$1" >>"$TRIAL/logins"
 [ "$1" != stranger ] || { echo 'Host key verification failed.' >&2; exit 255; }
 shift
 case $* in *!* | *'\n'*) echo 'Unmatched quote, or event not found.' >&2; exit 1 ;; esac
+echo '/dev/sda1 1000000 999999 1 100% /'
 exec "$(command -v csh || echo sh)" -c "$*"
 `;
 
@@ -78,14 +79,8 @@ describe.each(shells)('the script that saves an etcd snapshot, in %s', (...shell
   const [file = '', ...first] = shell;
   const run = (words: readonly string[], environment: Readonly<Record<string, string>> = {}) => {
     const env = { PATH: `${root}:${process.env['PATH'] ?? ''}`, TRIAL: root, SHLVL: '2', ...environment };
-    const { status, stdout, stderr } = spawnSync(
-      file,
-      [...first, '-c', snapshotProgramText(), 'sh', ...words],
-      {
-        encoding: 'utf8',
-        env,
-      },
-    );
+    const args = [...first, '-c', snapshotProgramText(), 'sh', ...words];
+    const { status, stdout, stderr } = spawnSync(file, args, { encoding: 'utf8', env });
     return { status, stdout, stderr };
   };
   const save = (environment = {}) =>
@@ -278,6 +273,7 @@ describe.each(shells)('the script that saves an etcd snapshot, in %s', (...shell
     expect(readFileSync(join(there, 'NAME.db'), 'utf8')).toBe('all of etcd');
     expect(statSync(join(there, 'NAME.db')).mode & 0o777).toBe(0o600);
     expect(readFileSync(join(root, 'logins'), 'utf8')).toMatch(/^(backup@nas\n)+$/);
+    expect(run(['check', `nas:${there}`, join(own, 'NAME')])).toMatchObject({ status: 0, stderr: '' });
   });
 
   it('removes old copies on another host over ssh', () => {
