@@ -9,6 +9,9 @@ vi.mock('node:crypto', async original => {
   return withPooledKeys(withParsedOnce(await original<typeof crypto>()));
 });
 
+// The tests set FORCE_COLOR. With both variables, each Node that they start prints a warning.
+delete process.env['NO_COLOR'];
+
 // The files of a process share its modules, and a test may have selected another runtime.
 useRuntime('docker');
 
