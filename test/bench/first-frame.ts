@@ -66,7 +66,8 @@ async function timed(
   return { cpu: 1000 * (Number(measured[1]) + Number(measured[2])), output };
 }
 
-async function inFolder<Result>(use: (folder: string) => Promise<Result>): Promise<Result> {
+/** Runs a function with a temporary directory, which is removed afterwards. */
+export async function inFolder<Result>(use: (folder: string) => Promise<Result>): Promise<Result> {
   const folder = await mkdtemp(join(tmpdir(), 'kube-el7-install-bench-'));
   try {
     return await use(folder);
@@ -88,12 +89,12 @@ export function cpuToFirstFrame(words: readonly string[]): Promise<number> {
 }
 
 /** The same for the archive's program, including its launcher without the line that unsets NODE_OPTIONS. */
-export function bundleCpuToFirstFrame(): Promise<number> {
+export function bundleCpuToFirstFrame(unpacked = bundleFolder): Promise<number> {
   return inFolder(async folder => {
     for (const name of ['dist', 'runtime', 'variables', 'templates']) {
-      await symlink(join(bundleFolder, name), join(folder, name));
+      await symlink(join(unpacked, name), join(folder, name));
     }
-    const launcher = await readFile(join(bundleFolder, 'kube-el7-install'), 'utf8');
+    const launcher = await readFile(join(unpacked, 'kube-el7-install'), 'utf8');
     const open = launcher.replace(/^unset NODE_OPTIONS.*\n/m, '');
     if (open === launcher) throw new Error('the launcher no longer has the line that is left out here');
     await writeFile(join(folder, 'kube-el7-install'), open, { mode: 0o755 });

@@ -83,11 +83,11 @@ async function bare(lab: Lab, host: LabHost): Promise<Times> {
 }
 
 /** A host that was never used, with the installer on it and the lab as its site. */
-export async function pristine(lab: Lab): Promise<LabHost> {
+export async function pristine(lab: Lab, archive?: string): Promise<LabHost> {
   const host = lab.host('master1');
   await host.reset();
   await host.boot();
-  await placeInstaller(lab, host, console.log);
+  await placeInstaller(lab, host, console.log, archive);
   return host;
 }
 

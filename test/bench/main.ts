@@ -1,6 +1,8 @@
+import { existsSync } from 'node:fs';
 import { cpus, loadavg } from 'node:os';
 import { profiles } from '../lab/hosts/profiles';
 import { Lab, labAvailability } from '../lab/lab';
+import { startUpBeside, waitingBeside } from './beside';
 import { closedSite } from './closed-site';
 import { optionsOf, usage } from './options';
 import type { Part } from './options';
@@ -18,7 +20,11 @@ if (options === undefined) {
   console.error(usage);
   process.exit(2);
 }
-const { profile, runs, minutes, isWanted } = options;
+const { profile, runs, minutes, beside, isWanted } = options;
+if (beside !== undefined && !existsSync(beside)) {
+  console.error(`--beside: ${beside} does not exist. Name the archive that \`npm run bundle\` writes.`);
+  process.exit(2);
+}
 
 console.log(
   `profile ${profile} (${profiles[profile].says}); ` +
@@ -26,11 +32,12 @@ console.log(
 );
 const figures: Figure[] = [];
 let failed = false;
-if (isWanted('start-up')) figures.push(...(await startUp(15)));
+if (isWanted('start-up'))
+  figures.push(...(await (beside === undefined ? startUp(15) : startUpBeside(beside, 51))));
 
 const inLab: readonly (readonly [Part, (lab: Lab) => Promise<readonly Figure[]>])[] = [
   ['installs', lab => installTimes(lab, runs)],
-  ['waiting', lab => waiting(lab, 2)],
+  ['waiting', lab => (beside === undefined ? waiting(lab, 2) : waitingBeside(lab, beside, runs))],
   ['masters', lab => severalMasters(lab, runs, profile)],
   ['resting', lab => resting(lab, profile)],
   ['readd', lab => puttingBack(lab, runs, profile)],

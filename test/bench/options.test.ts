@@ -16,6 +16,14 @@ describe('the benchmark options', () => {
     expect(wanted).toEqual([true, true, false]);
   });
 
+  it('compare only the start-up and the waits with another archive', () => {
+    const options = optionsOf(['--beside', 'old.tar.gz']);
+    expect(options?.beside).toBe('old.tar.gz');
+    expect([options?.isWanted('waiting'), options?.isWanted('masters')]).toEqual([true, false]);
+    expect(optionsOf(['masters', '--beside', 'old.tar.gz'])).toBeUndefined();
+    expect(optionsOf(['--beside'])).toBeUndefined();
+  });
+
   it.each([['mastres'], ['--profile', 'large'], ['--runs', '0'], ['--minutes', '1.5'], ['--runs']])(
     'are rejected if invalid: %s %s',
     (...words: readonly string[]) => {

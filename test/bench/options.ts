@@ -5,6 +5,8 @@ import type { Profile } from '../lab/hosts/profiles';
 const usual = ['start-up', 'installs', 'waiting', 'masters', 'resting', 'readd', 'closed-site'] as const;
 /** Those that take an hour, and are measured only when they are named. */
 const long = ['takeovers'] as const;
+/** Those that can be compared with the archive of another commit. */
+const comparable: readonly string[] = ['start-up', 'waiting'];
 
 export type Part = (typeof usual)[number] | (typeof long)[number];
 const parts: readonly string[] = [...usual, ...long];
@@ -14,12 +16,14 @@ export interface Options {
   readonly runs: number;
   /** How long takeovers are looked for. */
   readonly minutes: number;
+  /** The archive of another commit, to compare with. */
+  readonly beside: string | undefined;
   readonly isWanted: (part: Part) => boolean;
 }
 
 export const usage =
   `usage: npm run bench -- [${parts.join('|')} …] [--profile ${Object.keys(profiles).join('|')}] ` +
-  '[--runs N] [--minutes N]';
+  `[--runs N] [--minutes N]\n       npm run bench -- [${comparable.join('|')} …] --beside ARCHIVE [--runs N]`;
 
 /** Parses the arguments. Undefined if they are invalid. */
 export function optionsOf(words: readonly string[]): Options | undefined {
@@ -31,8 +35,10 @@ export function optionsOf(words: readonly string[]): Options | undefined {
   const profile = value('--profile', 'quiet');
   const [runs, minutes] = [Number(value('--runs', '3')), Number(value('--minutes', '60'))];
   const areNumbers = [runs, minutes].every(number => Number.isInteger(number) && number > 0);
-  if (!areNumbers || !isProfile(profile) || left.some(word => !parts.includes(word))) return undefined;
-  const isWanted = (part: Part): boolean =>
-    left.length === 0 ? (usual as readonly string[]).includes(part) : left.includes(part);
-  return { profile, runs, minutes, isWanted };
+  const beside = left.includes('--beside') ? value('--beside', '') : undefined;
+  const [known, defaults] = beside === undefined ? [parts, usual] : [comparable, comparable];
+  if (!areNumbers || !isProfile(profile) || beside === '') return undefined;
+  if (left.some(word => !known.includes(word))) return undefined;
+  const wanted: readonly string[] = left.length === 0 ? defaults : left;
+  return { profile, runs, minutes, beside, isWanted: part => wanted.includes(part) };
 }

@@ -112,20 +112,21 @@ async function waitingForJoins(lab: Lab): Promise<number> {
   return percent;
 }
 
+/** What an installation cost while it waited, and its peak memory in MiB. */
+export type KeyboardRun = ReturnType<typeof whileWaiting> & { readonly peak: number };
+
+/** Installs a single master by keyboard, from this commit's archive or another one. */
+export async function byKeyboard(lab: Lab, archive?: string): Promise<KeyboardRun> {
+  const { samples, peak } = await watch(await pristine(lab, archive));
+  const waited = whileWaiting(samples);
+  console.log(`installed by keyboard: ${waited.seconds.toFixed(0)} s of waiting were measured`);
+  return { ...waited, peak };
+}
+
 /** What the screens cost while something is waited for, during installations by keyboard. */
 export async function waiting(lab: Lab, rounds: number): Promise<Figure[]> {
-  const runs: {
-    readonly bytes: number;
-    readonly cpu: number;
-    readonly seconds: number;
-    readonly peak: number;
-  }[] = [];
-  for (let round = 0; round < rounds; round += 1) {
-    const { samples, peak } = await watch(await pristine(lab));
-    const { seconds, bytesPerSecond, cpuPercent } = whileWaiting(samples);
-    runs.push({ bytes: bytesPerSecond, cpu: cpuPercent, seconds, peak });
-    console.log(`by keyboard ${round + 1} of ${rounds}: ${seconds.toFixed(0)} s of waiting were looked at`);
-  }
+  const runs: KeyboardRun[] = [];
+  for (let round = 0; round < rounds; round += 1) runs.push(await byKeyboard(lab));
   const figure = (title: string, unit: string, most: number, ours: readonly number[]): Figure => ({
     title,
     unit,
@@ -137,13 +138,13 @@ export async function waiting(lab: Lab, rounds: number): Promise<Figure[]> {
       'written to the terminal while waiting',
       'B/s',
       500,
-      runs.map(({ bytes }) => bytes),
+      runs.map(({ bytesPerSecond }) => bytesPerSecond),
     ),
     figure(
       'CPU of a core while waiting',
       '%',
       1,
-      runs.map(({ cpu }) => cpu),
+      runs.map(({ cpuPercent }) => cpuPercent),
     ),
     figure('CPU of a core in a minute of waiting for masters to join', '%', 1, [await waitingForJoins(lab)]),
     figure(

@@ -86,9 +86,10 @@ export async function placeInstaller(
   lab: Lab,
   host: LabHost,
   report: (line: string) => void = () => undefined,
+  otherArchive?: string,
 ): Promise<void> {
-  const archive = await currentBundle(lab, report);
-  const packed = `/root/${basename(archive)}`;
+  const archive = otherArchive ?? (await currentBundle(lab, report));
+  const packed = `/root/${basename(bundleArchive)}`;
   await host.copyIn(archive, packed);
   await host.succeed(
     `rm -rf ${installerDirectory} && mkdir ${installerDirectory} && ` +
