@@ -120,9 +120,9 @@ describe('the load balancer', () => {
 });
 
 describe('kubeadm init', () => {
-  const planned = async (settings: Settings): Promise<readonly Change[]> => {
+  const planned = async (settings: Settings, files = {}): Promise<readonly Change[]> => {
     const step = kubeadmInit(settings, MASTER);
-    const bare = new FakeHost()
+    const bare = new FakeHost(files)
       .respond(/^https:/, { error: 'connect ECONNREFUSED' })
       .answer(/^docker info/, { code: 1 });
     return step.plan(await step.probe(bare));
@@ -134,9 +134,16 @@ describe('kubeadm init', () => {
     const one = await settingsOf({ vip: '10.0.0.100' });
     expect(runs(await planned(count === 1 ? one : three))).toEqual([
       expect.stringMatching(
-        /^init --config=\S+ --skip-token-print --ignore-preflight-errors=Port-10250,ImagePull$/,
+        /^init --config=\S+ --skip-token-print --ignore-preflight-errors=Port-10250,ImagePull --skip-phases=kubeconfig$/,
       ),
     ]);
+  });
+
+  it('skips no phase before 1.13, or when it continues: a power cut may have cost super-admin.conf', async () => {
+    const old = { ...three, facts: { ...three.facts, oldKubeadm: true } };
+    const begun = { '/etc/kubernetes/manifests/kube-apiserver.yaml': 'kind: Pod\n' };
+    for (const changes of [await planned(old), await planned(three, begun)])
+      expect(runs(changes)).toEqual([expect.not.stringContaining('--skip-phases')]);
   });
 
   it('is given only the local etcd, so that its checks and upgrades use that member', () => {

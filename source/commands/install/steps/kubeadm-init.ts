@@ -126,11 +126,16 @@ function plan(observed: Observed, master: Master, settings: Settings): readonly 
   // Whether an earlier kubeadm got far enough for its own checks to fail on its files.
   const started = absent.length < filesOf(settings).length;
   const ignored = [...PASSED, ...(started ? traces : [])];
+  const skipped = [
+    // They exist, and were verified. kubeadm would create a key for each, only to discard it (createKubeConfigFiles in phases/kubeconfig).
+    ...(started ? [] : ['kubeconfig']),
+    // kubeadm would read the version of the CoreDNS that it has created, and fails if it does not know that, or if its pods do not run yet (1.17 to 1.19.0).
+    ...(missing?.includes(KUBE_DNS) === false ? ['addon/coredns'] : []),
+  ];
   const passing = [
     // kubeadm 1.8 cannot ignore single checks, and 1.9 at first not with a configuration file.
     facts.earlyKubeadm ? '--skip-preflight-checks' : `--ignore-preflight-errors=${ignored.join(',')}`,
-    // kubeadm would read the version of the CoreDNS that it has created, and fails if it does not know that, or if its pods do not run yet (1.17 to 1.19.0).
-    ...(missing?.includes(KUBE_DNS) === false && !facts.oldKubeadm ? ['--skip-phases=addon/coredns'] : []),
+    ...(skipped.length === 0 || facts.oldKubeadm ? [] : [`--skip-phases=${skipped.join(',')}`]),
   ];
   const dns = facts.earlyKubeadm ? replaceKubeDns(settings) : [];
   return [...broken.map(remove), init(started, passing, timeoutMs), ...dns, awaitApi(master)];
