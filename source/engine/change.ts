@@ -148,7 +148,7 @@ export type Change =
       /** How it is reverted; if absent it cannot be, and is reported as remaining. */
       readonly undo?: readonly Undo[];
     }
-  /** Merges `content`, in JSON, into an object of the Kubernetes API, or creates it. Fields that the content omits stay; null deletes one. */
+  /** Merges `content`, in JSON, into an object of the Kubernetes API; with a `kind`, it creates a missing one. Fields that the content omits stay; null deletes one. */
   | {
       readonly kind: 'merge';
       readonly title: string;

@@ -117,7 +117,7 @@ export class LocalHost implements Host {
     const typed = (type: string) => ({ 'Content-Type': type, 'User-Agent': 'kube-el7-install' });
     const headers = typed('application/merge-patch+json');
     const merged = await localRequest({ ...request, url, method: 'PATCH', headers, body });
-    if ('error' in merged || merged.status !== 404) return merged;
+    if ('error' in merged || merged.status !== 404 || !('kind' in JSON.parse(body))) return merged;
     // In a new object, a null would become an empty value.
     const object = JSON.stringify(JSON.parse(body, (_, value: unknown) => value ?? undefined));
     const list = url.slice(0, url.lastIndexOf('/'));

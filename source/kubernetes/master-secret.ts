@@ -1,6 +1,7 @@
 import type { Change } from '../engine/change';
-import { patchObject } from './api';
+import { patchObject, type ApiAccess } from './api';
 import { KUBE_SYSTEM, objectName } from './names';
+import { mergePatch } from './objects';
 
 /** The name of one master's Secret, with the common prefix. */
 export function masterSecret(hostname: string): string {
@@ -60,10 +61,18 @@ const TURNS = {
   out: name => `Stop etcd on ${name}, because it is removed from the cluster`,
 } as const satisfies Readonly<Record<EtcdTurn['kind'], (name: string) => string>>;
 
-/** Changes the instruction for etcd's pod on a master; it takes effect within a second or two. The master records `clusterId`. */
-export function giveTurn(hostname: string, turn: EtcdTurn, clusterId?: string): Change {
+interface TurnOptions {
+  /** The ID of etcd's cluster, which the master records. */
+  readonly clusterId?: string | undefined;
+  /** The apiserver that gets it, which is faster. By default, kubectl sends it to the cluster's endpoint. */
+  readonly access?: ApiAccess;
+}
+
+/** Changes the instruction for etcd's pod on a master; it takes effect within a second or two. */
+export function giveTurn(hostname: string, turn: EtcdTurn, { clusterId, access }: TurnOptions = {}): Change {
   const id =
     clusterId !== undefined && 'attempt' in turn ? { 'etcd-cluster-id': `${turn.attempt} ${clusterId}` } : {};
   const patch = { stringData: { [TURN_KEY]: turnText(turn), ...id } };
-  return patchObject(TURNS[turn.kind](hostname), masterSecretPath(hostname), patch);
+  const [title, path] = [TURNS[turn.kind](hostname), masterSecretPath(hostname)];
+  return access ? mergePatch(title, access, path, JSON.stringify(patch)) : patchObject(title, path, patch);
 }

@@ -1,10 +1,11 @@
+import type { Change, Content } from '../engine/change';
 import type { HostReader } from '../engine/host';
 import { sha256 } from '../engine/digest';
 import { list as listOf, object as objectOf } from '../engine/json';
 import type { Master } from '../inputs/master';
 import { tenthAddress } from '../inputs/ipv4';
 import type { Settings } from '../inputs/settings';
-import { askApi, type ApiAccess, type Metadata } from './api';
+import { apiRequest, askApi, WHILE_UNANSWERED, type ApiAccess, type Metadata } from './api';
 import { apiEndpoint } from './api-endpoint';
 import { CLUSTER_INFO } from './kubeconfig';
 import { toYaml } from './yaml';
@@ -118,6 +119,20 @@ function isEmpty(wanted: unknown): boolean {
   if (Array.isArray(wanted)) return wanted.length === 0;
   if (typeof wanted === 'object' && wanted !== null) return Object.values(wanted).every(isEmpty);
   return wanted === undefined || wanted === false || wanted === 0 || wanted === '';
+}
+
+/** Longer than the apiserver's own limit for a change (34 s, apiserver's requestTimeoutUpperBound). */
+const ANSWER_TIMEOUT_MS = 40_000;
+
+/** Sends a merge patch, in JSON, to one apiserver over the open connection. kubectl takes seconds to start on a busy master. */
+export function mergePatch(title: string, access: ApiAccess, path: string, content: Content): Change {
+  return {
+    kind: 'merge',
+    title,
+    request: { ...apiRequest(access, path), timeoutMs: ANSWER_TIMEOUT_MS },
+    content,
+    retry: { ...WHILE_UNANSWERED, while: 'no answer|HTTP (409|429|5..):' },
+  };
 }
 
 const REQUIRED = 'requiredDuringSchedulingIgnoredDuringExecution';

@@ -33,9 +33,9 @@ beforeEach(async () => {
 
 afterEach(() => server.close());
 
-async function merge(data: object): Promise<number | undefined> {
+async function merge(data: object, type: object = { kind: 'Secret' }): Promise<number | undefined> {
   const { port } = server.address() as AddressInfo;
-  const body = JSON.stringify({ metadata: { name: 'one', annotations: { copy: null } }, data });
+  const body = JSON.stringify({ ...type, metadata: { name: 'one', annotations: { copy: null } }, data });
   const answer = await host.merge({ url: `http://127.0.0.1:${port}${LIST}/one`, body });
   return 'status' in answer ? answer.status : undefined;
 }
@@ -43,10 +43,16 @@ async function merge(data: object): Promise<number | undefined> {
 it('creates an object that is absent, without the fields to delete', async () => {
   expect(await merge({ a: '1' })).toBe(201);
   expect(objects.get(`${LIST}/one`)).toEqual({
+    kind: 'Secret',
     metadata: { name: 'one', annotations: {} },
     data: { a: '1' },
   });
   expect(methods).toEqual(['PATCH application/merge-patch+json', 'POST application/json']);
+});
+
+it('creates nothing from a patch without a kind', async () => {
+  expect(await merge({ a: '1' }, {})).toBe(404);
+  expect(objects.size).toBe(0);
 });
 
 it('changes only the given keys of an existing object, whoever wrote the others', async () => {
@@ -56,6 +62,7 @@ it('changes only the given keys of an existing object, whoever wrote the others'
   });
   expect(await merge({ a: '3' })).toBe(200);
   expect(objects.get(`${LIST}/one`)).toEqual({
+    kind: 'Secret',
     metadata: { name: 'one', annotations: { own: 'x' } },
     data: { a: '3', b: '2' },
   });

@@ -72,11 +72,6 @@ export class ClusterHost extends FakeHost {
       .answer(/^kubeadm init --config=/, command => this.#init(command))
       .answer(/^(sh -c (find|for one;) .* conv=fsync .*|systemctl daemon-reload)$/)
       .answer(/^kubectl .* apply --filename /, ({ args }) => this.#apply(args.at(-1) ?? ''))
-      .answer(/^kubectl .* patch configmap cluster-info .* --patch /, ({ args }) => {
-        const { data } = JSON.parse(args.at(-1) ?? '') as { readonly data: object };
-        const { data: before = {} } = this.state.objects.get(PATHS.clusterInfo) as { readonly data?: object };
-        return (this.state.objects.set(PATHS.clusterInfo, { data: { ...before, ...data } }), {});
-      })
       .accept((path, patch) => mergeInto(this.state.objects, path, patch))
       .answer(DNS_CHANGE, ({ args }) => changeDns(this.state.objects, args))
       .answer(/^openssl s_client /, ({ args }) =>

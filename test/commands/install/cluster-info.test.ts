@@ -29,7 +29,7 @@ async function merged(on: FakeHost): Promise<readonly unknown[]> {
   const step = clusterInfo(MASTER);
   return step
     .plan(await step.probe(on))
-    .map(change => change.kind === 'run' && (JSON.parse(change.command.args.at(-1) ?? '') as unknown));
+    .map(change => change.kind === 'merge' && (JSON.parse(change.content as string) as unknown));
 }
 
 describe('cluster-info', () => {

@@ -28,6 +28,7 @@ export class EtcdHost extends FakeHost {
   /** By hostname: the turn, and which pod runs. */
   readonly turns = new Map<string, string>();
   readonly pods = new Map<string, string>([['master1', 'etcd-init']]);
+  readonly givenTurns: string[] = [];
   /** Masters whose kubelet still lists the init pod after it has stopped. */
   readonly listed = new Set<string>();
   readonly jobs = new Map<string, 'Complete' | 'Failed' | 'active'>();
@@ -61,7 +62,8 @@ export class EtcdHost extends FakeHost {
         /etcdctl .* snapshot status /,
         '{"hash":566411975,"revision":42,"totalKey":4,"totalSize":20480}\n',
       )
-      .answer(/^kubectl .* patch secret /, ({ args }) => this.patch(args))
+      .answer(/^kubectl .* patch secret /, ({ args }) => this.patch(args.join(' ')))
+      .accept((path, patch) => void this.patch(`${path} ${JSON.stringify(patch)}`))
       .answer(/^kubectl .* create --validate=false --filename /, ({ args }) => this.#swap(args.at(-1) ?? ''))
       .answer(/^kubectl .* delete job\/kube-el7-install-etcd-swap-/, ({ args }) => {
         const named = (kind: RegExp): readonly string[] =>
@@ -203,13 +205,10 @@ export class EtcdHost extends FakeHost {
     return {};
   }
 
-  /** As the program on that master does it. */
-  protected patch(args: readonly string[]): Answer {
-    const hostname =
-      args
-        .find(arg => arg.startsWith('kube-el7-install-master-'))
-        ?.slice('kube-el7-install-master-'.length) ?? '';
-    const turn = /"etcd-turn":"([^"]*)"/.exec(args.at(-1) ?? '')?.[1] ?? '';
+  /** As the program on that master does it. The text has the Secret's name, and the patch. */
+  patch(text: string): Answer {
+    const [, hostname = '', turn = ''] = /install-master-(\S+).*"etcd-turn":"([^"]*)"/.exec(text) ?? [];
+    this.givenTurns.push(turn);
     this.turns.set(hostname, turn);
     if (turn === 'wait' || turn === 'out') this.pods.delete(hostname);
     if (/^(start|vote) /.test(turn)) this.pods.set(hostname, 'etcd-init');

@@ -58,8 +58,8 @@ describe('swapping the pods', () => {
     await apply(memberAdditions(settings), host);
     const order: string[] = [];
     await apply(swaps(), host, (change, { id }) => {
-      if (change.kind === 'run' || change.kind === 'await')
-        order.push(`${id}: ${change.kind === 'run' ? change.title : change.condition.title}`);
+      if ('title' in change || change.kind === 'await')
+        order.push(`${id}: ${change.kind !== 'await' ? change.title : change.condition.title}`);
     });
     const ids = swaps()
       .slice(0, -1)

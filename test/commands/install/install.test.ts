@@ -53,7 +53,7 @@ describe('an installation', () => {
     const runs = moments.flatMap(({ change }) =>
       change.kind === 'run' && change.command.file === 'kubectl' ? [change] : [],
     );
-    expect(runs.length).toBeGreaterThan(3);
+    expect(runs.length).toBeGreaterThan(2);
     // --request-timeout of the apiserver.
     for (const { title, timeoutMs } of runs) expect(timeoutMs, title).toBeGreaterThan(60_000);
   });

@@ -61,6 +61,12 @@ describe('etcd', () => {
     },
   );
 
+  it('grows with learners without starting kubectl', async () => {
+    const host = new EtcdHost();
+    await apply(memberAdditions(settings), host);
+    expect(host.executed.filter(line => line.startsWith('kubectl'))).toEqual([]);
+  });
+
   it('never has a voter that has not started', async () => {
     const host = new EtcdHost();
     await apply(memberAdditions(settings), host, () => {
@@ -78,7 +84,7 @@ describe('etcd', () => {
       const voted: string[] = [];
       await apply(memberAdditions(loadSettings()), host, change => {
         const name =
-          change.kind === 'run' ? /^Allow the control plane on (\S+) to start/.exec(change.title)?.[1] : '';
+          change.kind === 'merge' ? /^Allow the control plane on (\S+) to start/.exec(change.title)?.[1] : '';
         if (!name) return;
         expect(host.who).toContain(name);
         expect(host.runs(name)).toBe(true);
@@ -111,7 +117,7 @@ describe('etcd', () => {
     const host = new EtcdHost();
     await apply(memberAdditions(settings), host);
     const attempt = (turn = ''): string => turn.replace(/^\w+ /, '');
-    const started = host.executed.flatMap(line => /"etcd-turn":"start (\w+)"/.exec(line)?.[1] ?? []);
+    const started = host.givenTurns.flatMap(turn => /^start (\w+)/.exec(turn)?.[1] ?? []);
     expect(started).toEqual(['master2', 'master3'].map(name => attempt(host.turns.get(name))));
   });
 
@@ -170,10 +176,9 @@ describe('a member that does not start', () => {
     await failing(start, host);
     expect(host.who).toEqual(['master1']);
     expect(host.turns.get('master2')).toBe('wait');
-    const attempts = host.executed.flatMap(command => /start ([0-9a-f]+)/.exec(command)?.[1] ?? []);
     host.broken.clear();
-    await apply(memberAdditions(settings), host);
-    attempts.push(/start (\S+)/.exec(host.turns.get('master2') ?? '')?.[1] ?? '');
+    await apply(memberAdditionSteps(settings, MASTER, SECOND), host);
+    const attempts = host.givenTurns.filter(turn => turn.startsWith('start '));
     expect(new Set(attempts).size).toBe(2);
   });
 

@@ -3,6 +3,7 @@ import type { Command, HttpOutcome, HttpRequest } from '../../../source/engine/h
 import { pathOf, type KubeObject } from '../../../source/kubernetes/objects';
 import { fromYaml } from '../../../source/kubernetes/yaml';
 import type { Answer } from '../../support/fake-host';
+import { mergeInto } from '../../support/merge-patch';
 import { ClusterHost } from './cluster-host';
 import { EtcdHost, MASTERS } from './etcd-host';
 import { ETCD_PODS, PATHS } from './kubeadm-stand-in';
@@ -30,6 +31,11 @@ export class ThreeMastersHost extends ClusterHost {
       )
       .answer(/^kubectl .* patch configmap kubeadm-config /, ({ args }) => this.#patch(args.at(-1) ?? ''))
       .answer(/^kubectl .* get node /, command => this.#askEtcdHost(command))
+      .accept((path, patch) =>
+        path.startsWith(SECRETS) && 'stringData' in patch
+          ? void this.#settled().patch(`${path} ${JSON.stringify(patch)}`)
+          : mergeInto(this.state.objects, path, patch),
+      )
       .respond(/:(2379|238[01])\//, request =>
         this.state.etcd ? this.#settled().request(request) : { error: 'connect ECONNREFUSED' },
       )

@@ -188,7 +188,7 @@ describe('etcd members whose data differs', () => {
       await mend(host);
       expect(host.deeds.slice(0, 2)).toEqual(['remove master3', 'clear CORRUPT']);
       // Its host drops the old state first, and does not restart with the cluster pod's manifest.
-      const turns = host.executed.flatMap(line => /"etcd-turn":"(\w+)/.exec(line)?.[1] ?? []);
+      const turns = host.givenTurns.map(turn => turn.split(' ')[0]);
       expect(turns).toEqual(['out', 'start', 'vote', 'cluster']);
       expect([...host.who].sort()).toEqual(['master1', 'master2', 'master3']);
       expect(host.members.find(({ name }) => name === 'master3')?.id).not.toBe('163');

@@ -119,7 +119,6 @@ export class ReaddHost extends EtcdHost {
     this.answer('hostname', `${this.here.hostname}\n`)
       // No master is known to hold the VIP.
       .answer(/^ip -4 (?:-o addr|neigh) show$/, '')
-      .answer(/^kubectl .* patch secret /, ({ args }) => this.#turn(args))
       .answer(/^kubectl .* (create|replace) --filename -$/, ({ args, input }) =>
         this.#lease(args, String(input)),
       )
@@ -166,20 +165,21 @@ export class ReaddHost extends EtcdHost {
   }
 
   /** A master with an unexpected address only reports that. */
-  #turn(args: readonly string[]): Answer {
-    const name = /kube-el7-install-master-(\S+)/.exec(args.join(' '))?.[1] ?? '';
+  override patch(text: string): Answer {
+    const name = /kube-el7-install-master-(\S+)/.exec(text)?.[1] ?? '';
     const pod = this.pods.get(name);
     const refused = this.secrets.get(name)?.get('address') !== this.nodes.get(name);
-    if (!refused && args.at(-1)?.includes('"start ') === true) {
+    if (!refused && text.includes('"start ')) {
       this.emptied.delete(name);
       this.broken.delete(name);
     }
-    const done = this.patch(args);
+    const done = super.patch(text);
     if (refused && pod === undefined) this.pods.delete(name);
     return done;
   }
 
   #store(path: string, patch: object): HttpOutcome | undefined {
+    if ('stringData' in patch) return void this.patch(`${path} ${JSON.stringify(patch)}`);
     const { data } = patch as { readonly data: Readonly<Record<string, string>> };
     const name = /secrets\/kube-el7-install-master-(.*)$/.exec(path)?.[1] ?? '';
     const secret = this.secrets.get(name) ?? new Map<string, string>();

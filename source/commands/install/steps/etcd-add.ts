@@ -94,7 +94,7 @@ function stage({ other: { hostname } }: MemberAddition, now: Date, clusterId?: s
   const annotation = `go-template={{index .metadata.annotations "${MASTER_ANNOTATION}"}}`;
   const running = 'go-template={{range .status.containerStatuses}}{{if .state.running}}running{{end}}{{end}}';
   return [
-    giveTurn(hostname, { kind: 'start', attempt }, clusterId),
+    giveTurn(hostname, { kind: 'start', attempt }, { clusterId }),
     until(
       {
         kind: 'command',

@@ -68,7 +68,8 @@ function start(observed: ObservedAddition, addition: MemberAddition): readonly C
   // Each `member add` returns another id, so the data of an earlier attempt is never used for this one.
   const attempt = member?.id ?? ID_TO_COME;
   if (storedAttempt === attempt) return [];
-  return [giveTurn(addition.other.hostname, { kind: 'start', attempt }, observed.clusterId)];
+  const options = { clusterId: observed.clusterId, access: apiAccess(addition.master) };
+  return [giveTurn(addition.other.hostname, { kind: 'start', attempt }, options)];
 }
 
 /** Restores the previous members, if the quorum allows it and no voter is lost. */
@@ -138,13 +139,11 @@ export function etcdPromote(addition: MemberAddition): Step {
       const voter = isVoter(observed.view, other) && newMember(observed, addition) !== undefined;
       if (voter && observed.turn?.kind === 'wait') return forgotten(observed, addition);
       if (voter && observed.turn?.kind !== 'start') return [];
+      const attempt = attemptOf(observed.turn) ?? newMember(observed, addition)?.id ?? ID_TO_COME;
       return [
         ...promote(observed, addition),
         awaitVoters(masters),
-        giveTurn(other.hostname, {
-          kind: 'vote',
-          attempt: attemptOf(observed.turn) ?? newMember(observed, addition)?.id ?? ID_TO_COME,
-        }),
+        giveTurn(other.hostname, { kind: 'vote', attempt }, { access: apiAccess(addition.master) }),
       ];
     },
     rollback: observed => rollBackMember(observed, addition),

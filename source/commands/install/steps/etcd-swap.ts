@@ -52,7 +52,8 @@ export function etcdSwap(
     settings.vip?.carrier === 'keepalived' && all.length > 1 ? settings.vip.addresses[0] : undefined;
   const image = settings.images[settings.facts.scriptImage];
   const job = swapJob(one, image, templateText('swap-etcd.sh'), vip);
-  const runs = clusterPodRuns(apiAccess(asked), one);
+  const access = apiAccess(asked);
+  const runs = clusterPodRuns(access, one);
   return step({
     id,
     title: title(all.length + silent, all.length - 1, one),
@@ -72,7 +73,7 @@ export function etcdSwap(
       if (view.started && view.members === undefined) return awaitMembers({ all });
       refuseUnknownMembers(view, all, strangers);
       const done = awaitSwap(asked, one, areVoters(all));
-      const keep = turn?.kind === 'cluster' ? [] : [giveTurn(one.hostname, { kind: 'cluster' })];
+      const keep = turn?.kind === 'cluster' ? [] : [giveTurn(one.hostname, { kind: 'cluster' }, { access })];
       // The step that verifies etcd checks its health.
       if (swapped) return keep;
       const isActive = observed.job === 'active' && files.length === 0;

@@ -22,19 +22,12 @@ import {
 import { BOOTSTRAP_TOKEN_FORM } from '../../../inputs/fields';
 import type { Master } from '../../../inputs/master';
 import type { Settings } from '../../../inputs/settings';
-import {
-  askApi,
-  items,
-  runKubectl,
-  type Metadata,
-  patchObject,
-  type ApiAnswer,
-  dataIn,
-} from '../../../kubernetes/api';
+import { askApi, items, runKubectl, type Metadata, type ApiAnswer, dataIn } from '../../../kubernetes/api';
 import { endpointHost } from '../../../kubernetes/api-endpoint';
 import { CLUSTER_INFO_MAP, kubeadmConfig, phaseCommand } from '../../../kubernetes/kubeadm-config';
 import { kubeconfigServer, clusterInfoSignature, signatureKey } from '../../../kubernetes/kubeconfig';
 import { askNodes } from '../../../kubernetes/master-node';
+import { mergePatch } from '../../../kubernetes/objects';
 import { toYaml } from '../../../kubernetes/yaml';
 import { parseCertificate } from '../../../pki/parse';
 import { factsFor } from '../../../versions/table';
@@ -237,9 +230,16 @@ export function clusterInfo(master: Master): Step {
     title: 'Publish cluster-info for joining nodes',
     probe: host => observeInfo(host, master),
     plan: ({ wanted, key, signature }) => {
-      const patch = { data: { [key]: signature } };
+      const patch = JSON.stringify({ data: { [key]: signature } });
       return wanted
-        ? [patchObject('Sign cluster-info for the bootstrap token', CLUSTER_INFO_MAP, patch)]
+        ? [
+            mergePatch(
+              'Sign cluster-info for the bootstrap token',
+              apiAccess(master),
+              CLUSTER_INFO_MAP,
+              patch,
+            ),
+          ]
         : [];
     },
   });

@@ -7,9 +7,10 @@ import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
 import { MANIFESTS } from '../../../hosts/paths';
 import type { Master } from '../../../inputs/master';
-import { apiRequest, runKubectl, WHILE_UNANSWERED } from '../../../kubernetes/api';
+import { runKubectl } from '../../../kubernetes/api';
 import {
   marked,
+  mergePatch,
   observeObjects,
   pathOf,
   withoutAppliedCopy,
@@ -18,8 +19,6 @@ import {
 import { toYaml } from '../../../kubernetes/yaml';
 
 const APPLY_TIMEOUT_MS = 5 * 60_000;
-/** Longer than the apiserver's own limit for a change (34 s, apiserver's requestTimeoutUpperBound). */
-const ANSWER_TIMEOUT_MS = 40_000;
 
 interface ManifestStep {
   readonly id: string;
@@ -94,11 +93,6 @@ export function storeSecret(
   object: KubeObject,
   files: Template['files'] = {},
 ): Change {
-  return {
-    kind: 'merge',
-    title,
-    request: { ...apiRequest(apiAccess(here), pathOf(object)), timeoutMs: ANSWER_TIMEOUT_MS },
-    content: { template: JSON.stringify(withoutAppliedCopy(object)), files },
-    retry: { ...WHILE_UNANSWERED, while: 'no answer|HTTP (409|429|5..):' },
-  };
+  const template = JSON.stringify(withoutAppliedCopy(object));
+  return mergePatch(title, apiAccess(here), pathOf(object), { template, files });
 }
