@@ -1,4 +1,5 @@
-import { bundleArchive, bundleFolder } from '../../scripts/layout';
+import { mkdtemp } from 'node:fs/promises';
+import { bundleArchive } from '../../scripts/layout';
 import { perform } from '../lab/hosts/command';
 import type { Lab } from '../lab/lab';
 import type { Figure } from './figures';
@@ -29,9 +30,14 @@ function noWorse(title: string, unit: string, [ours, values]: Sides<readonly num
 /** Compares the CPU time to the first screen with that of another commit's archive. */
 export function startUpBeside(archive: string, rounds: number): Promise<Figure[]> {
   return inFolder(async folder => {
-    await perform('tar', ['-xzf', archive, '-C', folder, '--strip-components=1']);
+    const unpack = async (one: string): Promise<string> => {
+      const to = await mkdtemp(`${folder}/`);
+      await perform('tar', ['-xzf', one, '-C', to, '--strip-components=1']);
+      return to;
+    };
+    const sides = [await unpack(bundleArchive), await unpack(archive)] as const;
     // The first round fills the page cache.
-    const [ours, theirs] = await inTurns(rounds + 1, [bundleFolder, folder], bundleCpuToFirstFrame);
+    const [ours, theirs] = await inTurns(rounds + 1, sides, bundleCpuToFirstFrame);
     return [noWorse('CPU to the first screen, archive', 'ms', [ours.slice(1), theirs.slice(1)])];
   });
 }
