@@ -49,11 +49,14 @@ describe('an installation', () => {
     );
   });
 
-  it("gives kubectl a longer timeout than the apiserver's request timeout", () => {
+  it("gives kubectl and patches a longer timeout than the apiserver's request timeout", () => {
     const runs = moments.flatMap(({ change }) =>
       change.kind === 'run' && change.command.file === 'kubectl' ? [change] : [],
     );
+    const patches = moments.flatMap(({ change }) => (change.kind === 'merge' ? [change] : []));
     expect(runs.length).toBeGreaterThan(2);
+    expect(patches.map(({ request }) => request.url).join()).toContain('/cluster-info');
+    for (const { title, request } of patches) expect(request.timeoutMs, title).toBeGreaterThan(34_000);
     // --request-timeout of the apiserver.
     for (const { title, timeoutMs } of runs) expect(timeoutMs, title).toBeGreaterThan(60_000);
   });
