@@ -231,16 +231,8 @@ export function clusterInfo(master: Master): Step {
     probe: host => observeInfo(host, master),
     plan: ({ wanted, key, signature }) => {
       const patch = JSON.stringify({ data: { [key]: signature } });
-      return wanted
-        ? [
-            mergePatch(
-              'Sign cluster-info for the bootstrap token',
-              apiAccess(master),
-              CLUSTER_INFO_MAP,
-              patch,
-            ),
-          ]
-        : [];
+      const title = 'Sign cluster-info for the bootstrap token';
+      return wanted ? [mergePatch(title, apiAccess(master), CLUSTER_INFO_MAP, patch)] : [];
     },
   });
 }

@@ -127,7 +127,8 @@ function plan(observed: Observed, master: Master, settings: Settings): readonly 
   const started = absent.length < filesOf(settings).length;
   const ignored = [...PASSED, ...(started ? traces : [])];
   const skipped = [
-    // They exist, and were verified. kubeadm would create a key for each, only to discard it (createKubeConfigFiles in phases/kubeconfig).
+    // The kubeconfigs exist. kubeadm would create a key for each, only to discard it (createKubeConfigFiles in phases/kubeconfig).
+    // After an interruption, the phase restores a lost super-admin.conf.
     ...(started ? [] : ['kubeconfig']),
     // kubeadm would read the version of the CoreDNS that it has created, and fails if it does not know that, or if its pods do not run yet (1.17 to 1.19.0).
     ...(missing?.includes(KUBE_DNS) === false ? ['addon/coredns'] : []),
