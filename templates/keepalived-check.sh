@@ -8,18 +8,20 @@ work=${WORK:-/run/kube-el7-install}
 own=127.0.0.1
 [ ! -s "$work/own" ] || read -r own <"$work/own"
 
-# well SECONDS ADDRESS: succeeds if the apiserver is healthy. If its etcd does not answer, it reports that after two seconds (DefaultHealthcheckTimeout of k8s.io/apiserver).
+# well SECONDS ADDRESS [SECONDS TO CONNECT]: succeeds if the apiserver is healthy. If its etcd does not answer, it reports that after two seconds (DefaultHealthcheckTimeout of k8s.io/apiserver).
 # Not /readyz or /livez: in 1.16 they do not check etcd (kubernetes/kubernetes#82712), and an apiserver is useless without its etcd.
 well() {
-  curl --silent --fail --max-time "$1" --output /dev/null --noproxy '*' \
+  curl --silent --fail --max-time "$1" ${3:+--connect-timeout "$3"} --output /dev/null --noproxy '*' \
     --cacert /etc/kubernetes/pki/ca.crt "https://$2:6443/healthz"
 }
 
-# Succeeds if another apiserver is healthy now. All are checked at the same time, with a timeout of two seconds.
+# Succeeds if another apiserver is healthy now. All are checked at the same time. A host that is off takes two seconds.
 another_is_well() {
-  asked=
+  asked= patience=2
+  # A master whose apiserver has not started yet cannot replace one that is only slow.
+  [ "$state $code" != 'new 7' ] || patience=10
   for one in "$@"; do
-    well 2 "$one" &
+    well "$patience" "$one" 2 &
     asked="$asked $!"
   done
   for one in $asked; do

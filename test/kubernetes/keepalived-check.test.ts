@@ -200,6 +200,15 @@ describe.each(SHELLS)("keepalived's check, in %s", shell => {
     expect(may()).toBe(true);
   });
 
+  it('fails on a master without an apiserver while another one answers slowly', () => {
+    const slow = `case "$*" in *10.0.0.1:*) exit ${REFUSED} ;; esac
+      until [ "$1" = --max-time ]; do shift; done; [ "$2" -gt 5 ] || exit ${SLOW}`;
+    program('curl', slow);
+    expect(may()).toBe(false);
+    writeFileSync(join(folder, 'work', 'state'), 'well\n');
+    expect(may()).toBe(true);
+  });
+
   it('passes again after three healthy answers in a row', () => {
     wasWell();
     own(REFUSED);
