@@ -49,11 +49,11 @@ describe('cluster-info', () => {
     expect(await merged(host({ kubeconfig: KUBECONFIG }, false))).toEqual([]);
   });
 
-  it("is planned before a cluster exists, and the plan never shows the token's secret", async () => {
+  it("is not signed while it cannot be read, and the plan never shows the token's secret", async () => {
     const fresh = new FakeHost().respond(/:6443\//, { error: 'connect ECONNREFUSED' });
     const step = clusterInfo(MASTER);
     const planned = step.plan(await step.probe(fresh));
-    expect(planned).toHaveLength(1);
+    expect(planned.map(({ kind }) => kind)).toEqual(['await']);
     const signing = host({ kubeconfig: KUBECONFIG });
     expect(JSON.stringify(step.plan(await step.probe(signing)))).not.toContain(SECRET);
   });

@@ -2,7 +2,8 @@ import { randomInt } from 'node:crypto';
 import { type Desired, difference, onlyRoot, desiredStep } from '../../../changes/desired';
 import { apiAccess } from '../../../cluster/access';
 import { readConfiguration, word } from '../../../cluster/configuration';
-import { run, type Change, remove, write } from '../../../engine/change';
+import { apiserverHealthy } from '../../../cluster/etcd-health';
+import { run, type Change, remove, until, write } from '../../../engine/change';
 import { sha256 } from '../../../engine/digest';
 import type { HostReader } from '../../../engine/host';
 import { Secret } from '../../../engine/secret';
@@ -229,7 +230,10 @@ export function clusterInfo(master: Master): Step {
     id: 'cluster-info',
     title: 'Publish cluster-info for joining nodes',
     probe: host => observeInfo(host, master),
-    plan: ({ wanted, key, signature }) => {
+    plan: observed => {
+      if (observed === undefined)
+        return [until(apiserverHealthy('cluster-info can be read and signed', master), 5 * 60_000)];
+      const { wanted, key, signature } = observed;
       const patch = JSON.stringify({ data: { [key]: signature } });
       const title = 'Sign cluster-info for the bootstrap token';
       return wanted ? [mergePatch(title, apiAccess(master), CLUSTER_INFO_MAP, patch)] : [];
@@ -237,7 +241,8 @@ export function clusterInfo(master: Master): Step {
   });
 }
 
-async function observeInfo(host: HostReader, master: Master): Promise<Observed> {
+/** Undefined if the apiserver does not answer: a signature for another text would replace a valid one. */
+async function observeInfo(host: HostReader, master: Master): Promise<Observed | undefined> {
   const token = (await readText(host, BOOTSTRAP_TOKEN)).trim();
   const [id = '', secret = ''] = token.split('.');
   const ask = (path: string): Promise<ApiAnswer> => askApi(host, apiAccess(master), path);
@@ -245,9 +250,9 @@ async function observeInfo(host: HostReader, master: Master): Promise<Observed> 
     ask(`/api/v1/namespaces/kube-system/secrets/bootstrap-token-${id}`),
     ask(CLUSTER_INFO_MAP),
   ]);
+  if (map.kind === 'silent') return undefined;
   const found = dataIn(map);
   const key = signatureKey(id);
-  // Without a cluster, this only appears in the plan.
   const signature = clusterInfoSignature(found?.['kubeconfig'] ?? '', { id, secret });
   // If it does not exist, it was deleted together with the permission to read it.
   const wanted = taken.kind !== 'absent' && map.kind !== 'absent' && found?.[key] !== signature;
