@@ -18,6 +18,8 @@ interface MasterJobSpec {
   readonly privileged?: true;
   /** A Secret, at /secret. */
   readonly secret?: string;
+  /** Its CPU request. On a node that is full, the kubelet evicts other pods for it. */
+  readonly cpu?: string;
 }
 
 /**
@@ -35,6 +37,7 @@ export function masterJob(
     mounts = { [STATIC_PODS]: 'Directory' },
     privileged,
     secret,
+    cpu,
   }: MasterJobSpec,
 ): KubeObject {
   const paths = Object.entries(mounts).map(([path, type]) => ({ name: posix.basename(path), path, type }));
@@ -60,6 +63,7 @@ export function masterJob(
               imagePullPolicy: 'IfNotPresent',
               command: ['sh', '-c', script],
               securityContext: { ...ROOT, ...(privileged === undefined ? {} : { privileged }) },
+              ...(cpu === undefined ? {} : { resources: { requests: { cpu } } }),
               ...(env.length === 0 ? {} : { env }),
               volumeMounts: [
                 ...paths.map(one => ({ name: one.name, mountPath: one.path })),
