@@ -24,8 +24,9 @@ export const ROOT = { runAsUser: 0 } as const;
 /** For programs that talk only to masters: an image that was built behind a proxy may have kept its variables. */
 export const DIRECT = { name: 'NO_PROXY', value: '*' } as const;
 
-/** The objects of a manifest that differ from the cluster ("ConfigMap kube-flannel-cfg"), or why that is unknown. */
-export type ObservedObjects = { readonly differing: readonly string[] } | { readonly unknown: string };
+/** The objects of a manifest that differ from the cluster ("ConfigMap kube-flannel-cfg"), and whether all are absent; or why that is unknown. */
+export type ObservedObjects =
+  { readonly differing: readonly string[]; readonly absent: boolean } | { readonly unknown: string };
 
 const HASH = 'kube-el7-install/hash';
 /** With client-side apply, kubectl stores the whole manifest in this annotation, including the unmasked values of a Secret (kubectl's util/apply.go). */
@@ -69,7 +70,7 @@ export async function observeObjects(
     if (answer?.kind !== 'found' || !contains(answer.body, object, isMarked(object)))
       differing.push(`${object.kind} ${object.metadata.name}`);
   }
-  return { differing };
+  return { differing, absent: answers.every(({ kind }) => kind === 'absent') };
 }
 
 /** The API path of an object: groups other than the core one are below /apis. */

@@ -71,7 +71,7 @@ export class ClusterHost extends FakeHost {
       )
       .answer(/^kubeadm init --config=/, command => this.#init(command))
       .answer(/^(sh -c (find|for one;) .* conv=fsync .*|systemctl daemon-reload)$/)
-      .answer(/^kubectl .* apply --filename /, ({ args }) => this.#apply(args.at(-1) ?? ''))
+      .answer(/^kubectl .* (apply|--save-config) --filename /, ({ args }) => this.#apply(args.at(-1) ?? ''))
       .accept((path, patch) => mergeInto(this.state.objects, path, patch))
       .answer(DNS_CHANGE, ({ args }) => changeDns(this.state.objects, args))
       .answer(/^openssl s_client /, ({ args }) =>

@@ -26,7 +26,7 @@ export class EarlyHost extends ClusterHost {
         this.state.etcd = isConfigured && hasPod(this, 'etcd-cluster');
         return {};
       })
-      .answer(/^kubectl .* (apply|create|replace) --filename /, command => this.#store(command))
+      .answer(/^kubectl .* (apply|--save-config|create|replace) --filename /, command => this.#store(command))
       .answer(/^kubectl .* delete pods /, ({ args }) => ({ code: Number(args.includes('--wait=false')) }))
       .answer(/^kubectl .* delete deployment kube-dns /, () => (this.state.objects.delete(KUBE_DNS), {}))
       .answer(/^kubectl .* patch (configmap|daemonset) /, ({ args }) => {

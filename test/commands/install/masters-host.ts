@@ -102,7 +102,7 @@ export class MastersHost extends FakeHost {
 
   private constructor() {
     super();
-    this.answer(/^kubectl .* apply /, ({ args }) => this.#apply(args))
+    this.answer(/^kubectl .* (apply|--save-config) /, ({ args }) => this.#apply(args))
       .answer(/^kubectl .* patch configmap kubeadm-config /, command => this.#patch(command))
       .answer(/^kubectl .* get pods /, '1 pods\n')
       .accept((path, patch) => mergeInto(this.objects, path, patch))

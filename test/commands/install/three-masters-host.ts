@@ -25,7 +25,7 @@ export class ThreeMastersHost extends ClusterHost {
     for (const name of ['master2', 'master3']) this.etcd.broken.add(name);
     this.answer(ETCD, command => this.#askEtcdHost(command))
       .answer('ip -4 -o addr show', '2: eth0    inet 10.0.0.1/24 scope global eth0\n')
-      .answer(/^kubectl .* apply /, ({ args }) => this.#applyAll(args))
+      .answer(/^kubectl .* (apply|--save-config) /, ({ args }) => this.#applyAll(args))
       .answer(/^kubectl .* create --validate=false --filename .*etcd-swap-/, command =>
         this.#settled().query(command),
       )

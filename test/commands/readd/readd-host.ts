@@ -126,7 +126,7 @@ export class ReaddHost extends EtcdHost {
       .answer(/^kubectl .* exec .* keepalived-/, ({ args }) => this.#keepalived(args))
       .accept((path, patch) => this.#store(path, patch))
       .answer(/^kubectl .* patch configmap /, command => this.#patchConfigMap(command))
-      .answer(/^kubectl .* apply --filename \S+\/masters-daemon\.yaml$/, ({ args }) => {
+      .answer(/^kubectl .* (apply|--save-config) --filename \S+\/masters-daemon\.yaml$/, ({ args }) => {
         for (const object of fromYaml(this.text(args.at(-1) ?? '') ?? '') ?? [])
           this.objects.set(pathOf(object as KubeObject), object as object);
         return {};

@@ -5,9 +5,9 @@ import { isMet } from '../../../engine/condition';
 import { type Change, type Condition, type Content, type Template, write } from '../../../engine/change';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
-import { MANIFESTS } from '../../../hosts/paths';
+import { APISERVER_MANIFEST, MANIFESTS } from '../../../hosts/paths';
 import type { Master } from '../../../inputs/master';
-import { runKubectl } from '../../../kubernetes/api';
+import { runKubectl, WHILE_UNANSWERED } from '../../../kubernetes/api';
 import {
   marked,
   mergePatch,
@@ -46,13 +46,14 @@ export function manifestStep(definition: ManifestStep, master: Master): Step {
       ]);
       // Before there is a cluster, kubectl has no API.
       const isReady = ready === undefined || ('differing' in live && (await isMet(host, ready.condition)));
-      return { file, objects: live, ready: isReady };
+      const isNew = 'absent' in live ? live.absent : (await host.stat(APISERVER_MANIFEST)) === undefined;
+      return { file, objects: live, ready: isReady, isNew };
     },
     plan: observed => {
       const applied = 'differing' in observed.objects && observed.objects.differing.length === 0;
       return [
         ...observed.file,
-        ...(applied ? [] : [apply(id)]),
+        ...(applied ? [] : [observed.isNew ? create(id, '--save-config') : apply(id)]),
         ...(ready === undefined || (applied && observed.ready) ? [] : [{ kind: 'await', ...ready } as const]),
       ];
     },
@@ -73,13 +74,15 @@ export function apply(name: string): Change {
 
 /**
  * Creates the objects of the stored manifest, if they do not exist yet. `apply` would download and parse the schema of the
- * whole API (kubectl/pkg/cmd/apply/apply.go, Complete), which takes a second on a busy host.
+ * whole API (kubectl/pkg/cmd/apply/apply.go, Complete), which takes seconds on a busy host.
+ * With --save-config, a later `apply` removes the fields that its manifest no longer has.
  */
-export function create(name: string): Change {
-  const words = ['create', '--validate=false', '--filename', `${MANIFESTS}/${name}.yaml`];
+export function create(name: string, ...flags: readonly string[]): Change {
+  const words = ['create', '--validate=false', ...flags, '--filename', `${MANIFESTS}/${name}.yaml`];
   return runKubectl(`kubectl create ${name}`, words, {
     timeoutMs: APPLY_TIMEOUT_MS,
-    already: 'AlreadyExists',
+    // kubectl reports each object: one that exists must not hide another that has failed.
+    already: `^(?![^]*(?:Error from server(?! \\(AlreadyExists)|${WHILE_UNANSWERED.while}))[^]*AlreadyExists`,
   });
 }
 
