@@ -67,7 +67,7 @@ export function stages(
   const swaps = [...masters.swaps.slice(0, -1), ...after(storedAgain, masters.swaps.slice(-1))];
   const before = parallel(
     ...[clients.administrator, clients.joinCommand, network.flannel, tools.etcdctl, spread],
-    ...[plane.loadBalancer, tillers.home, tillers.deployed, plane.daemon, storedAgain],
+    ...[plane.loadBalancer, tillers.home, tillers.deployed, storedAgain],
     // The Jobs are deleted while the cluster is verified.
     swaps.slice(-1),
   );
@@ -97,7 +97,7 @@ export function stages(
     }),
     stage('renewal', 'Automatic renewal of certificates', {
       // The timer reloads systemd twice, so it waits: while the masters join, a small host needs that CPU time for its apiserver.
-      timer: after([plane.daemon, plane.lostObjects, masters.grow.slice(-1)], sequence(...renewal.early)),
+      timer: after([plane.lostObjects, masters.grow.slice(-1)], sequence(...renewal.early)),
       // Last, because it copies a hundred megabytes, which would delay etcd on a slow disk.
       program: after(verified, sequence(...renewal.last)),
     }),
@@ -180,7 +180,9 @@ function controlPlaneSteps(settings: Settings, master: Master, before: Images & 
     : [after([init, mastersPki], masterCertificates(settings, master, 'after-api'))];
   const files = isAlone ? [] : [after([pkiAgain, keepalived], masterFiles(settings, master))];
   const own = isAlone ? [] : [after([init], ownEtcd(settings, master))];
-  const stored = isAlone ? [] : [after([files, own], storeMasters(settings, master, 'begin'))];
+  // While the files are written: its pods then start together with kube-proxy's, and wait for their Secrets.
+  const daemon = isAlone ? [] : [after(own, mastersDaemon(settings, master))];
+  const stored = isAlone ? [] : [after([files, daemon], storeMasters(settings, master, 'begin'))];
   return {
     init,
     lostObjects: after([init], lostObjects(settings, master)),
@@ -189,8 +191,8 @@ function controlPlaneSteps(settings: Settings, master: Master, before: Images & 
     files,
     pkiAgain,
     own,
+    daemon,
     stored,
-    daemon: isAlone ? [] : after(stored, mastersDaemon(settings, master)),
   };
 }
 
