@@ -90,6 +90,14 @@ describe('another master', () => {
     expect(await planned(host, step)).toEqual([]);
   });
 
+  it('is the only node that is polled once it has joined', async () => {
+    const [, ...later] = await planned(host, step);
+    const before = host.calls.length;
+    await Promise.all(later.map(isReached));
+    const asked = host.calls.slice(before).map(({ what }) => what.split('?')[1]);
+    expect(asked).toEqual(Array(2).fill('fieldSelector=metadata.name%3Dmaster2'));
+  });
+
   it('is not confused with a node that has a similar name, or another Ready node', async () => {
     host.setNode('master20', '10.0.0.20');
     host.healthy.add('10.0.0.2');

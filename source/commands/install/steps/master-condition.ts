@@ -27,7 +27,7 @@ const MADE_TIMEOUT_MS = 15 * 60_000;
 /** The stages of a node on its way to a master. */
 export type JoinPhase = 'joined' | 'made' | 'ready';
 
-/** Waits for one stage. Each answer lists all nodes, so that a wrong node ends the wait at once. */
+/** Waits for one stage. Until the host has joined, each answer lists all nodes, so that one with a wrong name ends the wait at once. */
 export function awaitJoinPhase(
   phase: JoinPhase,
   first: Master,
@@ -36,7 +36,8 @@ export function awaitJoinPhase(
 ): Change {
   const { hostname, address } = other;
   const silence = watchSilence();
-  const nodesList = { path: '/api/v1/nodes', ...(phase === 'joined' ? { watchS: 60 } : {}) };
+  const query = { fieldSelector: `metadata.name=${hostname}` };
+  const nodesList = { path: '/api/v1/nodes', ...(phase === 'joined' ? { watchS: 60 } : { query }) };
   const shows = (title: string, lack: string, reached: (node: Node) => boolean): Probe =>
     listCondition(title, apiAccess(first), nodesList, found => {
       const nodes = found as readonly Node[];
