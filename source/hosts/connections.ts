@@ -19,8 +19,8 @@ export interface Connections {
 
 /** Longer than the interval between two checks, and shorter than the idle timeout of the servers. */
 const IDLE_MS = 25_000;
+/** All of them stay open: a step reads its objects at once, before and after its changes. */
 const AT_ONCE = 8;
-const KEPT_IDLE = 2;
 const KEPT_CONTENTS = 8;
 
 const known = new Map<string, Connections>();
@@ -53,7 +53,6 @@ function opened({ ca, cert, key }: Trust): Connections {
   const agent = new Agent({
     keepAlive: true,
     maxSockets: AT_ONCE,
-    maxFreeSockets: KEPT_IDLE,
     timeout: IDLE_MS,
     maxCachedSessions: 0,
   });

@@ -96,6 +96,11 @@ describe('connections', () => {
     expect(connections).toBe(1);
   });
 
+  it('all stay open after concurrent requests', async () => {
+    for (let round = 0; round < 2; round += 1) await Promise.all(Array.from({ length: 8 }, () => ask()));
+    expect(connections).toBe(8);
+  });
+
   it('are not reused with a different or changed client certificate', async () => {
     const client = { certFile: path('client.crt'), keyFile: path('client.key') };
     await writePair('client', { usage: 'client', commonName: 'one' }, 'ca');
