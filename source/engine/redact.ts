@@ -43,6 +43,7 @@ const KEY_END = /-----END [A-Z0-9 ]*PRIVATE KEY(?: BLOCK)?-----/;
 
 /** Masks known secrets, and everything with the form of one. */
 export class Redactor {
+  readonly #added = new Set<string>();
   readonly #known = new Set<string>();
   readonly #fragments = new Fragments();
   #pattern: RegExp | undefined;
@@ -53,7 +54,9 @@ export class Redactor {
    */
   add(secret: Secret): void {
     const value = secret.reveal().trim();
-    if (value.length < 3) return;
+    // Each plan adds its secrets again, and compiling the pattern is expensive.
+    if (value.length < 3 || this.#added.has(secret.reveal())) return;
+    this.#added.add(secret.reveal());
     const rest = value.replace(PEM_KEY, (block: string, _: string, body: string) => {
       this.#addKey(block, body);
       return '';
