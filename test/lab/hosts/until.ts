@@ -1,7 +1,5 @@
 import { patiently } from '../patience';
 
-const pollMs = 50;
-
 function pause(milliseconds: number): Promise<void> {
   return new Promise(resolve => {
     setTimeout(resolve, milliseconds);
@@ -15,7 +13,12 @@ export class Hopeless extends Error {}
  * Waits until `attempt` returns without throwing and returns what it returned. `what` completes the
  * sentence "waited for ..."; the failure carries the last error of the attempts. A slow machine gets more time.
  */
-export async function until<T>(what: string, timeoutMs: number, attempt: () => T | Promise<T>): Promise<T> {
+export async function until<T>(
+  what: string,
+  timeoutMs: number,
+  attempt: () => T | Promise<T>,
+  pollMs = 50,
+): Promise<T> {
   const limit = patiently(timeoutMs);
   const deadline = Date.now() + limit;
   for (;;) {

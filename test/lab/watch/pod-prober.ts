@@ -7,6 +7,9 @@ import type { PodLook, PodTask } from './pod-looks';
 import { client, clientIsThere, objects, serviceName } from './pod-objects';
 import { Recorder } from './recorder';
 
+/** The pod starts while the masters join. Asking more often would be as much load as the writer's. */
+const POLL_MS = 500;
+
 /** The longest times without an answer, in seconds. */
 export interface Without {
   readonly name: number;
@@ -41,23 +44,33 @@ export class PodProber {
         .clusterIP;
     try {
       for (const { path, body } of objects({ image, master, worker: worker.name })) {
-        await until(`${path} to be taken`, withinMs, async () => {
-          const answer = await api.ask('POST', path, body);
-          if ('error' in answer) throw new Error(answer.error);
-          // 409: an earlier attempt created it.
-          if (answer.status !== 201 && answer.status !== 409) throw new Error(answer.body);
-        });
+        await until(
+          `${path} to be taken`,
+          withinMs,
+          async () => {
+            const answer = await api.ask('POST', path, body);
+            if ('error' in answer) throw new Error(answer.error);
+            // 409: an earlier attempt created it.
+            if (answer.status !== 201 && answer.status !== 409) throw new Error(answer.body);
+          },
+          POLL_MS,
+        );
       }
-      const task: PodTask = await until('the pod that looks at its cluster to run', withinMs, async () => {
-        clientIsThere(await get(`/api/v1/namespaces/default/pods/${client}`));
-        return {
-          nameserver: await clusterIp('kube-system', 'kube-dns'),
-          name: `${serviceName}.default.svc.cluster.local`,
-          service: { address: await clusterIp('default', serviceName), port: 80 },
-          everyMs: 100,
-          timeoutMs: 1000,
-        };
-      });
+      const task: PodTask = await until(
+        'the pod that looks at its cluster to run',
+        withinMs,
+        async () => {
+          clientIsThere(await get(`/api/v1/namespaces/default/pods/${client}`));
+          return {
+            nameserver: await clusterIp('kube-system', 'kube-dns'),
+            name: `${serviceName}.default.svc.cluster.local`,
+            service: { address: await clusterIp('default', serviceName), port: 80 },
+            everyMs: 100,
+            timeoutMs: 1000,
+          };
+        },
+        POLL_MS,
+      );
       const pid = worker
         .processes()
         .find(

@@ -101,9 +101,13 @@ func (c *Client) Patch(path string, patch interface{}) error {
 	return response.Body.Close()
 }
 
+// Filter gets the type and the object of each event of a watch.
+type Filter func(kind string, object json.RawMessage) bool
+
 // Follow calls changed once at the start and after every change below the given list paths.
 // A change is only a signal: changed reads what it needs. An error of it is tried again.
-func (c *Client) Follow(paths []string, changed func() error) {
+// If repeats is not nil, each watch calls it for a filter, and ignores the events for which that returns true.
+func (c *Client) Follow(paths []string, repeats func() Filter, changed func() error) {
 	signals := make(chan struct{}, 1)
 	signal := func() {
 		select {
@@ -112,7 +116,7 @@ func (c *Client) Follow(paths []string, changed func() error) {
 		}
 	}
 	for _, path := range paths {
-		go c.watch(path, signal)
+		go c.watch(path, repeats, signal)
 	}
 	signal()
 	for range signals {
@@ -128,16 +132,16 @@ func (c *Client) Follow(paths []string, changed func() error) {
 }
 
 // watch signals each event of a list, and each time that the watch begins anew.
-func (c *Client) watch(path string, signal func()) {
+func (c *Client) watch(path string, repeats func() Filter, signal func()) {
 	for {
-		if err := c.watchOnce(path, signal); err != nil {
+		if err := c.watchOnce(path, repeats, signal); err != nil {
 			log.Printf("watch of %s: %v", path, err)
 			time.Sleep(time.Second)
 		}
 	}
 }
 
-func (c *Client) watchOnce(path string, signal func()) error {
+func (c *Client) watchOnce(path string, repeats func() Filter, signal func()) error {
 	var list struct {
 		Metadata struct{ ResourceVersion string }
 	}
@@ -158,8 +162,15 @@ func (c *Client) watchOnce(path string, signal func()) error {
 	limit := time.AfterFunc(50*time.Second, cancel)
 	defer limit.Stop()
 	decoder := json.NewDecoder(response.Body)
+	var ignored Filter
+	if repeats != nil {
+		ignored = repeats()
+	}
 	for {
-		var event struct{ Type string }
+		var event struct {
+			Type   string
+			Object json.RawMessage
+		}
 		if err := decoder.Decode(&event); err == io.EOF {
 			return nil
 		} else if err != nil {
@@ -168,6 +179,8 @@ func (c *Client) watchOnce(path string, signal func()) error {
 		if event.Type == "ERROR" {
 			return fmt.Errorf("the server ended it")
 		}
-		signal()
+		if ignored == nil || !ignored(event.Type, event.Object) {
+			signal()
+		}
 	}
 }

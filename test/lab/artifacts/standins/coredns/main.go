@@ -46,7 +46,7 @@ func main() {
 		if err != nil {
 			log.Fatalf("plugin/kubernetes: %v", err)
 		}
-		go client.Follow([]string{"/api/v1/services", "/api/v1/endpoints"}, func() error { return s.read(client) })
+		go client.Follow([]string{"/api/v1/services", "/api/v1/endpoints"}, nil, func() error { return s.read(client) })
 	}
 	if found.reload > 0 {
 		go reloadWhenChanged(*conf, string(text), *port, found.reload)

@@ -38,6 +38,21 @@ const annotations = "flannel.alpha.coreos.com/"
 // address is what that node's own flanneld has announced.
 func (n node) address() string { return n.Metadata.Annotations[annotations+"public-ip"] }
 
+// sameLease ignores an update that leaves a node's pod network and address as they were, like flannel
+// (subnet/kube/kube.go, handleUpdateLeaseEvent). Otherwise every node would list all nodes for each status.
+func sameLease() cluster.Filter {
+	leases := map[string]string{}
+	return func(kind string, object json.RawMessage) bool {
+		var n node
+		if json.Unmarshal(object, &n) != nil {
+			return false
+		}
+		before, now := leases[n.Metadata.Name], n.Spec.PodCIDR+" "+n.address()
+		leases[n.Metadata.Name] = now
+		return kind == "MODIFIED" && before == now
+	}
+}
+
 // ownName is NODE_NAME, or what the API says of this pod: flannel's own manifest gives only the latter.
 func ownName(client *cluster.Client) (string, error) {
 	if name := os.Getenv("NODE_NAME"); name != "" {
@@ -189,7 +204,7 @@ func main() {
 	ended := make(chan os.Signal, 1)
 	signal.Notify(ended, syscall.SIGTERM, syscall.SIGINT)
 	d := &daemon{client: client, name: name, whole: whole, card: chosen, masquerade: *masquerade}
-	go client.Follow([]string{"/api/v1/nodes"}, d.refresh)
+	go client.Follow([]string{"/api/v1/nodes"}, sameLease, d.refresh)
 	// Someone else's restart may flush rules and routes: they are put back within a minute.
 	again := time.NewTicker(time.Minute)
 	for {

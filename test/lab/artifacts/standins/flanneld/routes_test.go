@@ -1,6 +1,7 @@
 package main
 
 import (
+	"fmt"
 	"net"
 	"reflect"
 	"testing"
@@ -20,5 +21,26 @@ func TestPresent(t *testing.T) {
 	want := map[string]string{"10.244.1.0/24": "10.160.9.12"}
 	if got := present(table, whole); !reflect.DeepEqual(got, want) {
 		t.Errorf("%v, want %v", got, want)
+	}
+}
+
+func TestIgnoresUpdatesOfTheSameLease(t *testing.T) {
+	ignored := sameLease()
+	for _, event := range []struct {
+		kind, name, pods, address string
+		want                      bool
+	}{
+		{"MODIFIED", "a", "", "", false},
+		{"MODIFIED", "a", "", "", true},
+		{"MODIFIED", "b", "", "", false},
+		{"MODIFIED", "a", "10.244.1.0/24", "", false},
+		{"MODIFIED", "a", "10.244.1.0/24", "10.160.9.12", false},
+		{"DELETED", "a", "10.244.1.0/24", "10.160.9.12", false},
+	} {
+		object := fmt.Sprintf(`{"metadata":{"name":%q,"annotations":{%q:%q}},"spec":{"podCIDR":%q}}`,
+			event.name, annotations+"public-ip", event.address, event.pods)
+		if ignored(event.kind, []byte(object)) != event.want {
+			t.Errorf("%+v", event)
+		}
 	}
 }
