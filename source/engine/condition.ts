@@ -9,6 +9,8 @@ interface Unmet {
   readonly error: string;
   /** A request that returns when the answer may have changed. */
   readonly next?: NextAnswer;
+  /** The length of a JSON answer, in characters. */
+  readonly length?: number;
 }
 
 /** Why a condition is not met, and the question that showed it. */
@@ -80,7 +82,7 @@ async function askRequest(
   const lacking = known ? lacks?.(body) : mismatch();
   if (lacking === undefined) return undefined;
   const next = changed?.(body);
-  return { error: unmet ?? lacking, ...(next === undefined ? {} : { next }) };
+  return { error: unmet ?? lacking, length: outcome.body.length, ...(next === undefined ? {} : { next }) };
 }
 
 /** Whether a text matches a regular expression; true without one. */

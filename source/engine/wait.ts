@@ -26,6 +26,8 @@ const PAUSES = {
   request: { first: 250, more: 50, longest: 1000 },
   command: { first: 1500, more: 100, longest: 2500 },
 } as const;
+/** The nodes or pods of a large cluster are megabytes, and change all the time: the pause grows with the answer. */
+const LONG_ANSWERS = { charactersPerMs: 200, longest: 20_000 } as const;
 const LEAST_ANSWER_MS = 1000;
 const PROGRESS_MS = 5000;
 /** The timeout of one check; a slower one counts as unanswered. */
@@ -65,16 +67,21 @@ export async function waitUntil(
     last = error;
     if (isNew || clock.elapsed() - reportedAt >= PROGRESS_MS) tell();
     const { first, more, longest } = PAUSES[unmet.kind];
-    const pause = Math.min(first + more * asked, longest);
+    const reading = Math.min((unmet.length ?? 0) / LONG_ANSWERS.charactersPerMs, LONG_ANSWERS.longest);
+    const least = Math.max(first, Math.round(reading));
+    const pause = Math.max(least, Math.min(first + more * asked, longest));
     const remaining = options.timeoutMs - (clock.elapsed() - began);
     if (remaining <= 0) throw timedOut(condition, options.timeoutMs, errors);
-    const rest = (ms: number) => clock.sleep(Math.min(ms, remaining), options.signal);
+    const rest = (ms: number) => {
+      const over = clock.sleep(Math.min(ms, remaining), options.signal);
+      return ms > longest ? withProgress(over, options.signal, clock, tellOn) : over;
+    };
     if (unmet.next === undefined) await rest(pause);
     else {
       // The minimum interval for a server that reports one change after the other.
-      await rest(first);
-      const news = changed(host, unmet.next, remaining);
-      if (!(await withProgress(news, options.signal, clock, tellOn))) await rest(pause - first);
+      await rest(least);
+      const news = changed(host, unmet.next, remaining - least);
+      if (!(await withProgress(news, options.signal, clock, tellOn))) await rest(pause - least);
     }
     if (options.signal.aborted) throw new Stopped();
   }

@@ -74,7 +74,11 @@ interface Listing {
   readonly query?: Readonly<Record<string, string>>;
   /** Seconds until a watch ends, for a long wait: each one needs a new connection. */
   readonly watchS?: number;
+  /** Of a long list, only these objects are watched. Changes of the others are seen when the watch has ended. */
+  readonly awaited?: { readonly fieldSelector: string };
 }
+
+const SHORT_LIST = 10;
 
 /**
  * The condition that the objects at an API path are in the expected state. Until then, the API itself reports changes
@@ -83,7 +87,7 @@ interface Listing {
 export function listCondition(
   title: string,
   access: ApiAccess,
-  { path, query, watchS = WATCH_S }: Listing,
+  { path, query, watchS = WATCH_S, awaited }: Listing,
   lacks: (items: readonly unknown[]) => string | undefined,
 ): Probe {
   const at = (more: Readonly<Record<string, string>>): string => {
@@ -101,7 +105,9 @@ export function listCondition(
     changed: body => {
       const resourceVersion = revisionOf(body);
       if (resourceVersion === undefined) return undefined;
-      const request = apiRequest(access, at({ watch: '1', resourceVersion, timeoutSeconds: String(watchS) }));
+      const isLong = (items({ kind: 'found', body }) ?? []).length > SHORT_LIST;
+      const watch = { ...(isLong && awaited), watch: '1', resourceVersion, timeoutSeconds: String(watchS) };
+      const request = apiRequest(access, at(watch));
       return { request: { ...request, timeoutMs: (watchS + 2) * 1000, firstLine: true }, matches: CHANGED };
     },
   };

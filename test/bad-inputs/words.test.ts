@@ -89,13 +89,15 @@ describe('damaged data from a host', () => {
             ]);
             expect([...read.missing, ...read.changed].every(one => typeof one === 'string')).toBe(true);
           }
-          const host = new WatchedHost().respond(/\/api\/v1\/nodes$/, {
+          const host = new WatchedHost().respond(/\/api\/v1\/nodes\//, {
             status: 200,
             headers: {},
-            body: JSON.stringify({ items: [node(annotation)] }),
+            body: JSON.stringify(node(annotation)),
             roundTripMs: 1,
           });
-          for (const event of await observer.observe(host)) {
+          const events = await observer.observe(host);
+          expect(events).toHaveLength(3);
+          for (const event of events) {
             expect(event.type === 'master' && typeof (event.master.lastError ?? '')).toBe('string');
           }
         },

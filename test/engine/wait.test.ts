@@ -156,13 +156,13 @@ describe('a wait', () => {
 describe('a wait that watches for changes', () => {
   /** The revision increases with each change; `news` answers the watch request for a revision. */
   function watchedHost(news: (revision: string, clock: FakeClock) => Promise<string | { error: string }>) {
-    const state = { revision: 1, asked: [] as number[], news: [] as number[] };
+    const state = { revision: 1, asked: [] as number[], news: [] as number[], padding: 0, reports: 0 };
     const clock = new FakeClock();
     const answer = (body: string) => ({ status: 200, headers: {}, roundTripMs: 1, body });
     const host = new FakeHost()
       .respond(/health$/, () => {
         state.asked.push(clock.elapsed());
-        return answer(`{"revision":${state.revision}}`);
+        return answer(`{"revision":${state.revision}}`.padEnd(state.padding));
       })
       .respond(/news/, async ({ url }) => {
         state.news.push(clock.elapsed());
@@ -178,7 +178,7 @@ describe('a wait that watches for changes', () => {
       }),
     };
     const waited = (timeoutMs = 60_000, signal = new AbortController().signal) =>
-      waitUntil(host, condition, { timeoutMs, signal, clock, onProgress: () => undefined });
+      waitUntil(host, condition, { timeoutMs, signal, clock, onProgress: () => (state.reports += 1) });
     return { state, clock, waited };
   }
 
@@ -212,6 +212,18 @@ describe('a wait that watches for changes', () => {
     });
     await waited();
     expect(state.asked.length).toBeLessThan(50);
+  });
+
+  it.each([
+    [2e6, 'changed', [0, 10_000, 20_000, 30_000]],
+    [2e6, 'expired', [0, 10_000, 20_000, 30_000]],
+    [9e6, 'changed', [0, 20_000, 30_000]],
+  ])('reads a list of %i bytes less often, and keeps reporting: %s', async (padding, reply, asked) => {
+    const { state, waited } = watchedHost(() => Promise.resolve(reply));
+    state.padding = padding;
+    await expect(waited(30_000)).rejects.toThrow('Timed out');
+    expect(state.asked).toEqual(asked);
+    expect(state.reports).toBeGreaterThanOrEqual(6);
   });
 
   it('stops immediately on abort, and times out even if changes keep arriving', async () => {

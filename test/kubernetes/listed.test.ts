@@ -53,7 +53,10 @@ describe('a condition on an API list', () => {
   });
 
   it('is not watched without a revision, is met if nothing is missing, and reports errors', async () => {
-    expect(await ask(answering({ items: [] }), anything, 1000)).toEqual({ error: 'there is none' });
+    expect(await ask(answering({ items: [] }), anything, 1000)).toEqual({
+      error: 'there is none',
+      length: 12,
+    });
     expect(
       await ask(answering({ metadata: { resourceVersion: '1' }, items: [1] }), anything, 1000),
     ).toBeUndefined();

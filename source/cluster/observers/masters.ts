@@ -1,10 +1,9 @@
 import type { MasterStatus } from '../../engine/event';
 import type { HostReader } from '../../engine/host';
 import type { Observer } from '../../engine/watch';
-import { apiRequest, type Node } from '../../kubernetes/api';
+import { apiRequest, askApi, type Node } from '../../kubernetes/api';
 import { allMasters } from '../../kubernetes/api-endpoint';
 import {
-  askNodes,
   deletedNode,
   isReporting,
   isReady,
@@ -24,13 +23,17 @@ export function masters(settings: Settings, master: Master): Observer {
   return {
     intervalMs: INTERVAL_MS,
     observe: async host => {
-      const nodes = await askNodes(host, apiAccess(master));
-      if (nodes === undefined) return [];
+      // By name: the list of a large cluster's nodes has megabytes.
+      const nodes: (Node | undefined)[] = [];
+      for (const { hostname } of all) {
+        const answer = await askApi(host, apiAccess(master), `/api/v1/nodes/${hostname}`);
+        if (answer.kind === 'silent') return [];
+        nodes.push(answer.kind === 'found' ? (answer.body as Node) : undefined);
+      }
       const statuses = await Promise.all(
-        all.map(async (one, index) => {
-          const node = nodes.find(({ metadata }) => metadata.name === one.hostname);
-          return statusOf(one, node, await apiserverOf(host, master, one), index === 0);
-        }),
+        all.map(async (one, index) =>
+          statusOf(one, nodes[index], await apiserverOf(host, master, one), index === 0),
+        ),
       );
       return statuses.map(status => ({ type: 'master', master: status }));
     },

@@ -36,6 +36,12 @@ describe('the observed masters', () => {
     expect(await seen()).toEqual([]);
   });
 
+  it('are read without the nodes of the workers', async () => {
+    await seen();
+    const nodes = host.calls.flatMap(({ what }) => /\/nodes.*/.exec(what) ?? []);
+    expect(nodes).toEqual(['/nodes/master1', '/nodes/master2']);
+  });
+
   it('include a master that has not joined yet', async () => {
     expect(await seen()).toEqual([
       {

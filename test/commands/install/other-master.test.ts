@@ -1,4 +1,5 @@
 import { afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
+import { awaitJoinPhase } from '../../../source/commands/install/steps/master-condition';
 import { masterCertificates } from '../../../source/commands/install/steps/cluster-certificates';
 import { masterFiles } from '../../../source/commands/install/steps/master-files';
 import { otherMaster } from '../../../source/commands/install/steps/other-masters';
@@ -218,4 +219,19 @@ describe('another master', () => {
     host.answering = false;
     expect(await planned(host, step)).toHaveLength(3);
   });
+});
+
+it.each([
+  [10, false],
+  [11, true],
+])('the wait for a join among %i nodes watches only the expected one: %s', (length, only) => {
+  const other = { hostname: 'master2', address: '10.0.0.2' };
+  const wait = awaitJoinPhase('joined', MASTER, other, { digest: undefined, healthy: false });
+  if (wait.kind !== 'await' || wait.condition.kind !== 'request') throw new Error('nothing is requested');
+  const next = wait.condition.changed?.({
+    metadata: { resourceVersion: '7' },
+    items: Array.from({ length }),
+  });
+  expect(wait.condition.request.url).toMatch(/\/nodes$/);
+  expect(next?.request.url.includes('metadata.name%3Dmaster2')).toBe(only);
 });

@@ -27,7 +27,7 @@ const MADE_TIMEOUT_MS = 15 * 60_000;
 /** The stages of a node on its way to a master. */
 export type JoinPhase = 'joined' | 'made' | 'ready';
 
-/** Waits for one stage. Until the host has joined, each answer lists all nodes, so that one with a wrong name ends the wait at once. */
+/** Waits for one stage. Until the host has joined, each answer lists all nodes, so that one with a wrong name ends the wait. */
 export function awaitJoinPhase(
   phase: JoinPhase,
   first: Master,
@@ -37,7 +37,10 @@ export function awaitJoinPhase(
   const { hostname, address } = other;
   const silence = watchSilence();
   const query = { fieldSelector: `metadata.name=${hostname}` };
-  const nodesList = { path: '/api/v1/nodes', ...(phase === 'joined' ? { watchS: 60 } : { query }) };
+  const nodesList = {
+    path: '/api/v1/nodes',
+    ...(phase === 'joined' ? { watchS: 60, awaited: query } : { query }),
+  };
   const shows = (title: string, lack: string, reached: (node: Node) => boolean): Probe =>
     listCondition(title, apiAccess(first), nodesList, found => {
       const nodes = found as readonly Node[];
