@@ -58,7 +58,7 @@ export function checks(settings: Settings, purpose: Purpose = 'install'): readon
     ...(purpose === 'install' ? topology(settings) : []),
     time(settings.registry),
     runtime.check(settings),
-    kubelet(settings),
+    kubelet(settings, purpose),
     managedFiles(settings),
     mounts,
     xfs,

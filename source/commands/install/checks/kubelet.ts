@@ -1,9 +1,17 @@
-import { check, fatal, warning, type Check, type Findings, orOk, refusing } from '../../../engine/check';
+import {
+  check,
+  fatal,
+  warning,
+  type Check,
+  type Findings,
+  orOk,
+  type Purpose,
+  refusing,
+} from '../../../engine/check';
 import type { HostReader } from '../../../engine/host';
-import { ask, readText, readUnit } from '../../../hosts/ask';
+import { readText, readUnit } from '../../../hosts/ask';
 import { parseEnvironmentFile } from '../../../hosts/environment-file';
 import { KUBELET_SYSCONFIG, dropInsOf, KUBELET_ALONE, KUBELET_BY_FLAGS } from '../../../hosts/paths';
-import { amountOf } from '../../../inputs/fields';
 import { cardOf, assignedTo } from '../../../inputs/own-address';
 import type { Settings } from '../../../inputs/settings';
 import { runtime } from '../../../runtime';
@@ -19,9 +27,10 @@ import {
   kubeletRefusal,
 } from '../prepare/kubelet-arguments';
 import { judge } from './kubelet-flags';
+import { reserved } from './reserved';
 
 /** Checks the operator's flags in /etc/sysconfig/kubelet: they are kept and override all others, so they must not contradict the cluster's needs. */
-export function kubelet(settings: Settings): Check {
+export function kubelet(settings: Settings, purpose: Purpose = 'install'): Check {
   return check('kubelet', "The kubelet's flags", async host => {
     const text = await readText(host, KUBELET_SYSCONFIG);
     const flags = readFlags(text);
@@ -49,7 +58,7 @@ export function kubelet(settings: Settings): Check {
         await refused(host, settings, flags),
         await withoutFile(host, flags),
         await kernelDefaults(host, flags),
-        await reserved(host, settings, flags),
+        await reserved(host, settings, flags, purpose),
       ],
       kept.length === 0
         ? 'only those of the installer are set'
@@ -227,41 +236,6 @@ function replaced(flags: readonly Flag[], wanted: readonly string[]): Findings {
         : 'No action is needed if that is intended; otherwise set it in the variables file.',
     );
   });
-}
-
-/**
- * The kubelet does not start if it must reserve more than the host has, or if a required reservation is missing
- * (pkg/kubelet/cm, validateNodeAllocatable and cpumanager.NewManager; kubernetes#70161).
- */
-async function reserved(
-  host: HostReader,
-  { systemReserved }: Settings,
-  flags: readonly Flag[],
-): Promise<Findings> {
-  const last = (flag: string): string => flags.filter(({ name }) => name === flag).pop()?.value ?? '';
-  const parts = [systemReserved, last('kube-reserved')]
-    .flatMap(list => list.split(','))
-    .map(part => part.split('='));
-  const sumOf = (resource: string): number =>
-    parts.reduce((sum, [name, amount = '']) => sum + (name === resource ? amountOf(amount) : 0), 0);
-  const [cpu, memory] = [sumOf('cpu'), sumOf('memory')];
-  const [, kib = Infinity] = /^MemTotal:\s+(\d+) kB$/m.exec(await readText(host, '/proc/meminfo')) ?? [];
-  const processors = cpu === 0 ? 1 : Number((await ask(host, 'nproc', [])).stdout.trim());
-  const over = [
-    ...(cpu >= processors ? [`${cpu} of ${processors} processors`] : []),
-    ...(memory >= Number(kib) * 1024 ? ['all memory or more'] : []),
-  ];
-  if (last('cpu-manager-policy') === 'static' && cpu === 0 && last('reserved-cpus') === '') {
-    return fatal(
-      `${KUBELET_SYSCONFIG} has --cpu-manager-policy=static, with which the kubelet does not start unless processors are reserved for the system`,
-      'Reserve some in the variables file, for example KUBELET_SYSTEM_RESERVED=cpu=500m,memory=500Mi',
-    );
-  }
-  if (over.length === 0) return [];
-  return fatal(
-    `KUBELET_SYSTEM_RESERVED and --kube-reserved reserve ${over.join(' and ')} of this host: the kubelet does not start, or has nothing left for pods`,
-    'Reserve less, for example KUBELET_SYSTEM_RESERVED=cpu=200m,memory=500Mi',
-  );
 }
 
 async function refused(host: HostReader, settings: Settings, flags: readonly Flag[]): Promise<Findings> {

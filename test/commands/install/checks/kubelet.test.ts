@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { kubelet } from '../../../../source/commands/install/checks/kubelet';
 import { KUBELET_BY_FLAGS } from '../../../../source/hosts/paths';
 import { factsFor } from '../../../../source/versions/table';
+import { settings as loaded } from '../../../inputs/load-settings';
 import { El7, settingsWith } from '../prepare/el7';
 import { found } from './found';
 
@@ -139,6 +140,25 @@ describe("the kubelet's flags", () => {
     expect(finding?.level).toBe(why === undefined ? 'ok' : 'fatal');
     if (why) expect(finding?.message).toMatch(why);
   });
+
+  it.each([
+    ['cpu=1050m', {}, 'install', /^ok/],
+    ['cpu=1051m', {}, 'install', /^warning .* 949m .* 950m/],
+    [
+      'cpu=1',
+      { vip: '10.0.0.100', masters: 'master1,master2,master3' },
+      'install',
+      /^warning .* 1000m .* 1100m/,
+    ],
+    ['cpu=1500m', {}, 'prepare', /^ok/],
+  ] as const)(
+    'must leave CPU for the pods of a master: %s, %o, %s',
+    async (own, flags, purpose, expected) => {
+      const site = { ...(await loaded(flags)), systemReserved: own };
+      const [finding] = await found(kubelet(site, purpose), withFile('').answer('nproc', '2\n'));
+      expect([finding?.level, finding?.message].join(' ')).toMatch(expected);
+    },
+  );
 
   const DROP_INS = '/etc/systemd/system/kubelet.service.d';
 
