@@ -37,6 +37,8 @@ export interface Runtime extends RuntimePaths {
   >;
   /** Its output contains a digit once the service answers. */
   readonly answers: Command;
+  /** Whether its clients would wait for their whole timeout, because the service does not run. */
+  readonly blocks: (host: HostReader) => Promise<boolean>;
   readonly containers: Containers;
   readonly images: Images;
   readonly configuration: Configuration;

@@ -88,20 +88,25 @@ export function tolerant(host: HostReader): {
 
 /**
  * A reader for one plan: if etcd's peer port on a master has timed out, no request to that master waits for its timeout twice.
+ * Nor does one to a port without a route: for a host that is off, ARP takes three seconds each time.
  * Never for checks or runs, which must notice a master that comes back.
  */
 export function waitingOnce(host: HostReader): HostReader {
   const dropping = new Set<string>();
   const late = new Map<string, HttpOutcome>();
+  const unreachable = new Map<string, HttpOutcome>();
   return withOverrides(host, {
     request: async request => {
       const [, address = '', port] = /\/\/([^/]+):(\d+)\//.exec(request.url) ?? [];
       const key = JSON.stringify(request);
-      const outcome = (dropping.has(address) ? late.get(key) : undefined) ?? (await host.request(request));
-      if ('error' in outcome && outcome.error.includes('no answer within')) {
-        late.set(key, outcome);
-        if (Number(port) === ETCD_PORTS.peers) dropping.add(address);
-      }
+      const server = port === undefined ? key : `${address}:${port}`;
+      const known = unreachable.get(server) ?? (dropping.has(address) ? late.get(key) : undefined);
+      const outcome = known ?? (await host.request(request));
+      const error = 'error' in outcome ? outcome.error : '';
+      if (error.includes('EHOSTUNREACH')) unreachable.set(server, outcome);
+      else if (error.includes('no answer within')) late.set(key, outcome);
+      else return outcome;
+      if (Number(port) === ETCD_PORTS.peers) dropping.add(address);
       return outcome;
     },
   });

@@ -3,7 +3,7 @@ import { list, object, parseObject, text } from '../../engine/json';
 import { isFault, parseImage } from '../../inputs/images';
 import type { Runtime, PodContainer } from '../runtime';
 
-const SOCKET = '/run/containerd/containerd.sock';
+export const SOCKET = '/run/containerd/containerd.sock';
 export const ENDPOINT = `unix://${SOCKET}`;
 /** A generated ID, as the containers of pods have. */
 const ID = /^[0-9a-f]{64}$/;

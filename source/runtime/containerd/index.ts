@@ -2,10 +2,11 @@ import { causesOf } from '../causes';
 import { OWN_CA } from '../puller';
 import type { Runtime } from '../runtime';
 import { checkContainerd, configuredRoot, info, readConfiguration } from './configuration';
-import { containers, crictl, ctr, ENDPOINT } from './containers';
+import { containers, crictl, ctr, ENDPOINT, SOCKET } from './containers';
 import { advice, images, CERTIFICATES, CONFIG_TOML } from './images';
 import { mirrors } from './mirrors';
 
+const UNIT = 'containerd.service';
 const WHY = 'CONTAINER_RUNTIME is containerd';
 
 /** A kubelet with dockershim uses docker by default, so it needs --container-runtime. Later versions removed that flag. */
@@ -19,7 +20,7 @@ export const containerdRuntime: Runtime = {
   name: 'containerd',
   package: 'containerd.io',
   packages: ['containerd.io', 'containerd'],
-  unit: 'containerd.service',
+  unit: UNIT,
   companions: [['/usr/bin/crictl', 'cri-tools']],
   restartsAlone: true,
   // kubeadm accepts it with and without unix://, and from 1.24 on adds that itself.
@@ -44,6 +45,12 @@ export const containerdRuntime: Runtime = {
   loginFile: '/var/lib/kubelet/config.json',
   remains: ['/var/lib/containerd'],
   answers: crictl('version'),
+  // crictl waits for a missing socket (cri-tools#384), and so does ctr.
+  blocks: async host =>
+    (await host.stat(SOCKET)) === undefined &&
+    /^(?:inactive|failed|unknown)$/m.test(
+      (await host.query({ file: 'systemctl', args: ['is-active', UNIT] })).stdout,
+    ),
   info,
   check: checkContainerd,
   ownNetwork: () => Promise.resolve(undefined),

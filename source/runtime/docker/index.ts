@@ -69,6 +69,7 @@ export const dockerRuntime: Runtime = {
   loginFile: '/root/.docker/config.json',
   remains: ['/var/lib/docker', '/etc/docker/key.json'],
   answers: docker('info', '--format', '{{.ServerVersion}}'),
+  blocks: () => Promise.resolve(false),
   info: readDockerInfo,
   check: checkDocker,
   ownNetwork: bridge,

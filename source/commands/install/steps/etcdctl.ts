@@ -19,6 +19,7 @@ export function etcdctl(settings: Settings, by = runtime): Step {
     id: 'etcdctl',
     title: 'Install etcdctl from the etcd image',
     probe: async host => {
+      if (await by.blocks(host)) return { taken: false, leftover: false };
       const [found, origin, inspected, works, leftover] = await Promise.all([
         host.stat(ETCDCTL),
         host.read(ORIGIN),
