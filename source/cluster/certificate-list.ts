@@ -17,7 +17,7 @@ import { readRecord } from './record';
 import { automaticRenewals, type AutomaticRenewal } from './renewals';
 import { readStored } from './stored';
 import { apiRequest, type ApiAccess, type Node } from '../kubernetes/api';
-import { isReporting, askNodes } from '../kubernetes/master-node';
+import { isReporting, askNodes, ofMasters } from '../kubernetes/master-node';
 
 export interface ListedCertificate {
   readonly hosts: readonly string[];
@@ -64,9 +64,9 @@ export async function allCertificates(host: HostReader, now: Date): Promise<Cert
   const renewals = record === undefined ? [] : await automaticRenewals(host, record);
   // Last: many kubelets that do not answer use up the time of `doctor`.
   const access = record && apiAccess(record.here);
-  const kubelets = access
-    ? await kubeletCertificates(host, access, (await askNodes(host, access)) ?? [], now)
-    : [];
+  const nodes = (access && (await askNodes(host, access))) ?? [];
+  const mastersFirst = [...new Set([...ofMasters(nodes, record?.masters ?? []), ...nodes])];
+  const kubelets = access ? await kubeletCertificates(host, access, mastersFirst, now) : [];
   const elsewhere = kubelets.filter(({ hostname }) => hostname !== name);
   const all = [{ hostname: name, found: own }, ...others].flatMap(({ hostname, found = [] }) =>
     found.map(one => ({ hostname, one })),

@@ -100,6 +100,15 @@ describe('the certificates of all masters', () => {
     expect(unknown).toEqual(['master3']);
   });
 
+  it("are read from the masters' kubelets first, in case the time runs out", async () => {
+    const master = host();
+    const nodes = [...master.nodes].reverse();
+    master.nodes.clear();
+    for (const [name, address] of nodes) master.nodes.set(name, address);
+    await allCertificates(master, later(0));
+    expect(master.calls.filter(({ what }) => what.includes('/proxy/')).at(-1)?.what).toContain('worker1');
+  });
+
   it('do not count as expired if a kubelet reports no date, as that of 1.18', async () => {
     const body = 'kubelet_certificate_manager_client_expiration_seconds 0\n';
     const master = host().respond(/\/proxy\/metrics$/, { status: 200, headers: {}, roundTripMs: 1, body });

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { attachedState } from '../../source/screens/state';
-import { endRows } from '../../source/screens/summary/rows';
+import { endRows, foldedRows } from '../../source/screens/summary/rows';
 import { lost } from './support/diagnoses';
 
 it.each([
@@ -29,4 +29,22 @@ it.each([
     run: { ...state.run, command: 'readd-member', end },
   });
   expect(JSON.stringify(rows).includes('Replace the other masters')).toBe(told);
+});
+
+it('the summary of a large cluster fits a screen, with the masters and the workers that are not Ready', () => {
+  const { run } = attachedState('p', { columns: 80, rows: 24 }, 0);
+  const nodes = Array.from({ length: 200 }, (_, at) => ({
+    ...{ name: `node${at}`, address: `10.0.0.${at}`, version: 'v1.20.2' },
+    roles: at > 196 ? 'master' : 'worker',
+    status: at % 50 === 9 ? 'NotReady' : 'Ready',
+  }));
+  const summary = { nodes, kubeconfig: '', join: { command: '', file: '' }, certificates: [], notes: [] };
+  const rows = foldedRows(
+    { ...run, end: { outcome: 'succeeded', changed: 1, unchanged: 0, ms: 1, summary } },
+    80,
+  );
+  const text = JSON.stringify(rows);
+  expect(rows.length).toBeLessThan(22);
+  expect(text.match(/(?<=node)\d+/g)).toEqual(['197', '198', '199', '9', '59', '109']);
+  expect(text).toContain('194 more, 193 of them Ready');
 });

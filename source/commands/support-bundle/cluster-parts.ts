@@ -1,5 +1,6 @@
 import { objectsView } from '../../cluster/disclosure/files';
 import { kubectl } from '../../kubernetes/api';
+import { MASTERS_SELECTOR } from '../../kubernetes/master-objects';
 import type { BundlePart } from './collect';
 
 const API_LIMIT = '--request-timeout=10s';
@@ -23,7 +24,11 @@ export function clusterParts(): readonly BundlePart[] {
     objects('nodes.yaml', 'nodes'),
     ask('pods', 'get', 'pods', '--all-namespaces', '-o', 'wide'),
     objects('pods.yaml', 'pods', ...system),
-    // In a large cluster, only the end of that list fits.
+    // In a large cluster, only the ends of those lists fit. Masters have the first label up to 1.23, and the second from 1.20 on.
+    ...['master', 'control-plane'].map(role =>
+      objects(`${role}-nodes.yaml`, 'nodes', `--selector=node-role.kubernetes.io/${role}`),
+    ),
+    objects('masters-daemon.yaml', 'pods', ...system, `--selector=${MASTERS_SELECTOR}`),
     objects('static-pods.yaml', 'pods', ...system, '--selector=component'),
     // kubectl before 1.19.3 fails to sort by lastTimestamp, which the scheduler's events do not have (pkg/cmd/get/sorter.go).
     ask('events', 'get', 'events', ...system, '--sort-by=.metadata.creationTimestamp'),

@@ -110,10 +110,28 @@ function clusterRows({ members, values }: RunState, columns: number): readonly R
   ];
 }
 
+type Node = Summary['nodes'][number];
+
+function isMaster({ roles }: Node): boolean {
+  return /\b(master|control-plane)\b/.test(roles);
+}
+
+const FOLDED_NODES = 6;
+
+/** Of many nodes, the masters come first, and then those that are not Ready. */
+function firstNodeRows(nodes: Summary['nodes'], columns: number): readonly Row[] {
+  if (nodes.length <= FOLDED_NODES + 1) return nodeRows(nodes, columns);
+  const isReady = ({ status }: Node) => status === 'Ready';
+  const rank = (node: Node) => (isMaster(node) ? 0 : isReady(node) ? 2 : 1);
+  const sorted = [...nodes].sort((one, other) => rank(one) - rank(other));
+  const more = sorted.slice(FOLDED_NODES);
+  const text = `   and ${more.length} more, ${more.filter(isReady).length} of them Ready: see kube-el7-install nodes`;
+  return [...nodeRows(sorted.slice(0, FOLDED_NODES), columns), [{ text }]];
+}
+
 /** What the operator needs next. */
 function nextRows(run: RunState, summary: Summary, columns: number): readonly Row[] {
   return [
-    ...nodeRows(summary.nodes, columns),
     ...clusterRows(run, columns),
     labelled('kubeconfig', summary.kubeconfig),
     labelled('Log', run.log),
@@ -129,7 +147,7 @@ function titleRow(run: RunState, columns: number): Row {
   const { changed = 0, unchanged = 0, ms = 0 } = run.end ?? {};
   const result = changed === 0 ? 'Everything is up to date' : 'Kubernetes is up';
   const nodes = run.end?.summary?.nodes ?? [];
-  const masters = nodes.filter(({ roles }) => /\b(master|control-plane)\b/.test(roles)).length;
+  const masters = nodes.filter(isMaster).length;
   const workers = nodes.length - masters;
   const where =
     masters < 2
@@ -153,6 +171,7 @@ export function foldedRows(run: RunState, columns: number): readonly Row[] {
   const them = notes === 1 ? 'it' : 'them';
   return [
     titleRow(run, columns),
+    ...firstNodeRows(summary.nodes, columns),
     ...nextRows(run, summary, columns),
     ...(notes === 0 ? [] : [labelled('Notes', `${notes}: c shows ${them}, and all certificates`)]),
     ...barRows(run, columns),
@@ -166,6 +185,7 @@ export function wholeRows(run: RunState, now: number, columns: number): readonly
     ? noSummaryRows(run, columns)
     : [
         titleRow(run, columns),
+        ...nodeRows(summary.nodes, columns),
         ...nextRows(run, summary, columns),
         ...barRows(run, columns),
         ...detailRows(run, now, columns),
