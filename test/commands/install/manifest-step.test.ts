@@ -31,6 +31,7 @@ it.each([
   ['Error from server (Forbidden): error when creating "both.yaml": denied', false],
   ['Error from server: error when creating "both.yaml": etcdserver: leader changed', false],
   ['error when creating "both.yaml": Post "https://10.0.0.1:6443/api/v1/namespaces": unexpected EOF', false],
+  ['unable to recognize "both.yaml": no matches for kind "Nope" in version "v1"', false],
 ])('an object that exists, followed by %s, counts as success: %s', (line, accepted) => {
   const change = create('both');
   const exists =

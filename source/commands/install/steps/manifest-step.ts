@@ -82,7 +82,7 @@ export function create(name: string, ...flags: readonly string[]): Change {
   return runKubectl(`kubectl create ${name}`, words, {
     timeoutMs: APPLY_TIMEOUT_MS,
     // kubectl reports each object: one that exists must not hide another that has failed.
-    already: `^(?![^]*(?:Error from server(?! \\(AlreadyExists)|${WHILE_UNANSWERED.while}))[^]*AlreadyExists`,
+    already: `^(?![^]*(?:Error from server(?! \\(AlreadyExists)|no matches for|${WHILE_UNANSWERED.while}))[^]*AlreadyExists`,
   });
 }
 
