@@ -1,6 +1,7 @@
 import { strict as assert } from 'node:assert';
 import { until } from '../lab';
 import type { LabHost } from '../lab';
+import { HOLLOW } from '../watch/hollow-nodes';
 
 const etcdPki = '/etc/kubernetes/pki/etcd';
 const patience = 240_000;
@@ -112,7 +113,7 @@ async function expectMasters(from: LabHost, masters: readonly LabHost[]): Promis
 
 /**
  * Waits until, as seen on `from`, every node is Ready, every master works, and all etcd members are voters
- * with one leader. Ignores `lost` nodes.
+ * with one leader. Ignores `lost` and hollow nodes.
  */
 export async function becomesWhole(
   from: LabHost,
@@ -124,7 +125,8 @@ export async function becomesWhole(
   await until('the cluster to be whole', withinMs, async () => {
     const ready = await kubectl(
       from,
-      'get nodes -o jsonpath=\'{range .items[*]}{.metadata.name} {.status.conditions[?(@.type=="Ready")].status}{"\\n"}{end}\'',
+      `get nodes -l '!${HOLLOW}' ` +
+        '-o jsonpath=\'{range .items[*]}{.metadata.name} {.status.conditions[?(@.type=="Ready")].status}{"\\n"}{end}\'',
     );
     const nodes = [...masters, ...workers].map(host => `${host.name} True`).sort();
     const seen = ready.trim().split('\n').sort();

@@ -53,10 +53,11 @@ export class ApiClient {
   }
 
   /** Sends one request. Never throws for a server or network error. */
-  ask(method: 'GET' | 'POST', path: string, body?: object): Promise<Answer> {
+  ask(method: 'GET' | 'POST' | 'PATCH', path: string, body?: object): Promise<Answer> {
     const { address, port, name } = this.access;
     return new Promise(resolve => {
       const content = body === undefined ? undefined : JSON.stringify(body);
+      const type = method === 'PATCH' ? 'application/merge-patch+json' : 'application/json';
       let sent = false;
       const asking = request(
         {
@@ -69,7 +70,7 @@ export class ApiClient {
           headers:
             content === undefined
               ? {}
-              : { 'content-type': 'application/json', 'content-length': Buffer.byteLength(content) },
+              : { 'content-type': type, 'content-length': Buffer.byteLength(content) },
         },
         response => {
           const chunks: Buffer[] = [];

@@ -40,7 +40,8 @@ func (n node) address() string { return n.Metadata.Annotations[annotations+"publ
 
 // sameLease ignores an update that leaves a node's pod network and address as they were, like flannel
 // (subnet/kube/kube.go, handleUpdateLeaseEvent). Otherwise every node would list all nodes for each status.
-func sameLease() cluster.Filter {
+// It also ignores another node whose flanneld has announced nothing yet.
+func (d *daemon) sameLease() cluster.Filter {
 	leases := map[string]string{}
 	return func(kind string, object json.RawMessage) bool {
 		var n node
@@ -49,7 +50,8 @@ func sameLease() cluster.Filter {
 		}
 		before, now := leases[n.Metadata.Name], n.Spec.PodCIDR+" "+n.address()
 		leases[n.Metadata.Name] = now
-		return kind == "MODIFIED" && before == now
+		unannounced := n.address() == "" && n.Metadata.Name != d.name
+		return unannounced || kind == "MODIFIED" && before == now
 	}
 }
 
@@ -204,7 +206,7 @@ func main() {
 	ended := make(chan os.Signal, 1)
 	signal.Notify(ended, syscall.SIGTERM, syscall.SIGINT)
 	d := &daemon{client: client, name: name, whole: whole, card: chosen, masquerade: *masquerade}
-	go client.Follow([]string{"/api/v1/nodes"}, sameLease, d.refresh)
+	go client.Follow([]string{"/api/v1/nodes"}, d.sameLease, d.refresh)
 	// Someone else's restart may flush rules and routes: they are put back within a minute.
 	again := time.NewTicker(time.Minute)
 	for {

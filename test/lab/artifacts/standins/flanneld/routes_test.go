@@ -25,14 +25,15 @@ func TestPresent(t *testing.T) {
 }
 
 func TestIgnoresUpdatesOfTheSameLease(t *testing.T) {
-	ignored := sameLease()
+	ignored := (&daemon{name: "a"}).sameLease()
 	for _, event := range []struct {
 		kind, name, pods, address string
 		want                      bool
 	}{
 		{"MODIFIED", "a", "", "", false},
 		{"MODIFIED", "a", "", "", true},
-		{"MODIFIED", "b", "", "", false},
+		{"ADDED", "b", "10.244.2.0/24", "", true},
+		{"MODIFIED", "b", "10.244.2.0/24", "10.160.9.13", false},
 		{"MODIFIED", "a", "10.244.1.0/24", "", false},
 		{"MODIFIED", "a", "10.244.1.0/24", "10.160.9.12", false},
 		{"DELETED", "a", "10.244.1.0/24", "10.160.9.12", false},
