@@ -59,7 +59,7 @@ export function pullStep(
     title,
     probe: async host => {
       const images = await imagesFor(host);
-      if (await by.blocks(host)) return images;
+      if (images.length === 0 || (await by.blocks(host))) return images;
       const present = await Promise.all(images.map(image => host.query(by.images.id(image))));
       return images.filter((_, index) => present[index]?.code !== 0);
     },
