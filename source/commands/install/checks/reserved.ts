@@ -49,6 +49,7 @@ const REQUESTS = {
   etcd: 100,
   flannel: 100,
   coredns: 200,
+  dnsJob: 5,
   keepalived: 100,
   masters: 10,
   swap: 40,
@@ -56,10 +57,10 @@ const REQUESTS = {
 
 /** Only a warning: a master works without CoreDNS, if a worker can run that. */
 function crowded({ vip, others }: Settings, allocatable: number): Findings {
-  const { controlPlane, etcd, flannel, coredns, keepalived, masters, swap } = REQUESTS;
+  const { controlPlane, etcd, flannel, coredns, dnsJob, keepalived, masters, swap } = REQUESTS;
   const optional =
     (vip?.carrier === 'keepalived' ? keepalived : 0) + (others.length > 0 ? masters + swap : 0);
-  const requested = controlPlane + etcd + flannel + coredns + optional;
+  const requested = controlPlane + etcd + flannel + coredns + dnsJob + optional;
   if (allocatable >= requested) return [];
   return warning(
     `KUBELET_SYSTEM_RESERVED and --kube-reserved leave ${allocatable}m of CPU, but the pods of a master request up to ${requested}m: some may stay Pending or be evicted`,

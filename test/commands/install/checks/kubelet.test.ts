@@ -142,13 +142,13 @@ describe("the kubelet's flags", () => {
   });
 
   it.each([
-    ['cpu=1050m', {}, 'install', /^ok/],
-    ['cpu=1051m', {}, 'install', /^warning .* 949m .* 950m/],
+    ['cpu=1045m', {}, 'install', /^ok/],
+    ['cpu=1046m', {}, 'install', /^warning .* 954m .* 955m/],
     [
       'cpu=1',
       { vip: '10.0.0.100', masters: 'master1,master2,master3' },
       'install',
-      /^warning .* 1000m .* 1100m/,
+      /^warning .* 1000m .* 1105m/,
     ],
     ['cpu=1500m', {}, 'prepare', /^ok/],
   ] as const)(
