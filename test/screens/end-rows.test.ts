@@ -31,7 +31,7 @@ it.each([
   expect(JSON.stringify(rows).includes('Replace the other masters')).toBe(told);
 });
 
-it('the summary of a large cluster fits a screen, with the masters and the workers that are not Ready', () => {
+it('the summary of a large cluster is cut to the masters and the workers that are not Ready', () => {
   const { run } = attachedState('p', { columns: 80, rows: 24 }, 0);
   const nodes = Array.from({ length: 200 }, (_, at) => ({
     ...{ name: `node${at}`, address: `10.0.0.${at}`, version: 'v1.20.2' },
