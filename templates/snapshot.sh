@@ -4,6 +4,7 @@
 #   snapshot.sh scheduled DIRECTORY CLUSTER ETCDCTL...  the same if this host's etcd is the leader, or the leader saves none; writes the result to DIRECTORY/last-scheduled
 #   snapshot.sh copy|check PLACE SNAPSHOT               PLACE is a master, /a/directory, or [user@]host:/a/directory
 #   snapshot.sh fits MASTER SNAPSHOT                    check that a master can take a copy
+#   snapshot.sh space MASTER                            print what df says about etcd's disk there
 #   snapshot.sh reach PLACE                             check that copies can be written there
 # SNAPSHOT is a path without its extension: .db is etcd's data, .json its hash and revision, .sha256 the checksum by which this script recognizes its own files.
 # Environment: COPY_TO (a PLACE), KEEP (the number of scheduled snapshots to keep), DAYS (their maximum age), PATIENCE (seconds to wait for etcd to start),
@@ -137,6 +138,10 @@ scheduled)
   exit "$code"
   ;;
 reach) find_place "$1" ;;
+space)
+  find_place "$1"
+  there 'df -Pk "$1"' sh "${to%/*}" </dev/null
+  ;;
 fits)
   find_place "$1"
   # The directory of the copies may not exist yet.

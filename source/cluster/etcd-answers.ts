@@ -76,10 +76,13 @@ export function saysHealthy(answer: HttpOutcome): boolean {
 }
 
 /** A sentence from the reason of etcd 3.5, or from the metrics. */
-function reasonOf(status: number, body: string, { hasLeader }: Partial<EtcdMetrics>): string {
+function reasonOf(status: number, body: string, metrics: Partial<EtcdMetrics>): string {
+  const { hasLeader, receiving, failedTransfers } = metrics;
   const reason = /"reason":\s*"([^"]*)"/.exec(body)?.[1] ?? '';
   if (reason.startsWith('ALARM')) return reason.replace(/^ALARM/, 'alarm');
   if (hasLeader === false || reason === 'RAFT NO LEADER') return 'it has no leader';
+  if (receiving)
+    return `it is receiving the database${failedTransfers === undefined ? '' : `, attempt ${failedTransfers + 1}`}`;
   if (reason !== '') return `it has no quorum: ${reason.replace(/^(?:RANGE|QGET) ERROR:\s*/, '')}`;
   return /"health":/.test(body)
     ? 'it has a leader, but reports that it is unhealthy'

@@ -98,7 +98,17 @@ export interface EtcdMetrics {
   /** The latest committed entry of the log, and the latest that this member has applied; the indexes are the same on all members. */
   readonly committed?: number;
   readonly applied?: number;
+  /** It is receiving the whole database, as a new member does, or one that was down for long. */
+  readonly receiving?: true;
+  /** How often that has failed since it started. */
+  readonly failedTransfers?: number;
 }
+
+/** Each has one line for each sender (etcdserver/api/rafthttp/metrics.go). */
+export const TRANSFER_METRICS = {
+  running: 'etcd_network_snapshot_receive_inflights_total',
+  failed: 'etcd_network_snapshot_receive_failures',
+} as const;
 
 const METRICS = {
   leader: 'etcd_server_is_leader',
@@ -118,6 +128,12 @@ export function parseMetrics(body: string): EtcdMetrics {
     const text = new RegExp(`^${name} (\\S+)`, 'm').exec(body)?.[1];
     return text === undefined || Number.isNaN(Number(text)) ? undefined : Number(text);
   };
+  const total = (name: string): number =>
+    [...body.matchAll(new RegExp(`\\n${name}\\S* (\\d+)`, 'g'))].reduce(
+      (sum, [, one]) => sum + Number(one),
+      0,
+    );
+  const failedTransfers = total(TRANSFER_METRICS.failed);
   const size = number(METRICS.size) ?? number(METRICS.sizeBefore34);
   const [quota, used] = [number(METRICS.quota), number(METRICS.used)];
   const [committed, applied] = [number(METRICS.committed), number(METRICS.applied)];
@@ -130,6 +146,8 @@ export function parseMetrics(body: string): EtcdMetrics {
     ...(used === undefined ? {} : { usedBytes: used }),
     ...(committed === undefined ? {} : { committed }),
     ...(applied === undefined ? {} : { applied }),
+    ...(total(TRANSFER_METRICS.running) > 0 && { receiving: true }),
+    ...(failedTransfers > 0 && { failedTransfers }),
   };
 }
 

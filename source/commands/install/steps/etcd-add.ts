@@ -13,6 +13,7 @@ import { attemptOf, giveTurn, MASTER_ANNOTATION } from '../../../kubernetes/mast
 import { KUBE_SYSTEM, staticPodName } from '../../../kubernetes/names';
 import { etcdSnapshot } from './etcd-snapshot';
 import { etcdPromote, etcdStart } from './etcd-start';
+import { noRoomForMember } from './etcd-transfer';
 import {
   MEMBER_ADD,
   awaitMembers,
@@ -42,7 +43,12 @@ export function etcdAdd(addition: MemberAddition): Step {
   return step({
     id: `etcd-add-${other.hostname}`,
     title: title(addition),
-    probe: async host => ({ ...(await observeAddition(host, addition)), now: new Date() }),
+    probe: async host => {
+      const observed = await observeAddition(host, addition);
+      const isDue = newMember(observed, addition) === undefined;
+      const lack = isDue ? await noRoomForMember(host, observed.view, other) : undefined;
+      return { ...observed, lack, now: new Date() };
+    },
     plan: observed => {
       const { started, members } = observed.view;
       if (started && members === undefined) return awaitMembers(addition);
@@ -50,6 +56,7 @@ export function etcdAdd(addition: MemberAddition): Step {
       refuseUnknownMembers(observed.view, all, addition.leaving);
       if (addition.clearing !== true) refuseAlarms(observed.view, all);
       refuseOutOfOrder(observed.view, addition);
+      if (observed.lack !== undefined) throw new Failure(observed.lack);
       return [
         ...(learners ? [] : stage(addition, observed.now, observed.clusterId)),
         awaitVoters(before),

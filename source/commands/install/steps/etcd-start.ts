@@ -11,6 +11,7 @@ import { nodeReports } from '../../../kubernetes/master-node';
 import { attemptOf, giveTurn } from '../../../kubernetes/master-secret';
 import { staticPodName } from '../../../kubernetes/names';
 import { runtime } from '../../../runtime';
+import { databaseReceived, failedTransfer } from './etcd-transfer';
 import {
   awaitMembers,
   ID_TO_COME,
@@ -47,7 +48,11 @@ export function etcdStart(addition: MemberAddition): Step {
       const title = `etcd on ${other.hostname} runs and is healthy`;
       const healthy = etcdHealthy(title, other.address);
       // Without learners, the API may not answer until it runs.
-      const of = [nodeReports(apiAccess(addition.master), other.hostname), healthy];
+      const of = [
+        nodeReports(apiAccess(addition.master), other.hostname),
+        ...databaseReceived(observed.view, other),
+        healthy,
+      ];
       const condition = addition.learners ? ({ kind: 'all', title, of } as const) : healthy;
       return [
         ...start(observed, addition),
@@ -105,13 +110,14 @@ async function withMember(host: HostReader, timeout: FailureReport, addition: Me
   const report = await withQuorum(host, failure, before);
   if (report.code === 'etcd-not-healthy' && (learners || before.length > 1)) return report;
   if (failure.code !== 'timed-out') return report;
-  const message = `etcd on ${other.hostname} did not start as a member: ${failure.message}`;
+  const transfer = await failedTransfer(host, other);
+  const message = `etcd on ${other.hostname} did not start as a member: ${(transfer ?? failure).message}`;
   if (learners || quorumOf(votersBefore(addition) + 1) <= before.length) {
     return {
       ...report,
       code: 'etcd-member-not-started',
       message: `${message} The other members are unchanged.`,
-      hint: `Fix the cause that the last lines show on ${other.hostname}, then run again.`,
+      hint: transfer?.hint ?? `Fix the cause that the last lines show on ${other.hostname}, then run again.`,
     };
   }
   return {
