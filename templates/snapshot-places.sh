@@ -133,10 +133,12 @@ kind_of_name() {
   esac
 }
 
+# A checksum takes up to a quarter of a minute for each GB. So both sides compute theirs at the same time, and only if there is a copy.
 compare() {
-  own=$(sha256sum <"$from.db") || fail "$from.db cannot be read"
-  copy=$(there 'sha256sum <"$1"' sh "$to/$name.db" </dev/null 2>/dev/null)
-  [ -n "$copy" ] && [ "${own%% *}" = "${copy%% *}" ] || fail "$name.db on $place differs from the snapshot here"
+  [ -r "$from.db" ] || fail "$from.db cannot be read"
+  there '[ -f "$1" ] && echo found && sha256sum <"$1"' sh "$to/$name.db" </dev/null 2>/dev/null | {
+    read -r _ && own=$(sha256sum <"$from.db") && copy=$(cat) && [ "${own%% *}" = "${copy%% *}" ]
+  } || fail "$name.db on $place differs from the snapshot here"
 }
 
 # A copy is on disk before older ones are deleted. The dd of another system may not have conv=fsync, so only errors of the disk count.

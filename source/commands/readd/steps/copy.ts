@@ -78,7 +78,7 @@ async function findPlace(host: HostReader, readd: Readd, others: readonly string
     const command = { ...snapshotProgram(what, place, path), env: { MASTERS_POD } };
     return host.query(command, { timeoutMs: transferLimitMs(bytes) });
   };
-  // It reads the file here, and then the one there.
+  // It reads the file here, and the one there.
   for (const place of others) if ((await ask('check', place, 2 * size)).code === 0) return { copied: true };
   const causes: string[] = [];
   for (const place of others) {
