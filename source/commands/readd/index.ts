@@ -110,16 +110,23 @@ export function clearStages(readd: Readd, first: readonly Step[] = []): readonly
   const { due, settings } = readd;
   const kinds = kindsOf(readd.alarms);
   const corrupt = isCorrupt(readd) ? [...due.map(one => removeSteps(readd, one)), clearCorrupt(readd)] : [];
+  // Only a change of members needs the copy. That of a full database takes minutes, and the space that a defragmentation needs.
+  const isOnlyFull = kinds.includes('NOSPACE') && !isCorrupt(readd);
+  const copy = readdCopy(readd);
   return [
     {
       id: 'save',
       title: 'Save a snapshot',
-      steps: sequence(first, etcdctl(settings), readdSave(readd), readdCopy(readd)),
+      steps: sequence(first, etcdctl(settings), readdSave(readd), isOnlyFull ? [] : copy),
     },
     {
       id: 'clear',
       title: `Clear the alarm ${kinds.join(', ')}`,
-      steps: sequence(...corrupt, kinds.includes('NOSPACE') ? makeRoom(readd) : []),
+      steps: sequence(
+        ...corrupt,
+        kinds.includes('NOSPACE') ? makeRoom(readd) : [],
+        isOnlyFull && due.length > 0 ? copy : [],
+      ),
     },
   ];
 }

@@ -49,7 +49,7 @@ describe('an alarm is not mistaken for a lost quorum or a missing leader', () =>
     expect(found?.members.map(({ condition }) => condition)).toEqual(['full', 'well', 'well']);
     expect(found?.members.map(({ healthy }) => healthy)).toEqual([true, true, true]);
     expect(found?.willDo).toEqual([
-      'save a snapshot of etcd on master1 and master2, and verify it',
+      'save a snapshot of etcd on master1, and verify it',
       'compact etcd to its latest revision',
       'defragment its members one at a time, the leader last',
       'verify that each is smaller than its quota, and clear the alarm NOSPACE',
@@ -119,8 +119,10 @@ describe('a full etcd', () => {
       'clear NOSPACE',
     ]);
     expect(await examine(host)).toMatchObject({ verdict: 'whole' });
-    const saved = [...host.copies].map(copy => copy.replace(/\d{8}T\d{6}Z/, 'TIME'));
-    expect(saved).toEqual(['master2 /var/lib/kube-el7-install/snapshots/TIME-before-clearing-NOSPACE']);
+    expect(await host.list('/var/lib/kube-el7-install/snapshots')).toContainEqual(
+      expect.stringMatching(/before-clearing-NOSPACE\.json$/),
+    );
+    expect([...host.copies]).toEqual([]);
     expect(await mend(host)).toEqual([]);
   });
 
@@ -153,7 +155,7 @@ describe('a full etcd', () => {
     host.empty('master3');
     const found = await examine(host);
     expect(found).toMatchObject({ verdict: 'readd', readd: ['master3'] });
-    await mend(host);
+    expect((await mend(host)).slice(0, 3)).toEqual(['readd-save', 'etcd-make-room', 'readd-copy']);
     expect(host.deeds.slice(0, 2)).toEqual(['compact', 'defrag master2']);
     expect(host.deeds.indexOf('clear NOSPACE')).toBeLessThan(host.deeds.indexOf('remove master3'));
     expect(await examine(host)).toMatchObject({ verdict: 'whole' });

@@ -269,8 +269,9 @@ export function willDo(
       ? []
       : [`remove ${outgoing.map(({ name, outgoing: id = '' }) => `${name} (${id})`).join(', ')} from etcd`];
   const kinds = kindsOf(alarms);
+  const isCopied = copy !== undefined && (due.length > 0 || kinds.includes('CORRUPT'));
   return [
-    `save a snapshot of etcd on ${here}${copy === undefined ? '' : ` and ${copy}`}, and verify it`,
+    `save a snapshot of etcd on ${here}${isCopied ? ` and ${copy}` : ''}, and verify it`,
     ...(kinds.includes('CORRUPT')
       ? [...out, 'verify that the remaining members have the same data, and clear the alarm CORRUPT']
       : []),

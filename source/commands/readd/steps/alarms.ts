@@ -132,7 +132,7 @@ function clear({ here, settings }: Readd, { member, kind }: EtcdAlarm): Change {
     [
       // Up to EL7.3, curl offers only TLS 1.0 by default, which etcd refuses (Red Hat's bug 1272504).
       ...['curl', '--silent', '--show-error', '--fail', '--tlsv1.2', '--max-time', '30', '--noproxy', '*'],
-      ...['--cacert', caFile, '--cert', certFile, '--key', keyFile, '--data'],
+      ...['--output', '/dev/null', '--cacert', caFile, '--cert', certFile, '--key', keyFile, '--data'],
       ...[JSON.stringify(body), url],
     ],
     60_000,
