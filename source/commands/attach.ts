@@ -95,7 +95,7 @@ export async function attachLines(
 ) {
   const { print, complain, signal, hangUp } = context;
   const outcome = await follow(connection, {
-    listener: output === 'json' ? jsonListener(print) : plainListener(print),
+    listener: output === 'json' ? jsonListener(print) : plainListener(print, { live: true }),
     // Line output cannot answer a question, but someone on the screens can.
     ask: question => {
       complain(

@@ -38,7 +38,7 @@ export async function startRun(
   };
   const { installer, problems } = await open(args);
   if (args.output !== 'screens') {
-    const listener = args.output === 'json' ? jsonListener(print) : plainListener(print);
+    const listener = args.output === 'json' ? jsonListener(print) : plainListener(print, { live: true });
     return runHeadless({ ...context, installer, problems, arguments: args, listener });
   }
   // Only one run is possible at a time, so show the current one instead.

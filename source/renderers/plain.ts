@@ -8,6 +8,8 @@ import { planText, failureLines, summaryLines } from './texts';
 
 /** The minimum interval between reports on the same wait: a log is read later, not watched. */
 const WAIT_EVERY_MS = 15_000;
+/** How long a run prints nothing before it says what it is still doing. */
+const SILENT_MS = 30_000;
 
 function findingLines(title: string, { level, message, fix }: Finding): readonly string[] {
   const word = { ok: 'ok', warning: 'WARNING', fatal: 'FATAL' }[level];
@@ -21,15 +23,37 @@ class PlainLines {
   readonly #waits = new Map<string, number>();
   /** The last reported line of each member and master. */
   readonly #printed = new Map<string, string>();
+  /** What has begun and not ended, by the id of its check or step. */
+  readonly #running = new Map<string, string>();
 
   text(event: Event): string {
     if (event.type === 'plan') return this.plan(event);
-    const at = Date.parse(event.time);
+    this.track(event);
+    return this.stamped(event.time, this.lines(event));
+  }
+
+  /** A line for each check or step that is running now. */
+  running(): string {
+    const lines = [...this.#running.values()].map(what => `busy  ${what}`);
+    return this.stamped(new Date().toISOString(), lines);
+  }
+
+  private stamped(time: string, lines: readonly string[]): string {
+    const at = Date.parse(time);
     this.#began ??= at;
-    const stamp = `${event.time.slice(11, 19)}Z ${duration(at - this.#began).padStart(6)}  `;
-    return this.lines(event)
-      .map(line => `${stamp}${line}`.trimEnd() + '\n')
-      .join('');
+    const stamp = `${time.slice(11, 19)}Z ${duration(at - this.#began).padStart(6)}  `;
+    return lines.map(line => `${stamp}${line}`.trimEnd() + '\n').join('');
+  }
+
+  private track(event: Event): void {
+    const running = this.#running;
+    if (event.type === 'check-started') running.set(event.id, `check ${event.title}`);
+    if (event.type === 'check-finished') running.delete(event.id);
+    if (event.type === 'preflight-finished' && event.fatal === 0) running.set('', 'planning the run');
+    if (event.type === 'step-started') running.set(event.step, this.title(event.step));
+    if (event.type === 'step-finished' || event.type === 'step-failed') running.delete(event.step);
+    // A step that is stopped has no event for its end.
+    if (['run-started', 'question', 'run-finished'].includes(event.type)) running.clear();
   }
 
   private plan(event: Extract<Event, { type: 'plan' }>): string {
@@ -151,12 +175,18 @@ function finishedLines(event: Extract<Event, { type: 'run-finished' }>): readonl
   ];
 }
 
-/** Readable lines for logs and pipes. */
-export function plainListener(write: (text: string) => void): Listener {
+/** Readable lines for logs and pipes. If the events are `live`, it also reports every half minute what runs without any output. */
+export function plainListener(write: (text: string) => void, { live = false } = {}): Listener {
   const lines = new PlainLines();
+  let silence: NodeJS.Timeout | undefined;
+  const print = (text: string): void => {
+    if (text === '') return;
+    write(text);
+    silence?.refresh();
+  };
   return event => {
-    const text = lines.text(event);
-    if (text !== '') write(text);
+    if (live) silence ??= setInterval(() => print(lines.running()), SILENT_MS).unref();
+    print(lines.text(event));
   };
 }
 

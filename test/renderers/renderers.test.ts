@@ -1,4 +1,4 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { EventBody } from '../../source/engine/event';
 import { duration } from '../../source/engine/format';
 import { applyEvent } from '../../source/engine/view/run';
@@ -170,4 +170,26 @@ it('shows a failure and all problems in full', () => {
 it('a problem shows control characters, which would overwrite its line in a terminal', () => {
   const problem = { field: '--yes\r', value: 'a\u001b[2J\r', where: 'flag', wrong: 'is wrong', right: 'b' };
   expect(problemsText([problem])).toContain('flag: --yes\\r "a\\u001b[2J\\r" is wrong\n    instead: b\n');
+});
+
+it('live plain output names what runs after each half minute of silence', () => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  let text = '';
+  const listener = plainListener(more => void (text += more), { live: true });
+  const busyAfter = (seconds: number, ...bodies: readonly EventBody[]) => {
+    text = '';
+    events(bodies).forEach(listener);
+    vi.advanceTimersByTime(seconds * 1000);
+    return text.match(/(?<=busy {2}).*/g) ?? [];
+  };
+  const check = { id: 'etcd', title: 'etcd' };
+  const of = (wanted: string) => everything.filter(({ type }) => type === wanted);
+  expect(busyAfter(60, { type: 'check-started', ...check })).toEqual(['check etcd', 'check etcd']);
+  expect(busyAfter(30, { type: 'check-finished', ...check, findings: [] })).toEqual([]);
+  expect(busyAfter(30, { type: 'preflight-finished', fatal: 0, warnings: 0 })).toEqual(['planning the run']);
+  expect(busyAfter(29, ...of('run-started'), { type: 'step-started', step: 'copy' })).toEqual([]);
+  expect(busyAfter(29, ...of('output'))).toEqual([]);
+  expect(busyAfter(1)).toEqual(['copy']);
+  expect(busyAfter(60, ...of('question'))).toEqual([]);
 });

@@ -49,9 +49,9 @@ export function validSettings(
 }
 
 /** Shows the state of each member before the plan of readd-member, because line output has no screen for it. */
-async function showDiagnosis({ installer, arguments: args, print }: Headless): Promise<void> {
+async function showDiagnosis({ installer, arguments: args, print, complain }: Headless): Promise<void> {
   if (args.command !== 'readd-member' || args.output !== 'plain') return;
-  const found = await installer.examine?.();
+  const found = await installer.examine?.(text => complain(`${text}\n`));
   if (found === undefined) return;
   const { diagnosisLines } = await import('../../renderers/diagnosis-text');
   print(`${diagnosisLines(found).join('\n')}\n\n`);
