@@ -65,7 +65,7 @@ export type Probe =
       readonly command: Command;
       /** A regular expression that stdout must match, in addition to exit code 0. */
       readonly matches?: string;
-      /** The reason if the output does not match; the output itself if absent. */
+      /** The reason if the output does not match, or the command fails without any; the output itself if absent. */
       readonly unmet?: string;
     }
   | {

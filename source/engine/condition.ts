@@ -50,7 +50,7 @@ async function askCommand(
   if (code === 124) return { error: sentenceOf(stderr) ?? `${command.file} did not answer in time` };
   if (code !== 0) {
     const message = sentenceOf(stderr) ?? sentenceOf(stdout);
-    return { error: message ?? `${command.file} exited with code ${code}` };
+    return { error: message ?? unmet ?? `${command.file} exited with code ${code}` };
   }
   if (matches(pattern, stdout)) return undefined;
   return { error: unmet ?? sentenceOf(stdout) ?? 'an empty answer' };

@@ -42,6 +42,14 @@ describe('a wait', () => {
     expect(progress).toEqual([]);
   });
 
+  it("reports the condition's own reason if its command fails without a message", async () => {
+    const answers = [{ code: 1 }, { code: 1, stderr: 'denied' }];
+    const host = new FakeHost().answer('up', () => answers.shift() ?? 'ready');
+    const { met, progress } = wait(host, { ...up, unmet: 'it is down' });
+    await met;
+    expect(progress.map(([, error]) => error)).toEqual(['it is down', 'denied']);
+  });
+
   it('for several conditions lasts until all hold together, and reports the first unmet one', async () => {
     const answers = ['booting', 'ready', 'ready', 'ready'];
     const healths = [503, 200];
