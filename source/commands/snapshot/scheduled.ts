@@ -166,7 +166,8 @@ export function saveNow(here: Master, name: string, copyTo?: string): Step {
               ...snapshotProgram('save', snapshot, ...ownEtcdctl(here)),
               ...(copyTo === undefined ? {} : { env: { COPY_TO: copyTo } }),
             },
-            ETCDCTL_LONG.timeoutMs + (copyTo === undefined ? 0 : COPY_MS),
+            // The file is written once, and read twice.
+            3 * ETCDCTL_LONG.timeoutMs + (copyTo === undefined ? 0 : COPY_MS),
           ),
   });
 }
