@@ -1,3 +1,4 @@
+import { basename } from 'node:path';
 import { OWN, type RestoreSource } from '../../cluster/diagnosis';
 import { parseVerdict } from '../../cluster/etcdctl';
 import type { ClusterRecord } from '../../cluster/record';
@@ -29,7 +30,7 @@ export interface FoundSources {
 
 /** How sources are searched for. */
 export interface SearchOptions {
-  /** The source is already chosen, so older snapshots are not read, unless it is unusable. */
+  /** The named source is used, or else the first. So older snapshots are not verified, unless it is unusable. */
   readonly chosen?: boolean;
   /** Gets what is being read. */
   readonly onProgress?: ((text: string) => void) | undefined;
@@ -80,7 +81,7 @@ export async function findSources(
   };
 }
 
-/** Verifies the named snapshot, and then the others on this host. Each is read completely. */
+/** Verifies the named snapshot, and then the others on this host, the latest first. Each is read completely, several times. */
 async function verified(
   host: HostReader,
   record: ClusterRecord,
@@ -88,14 +89,25 @@ async function verified(
   { named, chosen, onProgress }: SearchOptions & { readonly named: string | undefined },
 ): Promise<readonly Snapshot[]> {
   const first = named === undefined || named === OWN ? [] : [named];
-  const paths = [...new Set([...first, ...(await snapshotPaths(host))])];
+  const others = [...(await snapshotPaths(host))].sort((a, b) => basename(b).localeCompare(basename(a)));
+  const paths = [...new Set([...first, ...others])];
   const found: Snapshot[] = [];
-  let source: Age | undefined = named === OWN && !('unusable' in own) ? own : undefined;
+  let source: (Age & { readonly path: string }) | undefined;
+  if ((named ?? OWN) === OWN && !('unusable' in own))
+    source = { ...own, path: `${await memberDirectory(host)}/snap/db` };
+  const isNeeded = async (path: string): Promise<boolean> => {
+    if (chosen !== true || source === undefined || !(await isOlder(host, path, source))) return true;
+    // One that knows of a later restore would be the first.
+    return (
+      named === undefined && (await lastRestoreIn(host, path)) > (await lastRestoreIn(host, source.path))
+    );
+  };
   for (const [at, path] of paths.entries()) {
-    if (chosen === true && source !== undefined && (await isOlder(host, path, source))) continue;
+    if (!(await isNeeded(path))) continue;
     onProgress?.(`Verifying snapshot ${at + 1} of ${paths.length}`);
     const one = await snapshot(host, record, path);
-    if (path === named && 'revision' in one) source = one;
+    const isUsed = named === undefined ? !('foreign' in one || 'untested' in own) : path === named;
+    if (isUsed && 'revision' in one) source ??= one;
     found.push(one);
   }
   return found;

@@ -151,7 +151,8 @@ export class LogReader {
       this.#sum = record.sum;
       return undefined;
     }
-    this.#sum = crc32c(record.data, this.#sum);
+    // recordAt has verified it.
+    this.#sum = record.sum;
     const [first, second, third] = numbers(record.data);
     switch (record.type) {
       case METADATA:
