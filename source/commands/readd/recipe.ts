@@ -205,7 +205,7 @@ export async function restoreWork(
   return {
     stages: stageSequence(renewal, ...restoreStages(record, source, { attempt })),
     observers: [etcdMembers([here, ...settings.others])],
-    summarize: () => summaryOf(host, settings, here, after),
+    summarize: async () => withLostMasters(await summaryOf(host, settings, here, after), settings),
     // The plan's screen shows only the first lines.
     notes: [
       ...aboutAge,
@@ -217,6 +217,14 @@ export async function restoreWork(
       ...laterNodesNotes(source),
     ],
   };
+}
+
+/** The restored data has their status from before the failure, until kube-controller-manager notices that they are gone. */
+function withLostMasters(summary: Summary, { others }: Settings): Summary {
+  const nodes = summary.nodes.map(node =>
+    others.some(({ hostname }) => hostname === node.name) ? { ...node, status: 'Unknown' } : node,
+  );
+  return { ...summary, nodes };
 }
 
 function clearedText({ alarms }: Readd): string {
