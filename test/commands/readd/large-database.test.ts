@@ -1,5 +1,6 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { OWN, type RestoreSource } from '../../../source/cluster/diagnosis';
+import { restoreSpace } from '../../../source/commands/install/checks/disk-space';
 import { saveBefore } from '../../../source/commands/install/steps/etcd-snapshot';
 import type { Readd } from '../../../source/commands/readd/plan';
 import { restoreWork } from '../../../source/commands/readd/recipe';
@@ -90,6 +91,15 @@ describe('a database of 8 GB', () => {
     expect(await planned(needed)).not.toEqual([]);
   });
 
+  it('causes a warning as long as a restore from it would be refused', async () => {
+    const found = (free: number) =>
+      restoreSpace(
+        new LargeHost().put(DATABASE, '').answer(/^df /, `header\n${100 * GB} ${free} 9 9 /var\n`),
+      );
+    expect(await found(32 * GB + 2 ** 28 - 1)).toMatchObject([{ level: 'warning' }]);
+    expect(await found(32 * GB + 2 ** 28)).toEqual([]);
+  });
+
   it('is not called damaged if its disk is too slow to read it in time', async () => {
     const host = new LargeHost().put(SNAPSHOT, '').answer(/^sh -c /, { code: 124 });
     host.answer(/^(?:docker|ctr|crictl) /, '');
@@ -124,6 +134,27 @@ describe('a restore from a chosen snapshot', () => {
 
   it('lists all others if the named one is unusable', async () => {
     expect(await found('/mistyped.db')).toContain(older);
+  });
+
+  describe('or from the first source', () => {
+    const oldest = `${SNAPSHOTS}/20261123T000000Z-scheduled.db`;
+    const lost = (host: RestoreHost) => host.drop(DATABASE);
+    const restored = 'kube-el7-install/restored\x12P20261122T000000Z\n';
+    it.each<[string, (host: RestoreHost) => unknown, readonly string[]]>([
+      ['no snapshot if its own data is later', () => undefined, [OWN]],
+      ['only the latest snapshot if its own data is lost', lost, [SNAPSHOT]],
+      ['the next one if that is damaged', host => lost(host).put(SNAPSHOT, 'revision 499'), [oldest]],
+      ['one that knows of a later restore', host => host.answer(/^grep .*1123T/, restored), [oldest, OWN]],
+    ])('verifies %s', async (_, change, expected) => {
+      const host = withSnapshot(new RestoreHost(recordOf(3)));
+      change(
+        host.put(oldest, 'revision 400').put(oldest.replace('.db', '.json'), '{"hash":7,"revision":400}'),
+      );
+      const all = await findSources(host, host.record);
+      const { sources, known } = await findSources(host, host.record, undefined, { chosen: true });
+      expect(sources.map(({ id }) => id)).toEqual(expected);
+      expect([sources[0], known]).toEqual([all.sources[0], all.known]);
+    });
   });
 
   it("says to restart the kubelets only if etcd's last revision is unknown", async () => {

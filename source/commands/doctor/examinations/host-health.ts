@@ -16,7 +16,7 @@ import { masterReport } from '../../../kubernetes/master-node';
 import { MASTERS_SELECTOR } from '../../../kubernetes/master-objects';
 import { masterSecret } from '../../../kubernetes/master-secret';
 import { runtime } from '../../../runtime';
-import { diskSpace } from '../../install/checks/disk-space';
+import { diskSpace, restoreSpace } from '../../install/checks/disk-space';
 import { afterBoot, interfaceAtBoot } from '../../install/checks/hostname';
 import { kernel } from '../../install/checks/kernel';
 import { CLOCK_UNKNOWN, time } from '../../install/checks/time';
@@ -198,7 +198,7 @@ export const disks: Examination = {
   id: 'disks',
   title: 'Disks',
   run: async host => {
-    const found = await diskSpace('install').run(host);
+    const found = [...(await diskSpace('install').run(host)), ...(await restoreSpace(host))];
     const problems = problemsOf(found, ({ level }) => (level === 'fatal' ? 'disk-full' : 'disk-space'));
     return orWell(problems, 'etcd, images and the kubelet have enough space here');
   },

@@ -93,17 +93,34 @@ export async function noRoomForRestore(
   bytes: number,
   snapshotBytes: number,
 ): Promise<FailureReport | undefined> {
-  if (bytes + snapshotBytes < RESERVE) return undefined;
-  const [data, snapshots] = await Promise.all([ETCD_DATA, SNAPSHOTS].map(path => spaceFor(host, { path })));
-  const least = bytes + RESERVE + (data?.where === snapshots?.where ? snapshotBytes : 0);
-  const { level, message } = await judge(host, { path: ETCD_DATA, least, comfortable: 0 });
-  if (level !== 'fatal') return undefined;
+  const message = await lackForRestore(host, bytes, snapshotBytes);
+  if (message === undefined) return undefined;
   return {
     code: 'restore-no-room',
     message: `The restore would fill the disk: ${message}.`,
     // Not another disk: it would hide the data.
     hint: 'etcd was not changed. Free space on that file system, or enlarge it. Then run this again.',
   };
+}
+
+/** This host's own data is copied, saved as a snapshot, and restored from that. All three stay until the end. */
+export const RESTORE_COPIES = 3;
+
+/** Warns while the cluster still runs if its database has outgrown the space for a restore. */
+export async function restoreSpace(host: HostReader): Promise<readonly Finding[]> {
+  const { size = 0 } = (await host.stat(`${ETCD_DATA}/member/snap/db`)) ?? {};
+  const lack = await lackForRestore(host, RESTORE_COPIES * size, size);
+  if (lack === undefined) return [];
+  const message = `After a failure, etcd could not be restored from its data on this host: ${lack}`;
+  return [warning(message, 'Free space on that file system, or enlarge it.')];
+}
+
+async function lackForRestore(host: HostReader, bytes: number, snapshotBytes: number) {
+  if (bytes + snapshotBytes < RESERVE) return undefined;
+  const [data, snapshots] = await Promise.all([ETCD_DATA, SNAPSHOTS].map(path => spaceFor(host, { path })));
+  const least = bytes + RESERVE + (data?.where === snapshots?.where ? snapshotBytes : 0);
+  const { level, message } = await judge(host, { path: ETCD_DATA, least, comfortable: 0 });
+  return level === 'fatal' ? message : undefined;
 }
 
 /** yum notices only after all downloads that /usr is full. What it installs there is about 400 MiB. */

@@ -12,7 +12,7 @@ import { kubeletRuns, readOptionalText } from '../../../hosts/ask';
 import { ETCD_DATA, ETCD_INIT_HIDDEN, RESTORE, SNAPSHOTS } from '../../../hosts/paths';
 import { apiRequest } from '../../../kubernetes/api';
 import { runtime } from '../../../runtime';
-import { noRoomForRestore, noRoomForSnapshot } from '../../install/checks/disk-space';
+import { noRoomForRestore, noRoomForSnapshot, RESTORE_COPIES } from '../../install/checks/disk-space';
 import { cutOff, saveSnapshot, verifiedSnapshots } from '../../install/steps/etcd-snapshot';
 import {
   attemptText,
@@ -65,12 +65,12 @@ export function restoreBegin(record: ClusterRecord, attempt: Attempt): Step {
   });
 }
 
-/** This host's own data is copied, saved as a snapshot, and restored from that. All three stay until the end. */
+/** Why a restore from that source does not fit on this host's disk. */
 export async function lackOfRoom(host: HostReader, { settings, here }: ClusterRecord, source: string) {
   const sizeOf = async (path: string): Promise<number> => (await host.stat(path))?.size ?? 0;
   const own = await sizeOf(`${await memberDirectory(host)}/snap/db`);
   const runs = (await memberStatus(host, settings, here)) !== undefined;
-  return noRoomForRestore(host, source === OWN ? 3 * own : await sizeOf(source), runs ? own : 0);
+  return noRoomForRestore(host, source === OWN ? RESTORE_COPIES * own : await sizeOf(source), runs ? own : 0);
 }
 
 /** A rename would take the mount along, and the next boot would mount the old data over the new. */
@@ -127,6 +127,7 @@ export const AWAIT_STOPPED = until(
     kind: 'command',
     title: 'etcd and the apiserver on this host have stopped',
     command: { file: 'sh', args: ['-c', NOBODY_LISTENS] },
+    unmet: 'one of them still accepts connections',
   },
   ENDED_MS,
 );
