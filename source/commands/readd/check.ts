@@ -1,5 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { apiAccess } from '../../cluster/access';
+import { etcdView } from '../../cluster/etcd-view';
 import { readRecord, recordOf } from '../../cluster/record';
 import {
   caution,
@@ -22,10 +23,12 @@ import {
   type RestoreSource,
 } from '../../cluster/diagnosis';
 import { askNodes, isReporting, masterReport } from '../../kubernetes/master-node';
+import { noRoomForMember } from '../install/steps/etcd-transfer';
+import { newMember } from '../install/steps/member-addition';
 import { ageNotes } from '../restore/snapshot-age';
 import { examine } from './diagnosis/examine';
 import { silentKubelets } from './kubelets';
-import { readdOf } from './plan';
+import { readdOf, type Readd } from './plan';
 import { storedVersions } from './steps/save';
 
 const PAUSE_MS = 3000;
@@ -53,14 +56,18 @@ export function verdictCheck(flags: ReaddFlags, pauseMs = PAUSE_MS): Check {
       await ageFindings(host, diagnosis, flags),
       diagnosis.members.map(memberFinding),
       verdictFinding(diagnosis, flags),
-      diagnosis.readd.length === 0
-        ? []
-        : [
-            await versionFindings(host, diagnosis),
-            await silentKubelets(host, readdOf(await recordOf(host), diagnosis), pauseMs),
-          ],
+      diagnosis.readd.length === 0 ? [] : await replacementFindings(host, diagnosis, pauseMs),
     ];
   });
+}
+
+async function replacementFindings(host: HostReader, diagnosis: Diagnosis, pauseMs: number) {
+  const readd = readdOf(await recordOf(host), diagnosis);
+  return [
+    await versionFindings(host, diagnosis),
+    await silentKubelets(host, readd, pauseMs),
+    await roomFindings(host, readd),
+  ];
 }
 
 /** With --yes, nobody could react to them, and opening the snapshot once more would only delay the restore. */
@@ -79,6 +86,17 @@ async function versionFindings(host: HostReader, { postponed }: Diagnosis): Prom
   if (postponed !== undefined) return [warning('No master can be replaced yet.', postponed)];
   const report = await storedVersions(host);
   return report === undefined ? [] : [refusing(report)];
+}
+
+/** The step that adds a member checks this, too, but only after the snapshot and its copy, which take minutes. */
+async function roomFindings(host: HostReader, { steady, due }: Readd): Promise<readonly Finding[]> {
+  const view = await etcdView(host, steady);
+  const reports = await Promise.all(
+    due
+      .filter(({ master, outgoing }) => newMember({ view }, { other: master, outgoing }) === undefined)
+      .map(({ master }) => noRoomForMember(host, view, master)),
+  );
+  return reports.flatMap(report => (report === undefined ? [] : refusing(report)));
 }
 
 /** Examines etcd's members, and repeats that while the state may improve by itself. */

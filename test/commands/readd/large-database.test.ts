@@ -2,6 +2,7 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import { OWN, type RestoreSource } from '../../../source/cluster/diagnosis';
 import { restoreSpace } from '../../../source/commands/install/checks/disk-space';
 import { saveBefore } from '../../../source/commands/install/steps/etcd-snapshot';
+import { verdictCheck } from '../../../source/commands/readd/check';
 import type { Readd } from '../../../source/commands/readd/plan';
 import { restoreWork } from '../../../source/commands/readd/recipe';
 import { readdCopy } from '../../../source/commands/readd/steps/copy';
@@ -16,7 +17,9 @@ import { FakeHost } from '../../support/fake-host';
 import { MASTERS } from '../install/etcd-host';
 import { planOf } from '../install/prepare/el7';
 import { RestoreHost, SNAPSHOT, withSnapshot } from '../restore/restore-host';
+import { AlarmedHost } from './alarmed-host';
 import { recorded, recordOf } from './diagnosis/recorded';
+import { installed } from './installed';
 
 const GB = 10 ** 9;
 const DATABASE = '/var/lib/etcd/member/snap/db';
@@ -99,6 +102,17 @@ describe('a database of 8 GB', () => {
     expect(await found(32 * GB + 2 ** 28 - 1)).toMatchObject([{ level: 'warning' }]);
     expect(await found(32 * GB + 2 ** 28)).toEqual([]);
   });
+
+  it("is a fatal finding before the run if a replaced master's disk is smaller", async () => {
+    const host = new AlarmedHost(await installed(), here).empty('master3');
+    host.databases.set('master1', { size: 8 * GB, used: GB, live: GB });
+    const fatal = async (kibibytes: number) => {
+      host.answer(({ args }) => args.at(-2) === 'space', `disk 9999999 0 ${kibibytes} 1% /\n`);
+      return (await verdictCheck({}, 1).run(host)).filter(({ level }) => level === 'fatal');
+    };
+    expect(await fatal(9_000_000)).toEqual([]);
+    expect(await fatal(8_000_000)).toHaveLength(1);
+  }, 60_000);
 
   it('is not called damaged if its disk is too slow to read it in time', async () => {
     const host = new LargeHost().put(SNAPSHOT, '').answer(/^sh -c /, { code: 124 });

@@ -78,7 +78,7 @@ export async function turnOf(host: HostReader, master: Master, of: Master): Prom
 /** The new member in etcd's list. */
 export function newMember(
   { view: { members = [] } }: ObservedAddition,
-  { other, outgoing }: MemberAddition,
+  { other, outgoing }: { readonly other: Master; readonly outgoing?: string | undefined },
 ): ReturnType<typeof memberOf> {
   return memberOf(
     members.filter(({ id }) => id !== outgoing),
