@@ -111,7 +111,7 @@ export async function restoreSpace(host: HostReader): Promise<readonly Finding[]
   const { size = 0 } = (await host.stat(`${ETCD_DATA}/member/snap/db`)) ?? {};
   const lack = await lackForRestore(host, RESTORE_COPIES * size, size);
   if (lack === undefined) return [];
-  const message = `After a failure, etcd could not be restored from its data on this host: ${lack}`;
+  const message = `If etcd ever has to be restored from this host's data, the copies would not fit: ${lack}`;
   return [warning(message, 'Free space on that file system, or enlarge it.')];
 }
 

@@ -46,7 +46,7 @@ describe('three masters with 1 GB in etcd', () => {
 
   test('are warned by doctor where a restore would not fit', async () => {
     const warned = async (name: string) =>
-      (await alarms(cluster().lab.host(name))).some(line => line.includes('could not be restored'));
+      (await alarms(cluster().lab.host(name))).some(line => line.includes('copies would not fit'));
     expect([await warned('master1'), await warned('master2')]).toEqual([false, true]);
   });
 
