@@ -55,11 +55,14 @@ export function diskSpace(purpose: Purpose): Check {
   });
 }
 
+async function databaseBytes(host: HostReader): Promise<number> {
+  return (await host.stat(`${ETCD_DATA}/member/snap/db`))?.size ?? 0;
+}
+
 /** The space for what an upgrade adds on this host: a snapshot of etcd, and the images of another version. */
 export const upgradeSpace = check('disk-space', 'Disk space', async host => {
-  const [info, database] = await Promise.all([runtime.info(host), host.stat(`${ETCD_DATA}/member/snap/db`)]);
+  const [info, snapshot] = await Promise.all([runtime.info(host), databaseBytes(host)]);
   const { rootDirectory: images = runtime.rootDirectory, pool } = info ?? {};
-  const snapshot = database?.size ?? 0;
   const needs: readonly Need[] = [
     { path: SNAPSHOTS, least: snapshot + RESERVE, comfortable: snapshot + 2 * GIB },
     { path: images, pool, least: GIB, comfortable: 3 * GIB, evictionPercent: 15 },
@@ -69,7 +72,7 @@ export const upgradeSpace = check('disk-space', 'Disk space', async host => {
 
 /** Why a snapshot of this host's etcd must not be saved: it would fill the disk. A database smaller than the reserve is not checked. */
 export async function noRoomForSnapshot(host: HostReader): Promise<FailureReport | undefined> {
-  const { size = 0 } = (await host.stat(`${ETCD_DATA}/member/snap/db`)) ?? {};
+  const size = await databaseBytes(host);
   if (size < RESERVE) return undefined;
   const { level, message, fix } = await judge(host, {
     path: SNAPSHOTS,
@@ -108,7 +111,7 @@ export const RESTORE_COPIES = 3;
 
 /** Warns while the cluster still runs if its database has outgrown the space for a restore. */
 export async function restoreSpace(host: HostReader): Promise<readonly Finding[]> {
-  const { size = 0 } = (await host.stat(`${ETCD_DATA}/member/snap/db`)) ?? {};
+  const size = await databaseBytes(host);
   const lack = await lackForRestore(host, RESTORE_COPIES * size, size);
   if (lack === undefined) return [];
   const message = `If etcd ever has to be restored from this host's data, the copies would not fit: ${lack}`;

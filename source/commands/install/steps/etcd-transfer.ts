@@ -14,7 +14,7 @@ const MIB = 1024 ** 2;
 const LARGE = 256 * MIB;
 /** etcd keeps five log files of 64 MB, and allocates the next one in advance. */
 const LOG_BYTES = 384 * MIB;
-/** The leader starts again after each failed transfer, without a limit. A single digit. */
+/** The leader starts again after each failed transfer, without a limit. The pattern in databaseReceived needs a single digit. */
 const ATTEMPTS = 5;
 
 /** The bytes that a new member receives, if they are many: the leader sends its whole file, with the unused pages. */
@@ -33,7 +33,7 @@ export async function noRoomForMember(
   { hostname }: Master,
 ): Promise<FailureReport | undefined> {
   const bytes = largeDatabase(view);
-  // Only a plan sees an alarm here. Clearing it comes first, and may shrink the database.
+  // Only a plan or a check sees an alarm here. Clearing it comes first, and may shrink the database.
   if (bytes === undefined || view.alarms.length > 0) return undefined;
   const { stdout } = await host.query(snapshotProgram('space', hostname));
   const free = 1024 * Number(/ (\d+) +\d+% /.exec(stdout)?.[1] ?? Infinity);
