@@ -54,7 +54,9 @@ export async function statusOf(directory: string, stateDirectory: string): Promi
     holderOf(join(stateDirectory, 'lock')),
     lastRun(stateDirectory),
   ]);
-  const inputs = (live === undefined ? undefined : recordedRun(live.events)) ?? journal.inputs;
+  // While a process plans its run, the journal still holds the previous one.
+  const isPrevious = holder !== undefined && (journal.inputs?.until ?? '') < holder.since.toISOString();
+  const inputs = (live && recordedRun(live.events)) ?? (isPrevious ? undefined : journal.inputs);
   const { question } = live ?? {};
   const held = live !== undefined || holder !== undefined;
   return {

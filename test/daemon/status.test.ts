@@ -101,10 +101,14 @@ describe('the status with no run in progress', () => {
     expect((await statusOf(place.directory, place.state)).run?.outcome).toBe('succeeded');
   });
 
-  it('names a process that still holds the lock', async () => {
-    const place = stateWith();
+  it('names a process that holds the lock, and shows only a run of that process', async () => {
+    const place = stateWith(recorded('succeeded'));
     const lock = await takeLock(join(place.state, 'lock'));
     expect(await lines(place)).toContain(`Process ${process.pid} of the installer has been running since`);
+    expect((await statusOf(place.directory, place.state)).run).toBeUndefined();
+    const started = { ...recorded('failed')[0], time: new Date(Date.now() + 1000).toISOString() };
+    writeFileSync(join(place.state, 'journal.jsonl'), `${JSON.stringify(started)}\n`);
+    expect((await statusOf(place.directory, place.state)).run?.id).toBe('failed');
     await lock.release();
   });
 });
