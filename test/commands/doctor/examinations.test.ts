@@ -265,7 +265,8 @@ describe('services', () => {
       ['runtime'],
     ],
   ])('%s', (_, more, expected) => {
-    const found = services.judge({ kubelet: unit, runtime: unit, configured: [], ...more });
+    const causes = { ofKubelet: undefined, ofRuntime: undefined };
+    const found = services.judge({ kubelet: unit, runtime: unit, configured: [], ...causes, ...more });
     expect(codes(found)).toEqual(expected);
   });
 });

@@ -1,5 +1,5 @@
 import { gunzipSync } from 'node:zlib';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { LogReader, type LogState } from '../../../source/commands/restore/wal/log';
 import { labRuntime } from '../installer';
 import { Lab, until } from '../lab';
@@ -87,6 +87,19 @@ describe('a single master whose etcd has damaged data', () => {
       expect(written).toBeLessThanOrEqual(Number(revision));
     },
   );
+
+  test('is told to turn swap off, before any restore, if the kubelet exits because of it', async () => {
+    await damaged(master, () => 'true');
+    await master.succeed(
+      '(cat /proc/swaps; echo "/dev/dm-1 partition 2097148 0 -2") > /run/swaps && mount --bind /run/swaps /proc/swaps',
+    );
+    onTestFinished(async () => {
+      await master.succeed('umount /proc/swaps && systemctl restart kubelet');
+    });
+    await master.succeed('systemctl restart kubelet');
+    await until('the kubelet to exit', 60_000, () => master.succeed('! systemctl is-active kubelet'));
+    expect(await examined(master)).toMatch(/the kubelet does not run.*swapoff -a.*Only if that is not/);
+  });
 
   test('starts without the end of its log if a sector of an earlier entry is zeroed, and doctor reports it', async () => {
     await damaged(

@@ -1,14 +1,10 @@
 import { apiAccess } from '../../../cluster/access';
-import { explain, kubeletErrors } from '../../../cluster/evidence';
 import { aboutCopies, manifestCopies, manifestsWithProxy } from '../../../cluster/manifest-copies';
 import { storesFiles } from '../../../cluster/record';
 import { findStored, listOf, type StoredMaster } from '../../../cluster/stored';
-import type { FailureReport } from '../../../engine/failure';
 import type { HostReader } from '../../../engine/host';
 import { sha256 } from '../../../engine/digest';
 import { flattened, type Nested } from '../../../engine/nested';
-import { MASK } from '../../../engine/secret';
-import { replaceSecrets } from '../../../engine/secret-shapes';
 import type { Step } from '../../../engine/step';
 import { listed } from '../../../engine/format';
 import { readUnit, type Unit } from '../../../hosts/ask';
@@ -19,9 +15,10 @@ import { runtime } from '../../../runtime';
 import { diskSpace, restoreSpace } from '../../install/checks/disk-space';
 import { afterBoot, interfaceAtBoot } from '../../install/checks/hostname';
 import { kernel } from '../../install/checks/kernel';
+import { exitCause, type ExitCause } from '../../install/checks/service-exit';
 import { CLOCK_UNKNOWN, time } from '../../install/checks/time';
 import { kernelModules, sysctls } from '../../install/prepare/kernel';
-import { diagnose, registryOf } from '../../install/prepare/runtime';
+import { registryOf } from '../../install/prepare/runtime';
 import { selinux } from '../../install/prepare/selinux';
 import { swap } from '../../install/prepare/swap';
 import { orWell, problem, problemsOf, type Examination, type Found, examination, well } from '../examination';
@@ -120,10 +117,8 @@ export const services = examination({
       runtime: unit,
       // The findings on its configuration; undefined if it does not answer.
       configured: info && (await check.run(host)),
-      ...(exits(kubelet) && { ofKubelet: explain(await kubeletErrors(host)) }),
-      ...(exits(unit) && {
-        ofRuntime: await diagnose(host, { code: 'command-failed', message: '' }, runtime),
-      }),
+      ofKubelet: await exitCause(host, 'kubelet', kubelet),
+      ofRuntime: await exitCause(host, runtime.name, unit),
     };
   },
   judge: ({ kubelet, runtime: unit, configured, ofKubelet, ofRuntime }) =>
@@ -142,14 +137,9 @@ export const services = examination({
     ),
 });
 
-/** The journal of a service that was stopped, or that hangs, has no cause. */
-function exits(unit: Unit | undefined): boolean {
-  return unit?.active === 'failed' || unit?.active === 'activating';
-}
-
-function withCause(found: Found, name: string, cause?: Pick<FailureReport, 'message' | 'hint'>): Found {
-  if (cause === undefined || cause.message === '') return found;
-  const message = `${found.message} ${replaceSecrets(cause.message, () => MASK)}`;
+function withCause(found: Found, name: string, cause: ExitCause | undefined): Found {
+  if (cause === undefined) return found;
+  const message = `${found.message} ${cause.message}`;
   return { ...found, message, fix: `See \`journalctl -u ${name}\`. ${cause.hint ?? ''}` };
 }
 

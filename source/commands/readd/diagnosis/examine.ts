@@ -5,8 +5,10 @@ import { missingAddress, readRecord, type ClusterRecord } from '../../../cluster
 import type { FailureReport } from '../../../engine/failure';
 import type { HostReader } from '../../../engine/host';
 import { listed } from '../../../engine/format';
-import { readText } from '../../../hosts/ask';
+import { readText, readUnit } from '../../../hosts/ask';
 import { readAddresses } from '../../../hosts/ip';
+import { runtime } from '../../../runtime';
+import { exitCause } from '../../install/checks/service-exit';
 import { continuedBy, unfinishedAttempt, progressOf, type Attempt } from '../../restore/attempt';
 import { findLivePeers, type LivePeers } from '../../restore/opened';
 import { findSources, type SearchOptions } from '../../restore/sources';
@@ -15,6 +17,7 @@ import { withoutAddition } from './alarm-parts';
 import { withLiveHosts } from './live-hosts';
 import { survey } from './survey';
 import { verdictOf } from './verdict';
+import type { Examined } from './verdict-parts';
 
 /**
  * Examines etcd's members from this master, and what can be done; undefined if this host is not a master.
@@ -47,7 +50,8 @@ export async function examine(
     const certificate = await etcdCertificateFault(host, new Date(), { renews: fault !== undefined });
     const cause = (await networkFault(host, record)) ?? certificate;
     if (cause !== undefined) return misled(diagnosis, cause);
-    diagnosis = await withLiveHosts(host, diagnosis);
+    const explained = fault === undefined ? await withStoppedService(host, examined) : undefined;
+    diagnosis = await withLiveHosts(host, explained === undefined ? diagnosis : verdictOf(explained));
     if (diagnosis.verdict !== 'quorum-lost') return diagnosis;
   }
   const mayGiveUp = unfinished !== undefined && (await progressOf(host, unfinished)) !== 'replaced';
@@ -96,6 +100,29 @@ async function networkFault(host: HostReader, { here, masters }: ClusterRecord):
     message: `This host cannot tell whether etcd works, because its interface ${listed(devices)} is down.`,
     hint: 'Check `ip address`, and repair its network. Then check again: the cluster may need no repair.',
   };
+}
+
+/**
+ * Names the container runtime or the kubelet as the reason for a silent etcd on this host, if one of them does not run.
+ * A restore stays possible, because it also replaces lost files of the kubelet.
+ */
+async function withStoppedService(host: HostReader, examined: Examined): Promise<Examined | undefined> {
+  const own = examined.members.find(({ name }) => name === examined.here);
+  if (own === undefined || own.roundTripMs !== undefined || own.condition === 'corrupt') return undefined;
+  // The kubelet does not run without the runtime.
+  for (const service of [runtime.name, 'kubelet'] as const) {
+    const unit = await readUnit(host, `${service}.service`).catch(() => undefined);
+    if (!['inactive', 'failed', 'activating'].includes(unit?.active ?? '')) continue;
+    const cause = await exitCause(host, service, unit);
+    const start = `Run \`systemctl start ${service}\`; if it does not stay up, see \`journalctl -u ${service}\`.`;
+    const stopped = {
+      ...own,
+      detail: `${service === 'kubelet' ? 'the kubelet' : service} does not run`,
+      advice: `${cause === undefined ? start : `${cause.message} ${cause.hint ?? ''}`} The kubelet then starts etcd with its data.`,
+    };
+    return { ...examined, members: examined.members.map(one => (one === own ? stopped : one)) };
+  }
+  return undefined;
 }
 
 const IF_LOST = 'Only if the data is lost for good, restore the cluster from a snapshot.';

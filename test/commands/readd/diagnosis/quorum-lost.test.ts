@@ -57,6 +57,14 @@ describe('if the quorum is lost', () => {
   });
 
   const PKI = '/etc/kubernetes/pki/etcd';
+  /** With etcd's log and certificates. */
+  function withData(): ReaddHost {
+    const host = lost().put('/var/lib/etcd/member/wal/0000000000000000-0000000000000000.wal', '');
+    for (const end of ['crt', 'key'])
+      host.put(`${PKI}/healthcheck-client.${end}`, host.text(`${PKI}/peer.${end}`) ?? '');
+    return host;
+  }
+
   it.each<readonly [string, (host: ReaddHost) => unknown, RegExp]>([
     [
       'damaged',
@@ -66,15 +74,29 @@ describe('if the quorum is lost', () => {
     ['missing', host => host.drop(`${PKI}/server.crt`), /server\.crt or its key .* certs renew/],
     ['expired', () => vi.setSystemTime(Date.now() + 400 * 86_400_000), /has expired.* certs renew/],
   ])("no restore is offered while one of etcd's certificates or keys is %s", async (_, spoil, text) => {
-    const host = lost().put('/var/lib/etcd/member/wal/0000000000000000-0000000000000000.wal', '');
-    for (const end of ['crt', 'key'])
-      host.put(`${PKI}/healthcheck-client.${end}`, host.text(`${PKI}/peer.${end}`) ?? '');
+    const host = withData();
     const args = given({ acceptDataLoss: true, snapshot: SNAPSHOT, planOnly: true });
     expect((await recoveryWork(host, args)).refused).toBeUndefined();
     spoil(host);
     const { stages, refused } = await recoveryWork(host, args).finally(() => vi.useRealTimers());
     expect(stages).toEqual([]);
     expect(`${refused?.message ?? ''} ${refused?.hint ?? ''}`).toMatch(text);
+  });
+
+  it.each([
+    ['kubelet', 'inactive', /Run `systemctl start kubelet`/],
+    ['kubelet', 'activating', /swapoff -a/],
+    ['docker|kubelet', 'inactive', /Run `systemctl start docker`/],
+    ['docker|kubelet', 'active', /^(?!.*kubelet)/],
+  ])('the advice fits if %s is %s, and a restore stays possible', async (services, state, advice) => {
+    const host = withData()
+      .respond(/10\.0\.0\.1:23/, { error: 'connect ECONNREFUSED' })
+      .answer(/^systemctl show /, 'ActiveState=active\n')
+      .answer(new RegExp(`^systemctl show .* (?:${services})`), `ActiveState=${state}\n`)
+      .answer(/^journalctl --unit kubelet/, 'failed to run Kubelet: running with swap on is not supported\n');
+    const found = await examine(host, SNAPSHOT);
+    expect(found).toMatchObject({ verdict: 'quorum-lost', sources: [{ id: SNAPSHOT }] });
+    expect(found?.hint).toMatch(advice);
   });
 
   it('the named snapshot is restored, and the notes say what is lost', async () => {
