@@ -85,7 +85,7 @@ function reasonOf(status: number, body: string, metrics: Partial<EtcdMetrics>): 
     return `it is receiving the database${failedTransfers === undefined ? '' : `, attempt ${failedTransfers + 1}`}`;
   if (reason !== '') return `it has no quorum: ${reason.replace(/^(?:RANGE|QGET) ERROR:\s*/, '')}`;
   return /"health":/.test(body)
-    ? 'it has a leader, but reports that it is unhealthy'
+    ? `it ${hasLeader ? 'has a leader, but ' : ''}reports that it is unhealthy`
     : `its /health answers with HTTP ${status}`;
 }
 
