@@ -2,6 +2,7 @@ import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { bundleArchive, bundleFolder, root } from '../../scripts/layout';
 import { kubernetesVersion } from './artifacts/recipes';
+import { wantedEtcd } from './artifacts/releases';
 import { perform } from './hosts/command';
 import type { LabHost } from './hosts/host';
 import { withLock } from './hosts/lock';
@@ -69,12 +70,13 @@ export const labRuntime = process.env[RUNTIME] === 'containerd' ? 'containerd' :
 /** The variables of the lab's site: its registry, without TLS, and the images that have other tags there. */
 export function siteVariables(lab: Lab): string {
   const runtime = process.env[RUNTIME];
+  const etcd = wantedEtcd() ?? (lab.kubernetesVersion === kubernetesVersion ? '3.4.23' : undefined);
   return [
     '# The lab is the site: its registry over plain HTTP, and the versions that it holds.',
     `KUBE_VERSION=${lab.kubernetesVersion}`,
     `DOCKER_REGISTRY=${lab.registry.plain}`,
     'DOCKER_REGISTRY_PLAIN_HTTP=yes',
-    ...(lab.kubernetesVersion === kubernetesVersion ? ['ETCD_IMAGE="${DOCKER_REGISTRY}/etcd:3.4.23"'] : []),
+    ...(etcd === undefined ? [] : [`ETCD_IMAGE="\${DOCKER_REGISTRY}/etcd:${etcd}"`]),
     'KEEPALIVED_IMAGE="${DOCKER_REGISTRY}/keepalived:2.2.7"',
     ...(runtime === undefined ? [] : [`CONTAINER_RUNTIME=${runtime}`]),
     '',

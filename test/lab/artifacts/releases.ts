@@ -29,6 +29,17 @@ export function wantedReleases(value = process.env[RELEASES] ?? ''): readonly st
   return versions;
 }
 
+/** Names a release of etcd before 3.5, which hosts install instead of the lab's. */
+const ETCD = 'KUBE_EL7_LAB_ETCD';
+
+/** The release in that variable, if any. Throws for one that conda-forge cannot have. */
+export function wantedEtcd(value = process.env[ETCD] ?? ''): string | undefined {
+  if (value === '') return undefined;
+  if (!/^3\.[34]\.\d+$/.test(value))
+    throw new Error(`${ETCD} has ${value}: use a full version of etcd 3.3 or 3.4, such as 3.3.10`);
+  return value;
+}
+
 /** What scenarios upgrade from and to: the first two releases, or 1.20.2 and the stand-in for a later patch release. */
 export function upgradeVersions(): { readonly from: string; readonly to: string } {
   const [from = kubernetesVersion, to = renamedVersion] = wantedReleases();
@@ -120,16 +131,21 @@ function packagesOf(version: string): Part {
   };
 }
 
-/** The lab's registry and yum repository, with these releases in addition. */
-export function withReleases(wanted: readonly string[]): { readonly registry: Part; readonly yum: Part } {
+/** The lab's registry and yum repository, with these releases of Kubernetes and etcd in addition. */
+export function withReleases(
+  wanted: readonly string[],
+  etcd: string | undefined,
+): { readonly registry: Part; readonly yum: Part } {
   const versions = wanted.filter(version => version !== kubernetesVersion);
-  if (versions.length === 0) return { registry, yum: yumRepository };
-  const images = versions.flatMap(imagesOf);
+  const etcds = etcd === undefined ? [] : [etcd];
+  const images = [...versions.flatMap(imagesOf), ...etcds.map(etcdImage)];
+  if (images.length === 0) return { registry, yum: yumRepository };
+  const names = [...versions, ...etcds].join('-');
   const packages = versions.map(packagesOf);
   const files = [beside('releases.ts')];
   return {
     registry: {
-      name: `registry-${versions.join('-')}`,
+      name: `registry-${names}`,
       says: 'adding the images of other releases',
       ...{ seconds: 1, files, words: images.map(({ name, tag }) => `${name}:${tag}`) },
       needs: [registry, ...images.flatMap(({ layers }) => layers)],
@@ -142,7 +158,7 @@ export function withReleases(wanted: readonly string[]): { readonly registry: Pa
       },
     },
     yum: {
-      name: `yum-${versions.join('-')}`,
+      name: `yum-${names}`,
       says: 'adding the RPMs of other releases',
       ...{ seconds: 5, files, needs: [yumRepository, ...packages] },
       build: async (out, run) => {

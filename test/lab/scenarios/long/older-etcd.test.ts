@@ -1,10 +1,11 @@
 import { describe, expect, test } from 'vitest';
+import { wantedEtcd } from '../../artifacts/releases';
 import { expectReportedLoss, loseOthers } from '../lost-quorum';
 import { installedCluster } from '../replaced';
 import { complaint, install } from '../support';
 
-/** etcd 3.3.25 itself: without learners, and with its JSON API under v3beta. */
-const variables = { ETCD_IMAGE: '${DOCKER_REGISTRY}/etcd:3.3.25' };
+/** etcd 3.3 itself: without learners, and with its JSON API under v3beta. */
+const variables = { ETCD_IMAGE: `\${DOCKER_REGISTRY}/etcd:${wantedEtcd() ?? '3.3.25'}` };
 
 describe('three masters, with an etcd that has no learners', () => {
   const cluster = installedCluster({ variables });
