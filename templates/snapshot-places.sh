@@ -82,7 +82,7 @@ room() {
 # Those with a higher revision stay: etcd has lost data since, or was started with the wrong data.
 # The source of an unfinished restore stays, too.
 thin_out() {
-  # The latest ones may have the damaged data. etcd lists its alarms in its status from 3.4 on.
+  # The latest ones may have the damaged data.
   case ${status:-} in *alarm:CORRUPT*)
     echo 'kept all earlier snapshots: etcd has raised the alarm CORRUPT' >&2
     return

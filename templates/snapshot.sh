@@ -4,7 +4,7 @@
 #   snapshot.sh scheduled DIRECTORY CLUSTER ETCDCTL...  the same if this host's etcd is the leader, or the leader saves none; writes the result to DIRECTORY/last-scheduled
 #   snapshot.sh copy|check PLACE SNAPSHOT               PLACE is a master, /a/directory, or [user@]host:/a/directory
 #   snapshot.sh fits MASTER SNAPSHOT                    check that a master can take a copy
-#   snapshot.sh space MASTER                            print what df says about etcd's disk there
+#   snapshot.sh on MASTER COMMAND...                    run a command there, with access to etcd's disk
 #   snapshot.sh reach PLACE                             check that copies can be written there
 # SNAPSHOT is a path without its extension: .db is etcd's data, .json its hash and revision, .sha256 the checksum by which this script recognizes its own files.
 # Environment: COPY_TO (a PLACE), KEEP (the number of scheduled snapshots to keep), DAYS (their maximum age), PATIENCE (seconds to wait for etcd to start),
@@ -29,6 +29,8 @@ ask_etcd() {
     sleep 5
     waited=$((waited + 5))
   done
+  # etcd lists its alarms in its status only from 3.4 on.
+  case $status in *'"version":"3.3.'*) status="$status $("$@" alarm list 2>/dev/null)" ;; esac
 }
 
 # flush PATH...: writes files and directories to disk. EL7's sync takes no names, and also waits for a file server that is down.
@@ -138,9 +140,10 @@ scheduled)
   exit "$code"
   ;;
 reach) find_place "$1" ;;
-space)
+on)
   find_place "$1"
-  there 'df -Pk "$1"' sh "${to%/*}" </dev/null
+  shift
+  there '"$@"' sh "$@" </dev/null
   ;;
 fits)
   find_place "$1"

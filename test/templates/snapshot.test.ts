@@ -28,6 +28,7 @@ case "$*" in
 *'endpoint status'*) printf '[{"Endpoint":"e","Status":{"header":{"cluster_id":7,"member_id":31,"revision":42},"dbSize":%s%s}}]\\n' "$(cat "$TRIAL/size")" "$(cat "$TRIAL/leader")" ;;
 *'snapshot save'*) cat "$TRIAL/data" >"$last" ;;
 *' put '*) echo "$last" >"$TRIAL/key" ;;
+*'alarm list') cat "$TRIAL/alarms" ;;
 *' get '*) cat "$TRIAL/key" ;;
 *'snapshot status'*) echo '{"hash":7,"revision":42,"totalKey":9,"totalSize":3}' ;;
 esac
@@ -198,12 +199,16 @@ describe.each(shells)('the script that saves an etcd snapshot, in %s', (...shell
   });
 
   it.each([
-    ['CORRUPT', 31, 4],
-    ['CORRUPT', 32, 3],
-    ['NOSPACE', 31, 2],
-  ])('under the alarm %s, with the leader %d, leaves %d snapshots', (alarm, leader, left) => {
+    ['CORRUPT', '3.4.23', 31, 4],
+    ['CORRUPT', '3.4.23', 32, 3],
+    ['CORRUPT', '3.3.10', 31, 4],
+    ['NOSPACE', '3.4.23', 31, 2],
+  ])('under the alarm %s of etcd %s, with the leader %d, leaves %d snapshots', (kind, etcd, leader, left) => {
     for (const day of [10, 11, 12]) saved(own, `202601${day}T000000Z-scheduled-vip.example-7`);
-    writeFileSync(join(root, 'leader'), `,"leader":${leader},"errors":["memberID:31 alarm:${alarm} "]`);
+    const alarm = `memberID:31 alarm:${kind} `;
+    const errors = etcd.startsWith('3.3.') ? '' : `,"errors":["${alarm}"]`;
+    writeFileSync(join(root, 'alarms'), alarm);
+    writeFileSync(join(root, 'leader'), `,"leader":${leader},"version":"${etcd}"${errors}`);
     expect([scheduled().status, snapshotsIn(own).length]).toEqual([0, left]);
   });
 

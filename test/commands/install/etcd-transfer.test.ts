@@ -13,10 +13,12 @@ import { EtcdHost, MASTERS } from './etcd-host';
 
 const [FIRST, SECOND] = MASTERS;
 let steps: readonly Step[];
+let withoutLearners: readonly Step[];
 
 beforeAll(async () => {
   const three = await settings({ vip: '10.0.0.100', masters: 'master1,master2,master3' });
   steps = addSteps(memberAdditionOf(three, FIRST, SECOND));
+  withoutLearners = addSteps({ ...memberAdditionOf(three, FIRST, SECOND), learners: false });
 });
 
 const answer = (body: string, status = 200) => ({ status, headers: {}, roundTripMs: 1, body });
@@ -31,7 +33,7 @@ function leader(disk: Answer): EtcdHost {
       /10\.0\.0\.1:\d+\/metrics/,
       metrics('etcd_server_is_leader 1', 'etcd_mvcc_db_total_size_in_bytes 1.073741824e+09'),
     )
-    .answer(({ args }) => args.slice(-2).join(' ') === 'space master2', disk);
+    .answer(({ args }) => args.slice(3).join(' ') === 'on master2 df -Pk /var/lib/etcd', disk);
 }
 
 describe('a new master, with a large database in the cluster', () => {
@@ -80,5 +82,17 @@ describe('a new master, with a large database in the cluster', () => {
     expect(report.message).toMatch(wait);
     expect((await steps[1]?.diagnose?.(host, report))?.message).toMatch(diagnosis);
     expect((await askMember(host, SECOND)).reason).toContain(`attempt ${failures + 1}`);
+  });
+
+  it('also ends the wait with etcd 3.3.10, which has no learners, and counts only failed transfers', async () => {
+    const host = leader(free(9000))
+      .respond(/10\.0\.0\.2:\d+\/health/, answer('{"health":"false"}', 503))
+      .respond(/10\.0\.0\.2:\d+\/metrics/, metrics('etcd_network_snapshot_receive_failures{From="6a"} 5'));
+    host.broken.add('master2');
+    const { report } = (await apply(withoutLearners, host).catch((error: unknown) => error)) as Failure;
+    expect(report.message).toMatch(/^Stopped waiting/);
+    expect((await withoutLearners[1]?.diagnose?.(host, report))?.hint).toContain(
+      'has space for the database',
+    );
   });
 });

@@ -107,7 +107,7 @@ describe('a database of 8 GB', () => {
     const host = new AlarmedHost(await installed(), here).empty('master3');
     host.databases.set('master1', { size: 8 * GB, used: GB, live: GB });
     const fatal = async (kibibytes: number) => {
-      host.answer(({ args }) => args.at(-2) === 'space', `disk 9999999 0 ${kibibytes} 1% /\n`);
+      host.answer(({ args }) => args.includes('df'), `disk 9999999 0 ${kibibytes} 1% /\n`);
       return (await verdictCheck({}, 1).run(host)).filter(({ level }) => level === 'fatal');
     };
     expect(await fatal(9_000_000)).toEqual([]);

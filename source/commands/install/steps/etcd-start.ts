@@ -49,11 +49,11 @@ export function etcdStart(addition: MemberAddition): Step {
       const healthy = etcdHealthy(title, other.address);
       // Without learners, the API may not answer until it runs.
       const of = [
-        nodeReports(apiAccess(addition.master), other.hostname),
+        ...(addition.learners ? [nodeReports(apiAccess(addition.master), other.hostname)] : []),
         ...databaseReceived(observed.view, other),
         healthy,
       ];
-      const condition = addition.learners ? ({ kind: 'all', title, of } as const) : healthy;
+      const condition = of.length > 1 ? ({ kind: 'all', title, of } as const) : healthy;
       return [
         ...start(observed, addition),
         until(condition, START_TIMEOUT_MS),
@@ -112,19 +112,20 @@ async function withMember(host: HostReader, timeout: FailureReport, addition: Me
   if (failure.code !== 'timed-out') return report;
   const transfer = await failedTransfer(host, other);
   const message = `etcd on ${other.hostname} did not start as a member: ${(transfer ?? failure).message}`;
+  const fix = transfer?.hint ?? `Fix the cause that the last lines show on ${other.hostname}.`;
   if (learners || quorumOf(votersBefore(addition) + 1) <= before.length) {
     return {
       ...report,
       code: 'etcd-member-not-started',
       message: `${message} The other members are unchanged.`,
-      hint: transfer?.hint ?? `Fix the cause that the last lines show on ${other.hostname}, then run again.`,
+      hint: `${fix} Then run again.`,
     };
   }
   return {
     ...report,
     code: 'etcd-member-not-started',
     message: `${message} It counts for the quorum since it was added, so etcd accepts no writes until it runs.`,
-    hint: `Fix the cause that the last lines show on ${other.hostname}: its etcd then starts by itself, and nothing is lost. See \`${runtime.advice.all('etcd')}\` there, then run again.`,
+    hint: `${fix} Its etcd then starts by itself, and nothing is lost. See \`${runtime.advice.all('etcd')}\` there. Run again once \`kube-el7-install status\` shows it as healthy.`,
   };
 }
 

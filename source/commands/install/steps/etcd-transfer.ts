@@ -35,7 +35,7 @@ export async function noRoomForMember(
   const bytes = largeDatabase(view);
   // Only a plan or a check sees an alarm here. Clearing it comes first, and may shrink the database.
   if (bytes === undefined || view.alarms.length > 0) return undefined;
-  const { stdout } = await host.query(snapshotProgram('space', hostname));
+  const { stdout } = await host.query(snapshotProgram('on', hostname, 'df', '-Pk', ETCD_DATA));
   const free = 1024 * Number(/ (\d+) +\d+% /.exec(stdout)?.[1] ?? Infinity);
   if (free >= bytes + LOG_BYTES) return undefined;
   return {
@@ -69,6 +69,6 @@ export async function failedTransfer(
   if (healthy || failedTransfers < ATTEMPTS) return undefined;
   return {
     message: `It failed ${failedTransfers} times to receive the database from the leader.`,
-    hint: `Check that ${ETCD_DATA} on ${master.hostname} has space for the database (\`df -h ${ETCD_DATA}\`), and that the network passes large packets (MTU) and long connections on TCP 2380. Then run again.`,
+    hint: `Check that ${ETCD_DATA} on ${master.hostname} has space for the database (\`df -h ${ETCD_DATA}\`), and that the network passes large packets (MTU) and long connections on TCP 2380.`,
   };
 }
