@@ -14,6 +14,8 @@ export interface EtcdFacts {
   readonly corruptCheck: boolean;
   /** It refuses log records of 10 MiB or more: 3.5 does not any more (wal/decoder.go). */
   readonly limitsRecords: boolean;
+  /** A defragmentation keeps the contents of the file that an interrupted one has left: before 3.3.19 and 3.4.4 (etcd#11613). */
+  readonly reusesDefragFile: boolean;
   /** The path of its JSON gateway: /v3beta before 3.4. */
   readonly gateway: 'v3' | 'v3beta';
 }
@@ -62,6 +64,7 @@ export function etcdFacts({ images, facts }: Pick<Settings, 'images' | 'facts'>)
     preVote: from('3.4.0'),
     corruptCheck: from('3.4.4') && !from('3.7.0'),
     limitsRecords: !from('3.5.0'),
+    reusesDefragFile: !from(from('3.4.0') ? '3.4.4' : '3.3.19'),
     gateway: from('3.4.0') ? 'v3' : 'v3beta',
   };
 }

@@ -12,7 +12,7 @@ import type { Settings } from '../../../inputs/settings';
 import { WHILE_SILENT } from '../../install/steps/member-addition';
 import { withQuorum } from '../../../cluster/etcd-health';
 import { etcdView, type EtcdView } from '../../../cluster/etcd-view';
-import { compact, defragment } from '../../restore/steps/restore-alarms';
+import { compact, defragment, withDefragFile } from '../../restore/steps/restore-alarms';
 import type { Readd } from '../plan';
 
 /** Clears CORRUPT when all remaining members have the same data; then etcd accepts writes again. */
@@ -56,9 +56,11 @@ export function makeRoom(readd: Readd): Step {
     title: 'Free space in etcd, and clear the alarm NOSPACE',
     probe: async host => {
       const view = await etcdView(host, steady);
-      return { view, revision: await latestRevision(host, settings, [here, ...steady]) };
+      const unfinished =
+        raised(view, 'NOSPACE').length === 0 ? [] : await withDefragFile(host, readd, steady);
+      return { view, unfinished, revision: await latestRevision(host, settings, [here, ...steady]) };
     },
-    plan: ({ view, revision }) => {
+    plan: ({ view, unfinished, revision }) => {
       const alarms = raised(view, 'NOSPACE');
       if (alarms.length === 0) return [];
       // Each member raises its own alarm at its next write, which may come meanwhile. Clearing one that is not raised does nothing.
@@ -68,7 +70,7 @@ export function makeRoom(readd: Readd): Step {
       ]);
       return [
         compact(here, revision),
-        leaderLast(steady, view).flatMap(defragment),
+        leaderLast(steady, view).flatMap(master => defragment(readd, master, unfinished)),
         steady.map(hasRoom),
         [...members].map(member => clear(readd, { member, kind: 'NOSPACE' })),
       ];

@@ -1,31 +1,36 @@
 import { ETCDCTL_LONG, etcdctlCommand, etcdHealthy, etcdVotes } from '../../../cluster/access';
 import { memberStatus } from '../../../cluster/etcd-answers';
 import { etcdView } from '../../../cluster/etcd-view';
+import { snapshotProgram } from '../../../cluster/etcdctl';
 import type { ClusterRecord } from '../../../cluster/record';
 import { run, until, type Change } from '../../../engine/change';
+import type { Command, HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
+import { ETCD_MEMBER } from '../../../hosts/paths';
 import type { Master } from '../../../inputs/master';
 import { kindsOf } from '../../../kubernetes/etcd-cluster';
+import { etcdFacts } from '../../../kubernetes/etcd-version';
 import { WHILE_SILENT } from '../../install/steps/member-addition';
 
-/** For a large database on a slow disk; the default timeout of etcdctl is shorter. */
 const LED_TIMEOUT_MS = 5 * 60_000;
 const COMPACTED = 'required revision has been compacted';
 
 /** Alarms are stored in the database, so restored data has those of its time, and etcd would accept no writes (etcdserver/api/v3alarm). */
-export function restoreAlarms({ settings, here }: ClusterRecord): Step {
+export function restoreAlarms(record: ClusterRecord): Step {
+  const { settings, here } = record;
   return step({
     id: 'restore-alarms',
     title: 'Clear the alarms in the restored data, if it has any',
     probe: async host => ({
       kinds: kindsOf((await etcdView(host, [here])).alarms),
       revision: (await memberStatus(host, settings, here))?.revision,
+      unfinished: await withDefragFile(host, record, [here]),
     }),
-    plan: ({ kinds, revision }) =>
+    plan: ({ kinds, revision, unfinished }) =>
       kinds.length === 0
         ? []
         : [
-            kinds.includes('NOSPACE') ? [compact(here, revision), defragment(here)] : [],
+            kinds.includes('NOSPACE') ? [compact(here, revision), defragment(record, here, unfinished)] : [],
             run(`Clear ${kinds.join(', ')}`, etcdctlCommand(here, 'alarm', 'disarm'), 60_000, {
               retry: WHILE_SILENT,
             }),
@@ -48,15 +53,62 @@ export function compact(here: Master, revision: number | undefined): Change {
   );
 }
 
-/** Makes a member's file smaller, and waits until it answers again. */
-export function defragment(master: Master): readonly Change[] {
+const DEFRAG_FILE = `${ETCD_MEMBER}/snap/db.tmp`;
+
+type Cluster = Pick<ClusterRecord, 'settings' | 'here'>;
+
+/** A command for the disk of a master's etcd. On another master, it needs `kubectl exec`. */
+function onDisk({ here }: Cluster, { hostname }: Master, file: string, ...args: readonly string[]): Command {
+  return hostname === here.hostname ? { file, args } : snapshotProgram('on', hostname, file, ...args);
+}
+
+/** The masters that are known to have the file of an unfinished defragmentation, if their etcd would reuse it. */
+export async function withDefragFile(
+  host: HostReader,
+  cluster: Cluster,
+  masters: readonly Master[],
+): Promise<readonly Master[]> {
+  if (!etcdFacts(cluster.settings).reusesDefragFile) return [];
+  const answers = await Promise.all(
+    masters.map(master => host.query(onDisk(cluster, master, 'test', '-e', DEFRAG_FILE))),
+  );
+  return masters.filter((_, at) => answers[at]?.code === 0);
+}
+
+/** Makes a member's file smaller, and waits until it answers again. `unfinished` is the result of withDefragFile. */
+export function defragment(
+  cluster: Cluster,
+  master: Master,
+  unfinished: readonly Master[],
+): readonly Change[] {
+  // An etcd that stops answering may have crashed, and left that file.
+  const retry = etcdFacts(cluster.settings).reusesDefragFile ? {} : { retry: WHILE_SILENT };
   return [
+    ...(unfinished.includes(master) ? removeDefragFile(cluster, master) : []),
     run(
       `Defragment etcd on ${master.hostname}`,
       etcdctlCommand(master, 'defrag', ETCDCTL_LONG.flag),
       ETCDCTL_LONG.timeoutMs,
-      { retry: WHILE_SILENT, undo: [{ kind: 'stays', what: "etcd's database is defragmented" }] },
+      { ...retry, undo: [{ kind: 'stays', what: "etcd's database is defragmented" }] },
     ),
     until(etcdVotes(master), LED_TIMEOUT_MS),
+  ];
+}
+
+/** The defragmentation of an interrupted run may still use the file. It blocks reads (mvcc/backend/backend.go, defrag). */
+function removeDefragFile(cluster: Cluster, master: Master): readonly Change[] {
+  return [
+    run(
+      `Wait until no defragmentation runs on ${master.hostname}`,
+      etcdctlCommand(master, 'get', 'health', ETCDCTL_LONG.flag),
+      ETCDCTL_LONG.timeoutMs,
+      { retry: WHILE_SILENT, undo: [] },
+    ),
+    run(
+      `Remove ${DEFRAG_FILE} on ${master.hostname}: etcd would bring deleted data back from it`,
+      onDisk(cluster, master, 'rm', '-f', DEFRAG_FILE),
+      60_000,
+      { undo: [] },
+    ),
   ];
 }

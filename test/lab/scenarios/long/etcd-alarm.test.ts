@@ -11,9 +11,9 @@ const manifest = '/etc/kubernetes/manifests/etcd-cluster.yaml';
 const pki = '/etc/kubernetes/pki/etcd';
 const pair = `--cacert ${pki}/ca.crt --cert ${pki}/healthcheck-client.crt --key ${pki}/healthcheck-client.key`;
 
-/** etcd's JSON API on a master. */
+/** etcd's JSON API on a master, at the path that 3.3 has, too. */
 function askEtcd(host: LabHost, path: string, body: object): Promise<string> {
-  const url = `https://${host.address}:2379/v3/${path}`;
+  const url = `https://${host.address}:2379/v3beta/${path}`;
   return host.succeed(`curl -sS --fail --max-time 10 ${pair} -d @- ${url}`, { input: JSON.stringify(body) });
 }
 
@@ -51,10 +51,22 @@ const FILL = `
 head -c 1000000 /dev/urandom | base64 -w 0 >/root/filler
 printf '{"key":"ZmlsbGVy","value":"%s"}' "$(cat /root/filler)" >/root/put
 for round in $(seq 60); do
-  curl -sS --max-time 20 ${pair} -d @/root/put https://"$1":2379/v3/kv/put | grep -q 'space exceeded' && exit 0
+  curl -sS --max-time 20 ${pair} -d @/root/put https://"$1":2379/v3beta/kv/put | grep -q 'space exceeded' && exit 0
 done
 exit 1
 `;
+
+const DELETED = { key: Buffer.from('deleted').toString('base64') };
+
+/** A stand-in for the files of interrupted defragmentations: copies of the database, with a key that is then deleted. */
+async function leaveDefragFiles(master: LabHost, masters: readonly LabHost[]): Promise<void> {
+  await askEtcd(master, 'kv/put', DELETED);
+  for (const host of masters)
+    await host.succeed(
+      `docker exec --env ETCDCTL_API=3 ${await containerOf(host)} etcdctl --endpoints https://127.0.0.1:2379 ${pair} snapshot save /var/lib/etcd/member/snap/db.tmp`,
+    );
+  await askEtcd(master, 'kv/deleterange', DELETED);
+}
 
 describe('three masters whose etcd has raised an alarm', () => {
   const cluster = installedCluster();
@@ -85,6 +97,7 @@ describe('three masters whose etcd has raised an alarm', () => {
     const quota = Math.max(...sizes) + 12 * 1024 * 1024;
     for (const host of masters)
       await runWith(host, `s/^\\( *\\)- etcd$/&\\n\\1- --quota-backend-bytes=${String(quota)}/`);
+    await leaveDefragFiles(master, masters);
     const since = Date.now();
     await master.succeed(`sh -s ${master.address}`, { input: FILL, timeoutMs: 300_000 });
     await writesAreRefused(since);
@@ -110,7 +123,11 @@ describe('three masters whose etcd has raised an alarm', () => {
     expect(await Promise.all(masters.map(containerOf))).toEqual(containers);
 
     await askEtcd(master, 'kv/deleterange', { key: 'ZmlsbGVy' });
-    for (const host of masters) await runWith(host, '/--quota-backend-bytes=/d');
+    for (const host of masters) {
+      await runWith(host, '/--quota-backend-bytes=/d');
+      // Only a restart reads the keys from the file again.
+      expect(await askEtcd(host, 'kv/range', DELETED)).not.toContain(DELETED.key);
+    }
   });
 
   test('CORRUPT: compare their data, and clear the alarm if all members agree', async () => {
