@@ -23,7 +23,7 @@ describe('docker as the runtime', () => {
         .map(({ command }) => command),
     ];
     expect(commands.map(line)).toEqual([
-      'docker run --rm --user 0 --network host --security-opt label=disable --env ETCDCTL_API=3 --volume /d:/d:ro --entrypoint etcdctl r/etcd:3 get',
+      'docker run --rm --user 0 --network host --security-opt label=disable --security-opt seccomp=unconfined --env ETCDCTL_API=3 --volume /d:/d:ro --entrypoint etcdctl r/etcd:3 get',
       'docker logs --timestamps --tail 7 id',
       'docker stop --time 10 a b',
       'sh -c docker ps --all --quiet --filter name=^/?k8s_ --filter name=^/?kube-el7-install- | xargs --no-run-if-empty docker rm --force --volumes',
@@ -37,7 +37,7 @@ describe('docker as the runtime', () => {
     ['docker-1.13.1-88.git07f3374.el7', 'exec n etcdctl get'],
     [
       'docker-1.13.1-84.git07f3374.el7',
-      'run --rm --log-driver none --user 0 --network container:n --volumes-from n --security-opt label=disable --env ETCDCTL_API=3 --entrypoint etcdctl inspect --format {{.Image}} n get',
+      'run --rm --log-driver none --user 0 --network container:n --volumes-from n --security-opt label=disable --security-opt seccomp=unconfined --env ETCDCTL_API=3 --entrypoint etcdctl inspect --format {{.Image}} n get',
     ],
   ])('runs a program with exec, or in a second container if exec is broken: %s', (version, expected) => {
     const { args } = containers.exec('n', 'etcdctl', 'get');

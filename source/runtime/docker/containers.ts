@@ -21,15 +21,18 @@ const OF_CLUSTER = ['--filter', OF_PODS, '--filter', `name=^/?${OWN}`] as const;
 
 /** A site may send logs elsewhere, from where `docker logs` cannot read them. */
 const READABLE = ['--log-driver', 'json-file'] as const;
-/** With SELinux, a container may write only to files with its label; etcd's data has another one. */
-const UNLABELLED = ['--security-opt', 'label=disable'] as const;
+/**
+ * Like etcd's pod. With SELinux, a container may write only to files with its label, and etcd's data has another one.
+ * The seccomp profile of docker before 20.10.10 allows no threads in images with glibc 2.34 or later (moby#42681).
+ */
+const UNCONFINED = ['--security-opt', 'label=disable', '--security-opt', 'seccomp=unconfined'] as const;
 /** docker 1.13.1-84 fails to run programs in running containers (Red Hat's bug 1655214), but starts others in their network. */
 const RUN_IN = [
   'run_in() {',
   '  case $(rpm -q docker 2>/dev/null) in docker-1.13.1-84.*) ;; *) docker exec "$@"; return ;; esac',
   '  beside=$1 program=$2 && shift 2',
   // The output may contain Secrets, and EL7's docker would copy it to the journal.
-  `  docker run --rm --log-driver none --user 0 --network "container:$beside" --volumes-from "$beside" ${UNLABELLED.join(' ')} --env ETCDCTL_API=3 \\`,
+  `  docker run --rm --log-driver none --user 0 --network "container:$beside" --volumes-from "$beside" ${UNCONFINED.join(' ')} --env ETCDCTL_API=3 \\`,
   `    --entrypoint "$program" "$(docker inspect --format '{{.Image}}' "$beside")" "$@"`,
   '}',
 ].join('\n');
@@ -70,7 +73,7 @@ export const containers: Runtime['containers'] = {
   log: (id, lines, ...more) => docker('logs', ...more, '--tail', String(lines), id),
   run: ({ image, program, network, environment, directory }, ...args) =>
     docker(
-      ...['run', '--rm', '--user', '0', '--network', network, ...UNLABELLED, '--env', environment],
+      ...['run', '--rm', '--user', '0', '--network', network, ...UNCONFINED, '--env', environment],
       ...['--volume', `${directory}:${directory}:ro`, '--entrypoint', program, image],
       ...args,
     ),
@@ -85,7 +88,7 @@ export const containers: Runtime['containers'] = {
     ],
   },
   functions: [
-    `isolated="--user 0 --network none ${UNLABELLED.join(' ')} --env ETCDCTL_API=3"`,
+    `isolated="--user 0 --network none ${UNCONFINED.join(' ')} --env ETCDCTL_API=3"`,
     'run_once() {',
     '  image=$1 directory=$2 data=$3 program=$4 && shift 4',
     '  docker run --rm $isolated --volume "$directory:$directory" --volume "$data:$data:ro" --entrypoint "$program" "$image" "$@"',
