@@ -150,6 +150,14 @@ export async function readUnit(host: HostReader, unit: string): Promise<Unit> {
   };
 }
 
+/**
+ * journalctl's arguments for a service's own output, and systemd's messages about it.
+ * EL7's docker also writes the output of all containers to its unit's journal, through another transport.
+ */
+export function journalOf(unit: string): readonly string[] {
+  return ['-u', unit, '_TRANSPORT=stdout', '+', '_PID=1'];
+}
+
 /** Whether the kubelet runs on a host, according to systemd. */
 export async function kubeletRuns(host: HostReader): Promise<boolean> {
   const { code } = await host.query({ file: 'systemctl', args: ['is-active', '--quiet', 'kubelet.service'] });

@@ -24,6 +24,7 @@ import {
   STATE,
   STATIC_PODS,
 } from '../../hosts/paths';
+import { journalOf } from '../../hosts/ask';
 import { findMaster } from '../../inputs/own-address';
 import { runtime } from '../../runtime';
 import { clusterParts } from './cluster-parts';
@@ -136,7 +137,7 @@ function files(): readonly BundlePart[] {
 function units(): readonly BundlePart[] {
   return unitLines().flatMap(([unit, count]) => [
     printed(`units/${unit}`, 'systemctl', 'status', unit, '--no-pager', '-l', '-n', '0'),
-    printed(`units/${unit}.journal`, 'journalctl', '-u', unit, '-n', count, '--no-pager'),
+    printed(`units/${unit}.journal`, 'journalctl', ...journalOf(unit), '-n', count, '--no-pager'),
   ]);
 }
 

@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { labRuntime } from '../installer';
 import { Lab, until } from '../lab';
 import type { LabHost } from '../lab';
 import { standingMaster } from './installed-master';
@@ -105,6 +106,21 @@ describe('a bundle of a real master', () => {
     for (const shown of ['kubernetesVersion: v1.20.2', '- --authorization-mode=Node,RBAC', 'type: Ready']) {
       expect(text).toContain(shown);
     }
+  });
+
+  test.runIf(labRuntime === 'docker')("has docker's journal without the output of containers", async () => {
+    // The log driver of EL7's docker.
+    await master.succeed(
+      `docker run --rm --network none --log-driver journald --entrypoint sh ${lab.registry.plain}/kube-proxy:v${lab.kubernetesVersion} -c 'echo order of $0' Alice`,
+    );
+    await until('the output to be in the journal', 30_000, () =>
+      master.succeed('journalctl -u docker | grep "order of Alice"'),
+    );
+    expect((await bundleOf(master, 'logged')).text.includes('order of Alice')).toBe(false);
+    const journal = await master.read('/root/logged/units/docker.journal');
+    expect(journal).toMatch(/API listen on/);
+    expect(journal).toMatch(/systemd\[1\]: Started .*Docker/);
+    expect(journal).not.toMatch(/Started .*kubelet/);
   });
 
   test('is also created while the apiserver is stopped', async () => {

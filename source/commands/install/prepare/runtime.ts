@@ -18,7 +18,7 @@ import type { HostReader } from '../../../engine/host';
 import { object, parseObject, text } from '../../../engine/json';
 import { Secret } from '../../../engine/secret';
 import { step, type Step } from '../../../engine/step';
-import { readText, ask, lines, readUnit } from '../../../hosts/ask';
+import { readText, ask, journalOf, lines, readUnit } from '../../../hosts/ask';
 import { dropInOf, KUBELET_LOGIN } from '../../../hosts/paths';
 import { registryHost, DOCKER_IO, registryName } from '../../../inputs/images';
 import type { Settings, Registry } from '../../../inputs/settings';
@@ -147,7 +147,8 @@ export async function diagnose(
   const how = ['--no-pager', '--quiet', '-o', 'cat'];
   const log = await beforeTrace(
     TAIL,
-    async count => (await ask(host, 'journalctl', ['-u', by.unit, '-n', String(count), ...how])).stdout,
+    async count =>
+      (await ask(host, 'journalctl', [...journalOf(by.unit), '-n', String(count), ...how])).stdout,
   );
   const seen = withoutTrace(lines(log)).slice(-TAIL);
   if (seen.length === 0) return failure;

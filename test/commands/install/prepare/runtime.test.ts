@@ -241,8 +241,10 @@ describe('docker', () => {
     expect(await actions(host)).toEqual(['await']);
   });
 
-  it('shows what docker wrote to the journal when it does not start', async () => {
-    const host = withDocker().answer(/^journalctl -u docker/, 'unable to configure the Docker daemon\n');
+  it("shows docker's own lines of its journal when it does not start", async () => {
+    const host = withDocker()
+      .answer(/^journalctl -u docker/, 'panic: in a container\n')
+      .answer(/^journalctl -u docker.* _TRANSPORT=stdout/, 'unable to configure the Docker daemon\n');
     const report = await runtimeService(plainHttp).diagnose?.(host, { code: 'x', message: 'y' });
     expect(report?.seen).toEqual(['unable to configure the Docker daemon']);
   });
