@@ -23,6 +23,7 @@ import { summarize } from '../install/summary';
 import { restoreStages } from '../restore';
 import { unfinishedAttempt, attemptFor } from '../restore/attempt';
 import { decryptionOf } from '../restore/encryption';
+import { defragCheck } from '../restore/etcd-maintenance';
 import { laterNodesNotes } from '../restore/later-nodes';
 import { ageNotes } from '../restore/snapshot-age';
 import { masterNamed, savedMasters } from '../restore/snapshot-masters';
@@ -271,7 +272,7 @@ export async function summaryOf(
 export const readdRecipe: Recipe = {
   command: 'readd-member',
   settings: withoutWorkers,
-  checks: (_, __, args) => [otherRun, keepalivedRestarts(caution), verdictCheck(args)],
+  checks: (_, __, args) => [otherRun, keepalivedRestarts(caution), defragCheck, verdictCheck(args)],
   work: (_, host, args) => recoveryWork(host, args),
 };
 

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { recoveryWork } from '../../../source/commands/readd/recipe';
+import { defragCheck } from '../../../source/commands/restore/etcd-maintenance';
 import { apply } from '../../support/apply';
 import { MASTERS } from '../install/etcd-host';
 import { AlarmedHost } from './alarmed-host';
@@ -36,6 +37,16 @@ describe('the file of an interrupted defragmentation', { timeout: 60_000 }, () =
       'defrag master3',
       ...['read 10.0.0.1', 'remove here', 'defrag master1'],
     ]);
+  });
+
+  it.each([
+    ['3.4.3', 1, /^kubectl exec does not work on master3,/],
+    ['3.4.3', 0, /will be removed/],
+    ['3.4.4', 1, /no known risk/],
+  ])('is reported for etcd %s if kubectl exec exits with %i', async (etcd, code, message) => {
+    const { host } = await full(etcd);
+    host.answer(/ on master2 true$/, '').answer(/ on master3 true$/, { code });
+    expect((await defragCheck.run(host))[0]?.message).toMatch(message);
   });
 
   it.each([

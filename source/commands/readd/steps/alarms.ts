@@ -12,7 +12,7 @@ import type { Settings } from '../../../inputs/settings';
 import { WHILE_SILENT } from '../../install/steps/member-addition';
 import { withQuorum } from '../../../cluster/etcd-health';
 import { etcdView, type EtcdView } from '../../../cluster/etcd-view';
-import { compact, defragment, withDefragFile } from '../../restore/steps/restore-alarms';
+import { compact, defragment, withDefragFile } from '../../restore/etcd-maintenance';
 import type { Readd } from '../plan';
 
 /** Clears CORRUPT when all remaining members have the same data; then etcd accepts writes again. */
