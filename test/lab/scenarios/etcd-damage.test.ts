@@ -97,10 +97,7 @@ describe('a single master whose etcd has damaged data', () => {
       await master.succeed('umount /proc/swaps && systemctl restart kubelet');
     });
     await master.succeed('systemctl restart kubelet');
-    // systemd starts it every ten seconds, and it then counts as running for a moment.
-    await until('the diagnosis to name the kubelet', 120_000, async () => {
-      expect(await examined(master)).toMatch(/the kubelet does not run.*swapoff -a.*Only if that is not/);
-    });
+    expect(await examined(master)).toMatch(/the kubelet does not run.*swapoff -a.*Only if that is not/);
   });
 
   test('starts without the end of its log if a sector of an earlier entry is zeroed, and doctor reports it', async () => {

@@ -5,10 +5,10 @@ import { missingAddress, readRecord, type ClusterRecord } from '../../../cluster
 import type { FailureReport } from '../../../engine/failure';
 import type { HostReader } from '../../../engine/host';
 import { listed } from '../../../engine/format';
-import { readText, readUnit } from '../../../hosts/ask';
+import { readText } from '../../../hosts/ask';
 import { readAddresses } from '../../../hosts/ip';
 import { runtime } from '../../../runtime';
-import { exitCause } from '../../install/checks/service-exit';
+import { exitCause, settledUnit } from '../../install/checks/service-exit';
 import { continuedBy, unfinishedAttempt, progressOf, type Attempt } from '../../restore/attempt';
 import { findLivePeers, type LivePeers } from '../../restore/opened';
 import { findSources, type SearchOptions } from '../../restore/sources';
@@ -111,7 +111,7 @@ async function withStoppedService(host: HostReader, examined: Examined): Promise
   if (own === undefined || own.roundTripMs !== undefined || own.condition === 'corrupt') return undefined;
   // The kubelet does not run without the runtime.
   for (const service of [runtime.name, 'kubelet'] as const) {
-    const unit = await readUnit(host, `${service}.service`).catch(() => undefined);
+    const unit = await settledUnit(host, `${service}.service`).catch(() => undefined);
     if (!['inactive', 'failed', 'activating'].includes(unit?.active ?? '')) continue;
     const cause = await exitCause(host, service, unit);
     const start = `Run \`systemctl start ${service}\`; if it does not stay up, see \`journalctl -u ${service}\`.`;

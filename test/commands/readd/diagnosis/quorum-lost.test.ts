@@ -99,6 +99,20 @@ describe('if the quorum is lost', () => {
     expect(found?.hint).toMatch(advice);
   });
 
+  it.each([
+    [1, true],
+    [600, false],
+  ])('a kubelet that has run for %i s is watched until it exits: %s', async (age, named) => {
+    let state = 'active';
+    const host = withData()
+      .respond(/10\.0\.0\.1:23/, { error: 'connect ECONNREFUSED' })
+      .answer(/^systemctl show /, 'ActiveState=active\n')
+      .answer(/^systemctl show .* kubelet/, () => `ActiveState=${state}\nMainPID=7\n`)
+      .answer(/^ps .* 7$/, `  ${age}\n`)
+      .answer(/^timeout \S+ tail --pid=7 /, () => (state = 'inactive'));
+    expect((await examine(host, SNAPSHOT))?.hint?.includes('start kubelet')).toBe(named);
+  });
+
   it('the named snapshot is restored, and the notes say what is lost', async () => {
     const args = given({ acceptDataLoss: true, snapshot: SNAPSHOT });
     const findings = await verdictCheck(args).run(lost());
