@@ -39,9 +39,9 @@ describe('EL7 compatibility', () => {
     await expect(unit('[Timer]\nRandomizedDelaySec=60\n')).rejects.toThrow('RandomizedDelaySec=60');
   });
 
-  it("source, templates and docs use no option that EL7's programs lack", async () => {
+  it("source, templates, docs and scenarios use no option that EL7's programs lack", async () => {
     const found: string[] = [];
-    for (const file of await filesBelow(ROOT, ['source', 'templates', 'docs'])) {
+    for (const file of await filesBelow(ROOT, ['source', 'templates', 'docs', 'test/lab/scenarios'])) {
       for (const line of readFileSync(join(ROOT, file), 'utf8').split('\n')) {
         const newer = newerThanEl7(line.replace(/['",[\]\s]+/g, ' '));
         if (newer !== undefined) found.push(`${file}: ${newer}`);

@@ -34,12 +34,10 @@ async function expectEtcd(host: LabHost): Promise<void> {
   const answer = await host.run(`curl -sS --cacert ${etcdPki}/ca.crt ${pair} ${url}`);
   expect(answer.stdout).toContain('"health":"true"');
   // With TLS 1.3 a client learns of the refusal only later, in ways that differ.
-  const refused = await host.run(`curl -sS --tls-max 1.2 --cacert ${etcdPki}/ca.crt ${url}`);
-  expect(refused.code).not.toBe(0);
-  expect(refused.stderr).toMatch(/alert bad certificate/i);
-  const members = `https://${host.address}:2380/members`;
-  const peer = await host.run(`curl -sS --tls-max 1.2 --cacert ${etcdPki}/ca.crt ${members}`);
-  expect(peer.stderr).toMatch(/alert bad certificate/i);
+  for (const port of [2379, 2380]) {
+    const refused = await host.run(`openssl s_client -tls1_2 -connect ${host.address}:${port} </dev/null`);
+    expect(refused.stderr).toMatch(/alert bad certificate/i);
+  }
 }
 
 async function expectTiller(host: LabHost): Promise<void> {
