@@ -10,7 +10,7 @@ import { runtime } from '../../../runtime';
 import { compareVersions } from '../../../versions/table';
 import { KUBE_PACKAGES, readInstalled, wantedPackages } from '../prepare/packages';
 import { isYes, unwrittenRepository, readYumConfiguration } from '../prepare/yum-repository';
-import { complaints, fixFor, unavailable } from './yum-errors';
+import { complaints, fixFor, lastMessage, unavailable } from './yum-errors';
 import { nameOf, packageVersions } from './offer';
 import { signatures } from './signatures';
 import { undelivered } from './undelivered';
@@ -223,7 +223,7 @@ async function refused(
     missing.map(one => absent(one, versions, fromBundle)),
     messages.length > 0 || missing.length === 0
       ? fatal(
-          `yum cannot ${action} ${names.join(', ')}: ${messages.join('; ') || 'it gave no reason'}`,
+          `yum cannot ${action} ${names.join(', ')}: ${messages.join('; ') || lastMessage(found.output)}`,
           fixFor(found.output),
         )
       : [],

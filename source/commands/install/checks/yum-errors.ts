@@ -15,6 +15,25 @@ export function unavailable(output: string): readonly string[] {
   return UNAVAILABLE.flatMap(pattern => [...output.matchAll(pattern)].map(([, name = '']) => name));
 }
 
+/** A lock that yum waited for is not the reason why it failed later (cli.py, waitForLock). */
+const AWAITED_LOCK = /^Existing lock .*\n.*waiting for it to exit.*/gm;
+
+/** Any enabled repository causes this, also one with none of the packages (yumcommands.py, checkGPGKey). */
+const WITHOUT_KEY = /^Problem repository: (\S+)/m;
+
+/** What yum wrote last, for a failure in which `complaints` finds no error. */
+export function lastMessage(output: string): string {
+  return withoutNoise(output).slice(-3).join(' ') || 'it gave no reason';
+}
+
+function withoutNoise(output: string): readonly string[] {
+  return output
+    .replace(AWAITED_LOCK, '')
+    .split('\n')
+    .map(line => line.trim())
+    .filter(line => line !== '' && !NOISE.test(line));
+}
+
 /** Why there is no transaction, in sentences: the missing dependencies of each package, or else the lines with errors. */
 export function complaints(output: string): readonly string[] {
   const unmet = [
@@ -29,10 +48,9 @@ export function complaints(output: string): readonly string[] {
     ),
   ];
   if (unmet.length > 0) return [...new Set(unmet)].slice(0, 6);
-  const messages = output
-    .split('\n')
-    .map(line => line.trim())
-    .filter(line => line !== '' && !NOISE.test(line))
+  const keyless = WITHOUT_KEY.exec(output)?.[1];
+  if (keyless !== undefined) return [`repository ${keyless} must be verified, but has no key`];
+  const messages = withoutNoise(output)
     .filter(line =>
       /error|cannot|could not|existing lock|insufficient|failed|failure|errno|protected|not installed|no enabled repo|superuser|need to be root|is a duplicate with|no module named|syntaxerror|multilib versions|section headers|public key for|^\[line +\d+\]/i.test(
         line,
@@ -58,6 +76,10 @@ function lacks(who: string, what: string, rest: string): string {
 }
 
 const FIXES: readonly (readonly [RegExp, string])[] = [
+  [
+    WITHOUT_KEY,
+    'Set gpgkey= for it in /etc/yum.repos.d, or import its key: rpm --import FILE. If its packages are not signed, set gpgcheck=0 there: /etc/yum.conf has 1 by default.',
+  ],
   [
     /packages\.cloud\.google\.com/,
     "Google has removed its repository of Kubernetes. Disable it (enabled=0 in /etc/yum.repos.d/kubernetes.repo), and name the site's own in YUM_REPOSITORY; `kube-el7-install rpms build` creates one.",
@@ -250,7 +272,7 @@ export function fixFor(output: string): string {
 }
 
 function knownFix(output: string): string | undefined {
-  return FIXES.find(([pattern]) => pattern.test(output))?.[1];
+  return FIXES.find(([pattern]) => pattern.test(output.replace(AWAITED_LOCK, '')))?.[1];
 }
 
 /** Adds the same to the failure of a step that installs packages: some errors come only then. */

@@ -205,6 +205,18 @@ describe('packages', () => {
       /Free space/,
     ],
     [
+      'no key on a new host',
+      'However, you do not have any GPG public keys installed.\n\nProblem repository: dvd\n',
+      'repository dvd must be verified',
+      /gpgkey=/,
+    ],
+    [
+      'an unknown message, after a wait for the lock',
+      'Existing lock /var/run/yum.pid: another copy is running as pid 7.\nAnother app is currently holding the yum lock; waiting for it to exit...\nOutside the maintenance window\n',
+      ': Outside the maintenance window',
+      /^Fix or disable/,
+    ],
+    [
       'a protected package',
       'Error: Trying to remove "systemd", which is protected\n',
       'Trying to remove "systemd", which is protected',
