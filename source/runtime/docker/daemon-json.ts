@@ -1,5 +1,5 @@
 import type { HostReader } from '../../engine/host';
-import { jsonFault, object, parseObject, text } from '../../engine/json';
+import { jsonFault, object, parseObject, text, texts } from '../../engine/json';
 import { listed } from '../../engine/format';
 import { fileMode, readText, readToEdit } from '../../hosts/ask';
 import { DOCKER_IO, registryHost, registryName } from '../../inputs/images';
@@ -124,11 +124,18 @@ function configurationProblem(registry: Registry, { json, flags, insecure, versi
       hint: 'Remove it from the blocked registries in /etc/containers/registries.conf or /etc/sysconfig/docker, or add it to the others there if all are blocked. Restart docker, and run again.',
     };
   }
-  const both = setTwice(json, flags);
+  const both = setTwice(json, flags, version);
   if (both.length > 0) {
     return {
       message: `${DAEMON_JSON} sets ${listed(both)}, which docker's flags set, too: docker refuses to start.`,
       hint: `Remove ${both.length === 1 ? 'it' : 'them'} from ${DAEMON_JSON}, or from the flags (systemctl cat docker; /etc/sysconfig/docker*), and run again.`,
+    };
+  }
+  const hosts = texts(parseObject(json)?.['hosts']);
+  if (hosts.length > 0 && hosts.every(one => one.startsWith('tcp://'))) {
+    return {
+      message: `hosts in ${DAEMON_JSON} makes docker listen only on TCP, but the kubelet uses its socket.`,
+      hint: 'Add "unix:///var/run/docker.sock" to that list, restart docker, and run again.',
     };
   }
   // Only the operator can change that: docker then has none of the images and containers that it has now.
@@ -170,7 +177,7 @@ function openFiles(json: string, flags: string): number {
  * The package logs to journald, which rejects the options of other log drivers.
  */
 export const EL7_FLAGS =
-  '--default-runtime --authorization-plugin --exec-opt --userland-proxy-path --init-path --seccomp-profile --selinux-enabled --log-driver --log-opt --signature-verification --storage-driver';
+  '--add-runtime --default-runtime --authorization-plugin --exec-opt --userland-proxy-path --init-path --seccomp-profile --selinux-enabled --log-driver --log-opt --signature-verification --storage-driver';
 
 const SHORT: Readonly<Record<string, string>> = {
   hosts: 'H',
@@ -183,11 +190,12 @@ const SHORT: Readonly<Record<string, string>> = {
 
 /**
  * The settings in daemon.json that are flags, too, even with the same value (moby daemon/config, findConfigurationConflicts). The flag of a list has
- * the singular name. Later versions accept `runtimes` in both.
+ * the singular name. Later versions than EL7's may accept `runtimes` in both.
  */
-export function setTwice(json: string, flags: string): readonly string[] {
+export function setTwice(json: string, flags: string, version: string | undefined): readonly string[] {
   return Object.keys(parseObject(json) ?? {}).filter(key => {
-    if (!/^[a-z-]+$/.test(key) || key === 'runtimes') return false;
+    if (key === 'runtimes') return version === '1.13.1' && flags.includes('--add-runtime');
+    if (!/^[a-z-]+$/.test(key)) return false;
     const singular = key.replace(/ies$/, 'y').replace(/s$/, '');
     const names = [`--${key}`, `--${singular}`, ...(SHORT[key] === undefined ? [] : [`-${SHORT[key]}`])];
     return new RegExp(`(?:^|[\\s"'])(?:${names.join('|')})(?![\\w-])`, 'm').test(flags);

@@ -213,7 +213,7 @@ async function notAnswering(host: HostReader, loaded: string, active: string): P
       'Correct that file, or install docker-ce first.',
     );
   }
-  const both = setTwice(json, EL7_FLAGS);
+  const both = setTwice(json, EL7_FLAGS, '1.13.1');
   if (both.length === 0) return ok('docker will be installed');
   return warning(
     `docker will be installed, and ${DAEMON_JSON} sets ${listed(both)}; EL7's package does that with flags, and docker refuses to start with both`,

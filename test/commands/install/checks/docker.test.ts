@@ -60,6 +60,13 @@ describe('docker', () => {
       ['warning'],
     ],
     [
+      "to come from EL7's package, which adds its runtime by a flag",
+      new El7({
+        '/etc/docker/daemon.json': '{"runtimes": {"nvidia": {"path": "nvidia-container-runtime"}}}',
+      }),
+      ['warning'],
+    ],
+    [
       "to come from EL7's package, whose log driver has no files",
       new El7({ '/etc/docker/daemon.json': '{"log-opts": {"max-size": "100m"}}' }),
       ['warning'],
@@ -101,6 +108,8 @@ describe('docker', () => {
     ['{"registry-mirrors": ["mirror:5000"]}', /registry-mirrors must be a list of URLs/],
     ['{"insecure-registries": ["http://a:1/"]}', /insecure-registries must be a list of names/],
     ['{"insecure-registries": ["http://a:1", "b", "10.0.0.0/8", "2001:db8::/32"]}', undefined],
+    ['{"hosts": ["tcp://0.0.0.0:2375"]}', /listen only on TCP/],
+    ['{"hosts": ["tcp://0.0.0.0:2375", "unix:///var/run/docker.sock"]}', undefined],
     ['{"default-runtime": "nvidia"}', /default-runtime is nvidia, which runtimes does not have/],
     ['{"log-driver": "gelf", "log-opts": {"max-size": "9m"}}', /max-size, which the log driver gelf/],
     ['{"graph": "/data"}', /: docker 24\.0\.9 does not know graph, only data-root\./],
