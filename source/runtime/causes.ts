@@ -156,7 +156,7 @@ export const causesOf = (runtime: string, root: string): readonly Cause[] => [
   {
     // Newer versions also check mirrors, whose URLs may have no path, and lack some flags, such as --graph from 23.0 on.
     pattern:
-      /unable to configure the Docker daemon with file|^docker: (?:unknown |invalid argument)|set log opts: |graphdriver: \w+: unknown option|expected PROTO:\/\/ADDR|You specified -|invalid mirror: |native\.cgroupdriver option \S+ not supported|default runtime '\S*' does not exist|opening seccomp profile|insecure registry \S+ (?:is not valid|should not contain)/,
+      /unable to configure the Docker daemon with file|^docker: (?:unknown |invalid argument|.*start\w* daemon: cgroup-parent)|set log opts: |graphdriver: \w+: unknown option|expected PROTO:\/\/ADDR|You specified -|invalid mirror: |native\.cgroupdriver option \S+ not supported|default runtime '\S*' does not exist|opening seccomp profile|insecure registry \S+ (?:is not valid|should not contain)/,
     message: `${runtime} does not start with its settings.`,
     hint: `The last line shows which one: correct it in /etc/docker/daemon.json, or in docker's flags (\`systemctl cat docker\`, /etc/sysconfig/docker), and run again.`,
   },

@@ -152,18 +152,18 @@ export async function diagnose(
   );
   const seen = withoutTrace(lines(log)).slice(-TAIL);
   if (seen.length === 0) return failure;
-  const why = reasonIn(seen.filter(line => !OF_SYSTEMD.test(line)).map(logMessage));
+  const own = seen.filter(line => !OF_SYSTEMD.test(line));
+  const why = failure.code === 'command-failed' ? reasonIn(own.map(logMessage)) : undefined;
+  const known = why === undefined ? undefined : explain([`${by.name}: ${why}`]);
   const cause =
-    failure.code === 'command-failed' && why !== undefined
-      ? (explain([`${by.name}: ${why}`]) ?? {
-          message: `${by.name} does not start: ${why.replace(/[.\s]+$/, '')}.`,
-        })
-      : {};
+    known ??
+    (why === undefined ? {} : { message: `${by.name} does not start: ${why.replace(/[.\s]+$/, '')}.` });
   return {
     ...failure,
     hint: failure.hint ?? `Fix what ${by.name} reports, then run again: journalctl -u ${by.name}`,
     ...cause,
-    seen: [...(failure.seen ?? []), ...seen],
+    // The hint of a known cause refers to the last line.
+    seen: [...(failure.seen ?? []), ...(known === undefined ? seen : own)],
   };
 }
 

@@ -257,7 +257,7 @@ describe('docker', () => {
       [...journal, 'docker.service failed.'].slice(-Number(args[args.indexOf('-n') + 1])).join('\n'),
     );
     const report = await runtimeService(plainHttp).diagnose?.(host, { code: 'command-failed', message: 'y' });
-    expect(report?.seen).toEqual([panic, 'docker.service failed.']);
+    expect(report?.seen).toEqual([panic]);
     expect(report?.message).toMatch(/one of its own databases is damaged/);
   });
 
@@ -271,6 +271,11 @@ describe('docker', () => {
       'of docker 1.13, with a known cause',
       'time="2020-12-20T10:00:00+01:00" level=fatal msg="Error starting daemon: Error initializing network controller: list bridge addresses failed: no available network"',
       /no free network for its bridge/,
+    ],
+    [
+      'about a cgroup of its own settings',
+      'Error starting daemon: cgroup-parent for systemd cgroup should be a valid slice named as "xxx.slice"',
+      /^docker does not start with its settings/,
     ],
     [
       'of docker 23, without a flag of before',
