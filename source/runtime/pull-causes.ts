@@ -47,14 +47,14 @@ export const pullCauses = (runtime: string): readonly Cause[] => [
     hint: 'Check the proxy in front of the registry: it must not compress or replace answers. Satellite and Katello releases before 2022 need an update. Then run again.',
   },
   {
-    pattern: /toomanyrequests|429 Too Many Requests/,
+    pattern: /toomanyrequests|429 (?:Too Many Requests|trying to pull)/,
     message: 'An image cannot be pulled: the registry answered "too many requests".',
     hint: 'Wait until its rate limit allows more requests, or set DOCKER_REGISTRY_USER, and run again.',
   },
   {
     // Go names only the status with which a proxy refuses to connect: 'Get "https://r/v2/": Forbidden'.
     pattern:
-      /proxyconnect tcp|Proxy Authentication Required|\/v\d\/"?: (?:Forbidden|Service Unavailable|Bad Gateway|Gateway Time-?out)\b/i,
+      /proxyconnect tcp|Proxy Authentication Required|\/v\d\/(?:_ping)?"?: (?:Forbidden|Service Unavailable|Bad Gateway|Gateway Time-?out)\b/i,
     message: `An image cannot be pulled: ${runtime}'s proxy does not answer, or refuses the connection.`,
     hint: `Check HTTP_PROXY and HTTPS_PROXY in ${runtime}'s environment (systemctl cat ${runtime}). A registry that needs no proxy belongs in NO_PROXY there. Restart ${runtime}, and run again.`,
   },
@@ -78,7 +78,8 @@ export const pullCauses = (runtime: string): readonly Cause[] => [
     hint: `Add --signature-verification=false to OPTIONS in /etc/sysconfig/docker, or allow the registry in /etc/containers/policy.json. Restart ${runtime}, and run again.`,
   },
   {
-    pattern: /received unexpected HTTP status: 5\d\d|(?:unexpected status|with status code) .*: 5\d\d/,
+    pattern:
+      /received unexpected HTTP status: 5\d\d|Status 5\d\d trying to pull|(?:unexpected status|with status code) .*: 5\d\d/,
     message: 'An image cannot be pulled: the registry answers with an internal error.',
     hint: "See the registry's log, and run again.",
   },
@@ -96,7 +97,7 @@ export const pullCauses = (runtime: string): readonly Cause[] => [
   },
   {
     pattern:
-      /no basic auth credentials|(?<!connection is )unauthorized: |(?<!permission )denied: (?:requested|access|your|permission|user is not|unauthenticated)|unknown: (?:authentication is required|the client does not have permission)|40(?:1 Unauthorized|3 Forbidden)/i,
+      /no basic auth credentials|(?<!connection is )unauthorized: |(?<!permission )denied: (?:requested|access|your|permission|user is not|unauthenticated)|unknown: (?:authentication is required|the client does not have permission)|40(?:1 Unauthorized|3 Forbidden|3 trying to pull)/i,
     message: 'An image cannot be pulled: the registry requires a login, or refuses the configured one.',
     hint: 'Check DOCKER_REGISTRY_USER and DOCKER_REGISTRY_PASSWORD_FILE, and run again.',
   },

@@ -158,6 +158,10 @@ it.each([
     'E0229 20:10:36.045742  162023 kubelet_node_status.go:92] "Unable to register node with API server" err="Post \\"https://10.0.0.100:6443/api/v1/nodes\\": Forbidden" node="m1"',
     /NO_PROXY of the kubelet/,
   ],
+  ['Error: Status 503 trying to pull repository a: "<html>"', /the registry's log/],
+  ['Error: Status 429 trying to pull repository a: "<html>"', /rate limit/],
+  ['Error: Status 403 trying to pull repository a: "<html>"', /DOCKER_REGISTRY_PASSWORD_FILE/],
+  ['Get https://r/v1/_ping: Forbidden', /HTTPS_PROXY in docker's/],
   ['Get https://10.0.0.100:6443/api/v1/nodes?limit=500: proxyconnect tcp: EOF', /NO_PROXY of the kubelet/],
   ['Get https://lb:6443/api/v1/pods: http: server gave HTTP response to HTTPS client', /forward TCP/],
   [

@@ -24,6 +24,9 @@ it('a pull is retried after a temporary error of the registry, but not after a p
     'dial tcp: lookup registry.site on 10.0.0.1:53: read udp 10.0.0.5:4411->10.0.0.1:53: i/o timeout',
     'net/http: TLS handshake timeout',
     'received unexpected HTTP status: 503 Service Temporarily Unavailable',
+    'Error: Status 502 trying to pull repository a: "<html>"',
+    'Get http://10.0.0.9:5000/v2/a/manifests/1: EOF',
+    'dial tcp 10.0.0.9:5000: getsockopt: connection refused',
     'toomanyrequests: retry-after: 1s',
     'error parsing HTTP 429 response body: invalid character',
   ])

@@ -12,10 +12,12 @@ const PULL_TIMEOUT_MS = 20 * 60_000;
 /** The runtime's errors for an unreachable registry (from Go's net and net/http) or a rate limit. These usually pass, so they are retried, as in the preflight. */
 const WHILE_AWAY = {
   while: [
-    'connect: (connection refused|no route to host|network is unreachable)',
+    '(?:connect|getsockopt): (connection refused|no route to host|network is unreachable)',
     'i/o timeout|Client\\.Timeout exceeded|TLS handshake timeout',
-    'connection reset by peer|unexpected EOF',
+    'connection reset by peer|(?:unexpected|:) EOF',
     'toomanyrequests|HTTP 429|429 Too Many|50[234] (?:Service|Bad Gateway|Gateway)',
+    // docker 1.13 then tries the registry's API v1, and reports only that error.
+    'Status (?:429|50[234]) trying to pull',
   ].join('|'),
   meaning: 'the registry does not answer',
   withinMs: 90_000,
