@@ -35,7 +35,11 @@ const SILENT = {
   },
 } as const;
 
-/** Like `ask`, but throws the Failure "program-silent": no answer must not count as a stopped service, a missing package or a closed port. */
+/** The repair of rpm's database. */
+export const REBUILD_RPM =
+  'While no yum or rpm runs, rebuild the database: `rm -f /var/lib/rpm/__db.*; rpm --rebuilddb`.';
+
+/** Like `ask`, but throws the Failure "program-silent" or "rpm-database": no answer must not count as a stopped service, a missing package or a closed port. */
 export async function askOrFail(
   host: HostReader,
   file: keyof typeof SILENT,
@@ -49,6 +53,15 @@ export async function askOrFail(
       code: 'ssh-unreachable',
       message: `The ssh connection to ${host.name} was lost while ${file} ran.`,
       hint: 'Run the same command again when the host answers.',
+    });
+  }
+  // rpm then also says that a package is not installed, with the same exit code.
+  if (result.stderr.includes('cannot open Packages database')) {
+    throw new Failure({
+      code: 'rpm-database',
+      message: `rpm cannot open its database on ${host.name}, as after a yum that was killed.`,
+      hint: `${REBUILD_RPM} Then run the same command again.`,
+      seen: lines(result.stderr).slice(0, 3),
     });
   }
   if (!isUnanswered(result)) return result;

@@ -21,6 +21,12 @@ describe('a systemd that does not answer', () => {
   });
 });
 
+it('packages do not count as missing if rpm cannot open its database', async () => {
+  const stderr = 'error: cannot open Packages database in /var/lib/rpm\n';
+  const host = new FakeHost().answer(/^rpm /, { code: 1, stdout: 'package a is not installed\n', stderr });
+  await expect(readInstalled(host)).rejects.toMatchObject({ report: { code: 'rpm-database' } });
+});
+
 describe('an rpm that waits for a lock', () => {
   it('is asked once, and its packages do not count as missing', async () => {
     const host = new FakeHost().answer(/^rpm /, { code: 124 });

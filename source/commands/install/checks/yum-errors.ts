@@ -1,4 +1,5 @@
 import type { FailureReport } from '../../../engine/failure';
+import { REBUILD_RPM } from '../../../hosts/ask';
 
 /** Lines without the reason: progress, advice, and consequences of the options. */
 const NOISE =
@@ -239,10 +240,7 @@ const FIXES: readonly (readonly [RegExp, string])[] = [
     /HTTPS? Error 40[13]/,
     'The repository requires a login, or refuses that of this host. Set username= and password= in its configuration in /etc/yum.repos.d, or allow this host to read it without a login.',
   ],
-  [
-    /rpmdb: |rpmdb open|Packages (?:database|index)|DB_RUNRECOVERY|BDB\d/,
-    'The database of rpm is damaged. Rebuild it: rm -f /var/lib/rpm/__db.*; rpm --rebuilddb',
-  ],
+  [/rpmdb: |rpmdb open|Packages (?:database|index)|DB_RUNRECOVERY|BDB\d/, REBUILD_RPM],
   [
     /\/7(Server|Client|Workstation|ComputeNode)\b/,
     "yum's $releasever is not 7 on this host. Write 7 instead of $releasever in the URL, or: echo 7 >/etc/yum/vars/releasever",
