@@ -88,6 +88,12 @@ describe('a member of etcd', () => {
     });
   });
 
+  it('is not said to have a leader if its metrics cannot be read', async () => {
+    const on = host({ health: { 1: answer('{"health":"false"}', 503) } });
+    const [status] = await observed(on.respond(/metrics$/, { error: REFUSED }), [MASTERS[0]]);
+    expect(status?.lastError).toBe('it reports that it is unhealthy');
+  });
+
   it('is absent before its manifest exists, and starting afterwards', async () => {
     expect(await observed(new FakeHost().respond(/./, { error: REFUSED }), [MASTERS[0]])).toEqual([
       { name: 'master1', address: '10.0.0.1', role: 'absent', healthy: false },
