@@ -30,9 +30,7 @@ export async function expectEndpoint(
   }
   for (const host of nodes.masters) {
     expect(await host.read('/etc/kubernetes/admin.conf')).toContain(`server: ${server}\n`);
-    const names = await host.succeed(
-      'openssl x509 -in /etc/kubernetes/pki/apiserver.crt -noout -text',
-    );
+    const names = await host.succeed('openssl x509 -in /etc/kubernetes/pki/apiserver.crt -noout -text');
     if (vip.address !== undefined) expect(names).toContain(`IP Address:${vip.address}`);
     expect(names).toContain(`IP Address:${host.address}`);
     if (vip.name !== undefined) expect(names).toContain(`DNS:${vip.name}`);
