@@ -109,9 +109,10 @@ describe('a bundle of a real master', () => {
   });
 
   test.runIf(labRuntime === 'docker')("has docker's journal without the output of containers", async () => {
+    const image = await master.succeed("docker images | awk '/kube-proxy/ { print $3; exit }'");
     // The log driver of EL7's docker.
     await master.succeed(
-      `docker run --rm --network none --log-driver journald --entrypoint sh ${lab.registry.plain}/kube-proxy:v${lab.kubernetesVersion} -c 'echo order of $0' Alice`,
+      `docker run --rm --network none --log-driver journald --entrypoint sh ${image.trim()} -c 'echo order of $0' Alice`,
     );
     await until('the output to be in the journal', 30_000, () =>
       master.succeed('journalctl -u docker | grep "order of Alice"'),
