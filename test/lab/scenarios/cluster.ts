@@ -36,6 +36,7 @@ async function expectEtcd(host: LabHost): Promise<void> {
   // With TLS 1.3 a client learns of the refusal only later, in ways that differ.
   for (const port of [2379, 2380]) {
     const refused = await host.run(`openssl s_client -tls1_2 -connect ${host.address}:${port} </dev/null`);
+    expect(refused.code).not.toBe(0);
     expect(refused.stderr).toMatch(/alert bad certificate/i);
   }
 }
