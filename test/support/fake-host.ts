@@ -228,6 +228,8 @@ export class FakeHost implements Host {
   async #run(command: Command): Promise<CommandResult> {
     const newer = newerThanEl7(spelled(command));
     if (newer !== undefined) throw new Error(`EL7's programs do not have: ${newer}`);
+    // Root's .curlrc may have `insecure`. Only a first argument -q keeps curl from reading it.
+    if (/\bcurl -(?!q )/.test(spelled(command))) throw new Error('curl would read .curlrc: begin with -q');
     const script = this.#commands.find(one => fits(one.matches, command, spelled(command)));
     if (!script) {
       const link = command.file === 'readlink' ? this.#entries.get(command.args.at(-1) ?? '') : undefined;

@@ -12,7 +12,7 @@ import type { Resolved } from './transaction';
 const UNDELIVERED = `
 url=$1
 shift
-get() { curl --silent --fail --location --noproxy '*' --connect-timeout 5 --max-time 30 "$@"; }
+get() { curl -q --silent --fail --location --noproxy '*' --connect-timeout 5 --max-time 30 "$@"; }
 hrefs() { tr '<' '\\n' | sed -n 's/^location href="\\([^"]*'"$1"'\\)".*/\\1/p'; }
 primary=$(get "$url/repodata/repomd.xml" | hrefs 'primary\\.xml\\.gz')
 [ -n "$primary" ] || exit 0

@@ -106,7 +106,7 @@ const ROOM_AT = 0.95;
 
 /** The result in the member's metrics. A negative quota means that there is none (etcdserver/quota.go). */
 const ROOM = [
-  'curl --silent --show-error --fail --tlsv1.2 --max-time 60 --noproxy "*" --cacert "$2" --cert "$3" --key "$4" "$1" | awk \'',
+  'curl -q --silent --show-error --fail --tlsv1.2 --max-time 60 --noproxy "*" --cacert "$2" --cert "$3" --key "$4" "$1" | awk \'',
   '/^etcd_mvcc_db_total_size_in_bytes / { size = $2 }',
   '/^etcd_server_quota_backend_bytes / { quota = $2 }',
   `END { printf "%.0f bytes of a quota of %.0f\\n", size, quota; exit !(size > 0 && (quota < 0 || size < ${String(ROOM_AT)} * quota)) }'`,
@@ -133,7 +133,8 @@ function clear({ here, settings }: Readd, { member, kind }: EtcdAlarm): Change {
     `Clear the alarm ${kind} of member ${member}`,
     [
       // Up to EL7.3, curl offers only TLS 1.0 by default, which etcd refuses (Red Hat's bug 1272504).
-      ...['curl', '--silent', '--show-error', '--fail', '--tlsv1.2', '--max-time', '30', '--noproxy', '*'],
+      ...['curl', '-q', '--silent', '--show-error', '--fail'],
+      ...['--tlsv1.2', '--max-time', '30', '--noproxy', '*'],
       ...['--output', '/dev/null', '--cacert', caFile, '--cert', certFile, '--key', keyFile, '--data'],
       ...[JSON.stringify(body), url],
     ],

@@ -133,7 +133,7 @@ export const AWAIT_STOPPED = until(
 );
 
 /** curl's exit code 7: the connection is refused, or the host is unreachable. A timeout (28) may be a busy apiserver. */
-const REFUSES = 'curl --silent --noproxy "*" --max-time 10 --output /dev/null "$1"; test $? = 7';
+const REFUSES = 'curl -q --silent --noproxy "*" --max-time 10 --output /dev/null "$1"; test $? = 7';
 
 /**
  * Waits until the kubelets of the other masters have stopped their apiservers, which fail their liveness probe without etcd.

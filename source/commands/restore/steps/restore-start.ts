@@ -190,7 +190,7 @@ function raise({ settings, here }: ClusterRecord, goal: number, count: number): 
 const RAISE = [
   'all=',
   `for one in ${Array.from({ length: AT_ONCE }, (_, at) => at + 1).join(' ')}; do`,
-  '  curl --silent --show-error --fail --tlsv1.2 --noproxy "*" --cacert "$3" --cert "$4" --key "$5" --data "$2" "$1" >/dev/null &',
+  '  curl -q --silent --show-error --fail --tlsv1.2 --noproxy "*" --cacert "$3" --cert "$4" --key "$5" --data "$2" "$1" >/dev/null &',
   '  all="$all $!"',
   'done',
   'for one in $all; do wait "$one" || exit 1; done',
