@@ -272,7 +272,7 @@ export async function summaryOf(
 export const readdRecipe: Recipe = {
   command: 'readd-member',
   settings: withoutWorkers,
-  checks: (_, __, args) => [otherRun, keepalivedRestarts(caution), defragCheck, verdictCheck(args)],
+  checks: (_, __, args) => [otherRun, keepalivedRestarts(caution), defragCheck(args.yes), verdictCheck(args)],
   work: (_, host, args) => recoveryWork(host, args),
 };
 

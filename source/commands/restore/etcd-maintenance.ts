@@ -3,7 +3,7 @@ import { etcdView } from '../../cluster/etcd-view';
 import { snapshotProgram } from '../../cluster/etcdctl';
 import { readRecord, type ClusterRecord } from '../../cluster/record';
 import { run, until, type Change } from '../../engine/change';
-import { caution, check, ok } from '../../engine/check';
+import { caution, check, fatal, ok } from '../../engine/check';
 import { listed } from '../../engine/format';
 import type { Command, HostReader } from '../../engine/host';
 import { ETCD_MEMBER } from '../../hosts/paths';
@@ -53,22 +53,24 @@ export async function withDefragFile(
 }
 
 /** Warns of members that would be defragmented although withDefragFile cannot look at their disks. */
-export const defragCheck = check('defragmentation', 'Defragmentation', async host => {
-  const record = await readRecord(host);
-  if (record === undefined || !etcdFacts(record.settings).reusesDefragFile) return ok('no known risk');
-  const { alarms, answers } = await etcdView(host, [record.here, ...record.settings.others]);
-  if (!kindsOf(alarms).includes('NOSPACE')) return ok('not needed');
-  const others = record.settings.others.filter(
-    ({ hostname }) => answers.get(hostname)?.roundTripMs !== undefined,
-  );
-  const results = await Promise.all(others.map(master => host.query(onDisk(record, master, 'true'))));
-  const unchecked = others.filter((_, at) => results[at]?.code !== 0).map(({ hostname }) => hostname);
-  if (unchecked.length === 0) return ok('files of an interrupted one will be removed first');
-  return caution(
-    `kubectl exec does not work on ${listed(unchecked)}, so the file of an interrupted defragmentation cannot be removed there. This version of etcd would bring deleted data back from it`,
-    `Before you continue, run this there while no defragmentation is in progress: rm -f ${DEFRAG_FILE}`,
-  );
-});
+export const defragCheck = (isUnattended: boolean) =>
+  check('defragmentation', 'Defragmentation', async host => {
+    const record = await readRecord(host);
+    if (record === undefined || !etcdFacts(record.settings).reusesDefragFile) return ok('no known risk');
+    const { alarms, answers } = await etcdView(host, [record.here, ...record.settings.others]);
+    if (!kindsOf(alarms).includes('NOSPACE')) return ok('not needed');
+    const others = record.settings.others.filter(
+      ({ hostname }) => answers.get(hostname)?.roundTripMs !== undefined,
+    );
+    const results = await Promise.all(others.map(master => host.query(onDisk(record, master, 'true'))));
+    const unchecked = others.filter((_, at) => results[at]?.code !== 0).map(({ hostname }) => hostname);
+    if (unchecked.length === 0) return ok('files of an interrupted one will be removed first');
+    const risk = `kubectl exec does not work on ${listed(unchecked)}, so the file of an interrupted defragmentation cannot be removed there. This version of etcd would bring deleted data back from it`;
+    const remove = `there while no defragmentation is in progress: rm -f ${DEFRAG_FILE}`;
+    return isUnattended
+      ? fatal(risk, `Repeat this command without --yes, and confirm. First run this ${remove}`)
+      : caution(risk, `Before you continue, run this ${remove}`);
+  });
 
 /** Makes a member's file smaller, and waits until it answers again. `unfinished` is the result of withDefragFile. */
 export function defragment(

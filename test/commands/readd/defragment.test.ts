@@ -46,7 +46,14 @@ describe('the file of an interrupted defragmentation', { timeout: 60_000 }, () =
   ])('is reported for etcd %s if kubectl exec exits with %i', async (etcd, code, message) => {
     const { host } = await full(etcd);
     host.answer(/ on master2 true$/, '').answer(/ on master3 true$/, { code });
-    expect((await defragCheck.run(host))[0]?.message).toMatch(message);
+    expect((await defragCheck(false).run(host))[0]?.message).toMatch(message);
+  });
+
+  it('needs a confirmation if it cannot be removed, which --yes does not give', async () => {
+    const { host } = await full('3.4.3');
+    host.answer(/ on master\d true$/, { code: 1 });
+    expect(await defragCheck(false).run(host)).toMatchObject([{ level: 'warning', confirm: true }]);
+    expect(await defragCheck(true).run(host)).toMatchObject([{ level: 'fatal' }]);
   });
 
   it.each([
