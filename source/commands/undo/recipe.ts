@@ -6,6 +6,7 @@ import { readRole, otherText } from '../../cluster/role';
 import { check, fatal, ok, warning, type Check, type Finding } from '../../engine/check';
 import type { HostReader } from '../../engine/host';
 import { sequence } from '../../engine/schedule';
+import { askOrFail } from '../../hosts/ask';
 import { KEPT } from '../../hosts/paths';
 import type { Recipe, Arguments } from '../../installer';
 import { formerRuntime, runtime } from '../../runtime';
@@ -50,9 +51,18 @@ export function undoCheck(
       (await notOurs(host, undoing)) ??
       (await (undoing.cluster ? breaks(host, undoing, flags) : otherMasters(host, undoing)));
     if (found?.level === 'fatal') return [found, left(undoing, reached)];
+    await askRpm(host, others, undoing);
     const nodes = await nodesAmong(others, host, undoing);
     return [nodes.length > 0 ? nodes : [ok(undoSummary(undoing)), found ?? []], left(undoing, reached)];
   });
+}
+
+/** Throws if packages could not be removed, which would otherwise show only after the cluster is gone. */
+async function askRpm(here: HostReader, others: ReadonlyMap<string, HostReader>, { targets }: Undoing) {
+  for (const { host: name, inverse } of targets) {
+    const host = name === undefined ? here : others.get(name);
+    if (host !== undefined && inverse.kind === 'packages') await askOrFail(host, 'rpm', ['-q', 'rpm']);
+  }
 }
 
 const NO_UPGRADE = fatal(

@@ -48,6 +48,12 @@ describe('undo', () => {
     expect(finding?.fix).toMatch(fix);
   });
 
+  it("stops before the first change if rpm's database is damaged", async () => {
+    const host = withRun('install', { kind: 'packages', packages: ['kubelet'], before: '1' }, cluster);
+    host.answer(/^rpm /, { code: 1, stderr: 'error: cannot open Packages database in /var/lib/rpm\n' });
+    await expect(found(undoCheck([]), host)).rejects.toThrow('rpm cannot open its database');
+  });
+
   it('has no plan if it would be refused', async () => {
     const settings = await settingsOf({});
     const { stages, refused } = await undoRecipe.work(settings, withRun('certs rotate-ca', cluster), given);
@@ -121,6 +127,7 @@ describe('undo', () => {
     for (const [path] of host.modes())
       if (path.startsWith('/etc/kubernetes') || path.endsWith('join-worker')) host.drop(path);
     host.others += 'postgres\nkube-el7-install-created\n';
+    host.answer('rpm -q rpm', '');
     const [finding] = await found(undoCheck([]), host);
     expect(finding?.level).toBe(level);
     expect(finding?.message.includes('postgres;')).toBe(level === 'fatal');
@@ -172,6 +179,7 @@ describe('undo', () => {
 
 describe('undo --ssh', () => {
   const CA = '/etc/kubernetes/pki/ca.crt';
+  const withRpm = (host: FakeHost) => host.answer('rpm -q rpm', 'rpm-4.11.3-48.el7_9.x86_64');
   const node = (ca: string) => ({ '/etc/kubernetes/kubelet.conf': 'kubeconfig', [CA]: ca });
   const packages = { kind: 'packages', packages: ['kubelet'], before: '1' };
   const file = { kind: 'path', path: '/etc/a', former: { was: 'absent' } };
@@ -193,7 +201,7 @@ describe('undo --ssh', () => {
     const host = withRun('install', ...inverses);
     const path = `${UNDO}/run1.jsonl`;
     host.put(path, (host.text(path) ?? '').replace('"n":2', '"n":2,"host":"master2"'), 0o600);
-    const others = new Map([['master2', new FakeHost(files)]]);
+    const others = new Map([['master2', withRpm(new FakeHost(files))]]);
     const [, check] = await undoRecipe.checks(await settingsOf({}), others, { ...given, yes: false });
     const fatal = (await check?.run(host))?.filter(({ level }) => level === 'fatal');
     expect(fatal?.map(({ message }) => message.split(' (')[0])).toEqual(
@@ -209,7 +217,7 @@ describe('undo --ssh', () => {
     const host = withRun('install', file, inverse);
     const path = `${UNDO}/run1.jsonl`;
     host.put(path, (host.text(path) ?? '').replace('"n":2', '"n":2,"host":"master2"'), 0o600);
-    const others = new Map([['master2', new FakeHost().answer(/^docker ps/, 'postgres\n')]]);
+    const others = new Map([['master2', withRpm(new FakeHost()).answer(/^docker ps/, 'postgres\n')]]);
     const [finding] = await found(undoCheck(['master2'], {}, others), host);
     expect(finding?.level).toBe(refused ? 'fatal' : 'ok');
     expect(/on master2 .*: postgres;/.test(finding?.message ?? '')).toBe(refused);
