@@ -135,7 +135,7 @@ function configurationProblem(registry: Registry, { json, flags, insecure, versi
   if (hosts.length > 0 && hosts.every(one => one.startsWith('tcp://'))) {
     return {
       message: `hosts in ${DAEMON_JSON} makes docker listen only on TCP, but the kubelet uses its socket.`,
-      hint: 'Add "unix:///var/run/docker.sock" to that list, restart docker, and run again.',
+      hint: 'Add "unix:///var/run/docker.sock" to that list, restart docker if it runs, and run again.',
     };
   }
   // Only the operator can change that: docker then has none of the images and containers that it has now.
