@@ -51,6 +51,8 @@ export interface VersionFacts {
   readonly runtimeFlag: boolean;
   /** The first version of docker that cannot be used, why, and what to do. */
   readonly dockerLimit?: DockerLimit | undefined;
+  /** The last major version of Linux that `kubeadm init` and `join` accept, if there is one (kubernetes#74355, #81623). */
+  readonly newestKernel?: number | undefined;
   /** Whether the kubelet exits if a node label of Kubernetes' own namespaces is not for kubelets (cmd/kubelet/app/options/options.go). */
   readonly refusesLabels: boolean;
   /** The default image tags, if the variables file sets none. */
@@ -104,11 +106,25 @@ export interface VersionFacts {
   readonly vxlanChecksums: boolean;
 }
 
-export interface DockerLimit {
+interface DockerLimit {
   readonly from: string;
   readonly why: string;
   readonly fix: string;
 }
+
+/** Before 1.19, the kubelet reads the size of images from a field that docker 25 omits (moby#47215). */
+export const DOCKER_25: DockerLimit = {
+  from: '25.0',
+  why: 'its kubelet would start no container ("Id or size of image is not set")',
+  fix: 'Use docker before 25: yum downgrade docker-ce-24.0.9 docker-ce-cli-24.0.9.',
+};
+
+/** kubeadm up to 1.12 knows later versions only by the suffix -ce, which they do not have any more (cmd/kubeadm/app/util/system/docker_validator.go). */
+export const DOCKER_18_09: DockerLimit = {
+  from: '18.9',
+  why: 'kubeadm up to 1.11, which creates the cluster, refuses it ("unsupported docker version")',
+  fix: "Use docker before 18.09: docker-ce-18.06.3.ce, or EL7's own package docker.",
+};
 
 export interface Tags {
   readonly etcd: string;

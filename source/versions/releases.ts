@@ -1,18 +1,4 @@
-import type { DockerLimit, Tags, VersionFacts } from './facts';
-
-/** Before 1.19, the kubelet reads the size of images from a field that docker 25 omits (moby#47215). */
-const DOCKER_25: DockerLimit = {
-  from: '25.0',
-  why: 'its kubelet would start no container ("Id or size of image is not set")',
-  fix: 'Use docker before 25: yum downgrade docker-ce-24.0.9 docker-ce-cli-24.0.9.',
-};
-
-/** kubeadm up to 1.12 knows later versions only by the suffix -ce, which they do not have any more (cmd/kubeadm/app/util/system/docker_validator.go). */
-const DOCKER_18_09: DockerLimit = {
-  from: '18.9',
-  why: 'kubeadm up to 1.11, which creates the cluster, refuses it ("unsupported docker version")',
-  fix: "Use docker before 18.09: docker-ce-18.06.3.ce, or EL7's own package docker.",
-};
+import { DOCKER_18_09, DOCKER_25, type Tags, type VersionFacts } from './facts';
 
 const MASTER = 'node-role.kubernetes.io/master';
 const CONTROL_PLANE = 'node-role.kubernetes.io/control-plane';
@@ -51,6 +37,7 @@ export const OLDEST = {
   containerd: false,
   runtimeFlag: true,
   dockerLimit: DOCKER_18_09,
+  newestKernel: 4,
   refusesLabels: false,
   tags: {
     // kubeadm's own defaults, here and below: cmd/kubeadm/app/constants/constants.go. Only etcd is that of 1.14 in all versions before:
@@ -169,13 +156,22 @@ export const CHANGES: readonly (readonly [version: string, changed: Changed])[] 
       supportEnded: '2019-12',
       tags: { coredns: '1.3.1' },
       leases: true,
+      newestKernel: 5,
       osLabel: 'kubernetes.io/os',
       cniPackage: '0.7.5',
     },
   ],
   ['1.14.3', { cniPackage: '0.*' }],
   ['1.15.0', { supportEnded: '2020-05', kubeadmApi: 'kubeadm.k8s.io/v1beta2', upgrades: true }],
-  ['1.16.0', { supportEnded: '2020-09', tags: { etcd: '3.3.15-0', coredns: '1.6.2' }, refusesLabels: true }],
+  [
+    '1.16.0',
+    {
+      supportEnded: '2020-09',
+      tags: { etcd: '3.3.15-0', coredns: '1.6.2' },
+      refusesLabels: true,
+      newestKernel: undefined,
+    },
+  ],
   ['1.16.10', { vxlanChecksums: true }],
   ['1.16.13', { vxlanChecksums: false }],
   [

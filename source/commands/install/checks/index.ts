@@ -16,7 +16,7 @@ import { firewall } from './firewall';
 import { home } from './home';
 import { hostname } from './hostname';
 import { images } from './images';
-import { kernel } from './kernel';
+import { kernelFor } from './kernel';
 import { kubelet } from './kubelet';
 import { leftovers } from './leftovers';
 import { lostObjects } from './lost-objects';
@@ -45,7 +45,7 @@ export function checks(settings: Settings, purpose: Purpose = 'install'): readon
   return [
     root,
     system,
-    kernel,
+    kernelFor(settings.facts, purpose),
     cpu(purpose),
     memory(purpose),
     swap,

@@ -1,7 +1,9 @@
-import { check, fatal, ok, warning, type Findings } from '../../../engine/check';
+import { check, fatal, ok, warning, type Check, type Findings, type Purpose } from '../../../engine/check';
 import type { HostReader } from '../../../engine/host';
 import { ask, lines, readText } from '../../../hosts/ask';
+import { KUBELET_CONF } from '../../../hosts/paths';
 import { runtime } from '../../../runtime';
+import type { VersionFacts } from '../../../versions/facts';
 import { moduleFault } from '../prepare/kernel';
 
 /** The kubelet and docker need all of these; pids is required from 1.14 on, regardless of the feature gates (kubernetes/kubernetes issue 79046). */
@@ -23,6 +25,26 @@ export const kernel = check('kernel', 'Kernel and cgroups', async host => {
     lacks === undefined ? [] : [fatal(`the kernel's module ${lacks.name} cannot be loaded`, lacks.fix)];
   return [version(release, cmdline), controllers(cgroups, release), modules, await accounting(host, release)];
 });
+
+/** The same, and whether kubeadm would refuse the kernel as too new, like ELRepo's kernel-ml. */
+export function kernelFor({ newestKernel, earlyKubeadm, minor }: VersionFacts, purpose: Purpose): Check {
+  // An early `kubeadm init` runs without its checks.
+  if (newestKernel === undefined || (earlyKubeadm && purpose === 'install')) return kernel;
+  // kubeadm searches the whole name, so "4." also accepts 5.4.278 (validateKernelVersion).
+  const accepted = new RegExp(`3\\.[1-9]\\d|[4-${newestKernel}]\\.`);
+  return check(kernel.id, kernel.title, async host => {
+    const found = await kernel.run(host);
+    const release = (await ask(host, 'uname', ['-r'])).stdout.trim();
+    const isTooNew = parseInt(release) > newestKernel && !accepted.test(release);
+    // On a node, kubeadm has already run.
+    if (!isTooNew || (await host.stat(KUBELET_CONF)) !== undefined) return found;
+    const refused = fatal(
+      `kernel ${release} is too new for Kubernetes ${minor}: kubeadm refuses it ("unsupported kernel release")`,
+      "Boot EL7's own kernel or a kernel 5.4, or install Kubernetes 1.16 or later.",
+    );
+    return [refused, found.filter(({ level }) => level !== 'ok')];
+  });
+}
 
 /** 1062 and 4 of EL7's kernel "3.10.0-1062.4.1.el7.x86_64"; infinite for others. */
 function buildOf(release: string): readonly [build: number, part: number] {

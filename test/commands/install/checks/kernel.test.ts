@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { kernel } from '../../../../source/commands/install/checks/kernel';
+import { kernel, kernelFor } from '../../../../source/commands/install/checks/kernel';
+import { settings } from '../../../inputs/load-settings';
 import { FakeHost } from '../../../support/fake-host';
 import { found, levels } from './found';
 
@@ -90,6 +91,21 @@ describe('kernel', () => {
     const atBoot = 'modprobe.blacklist=nouveau,vxlan';
     const booted = host('5.4.17').put('/proc/cmdline', `ro ${atBoot} quiet\n`);
     expect((await found(kernel, booted))[2]?.fix).toContain(`--remove-args=${atBoot};`);
+  });
+
+  it.each([
+    ['1.13.12', '5.4.278-1.el7.elrepo.x86_64', 'install', 'ok'],
+    ['1.13.12', '5.19.2-1.el7.elrepo.x86_64', 'install', 'fatal'],
+    ['1.14.0', '5.19.2-1.el7.elrepo.x86_64', 'install', 'ok'],
+    ['1.15.12', '6.9.7-1.el7.elrepo.x86_64', 'install', 'fatal'],
+    ['1.16.0', '6.9.7-1.el7.elrepo.x86_64', 'install', 'ok'],
+    ['1.9.8', '6.9.7-1.el7.elrepo.x86_64', 'install', 'ok'],
+    ['1.9.8', '6.9.7-1.el7.elrepo.x86_64', 'prepare', 'fatal'],
+  ] as const)('for the kubeadm of %s: %s, to %s, is %s', async (kubeVersion, release, purpose, level) => {
+    const check = kernelFor((await settings({ answers: { KUBE_VERSION: kubeVersion } })).facts, purpose);
+    expect((await levels(check, host(release)))[0]).toBe(level);
+    const node = host(release).put('/etc/kubernetes/kubelet.conf', '');
+    expect(await levels(check, node)).not.toContain('fatal');
   });
 
   it('suggests different fixes for a disabled and a missing cgroup controller', async () => {
