@@ -503,7 +503,7 @@ start() {
 }
 
 # Records the ID of the cluster to which the member is added: after a restore, it is not the one that this host knows.
-# The value names its attempt, because the instruction is heard before the Secret is loaded.
+# The value names its attempt, because it may be left from an earlier one.
 record_cluster() {
   # A restore on this host has replaced the data of that attempt, and the ID with it.
   [ ! -e "$data/member/kube-el7-install-restored" ] || return 0
@@ -766,10 +766,14 @@ main() {
     secret)
       # What is heard may be older than what was loaded: an instruction of before would stop an etcd that has just started.
       if [ "$version" -gt "${loaded:-0}" ]; then
-        turn=$(printf '%s' "$rest" | base64 -d)
+        heard=$(printf '%s' "$rest" | base64 -d)
         # An instruction for etcd needs only local files, and the installer waits for the result.
-        check
-        [ -z "$loaded" ] || report
+        # A start needs the current list of members, and a new watch does not repeat the change that brought it.
+        if [ "${heard%% *}" != start ]; then
+          turn=$heard
+          check
+          [ -z "$loaded" ] || report
+        fi
       fi
       if [ "$version" != "$loaded" ] || [ "$stale" = yes ]; then load && check; fi
       ;;

@@ -36,6 +36,15 @@ describe.each(shells)("etcd's turn in make-master.sh, in %s", shell => {
     expect(trial.text(`${MEMBER}/of-a1`)).toBeUndefined();
   });
 
+  it('starts with the current list of members, also if its watch has missed that change', async () => {
+    startTrial(shell).turn('out');
+    await trial.until(() => trial.report.etcd === 'out');
+    trial.write('cluster/secret/etcd-init.yaml', 'kind: PodERROR\nmembers: two\n');
+    trial.turn('start a1');
+    await trial.until(() => trial.report.etcd === 'start a1');
+    expect(trial.text(INIT)).toBe('kind: Pod\nmembers: two\n');
+  });
+
   it('records the cluster ID that is given for an attempt, once the earlier data is moved aside', async () => {
     startTrial(shell);
     trial.write('cluster/secret/etcd-cluster-id', 'a0 c1');
