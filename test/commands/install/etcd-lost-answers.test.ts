@@ -63,6 +63,17 @@ describe('etcd that is slow to answer', () => {
     },
   );
 
+  it('begins no new attempt for a voter that is slow to start, while the API cannot show its current one', async () => {
+    const host = new EtcdHost();
+    host.broken.add('master2');
+    const steps = memberAdditions(old);
+    const at = steps.findIndex(step => step.id === 'etcd-start-master2');
+    await apply(steps.slice(0, at), host);
+    host.silentApis.add('master1');
+    const start = steps[at] as Step;
+    expect(start.plan(await start.probe(host)).map(({ kind }) => kind)).toEqual(['await', 'await']);
+  });
+
   it('is waited for longer than the timeouts of etcdctl and the apiserver', async () => {
     const runs: Extract<Change, { kind: 'run' }>[] = [];
     await apply(everything(settings), new EtcdHost(), change => {

@@ -69,7 +69,8 @@ export function etcdStart(addition: MemberAddition): Step {
 function start(observed: ObservedAddition, addition: MemberAddition): readonly Change[] {
   const member = newMember(observed, addition);
   const storedAttempt = attemptOf(observed.turn);
-  if (member?.learner === false && storedAttempt !== undefined) return [];
+  // A voter was told to start before it was added. Without a quorum that cannot be read, and a new attempt would arrive once it runs.
+  if (member?.learner === false && (storedAttempt !== undefined || observed.turn === undefined)) return [];
   // Each `member add` returns another id, so the data of an earlier attempt is never used for this one.
   const attempt = member?.id ?? ID_TO_COME;
   if (storedAttempt === attempt) return [];
