@@ -6,7 +6,7 @@ import type { LabHost } from '../lab';
 const KUBECTL = 'kubectl --kubeconfig /etc/kubernetes/admin.conf';
 
 /** The hosts of CoreDNS' pods that are ready and stay, as the API lists them on a master. */
-async function dnsHosts(master: LabHost): Promise<readonly string[]> {
+export async function dnsHosts(master: LabHost): Promise<readonly string[]> {
   const text = await master.succeed(`${KUBECTL} get pods -n kube-system -l k8s-app=kube-dns -o json`);
   const { items } = JSON.parse(text) as {
     items: readonly {

@@ -48,10 +48,21 @@ export async function expectNothingLost(
 ): Promise<void> {
   await writer.writesAfter(Date.now());
   for (const { address } of nodes.masters) expect(await writer.lost({ address })).toEqual([]);
+  logOutage({ writer, prober }, what, since);
+}
+
+/** Logs the API's longest absence since the given time, with its errors, and returns it in milliseconds. */
+export function logOutage(
+  { writer, prober }: Pick<InUse, 'writer' | 'prober'>,
+  what: string,
+  since: number,
+): number {
+  const { ms, from, met } = prober.longestAbsence(since);
   console.log(
-    `${what}: API away for ${String(prober.longestAbsence(since).ms)} ms at most, ` +
+    `${what}: API away for ${String(ms)} ms at most, from ${new Date(from).toISOString()} (${met.join('; ') || 'a slow answer'}), ` +
       `longest pause between writes ${String(writer.longestPause(since).ms)} ms`,
   );
+  return ms;
 }
 
 /** The versions of all kubelets. */

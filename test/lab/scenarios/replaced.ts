@@ -7,6 +7,7 @@ import { Writer } from '../watch/writer';
 import { joinInPlace, newMasters, prepareNew, three, wholeMasters } from './masters';
 import type { Wanted } from './masters';
 import { dnsComesApart } from './dns-hosts';
+import { logOutage } from './in-use';
 import { expectKnownImages } from './known-images';
 import { becomesWhole } from './masters-state';
 import { install } from './support';
@@ -101,12 +102,8 @@ export class InstalledCluster {
     await this.prober.answersAfter(Date.now());
     for (const { address } of this.masters) expect(await this.writer.lost({ address })).toEqual([]);
     await this.expectKnownImages();
-    const away = this.prober.longestAbsence(since);
-    console.log(
-      `${what}: API away for ${String(away.ms)} ms at most, from ${new Date(away.from).toISOString()} (${away.met.join('; ') || 'a slow answer'}), ` +
-        `longest pause between writes ${String(this.writer.longestPause(since).ms)} ms`,
-    );
-    if (!withoutRedundancy) expect(away.ms, `${what}: the API was away`).toBeLessThanOrEqual(awayAtMostMs);
+    const away = logOutage(this, what, since);
+    if (!withoutRedundancy) expect(away, `${what}: the API was away`).toBeLessThanOrEqual(awayAtMostMs);
   }
 
   /** Asserts that the masters have pulled exactly the listed images. */

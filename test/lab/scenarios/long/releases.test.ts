@@ -1,10 +1,13 @@
-import { describe, expect, test } from 'vitest';
+import { describe, expect, onTestFinished, test } from 'vitest';
 import { KEPT_KUBEADM_CONFIG } from '../../../../source/hosts/paths';
 import { compareVersions } from '../../../../source/versions/table';
 import { RELEASES, wantedReleases } from '../../artifacts/releases';
 import { until } from '../../lab';
+import { administratorAccess } from '../../watch/api';
+import { PodProber } from '../../watch/pod-prober';
 import { alarms } from '../alarms';
 import { expectServiceReachable } from '../cluster';
+import { dnsHosts } from '../dns-hosts';
 import { expectInstalled, expectNothingLost, inUse, versionsOf } from '../in-use';
 import { expectKnownImages } from '../known-images';
 import { first, joining, joinInPlace, prepareNew } from '../masters';
@@ -66,6 +69,34 @@ describe.skipIf(releases.length === 0)(`three masters and a worker of the releas
       '',
     );
     await expectNothingLost(cluster(), 'the renewal', since);
+  });
+
+  test('stop sending queries to the CoreDNS of a master that loses its power', async () => {
+    const { lab, nodes } = cluster();
+    const hosts = await dnsHosts(first(nodes));
+    const lost = nodes.masters.find(({ name }) => hosts.includes(name));
+    if (lost === undefined) throw new Error(`no master runs CoreDNS, only: ${hosts.join(', ')}`);
+    const worker = lab.host('worker1');
+    const inPod = await PodProber.start({
+      access: await administratorAccess(lost, lab.vip),
+      ...{ image: `${lab.registry.plain}/lab-probe:1`, master: lost.name, worker, withinMs: 120_000 },
+    });
+    onTestFinished(() => inPod.stop());
+    const pod = `get pods -n kube-system -l k8s-app=kube-dns --field-selector spec.nodeName=${lost.name}`;
+    const target = `--to-destination ${await kubectl(first(nodes), `${pod} -o jsonpath={.items[0].status.podIP}`)}:53`;
+    expect(await worker.succeed('iptables-save')).toContain(target);
+    const since = Date.now();
+    await lost.powerCut();
+    await until("the worker's kube-proxy to remove that pod", 120_000, async () => {
+      expect(await worker.succeed('iptables-save')).not.toContain(target);
+    });
+    const removed = Date.now() - since;
+    await inPod.answersAfter(Date.now(), 120_000);
+    await lost.boot();
+    await becomesWhole(first(nodes), nodes.masters, nodes.workers);
+    const { name, service } = inPod.without(since);
+    console.log(`CoreDNS removed after ${removed} ms; names away for ${name} s, a service for ${service} s`);
+    await expectNothingLost(cluster(), `the power cut of ${lost.name}`, since);
   });
 
   test('replace their first master', async () => {
