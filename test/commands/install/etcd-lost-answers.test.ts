@@ -74,6 +74,18 @@ describe('etcd that is slow to answer', () => {
     expect(start.plan(await start.probe(host)).map(({ kind }) => kind)).toEqual(['await', 'await']);
   });
 
+  it("lets a voter's control plane start, although the API did not answer at first", async () => {
+    const host = new EtcdHost();
+    const steps = memberAdditions(old);
+    const at = steps.findIndex(step => step.id === 'etcd-promote-master2');
+    await apply(steps.slice(0, at), host);
+    host.silentApis.add('master1');
+    await apply(steps.slice(at, at + 1), host, () => {
+      host.silentApis.clear();
+    });
+    expect(host.turns.get('master2')).toMatch(/^vote /);
+  });
+
   it('is waited for longer than the timeouts of etcdctl and the apiserver', async () => {
     const runs: Extract<Change, { kind: 'run' }>[] = [];
     await apply(everything(settings), new EtcdHost(), change => {

@@ -19,7 +19,6 @@ import { ReaddHost } from './readd-host';
 
 const OTHERS = ['etcdctl', 'verify-cluster'];
 const KEEPALIVED = '/etc/kubernetes/keepalived/keepalived.conf.template';
-
 const MANIFEST = '/etc/kubernetes/manifests/keepalived.yaml';
 
 let made: Installed;
@@ -262,6 +261,14 @@ describe('an etcd member is not removed', () => {
     const steps = await stepsFor(host);
     host.broken.add('master2');
     await expect(apply([of(steps, 'readd-out-master3')], host)).rejects.toThrow(/1 of 3 remaining voters/);
+    expect(host.turns.get('master3')).toBe('cluster');
+  });
+
+  it('or stopped after it was added again, while its instruction cannot be read', async () => {
+    const host = new ReaddHost(made).empty('master3');
+    const steps = await stepsFor(host);
+    await apply(steps, host);
+    await failing(of(steps, 'readd-out-master3'), host.respond(/\/secrets\//, { error: 'socket hang up' }));
     expect(host.turns.get('master3')).toBe('cluster');
   });
 

@@ -14,6 +14,7 @@ import { runtime } from '../../../runtime';
 import { databaseReceived, failedTransfer } from './etcd-transfer';
 import {
   awaitMembers,
+  awaitTurn,
   ID_TO_COME,
   newMember,
   observeAddition,
@@ -145,6 +146,7 @@ export function etcdPromote(addition: MemberAddition): Step {
       const { started, members } = observed.view;
       if (started && members === undefined) return awaitMembers(addition);
       const voter = isVoter(observed.view, other) && newMember(observed, addition) !== undefined;
+      if (voter && observed.turn === undefined) return awaitTurn(addition.master, other);
       if (voter && observed.turn?.kind === 'wait') return forgotten(observed, addition);
       if (voter && observed.turn?.kind !== 'start') return [];
       const attempt = attemptOf(observed.turn) ?? newMember(observed, addition)?.id ?? ID_TO_COME;

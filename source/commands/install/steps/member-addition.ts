@@ -7,10 +7,11 @@ import type { HostReader } from '../../../engine/host';
 import { escapeRegExp } from '../../../engine/format';
 import type { Master } from '../../../inputs/master';
 import type { Settings } from '../../../inputs/settings';
+import { apiRequest } from '../../../kubernetes/api';
 import { allMasters } from '../../../kubernetes/api-endpoint';
 import { memberOf, peerUrl } from '../../../kubernetes/etcd-cluster';
 import { hasLearners } from '../../../kubernetes/etcd-manifests';
-import type { EtcdTurn } from '../../../kubernetes/master-secret';
+import { masterSecretPath, type EtcdTurn } from '../../../kubernetes/master-secret';
 
 /** The addition of one master's etcd as a member. */
 export interface MemberAddition {
@@ -73,6 +74,12 @@ export async function observeAddition(host: HostReader, addition: MemberAddition
 /** The instruction for etcd's pod in a master's Secret. */
 export async function turnOf(host: HostReader, master: Master, of: Master): Promise<EtcdTurn | undefined> {
   return (await readStored(host, apiAccess(master), of.hostname))?.turn;
+}
+
+/** An instruction that cannot be read must not count as none: the step waits and then checks again. */
+export function awaitTurn(master: Master, of: Master): readonly Change[] {
+  const secret = apiRequest(apiAccess(master), masterSecretPath(of.hostname));
+  return [until(answered(`the API returns the stored files of ${of.hostname}`, secret), 5 * 60_000)];
 }
 
 /** The new member in etcd's list. */

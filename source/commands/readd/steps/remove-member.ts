@@ -12,7 +12,7 @@ import { memberOf, peerAddress, quorumOf, quorumText, spare } from '../../../kub
 import { askNode, masterReport } from '../../../kubernetes/master-node';
 import { attemptOf, giveTurn } from '../../../kubernetes/master-secret';
 import { evidenceOn } from '../../install/steps/master-condition';
-import { awaitMembers, turnOf, removeMember } from '../../install/steps/member-addition';
+import { awaitMembers, awaitTurn, turnOf, removeMember } from '../../install/steps/member-addition';
 import { isCorrupt, type Replacement, type Readd } from '../plan';
 
 const OUT_TIMEOUT_MS = 5 * 60_000;
@@ -44,6 +44,7 @@ export function readdOut(readd: Readd, due: Replacement): Step {
       if (there) refuseWell(due, view);
       const readded =
         memberOf(view.members?.filter(({ id }) => id !== due.outgoing) ?? [], due.master) !== undefined;
+      if (readded && turn === undefined) return awaitTurn(here, due.master);
       // An interrupted run has already added it again, so continue from there.
       if ((!there || due.outgoing === undefined) && attemptOf(turn) !== undefined) return [];
       if (!there && readded && turn?.kind === 'cluster') return [];
