@@ -62,10 +62,7 @@ export function etcdCopy(master: Master, pod: 'etcd-init' | 'etcd-cluster'): str
   return `${MASTERS}/${master.hostname}/${pod}.yaml`;
 }
 
-/**
- * The kubeconfigs that use the master's own apiserver, from 1.19.1 on (kubernetes#94398); before that they use the cluster's endpoint,
- * and are the same on all masters until an upgrade.
- */
+/** The kubeconfigs that use the master's own apiserver. In clusters from before Kubernetes 1.19.1, they may use the VIP until an upgrade. */
 export const LOCAL_KUBECONFIGS = ['controller-manager', 'scheduler'].map(
   name => `${KUBERNETES}/${name}.conf`,
 );

@@ -104,6 +104,10 @@ export interface VersionFacts {
   readonly scriptImage: 'kube-proxy' | 'flannel';
   /** Whether the first connection over flannel's VXLAN takes a minute on EL7's kernel, unless its checksum offload is off (kubernetes#92035). */
   readonly vxlanChecksums: boolean;
+  /** Whether kubeadm lets the controller manager and the scheduler use the apiserver on their own host (kubernetes#94398). */
+  readonly localKubeconfigs: boolean;
+  /** Whether clients notice a dead connection to the API within 45 s, by HTTP/2 pings (kubernetes#95981). */
+  readonly pingsApi: boolean;
 }
 
 interface DockerLimit {

@@ -70,6 +70,8 @@ export const OLDEST = {
   clusterStatus: false,
   scriptImage: 'kube-proxy',
   vxlanChecksums: false,
+  localKubeconfigs: false,
+  pingsApi: false,
 } as const satisfies Changed;
 
 /**
@@ -194,6 +196,7 @@ export const CHANGES: readonly (readonly [version: string, changed: Changed])[] 
     },
   ],
   ['1.18.6', { vxlanChecksums: false }],
+  ['1.18.18', { pingsApi: true }],
   [
     '1.19.0',
     {
@@ -201,9 +204,11 @@ export const CHANGES: readonly (readonly [version: string, changed: Changed])[] 
       tags: { etcd: '3.4.9-1', coredns: '1.7.0' },
       signingDuration: 'cluster-signing-duration',
       dockerLimit: undefined,
+      pingsApi: false,
     },
   ],
-  ['1.19.1', { tags: { etcd: '3.4.13-0' } }],
+  ['1.19.1', { tags: { etcd: '3.4.13-0' }, localKubeconfigs: true }],
+  ['1.19.5', { pingsApi: true }],
   // From here on, kubeadm's package requires 1.19.0 of the others (kubernetes/release eb883f20).
   ['1.19.16', { kubeadmNeedsKubelet: true }],
   [

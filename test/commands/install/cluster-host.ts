@@ -6,7 +6,7 @@ import { makeCertificate, type MadeCertificate } from '../../../source/pki/make'
 import { FakeHost, type Answer } from '../../support/fake-host';
 import { mergeInto } from '../../support/merge-patch';
 import { changeDns, COMPONENTS, DNS_CHANGE, hasPod, initObjects } from './kubeadm-stand-in';
-import { nodesOf, PATHS, podsOf, renewalTimer, runPhase } from './kubeadm-stand-in';
+import { nodesOf, PATHS, podsOf, renewalTimer, runPhase, substitute } from './kubeadm-stand-in';
 
 export const MASTER = { hostname: 'master1', address: '10.0.0.1' };
 const PKI = '/etc/kubernetes/pki';
@@ -65,6 +65,7 @@ export class ClusterHost extends FakeHost {
       .answer(/^systemctl (re)?start kubelet\.service$/, () => this.#startKubelet())
       .answer(/^kubeadm \w+ phase certs all --config /, () => this.#certificates())
       .answer(/^kubeadm \w+ phase kubeconfig all --config /, () => this.#kubeconfigs())
+      .answer(/^sed -i s\|server: /, ({ args }) => substitute(this, args))
       .answer(/^kubeadm init phase (?!certs|kubeconfig all)/, ({ args }) => this.#phase(args))
       .answer(/^kubectl .* (create|replace) --filename /, ({ args }) =>
         this.#give(args.at(-3) === 'create', args.at(-1) ?? ''),

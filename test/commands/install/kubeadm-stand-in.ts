@@ -234,3 +234,10 @@ export function renewalTimer(host: FakeHost & { readonly state: { timer?: boolea
 export function hasPod(host: FakeHost, name: string): boolean {
   return /^kind: Pod$/m.test(host.text(`/etc/kubernetes/manifests/${name}.yaml`) ?? '');
 }
+
+/** `sed -i 's|FROM|TO|' FILE...`, for files that only root may read. */
+export function substitute(host: FakeHost, [, script = '', ...paths]: readonly string[]): Answer {
+  const [, from = '', to = ''] = script.split('|');
+  for (const path of paths) host.put(path, (host.text(path) ?? '').replace(new RegExp(from), to), 0o600);
+  return {};
+}

@@ -1,3 +1,4 @@
+import { posix } from 'node:path';
 import { CERTIFICATE_MODE, desiredStep, type Desired, difference, KEY_MODE } from '../../../changes/desired';
 import { apiAccess } from '../../../cluster/access';
 import { readStored, type StoredMaster } from '../../../cluster/stored';
@@ -5,7 +6,7 @@ import { remove, run, type Change, type CertificateSpec, directory, write } from
 import type { HostReader } from '../../../engine/host';
 import { Secret } from '../../../engine/secret';
 import { step, type Step } from '../../../engine/step';
-import { isFinished, readOptionalText } from '../../../hosts/ask';
+import { isFinished, readOptionalText, readText } from '../../../hosts/ask';
 import { flushExisting } from '../../../hosts/flush';
 import {
   KUBEADM_CONFIG,
@@ -22,19 +23,33 @@ import {
 import type { Master } from '../../../inputs/master';
 import { addressNumber, addressText, aligned, parseNetwork } from '../../../inputs/ipv4';
 import type { Settings } from '../../../inputs/settings';
-import { allMasters, certSans, apiEndpoint } from '../../../kubernetes/api-endpoint';
+import { allMasters, certSans, apiEndpoint, localEndpoint } from '../../../kubernetes/api-endpoint';
 import { phaseCommand } from '../../../kubernetes/kubeadm-config';
-import { ADMINISTRATOR_NAME, isOnlyOurs, kubeconfigTemplate } from '../../../kubernetes/kubeconfig';
-import { ownCopy, ownDirectories } from '../../../kubernetes/master-files';
+import {
+  ADMINISTRATOR_NAME,
+  isOnlyOurs,
+  kubeconfigServer,
+  kubeconfigTemplate,
+} from '../../../kubernetes/kubeconfig';
+import { LOCAL_KUBECONFIGS, ownCopy, ownDirectories } from '../../../kubernetes/master-files';
 import { toYaml } from '../../../kubernetes/yaml';
 import { shortcomings } from '../../../pki/holds';
 import { certificateFacts, parseCertificate } from '../../../pki/parse';
 import { clientSpec, memberCertificates } from './etcd-certificates';
-import { areUsed, lostRoot, readKubeadmFiles, SA_PUBLIC, type KubeadmFiles } from './kubeadm-files';
+import {
+  areUsed,
+  lostRoot,
+  makesLocal,
+  readKubeadmFiles,
+  SA_PUBLIC,
+  type KubeadmFiles,
+} from './kubeadm-files';
 
 interface Observed extends KubeadmFiles {
   /** Whether an apiserver may have run with the existing files. */
   readonly used: boolean;
+  /** Whether the controller manager or the scheduler would use the VIP. */
+  readonly usesVip: boolean;
 }
 
 /**
@@ -47,13 +62,16 @@ export function clusterCertificates(settings: Settings, master: Master): Step {
     title: "Create the cluster's certificates",
     probe: async host => {
       const [files, used] = await Promise.all([readKubeadmFiles(host, settings, master), areUsed(host)]);
-      return { ...files, used };
+      const texts = await Promise.all(LOCAL_KUBECONFIGS.map(path => readText(host, path)));
+      const usesVip = texts.some(text => kubeconfigServer(text) === apiEndpoint(settings, master));
+      return { ...files, used, usesVip };
     },
-    plan: observed => plan(observed, settings),
+    plan: observed => plan(observed, settings, master),
   });
 }
 
-function plan({ files, publicKey, used }: Observed, settings: Settings): readonly Change[] {
+function plan(observed: Observed, settings: Settings, master: Master): readonly Change[] {
+  const { files, publicKey, used, usesVip } = observed;
   const unusable = files.find(file => file.root && file.state !== 'good');
   if (unusable !== undefined && used) throw lostRoot(unusable);
   const lost = files.filter(file => file.root && file.state === 'broken');
@@ -63,32 +81,48 @@ function plan({ files, publicKey, used }: Observed, settings: Settings): readonl
       ? files.filter(file => file.state !== 'absent' && !(file.root && file.state === 'good'))
       : files.filter(file => file.state === 'broken');
   const removed = spoilt.flatMap(file => file.paths).map(remove);
-  const incomplete = removed.length > 0 || files.some(file => file.state === 'absent');
+  const due = [...spoilt, ...files.filter(file => file.state === 'absent')].flatMap(file => file.paths);
+  // In a running cluster, a changed file would count as an operator's edit: `upgrade` changes those.
+  const local = LOCAL_KUBECONFIGS.filter(path => due.includes(path) || (usesVip && !used));
+  const made = [
+    ...(due.length > 0 ? phases(settings, due) : []),
+    ...(makesLocal(settings) && local.length > 0 ? [useOwnApiserver(local, master)] : []),
+  ];
+  // Not the whole directory: steps that run in parallel rename their temporary files there.
+  const synced = [...files.flatMap(({ paths }) => paths), SUPER_ADMIN_CONF, PKI, KUBERNETES];
   return [
     ...removed,
     ...(publicKey === undefined || removed.some(change => 'path' in change && change.path === SA_PUBLIC)
       ? []
       : [write(SA_PUBLIC, publicKey, 0o600)]),
-    ...(incomplete ? makeAll(settings, files) : []),
+    ...(made.length > 0 ? [...made, flushExisting('Sync them to disk', synced)] : []),
   ];
 }
 
-function makeAll({ facts }: Settings, files: KubeadmFiles['files']): readonly Change[] {
-  const phase = (name: string, title: string): Change =>
-    run(title, [...phaseCommand(facts, name, 'all'), '--config', KUBEADM_CONFIG], 120_000, {
-      undo: [{ kind: 'cluster' }],
-    });
+const OF_CLUSTER = { undo: [{ kind: 'cluster' }] } as const;
+
+/** The phases of kubeadm that create the files in `due`. */
+function phases(settings: Settings, due: readonly string[]): readonly Change[] {
+  const phase = (title: string, ...words: readonly string[]): Change =>
+    run(title, [...phaseCommand(settings.facts, ...words), '--config', KUBEADM_CONFIG], 120_000, OF_CLUSTER);
+  const wouldRefuse = makesLocal(settings) && !LOCAL_KUBECONFIGS.every(path => due.includes(path));
+  const kubeconfigs = due.filter(path => path.endsWith('.conf'));
   return [
-    phase('certs', "Create the control plane's certificates"),
-    phase('kubeconfig', "Create the control plane's kubeconfigs"),
-    // Not the whole directory: steps that run in parallel rename their temporary files there.
-    flushExisting('Sync them to disk', [
-      ...files.flatMap(({ paths }) => paths),
-      SUPER_ADMIN_CONF,
-      PKI,
-      KUBERNETES,
-    ]),
+    phase("Create the control plane's certificates", 'certs', 'all'),
+    ...(wouldRefuse
+      ? kubeconfigs.map(path => phase(`Create ${path}`, 'kubeconfig', posix.basename(path, '.conf')))
+      : [phase("Create the control plane's kubeconfigs", 'kubeconfig', 'all')]),
   ];
+}
+
+/** With sed, because the files may not exist yet when the plan is made. */
+function useOwnApiserver(paths: readonly string[], master: Master): Change {
+  return run(
+    "Let the controller manager and the scheduler use this master's apiserver",
+    ['sed', '-i', `s|server: .*|server: ${localEndpoint(master)}|`, ...paths],
+    60_000,
+    OF_CLUSTER,
+  );
 }
 
 /** The administrator's client certificate, signed by the cluster's CA and separate from kubeadm's own, so that each can be revoked or renewed independently. */

@@ -3,9 +3,10 @@ import type { ClusterRecord } from '../../../cluster/record';
 import { discard, until, type Change, write } from '../../../engine/change';
 import { MANIFESTS } from '../../../hosts/paths';
 import type { Master } from '../../../inputs/master';
+import { runKubectl } from '../../../kubernetes/api';
 import { keepalivedRuns } from '../../../kubernetes/keepalived';
 import { masterJob, deleteJob, jobSucceeded } from '../../../kubernetes/master-job';
-import { jobName } from '../../../kubernetes/names';
+import { jobName, KUBE_SYSTEM } from '../../../kubernetes/names';
 import { templateText, toYaml } from '../../../kubernetes/yaml';
 import { create } from './manifest-step';
 
@@ -47,7 +48,19 @@ export function handVipOver(
       jobSucceeded(`${master.hostname} has released the VIP, if it had it`, apiAccess(here), name),
       TIMEOUT_MS,
     ),
+    ...(facts.pingsApi ? [] : [restartProxy(master)]),
     deleteJob(name),
     discard(path),
   ];
+}
+
+/** Its connection came from the VIP, so it would miss all changes of Services for five minutes. Its rules stay in effect meanwhile. */
+function restartProxy({ hostname }: Master): Change {
+  const pods = ['--selector', 'k8s-app=kube-proxy', '--field-selector', `spec.nodeName=${hostname}`];
+  return runKubectl(
+    `Restart kube-proxy on ${hostname}, which does not notice that the VIP has moved`,
+    ['delete', 'pods', '--namespace', KUBE_SYSTEM, ...pods, '--wait=false'],
+    // If a webhook refuses this, kube-proxy only recovers later.
+    { already: 'webhook', undo: [] },
+  );
 }

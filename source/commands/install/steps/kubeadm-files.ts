@@ -36,7 +36,7 @@ export interface KubeadmFiles {
 }
 
 const SIGNED = ['apiserver', 'apiserver-kubelet-client'];
-/** The kubeconfigs that may use the master's own apiserver: kubeadm does so since 1.20, and both work. Up to 1.9, it knows no VIP, so all do. */
+/** The kubeconfigs that may use the master's own apiserver: kubeadm does so since 1.19.1, and both work. Up to 1.9, it knows no VIP, so all do. */
 const KUBECONFIGS = [
   { name: 'admin', local: false },
   { name: 'kubelet', local: false },
@@ -80,6 +80,14 @@ export async function readKubeadmFiles(
     files: [ca.file, proxyCa.file, accounts.file, ...signed, ...kubeconfigs.flat()],
     ...(accounts.publicKey === undefined ? {} : { publicKey: accounts.publicKey }),
   };
+}
+
+/**
+ * Whether the installer lets the controller manager and the scheduler use their own apiserver, because kubeadm writes the VIP.
+ * kubeadm then refuses these two files, and up to 1.11 its `init` cannot skip them. See docs/decisions/0014.
+ */
+export function makesLocal({ vip, facts }: Settings): boolean {
+  return vip !== undefined && !facts.localKubeconfigs && !facts.oldKubeadm;
 }
 
 function stateOf(paths: readonly string[], reason: string | undefined, root = false): KubeadmFile {
