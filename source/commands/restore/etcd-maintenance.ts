@@ -68,7 +68,7 @@ export const defragCheck = (isUnattended: boolean) =>
     const risk = `kubectl exec does not work on ${listed(unchecked)}, so the file of an interrupted defragmentation cannot be removed there. This version of etcd would bring deleted data back from it`;
     const remove = `there while no defragmentation is in progress: rm -f ${DEFRAG_FILE}`;
     return isUnattended
-      ? fatal(risk, `Repeat this command without --yes, and confirm. First run this ${remove}`)
+      ? fatal(risk, `Run this ${remove}; then repeat readd-member without --yes, and confirm.`)
       : caution(risk, `Before you continue, run this ${remove}`);
   });
 
