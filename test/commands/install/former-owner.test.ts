@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { stages } from '../../../source/commands/install';
 import { handVipOver } from '../../../source/commands/install/steps/hand-vip-over';
-import { makesLocal } from '../../../source/commands/install/steps/kubeadm-files';
+import { rewritesKubeconfigs } from '../../../source/commands/install/steps/kubeadm-files';
 import type { Change } from '../../../source/engine/change';
 import { kubeconfigServer, withServer } from '../../../source/kubernetes/kubeconfig';
 import { LOCAL_KUBECONFIGS } from '../../../source/kubernetes/master-files';
@@ -48,7 +48,7 @@ describe('the programs on a master from which the VIP moves away', () => {
     expect((await planned('cluster-certificates')).match(/kubeconfig \S+/g)).toEqual(['kubeconfig admin']);
     expect(await planned('kubeadm-init')).toMatch(/Port-6443\S* --skip-phases=kubeconfig/);
     // Its kubeadm cannot skip that phase.
-    expect(makesLocal(await withVip('1.11.10'))).toBe(false);
+    expect(rewritesKubeconfigs(await withVip('1.11.10'))).toBe(false);
   });
 
   it.each([

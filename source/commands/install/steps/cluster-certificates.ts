@@ -39,7 +39,7 @@ import { clientSpec, memberCertificates } from './etcd-certificates';
 import {
   areUsed,
   lostRoot,
-  makesLocal,
+  rewritesKubeconfigs,
   readKubeadmFiles,
   SA_PUBLIC,
   type KubeadmFiles,
@@ -86,7 +86,7 @@ function plan(observed: Observed, settings: Settings, master: Master): readonly 
   const local = LOCAL_KUBECONFIGS.filter(path => due.includes(path) || (usesVip && !used));
   const made = [
     ...(due.length > 0 ? phases(settings, due) : []),
-    ...(makesLocal(settings) && local.length > 0 ? [useOwnApiserver(local, master)] : []),
+    ...(rewritesKubeconfigs(settings) && local.length > 0 ? [useOwnApiserver(local, master)] : []),
   ];
   // Not the whole directory: steps that run in parallel rename their temporary files there.
   const synced = [...files.flatMap(({ paths }) => paths), SUPER_ADMIN_CONF, PKI, KUBERNETES];
@@ -105,7 +105,7 @@ const OF_CLUSTER = { undo: [{ kind: 'cluster' }] } as const;
 function phases(settings: Settings, due: readonly string[]): readonly Change[] {
   const phase = (title: string, ...words: readonly string[]): Change =>
     run(title, [...phaseCommand(settings.facts, ...words), '--config', KUBEADM_CONFIG], 120_000, OF_CLUSTER);
-  const wouldRefuse = makesLocal(settings) && !LOCAL_KUBECONFIGS.every(path => due.includes(path));
+  const wouldRefuse = rewritesKubeconfigs(settings) && !LOCAL_KUBECONFIGS.every(path => due.includes(path));
   const kubeconfigs = due.filter(path => path.endsWith('.conf'));
   return [
     phase("Create the control plane's certificates", 'certs', 'all'),

@@ -86,7 +86,7 @@ export async function readKubeadmFiles(
  * Whether the installer lets the controller manager and the scheduler use their own apiserver, because kubeadm writes the VIP.
  * kubeadm then refuses these two files, and up to 1.11 its `init` cannot skip them. See docs/decisions/0014.
  */
-export function makesLocal({ vip, facts }: Settings): boolean {
+export function rewritesKubeconfigs({ vip, facts }: Settings): boolean {
   return vip !== undefined && !facts.localKubeconfigs && !facts.oldKubeadm;
 }
 

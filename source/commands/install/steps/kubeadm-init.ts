@@ -18,7 +18,7 @@ import { corednsObjects } from '../../../kubernetes/own-coredns';
 import { fromYaml, toYaml } from '../../../kubernetes/yaml';
 import { clusterAt } from '../checks/probe-tcp';
 import { cgroupDriver, withToken } from './kubeadm-config';
-import { makesLocal } from './kubeadm-files';
+import { rewritesKubeconfigs } from './kubeadm-files';
 
 /** kubeadm's configuration for single phases on a finished cluster. */
 export const PHASE_CONFIG = `${STATE}/kubeadm-phase.yaml`;
@@ -130,7 +130,7 @@ function plan(observed: Observed, master: Master, settings: Settings): readonly 
   const skipped = [
     // The kubeconfigs exist. kubeadm would create a key for each, only to discard it (createKubeConfigFiles in phases/kubeconfig).
     // After an interruption, the phase restores a lost super-admin.conf.
-    ...(started && !makesLocal(settings) ? [] : ['kubeconfig']),
+    ...(started && !rewritesKubeconfigs(settings) ? [] : ['kubeconfig']),
     // kubeadm would read the version of the CoreDNS that it has created, and fails if it does not know that, or if its pods do not run yet (1.17 to 1.19.0).
     ...(missing?.includes(KUBE_DNS) === false ? ['addon/coredns'] : []),
   ];
