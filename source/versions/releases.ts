@@ -1,78 +1,8 @@
-import { DOCKER_18_09, DOCKER_25, type Tags, type VersionFacts } from './facts';
+import { DOCKER_25 } from './facts';
+import { BETA_APPS, EARLY_FLAGS, MASTER, type Changed } from './oldest';
 
-const MASTER = 'node-role.kubernetes.io/master';
 const CONTROL_PLANE = 'node-role.kubernetes.io/control-plane';
 export const NO_LOAD_BALANCER = 'node.kubernetes.io/exclude-from-external-load-balancers';
-
-/** What a version changed. The kubelets' ConfigMap has the minor version in its name where `kubeletConfig` is absent. */
-type Changed = Partial<Omit<VersionFacts, 'minor' | 'tags' | 'flannel'>> & {
-  readonly tags?: Partial<Tags>;
-  readonly flannel?: Partial<VersionFacts['flannel']>;
-};
-
-/** The kubelet's defaults from 1.11 on. */
-const EARLY_FLAGS = ['--allow-privileged=true', '--cadvisor-port=0'];
-const BETA_APPS = { 'apps/v1': 'extensions/v1beta1' };
-
-/** The oldest supported version; all others differ from the one before them. */
-export const OLDEST = {
-  supportEnded: '2018-04',
-  kubeadmApi: 'kubeadm.k8s.io/v1alpha1',
-  // The join of kubeadm 1.7 cannot verify the CA's hash.
-  kubeadmPackage: '1.8.14',
-  kubectlPackage: '1.8.14',
-  oldKubeadm: true,
-  earlyKubeadm: true,
-  betaApis: { ...BETA_APPS, 'rbac.authorization.k8s.io/v1': 'rbac.authorization.k8s.io/v1beta1' },
-  priorities: false,
-  kubeletRotation: false,
-  kubeletFlags: [...EARLY_FLAGS, '--require-kubeconfig=true'],
-  apiServer: {},
-  osLabel: 'beta.kubernetes.io/os',
-  encryption: false,
-  severalMasters: false,
-  leases: false,
-  endpointSlices: false,
-  dockershim: true,
-  containerd: false,
-  runtimeFlag: true,
-  dockerLimit: DOCKER_18_09,
-  newestKernel: 4,
-  refusesLabels: false,
-  tags: {
-    // kubeadm's own defaults, here and below: cmd/kubeadm/app/constants/constants.go. Only etcd is that of 1.14 in all versions before:
-    // 3.2 has no --listen-metrics-urls, and 3.3 is as suitable from 1.10 on (kubernetes/website#10208). Before 1.10, CoreDNS takes kube-dns' place.
-    etcd: '3.3.10',
-    pause: '3.1',
-    coredns: '1.1.3',
-    // The last flannel without a separate CNI image.
-    flannel: 'v0.14.0',
-    'flannel-cni-plugin': 'v1.2.0',
-    tiller: 'v2.17.0',
-    keepalived: '2.0.20',
-  },
-  flannel: { podSecurityPolicy: false, namespace: 'kube-system', cniPluginImage: false, portmap: false },
-  tillerByDefault: true,
-  masterLabels: [MASTER],
-  masterTaints: [MASTER],
-  startupProbe: false,
-  signingDuration: 'experimental-cluster-signing-duration',
-  rereadsManifests: false,
-  deleteWaits: false,
-  drainFlag: '--delete-local-data',
-  cniPackage: '0.5.1',
-  upgrades: false,
-  kubeadmNeedsKubelet: false,
-  kubeletSkew: 2,
-  addonsLast: false,
-  upgradeKeepsTimeout: true,
-  upgradeWritesAdmin: false,
-  clusterStatus: false,
-  scriptImage: 'kube-proxy',
-  vxlanChecksums: false,
-  localKubeconfigs: false,
-  pingsApi: false,
-} as const satisfies Changed;
 
 /**
  * What changed since the oldest version, in order. Each minor version has one entry, and so has each patch release that differs from the one before.

@@ -1,5 +1,6 @@
 import type { VersionFacts } from './facts';
-import { CHANGES, NO_LOAD_BALANCER, OLDEST } from './releases';
+import { OLDEST } from './oldest';
+import { CHANGES, NO_LOAD_BALANCER } from './releases';
 
 /** The default version. */
 export const DEFAULT_KUBE_VERSION = '1.20.2';
