@@ -69,6 +69,7 @@ const table = {
   },
   'resolver-empty': { says: 'an empty resolv.conf', files: { 'etc/resolv.conf': '' } },
   'resolver-absent': { says: 'no resolv.conf', files: { 'etc/resolv.conf': undefined } },
+  xfs: { says: 'its own XFS, on which a power cut loses what was not synced' },
   'no-localhost': { says: '/etc/hosts does not know localhost' },
   'earlier-cluster': {
     says: 'cni0, flannel.1, iptables chains and /etc/cni of a cluster that was here before',
@@ -110,6 +111,7 @@ export interface Features {
   readonly isAws: boolean;
   readonly longName: boolean;
   readonly knowsLocalhost: boolean;
+  readonly ownDisks: boolean;
   readonly wayOut: WayOut;
   readonly files: Readonly<Record<string, string | undefined>>;
   readonly atBoot: string;
@@ -125,6 +127,7 @@ export function featuresOf(given: readonly Face[]): Features {
     isAws: made === 'aws',
     longName: traits.some(one => one.longName === true),
     knowsLocalhost: !given.includes('no-localhost'),
+    ownDisks: given.includes('xfs') || process.env['KUBE_EL7_LAB_DISK'] === 'xfs',
     wayOut: last(one => one.wayOut) ?? 'own card',
     files: Object.assign({}, ...traits.map(one => one.files)) as Record<string, string | undefined>,
     atBoot: traits.map(one => one.atBoot ?? '').join(''),

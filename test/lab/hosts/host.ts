@@ -1,8 +1,8 @@
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { cgroupProcesses, endProcesses, makeCgroups, removeCgroups } from './cgroups';
-import { start } from './command';
 import type { Result, RunOptions, Running } from './command';
+import { stopDisks, syncDisks } from './disk';
 import { facesIn, featuresOf, longNameOf, recordFaces } from './faces';
 import type { Face } from './faces';
 import { addressIn, hostNumbers } from './instance';
@@ -16,7 +16,7 @@ import { profileIn, profiles, recordProfile } from './profiles';
 import type { Profile } from './profiles';
 import { mountRoot, personalize, renameIn, renewRoot, unmountRoot } from './root';
 import type { Ground, HostFiles } from './root';
-import { ensureKey, quote, sshArguments, sshFiles, startOverSsh, trust } from './ssh';
+import { copyOverSsh, ensureKey, quote, sshArguments, sshFiles, startOverSsh, trust } from './ssh';
 import type { SshFiles } from './ssh';
 import { Hopeless, until } from './until';
 
@@ -103,7 +103,7 @@ export class LabHost {
     const { hostKey } = this;
     await ensureKey(hostKey, this.name);
     await ensureKey(this.ssh.key, `lab ${this.instance.name}`);
-    await renewRoot(this.files, base);
+    await renewRoot(this.files, base, featuresOf(faces).ownDisks);
     recordFaces(this.directory, faces);
     recordProfile(this.directory, 'quiet');
     personalize({
@@ -144,6 +144,7 @@ export class LabHost {
     if (!this.exists) return;
     await mountRoot(this.files);
     renameIn(this.files, role, address);
+    await this.sync();
   }
 
   /** Boots it and waits until ssh answers and its systemd has started everything; seconds. */
@@ -152,6 +153,7 @@ export class LabHost {
       if (!this.exists) await this.reset();
       await this.clear();
       await mountRoot(this.files);
+      await this.sync();
       const { cores, fsyncMs } = profiles[profileIn(this.directory)];
       await launch({
         directory: this.directory,
@@ -185,14 +187,23 @@ export class LabHost {
     await this.clear();
   }
 
-  /** Ends all its processes at once, as when the plug is pulled; what they had not written is lost. */
+  /** Ends all its processes at once, as when the plug is pulled; with the face `xfs`, what they had not synced is lost. */
   async powerCut(): Promise<void> {
     const { supervisor, nspawn, leader } = this;
     // A machine without power takes leave of nobody: its kernel, which lives on here, must not end its connections.
     if (hasInterface(this.interface)) await disconnect(this.interface);
+    const isStopped = leader !== undefined && (await stopDisks(this.directory));
     // The supervisor first: it would take the end of the others for a reboot.
     for (const pid of [supervisor, leader, nspawn]) if (pid !== undefined) signal(pid, 'SIGKILL');
     await this.clear();
+    if (!isStopped) return;
+    await unmountRoot(this.files);
+    await mountRoot(this.files);
+  }
+
+  /** Writes its files to its disk, as the kernel does within a minute. */
+  async sync(): Promise<void> {
+    await syncDisks(this.directory);
   }
 
   /** Takes it off the network: its link stays up and nobody answers. */
@@ -232,17 +243,8 @@ export class LabHost {
   }
 
   /** Copies a file or a directory from outside to a path in the host, modes included. */
-  async copyIn(from: string, to: string): Promise<void> {
-    const { code, stderr } = await start('rsync', [
-      '-a',
-      '--no-owner',
-      '--no-group',
-      '-e',
-      ['ssh', ...sshArguments(this.ssh, this.address).slice(0, -1)].map(quote).join(' '),
-      from,
-      `root@${this.address}:${to}`,
-    ]).result;
-    if (code !== 0) throw new Error(`cannot copy ${from} to ${this.name}:${to}: ${stderr.trim()}`);
+  copyIn(from: string, to: string): Promise<void> {
+    return copyOverSsh(this.ssh, this.address, from, to);
   }
 
   /** The content of a file in the running host. */
@@ -253,9 +255,8 @@ export class LabHost {
   /** Writes a file in the running host, with its directory. */
   async write(path: string, content: string, mode = 0o644): Promise<void> {
     const file = quote(path);
-    const octal = mode.toString(8);
     await this.succeed(
-      `umask 077; mkdir -p -m 755 -- "$(dirname ${file})" && cat > ${file} && chmod ${octal} ${file}`,
+      `umask 077; mkdir -p -m 755 -- "$(dirname ${file})" && cat > ${file} && chmod ${mode.toString(8)} ${file}`,
       { input: content },
     );
   }

@@ -6,12 +6,14 @@ import {
   readFileSync,
   renameSync,
   rmSync,
+  symlinkSync,
   utimesSync,
   writeFileSync,
 } from 'node:fs';
 import { createHash } from 'node:crypto';
 import { dirname, join } from 'node:path';
 import { perform } from './command';
+import { createDisks, isMounted, mountDisks, removeDisks, unmountDisks } from './disk';
 import { featuresOf, longNameOf } from './faces';
 import type { Face, WayOut } from './faces';
 import { addressIn, hostNumbers, outerAddressIn, outerGateway, sharedNames } from './instance';
@@ -36,7 +38,7 @@ export interface Ground {
   readonly repoFile: string;
 }
 
-const kept = ['upper', 'work', 'docker', 'containerd', 'etcd'];
+const kept = ['upper', 'work', 'docker', 'containerd', 'etcd', 'etc'];
 
 /** The UUID of a machine: the same at each reset, another on each machine and after each wipe. */
 function identity(instance: Instance, id: string, generation: number, isAws: boolean): string {
@@ -52,11 +54,6 @@ function identity(instance: Instance, id: string, generation: number, isAws: boo
   return isAws ? `ec2${uuid.slice(3)}` : uuid;
 }
 
-/** Whether something is mounted on that very path. */
-function isMounted(path: string): boolean {
-  return readFileSync('/proc/self/mounts', 'utf8').includes(` ${path} `);
-}
-
 /** Mounts the host's root if it is not: the base below, what the host has written above. */
 export async function mountRoot({ directory, root }: HostFiles): Promise<void> {
   if (isMounted(root)) return;
@@ -65,6 +62,7 @@ export async function mountRoot({ directory, root }: HostFiles): Promise<void> {
     throw new Error(`the base that ${directory} stands on is gone (${base}); reset the host`);
   // The builder throws away what was wanted longest ago.
   utimesSync(dirname(base), new Date(), new Date());
+  await mountDisks(directory);
   const layers = `lowerdir=${base},upperdir=${join(directory, 'upper')},workdir=${join(directory, 'work')}`;
   await perform('mount', ['-t', 'overlay', 'kube-el7-lab', '-o', layers, root]);
   const etc = join(directory, 'etc');
@@ -72,23 +70,27 @@ export async function mountRoot({ directory, root }: HostFiles): Promise<void> {
 }
 
 /** Unmounts the host's root if it is mounted; also where two commands have mounted it at once. */
-export async function unmountRoot({ root }: HostFiles): Promise<void> {
+export async function unmountRoot({ directory, root }: HostFiles): Promise<void> {
   for (const path of [join(root, 'etc'), root]) while (isMounted(path)) await perform('umount', [path]);
+  await unmountDisks(directory);
 }
 
 /** Throws away all that the host has written and mounts a root as it was when new. */
-export async function renewRoot(files: HostFiles, base: string): Promise<void> {
+export async function renewRoot(files: HostFiles, base: string, ownDisks: boolean): Promise<void> {
   await unmountRoot(files);
+  await removeDisks(files.directory);
+  const [system, images] = ownDisks ? await createDisks(files.directory) : [files.directory, files.directory];
   for (const name of kept) {
+    const place = name === 'docker' || name === 'containerd' ? images : system;
     const path = join(files.directory, name);
     rmSync(path, { recursive: true, force: true });
-    mkdirSync(path, { recursive: true, mode: name === 'etcd' ? 0o700 : 0o755 });
+    mkdirSync(join(place, name), { recursive: true, mode: name === 'etcd' ? 0o700 : 0o755 });
+    if (ownDisks) symlinkSync(join(place, name), path);
   }
   mkdirSync(files.root, { recursive: true });
   writeFileSync(join(files.directory, 'base'), base);
-  // /etc is a directory of the machine's own file system: over an overlay `tail -F` does not trust inotify (coreutils, src/tail.c).
-  rmSync(join(files.directory, 'etc'), { recursive: true, force: true });
-  await perform('cp', ['--archive', join(base, 'etc'), join(files.directory, 'etc')]);
+  // /etc is not part of the overlay: there, `tail -F` does not trust inotify (coreutils, src/tail.c).
+  await perform('cp', ['--archive', join(base, 'etc'), system]);
   await mountRoot(files);
 }
 

@@ -101,3 +101,9 @@ export function startOverSsh(
   };
   return { ...running, result: checked() };
 }
+
+/** Copies a file or a directory to a path on a host, modes included. */
+export async function copyOverSsh(files: SshFiles, address: string, from: string, to: string): Promise<void> {
+  const shell = ['ssh', ...sshArguments(files, address).slice(0, -1)].map(quote).join(' ');
+  await perform('rsync', ['-a', '--no-owner', '--no-group', '-e', shell, from, `root@${address}:${to}`]);
+}

@@ -61,6 +61,7 @@ export async function writeVariables(lab: Lab, host: LabHost, site: Site): Promi
     await host.copyIn(caFile, '/root/registry-ca.crt');
     await host.write('/root/registry-password', `${password}\n`, 0o600);
   }
+  await host.sync();
 }
 
 export interface InstallRun {
