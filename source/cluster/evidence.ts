@@ -1,3 +1,4 @@
+import { KUBEADM_CHECK } from '../engine/answer';
 import type { FailureReport } from '../engine/failure';
 import type { HostReader } from '../engine/host';
 import { logMessage, withoutBreaks } from '../engine/log-line';
@@ -87,6 +88,10 @@ export async function withEvidence(
   failure: FailureReport,
   pods: readonly string[],
 ): Promise<FailureReport> {
+  // kubeadm has started nothing. Its only check that concerns a pod is that of etcd.
+  const refusals = (failure.seen ?? []).filter(line => KUBEADM_CHECK.test(line));
+  if (refusals.length > 0 && !refusals.some(line => line.includes('ExternalEtcd')))
+    return { ...failure, ...explain(refusals) };
   const [containers, kubelet] = await Promise.all([
     Promise.all(pods.map(pod => ofContainer(host, pod))),
     kubeletErrors(host),

@@ -40,7 +40,7 @@ export function sentenceOf(text: string): string | undefined {
 const ADVICE =
   /^(?:To see the stack trace of this error|\[preflight\] If you know what you are doing|Error Summary|Error downloading packages:|Trying other mirror|Failed: |To force a start use|Error occurred at line: |error: unable to drain node "[^"]*", aborting|(?:There are pending pods in node .*)?error when evicting .*: global timeout reached|missing codepage or helper program|the device is found by lsof|(?:Error in|Non-fatal) \w+ scriptlet|warning: %\w+\(|tar: (?:Error is not recoverable|Exiting with failure status))|\[Errno 256\] No more mirrors/;
 /** A failed check of kubeadm. */
-const CHECK = /^\s*\[ERROR [\w.-]+\]: (.+)/;
+export const KUBEADM_CHECK = /^\s*\[ERROR [\w.-]+\]: (.+)/;
 
 /** What rpm prints after the output of a package's script, and yum before the next output. */
 const SCRIPT_FAILED = /^error: %\w+\(\S+\) scriptlet failed/;
@@ -51,7 +51,7 @@ const OF_YUM = /^\s*$|^\s*(?:Installing|Updating|Cleanup|Erasing) *: |scriptlet/
  * the last line that reports a failure, or else the last line.
  */
 export function reasonIn(lines: readonly string[]): string | undefined {
-  const checks = lines.flatMap(line => CHECK.exec(line)?.[1] ?? []);
+  const checks = lines.flatMap(line => KUBEADM_CHECK.exec(line)?.[1] ?? []);
   if (checks.length > 0) return cut(checks.join('; '));
   const script = lines.findIndex(line => SCRIPT_FAILED.test(line));
   const before = lines[script - 1];

@@ -12,6 +12,12 @@ const FAILURE = {
 };
 
 describe('the explanation of log lines', () => {
+  it('does not replace a failed check of kubeadm with an unrelated error', async () => {
+    const host = new FakeHost().answer(/^journalctl/, 'E1219 a: read: connection reset by peer');
+    const failure = { ...FAILURE, seen: ['[ERROR SystemVerification]: unexpected kernel config'] };
+    expect(await withEvidence(host, failure, [])).toEqual(failure);
+  });
+
   it('is not applied to a killed command or to a bug in the installer', async () => {
     const host = new FakeHost().answer(
       /^journalctl/,
