@@ -99,7 +99,8 @@ function certificateWording(spec: CertificateSpec): { title: string; detail: rea
     `CN=${spec.commonName}`,
   ];
   return {
-    title: `${spec.certPath}, ${spec.keyPath.slice(spec.keyPath.lastIndexOf('/') + 1)}: ${usage(spec)}, expires ${expires}`,
+    // A word after "client.key:" would be masked as a secret.
+    title: `${spec.certPath}, ${spec.keyPath.slice(spec.keyPath.lastIndexOf('/') + 1)} (${usage(spec)}, expires ${expires})`,
     detail: [
       `subject ${subject.join(', ')}`,
       ...(names.length > 0 ? [`names ${names.join(', ')}`] : []),

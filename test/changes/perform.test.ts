@@ -174,7 +174,7 @@ describe('performing changes', () => {
   it('verifies installed packages with rpm, even if yum succeeds', async () => {
     const host = new FakeHost()
       .answer('yum -y --disableexcludes=all install kubelet-1.20.2 iptables', 'Nothing to do\n')
-      .answer(/^rpm -q/, { code: 1 })
+      .answer(/^rpm -q /, { code: 1 })
       .answer('rpm -q kubelet-1.20.2', {});
     await expect(
       perform(host, { kind: 'install', packages: ['kubelet-1.20.2', 'iptables'] }),
@@ -261,7 +261,7 @@ describe('describing changes', () => {
 
   it('shows the purpose and the expiry of a certificate', () => {
     const summary = describeChange({ kind: 'certificate', certificate: server });
-    expect(summary.title).toMatch(/^\/pki\/server\.crt, server\.key: server, expires 20\d\d$/);
+    expect(summary.title).toMatch(/^\/pki\/server\.crt, server\.key \(server, expires 20\d\d\)$/);
     expect(summary.detail).toEqual([
       'subject O=site, CN=master1',
       'names master1, 10.0.0.1',
