@@ -37,6 +37,7 @@ const scripts: Readonly<Record<string, string>> = {
   'keepalived-check.sh': 'keepalived',
   'keepalived-start.sh': 'keepalived',
   'kubelet-address.sh': 'the host',
+  'kubelet-files.sh': 'the host',
   'launcher.sh': 'the host',
   'make-master.sh': 'kube-proxy',
   'open-copy.sh': 'the host',

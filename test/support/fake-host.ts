@@ -48,7 +48,7 @@ const CHANGING: readonly Call['kind'][] = ['write', 'directory', 'link', 'remove
 /**
  * A stand-in for a host: files in memory, scripted answers, a record of every call.
  * A command or request that no script answers throws an error that names it. Later scripts win over earlier ones.
- * `readlink -- PATH` is answered from the files unless scripted.
+ * `readlink -- PATH` is answered from the files unless scripted; a sync of files succeeds, and `rpm -qa` lists nothing.
  */
 export class FakeHost implements Host {
   readonly calls: Call[] = [];
@@ -62,6 +62,7 @@ export class FakeHost implements Host {
     files: Readonly<Record<string, string | Buffer | { content: string | Buffer; mode: number }>> = {},
     readonly name = 'master1',
   ) {
+    this.answer(/^sh -c (?:find|for one;) .* conv=fsync |\.syncfs\(|^rpm -qa$/);
     for (const [path, file] of Object.entries(files)) {
       if (typeof file === 'string' || Buffer.isBuffer(file)) this.put(path, file);
       else this.put(path, file.content, file.mode);

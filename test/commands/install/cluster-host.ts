@@ -71,7 +71,7 @@ export class ClusterHost extends FakeHost {
         this.#give(args.at(-3) === 'create', args.at(-1) ?? ''),
       )
       .answer(/^kubeadm init --config=/, command => this.#init(command))
-      .answer(/^(sh -c (find|for one;) .* conv=fsync .*|systemctl daemon-reload)$/)
+      .answer('systemctl daemon-reload')
       .answer(/^kubectl .* (apply|--save-config) --filename /, ({ args }) => this.#apply(args.at(-1) ?? ''))
       .accept((path, patch) => mergeInto(this.state.objects, path, patch))
       .answer(DNS_CHANGE, ({ args }) => changeDns(this.state.objects, args))

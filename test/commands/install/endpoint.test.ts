@@ -128,7 +128,9 @@ describe('kubeadm init', () => {
     return step.plan(await step.probe(bare));
   };
   const runs = (changes: readonly Change[]): readonly string[] =>
-    changes.flatMap(change => (change.kind === 'run' ? [change.command.args.join(' ')] : []));
+    changes.flatMap(change =>
+      change.kind === 'run' && change.command.file === 'kubeadm' ? [change.command.args.join(' ')] : [],
+    );
 
   it.each([1, 3])('runs its own preflight checks, with %d masters', async count => {
     const one = await settingsOf({ vip: '10.0.0.100' });

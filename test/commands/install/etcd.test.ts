@@ -233,7 +233,7 @@ describe('etcdctl', () => {
       })
       .answer(/^docker rm --force /, () => ((state.container = false), {}))
       .answer(/^sh -c docker cp /, (_, on) => (on.put(PROGRAM, `of ${state.image}`, 0o755), {}))
-      .answer(/^chmod 0755 |^sh -c find .* conv=fsync /)
+      .answer(/^chmod 0755 /)
       .answer(`${PROGRAM} version`, (_, on) =>
         on.text(PROGRAM) === undefined ? { code: 127 } : 'etcdctl version: 3.4.13\n',
       );

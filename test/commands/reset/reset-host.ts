@@ -172,7 +172,6 @@ export class ResetHost extends EtcdHost {
       .answer(/^(?:cp --archive |sh -c (?:clear\(\)|set -e; rm) )/, ({ args }) => this.#copy(args, true))
       .answer(/^mv --no-target-directory /, ({ args }) => this.#copy(args, false))
       .answer(/^touch --no-create /)
-      .answer(/^sh -c (?:find|for one;) .* conv=fsync /)
       .answer('systemctl daemon-reload')
       .answer(/^rpm -qf /, { code: 1 })
       .answer('kubelet --version', 'Kubernetes v1.20.2\n')

@@ -42,7 +42,6 @@ export class Undoable extends El7 {
       .answer(/^mv --force --no-target-directory /, ({ args }) => this.#move(args))
       .answer(/^rmdir -- /, ({ args }) => (this.drop(args[1] ?? ''), {}))
       .answer(/^rm --recursive --force /, ({ args }) => (this.#removeTree(args.at(-1) ?? ''), {}))
-      .answer(/^sh -c (?:find|for one;) .* conv=fsync /)
       .answer(/NetworkManager\.Reload /)
       .answer(/^systemctl show --property=NeedDaemonReload /, 'NeedDaemonReload=no\n')
       .answer(/^systemctl (stop|disable) /, ({ args: [action, unit = ''] }) => {

@@ -61,6 +61,7 @@ export async function preparedServiceSubnet(host: HostReader): Promise<string | 
   return /^ExecStartPre=.*" (\S+) /m.exec(await readText(host, ADDRESS_DROP_IN))?.[1];
 }
 
+const FILES_SCRIPT = `${STATE}/kubelet-files.sh`;
 const UNITS = '/etc/systemd/system';
 export const JOINED_PATH = 'kube-el7-install-joined.path';
 const JOINED_SERVICE = 'kube-el7-install-joined.service';
@@ -82,6 +83,7 @@ Description=Restart the kubelet with the certificate that it got as its node joi
 
 [Service]
 Type=oneshot
+ExecStartPre=-/bin/sh ${FILES_SCRIPT} sync
 ExecStart=/bin/sh -c 'test ! -e /etc/kubernetes/bootstrap-kubelet.conf || exec systemctl try-restart kubelet.service'
 `;
 
@@ -109,6 +111,7 @@ const DROP_IN = '/etc/systemd/system/kubelet.service.d/10-kube-el7-install.conf'
  */
 const DROP_IN_TEXT = `${ACCOUNTING_TEXT}Environment=HTTP2_READ_IDLE_TIMEOUT_SECONDS=10 HTTP2_PING_TIMEOUT_SECONDS=10
 ExecStartPre=-/usr/sbin/swapoff --all
+ExecStartPre=-/bin/sh ${FILES_SCRIPT} repair
 `;
 const NO_METADATA = '/etc/systemd/system/kubelet.service.d/10-kube-el7-install-no-metadata.conf';
 
@@ -149,6 +152,7 @@ export function kubelet(settings: Settings): Step {
         ),
         write(DROP_IN, DROP_IN_TEXT, 0o644),
         ...kubeletAddress(settings),
+        write(FILES_SCRIPT, templateText('kubelet-files.sh'), 0o700),
         ...(settings.facts.earlyKubeadm ? [byFlags(settings)] : []),
         ...joinedKubelet,
         // Before 1.22, the apiserver lets every user read its audit log (kubernetes#95387).

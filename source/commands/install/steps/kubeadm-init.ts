@@ -7,6 +7,7 @@ import type { HostReader } from '../../../engine/host';
 import { Failure } from '../../../engine/failure';
 import { step, type Step } from '../../../engine/step';
 import { isFinished } from '../../../hosts/ask';
+import { flushExisting } from '../../../hosts/flush';
 import { STATE, KUBEADM_CONFIG, KUBELET_CONFIG, STATIC_PODS, CONTROL_PLANE } from '../../../hosts/paths';
 import type { Master } from '../../../inputs/master';
 import type { Settings } from '../../../inputs/settings';
@@ -140,8 +141,16 @@ function plan(observed: Observed, master: Master, settings: Settings): readonly 
     ...(skipped.length === 0 || facts.oldKubeadm ? [] : [`--skip-phases=${skipped.join(',')}`]),
   ];
   const dns = facts.earlyKubeadm ? replaceKubeDns(settings) : [];
-  return [...broken.map(remove), init(started, passing, timeoutMs), ...dns, awaitApi(master)];
+  return [
+    ...broken.map(remove),
+    init(started, passing, timeoutMs),
+    sync(filesOf(settings)),
+    ...dns,
+    awaitApi(master),
+  ];
 }
+
+const sync = (paths: readonly string[]): Change => flushExisting("Sync kubeadm's files to disk", paths);
 
 /** Before the node has a network, so that kube-dns never starts, and its images are never pulled. */
 function replaceKubeDns(settings: Settings): readonly Change[] {
@@ -163,7 +172,7 @@ function planFinished(
     ...broken.map(remove),
     ...(lost.length === 0 ? [] : [configuration]),
     ...lost.map(path => kubeadmPhase(settings, `Restore ${path}`, PHASES.get(path) ?? [])),
-    ...(lost.length === 0 ? [] : [remove(PHASE_CONFIG)]),
+    ...(lost.length === 0 ? [] : [sync(lost), remove(PHASE_CONFIG)]),
     service('start', 'kubelet.service'),
     awaitApi(master),
   ];

@@ -9,12 +9,14 @@ import { directory, run, until, write, type Change } from '../../../engine/chang
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
 import { readText } from '../../../hosts/ask';
+import { flushExisting } from '../../../hosts/flush';
 import {
   ADMIN_CONF,
   KUBEADM_CONFIG,
   CONTROL_PLANE,
   CONTROL_PLANE_MANIFESTS,
   KUBERNETES,
+  KUBELET_CONFIG,
   STATE,
 } from '../../../hosts/paths';
 import { tagOf } from '../../../inputs/images';
@@ -113,6 +115,7 @@ function apply({ here, settings }: Upgrade): readonly Change[] {
       APPLY_MS,
       { retry: UNANSWERED },
     ),
+    flushExisting("Sync kubeadm's files to disk", [...CONTROL_PLANE_MANIFESTS, KUBELET_CONFIG]),
     until(apiserverHealthyOn(here), API_MS),
   ];
 }

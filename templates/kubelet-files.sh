@@ -1,0 +1,35 @@
+#!/bin/sh
+# kubeadm and the kubelet do not sync their files. A power cut may leave one empty, and then the kubelet never starts again.
+# Written by kube-el7-install. It runs as `repair` before each start of the kubelet, and as `sync` for each new certificate.
+# Environment: ROOT, for tests.
+set -u
+kubernetes=${ROOT:-}/etc/kubernetes
+kubelet=${ROOT:-}/var/lib/kubelet
+
+say() { echo "kubelet-files.sh: $*" >&2; }
+is_empty() { [ -f "$1" ] && [ ! -s "$1" ]; }
+
+repair() {
+  # The kubelet creates this pair only if both files are missing (client-go, CanReadCertAndKey).
+  if is_empty kubelet.crt || is_empty kubelet.key; then
+    say 'kubelet.crt or kubelet.key is empty: the kubelet creates a new pair'
+    for file in kubelet.crt kubelet.key; do
+      if [ -s $file ]; then mv -f $file $file.unpaired; else rm -f $file; fi
+    done
+  fi
+  # It replaces these well before they expire. Without one, it uses its kubeconfig or its token (client-go, certificate_store.go).
+  for name in kubelet-client kubelet-server; do
+    is_empty $name-current.pem || continue
+    previous=
+    for file in "$name"-2*.pem; do [ ! -s "$file" ] || previous=$PWD/$file; done
+    say "$name-current.pem is empty: the kubelet ${previous:+uses $previous, and }requests a new certificate"
+    if [ -n "$previous" ]; then ln -sf "$previous" $name-current.pem; else rm -f $name-current.pem; fi
+  done
+}
+
+if [ "$1" = repair ] && cd "$kubelet/pki" 2>/dev/null; then repair; fi
+
+# The kernel has written older files itself. EL7's sync would also wait for a file server that is down.
+find -H "$kubernetes" "$kubernetes/pki/ca.crt" "$kubelet" "$kubelet/pki" -maxdepth 1 -type f -mmin -2 \
+  -exec sh -c 'for one; do dd if=/dev/null conv=fsync status=none 1<"$one"; done' sh {} + 2>/dev/null
+exit 0
