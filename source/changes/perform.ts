@@ -1,19 +1,27 @@
 import { constants } from 'node:os';
-import type { CertificateSpec, Change, Content, ChangeContext, PerformableChange } from '../engine/change';
+import type {
+  CertificateSpec,
+  Change,
+  Content,
+  ChangeContext,
+  PerformableChange,
+  Unsynced,
+} from '../engine/change';
 import { reasonIn, sentenceOf } from '../engine/answer';
 import { Failure, fileReason } from '../engine/failure';
 import type { Command, CommandResult, Host } from '../engine/host';
 import { Secret } from '../engine/secret';
 import { commandLine } from '../engine/watch';
-import { fileMode } from '../hosts/ask';
+import { bootId, fileMode, readOptionalText } from '../hosts/ask';
+import { flushFileSystems } from '../hosts/flush';
 import { CLUSTER_CA } from '../hosts/paths';
 import { makeCertificate } from '../pki/make';
 import { parseKey } from '../pki/parse';
 import { contentBytes } from './fill-template';
 import { CERTIFICATE_MODE, KEY_MODE } from './desired';
-import { onlyBundleOn, PASS_EXCLUDES, yumCommand } from './yum';
+import { unsyncedOf } from './unsynced';
+import { onlyBundleOn, PASS_EXCLUDES, YUM_MS, yumCommand } from './yum';
 
-const INSTALL_MS = 20 * 60 * 1000;
 const SERVICE_MS = 3 * 60 * 1000;
 const LINES_SHOWN = 15;
 /** The reason may be farther up: yum lists all packages after it. */
@@ -23,7 +31,38 @@ type ServiceChange = Extract<Change, { kind: 'service' }>;
 
 /** Makes one change. Every kind is idempotent. If a command fails, it throws the Failure "command-failed"; if the API refuses an object, "object-not-stored". */
 export async function perform(host: Host, change: PerformableChange, context: ChangeContext): Promise<void> {
-  await legible(placeOf(change), () => performKind(host, change, context));
+  const act = () => legible(placeOf(change), () => performKind(host, change, context));
+  const unsynced = unsyncedOf(change);
+  await (unsynced === undefined ? act() : durably(host, unsynced, act, context));
+}
+
+async function durably(
+  host: Host,
+  { marker, content, paths }: Unsynced,
+  act: () => Promise<void>,
+  context: ChangeContext,
+): Promise<void> {
+  const boot = await bootId(host);
+  const text = `${typeof content === 'string' ? content : await outputOf(host, content)}\n${boot}\n`;
+  const earlier = (await readOptionalText(host, marker)) ?? text;
+  // A host that is reached over ssh may boot during the change, or between its attempts. Then the marker stays for the next probe.
+  if (earlier !== text) return act();
+  await legible(marker, () => host.write(marker, Buffer.from(text), 0o600));
+  const sync = async (): Promise<void> => {
+    await performKind(host, flushFileSystems(paths), context);
+    if ((await bootId(host)) === boot) await legible(marker, () => host.remove(marker));
+  };
+  await act().catch(async (error: unknown) => {
+    await sync().catch(() => undefined);
+    throw error;
+  });
+  await sync();
+}
+
+async function outputOf(host: Host, command: Command): Promise<string> {
+  const result = await host.query(command, { timeoutMs: SERVICE_MS });
+  if (result.code !== 0) throw commandFailed(commandLine(command), command, SERVICE_MS, result, []);
+  return result.stdout;
 }
 
 async function performKind(host: Host, change: PerformableChange, context: ChangeContext): Promise<void> {
@@ -123,7 +162,7 @@ async function install(host: Host, packages: readonly string[], context: ChangeC
     host,
     `Installing ${packages.join(', ')}`,
     yumCommand('install', packages, await onlyBundleOn(host)),
-    INSTALL_MS,
+    YUM_MS,
     context,
   );
   const missing: string[] = [];
@@ -157,7 +196,9 @@ async function execute(
   const result = await host.execute(command, {
     timeoutMs,
     ...(context.signal && { signal: context.signal }),
-    onLine: (stream, line) => {
+    onLine: (stream, colored) => {
+      // kubeadm also uses colors without a terminal.
+      const line = colored.replace(/\x1b\[[\d;]*m/g, '');
       context.output(stream, line);
       last.push(line);
       if (last.length > LINES_KEPT) last.shift();

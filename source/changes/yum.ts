@@ -22,11 +22,14 @@ export function expireMetadata(only: readonly string[]): readonly string[] {
   return [...only, 'clean', only.length === 0 ? 'expire-cache' : 'metadata'];
 }
 
+/** The timeout of a transaction. */
+export const YUM_MS = 20 * 60_000;
+
 export type YumAction = 'install' | 'downgrade';
 
 /** The yum arguments to install or downgrade packages. The preflight check uses the same. */
 export function yumCommand(
-  action: YumAction,
+  action: YumAction | 'reinstall',
   packages: readonly string[],
   more: readonly string[] = [],
 ): Command {

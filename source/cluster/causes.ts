@@ -240,7 +240,7 @@ export const causes = (): readonly Cause[] => [
     pattern:
       /executable file not found|exec format error|exec(?: user process caused)?:? "?(?:\/\S+: |\S+: stat \S+: )?no such file/,
     message: 'An image does not contain the expected program.',
-    hint: 'Check whether the variables file sets a wrong image, and run again.',
+    hint: 'Check whether the variables file sets a wrong image, and run again. If the host lost its power while it pulled the image, see "After a power cut" in docs/runs.md.',
   },
   {
     pattern:

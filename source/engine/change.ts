@@ -117,6 +117,15 @@ export interface Retry {
   readonly withinMs: number;
 }
 
+/** For a program that does not sync its files. A marker exists from before it starts until they are on disk. */
+export interface Unsynced {
+  readonly marker: string;
+  /** What a later run needs for a repair: a text, or the output of a query. The ID of this boot follows it. */
+  readonly content: string | Command;
+  /** Their file systems are synced. */
+  readonly paths: readonly string[];
+}
+
 /** A change is data, so the plan shows exactly what apply performs. Every kind is idempotent. */
 export type Change =
   | { readonly kind: 'write'; readonly path: string; readonly content: Content; readonly mode: number }
@@ -145,6 +154,7 @@ export type Change =
       readonly stoppable?: true;
       /** The file for its standard output, written when it has succeeded. */
       readonly keepOutput?: { readonly path: string; readonly mode: number };
+      readonly unsynced?: Unsynced;
       /** How it is reverted; if absent it cannot be, and is reported as remaining. */
       readonly undo?: readonly Undo[];
     }

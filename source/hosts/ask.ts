@@ -1,7 +1,7 @@
 import { Failure, failureIn } from '../engine/failure';
 import type { CommandResult, HostReader } from '../engine/host';
 import { textOf } from '../engine/text-bytes';
-import { JOIN_WORKER, KEPT_KUBEADM_CONFIG } from './paths';
+import { BOOT_ID, JOIN_WORKER, KEPT_KUBEADM_CONFIG, PACKAGES_MARKER } from './paths';
 
 /** Runs a program in the C locale, so that its output can be parsed in any language setting. */
 export function ask(
@@ -56,10 +56,10 @@ export async function askOrFail(
     });
   }
   // rpm then also says that a package is not installed, with the same exit code.
-  if (result.stderr.includes('cannot open Packages database')) {
+  if (/cannot open (?:Packages database|\w+ index)/.test(result.stderr)) {
     throw new Failure({
       code: 'rpm-database',
-      message: `rpm cannot open its database on ${host.name}, as after a yum that was killed.`,
+      message: `rpm cannot open its database on ${host.name}, as after a yum that was interrupted.`,
       hint: `${REBUILD_RPM} Then run the same command again.`,
       seen: lines(result.stderr).slice(0, 3),
     });
@@ -123,6 +123,11 @@ export async function present(host: HostReader, paths: readonly string[]): Promi
   return all.filter((_, at) => stats[at] !== undefined);
 }
 
+/** Changes with every boot. */
+export async function bootId(host: HostReader): Promise<string> {
+  return (await readText(host, BOOT_ID)).trim();
+}
+
 /** The hostname in lower case, like the names of nodes; empty if it is not set. */
 export async function hostnameOf(host: HostReader): Promise<string> {
   return (await host.query({ file: 'hostname', args: [] })).stdout.trim().toLowerCase();
@@ -155,8 +160,14 @@ const PROPERTIES = 'LoadState,ActiveState,UnitFileState,MainPID';
 export async function readUnit(host: HostReader, unit: string): Promise<Unit> {
   const { stdout } = await askOrFail(host, 'systemctl', ['show', `--property=${PROPERTIES}`, unit]);
   const [found = {}] = blocks(stdout);
+  const loaded = found['LoadState'] ?? '';
+  // systemd also calls a unit masked if a power cut has emptied its file. Its package will be reinstalled.
+  const isEmptied =
+    loaded === 'masked' &&
+    (await host.stat(PACKAGES_MARKER)) !== undefined &&
+    (await host.stat(`/usr/lib/systemd/system/${unit}`))?.size === 0;
   return {
-    loaded: found['LoadState'] ?? '',
+    loaded: isEmptied ? 'not-found' : loaded,
     active: found['ActiveState'] ?? '',
     file: found['UnitFileState'] ?? '',
     pid: Number(found['MainPID'] ?? 0),

@@ -26,3 +26,17 @@ export function flushExisting(title: string, paths: readonly string[]): Change {
   const script = `for one; do [ ! -e "$one" ] || ${flush('"$one"')} || exit; done`;
   return run(title, ['sh', '-c', script, 'sh', ...new Set(paths)], 120_000, { undo: [] });
 }
+
+/** No program of EL7 calls syncfs(2), but every host has yum's Python. */
+const SYNCFS = `for python in /usr/bin/python /usr/bin/python3; do
+  $python -ESc 'import ctypes, os, sys
+paths = dict((os.stat(p).st_dev, p) for p in sys.argv[1:] if os.path.exists(p)).values()
+sys.exit(any(ctypes.CDLL(None).syncfs(os.open(p, os.O_RDONLY)) for p in paths))' "$@" 2>/dev/null && exit
+done
+sync`;
+
+/** Writes the file systems of these paths to disk, for a program that has written thousands of files. */
+export function flushFileSystems(paths: readonly string[]): Extract<Change, { kind: 'run' }> {
+  const title = `Write ${paths.join(', ')} to disk`;
+  return run(title, ['sh', '-c', SYNCFS, 'sh', ...paths], 10 * 60_000, { undo: [] });
+}

@@ -2,6 +2,9 @@ import type { CertificateSpec } from '../engine/change';
 
 /** The installer's own files on a host (0700). */
 export const STATE = '/var/lib/kube-el7-install';
+/** The prefix of markers for packages and images that may not be on disk yet. Not in STATE, which a new host lacks and `reset` removes. */
+export const UNSYNCED = `${STATE}.unsynced-`;
+export const PACKAGES_MARKER = `${UNSYNCED}packages`;
 export const BOOTSTRAP_TOKEN = `${STATE}/bootstrap-token`;
 /** The token that has replaced the first one after its expiry. */
 export const JOIN_TOKEN = `${STATE}/join-token`;
@@ -191,3 +194,5 @@ export const FLANNEL_PLUGIN = '/opt/cni/bin/flannel';
 export const ETCD_MEMBER = `${ETCD_DATA}/member`;
 /** Not in root's home, and gone after a boot. */
 export const KUBECTL_CACHE = '/run/kube-el7-install/kubectl';
+
+export const BOOT_ID = '/proc/sys/kernel/random/boot_id';

@@ -236,11 +236,12 @@ export const causesOf = (runtime: string, root: string): readonly Cause[] => [
     hint: 'Give it one that the site does not use, in /etc/docker/daemon.json: "bip": "198.18.0.1/24". Then run again.',
   },
   {
-    // moby#30531, #35747. In docker 1.13.1, `system prune` also deletes volumes (cli/command/system/prune.go).
+    // moby#30531, #35747. In docker 1.13.1, `system prune` also deletes volumes (cli/command/system/prune.go),
+    // and a layer with an empty file `link` takes the links of all others with it.
     pattern:
-      /readlink \S+\/overlay2\/l: invalid|layer does not exist|(?:stat|overlay mount to) \S+\/overlay2\/\S+: (?:no such file|invalid argument)/,
+      /readlink \S+\/overlay2\/l: invalid|layer does not exist|(?:stat|overlay mount to|symlink \S+) \S+\/overlay2\/\S+: (?:no such file|invalid argument)/,
     message: `${runtime}'s copy of an image is damaged, as after a power cut.`,
-    hint: `Remove all stopped containers and unused images: docker container prune --force; docker image prune --all --force. If that does not help, remove all of docker's data, including its volumes: systemctl stop kubelet docker; rm -rf ${root}. Then run again: they are pulled again.`,
+    hint: `Remove all stopped containers and unused images: find ${root}/overlay2 -maxdepth 2 -name link -empty -delete; docker container prune --force; docker image prune --all --force. If that does not help, remove all of docker's data, including its volumes: systemctl stop kubelet docker; rm -rf ${root}. Then run again: they are pulled again.`,
   },
   {
     // moby: daemon/names.go

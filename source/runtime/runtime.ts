@@ -152,6 +152,8 @@ interface Images {
   /** Prints an image's id; fails if it does not exist. */
   readonly id: (image: string) => Command;
   readonly pull: (image: string) => Titled;
+  /** The shell function `forget IMAGE…`: it removes images, and the layers that their unfinished pulls have left. */
+  readonly forget: string;
   /** Protects an image from the kubelet's garbage collection; the output of `query` then has `shows`. Absent if the runtime cannot. */
   readonly pin?: (image: string) => {
     readonly command: Command;

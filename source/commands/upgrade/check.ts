@@ -24,6 +24,7 @@ import { judge } from '../install/checks/kubelet-flags';
 import { readFlags } from '../install/prepare/kubelet-arguments';
 import { registryOf } from '../install/prepare/runtime';
 import { editedFix, whyNotFromHere } from '../renew/due';
+import { damagedPackages } from '../install/checks/packages';
 import { apiHost, lostManifests, readKept } from './steps/backup';
 import { readDrain } from './steps/drain';
 import type { Upgrade } from './upgrade';
@@ -85,6 +86,8 @@ export function mastersHealthy(settings: Settings): Check {
     const copies = await manifestCopies(host);
     const { what, fix } = aboutCopies(copies);
     if (copies.length > 0) return fatal(what, `Move it away: ${fix}`);
+    if ((await damagedPackages(host))?.level === 'fatal')
+      return fatal(`${here.hostname} has damaged packages`, 'See the check "Packages".');
     await settled(host, record, kubeVersion);
     const cutOff = (await lostManifests(host)).map(({ path }) => path);
     const running = await runningVersions(host, masters);

@@ -2,12 +2,13 @@ import { posix } from 'node:path';
 import type { FailureReport } from '../../engine/failure';
 import type { HostReader } from '../../engine/host';
 import { escapeRegExp } from '../../engine/format';
+import { commandLine } from '../../engine/watch';
 import { ask, readText } from '../../hosts/ask';
 import { registryHost } from '../../inputs/images';
 import type { Registry } from '../../inputs/settings';
 import { type Abilities, type Puller, OWN_CA, proxiesIn, unitEnvironment, registryFiles } from '../puller';
 import type { Runtime, Configured } from '../runtime';
-import { crictl, ctr, FETCH, referenceOf } from './containers';
+import { crictl, ctr, FETCH, referenceOf, SOCKET } from './containers';
 
 /** A directory for each registry: containerd reads it at every pull. */
 export const CERTIFICATES = '/etc/containerd/certs.d';
@@ -43,6 +44,14 @@ done
 echo "$image has none of $*" >&2
 exit 1
 `;
+
+/** A pull has a lease that keeps its layers for a day (lease.go, WithLease). Those from before containerd started have no owner any more. */
+const FORGET = `forget() {
+  for image; do ${commandLine(crictl('rmi'))} "$image"; done
+  started=$(date -u -r ${SOCKET} +%FT%TZ) && leases=$(${commandLine(ctr('leases', 'list'))}) || return
+  echo "$leases" | awk -v started="$started" '$2 < started && $3 ~ /gc.expire/ { print $1 }' |
+    xargs -r ${commandLine(ctr('leases', 'delete', '--sync'))}
+}`;
 
 async function puller(host: HostReader): Promise<Puller> {
   const { stdout } = await ask(host, 'containerd', ['--version']);
@@ -80,6 +89,7 @@ export const images: Runtime['images'] = {
     query: ctr('images', 'list', `name==${referenceOf(image)}`),
     shows: PINNED,
   }),
+  forget: FORGET,
   prune: 'crictl rmi --prune',
   copyOut: (image, name, places, target) => [
     {

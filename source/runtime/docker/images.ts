@@ -108,10 +108,29 @@ async function readEnvironment(host: HostReader): Promise<ReadonlyMap<string, st
 /** The file with the login, independent of HOME (su and sudo -E keep the caller's). */
 const OF_ROOT = { DOCKER_CONFIG: '/root/.docker' } as const;
 
+/**
+ * docker deletes a layer only when its last user releases it (moby layer/layer_store.go, releaseLayer). So an unfinished pull is repeated first.
+ * It also releases its layers if it fails on one of them.
+ * Before that, empty `link` files are filled: for such a layer, docker 1.13 deletes the links of all layers (overlay2/overlay.go, Remove).
+ */
+const FORGET = `forget() {
+  layers=$(docker info --format '{{.DockerRootDir}}')/overlay2 || return
+  for link in "$layers"/*/link; do
+    [ -f "$link" ] && [ ! -s "$link" ] || continue
+    name=$(find "$layers/l" -lname "../$(basename "\${link%/link}")/diff" -printf %f -quit)
+    printf %s "\${name:-lost}" >"$link" || return
+  done
+  for image; do
+    docker image inspect "$image" >/dev/null 2>&1 || DOCKER_CONFIG=${OF_ROOT.DOCKER_CONFIG} docker pull "$image"
+  done
+  docker rmi "$@" || docker version >/dev/null
+}`;
+
 export const images: Runtime['images'] = {
   reference: image => image,
   id: image => docker('image', 'inspect', '--format', '{{.Id}}', image),
   pull: image => ({ title: `docker pull ${image}`, command: { ...docker('pull', image), env: OF_ROOT } }),
+  forget: FORGET,
   prune: 'docker image prune --all',
   copyOut: (image, name, places, target) => {
     const program = target.slice(target.lastIndexOf('/') + 1);

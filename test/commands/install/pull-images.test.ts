@@ -7,7 +7,7 @@ const dockerError = (words: string): string =>
   `Error response from daemon: Get "http://10.0.0.9:5000/v2/": ${words}`;
 
 it('a pull is retried after a temporary error of the registry, but not after a permanent one', async () => {
-  const host = new FakeHost().answer(/^docker image inspect/, { code: 1 });
+  const host = new FakeHost().answer(/^docker (?:image inspect|info)/, { code: 1 });
   const settings = await settingsOf({});
   const images = { ...settings.images, etcd: 'a:1', pause: 'a:1' };
   const pull = pullImages('etcd', 'etcd', { ...settings, images });
@@ -43,7 +43,7 @@ it('a pull is retried after a temporary error of the registry, but not after a p
 });
 
 it('prepare pulls the images of a node, and on a master also those of the control plane', async () => {
-  const host = new FakeHost().answer(/^docker image inspect/, { code: 1 });
+  const host = new FakeHost().answer(/^docker (?:image inspect|info)/, { code: 1 });
   const settings = await settingsOf({ vip: '10.0.0.100' });
   const pulled = async (role: 'node' | 'master'): Promise<readonly string[]> => {
     const pull = pullNodeImages(settings, role);

@@ -111,6 +111,7 @@ it("an upgrade over ssh changes containerd's pause image only on the nodes that 
   // worker2 gets the image with its own runtime, and the label that protects it.
   const state = { pulled: false, labels: '' };
   const host = new FakeHost({ '/run/containerd/containerd.sock': '' })
+    .answer(/^crictl .* info /, { code: 1 })
     .answer(/^crictl .* inspecti /, () => ({ code: state.pulled ? 0 : 1 }))
     .answer(/^crictl .* pull \S+\/pause:3\.5$/, () => ((state.pulled = true), {}))
     .answer(/^ctr .* images list name==\S+\/pause:3\.5$/, () => state.labels)

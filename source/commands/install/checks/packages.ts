@@ -1,11 +1,14 @@
 import { isDeepStrictEqual } from 'node:util';
-import { EXCLUDES, expireMetadata, onlyBundleOn, type YumAction } from '../../../changes/yum';
+import { packageDamage } from '../../../changes/unsynced';
+import { EXCLUDES, expireMetadata, onlyBundleOn, yumCommand, type YumAction } from '../../../changes/yum';
 import { check, fatal, ok, warning, type Check, type Finding, type Findings } from '../../../engine/check';
 import type { HostReader } from '../../../engine/host';
 import { flattened } from '../../../engine/nested';
+import { commandLine } from '../../../engine/watch';
 import type { Settings } from '../../../inputs/settings';
 import { listed } from '../../../engine/format';
 import { ask, lines, readText, readUnit, stopsWith } from '../../../hosts/ask';
+import { KUBELET_CONF } from '../../../hosts/paths';
 import { runtime } from '../../../runtime';
 import { compareVersions } from '../../../versions/table';
 import { KUBE_PACKAGES, readInstalled, wantedPackages } from '../prepare/packages';
@@ -26,10 +29,10 @@ export function packages(settings: Settings, { withRuntime = true } = {}): Check
     const { install: all, downgrade } = wantedPackages(settings, installed);
     const ofRuntime = [runtime.package, ...runtime.companions.map(([, name]) => name)];
     const install = all.filter(name => withRuntime || !ofRuntime.includes(name));
-    const nightly = await automaticUpdates(host);
+    const always = [(await damagedPackages(host)) ?? [], await automaticUpdates(host)];
     if (install.length + downgrade.length === 0) {
       const plugins = await withoutIpv6(host, installed.versions.get('kubernetes-cni'));
-      return [ok('all packages are installed'), plugins, nightly];
+      return [ok('all packages are installed'), plugins, always];
     }
     const unread = await unreadRepository(host, settings);
     if (unread !== undefined) return unread;
@@ -38,13 +41,29 @@ export function packages(settings: Settings, { withRuntime = true } = {}): Check
     const repositoryText = await unwrittenRepository(host, settings);
     const look = async (action: YumAction, names: readonly string[]): Promise<Findings> =>
       names.length === 0 ? [] : transaction(host, settings, { action, names, repositoryText });
-    const found = flattened([await look('install', install), await look('downgrade', downgrade), nightly]);
+    const found = flattened([await look('install', install), await look('downgrade', downgrade), always]);
     // The yum of a killed run may have installed the packages while this one waited for its lock.
     const isOutdated =
       found.some(({ level }) => level === 'fatal') &&
       !isDeepStrictEqual(await readInstalled(host), installed);
     return isOutdated ? packages(settings, { withRuntime }).run(host) : found;
   });
+}
+
+/** Packages that a power cut has damaged. A node needs them before the run, because its kubelet does not work without them. */
+export async function damagedPackages(host: HostReader): Promise<Finding | undefined> {
+  const damage = (await packageDamage(host)) ?? [];
+  if (damage.length === 0) return undefined;
+  const names = damage.map(({ name }) => name.replace(/-[^-]+$/, ''));
+  const what = `yum was interrupted, as by a power cut, and has left damaged packages: ${names.join(', ')}`;
+  const stopsKubelet = damage.some(({ truncated }) => truncated.some(path => path.includes('/kubelet')));
+  if (!stopsKubelet || (await host.stat(KUBELET_CONF)) === undefined)
+    return warning(what, 'No action is needed: they are reinstalled.');
+  const reinstall = commandLine(yumCommand('reinstall', names, await onlyBundleOn(host)));
+  return fatal(
+    `${what}; the kubelet of ${host.name} does not work without them`,
+    `Run this there, and then run again: yum clean all; ${reinstall} && systemctl daemon-reload && systemctl restart kubelet`,
+  );
 }
 
 /** The plugins of kubernetes-cni 0.6.0, for Kubernetes up to 1.13.4, start no pod if the kernel runs without IPv6 (containernetworking/plugins#59, kubeadm#1100). */

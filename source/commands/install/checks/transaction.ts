@@ -106,7 +106,12 @@ export async function queryYum(
   args: readonly string[],
   repositoryText: string | undefined,
 ) {
-  const answer = await askYum(host, args, repositoryText);
+  let answer = await askYum(host, args, repositoryText);
+  // yum does not sync its cache, so a power cut may leave it with empty files.
+  if ((answer.stdout + answer.stderr).includes('Damaged repomd.xml')) {
+    await askYum(host, ['clean', 'metadata'], repositoryText);
+    answer = await askYum(host, args, repositoryText);
+  }
   const unverified = KEY_NOT_IMPORTED.test(answer.stdout + answer.stderr);
   return {
     ...(unverified ? await askYum(host, [...UNVERIFIED, ...args], repositoryText) : answer),

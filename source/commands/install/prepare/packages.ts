@@ -1,4 +1,5 @@
-import { onlyBundle, yumCommand } from '../../../changes/yum';
+import { packageDamage, repairPackages, UNSYNCED_PACKAGES } from '../../../changes/unsynced';
+import { onlyBundle, YUM_MS, yumCommand } from '../../../changes/yum';
 import { run, type Change } from '../../../engine/change';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
@@ -128,8 +129,6 @@ export function possiblePackages(settings: Settings): readonly string[] {
   return wantedPackages(settings, { ...nothing, unprovided }).install;
 }
 
-const YUM_TIMEOUT_MS = 20 * 60_000;
-
 /** Installs the packages of a node, with the kubelet and its companions in the wanted version. Other installed packages are not updated: that is up to the site. */
 export function packages(settings: Settings): Step {
   return step({
@@ -137,13 +136,15 @@ export function packages(settings: Settings): Step {
     title: 'Install packages',
     probe: async host => ({
       installed: await readInstalled(host),
+      damage: await packageDamage(host),
       cached: (await host.stat(UNVERIFIED_YUM_CACHE)) !== undefined,
     }),
-    plan: ({ installed, cached }) => {
+    plan: ({ installed, damage, cached }) => {
       const { install, downgrade } = wantedPackages(settings, installed);
-      const changes: Change[] = [];
+      const only = onlyBundle(settings.yumRepository);
+      const changes = [...repairPackages(damage, only)];
       if (install.length > 0) changes.push({ kind: 'install', packages: install });
-      if (downgrade.length > 0) changes.push(takeBack(downgrade, onlyBundle(settings.yumRepository)));
+      if (downgrade.length > 0) changes.push(takeBack(downgrade, only));
       if (cached) changes.push(removeCache);
       return changes;
     },
@@ -161,7 +162,8 @@ const removeCache = run(
 /** Downgrades packages. `only` has the arguments that select the repositories. */
 export function takeBack(names: readonly string[], only: readonly string[]): Change {
   const command = yumCommand('downgrade', names, only);
-  return run(`yum ${command.args.join(' ')}`, command, YUM_TIMEOUT_MS, {
+  return run(`yum ${command.args.join(' ')}`, command, YUM_MS, {
+    unsynced: UNSYNCED_PACKAGES,
     undo: [{ kind: 'packages', packages: names }],
   });
 }

@@ -1,8 +1,10 @@
+import type { Change } from '../../../engine/change';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
 import type { ImageName, Settings } from '../../../inputs/settings';
 import { type ImageGroup, usedImages } from '../../../registry/needed';
 import { runtime } from '../../../runtime';
+import { interruptedPulls, removeDamaged, unsyncedPull } from '../../../runtime/interrupted-pulls';
 import type { Runtime } from '../../../runtime/runtime';
 import { explain } from '../../../cluster/evidence';
 
@@ -61,14 +63,22 @@ export function pullStep(
     title,
     probe: async host => {
       const images = await imagesFor(host);
-      if (images.length === 0 || (await by.blocks(host))) return images;
-      const present = await Promise.all(images.map(image => host.query(by.images.id(image))));
-      return images.filter((_, index) => present[index]?.code !== 0);
+      // Before the images: another step may be removing both.
+      const interrupted = await interruptedPulls(host, by);
+      const answers = images.length > 0 && !(await by.blocks(host));
+      const present = answers ? await Promise.all(images.map(image => host.query(by.images.id(image)))) : [];
+      const missing = images.filter(
+        (image, index) => present[index]?.code !== 0 || interrupted.some(one => one.image === image),
+      );
+      const info = missing.length === 0 ? undefined : await by.info(host);
+      return { missing, interrupted, root: info?.rootDirectory ?? by.rootDirectory };
     },
-    plan: missing =>
-      missing.map(image => ({
+    plan: ({ missing, interrupted, root }) => [
+      missing.length === 0 ? [] : removeDamaged(interrupted, by),
+      missing.map((image): Change => ({
         kind: 'run',
         ...by.images.pull(image),
+        unsynced: unsyncedPull(image, root, by),
         timeoutMs: PULL_TIMEOUT_MS,
         retry: WHILE_AWAY,
         undo: [
@@ -78,6 +88,7 @@ export function pullStep(
           },
         ],
       })),
+    ],
     diagnose: (_, failure) =>
       Promise.resolve({ ...failure, code: 'image-pull-failed', ...explain(failure.seen ?? []) }),
   });

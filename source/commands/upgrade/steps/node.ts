@@ -1,3 +1,4 @@
+import { packageDamage, repairPackages, type PackageDamage } from '../../../changes/unsynced';
 import { rewriteStep } from '../../../changes/desired';
 import { onlyBundleOn } from '../../../changes/yum';
 import { run, until, type Change, type Probe, service, write } from '../../../engine/change';
@@ -221,6 +222,7 @@ interface Packages {
   readonly only: readonly string[];
   /** Older versions that are still installed, because yum was interrupted before it removed them. */
   readonly doubled: readonly string[];
+  readonly damage: PackageDamage;
 }
 
 async function readPackages(host: HostReader, version: string, names: readonly string[]): Promise<Packages> {
@@ -237,14 +239,16 @@ async function readPackages(host: HostReader, version: string, names: readonly s
     missing: wanted.filter(one => !found.includes(one) && !newer.includes(one)),
     newer,
     only: await onlyBundleOn(host),
+    damage: await packageDamage(host),
     doubled: found.filter(
       one => !wanted.includes(one) && done.some(name => /^\d/.test(one.replace(`${name}-`, ''))),
     ),
   };
 }
 
-function installed({ missing, newer, only, doubled }: Packages): readonly Change[] {
+function installed({ missing, newer, only, doubled, damage }: Packages): readonly Change[] {
   return [
+    ...repairPackages(damage, only),
     ...(missing.length === 0 ? [] : [{ kind: 'install', packages: missing } as const]),
     ...(newer.length === 0 ? [] : [takeBack(newer, only)]),
     ...(doubled.length === 0
@@ -254,6 +258,8 @@ function installed({ missing, newer, only, doubled }: Packages): readonly Change
             `Remove ${doubled.join(', ')}, which an interrupted yum has left`,
             ['rpm', '--erase', ...doubled],
             5 * 60_000,
+            // A reinstallation has removed them.
+            { already: 'is not installed' },
           ),
         ]),
   ];

@@ -258,6 +258,11 @@ func (c *client) run(command string) error {
 		return c.logs()
 	case "pull":
 		return c.pull()
+	case "rmi":
+		return c.each(func(name string) error {
+			_, err := c.images.RemoveImage(c.ctx, &cri.RemoveImageRequest{Image: &cri.ImageSpec{Image: name}})
+			return err
+		})
 	case "stop":
 		return c.each(func(id string) error {
 			_, err := c.runtime.StopContainer(c.ctx, &cri.StopContainerRequest{ContainerId: id, Timeout: c.timeout})
