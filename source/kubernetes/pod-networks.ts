@@ -164,7 +164,7 @@ export function podRoutes(routes: string, podSubnet: string): readonly string[] 
   if (pods === undefined) return [];
   return routes
     .split('\n')
-    .filter(line => / via /.test(line))
+    .filter(line => / via /.test(line) && !/ dev (?:flannel\.1|cni0)\b/.test(line))
     .map(line => line.split(/\s+/)[0] ?? '')
     .filter(destination => {
       const route = parseNetwork(destination) ?? parseNetwork(`${destination}/32`);

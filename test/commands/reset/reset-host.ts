@@ -76,6 +76,7 @@ export class ResetHost extends EtcdHost {
   routes = [
     '10.0.0.0/24 dev eth0 scope link',
     '10.244.1.0/24 via 10.0.0.2 dev eth0',
+    '10.244.2.0/24 via 10.244.2.0 dev flannel.1 onlink',
     // For a host without a default route.
     '10.96.0.0/12 dev eth0 scope link src 10.0.0.1',
   ];
@@ -132,12 +133,14 @@ export class ResetHost extends EtcdHost {
       .answer('ip -o link show', () =>
         this.links.map((name, index) => `${index + 1}: ${name}: <UP>\n`).join(''),
       )
-      .answer(
-        /^ip link delete /,
-        ({ args }) => ((this.links = this.links.filter(one => one !== args[2])), {}),
-      )
+      .answer(/^ip link delete /, ({ args: [, , name = ''] }) => {
+        this.links = this.links.filter(link => link !== name);
+        this.routes = this.routes.filter(route => !route.includes(` dev ${name} `));
+        return {};
+      })
       .answer('ip -4 route show', () => `${this.routes.join('\n')}\n`)
       .answer(/^ip -4 route delete /, ({ args }) => {
+        if (!this.routes.some(route => route.startsWith(args[3] ?? ''))) return { code: 2 };
         this.routes = this.routes.filter(route => !route.startsWith(args[3] ?? ''));
         return {};
       })
