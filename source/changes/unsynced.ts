@@ -2,12 +2,12 @@
 // After a power cut, they list a package or an image whose files are empty.
 import { discard, run, service, type Change, type Unsynced } from '../engine/change';
 import type { HostReader } from '../engine/host';
-import { askOrFail, lines, readOptionalText } from '../hosts/ask';
+import { ask, askOrFail, lines, readOptionalText } from '../hosts/ask';
 import { flushFileSystems } from '../hosts/flush';
 import { PACKAGES_MARKER } from '../hosts/paths';
 import { YUM_MS, yumCommand } from './yum';
 
-const ALL_PACKAGES = { file: 'rpm', args: ['-qa'] } as const;
+const ALL_PACKAGES = { file: 'rpm', args: ['-qa', '--qf', '%{NVRA} %{INSTALLTIME}\\n'] } as const;
 
 /** For a transaction of yum. Its marker lists the packages from before. */
 export const UNSYNCED_PACKAGES: Unsynced = {
@@ -42,7 +42,12 @@ export async function packageDamage(host: HostReader): Promise<PackageDamage> {
   const known = new Set(lines(before));
   const { stdout } = await askOrFail(host, 'rpm', ALL_PACKAGES.args);
   const damaged: DamagedPackage[] = [];
-  for (const name of lines(stdout)) if (!known.has(name)) damaged.push(...(await verify(host, name)));
+  const began = Number((await ask(host, 'stat', ['-c', '%Y', PACKAGES_MARKER])).stdout) || Infinity;
+  for (const line of lines(stdout).filter(one => !known.has(one))) {
+    const [name = '', installed] = line.split(' ');
+    // Later ones are the site's, and so are their changed files.
+    if (Number(installed) <= began + YUM_MS / 1000) damaged.push(...(await verify(host, name)));
+  }
   return damaged;
 }
 
@@ -77,6 +82,7 @@ export function repairPackages(damage: PackageDamage, only: readonly string[]): 
     run("Delete yum's cache", ['yum', ...only, 'clean', 'all'], YUM_MS, kept),
     // rpm would keep them as changes of the site.
     ...damage.flatMap(({ emptied }) => emptied.map(discard)),
+    run('Record the time of the reinstallation', ['touch', PACKAGES_MARKER], 60_000, kept),
     run('Reinstall the damaged packages', yumCommand('reinstall', names, only), YUM_MS, kept),
     run('Check the reinstalled files', ['sh', '-c', FILLED, 'sh', ...samples], 60_000, kept),
     service('reload-units', 'kubelet.service'),

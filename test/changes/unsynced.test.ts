@@ -25,7 +25,9 @@ describe('packages', () => {
     const host = new El7({ '/etc/edited': "the site's" }).answer(/syncfs/, { code: 137 });
     await expect(apply([step], host)).rejects.toThrow();
     host.calls.length = 0;
-    return host.answer(/syncfs|^yum (?:clean|.* reinstall)|still empty|^rpm -V/);
+    return host
+      .answer(/syncfs|^yum (?:clean|.* reinstall)|still empty|^rpm -V|^touch /)
+      .answer(/^stat -c %Y /, '4900\n');
   }
 
   it('are only synced by the next run if they are intact', async () => {
@@ -56,6 +58,11 @@ describe('packages', () => {
       '/etc/sysconfig/kubelet',
       PACKAGES_MARKER,
     ]);
+  });
+
+  it('are left alone if the site has installed them long after the interruption', async () => {
+    const host = (await interrupted()).answer(/^rpm -V /, VERIFIED).answer(/^stat -c %Y /, '1000\n');
+    expect(await damagedPackages(host)).toBeUndefined();
   });
 
   it('must be reinstalled by hand on a node whose kubelet needs them', async () => {

@@ -62,7 +62,7 @@ export class FakeHost implements Host {
     files: Readonly<Record<string, string | Buffer | { content: string | Buffer; mode: number }>> = {},
     readonly name = 'master1',
   ) {
-    this.answer(/^sh -c (?:find|for one;) .* conv=fsync |\.syncfs\(|^rpm -qa$/);
+    this.answer(/^sh -c (?:find|for one;) .* conv=fsync |\.syncfs\(|^rpm -qa --qf %\{NVRA\}/);
     for (const [path, file] of Object.entries(files)) {
       if (typeof file === 'string' || Buffer.isBuffer(file)) this.put(path, file);
       else this.put(path, file.content, file.mode);

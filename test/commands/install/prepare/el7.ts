@@ -80,7 +80,9 @@ export class El7 extends FakeHost {
       .answer(/^systemctl (enable|start|restart) /, ({ args }) => this.service(args[0] ?? '', args[1] ?? ''))
       .answer(/^rpm -q --qf /, ({ args }) => this.rpmVersions(args.slice(3)))
       .answer(/^rpm -qf /, '')
-      .answer('rpm -qa', () => [...this.packages].map(one => `${one.join('-')}-0.x86_64\n`).join(''))
+      .answer(/^rpm -qa --qf %\{NVRA\}/, () =>
+        [...this.packages].map(one => `${one.join('-')}-0.x86_64 5000\n`).join(''),
+      )
       .answer(/^lsattr /, '-------------e-- /etc/group\n')
       .answer(/^rpm -q (--whatprovides )?\S+$/, ({ args }) => this.rpmHas(args[args.length - 1] ?? ''))
       .answer(/^yum -y --disableexcludes=all (install|downgrade) /, ({ args }) => this.yum(args))

@@ -20,7 +20,7 @@ const UPGRADE = `upgrade ${upgradeVersions().to} ${INSTALL}`;
  */
 const HOLD = `#!/bin/sh
 [ "$3" = "$(cat /run/hold)" ] || exit 1
-[ "$3" != /usr ] || for file in $(rpm -qa | grep -vxFf ${PACKAGES_MARKER} | xargs rpm -ql | grep ^/); do
+[ "$3" != /usr ] || for file in $(rpm -qa | grep -vxF "$(cut -d " " -f 1 ${PACKAGES_MARKER})" | xargs rpm -ql | grep ^/); do
   [ ! -f $file ] || { cp -a $file $file.new && mv $file.new $file; }
 done
 touch /run/holding
