@@ -3,6 +3,8 @@ import type { LabHost } from '../lab';
 /** The installer's own files and the runtime data of other programs are not part of a host's state. */
 const passedOver = [
   '/var/lib/kube-el7-install',
+  // The marker of an interrupted pull stays with its image.
+  "'/var/lib/kube-el7-install.unsynced-*'",
   '/var/lib/docker',
   '/var/lib/containerd',
   '/var/lib/rpm',
