@@ -9,7 +9,7 @@ kubelet=${ROOT:-}/var/lib/kubelet
 say() { echo "kubelet-files.sh: $*" >&2; }
 is_empty() { [ -f "$1" ] && [ ! -s "$1" ]; }
 
-repair() {
+repair_certificates() {
   # The kubelet creates this pair only if both files are missing (client-go, CanReadCertAndKey).
   if is_empty kubelet.crt || is_empty kubelet.key; then
     say 'kubelet.crt or kubelet.key is empty: the kubelet creates a new pair'
@@ -27,7 +27,11 @@ repair() {
   done
 }
 
-if [ "$1" = repair ] && cd "$kubelet/pki" 2>/dev/null; then repair; fi
+if [ "$1" = repair ]; then
+  cd "$kubelet/pki" 2>/dev/null && repair_certificates
+  # The CNI plugins cannot remove a pod whose record is empty, so that it never starts again. They accept a missing record.
+  find -H "${ROOT:-}/var/lib/cni" -type f -empty ! -name lock -delete 2>/dev/null
+fi
 
 # The kernel has written older files itself. EL7's sync would also wait for a file server that is down.
 find -H "$kubernetes" "$kubernetes/pki/ca.crt" "$kubelet" "$kubelet/pki" -maxdepth 1 -type f -mmin -2 \

@@ -10,16 +10,18 @@ type Files = Readonly<Record<string, string>>;
 const CURRENT = 'kubelet-client-current.pem';
 const LATEST = 'kubelet-client-2027.pem';
 
-/** The files in the kubelet's pki after the script. */
-function after(action: string, files: Files): Files {
+/** The files in a folder after the script. */
+function after(action: string, files: Files, path = 'var/lib/kubelet/pki'): Files {
   const ROOT = temporaryDirectory();
-  const pki = join(ROOT, 'var/lib/kubelet/pki');
-  mkdirSync(pki, { recursive: true });
-  for (const [name, text] of Object.entries(files)) writeFileSync(join(pki, name), text);
-  if (LATEST in files) symlinkSync(join(pki, LATEST), join(pki, CURRENT));
+  const folder = join(ROOT, path);
+  mkdirSync(folder, { recursive: true });
+  for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text);
+  if (LATEST in files) symlinkSync(join(folder, LATEST), join(folder, CURRENT));
   const options = { env: { ...process.env, ROOT }, stdio: 'pipe' } as const;
   execFileSync('sh', ['-c', templateText('kubelet-files.sh'), 'sh', action], options);
-  return Object.fromEntries(readdirSync(pki).map(name => [name, readFileSync(join(pki, name), 'utf8')]));
+  return Object.fromEntries(
+    readdirSync(folder).map(name => [name, readFileSync(join(folder, name), 'utf8')]),
+  );
 }
 
 it('leaves intact files as they are, and also those that a running kubelet is writing', () => {
@@ -36,4 +38,9 @@ it('replaces an empty client certificate with the most recent other one, or with
   const earlier = { 'kubelet-client-2025.pem': 'a', 'kubelet-client-2026.pem': 'b' };
   expect(after('repair', { ...earlier, [LATEST]: '' })[CURRENT]).toBe('b');
   expect(after('repair', { [LATEST]: '' })).toEqual({ [LATEST]: '' });
+});
+
+it("removes the pod network's empty records, but not its lock", () => {
+  const intact = { '10.244.0.2': 'a', lock: '' };
+  expect(after('repair', { ...intact, '10.244.0.3': '' }, 'var/lib/cni/networks/cbr0')).toEqual(intact);
 });
