@@ -289,13 +289,10 @@ export async function planOf(step: Step, host: FakeHost): Promise<readonly Chang
 /** Applies a step as the engine does, and holds it to its promise: afterwards nothing is left to do. */
 export async function apply(step: Step, host: FakeHost): Promise<readonly Change[]> {
   const changes = await planOf(step, host);
+  const ignore = () => undefined;
   for (const change of changes) {
     if (change.kind === 'await') continue;
-    await changesOn(host).perform(change, {
-      output: () => undefined,
-      note: () => undefined,
-      secret: () => undefined,
-    });
+    await changesOn(host).perform(change, { output: ignore, note: ignore, secret: ignore });
   }
   expect(await planOf(step, host)).toEqual([]);
   return changes;
