@@ -9,6 +9,7 @@ wanted=(
   dpkg-dev xz-utils ca-certificates                              # source and binary packages
   rpm createrepo-c                                               # the RPM repository
   golang-golang-x-net-dev                                        # DNS messages for the stand-in
+  golang-github-vishvananda-netlink-dev                          # VXLAN for flannel's stand-in
   docker-registry apache2-utils openssl busybox-static           # registries and images
 )
 

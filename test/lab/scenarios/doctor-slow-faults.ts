@@ -79,8 +79,7 @@ const unmounted: Fault = {
 
 const subnet = '/run/flannel/subnet.env';
 const earlierNetwork = '10.244.200.1/24';
-/** Unlike flannel, the stand-in repairs its file and its node's annotations at once. */
-const flannel = (action: string): string => `docker ${action} ${container('kube-flannel')}`;
+const published = 'kubectl annotate node master1 flannel.alpha.coreos.com/kube-subnet-manager';
 const bridgeAt = (address: string): string =>
   `{ ip link show cni0 || ip link add cni0 type bridge; } && ip -4 addr flush dev cni0 && ip addr replace ${address} dev cni0`;
 const ownBridge = `. ${subnet} && ${bridgeAt('"$FLANNEL_SUBNET"')}`;
@@ -92,8 +91,8 @@ const awaitPod = 'kubectl wait --for condition=Ready pod/lab-network --timeout=1
 const outdated: readonly Fault[] = [
   {
     ...{ codes: ['pod-network'], on: 'master1', cause: 'the network is not published' },
-    breaks: `${flannel('pause')} && kubectl annotate node master1 flannel.alpha.coreos.com/kube-subnet-manager-`,
-    mends: flannel('unpause'),
+    breaks: `${published}-`,
+    mends: `${published}=true`,
   },
   {
     ...{ codes: ['pod-network'], on: 'master1', cause: 'the bridge refuses a pod' },
@@ -103,11 +102,11 @@ const outdated: readonly Fault[] = [
   {
     ...{ codes: ['pod-network'], on: 'master1', cause: 'a pod is in another network' },
     breaks: [
-      `${flannel('pause')} && cp -p ${subnet} /root`,
+      `cp -p ${subnet} /root`,
       `sed -i 's|^FLANNEL_SUBNET=.*|FLANNEL_SUBNET=${earlierNetwork}|' ${subnet} && ${ownBridge}`,
       `${newPod} && ${awaitPod} && kubectl expose pod lab-network --port 80`,
     ].join(' && '),
-    mends: `kubectl delete pod,service lab-network && mv /root/subnet.env ${subnet} && ${ownBridge} && ${flannel('unpause')}`,
+    mends: `kubectl delete pod,service lab-network && mv /root/subnet.env ${subnet} && ${ownBridge}`,
   },
 ];
 

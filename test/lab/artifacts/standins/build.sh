@@ -7,7 +7,7 @@ work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 mkdir -p "$work/src/lab" "$out"
 ln -s "$here" "$work/src/lab/standins"
-# golang.org/x/net is Debian's, in its own GOPATH.
+# The libraries are Debian's, in its own GOPATH.
 export GOPATH=$work:/usr/share/gocode GO111MODULE=off GOFLAGS= CGO_ENABLED=0
 cd "$work/src/lab/standins/$program"
 go vet .

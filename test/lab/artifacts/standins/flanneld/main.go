@@ -1,8 +1,5 @@
-// The lab's stand-in for flanneld with --kube-subnet-mgr: it takes the node's pod network
-// from the API, writes subnet.env for the CNI plugin, and routes to the other nodes' pod
-// networks straight over the addresses that they have announced (what flannel calls host-gw),
-// whatever backend net-conf.json names: the lab's hosts share one network, so no tunnel is needed.
-// The card, and the address that is announced, are chosen as flannel chooses them.
+// The lab's stand-in for flanneld with --kube-subnet-mgr and the backend vxlan. Like flannel 0.14, it creates
+// its interface, publishes its node and writes subnet.env only when it starts. Then it follows the other nodes.
 package main
 
 import (
@@ -38,20 +35,27 @@ const annotations = "flannel.alpha.coreos.com/"
 // address is what that node's own flanneld has announced.
 func (n node) address() string { return n.Metadata.Annotations[annotations+"public-ip"] }
 
-// sameLease ignores an update that leaves a node's pod network and address as they were, like flannel
+// peer is what a node has published. Its flanneld has not started yet if ok is false.
+func (n node) peer() (found peer, ok bool) {
+	var data struct{ VtepMAC string }
+	err := json.Unmarshal([]byte(n.Metadata.Annotations[annotations+"backend-data"]), &data)
+	managed := n.Metadata.Annotations[annotations+"kube-subnet-manager"] == "true"
+	return peer{pods: n.Spec.PodCIDR, address: n.address(), mac: data.VtepMAC}, err == nil && managed
+}
+
+// sameLease ignores an update that leaves what a node has published as it was, like flannel
 // (subnet/kube/kube.go, handleUpdateLeaseEvent). Otherwise every node would list all nodes for each status.
-// It also ignores another node whose flanneld has announced nothing yet.
-func (d *daemon) sameLease() cluster.Filter {
-	leases := map[string]string{}
+func sameLease() cluster.Filter {
+	leases := map[string]peer{}
 	return func(kind string, object json.RawMessage) bool {
 		var n node
 		if json.Unmarshal(object, &n) != nil {
 			return false
 		}
-		before, now := leases[n.Metadata.Name], n.Spec.PodCIDR+" "+n.address()
+		before := leases[n.Metadata.Name]
+		now, published := n.peer()
 		leases[n.Metadata.Name] = now
-		unannounced := n.address() == "" && n.Metadata.Name != d.name
-		return unannounced || kind == "MODIFIED" && before == now
+		return !published || kind == "MODIFIED" && before == now
 	}
 }
 
@@ -71,24 +75,27 @@ func ownName(client *cluster.Client) (string, error) {
 	return found.Spec.NodeName, nil
 }
 
-func network() (*net.IPNet, error) {
+// network returns the network of all pods, and the UDP port of the tunnel; 0 is the kernel's default, 8472.
+func network() (*net.IPNet, int, error) {
 	text, err := os.ReadFile(netConf)
 	if err != nil {
-		return nil, err
+		return nil, 0, err
 	}
 	var conf struct {
 		Network string
-		Backend struct{ Type string }
+		Backend struct {
+			Type string
+			Port int
+		}
 	}
 	if err := json.Unmarshal(text, &conf); err != nil {
-		return nil, fmt.Errorf("%s: %w", netConf, err)
+		return nil, 0, fmt.Errorf("%s: %w", netConf, err)
+	}
+	if conf.Backend.Type != "vxlan" {
+		return nil, 0, fmt.Errorf("%s: the stand-in has no backend %q", netConf, conf.Backend.Type)
 	}
 	_, parsed, err := net.ParseCIDR(conf.Network)
-	if err != nil {
-		return nil, fmt.Errorf("%s: Network: %w", netConf, err)
-	}
-	log.Printf("network %s; the backend %q is answered with plain routes", parsed, conf.Backend.Type)
-	return parsed, nil
+	return parsed, conf.Backend.Port, err
 }
 
 // writeEnv replaces subnet.env only as a whole: the CNI plugin may read it at any time.
@@ -111,68 +118,48 @@ func writeEnv(whole, own *net.IPNet, mtu int, masquerade bool) error {
 	return os.Rename(subnetEnv+".new", subnetEnv)
 }
 
-type daemon struct {
-	client     *cluster.Client
-	name       string
-	whole      *net.IPNet
-	card       card
-	masquerade bool
-}
-
-func (d *daemon) refresh() error {
-	var list struct{ Items []node }
-	if err := d.client.Get("/api/v1/nodes", &list); err != nil {
-		return err
-	}
-	wanted := map[string]string{}
-	var own *node
-	for index, each := range list.Items {
-		if each.Metadata.Name == d.name {
-			own = &list.Items[index]
-		} else if _, pods, err := net.ParseCIDR(each.Spec.PodCIDR); err == nil && each.address() != "" {
-			wanted[pods.String()] = each.address()
-		}
-	}
-	if own == nil {
-		return fmt.Errorf("node %q is not in the list of %d nodes", d.name, len(list.Items))
+func ownPods(client *cluster.Client, name string) (*net.IPNet, error) {
+	var own node
+	if err := client.Get("/api/v1/nodes/"+name, &own); err != nil {
+		return nil, err
 	}
 	_, pods, err := net.ParseCIDR(own.Spec.PodCIDR)
 	if err != nil {
-		return fmt.Errorf("node %q pod cidr not assigned", d.name)
+		return nil, fmt.Errorf("node %q pod cidr not assigned", name)
 	}
-	if err := routes(d.whole, wanted, d.card.name); err != nil {
-		return err
-	}
-	if err := rules(d.whole, pods, d.masquerade); err != nil {
-		return err
-	}
-	if err := d.annotate(own, d.card.announced); err != nil {
-		return err
-	}
-	return writeEnv(d.whole, pods, d.card.mtu, d.masquerade)
+	return pods, nil
 }
 
-// annotate says on the node what flannel says there.
-func (d *daemon) annotate(own *node, address string) error {
+// publish sets the annotations that flannel sets.
+func publish(client *cluster.Client, name, address string, mac net.HardwareAddr) error {
 	wanted := map[string]string{
-		annotations + "backend-type":        "host-gw",
+		annotations + "backend-type":        "vxlan",
+		annotations + "backend-data":        fmt.Sprintf(`{"VNI":1,"VtepMAC":%q}`, mac),
 		annotations + "kube-subnet-manager": "true",
 		annotations + "public-ip":           address,
 	}
-	same := true
-	for key, value := range wanted {
-		same = same && own.Metadata.Annotations[key] == value
-	}
-	if same {
-		return nil
-	}
 	patch := map[string]interface{}{"metadata": map[string]interface{}{"annotations": wanted}}
-	return d.client.Patch("/api/v1/nodes/"+d.name+"/status", patch)
+	return client.Patch("/api/v1/nodes/"+name+"/status", patch)
+}
+
+// persist repeats a request. The API's service address answers only when kube-proxy runs: an exit would cost a
+// restart's back-off each time that this pod is the first of the two.
+func persist(request func() error) {
+	for err := request(); err != nil; err = request() {
+		log.Printf("not yet: %v", err)
+		time.Sleep(500 * time.Millisecond)
+	}
+}
+
+func must(err error) {
+	if err != nil {
+		log.Fatal(err)
+	}
 }
 
 func main() {
 	log.SetFlags(log.LstdFlags | log.LUTC)
-	log.Print("this is the lab's stand-in for flanneld, not flannel: it routes without a tunnel")
+	log.Print("this is the lab's stand-in for flanneld, not flannel")
 	masquerade := flag.Bool("ip-masq", false, "masquerade what leaves the pod network")
 	inCluster := flag.Bool("kube-subnet-mgr", false, "take the pod network from the Kubernetes API; must be given")
 	var wish wishes
@@ -185,36 +172,39 @@ func main() {
 	}
 	// Before anything else, as flannel does.
 	chosen, err := choose(theHost, wish)
-	if err != nil {
-		log.Fatal(err)
-	}
+	must(err)
 	client, err := cluster.New()
-	if err != nil {
-		log.Fatal(err)
-	}
-	whole, err := network()
-	if err != nil {
-		log.Fatal(err)
-	}
-	// The API's service address answers only when kube-proxy runs: ending here would cost a
-	// restart's back-off each time that this pod is the first of the two.
-	name, err := ownName(client)
-	for ; err != nil; name, err = ownName(client) {
-		log.Printf("not yet: %v", err)
-		time.Sleep(500 * time.Millisecond)
-	}
+	must(err)
+	whole, port, err := network()
+	must(err)
+	var name string
+	var pods *net.IPNet
+	persist(func() (err error) { name, err = ownName(client); return })
+	persist(func() (err error) { pods, err = ownPods(client, name); return })
+	device, err := openTunnel(chosen, port, pods)
+	must(err)
+	persist(func() error { return publish(client, name, chosen.announced, device.link.HardwareAddr) })
+	persist(func() error { return rules(whole, pods, *masquerade) })
+	must(writeEnv(whole, pods, chosen.mtu-overhead, *masquerade))
+
 	ended := make(chan os.Signal, 1)
 	signal.Notify(ended, syscall.SIGTERM, syscall.SIGINT)
-	d := &daemon{client: client, name: name, whole: whole, card: chosen, masquerade: *masquerade}
-	go client.Follow([]string{"/api/v1/nodes"}, d.sameLease, d.refresh)
-	// Someone else's restart may flush rules and routes: they are put back within a minute.
+	go client.Follow([]string{"/api/v1/nodes"}, sameLease, func() error {
+		var list struct{ Items []node }
+		if err := client.Get("/api/v1/nodes", &list); err != nil {
+			return err
+		}
+		device.follow(peersOf(list.Items, pods))
+		return nil
+	})
+	// flannel restores its rules, too, but not its routes.
 	again := time.NewTicker(time.Minute)
 	for {
 		select {
 		case <-ended:
 			return
 		case <-again.C:
-			if err := d.refresh(); err != nil {
+			if err := rules(whole, pods, *masquerade); err != nil {
 				log.Printf("not yet: %v", err)
 			}
 		}

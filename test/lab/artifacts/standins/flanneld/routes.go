@@ -1,13 +1,14 @@
 package main
 
 import (
-	"encoding/binary"
-	"encoding/hex"
 	"fmt"
+	"log"
 	"net"
-	"os"
 	"os/exec"
 	"strings"
+	"syscall"
+
+	"github.com/vishvananda/netlink"
 )
 
 func command(name string, arguments ...string) error {
@@ -18,54 +19,95 @@ func command(name string, arguments ...string) error {
 	return nil
 }
 
-// present reads the kernel's routes over a gateway that lie within the pod network.
-func present(table string, whole *net.IPNet) map[string]string {
-	word := func(text string) net.IP {
-		bytes, err := hex.DecodeString(text)
-		if err != nil || len(bytes) != 4 {
-			return nil
+// overhead is what VXLAN adds to a packet, in bytes (RFC 7348, section 5).
+const overhead = 50
+
+// peer is another node: its pod network, its address, and the MAC address of its end of the tunnel.
+type peer struct{ pods, address, mac string }
+
+func peersOf(nodes []node, own *net.IPNet) map[peer]bool {
+	peers := map[peer]bool{}
+	for _, each := range nodes {
+		if one, ok := each.peer(); ok && one.pods != own.String() {
+			peers[one] = true
 		}
-		ip := make(net.IP, 4)
-		binary.BigEndian.PutUint32(ip, binary.LittleEndian.Uint32(bytes))
-		return ip
 	}
-	found := map[string]string{}
-	for _, line := range strings.Split(table, "\n") {
-		columns := strings.Fields(line) // Iface Destination Gateway Flags RefCnt Use Metric Mask …
-		if len(columns) < 8 {
-			continue
-		}
-		to, over, mask := word(columns[1]), word(columns[2]), word(columns[7])
-		if to == nil || over == nil || mask == nil || over.IsUnspecified() || !whole.Contains(to) {
-			continue
-		}
-		found[(&net.IPNet{IP: to, Mask: net.IPMask(mask)}).String()] = over.String()
-	}
-	return found
+	return peers
 }
 
-// routes makes the kernel's routes to the other nodes' pods exactly the wanted ones, all over one card.
-func routes(whole *net.IPNet, wanted map[string]string, card string) error {
-	table, err := os.ReadFile("/proc/net/route")
+type tunnel struct {
+	link  *netlink.Vxlan
+	peers map[peer]bool
+}
+
+// openTunnel keeps an existing flannel.1 that fits. A new one has a new MAC address, as after each boot.
+func openTunnel(over card, port int, pods *net.IPNet) (*tunnel, error) {
+	const name = "flannel.1"
+	fits := func() *netlink.Vxlan {
+		found, _ := netlink.LinkByName(name)
+		link, _ := found.(*netlink.Vxlan)
+		if link == nil || link.SrcAddr.String() != over.address || port != 0 && link.Port != port {
+			return nil
+		}
+		return link
+	}
+	if fits() == nil {
+		below, err := net.InterfaceByName(over.name)
+		if err != nil {
+			return nil, err
+		}
+		_ = command("ip", "link", "delete", name)
+		wanted := netlink.Vxlan{VxlanId: 1, VtepDevIndex: below.Index, SrcAddr: net.ParseIP(over.address), Port: port}
+		wanted.Name = name
+		if err := netlink.LinkAdd(&wanted); err != nil {
+			return nil, fmt.Errorf("%s: %w", name, err)
+		}
+	}
+	link := fits()
+	// Before the others are deleted: the kernel deletes an interface's routes with its last address.
+	if err := netlink.AddrReplace(link, &netlink.Addr{IPNet: netlink.NewIPNet(pods.IP)}); err != nil {
+		return nil, err
+	}
+	addresses, _ := netlink.AddrList(link, netlink.FAMILY_V4)
+	for index := range addresses {
+		if !addresses[index].IP.Equal(pods.IP) {
+			_ = netlink.AddrDel(link, &addresses[index])
+		}
+	}
+	return &tunnel{link: link}, netlink.LinkSetUp(link)
+}
+
+// follow applies only what has changed in the cluster. Like flannel, it repairs nothing, and only logs errors.
+func (t *tunnel) follow(peers map[peer]bool) {
+	for one := range t.peers {
+		if !peers[one] {
+			t.apply(one, netlink.NeighDel, netlink.RouteDel)
+		}
+	}
+	for one := range peers {
+		if !t.peers[one] {
+			t.apply(one, netlink.NeighSet, netlink.RouteReplace)
+		}
+	}
+	t.peers = peers
+}
+
+// apply adds or deletes the three entries for a peer: network to gateway, gateway to MAC address, and that to the host.
+func (t *tunnel) apply(one peer, neighbour func(*netlink.Neigh) error, route func(*netlink.Route) error) {
+	_, pods, err := net.ParseCIDR(one.pods)
 	if err != nil {
-		return err
+		return
 	}
-	found := present(string(table), whole)
-	for pods, over := range wanted {
-		if found[pods] != over {
-			if err := command("ip", "route", "replace", pods, "via", over, "dev", card, "onlink"); err != nil {
-				return err
-			}
+	mac, _ := net.ParseMAC(one.mac)
+	gateway := netlink.Neigh{LinkIndex: t.link.Index, State: netlink.NUD_PERMANENT, IP: pods.IP, HardwareAddr: mac}
+	host := gateway
+	host.Family, host.Flags, host.IP = syscall.AF_BRIDGE, netlink.NTF_SELF, net.ParseIP(one.address)
+	onLink := netlink.Route{LinkIndex: t.link.Index, Dst: pods, Gw: pods.IP, Flags: int(netlink.FLAG_ONLINK)}
+	for _, err := range []error{neighbour(&gateway), neighbour(&host), route(&onLink)} {
+		if err != nil {
+			log.Printf("%v: %v", one, err)
 		}
 	}
-	for pods, over := range found {
-		if wanted[pods] == "" {
-			if err := command("ip", "route", "del", pods, "via", over); err != nil {
-				return err
-			}
-		}
-	}
-	return nil
 }
 
 // rules are flannel's own: pods keep their address among themselves and take the node's
