@@ -72,7 +72,8 @@ export type Probe =
       readonly title: string;
       readonly kind: 'request';
       readonly request: HttpRequest;
-      readonly status: number;
+      /** With 'any', every sign of the other host counts, even a refused connection. */
+      readonly status: number | 'any';
       /** A regular expression that the body must match. */
       readonly matches?: string;
       /** Returns what is missing in a JSON body, or undefined if it is complete; throws a Failure if it never will be. Pure. */

@@ -56,6 +56,9 @@ async function askCommand(
   return { error: unmet ?? sentenceOf(stdout) ?? 'an empty answer' };
 }
 
+/** Node's errors for a host that answers, but not with HTTP. */
+const REFUSALS = /ECONNREFUSED|ECONNRESET|socket hang up|Parse Error/;
+
 async function askRequest(
   host: HostReader,
   question: Extract<Probe, { readonly kind: 'request' }>,
@@ -63,6 +66,7 @@ async function askRequest(
 ): Promise<Unmet | undefined> {
   const { never, unmet, status, lacks, changed } = question;
   const outcome = await host.request({ timeoutMs, ...question.request });
+  if (status === 'any' && (!('error' in outcome) || REFUSALS.test(outcome.error))) return undefined;
   if ('error' in outcome) return { error: outcome.error };
   if (never !== undefined && matches(never, outcome.body))
     throw new Failure({

@@ -23,6 +23,7 @@ export const CODES = {
   'dns-down': 'fatal',
   'node-not-ready': 'fatal',
   'pod-network': 'fatal',
+  'pod-traffic': 'fatal',
   'pod-crashing': 'fatal',
   'pod-waiting': 'fatal',
   'pod-refused': 'fatal',

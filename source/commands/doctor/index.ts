@@ -30,7 +30,7 @@ import { firewall } from './examinations/firewall';
 import { files, disks, clock, host, services } from './examinations/host-health';
 import { latency, members } from './examinations/members';
 import { images, dns, nodes, objects, pods } from './examinations/nodes';
-import { podNetwork } from './examinations/pod-network';
+import { podNetwork, podTraffic } from './examinations/pod-network';
 
 /** All examinations, in the order in which the report lists healthy subjects. */
 const EXAMINATIONS: readonly Examination[] = [
@@ -43,6 +43,7 @@ const EXAMINATIONS: readonly Examination[] = [
   nodes,
   pods,
   podNetwork,
+  podTraffic,
   objects,
   dns,
   certificates,

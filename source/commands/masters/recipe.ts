@@ -23,6 +23,7 @@ import { apiAccess } from '../../cluster/access';
 import { etcdMembers } from '../../cluster/observers/etcd-members';
 import { masters } from '../../cluster/observers/masters';
 import { hasRecord, storedFor } from '../../cluster/stored';
+import { withTunnelNotes } from '../../cluster/tunnels';
 import { check, fatal, ok, type Check, refusing } from '../../engine/check';
 import { stageSequence } from '../../engine/schedule';
 import { listed } from '../../engine/format';
@@ -290,6 +291,7 @@ function workOf(
   return {
     ...work,
     observers: [etcdMembers([here, ...settings.others]), masters(settings, here)],
-    summarize: () => summaryOf(host, settings, here, [members, ...left]),
+    summarize: () =>
+      withTunnelNotes(host, { settings, here }, summaryOf(host, settings, here, [members, ...left])),
   };
 }

@@ -154,6 +154,7 @@ describe('a cluster of three masters', () => {
       'nodes',
       'pods',
       'pod-network',
+      'pod-traffic',
       'objects',
       'dns',
       'files',

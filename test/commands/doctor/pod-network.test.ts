@@ -1,5 +1,6 @@
 import { beforeAll, expect, it } from 'vitest';
 import { examineCluster } from '../../../source/commands/doctor';
+import { podNetwork } from '../../../source/commands/doctor/examinations/pod-network';
 import type { Installed } from '../readd/installed';
 import { certified } from '../renew/certified';
 import { DoctorHost } from './doctor-host';
@@ -77,7 +78,7 @@ async function examined(state: State) {
   if (state.cniFile) host.put(`/etc/cni/net.d/${state.cniFile}`, '{}');
   for (const link of state.links ?? []) host.put(`/sys/class/net/${link}/mtu`, '1500');
   if (state.slow) host.respond(state.slow, { error: 'no answer within 8 s' });
-  const report = await examineCluster(host, { now: NOW });
+  const report = await examineCluster(host, { now: NOW, examinations: [podNetwork] });
   return { ...report, asked: host.calls.map(({ what }) => what) };
 }
 

@@ -1,4 +1,6 @@
 import { apiAccess } from '../../../cluster/access';
+import { testTunnels, usesVxlan, VXLAN_LINK } from '../../../cluster/tunnels';
+import { count } from '../../../engine/format';
 import type { HostReader } from '../../../engine/host';
 import { CNI_NETWORKS } from '../../../hosts/paths';
 import { isIn } from '../../../inputs/own-address';
@@ -92,25 +94,48 @@ export const podNetwork = examination({
     ),
 });
 
+/** Shorter than for the other signs: an operator who has restarted flannel wants to see the result. */
+const TUNNEL_MS = 15_000;
+
+/** Whether packets of pods get from this host to each other node, and back. */
+export const podTraffic = examination({
+  id: 'pod-traffic',
+  title: 'Pod traffic',
+  read: async (host, { now, record: { here, settings }, ...asked }) => {
+    const [nodes, pods] = await Promise.all([asked.nodes, asked.pods]);
+    if (nodes === undefined || pods === undefined) return undefined;
+    const flannels = pods.filter(pod => isSettledFlannel(pod, now, TUNNEL_MS));
+    const runs = new Set(flannels.map(({ spec }) => spec?.nodeName));
+    const others = nodes.filter(({ metadata }) => metadata.name !== here.hostname);
+    const peers = others.filter(({ metadata }) => runs.has(here.hostname) && runs.has(metadata.name));
+    const namespace = flannels[0]?.metadata.namespace ?? settings.facts.flannel.namespace;
+    return { ...(await testTunnels(host, peers, namespace)), others: others.length };
+  },
+  judge: ({ faults, answered, others }) =>
+    orWell(
+      faults.map(({ message, fix }) => problem('pod-traffic', message, fix)),
+      answered === 0
+        ? "not tested: no other node is up with flannel's VXLAN"
+        : `tested to ${answered} of ${count(others, 'other node')}`,
+    ),
+});
+
 function startOf({ status }: Pod): number {
   return Date.parse(status?.containerStatuses?.[0]?.state?.running?.startedAt ?? '');
 }
 
 /** Without --kube-subnet-mgr, flannel takes its networks from etcd, not from the nodes. */
-function isSettledFlannel(pod: Pod, now: Date): boolean {
+function isSettledFlannel(pod: Pod, now: Date, sinceMs = PUBLISH_MS): boolean {
   return (
     pod.metadata.name.startsWith(FLANNEL_DAEMON.name) &&
     JSON.stringify(pod.spec?.containers ?? []).includes('-kube-subnet-mgr') &&
-    now.getTime() - startOf(pod) > PUBLISH_MS
+    now.getTime() - startOf(pod) > sinceMs
   );
 }
 
-/** The kernel deletes it with its bond or VLAN, and flannel creates it only when it starts (flannel#869, #877). Its number is the VNI. */
-function lacksVxlan({ metadata }: Node, links: readonly string[] | undefined): boolean {
-  const usesVxlan = Object.entries(metadata.annotations ?? {}).some(
-    ([key, value]) => key.endsWith('backend-type') && value === 'vxlan',
-  );
-  return usesVxlan && links?.some(link => /^flannel\.\d+$/.test(link)) === false;
+/** The kernel deletes it with its bond or VLAN, and flannel creates it only when it starts (flannel#869, #877). */
+function lacksVxlan(node: Node, links: readonly string[] | undefined): boolean {
+  return usesVxlan(node) && links?.some(link => VXLAN_LINK.test(link)) === false;
 }
 
 function noVxlan(node: string, { metadata: { namespace = '', name } }: Pod) {

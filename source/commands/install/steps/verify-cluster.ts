@@ -1,6 +1,7 @@
 import { apiAccess } from '../../../cluster/access';
 import { apiserverHealthy, endpointHealthy, silentEndpoint } from '../../../cluster/etcd-health';
 import { withEvidence } from '../../../cluster/evidence';
+import { mastersTunnelFaults } from '../../../cluster/tunnels';
 import { unmet } from '../../../engine/condition';
 import { until, type Condition } from '../../../engine/change';
 import type { HostReader } from '../../../engine/host';
@@ -31,6 +32,24 @@ export function verifyCluster(settings: Settings, master: Master): Step {
     diagnose: async (host, failure) =>
       (await silentEndpoint(host, settings, master, failure)) ??
       withEvidence(host, failure, ['coredns', 'kube-proxy', 'kube-flannel-ds', MASTERS_DAEMON]),
+  });
+}
+
+/** flannel runs on all masters by then, but may not have seen the latest one yet. */
+const TUNNEL_TIMEOUT_MS = 60_000;
+
+/** Verifies that the pod network carries packets between this master and the others. */
+export function verifyTunnels(settings: Settings, master: Master): Step {
+  return step({
+    id: 'verify-tunnels',
+    title: 'Verify the pod network between the masters',
+    probe: host => mastersTunnelFaults(host, settings, master),
+    plan: faults => faults.map(({ conditions }) => conditions.map(one => until(one, TUNNEL_TIMEOUT_MS))),
+    diagnose: async (host, failure) => {
+      const [fault] = await mastersTunnelFaults(host, settings, master);
+      if (fault === undefined) return failure;
+      return { ...failure, code: 'pod-traffic', message: fault.message, hint: fault.fix };
+    },
   });
 }
 

@@ -1,0 +1,152 @@
+// Nodes are Ready, and flannel's pods run, also if the network drops all of flannel's packets. So this sends some.
+import { isIPv4 } from 'node:net';
+import type { Probe } from '../engine/change';
+import { ask as askProbe } from '../engine/condition';
+import type { Summary } from '../engine/event';
+import { listed } from '../engine/format';
+import type { HostReader } from '../engine/host';
+import { ask, lines, readText } from '../hosts/ask';
+import type { Master } from '../inputs/master';
+import type { Settings } from '../inputs/settings';
+import type { Node } from '../kubernetes/api';
+import { FLANNEL_SELECTOR, isReplaced } from '../kubernetes/flannel';
+import { askNode, internalAddress, isReady } from '../kubernetes/master-node';
+import { apiAccess } from './access';
+
+/** The interface of flannel's VXLAN backend. Its number is the VNI. */
+export const VXLAN_LINK = /^flannel\.\d+$/;
+
+/** A site may change the prefix of flannel's annotations. */
+export function usesVxlan({ metadata }: Node): boolean {
+  return Object.entries(metadata.annotations ?? {}).some(
+    ([key, value]) => key.endsWith('backend-type') && value === 'vxlan',
+  );
+}
+
+interface Peer {
+  readonly name: string;
+  readonly address: string;
+  /** Its flannel.1 has the first address of its pod network (RegisterNetwork in backend/vxlan/vxlan.go). */
+  readonly end: string;
+}
+
+/** A problem with the tunnels to some nodes. */
+interface TunnelFault {
+  readonly message: string;
+  readonly fix: string;
+  /** These are met when it is gone. */
+  readonly conditions: readonly Probe[];
+}
+
+interface Tunnels {
+  /** The number of nodes that have answered through the tunnel. */
+  readonly answered: number;
+  readonly faults: readonly TunnelFault[];
+}
+
+const ANSWER_MS = 2500;
+const UNREACHED = /EHOSTUNREACH|ENETUNREACH|ETIMEDOUT|EPERM|no answer within/;
+/** In bytes: the headers of IPv4 and ICMP, and what VXLAN adds (RFC 7348, section 5). */
+const [PING_HEADERS, VXLAN_HEADERS] = [28, 50];
+const NAMES_SHOWN = 5;
+
+/** Prints the addresses that answer small pings, but no large ones. So it prints nothing if ping is missing or ignored. */
+const LOSE_LARGE = `size=$1; shift
+answers() { ping -n -c 1 -i 0.3 -w 2 -M want "$@" >/dev/null 2>&1; }
+for end; do answers -s "$size" "$end" || ! answers "$end" || echo "$end" & done; wait`;
+
+/** Tests the tunnels from this host to other nodes, in at most 7 s. A node that does not answer at its own address either is no fault. */
+export async function testTunnels(
+  host: HostReader,
+  nodes: readonly Node[],
+  namespace: string,
+): Promise<Tunnels> {
+  const peers = nodes.flatMap(peerOf);
+  const link = (await host.list('/sys/class/net'))?.find(name => VXLAN_LINK.test(name));
+  if (link === undefined) return { answered: 0, faults: [] };
+  const errorAt = async (name: string, address: string) =>
+    (await askProbe(host, answers(name, address), ANSWER_MS))?.error;
+  const errors = await Promise.all(
+    peers.map(({ name, end, address }) => Promise.all([errorAt(name, end), errorAt(name, address)])),
+  );
+  const open = peers.filter((_, at) => errors[at]?.[0] === undefined);
+  const blocked = peers.filter((_, at) => UNREACHED.test(errors[at]?.[0] ?? '') && !errors[at]?.[1]);
+  return {
+    answered: open.length,
+    faults: [
+      ...(blocked.length === 0 ? [] : [await blockedFault(host, link, blocked, namespace)]),
+      ...(open.length === 0 ? [] : await sizeFaults(host, link, open)),
+    ],
+  };
+}
+
+/** The faults of the tunnels to the other masters. None if the site has replaced flannel. */
+export async function mastersTunnelFaults(
+  host: HostReader,
+  { others, facts }: Settings,
+  here: Master,
+): Promise<readonly TunnelFault[]> {
+  const access = apiAccess(here);
+  if (await isReplaced(host, access, facts)) return [];
+  const nodes = await Promise.all(others.map(({ hostname }) => askNode(host, access, hostname)));
+  const found = nodes.flatMap(node => node ?? []);
+  return (await testTunnels(host, found, facts.flannel.namespace)).faults;
+}
+
+/** Adds those faults to the notes of a run that has changed the masters. They may be older than the run, so it does not fail. */
+export async function withTunnelNotes(
+  host: HostReader,
+  { settings, here }: { readonly settings: Settings; readonly here: Master },
+  pending: Promise<Summary>,
+): Promise<Summary> {
+  const [summary, faults] = await Promise.all([pending, mastersTunnelFaults(host, settings, here)]);
+  return { ...summary, notes: [...faults.map(({ message, fix }) => `${message} ${fix}`), ...summary.notes] };
+}
+
+function peerOf(node: Node): readonly Peer[] {
+  const [end = ''] = node.spec?.podCIDR?.split('/') ?? [];
+  const address = internalAddress(node, '');
+  const hasEnd = usesVxlan(node) && isIPv4(end) && node.status.nodeInfo?.operatingSystem !== 'windows';
+  return hasEnd && address && isReady(node) ? [{ name: node.metadata.name, address, end }] : [];
+}
+
+/**
+ * Every node's firewall admits the kubelet's port, and plain HTTP gets a short refusal there.
+ * Not ping: it passes even if a driver's checksum offload damages TCP (calico#9433).
+ */
+function answers(name: string, address: string): Probe {
+  const request = { url: `http://${address}:10250/`, timeoutMs: ANSWER_MS };
+  return { kind: 'request', title: `${name} answers in the pod network`, request, status: 'any' };
+}
+
+function namesOf(peers: readonly Peer[]): string {
+  const names = peers.slice(0, NAMES_SHOWN).map(({ name }) => name);
+  return listed(peers.length > names.length ? [...names, `${peers.length - names.length} more`] : names);
+}
+
+async function blockedFault(host: HostReader, link: string, peers: readonly Peer[], namespace: string) {
+  const { stdout } = await ask(host, 'ip', ['-d', 'link', 'show', link]);
+  const port = /dstport ([1-9]\d*)/.exec(stdout)?.[1] ?? '8472';
+  return {
+    message: `Pods on this host cannot reach those on ${namesOf(peers)}: the hosts reach each other, but not through flannel's tunnel.`,
+    fix: `Allow UDP ${port} between all nodes, in firewalls and security groups. If it is allowed, restart flannel: \`kubectl -n ${namespace} delete pod -l ${FLANNEL_SELECTOR}\`. VMware NSX may drop port 8472: flannel then needs another one.`,
+    conditions: peers.map(({ name, end }) => answers(name, end)),
+  };
+}
+
+async function sizeFaults(host: HostReader, link: string, open: readonly Peer[]): Promise<TunnelFault[]> {
+  const mtu = Number(await readText(host, `/sys/class/net/${link}/mtu`));
+  const args = ['-c', LOSE_LARGE, 'sh', String(mtu - PING_HEADERS), ...open.map(({ end }) => end)];
+  const ends = lines((await ask(host, 'sh', args)).stdout);
+  const peers = open.filter(({ end }) => ends.includes(end));
+  if (peers.length === 0) return [];
+  const title = `large packets reach ${namesOf(peers)} in the pod network`;
+  const command = { file: 'sh', args };
+  return [
+    {
+      message: `Connections from pods on this host to those on ${namesOf(peers)} may hang: small packets arrive, but not those of ${mtu + VXLAN_HEADERS} bytes.`,
+      fix: 'Give all nodes the same MTU, and none larger than the network between them has. Then reboot each changed node, masters one at a time: flannel and the pods keep their MTU until then.',
+      conditions: [{ kind: 'command', title, command, matches: '^$', unmet: 'only small ones do' }],
+    },
+  ];
+}
