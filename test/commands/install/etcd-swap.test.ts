@@ -165,6 +165,21 @@ describe('swapping the pods', () => {
     expect(host.listed.size).toBe(0);
   });
 
+  it('waits for a kubelet that reports the new pod late, and deletes the Job if it never does', async () => {
+    const host = new EtcdHost();
+    await apply(memberAdditions(settings), host);
+    const step = of(swaps(), 'etcd-swap-master2');
+    await apply([step], host);
+    host.respond(/component%3Detcd/, { status: 200, headers: {}, roundTripMs: 1, body: '{"items":[]}' });
+    const observed = await step.probe(host);
+    expect(step.plan(observed)).toMatchObject([
+      { condition: { title: 'the cluster pod of etcd runs on master2' } },
+    ]);
+    expect(step.rollback?.(observed)).toMatchObject([
+      { title: 'Delete the Job kube-el7-install-etcd-swap-master2' },
+    ]);
+  });
+
   it('starts again after a Job has failed', async () => {
     const host = new EtcdHost();
     await apply(memberAdditions(settings), host);

@@ -27,9 +27,10 @@ import { staticPodName } from '../../../kubernetes/names';
 import { toYaml, templateText } from '../../../kubernetes/yaml';
 import { create, manifestFile } from './manifest-step';
 import { awaitMembers, turnOf, type MemberAddition } from './member-addition';
-import { awaitSwap, jobState, swapsEnd } from './swap-job';
+import { awaitSwap, jobState, swapsEnd, swapSucceeded } from './swap-job';
 
 const ANSWERS_TIMEOUT_MS = 10 * 60_000;
+const LISTED_TIMEOUT_MS = 5 * 60_000;
 
 /**
  * Replaces etcd's init pod on one master with the cluster pod, with a Job there, while all others are healthy.
@@ -66,7 +67,15 @@ export function etcdSwap(
         isMet(host, runs),
         firstAnswering(host, others),
       ]);
-      return { view, files, job: state, swapped, turn, answering };
+      // A kubelet whose connection ended with the VIP's move may report its new pod a minute late.
+      const unlisted =
+        !swapped &&
+        state === 'ended' &&
+        files.length === 0 &&
+        turn?.kind === 'cluster' &&
+        view.answers.get(one.hostname)?.healthy === true &&
+        (await isMet(host, swapSucceeded(asked, one)));
+      return { view, files, job: state, swapped, unlisted, turn, answering };
     },
     plan: observed => {
       const { view, turn, swapped, files } = observed;
@@ -76,6 +85,7 @@ export function etcdSwap(
       const keep = turn?.kind === 'cluster' ? [] : [giveTurn(one.hostname, { kind: 'cluster' }, { access })];
       // The step that verifies etcd checks its health.
       if (swapped) return keep;
+      if (observed.unlisted) return until(runs, LISTED_TIMEOUT_MS);
       const isActive = observed.job === 'active' && files.length === 0;
       return [
         ...(isActive || ['absent', 'unknown'].includes(observed.job) ? [] : [deleteJob(swapName(one))]),
@@ -88,6 +98,8 @@ export function etcdSwap(
         done,
       ];
     },
+    // The Job may be left from an earlier host of that name.
+    rollback: ({ unlisted }) => (unlisted ? deleteJob(swapName(one)) : []),
     diagnose: async (host, failure) => {
       const pods = [`job/${swapName(one)}`, staticPodName('etcd-cluster', one.hostname)];
       const lines = (await Promise.all(pods.map(pod => podLines(host, pod)))).flat();

@@ -28,7 +28,7 @@ export async function jobState(host: HostReader, master: Master, path: string): 
 }
 
 /** The condition that the Job has succeeded; the wait ends if it has failed. `asked` is a master whose apiserver answers. */
-function swapSucceeded(asked: Master, one: Master): Probe {
+export function swapSucceeded(asked: Master, one: Master): Probe {
   const title = `the Job has replaced etcd's manifest on ${one.hostname}`;
   return jobSucceeded(title, apiAccess(asked), swapName(one));
 }
