@@ -275,6 +275,12 @@ function knownFix(output: string): string | undefined {
 
 /** Adds the same to the failure of a step that installs packages: some errors come only then. */
 export function withFix(failure: FailureReport): FailureReport {
+  // Not among FIXES, because the checks' yum always ends like this. assumeno overrides -y (yum: cli.py, _promptWanted).
+  if (failure.seen?.some(line => /^(?:Exiting on user command|Operation aborted)/i.test(line)) === true)
+    return {
+      ...failure,
+      hint: 'yum answers every question with no. Remove assumeno= from /etc/yum.conf, and retry.',
+    };
   const hint = / yum exited /.test(failure.message) ? knownFix(failure.message) : undefined;
   return hint === undefined ? failure : { ...failure, hint };
 }

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { complaints, fixFor } from '../../../../source/commands/install/checks/yum-errors';
+import { complaints, fixFor, withFix } from '../../../../source/commands/install/checks/yum-errors';
 
 it.each([
   [
@@ -151,4 +151,10 @@ describe('complaints', () => {
     expect(complaints('You could try using --skip-broken\nOperation aborted.\n')).toEqual([]);
     expect(fixFor('')).toContain('YUM_REPOSITORY');
   });
+});
+
+it('names assumeno if yum has declined the installation', () => {
+  const seen = ['Exiting on user command', 'Your transaction was saved, rerun it with:'];
+  expect(withFix({ code: 'command-failed', message: '', seen }).hint).toContain('assumeno');
+  expect(fixFor(seen.join('\n'))).not.toContain('assumeno');
 });
