@@ -128,6 +128,12 @@ export async function bootId(host: HostReader): Promise<string> {
   return (await readText(host, BOOT_ID)).trim();
 }
 
+/** Whole seconds since the first process started, whatever was done to the clock; NaN if unknown. Its start is field 22, in 10 ms (proc(5)). */
+export async function secondsSinceBoot(host: HostReader): Promise<number> {
+  const [uptime, init] = await Promise.all([readText(host, '/proc/uptime'), readText(host, '/proc/1/stat')]);
+  return Math.floor(parseFloat(uptime) - Number(init.split(' ')[21]) / 100);
+}
+
 /** The hostname in lower case, like the names of nodes; empty if it is not set. */
 export async function hostnameOf(host: HostReader): Promise<string> {
   return (await host.query({ file: 'hostname', args: [] })).stdout.trim().toLowerCase();

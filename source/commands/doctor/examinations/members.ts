@@ -6,6 +6,7 @@ import { flattened, type Nested } from '../../../engine/nested';
 import { ETCD_CLUSTER_MANIFEST } from '../../../hosts/paths';
 import type { EtcdTimings } from '../../../inputs/settings';
 import { quorumOf, spare } from '../../../kubernetes/etcd-cluster';
+import { justBooted } from '../../readd/diagnosis/live-hosts';
 import { survey } from '../../readd/diagnosis/survey';
 import { verdictOf } from '../../readd/diagnosis/verdict';
 import type { Examined } from '../../readd/diagnosis/verdict-parts';
@@ -22,7 +23,7 @@ interface ReadMembers {
   readonly restoring: boolean;
   /** This host's data is missing, or is not the cluster's. */
   readonly data?: Found;
-  /** Why no member can answer this host. */
+  /** Why the members do not answer this host. */
   readonly fault?: Found;
 }
 
@@ -40,7 +41,10 @@ export const members = examination({
     const data =
       wrong && started === undefined ? { data: problem('etcd-data', wrong.message, wrong.hint ?? '') } : {};
     const read = { examined, restoring: started !== undefined, ...data };
-    if (fault === undefined) return read;
+    if (fault === undefined) {
+      const early = started || wrong ? undefined : await justBooted(host, verdictOf(examined));
+      return early ? { ...read, fault: problem(codeOf(examined), early.summary, early.hint ?? '') } : read;
+    }
     const code = (await canAskEtcd(host, now)) ? codeOf(examined) : 'etcd-certificate';
     return { ...read, fault: problem(code, fault.message, fault.hint ?? '') };
   },

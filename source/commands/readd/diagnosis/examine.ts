@@ -14,7 +14,7 @@ import { findLivePeers, type LivePeers } from '../../restore/opened';
 import { findSources, type SearchOptions } from '../../restore/sources';
 import { storedVersions } from '../steps/save';
 import { withoutAddition } from './alarm-parts';
-import { withLiveHosts } from './live-hosts';
+import { justBooted, withLiveHosts } from './live-hosts';
 import { survey } from './survey';
 import { verdictOf } from './verdict';
 import type { Examined } from './verdict-parts';
@@ -50,6 +50,8 @@ export async function examine(
     const certificate = await etcdCertificateFault(host, new Date(), { renews: fault !== undefined });
     const cause = (await networkFault(host, record)) ?? certificate;
     if (cause !== undefined) return misled(diagnosis, cause);
+    const early = fault === undefined ? await justBooted(host, diagnosis) : undefined;
+    if (early !== undefined) return early;
     const explained = fault === undefined ? await withStoppedService(host, examined) : undefined;
     diagnosis = await withLiveHosts(host, explained === undefined ? diagnosis : verdictOf(explained));
     if (diagnosis.verdict !== 'quorum-lost') return diagnosis;

@@ -1,12 +1,30 @@
 import type { Diagnosis, ExaminedMember } from '../../../cluster/diagnosis';
 import { listed } from '../../../engine/format';
 import type { HostReader } from '../../../engine/host';
+import { secondsSinceBoot } from '../../../hosts/ask';
 import { readNeighbours } from '../../../hosts/ip';
 import { servingAmong } from '../../restore/opened';
 
 /** The apiserver, the kubelet, and sshd, which firewalld allows by default. */
 const PORTS = [6443, 10250, 22];
 const ALLOW = 'Allow TCP 2379-2381 between the masters, in their firewalls and in the network';
+
+/** The time for the runtime, the kubelet and etcd to start on all masters after a power failure. */
+const STARTS_WITHIN_S = 180;
+
+/** The diagnosis instead of a lost quorum, while this master has just booted: the others probably have, too. */
+export async function justBooted(host: HostReader, diagnosis: Diagnosis): Promise<Diagnosis | undefined> {
+  const seconds = await secondsSinceBoot(host);
+  const isEarly = seconds < STARTS_WITHIN_S && diagnosis.members.length > 1;
+  if (diagnosis.verdict !== 'quorum-lost' || !isEarly) return undefined;
+  return {
+    ...diagnosis,
+    verdict: 'wait',
+    summary: `Too few etcd members answer, but ${diagnosis.here} booted only ${seconds} s ago. They may still be starting.`,
+    hint: `Check that the other masters are on, and check again in ${STARTS_WITHIN_S - seconds} s. After a power failure, the cluster usually needs no repair.`,
+    retryForS: STARTS_WITHIN_S,
+  };
+}
 
 /**
  * Adds to the diagnosis of a lost quorum which of the silent masters are up: a firewall makes them look lost.

@@ -1,4 +1,6 @@
 import { beforeAll, expect, it } from 'vitest';
+import { examineCluster } from '../../../../source/commands/doctor';
+import { members } from '../../../../source/commands/doctor/examinations/members';
 import { examine } from '../../../../source/commands/readd/diagnosis/examine';
 import { ETCD_HEALTH_CHECK, ETCD_MEMBER, RESTORE } from '../../../../source/hosts/paths';
 import { certified } from '../../renew/certified';
@@ -79,4 +81,17 @@ it('the apiservers are also asked by a host without data that cannot ask etcd', 
   const found = await examine(host.answer(/^docker ps /, '').drop(ETCD_HEALTH_CHECK.certPath));
   expect([found?.verdict, found?.members[2]?.condition]).toEqual(['wait', 'unasked']);
   expect(found?.hint).toBe('A restore would create a second cluster. Run this on master3.');
+});
+
+it('offers no restore, and blames no firewall, until three minutes after a boot', async () => {
+  const host = cutOff({ error: 'connect ECONNREFUSED' })
+    .put(`${ETCD_MEMBER}/wal/0000000000000000-0000000000000000.wal`, '')
+    .put('/proc/1/stat', `1 (systemd) S${' 0'.repeat(18)} 500 0`)
+    .put('/proc/uptime', '184.90 300.00\n');
+  const early = await examine(host);
+  expect(early).toMatchObject({ verdict: 'wait', retryForS: 180 });
+  expect(early?.summary).toContain('booted only 179 s ago');
+  const { findings } = await examineCluster(host, { examinations: [members] });
+  expect(findings).toMatchObject([{ code: 'etcd-quorum-lost', fix: early?.hint }]);
+  expect((await examine(host.put('/proc/uptime', '185.00 300.00\n')))?.verdict).toBe('quorum-lost');
 });
