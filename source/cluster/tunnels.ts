@@ -55,7 +55,7 @@ const LOSE_LARGE = `size=$1; shift
 answers() { ping -n -c 1 -i 0.3 -w 2 -M want "$@" >/dev/null 2>&1; }
 for end; do answers -s "$size" "$end" || ! answers "$end" || echo "$end" & done; wait`;
 
-/** Tests the tunnels from this host to other nodes, in at most 7 s. A node that does not answer at its own address either is no fault. */
+/** Tests the tunnels from this host to other nodes, in at most 9 s. A node that does not answer at its own address either is no fault. */
 export async function testTunnels(
   host: HostReader,
   nodes: readonly Node[],
@@ -64,13 +64,9 @@ export async function testTunnels(
   const peers = nodes.flatMap(peerOf);
   const link = (await host.list('/sys/class/net'))?.find(name => VXLAN_LINK.test(name));
   if (link === undefined) return { answered: 0, faults: [] };
-  const errorAt = async (name: string, address: string) =>
-    (await askProbe(host, answers(name, address), ANSWER_MS))?.error;
-  const errors = await Promise.all(
-    peers.map(({ name, end, address }) => Promise.all([errorAt(name, end), errorAt(name, address)])),
-  );
-  const open = peers.filter((_, at) => errors[at]?.[0] === undefined);
-  const blocked = peers.filter((_, at) => UNREACHED.test(errors[at]?.[0] ?? '') && !errors[at]?.[1]);
+  const tested = await Promise.all(peers.map(peer => reach(host, peer)));
+  const open = tested.filter(({ state }) => state === 'open');
+  const blocked = tested.filter(({ state }) => state === 'blocked');
   return {
     answered: open.length,
     faults: [
@@ -78,6 +74,26 @@ export async function testTunnels(
       ...(open.length === 0 ? [] : await sizeFaults(host, link, open)),
     ],
   };
+}
+
+/** The state of the tunnel to a peer. If it is open, `end` is the address that has answered. */
+async function reach(host: HostReader, peer: Peer): Promise<Peer & { readonly state?: 'open' | 'blocked' }> {
+  const errorAt = async (address: string) =>
+    (await askProbe(host, answers(peer.name, address), ANSWER_MS))?.error;
+  const [inside, outside] = await Promise.all([errorAt(peer.end), errorAt(peer.address)]);
+  if (inside === undefined) return { ...peer, state: 'open' };
+  if (outside !== undefined) return peer;
+  const atBridge = await errorAt(bridgeOf(peer.end));
+  if (atBridge === undefined) return { ...peer, end: bridgeOf(peer.end), state: 'open' };
+  return UNREACHED.test(atBridge) ? { ...peer, state: 'blocked' } : peer;
+}
+
+/**
+ * The address of cni0, which exists once a node has had a pod. If flannel.1 is created again after it, EL7's kernel
+ * takes flannel's address for a broadcast address of cni0, and does not answer there (fib_add_ifaddr in net/ipv4/fib_frontend.c).
+ */
+function bridgeOf(end: string): string {
+  return end.replace(/\d+$/, last => String(Number(last) + 1));
 }
 
 /** The faults of the tunnels to the other masters. None if the site has replaced flannel. */
@@ -130,7 +146,7 @@ async function blockedFault(host: HostReader, link: string, peers: readonly Peer
   return {
     message: `Pods on this host cannot reach those on ${namesOf(peers)}: the hosts reach each other, but not through flannel's tunnel.`,
     fix: `Allow UDP ${port} between all nodes, in firewalls and security groups. If it is allowed, restart flannel: \`kubectl -n ${namespace} delete pod -l ${FLANNEL_SELECTOR}\`. VMware NSX may drop port 8472: flannel then needs another one.`,
-    conditions: peers.map(({ name, end }) => answers(name, end)),
+    conditions: peers.map(({ name, end }) => ({ ...answers(name, end), or: answers(name, bridgeOf(end)) })),
   };
 }
 

@@ -84,6 +84,8 @@ export type Probe =
       readonly unmet?: string;
       /** A regular expression for a body after which the condition can never be met: the wait ends immediately. */
       readonly never?: string;
+      /** Asked if this one is not met; either is enough. */
+      readonly or?: Probe;
     };
 
 /** How the effect of a command is reverted, as data; an empty list means that there is nothing to revert. */

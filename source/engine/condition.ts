@@ -36,9 +36,9 @@ export async function unmetOf(
 
 /** Checks one question once. Undefined if it is met; throws if it can never be met. */
 export async function ask(host: HostReader, question: Probe, timeoutMs: number): Promise<Unmet | undefined> {
-  return question.kind === 'command'
-    ? askCommand(host, question, timeoutMs)
-    : askRequest(host, question, timeoutMs);
+  if (question.kind === 'command') return askCommand(host, question, timeoutMs);
+  const unmet = await askRequest(host, question, timeoutMs);
+  return unmet && question.or ? ask(host, question.or, timeoutMs) : unmet;
 }
 
 async function askCommand(

@@ -2,6 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { expect, it } from 'vitest';
 import { testTunnels, withTunnelNotes } from '../../source/cluster/tunnels';
 import { verifyTunnels } from '../../source/commands/install/steps/verify-cluster';
+import { isMet } from '../../source/engine/condition';
 import type { Summary } from '../../source/engine/event';
 import type { Node } from '../../source/kubernetes/api';
 import { settings as settingsOf } from '../inputs/load-settings';
@@ -38,7 +39,7 @@ async function faultsOn(host: FakeHost, nodes = [node(2), node(3)]): Promise<str
 }
 
 it('names the node that answers only outside of the tunnel, and the port in use', async () => {
-  expect(await faultsOn(hostWith().respond(/10\.244\.3\.0/, SILENT))).toMatch(
+  expect(await faultsOn(hostWith().respond(/10\.244\.3\./, SILENT))).toMatch(
     /those on node3:.*UDP 4790.*-n kube-flannel/,
   );
 });
@@ -51,6 +52,7 @@ it('names only the first of many nodes', async () => {
 it.each([
   ['a kubelet that listens on one address', /10\.244\.3/, { error: 'connect ECONNREFUSED' }, 2],
   ['an old kubelet, which answers with TLS', /10250/, { error: 'Parse Error: Expected HTTP/' }, 2],
+  ["EL7's kernel, which answers only at cni0", /10\.244\.3\.0/, SILENT, 2],
   ['a host that has just failed', /\.3(\.0)?:/, SILENT, 1],
   ["the end of doctor's time", /10\.244\./, { error: 'no answer in time' }, 0],
 ])('does not blame the tunnel for %s', async (_, url, outcome, answered) => {
@@ -79,9 +81,11 @@ it('makes an installation wait and then name the cause, and adds a note to other
   expect(step.plan(await step.probe(host))).toEqual([]);
 
   host.respond(/10\.244\./, SILENT);
-  expect(step.plan(await step.probe(host))).toMatchObject([
-    { kind: 'await', condition: { request: { url: 'http://10.244.2.0:10250/' } } },
-  ]);
+  const [wait] = step.plan(await step.probe(host));
+  if (wait?.kind !== 'await') throw new Error('it does not wait');
+  expect(await isMet(host, wait.condition)).toBe(false);
+  for (const silent of [/2\.0:/, /2\.1:/])
+    expect(await isMet(hostWith().respond(silent, SILENT), wait.condition)).toBe(true);
   expect(await step.diagnose?.(host, { code: 'timed-out', message: '' })).toMatchObject({
     code: 'pod-traffic',
   });

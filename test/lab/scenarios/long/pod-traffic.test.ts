@@ -47,6 +47,15 @@ describe("a network that drops flannel's packets", () => {
     await expectServiceReachable(first(nodes), lab.host('master3'), lab.registry.plain);
   });
 
+  test("is not blamed if a node takes flannel's address for a broadcast address, as EL7's kernel may", async () => {
+    await lab
+      .host('master3')
+      .succeed(
+        '. /run/flannel/subnet.env && ip route prepend table local broadcast ${FLANNEL_SUBNET%.*}.0 dev cni0',
+      );
+    expect(await doctor()).toContain('tested to 3 of 3 other nodes');
+  });
+
   test('is reported if it drops only large ones', async () => {
     const large = '--dport 4790 -m length --length 1451:65535';
     await drop(lab.host('worker1'), large);
