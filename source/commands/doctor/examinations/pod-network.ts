@@ -114,11 +114,15 @@ export const podTraffic = examination({
   judge: ({ faults, answered, others }) =>
     orWell(
       faults.map(({ message, fix }) => problem('pod-traffic', message, fix)),
-      answered === 0
-        ? "not tested: no other node is up with flannel's VXLAN"
-        : `tested to ${answered} of ${count(others, 'other node')}`,
+      testedText(answered, others),
     ),
 });
+
+function testedText(answered: number, others: number): string {
+  if (others === 0) return 'not tested: there is no other node';
+  if (answered === 0) return "not tested: needs flannel's VXLAN up here and on another node";
+  return `tested to ${answered} of ${count(others, 'other node')}`;
+}
 
 function startOf({ status }: Pod): number {
   return Date.parse(status?.containerStatuses?.[0]?.state?.running?.startedAt ?? '');
