@@ -114,6 +114,8 @@ export interface Diagnosis {
   readonly postponed?: string;
   /** How many seconds to wait for the state to improve by itself, for example because a host has just joined. */
   readonly retryForS?: number;
+  /** It is too early after this host's boot for a verdict. */
+  readonly justBooted?: true;
   /** The best first; only if the quorum is lost. */
   readonly sources?: readonly RestoreSource[];
   /** The id of the source that the command line names. */

@@ -107,7 +107,9 @@ export async function settled(
 ): Promise<Diagnosis | undefined> {
   for (let waitedMs = 0; ; waitedMs += pauseMs) {
     const diagnosis = await examine(host, snapshot, words, { chosen: acceptDataLoss === true });
-    if (waitedMs >= (diagnosis?.retryForS ?? 0) * 1000) return diagnosis;
+    // That ends by itself, and the members then still need their time, as for an election.
+    if (diagnosis?.justBooted === true) waitedMs = 0;
+    else if (waitedMs >= (diagnosis?.retryForS ?? 0) * 1000) return diagnosis;
     await delay(pauseMs);
   }
 }

@@ -50,10 +50,10 @@ export async function examine(
     const certificate = await etcdCertificateFault(host, new Date(), { renews: fault !== undefined });
     const cause = (await networkFault(host, record)) ?? certificate;
     if (cause !== undefined) return misled(diagnosis, cause);
-    const early = fault === undefined ? await justBooted(host, diagnosis) : undefined;
-    if (early !== undefined) return early;
     const explained = fault === undefined ? await withStoppedService(host, examined) : undefined;
-    diagnosis = await withLiveHosts(host, explained === undefined ? diagnosis : verdictOf(explained));
+    if (explained !== undefined) diagnosis = verdictOf(explained);
+    const early = fault === undefined ? await justBooted(host, diagnosis) : undefined;
+    diagnosis = early ?? (await withLiveHosts(host, diagnosis));
     if (diagnosis.verdict !== 'quorum-lost') return diagnosis;
   }
   const mayGiveUp = unfinished !== undefined && (await progressOf(host, unfinished)) !== 'replaced';

@@ -22,7 +22,7 @@ export async function justBooted(host: HostReader, diagnosis: Diagnosis): Promis
     verdict: 'wait',
     summary: `Too few etcd members answer, but ${diagnosis.here} booted only ${seconds} s ago. They may still be starting.`,
     hint: `Check that the other masters are on, and check again in ${STARTS_WITHIN_S - seconds} s. After a power failure, the cluster usually needs no repair.`,
-    retryForS: STARTS_WITHIN_S,
+    justBooted: true,
   };
 }
 

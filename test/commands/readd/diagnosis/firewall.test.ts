@@ -1,6 +1,7 @@
 import { beforeAll, expect, it } from 'vitest';
 import { examineCluster } from '../../../../source/commands/doctor';
 import { members } from '../../../../source/commands/doctor/examinations/members';
+import { settled } from '../../../../source/commands/readd/check';
 import { examine } from '../../../../source/commands/readd/diagnosis/examine';
 import { ETCD_HEALTH_CHECK, ETCD_MEMBER, RESTORE } from '../../../../source/hosts/paths';
 import { certified } from '../../renew/certified';
@@ -89,9 +90,13 @@ it('offers no restore, and blames no firewall, until three minutes after a boot'
     .put('/proc/1/stat', `1 (systemd) S${' 0'.repeat(18)} 500 0`)
     .put('/proc/uptime', '184.90 300.00\n');
   const early = await examine(host);
-  expect(early).toMatchObject({ verdict: 'wait', retryForS: 180 });
+  expect(early).toMatchObject({ verdict: 'wait', justBooted: true });
   expect(early?.summary).toContain('booted only 179 s ago');
   const { findings } = await examineCluster(host, { examinations: [members] });
   expect(findings).toMatchObject([{ code: 'etcd-quorum-lost', fix: early?.hint }]);
-  expect((await examine(host.put('/proc/uptime', '185.00 300.00\n')))?.verdict).toBe('quorum-lost');
+  const waiting = settled(host, {}, 1);
+  const looks = () => host.calls.filter(({ what }) => what === '/proc/uptime').length;
+  await expect.poll(looks, { timeout: 60_000 }).toBeGreaterThan(3);
+  host.put('/proc/uptime', '185.00 300.00\n');
+  expect((await waiting)?.verdict).toBe('quorum-lost');
 });
