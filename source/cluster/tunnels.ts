@@ -41,13 +41,19 @@ interface TunnelFault {
 interface Tunnels {
   /** The number of nodes that have answered through the tunnel. */
   readonly answered: number;
+  /** The number of nodes without a result, for example because the time ran out. */
+  readonly unknown: number;
   readonly faults: readonly TunnelFault[];
 }
 
 const ANSWER_MS = 2500;
-const UNREACHED = /EHOSTUNREACH|ENETUNREACH|ETIMEDOUT|EPERM|no answer within/;
+const UNREACHED = /EHOSTUNREACH|ENETUNREACH|EHOSTDOWN|ETIMEDOUT|EPERM|no answer within/;
 /** In bytes: the headers of IPv4 and ICMP, and what VXLAN adds (RFC 7348, section 5). */
 const [PING_HEADERS, VXLAN_HEADERS] = [28, 50];
+/** No larger packets are tested: TCP works between nodes with and without jumbo frames. */
+const USUAL_MTU = 1500 - VXLAN_HEADERS;
+/** Each ping is a process. */
+const NODES_PINGED = 50;
 const NAMES_SHOWN = 5;
 
 /** Prints the addresses that answer small pings, but no large ones. So it prints nothing if ping is missing or ignored. */
@@ -63,26 +69,30 @@ export async function testTunnels(
 ): Promise<Tunnels> {
   const peers = nodes.flatMap(peerOf);
   const link = (await host.list('/sys/class/net'))?.find(name => VXLAN_LINK.test(name));
-  if (link === undefined) return { answered: 0, faults: [] };
+  if (link === undefined) return { answered: 0, unknown: 0, faults: [] };
   const tested = await Promise.all(peers.map(peer => reach(host, peer)));
   const open = tested.filter(({ state }) => state === 'open');
   const blocked = tested.filter(({ state }) => state === 'blocked');
   return {
     answered: open.length,
+    unknown: tested.filter(({ state }) => state === undefined).length,
     faults: [
       ...(blocked.length === 0 ? [] : [await blockedFault(host, link, blocked, namespace)]),
-      ...(open.length === 0 ? [] : await sizeFaults(host, link, open)),
+      ...(open.length === 0 ? [] : await sizeFaults(host, link, open.slice(0, NODES_PINGED))),
     ],
   };
 }
 
-/** The state of the tunnel to a peer. If it is open, `end` is the address that has answered. */
-async function reach(host: HostReader, peer: Peer): Promise<Peer & { readonly state?: 'open' | 'blocked' }> {
+/** The state of the tunnel to a peer. If it is open, `end` is the address that has answered. Without a state, it is unknown. */
+async function reach(
+  host: HostReader,
+  peer: Peer,
+): Promise<Peer & { readonly state?: 'open' | 'blocked' | 'down' }> {
   const errorAt = async (address: string) =>
     (await askProbe(host, answers(peer.name, address), ANSWER_MS))?.error;
   const [inside, outside] = await Promise.all([errorAt(peer.end), errorAt(peer.address)]);
   if (inside === undefined) return { ...peer, state: 'open' };
-  if (outside !== undefined) return peer;
+  if (outside !== undefined) return UNREACHED.test(outside) ? { ...peer, state: 'down' } : peer;
   const atBridge = await errorAt(bridgeOf(peer.end));
   if (atBridge === undefined) return { ...peer, end: bridgeOf(peer.end), state: 'open' };
   return UNREACHED.test(atBridge) ? { ...peer, state: 'blocked' } : peer;
@@ -144,14 +154,14 @@ async function blockedFault(host: HostReader, link: string, peers: readonly Peer
   const { stdout } = await ask(host, 'ip', ['-d', 'link', 'show', link]);
   const port = /dstport ([1-9]\d*)/.exec(stdout)?.[1] ?? '8472';
   return {
-    message: `Pods on this host cannot reach those on ${namesOf(peers)}: the hosts reach each other, but not through flannel's tunnel.`,
-    fix: `Allow UDP ${port} between all nodes, in firewalls and security groups. If it is allowed, restart flannel: \`kubectl -n ${namespace} delete pod -l ${FLANNEL_SELECTOR}\`. VMware NSX may drop port 8472: flannel then needs another one.`,
+    message: `Pods on this host probably cannot reach those on ${namesOf(peers)}: the hosts reach each other, but not through flannel's tunnel.`,
+    fix: `Allow UDP ${port} between all nodes, in firewalls and security groups, and packets from the pod network in each node's INPUT chain. If both are allowed, restart flannel: \`kubectl -n ${namespace} delete pod -l ${FLANNEL_SELECTOR}\`. VMware NSX may drop port 8472: flannel then needs another one.`,
     conditions: peers.map(({ name, end }) => ({ ...answers(name, end), or: answers(name, bridgeOf(end)) })),
   };
 }
 
 async function sizeFaults(host: HostReader, link: string, open: readonly Peer[]): Promise<TunnelFault[]> {
-  const mtu = Number(await readText(host, `/sys/class/net/${link}/mtu`));
+  const mtu = Math.min(Number(await readText(host, `/sys/class/net/${link}/mtu`)), USUAL_MTU);
   const args = ['-c', LOSE_LARGE, 'sh', String(mtu - PING_HEADERS), ...open.map(({ end }) => end)];
   const ends = lines((await ask(host, 'sh', args)).stdout);
   const peers = open.filter(({ end }) => ends.includes(end));

@@ -57,7 +57,11 @@ it.each([
   ["the end of doctor's time", /10\.244\./, { error: 'no answer in time' }, 0],
 ])('does not blame the tunnel for %s', async (_, url, outcome, answered) => {
   const host = hostWith().respond(url, outcome);
-  expect(await testTunnels(host, [node(2), node(3)], '')).toEqual({ answered, faults: [] });
+  expect(await testTunnels(host, [node(2), node(3)], '')).toEqual({
+    answered,
+    unknown: answered === 0 ? 2 : 0,
+    faults: [],
+  });
 });
 
 it.each([{ backend: 'host-gw' }, { ready: 'Unknown' }, { operatingSystem: 'windows' }])(
@@ -70,6 +74,10 @@ it.each([{ backend: 'host-gw' }, { ready: 'Unknown' }, { operatingSystem: 'windo
 it('reports lost packets of the full size, but not a host that ignores all pings', async () => {
   expect(await faultsOn(hostWith('*"-s 1422 10.244.2.0"'))).toMatch(/on node2 may hang.*1500 bytes/);
   expect(await faultsOn(hostWith('*10.244.2.0'))).toBe('');
+});
+
+it('accepts a node without jumbo frames', async () => {
+  expect(await faultsOn(hostWith('*"-s 8922"*').put('/sys/class/net/flannel.1/mtu', '8950\n'))).toBe('');
 });
 
 it('makes an installation wait and then name the cause, and adds a note to other runs', async () => {

@@ -109,7 +109,8 @@ export const podTraffic = examination({
     const others = nodes.filter(({ metadata }) => metadata.name !== here.hostname);
     const peers = others.filter(({ metadata }) => runs.has(here.hostname) && runs.has(metadata.name));
     const namespace = flannels[0]?.metadata.namespace ?? settings.facts.flannel.namespace;
-    return { ...(await testTunnels(host, peers, namespace)), others: others.length };
+    const { faults, answered, unknown } = await testTunnels(host, peers, namespace);
+    return unknown > 0 && faults.length === 0 ? undefined : { faults, answered, others: others.length };
   },
   judge: ({ faults, answered, others }) =>
     orWell(

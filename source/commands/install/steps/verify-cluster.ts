@@ -48,7 +48,12 @@ export function verifyTunnels(settings: Settings, master: Master): Step {
     diagnose: async (host, failure) => {
       const [fault] = await mastersTunnelFaults(host, settings, master);
       if (fault === undefined) return failure;
-      return { ...failure, code: 'pod-traffic', message: fault.message, hint: fault.fix };
+      return {
+        ...failure,
+        code: 'pod-traffic',
+        message: fault.message,
+        hint: `The cluster is installed: fix the network, and retry. ${fault.fix}`,
+      };
     },
   });
 }
