@@ -27,7 +27,37 @@ repair_certificates() {
   done
 }
 
+# docker does not sync the layers that it pulls. No container starts from one whose `link` is empty, and the kubelet does not pull it again.
+layers=${ROOT:-}/var/lib/docker/overlay2
+damaged_layers() { for link in "$layers"/*/link; do ! is_empty "$link" || basename "${link%/link}"; done; }
+
+remove_damaged_images() {
+  until all=$(docker images --quiet 2>/dev/null); do sleep 1; done
+  damaged=$(damaged_layers) images=
+  [ -n "$damaged" ] || return
+  for image in $(echo "$all" | sort -u); do
+    docker image inspect --format '{{.GraphDriver.Data}}' "$image" 2>&1 |
+      grep -qF -e "$damaged" -e 'overlay2/l: invalid argument' -e 'overlay2: invalid argument' && images="$images $image"
+  done
+  [ -n "$images" ] || return
+  # Otherwise, docker 1.13 deletes the links of all layers (overlay2/overlay.go, Remove).
+  for layer in $damaged; do
+    name=$(find "$layers/l" -lname "../$layer/diff" -printf %f -quit)
+    printf %s "${name:-lost}" >"$layers/$layer/link" || return
+  done
+  say "removing images with empty layers, so that they are pulled again:$images"
+  # shellcheck disable=SC2086 # The IDs are words.
+  docker rmi --force $images
+}
+
+if [ "$1" = images ]; then
+  remove_damaged_images
+  exit 0
+fi
+
 if [ "$1" = repair ]; then
+  # systemd allows a start 90 s.
+  [ -e "$kubernetes/kubelet.conf" ] && [ -n "$(damaged_layers)" ] && systemctl --quiet is-enabled docker && timeout 60 sh "$0" images
   cd "$kubelet/pki" 2>/dev/null && repair_certificates
   # The CNI plugins cannot remove a pod whose record is empty, so that it never starts again. They accept a missing record.
   find -H "${ROOT:-}/var/lib/cni" -type f -empty ! -name lock -delete 2>/dev/null

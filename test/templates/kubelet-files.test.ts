@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { expect, it } from 'vitest';
 import { templateText } from '../../source/kubernetes/yaml';
 import { temporaryDirectory } from '../support/temporary-directory';
@@ -43,4 +43,38 @@ it('replaces an empty client certificate with the most recent other one, or with
 it("removes the pod network's empty records, but not its lock", () => {
   const intact = { '10.244.0.2': 'a', lock: '' };
   expect(after('repair', { ...intact, '10.244.0.3': '' }, 'var/lib/cni/networks/cbr0')).toEqual(intact);
+});
+
+it('removes exactly the images with an empty layer, after it has filled its link', () => {
+  const ROOT = temporaryDirectory();
+  const layers = 'var/lib/docker/overlay2';
+  const files = {
+    script: templateText('kubelet-files.sh'),
+    'etc/kubernetes/kubelet.conf': 'a',
+    [`${layers}/empty/link`]: '',
+    [`${layers}/intact/link`]: 'INTACT',
+    'bin/systemctl': '#!/bin/sh\n',
+    'bin/docker': `#!/bin/sh
+case "$1 $5" in
+  images*) printf '%s\\n' empty intact unreadable unanswered empty ;;
+  rmi*) echo "$* after $(cat $ROOT/${layers}/empty/link)" ;;
+  *unreadable) echo 'readlink /${layers}/l: invalid argument' >&2; exit 1 ;;
+  *unanswered) echo 'Cannot connect to the Docker daemon' >&2; exit 1 ;;
+  *) echo "map[UpperDir:/${layers}/$5/diff]" ;;
+esac`,
+  };
+  for (const [path, text] of Object.entries(files)) {
+    mkdirSync(dirname(join(ROOT, path)), { recursive: true });
+    writeFileSync(join(ROOT, path), text, { mode: 0o755 });
+  }
+  mkdirSync(join(ROOT, layers, 'l'));
+  symlinkSync('../empty/diff', join(ROOT, layers, 'l/NAME'));
+  const options = {
+    env: { ROOT, PATH: `${ROOT}/bin:/usr/bin:/bin` },
+    stdio: 'pipe',
+    encoding: 'utf8',
+  } as const;
+  const repair = () => execFileSync('sh', [join(ROOT, 'script'), 'repair'], options);
+  expect(repair()).toBe('rmi --force empty unreadable after NAME\n');
+  expect(repair()).toBe('');
 });

@@ -94,6 +94,21 @@ describe('hosts that lose their power, and all that was not synced', () => {
     await expectServiceReachable(master, worker, lab.registry.plain);
   });
 
+  test.runIf(labRuntime === 'docker')(
+    'remove a damaged image that the installer has not pulled',
+    async () => {
+      const worker = lab.host('worker1');
+      const image = `${lab.registry.plain}/tiller:v2.17.0`;
+      await kubectl(master, 'delete pod probe-client');
+      await worker.succeed(`docker pull ${image}`);
+      await cut(worker);
+      await until('the image to be removed', 90_000, () =>
+        worker.succeed(`journalctl -u kubelet | grep 'Untagged: ${image}'`),
+      );
+      await worker.succeed(`docker run --rm --entrypoint sh ${image} -c 'test -s /tiller'`);
+    },
+  );
+
   test('continue an upgrade with an empty kubeadm, an empty manifest and an empty kubelet', async () => {
     const repairAsAdvised = async (name: string): Promise<void> => {
       expect(await emptyPrograms(master, '/usr/bin')).toContain(name);
