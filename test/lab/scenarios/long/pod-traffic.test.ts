@@ -53,7 +53,7 @@ describe("a network that drops flannel's packets", () => {
       .succeed(
         '. /run/flannel/subnet.env && ip route prepend table local broadcast ${FLANNEL_SUBNET%.*}.0 dev cni0',
       );
-    expect(await doctor()).toContain('tested to 3 of 3 other nodes');
+    await allAnswer();
   });
 
   test('is reported if it drops only large ones', async () => {
