@@ -27,7 +27,7 @@ interface Peer {
   readonly name: string;
   readonly address: string;
   /** Its flannel.1 has the first address of its pod network (RegisterNetwork in backend/vxlan/vxlan.go). */
-  readonly end: string;
+  readonly gateway: string;
 }
 
 /** A problem with the tunnels to some nodes. */
@@ -75,7 +75,7 @@ export async function testTunnels(
   const blocked = tested.filter(({ state }) => state === 'blocked');
   return {
     answered: open.length,
-    unknown: tested.filter(({ state }) => state === undefined).length,
+    unknown: tested.filter(({ state }) => state === 'unknown').length,
     faults: [
       ...(blocked.length === 0 ? [] : [await blockedFault(host, link, blocked, namespace)]),
       ...(open.length === 0 ? [] : await sizeFaults(host, link, open.slice(0, NODES_PINGED))),
@@ -83,27 +83,27 @@ export async function testTunnels(
   };
 }
 
-/** The state of the tunnel to a peer. If it is open, `end` is the address that has answered. Without a state, it is unknown. */
+/** The state of the tunnel to a peer. If it is open, `gateway` is the address that has answered. */
 async function reach(
   host: HostReader,
   peer: Peer,
-): Promise<Peer & { readonly state?: 'open' | 'blocked' | 'down' }> {
+): Promise<Peer & { readonly state: 'open' | 'blocked' | 'down' | 'unknown' }> {
   const errorAt = async (address: string) =>
     (await askProbe(host, answers(peer.name, address), ANSWER_MS))?.error;
-  const [inside, outside] = await Promise.all([errorAt(peer.end), errorAt(peer.address)]);
+  const [inside, outside] = await Promise.all([errorAt(peer.gateway), errorAt(peer.address)]);
   if (inside === undefined) return { ...peer, state: 'open' };
-  if (outside !== undefined) return UNREACHED.test(outside) ? { ...peer, state: 'down' } : peer;
-  const atBridge = await errorAt(bridgeOf(peer.end));
-  if (atBridge === undefined) return { ...peer, end: bridgeOf(peer.end), state: 'open' };
-  return UNREACHED.test(atBridge) ? { ...peer, state: 'blocked' } : peer;
+  if (outside !== undefined) return { ...peer, state: UNREACHED.test(outside) ? 'down' : 'unknown' };
+  const atBridge = await errorAt(bridgeOf(peer.gateway));
+  if (atBridge === undefined) return { ...peer, gateway: bridgeOf(peer.gateway), state: 'open' };
+  return { ...peer, state: UNREACHED.test(atBridge) ? 'blocked' : 'unknown' };
 }
 
 /**
  * The address of cni0, which exists once a node has had a pod. If flannel.1 is created again after it, EL7's kernel
  * takes flannel's address for a broadcast address of cni0, and does not answer there (fib_add_ifaddr in net/ipv4/fib_frontend.c).
  */
-function bridgeOf(end: string): string {
-  return end.replace(/\d+$/, last => String(Number(last) + 1));
+function bridgeOf(gateway: string): string {
+  return gateway.replace(/\d+$/, last => String(Number(last) + 1));
 }
 
 /** The faults of the tunnels to the other masters. None if the site has replaced flannel. */
@@ -130,10 +130,10 @@ export async function withTunnelNotes(
 }
 
 function peerOf(node: Node): readonly Peer[] {
-  const [end = ''] = node.spec?.podCIDR?.split('/') ?? [];
+  const [gateway = ''] = node.spec?.podCIDR?.split('/') ?? [];
   const address = internalAddress(node, '');
-  const hasEnd = usesVxlan(node) && isIPv4(end) && node.status.nodeInfo?.operatingSystem !== 'windows';
-  return hasEnd && address && isReady(node) ? [{ name: node.metadata.name, address, end }] : [];
+  const hasTunnel = usesVxlan(node) && isIPv4(gateway) && node.status.nodeInfo?.operatingSystem !== 'windows';
+  return hasTunnel && address && isReady(node) ? [{ name: node.metadata.name, address, gateway }] : [];
 }
 
 /**
@@ -145,7 +145,7 @@ function answers(name: string, address: string): Probe {
   return { kind: 'request', title: `${name} answers in the pod network`, request, status: 'any' };
 }
 
-function namesOf(peers: readonly Peer[]): string {
+function shortList(peers: readonly Peer[]): string {
   const names = peers.slice(0, NAMES_SHOWN).map(({ name }) => name);
   return listed(peers.length > names.length ? [...names, `${peers.length - names.length} more`] : names);
 }
@@ -154,23 +154,26 @@ async function blockedFault(host: HostReader, link: string, peers: readonly Peer
   const { stdout } = await ask(host, 'ip', ['-d', 'link', 'show', link]);
   const port = /dstport ([1-9]\d*)/.exec(stdout)?.[1] ?? '8472';
   return {
-    message: `Pods on this host probably cannot reach those on ${namesOf(peers)}: the hosts reach each other, but not through flannel's tunnel.`,
+    message: `Pods on this host probably cannot reach those on ${shortList(peers)}: the hosts reach each other, but not through flannel's tunnel.`,
     fix: `Allow UDP ${port} between all nodes, in firewalls and security groups, and packets from the pod network in each node's INPUT chain. If both are allowed, restart flannel: \`kubectl -n ${namespace} delete pod -l ${FLANNEL_SELECTOR}\`. VMware NSX may drop port 8472: flannel then needs another one.`,
-    conditions: peers.map(({ name, end }) => ({ ...answers(name, end), or: answers(name, bridgeOf(end)) })),
+    conditions: peers.map(({ name, gateway }) => ({
+      ...answers(name, gateway),
+      or: answers(name, bridgeOf(gateway)),
+    })),
   };
 }
 
 async function sizeFaults(host: HostReader, link: string, open: readonly Peer[]): Promise<TunnelFault[]> {
   const mtu = Math.min(Number(await readText(host, `/sys/class/net/${link}/mtu`)), USUAL_MTU);
-  const args = ['-c', LOSE_LARGE, 'sh', String(mtu - PING_HEADERS), ...open.map(({ end }) => end)];
-  const ends = lines((await ask(host, 'sh', args)).stdout);
-  const peers = open.filter(({ end }) => ends.includes(end));
+  const args = ['-c', LOSE_LARGE, 'sh', String(mtu - PING_HEADERS), ...open.map(({ gateway }) => gateway)];
+  const lossy = lines((await ask(host, 'sh', args)).stdout);
+  const peers = open.filter(({ gateway }) => lossy.includes(gateway));
   if (peers.length === 0) return [];
-  const title = `large packets reach ${namesOf(peers)} in the pod network`;
+  const title = `large packets reach ${shortList(peers)} in the pod network`;
   const command = { file: 'sh', args };
   return [
     {
-      message: `Connections from pods on this host to those on ${namesOf(peers)} may hang: small packets arrive, but not those of ${mtu + VXLAN_HEADERS} bytes.`,
+      message: `Connections from pods on this host to those on ${shortList(peers)} may hang: small packets arrive, but not those of ${mtu + VXLAN_HEADERS} bytes.`,
       fix: 'Give all nodes the same MTU, and none larger than the network between them has. Then reboot each changed node, masters one at a time: flannel and the pods keep their MTU until then.',
       conditions: [{ kind: 'command', title, command, matches: '^$', unmet: 'only small ones do' }],
     },
