@@ -1,6 +1,6 @@
 #!/bin/sh
 # check-apiserver.sh [ADDRESS...]: succeeds if this master may have the VIP. keepalived runs it every five seconds. Written by kube-el7-install.
-# ADDRESS: the other masters. A master releases the VIP only if its own apiserver has definitely failed and another one is healthy. If all have failed, the VIP stays.
+# ADDRESS: the other masters. A master releases the VIP only if its own apiserver has definitely failed, and another one is healthy or this one is cut off. If all have failed, the VIP stays.
 # WORK is the directory of its state. keepalived 1.3.5, and 2.1 to 2.2, may start it again while it still runs
 # (vrrp_script_thread of vrrp_scheduler.c), which is harmless.
 work=${WORK:-/run/kube-el7-install}
@@ -42,8 +42,24 @@ clock_is_behind() { echo >"$work/now" && [ "$0" -nt "$work/now" ]; }
 # that itself if unicast_src_ip is set (netlink_if_address_filter in keepalived_netlink.c, 2.0.20).
 has_lost_address() { found=$(ip -o -4 addr show to "$own/32") && [ -z "$found" ]; }
 
+# Prints an answer, and then only zeros if there was no connection. The kernel accepts one even for a program that is busy.
+# The time is not enough: curl 7.29 rounds it to milliseconds.
+fetch() { curl --silent --max-time 2 --noproxy '*' --write-out ' connected=%{size_request},%{time_connect}' "$@"; }
+
+# Succeeds if etcd here has no leader, and no other master's kubelet accepts a connection. A master that can send but not receive, as with a
+# firewall that drops everything, cannot see that the others are healthy. But they hear its advertisements, and leave the VIP to it.
+is_cut_off() {
+  [ "$#" != 0 ] || return 1
+  case $(fetch http://127.0.0.1:2381/metrics) in
+  *'etcd_server_has_leader 0'*) ;;
+  *' connected='*[1-9]*) return 1 ;;
+  esac
+  answers=$(for one; do fetch --output /dev/null "http://$one:10250/" & done)
+  case $answers in *[1-9]*) return 1 ;; esac
+}
+
 give_up() {
-  another_is_well "$@" || exit 0
+  another_is_well "$@" || is_cut_off "$@" || exit 0
   if [ "$state" != new ]; then
     # If all had failed until now, this one may be healthy again too.
     [ "$state" = well ] && well 2 "$own" && exit 0

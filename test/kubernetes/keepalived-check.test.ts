@@ -20,6 +20,8 @@ const SHELLS = ['sh', 'dash', 'bash'].filter(shell => spawnSync(shell, ['-c', 'e
 const OTHERS = ['10.0.0.2', '10.0.0.3'];
 /** curl's exit codes: connection refused, HTTP error, timeout, invalid certificate. */
 const [REFUSED, ILL, SLOW, INVALID] = [7, 22, 28, 60];
+/** What curl 7.29 prints for plain HTTP without an answer: with a connection, and without one. */
+const [BUSY, SILENT] = [' connected=79,0.000', ' connected=0,0.000'];
 
 let folder: string;
 
@@ -30,6 +32,7 @@ beforeEach(() => {
   program(
     'curl',
     `for word; do url=$word; done
+     case $url in http:*) cat "${folder}/answers/$(echo "$url" | cut -d/ -f3)" 2>/dev/null || echo '${BUSY}'; exit ;; esac
      host=\${url#https://}; file="${folder}/answers/\${host%%:*}"
      echo "$*" >>"${folder}/asked"
      read -r answer <"$file" 2>/dev/null || exit 28
@@ -158,6 +161,20 @@ describe.each(SHELLS)("keepalived's check, in %s", shell => {
     }
   });
 
+  it.each([
+    ['has no leader, and no master answers', `etcd_server_has_leader 0\n${BUSY}`, SILENT, false],
+    ['is blocked, and no master answers', SILENT, SILENT, false],
+    ['has no leader, but a master accepts connections', `etcd_server_has_leader 0\n${BUSY}`, BUSY, true],
+    ['has a leader, as before the others join', `etcd_server_has_leader 1\n${BUSY}`, SILENT, true],
+    ['is only busy', BUSY, SILENT, true],
+  ])('decides without a healthy apiserver by its etcd, which %s', (_name, etcd, kubelet, keeps) => {
+    wasWell();
+    for (const one of ['10.0.0.1', ...OTHERS]) answers(one, SLOW);
+    const plain = { '127.0.0.1:2381': etcd, '10.0.0.2:10250': SILENT, '10.0.0.3:10250': kubelet };
+    for (const [name, text] of Object.entries(plain)) writeFileSync(join(folder, 'answers', name), text);
+    expect([may(), may(), may(), may(), check(shell, [])]).toEqual([true, true, keeps, keeps, true]);
+  });
+
   it('releases the VIP at once if the host has lost its address and reaches no other master', () => {
     wasWell();
     for (const one of ['10.0.0.1', ...OTHERS]) answers(one, SLOW);
@@ -201,7 +218,7 @@ describe.each(SHELLS)("keepalived's check, in %s", shell => {
   });
 
   it('fails on a master without an apiserver while another one answers slowly', () => {
-    const slow = `case "$*" in *10.0.0.1:*) exit ${REFUSED} ;; esac
+    const slow = `case "$*" in *http:*) echo '${BUSY}'; exit ;; *10.0.0.1:*) exit ${REFUSED} ;; esac
       until [ "$1" = --max-time ]; do shift; done; [ "$2" -gt 5 ] || exit ${SLOW}`;
     program('curl', slow);
     expect(may()).toBe(false);
