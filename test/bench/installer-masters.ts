@@ -34,7 +34,9 @@ export function installer(tell: (events: string) => void): Side {
       const words = `./kube-el7-install --yes --output json --vip ${lab.vip.address} --masters ${masters}`;
       const run = async (): Promise<number> => {
         const command = `cd ${installerDirectory} && ${words}`;
-        const { code, stdout, stderr, cpuSeconds } = await accounted(first, command, LIMIT_MS);
+        const { code, stdout, stderr, cpuSeconds } = await accounted(first, command, LIMIT_MS, {
+          withEngine: true,
+        });
         tell(stdout);
         if (code !== 0) throw new Error(`the installer ended with ${code}: ${stderr}`);
         return cpuSeconds;
