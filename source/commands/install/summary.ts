@@ -185,7 +185,7 @@ function carrierNotes({ platform, others }: Settings, vip: Vip): readonly string
 function awaitedNote({ others, ssh }: Settings): string {
   const subject = `${namesOf(others)} ${others.length === 1 ? 'is' : 'are'}`;
   if (ssh !== undefined) return `${subject} prepared and joined over ssh as ${ssh.user}.`;
-  return `${subject} expected to join: prepare them with \`kube-el7-install prepare\`, and wait until the control plane on this host runs. Then, on each of them, run the command that \`kube-el7-install join-command\` prints here. They then become masters automatically.`;
+  return `${subject} expected to join, if that has not happened yet: prepare them with \`kube-el7-install prepare\`, and wait until the control plane on this host runs. Then, on each of them, run the command that \`kube-el7-install join-command\` prints here. They then become masters automatically.`;
 }
 
 /** tiller is optional from the Kubernetes version on that was current when Helm 3 was released. */

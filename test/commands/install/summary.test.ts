@@ -76,7 +76,7 @@ describe('the notes on a VIP and several masters', () => {
     expect(keepalived).toMatch(
       /VMware \(flag --platform\), so keepalived .* 10\.0\.0\.100: router id 100, VRRP version 3/,
     );
-    expect(keepalived).toMatch(/^master2 and master3 are expected to join: /m);
+    expect(keepalived).toMatch(/^master2 and master3 are expected to join\b/m);
     const balancer = planNotes(await settingsOf({ vip: 'elb.lab', masters, platform: 'aws' })).join('\n');
     expect(balancer).toMatch(
       /AWS .* elb\.lab is assumed to be an existing load balancer: .* 6443 of this host and master2 and master3/,
