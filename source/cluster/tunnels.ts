@@ -2,7 +2,6 @@
 import { isIPv4 } from 'node:net';
 import type { Probe } from '../engine/change';
 import { ask as askProbe } from '../engine/condition';
-import type { Summary } from '../engine/event';
 import { listed } from '../engine/format';
 import type { HostReader } from '../engine/host';
 import { ask, lines, readText } from '../hosts/ask';
@@ -31,7 +30,7 @@ interface Peer {
 }
 
 /** A problem with the tunnels to some nodes. */
-interface TunnelFault {
+export interface TunnelFault {
   readonly message: string;
   readonly fix: string;
   /** These are met when it is gone. */
@@ -117,16 +116,6 @@ export async function mastersTunnelFaults(
   const nodes = await Promise.all(others.map(({ hostname }) => askNode(host, access, hostname)));
   const found = nodes.flatMap(node => node ?? []);
   return (await testTunnels(host, found, facts.flannel.namespace)).faults;
-}
-
-/** Adds those faults to the notes of a run that has changed the masters. They may be older than the run, so it does not fail. */
-export async function withTunnelNotes(
-  host: HostReader,
-  { settings, here }: { readonly settings: Settings; readonly here: Master },
-  pending: Promise<Summary>,
-): Promise<Summary> {
-  const [summary, faults] = await Promise.all([pending, mastersTunnelFaults(host, settings, here)]);
-  return { ...summary, notes: [...faults.map(({ message, fix }) => `${message} ${fix}`), ...summary.notes] };
 }
 
 function peerOf(node: Node): readonly Peer[] {

@@ -102,7 +102,13 @@ export interface EtcdMetrics {
   readonly receiving?: true;
   /** How often that has failed since it started. */
   readonly failedTransfers?: number;
+  /** Its own ID, and those of the members that it is connected to. From 3.4 on, once it has had a connection. */
+  readonly connections?: { readonly local: string; readonly remotes: readonly string[] };
 }
+
+/** It has a line for each member that was ever connected (etcdserver/api/rafthttp/peer_status.go). */
+export const ACTIVE_PEERS = 'etcd_network_active_peers';
+const PEER = new RegExp(`\\n${ACTIVE_PEERS}\\{Local="(\\w+)",Remote="(\\w+)"\\} (\\S+)`, 'g');
 
 /** Each has one line for each sender (etcdserver/api/rafthttp/metrics.go). */
 export const TRANSFER_METRICS = {
@@ -137,6 +143,9 @@ export function parseMetrics(body: string): EtcdMetrics {
   const size = number(METRICS.size) ?? number(METRICS.sizeBefore34);
   const [quota, used] = [number(METRICS.quota), number(METRICS.used)];
   const [committed, applied] = [number(METRICS.committed), number(METRICS.applied)];
+  const peers = [...body.matchAll(PEER)];
+  const local = peers[0]?.[1];
+  const remotes = peers.flatMap(([, , id = '', active]) => (Number(active) > 0 ? id : []));
   return {
     leader: number(METRICS.leader) === 1,
     hasLeader: number(METRICS.hasLeader) === 1,
@@ -148,6 +157,7 @@ export function parseMetrics(body: string): EtcdMetrics {
     ...(applied === undefined ? {} : { applied }),
     ...(total(TRANSFER_METRICS.running) > 0 && { receiving: true }),
     ...(failedTransfers > 0 && { failedTransfers }),
+    ...(local !== undefined && { connections: { local, remotes } }),
   };
 }
 

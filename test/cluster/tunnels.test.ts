@@ -1,7 +1,8 @@
 import { execFileSync } from 'node:child_process';
 import { expect, it } from 'vitest';
-import { testTunnels, withTunnelNotes } from '../../source/cluster/tunnels';
-import { verifyTunnels } from '../../source/commands/install/steps/verify-cluster';
+import { withNetworkNotes } from '../../source/cluster/network-faults';
+import { testTunnels } from '../../source/cluster/tunnels';
+import { verifyNetwork } from '../../source/commands/install/steps/verify-cluster';
 import { isMet } from '../../source/engine/condition';
 import type { Summary } from '../../source/engine/event';
 import type { Node } from '../../source/kubernetes/api';
@@ -84,8 +85,10 @@ it('makes an installation wait and then name the cause, and adds a note to other
   const here = { hostname: 'node1', address: '10.0.0.1' };
   const single = await settingsOf({ text: 'DOCKER_REGISTRY=10.0.0.5:5000\n' });
   const settings = { ...single, others: [{ hostname: 'node2', address: '10.0.0.2' }] };
-  const host = hostWith().respond(/nodes\/node2$/, http(200, JSON.stringify(node(2))));
-  const step = verifyTunnels(settings, here);
+  const host = hostWith()
+    .respond(/:238\d\//, SILENT)
+    .respond(/nodes\/node2$/, http(200, JSON.stringify(node(2))));
+  const step = verifyNetwork(settings, here);
   expect(step.plan(await step.probe(host))).toEqual([]);
 
   host.respond(/10\.244\./, SILENT);
@@ -98,7 +101,7 @@ it('makes an installation wait and then name the cause, and adds a note to other
     code: 'pod-traffic',
   });
   const summary = Promise.resolve({ notes: ['Done.'] } as Partial<Summary> as Summary);
-  expect((await withTunnelNotes(host, { settings, here }, summary)).notes).toEqual([
+  expect((await withNetworkNotes(host, { settings, here }, summary)).notes).toEqual([
     expect.stringContaining('node2'),
     'Done.',
   ]);

@@ -14,6 +14,8 @@ export const CODES = {
   'kubelet-down': 'fatal',
   'certificate-expired': 'fatal',
   'certificate-damaged': 'fatal',
+  'etcd-stalled': 'fatal',
+  'etcd-link': 'fatal',
   'api-silent': 'fatal',
   'vip-silent': 'fatal',
   'vip-owner': 'fatal',

@@ -23,7 +23,7 @@ import {
   type Reported,
   type Unexamined,
 } from './report';
-import { apiservers, vip, versions } from './examinations/apiservers';
+import { apiservers, versions } from './examinations/apiservers';
 import { certificates } from './examinations/certificates';
 import { database, snapshots } from './examinations/database';
 import { firewall } from './examinations/firewall';
@@ -31,6 +31,7 @@ import { files, disks, clock, host, services } from './examinations/host-health'
 import { latency, members } from './examinations/members';
 import { images, dns, nodes, objects, pods } from './examinations/nodes';
 import { podNetwork, podTraffic } from './examinations/pod-network';
+import { vip } from './examinations/vip';
 
 /** All examinations, in the order in which the report lists healthy subjects. */
 const EXAMINATIONS: readonly Examination[] = [

@@ -29,7 +29,7 @@ import { ownEtcd } from './steps/own-etcd';
 import { pullImages, pullNodeImages } from './steps/pull-images';
 import { storeMasters } from './steps/store-masters';
 import { helmHome, tiller, tillerCertificates, tillerSecretStep, verifyTiller } from './steps/tiller';
-import { verifyCluster, verifyTunnels } from './steps/verify-cluster';
+import { verifyCluster, verifyNetwork } from './steps/verify-cluster';
 import { verifyEtcd } from './steps/verify-etcd';
 import { loadBalancer, keepalived } from './steps/vip';
 import { vipObjects } from './steps/vip-objects';
@@ -95,7 +95,7 @@ export function stages(
       verified,
       end: after(verified, endLease({ here: master, settings }, { first: true })),
       // Nothing waits for it, so the cluster is complete even if the site's network is not.
-      tunnels: settings.others.length === 0 ? [] : after(verified, verifyTunnels(settings, master)),
+      network: settings.others.length === 0 ? [] : after(verified, verifyNetwork(settings, master)),
     }),
     stage('renewal', 'Automatic renewal of certificates', {
       // The timer reloads systemd twice, so it waits: while the masters join, a small host needs that CPU time for its apiserver.

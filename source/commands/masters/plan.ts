@@ -1,5 +1,6 @@
 import type { Running } from '../../cluster/control-plane-version';
 import { isMemberHealthy, memberText } from '../../cluster/diagnosis';
+import { linksReport } from '../../cluster/etcd-links';
 import { alarmReport, type EtcdView } from '../../cluster/etcd-view';
 import type { ClusterRecord } from '../../cluster/record';
 import type { FailureReport } from '../../engine/failure';
@@ -8,7 +9,7 @@ import { quorumNotes } from '../../inputs/masters';
 import { memberOf, quorumOf } from '../../kubernetes/etcd-cluster';
 import { compareVersions } from '../../versions/table';
 import { contested, unlisted } from '../readd/diagnosis/verdict';
-import type { Examined } from '../readd/diagnosis/verdict-parts';
+import type { Examined } from '../readd/diagnosis/survey';
 import type { Readd } from '../readd/plan';
 
 /** What is done, with the effect on the quorum; or why it is not done. */
@@ -57,6 +58,8 @@ export function additionOf(
   if (refusal !== undefined) return { refusal };
   if (ill.length + lost.length > 0) return { refusal: repairFirst([...ill, ...lost], examined) };
   const due = after.masters.filter(one => isAdded(one) && isIll(one));
+  const split = due.length > 0 ? linksReport(examined.brokenLinks ?? []) : undefined;
+  if (split !== undefined) return { refusal: split };
   const here = record.here;
   const steady = after.masters.filter(one => !due.includes(one) && one.hostname !== here.hostname);
   const lineup = {
@@ -134,6 +137,11 @@ export function removalOf(
   const isHealthy = (one: Master): boolean => memberFor(one)?.healthy === true;
   const masters = [...leaves.filter(one => !isHealthy(one)), ...leaves.filter(isHealthy)];
   const votes = (one: Master): boolean => ['leader', 'voter'].includes(memberFor(one)?.role ?? '');
+  const staying = examined.brokenLinks?.filter(
+    ({ ends, confirmed }) => confirmed && !ends.some(one => names.includes(one.hostname)),
+  );
+  const split = leaves.some(isHealthy) ? linksReport(staying ?? []) : undefined;
+  if (split !== undefined) return { refusal: split };
   const before = new Map<string, number>();
   let { voters, healthy } = examined;
   for (const one of masters.filter(votes)) {

@@ -23,7 +23,7 @@ import { apiAccess } from '../../cluster/access';
 import { etcdMembers } from '../../cluster/observers/etcd-members';
 import { masters } from '../../cluster/observers/masters';
 import { hasRecord, storedFor } from '../../cluster/stored';
-import { withTunnelNotes } from '../../cluster/tunnels';
+import { withNetworkNotes } from '../../cluster/network-faults';
 import { check, fatal, ok, type Check, refusing } from '../../engine/check';
 import { stageSequence } from '../../engine/schedule';
 import { listed } from '../../engine/format';
@@ -292,6 +292,6 @@ function workOf(
     ...work,
     observers: [etcdMembers([here, ...settings.others]), masters(settings, here)],
     summarize: () =>
-      withTunnelNotes(host, { settings, here }, summaryOf(host, settings, here, [members, ...left])),
+      withNetworkNotes(host, { settings, here }, summaryOf(host, settings, here, [members, ...left])),
   };
 }

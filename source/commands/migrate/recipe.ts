@@ -14,6 +14,7 @@ import { isInsecure } from '../../runtime/puller';
 import { diskSpace } from '../install/checks/disk-space';
 import { images } from '../install/checks/images';
 import { judge } from '../install/checks/kubelet-flags';
+import { etcdLinks } from '../install/checks/etcd';
 import { otherRun } from '../install/checks/other-run';
 import { ownData } from '../install/checks/own-data';
 import { packages } from '../install/checks/packages';
@@ -33,6 +34,7 @@ export const migrateRecipe: Recipe = {
     root,
     otherRun,
     ownData,
+    etcdLinks,
     neighbours(settings),
     clients(settings),
     otherRegistries(settings),

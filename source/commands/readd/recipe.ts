@@ -4,7 +4,7 @@ import { etcdMembers } from '../../cluster/observers/etcd-members';
 import { masters } from '../../cluster/observers/masters';
 import { vipHolder } from '../../cluster/membership';
 import { recordedSettings, readRecord, recordOf, type ClusterRecord } from '../../cluster/record';
-import { withTunnelNotes } from '../../cluster/tunnels';
+import { withNetworkNotes } from '../../cluster/network-faults';
 import { caution } from '../../engine/check';
 import type { Summary } from '../../engine/event';
 import type { FailureReport } from '../../engine/failure';
@@ -74,7 +74,7 @@ export async function recoveryWork(host: HostReader, args: Arguments): Promise<W
     stages: readdStages(readd),
     observers,
     summarize: () =>
-      withTunnelNotes(host, readd, summaryOf(host, readd.settings, readd.here, backNotes(readd, diagnosis))),
+      withNetworkNotes(host, readd, summaryOf(host, readd.settings, readd.here, backNotes(readd, diagnosis))),
     notes: [summary, quorum],
   };
 }

@@ -1,3 +1,4 @@
+import { confirmedLinks, linksReport } from '../../cluster/etcd-links';
 import { alarmReport } from '../../cluster/etcd-view';
 import {
   departureOf,
@@ -102,11 +103,14 @@ function findings(membership: Membership, flags: ResetFlags): Findings {
       return unknownOthers(membership, flags);
     case 'alarm':
       return refusing(alarmReport(membership, [own, ...others]));
-    case 'leaves':
+    case 'leaves': {
+      const needed = stillNeeded(membership);
+      if (needed !== undefined) return refusing(needed);
       return [
         ok(`etcd keeps its quorum without this master: ${figuresText(found.figures)}`),
         quorumNotes(found.figures.votersAfter).map(note => warning(note, putBack(membership))),
       ];
+    }
     case 'costs-quorum':
       return fatal(...quorumLoss(membership, found.figures));
   }
@@ -126,6 +130,7 @@ function quorumLoss({ own, role, others }: Membership, figures: Figures): readon
 export function stillNeeded(membership: Membership): FailureReport | undefined {
   const found = departureOf(membership);
   if (found.kind === 'alarm') return alarmReport(membership, [membership.own, ...membership.others]);
+  if (found.kind === 'leaves') return linksReport(confirmedLinks(membership, membership.others));
   if (found.kind !== 'costs-quorum') return undefined;
   const [what, hint] = quorumLoss(membership, found.figures);
   return { code: 'quorum-at-risk', message: `Nothing was changed, because ${what}.`, hint };

@@ -22,6 +22,7 @@ import type { Master } from '../../inputs/master';
 import type { Arguments, Recipe, Work } from '../../installer';
 import { ADMINS, clientGroup } from '../../kubernetes/kubeconfig';
 import { MARK_ANNOTATION, markingScript, withMark } from '../../kubernetes/renewal-mark';
+import { etcdLinks } from '../install/checks/etcd';
 import { otherRun } from '../install/checks/other-run';
 import { root } from '../install/checks/root';
 import { endLease, takeLease } from '../install/steps/lease';
@@ -49,6 +50,7 @@ export const rotateRecipe: Recipe = {
   checks: settings => [
     root,
     otherRun,
+    etcdLinks,
     authorities(REPLACE_DAMAGED),
     clock(settings),
     clients,

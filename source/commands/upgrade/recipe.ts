@@ -15,6 +15,7 @@ import { RUNTIMES } from '../../runtime';
 import { upgradeSpace } from '../install/checks/disk-space';
 import { images } from '../install/checks/images';
 import { kubeletLogin } from '../install/checks/kubelet-login';
+import { etcdLinks } from '../install/checks/etcd';
 import { otherRun } from '../install/checks/other-run';
 import { ownData } from '../install/checks/own-data';
 import { packages } from '../install/checks/packages';
@@ -70,7 +71,7 @@ export const upgradeRecipe: Recipe = {
       ...(settings.ssh === undefined ? [] : [stayingPods(settings)]),
       ...[keptFlags(settings), upgradeSpace, packages(settings), images(settings), kubeletLogin(settings)],
     ];
-    return [root, otherRun, ownData, rotationAllows(settings), ...here, ...there];
+    return [root, otherRun, ownData, etcdLinks, rotationAllows(settings), ...here, ...there];
   },
   async work(settings, host) {
     const api = await apiHost(host);

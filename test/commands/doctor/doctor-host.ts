@@ -107,9 +107,9 @@ export class DoctorHost extends ReaddHost {
   }
 
   #answerAsCluster(): void {
-    this.answer(/^kubectl .* logs keepalived-/, ({ args }) => {
-      const [, name = ''] = /keepalived-(\S+)/.exec(args.join(' ')) ?? [];
-      return `(kubernetes) Entering BACKUP STATE (init)\n(kubernetes) Entering ${this.keepalived.get(name) ?? ''} STATE\n`;
+    this.respond(/0\.(\d):6443\/.*\/keepalived-master\1\/log\?/, ({ url }) => {
+      const state = this.keepalived.get(/master\d/.exec(url)?.[0] ?? '') ?? '';
+      return answer(`(kubernetes) Entering BACKUP STATE (init)\n(kubernetes) Entering ${state} STATE\n`);
     })
       .respond(/:2381\/metrics$/, ({ url }) => {
         const name = MASTERS.find(({ address }) => url.includes(`//${address}:`))?.hostname ?? '';

@@ -2,7 +2,8 @@ import { describe, expect, it } from 'vitest';
 import type { ListedCertificate } from '../../../source/cluster/certificate-list';
 import type { AutomaticRenewal } from '../../../source/cluster/renewals';
 import type { Found } from '../../../source/commands/doctor/examination';
-import { apiservers, vip } from '../../../source/commands/doctor/examinations/apiservers';
+import { vip } from '../../../source/commands/doctor/examinations/vip';
+import { apiservers } from '../../../source/commands/doctor/examinations/apiservers';
 import { certificates } from '../../../source/commands/doctor/examinations/certificates';
 import { files, services } from '../../../source/commands/doctor/examinations/host-health';
 import { images, dns, nodes } from '../../../source/commands/doctor/examinations/nodes';
@@ -115,6 +116,15 @@ describe('VIP', () => {
       'vip-fault',
       'ok',
     ]);
+  });
+
+  it.each([
+    ['master2', 'connect EHOSTUNREACH', true],
+    ['master2', 'no answer within 8 s', true],
+    ['master2', 'HTTP 500', false],
+    ['master1', 'no answer within 8 s', false],
+  ])('may be blocked by the firewall of its owner %s after "%s": %s', (holder, silence, may) => {
+    expect(of({}, { holder, silence })[0]?.fix?.includes('firewall')).toBe(may);
   });
 
   it('is reported if the API does not answer at it', () => {

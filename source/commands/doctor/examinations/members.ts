@@ -1,15 +1,15 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { canAskEtcd, etcdCertificateFault } from '../../../cluster/certificates';
 import { dataFault } from '../../../cluster/etcd-data';
+import { linksReport } from '../../../cluster/etcd-links';
 import type { HostReader } from '../../../engine/host';
 import { flattened, type Nested } from '../../../engine/nested';
 import { ETCD_CLUSTER_MANIFEST } from '../../../hosts/paths';
 import type { EtcdTimings } from '../../../inputs/settings';
-import { quorumOf, spare } from '../../../kubernetes/etcd-cluster';
+import { parseMetrics, quorumOf, spare } from '../../../kubernetes/etcd-cluster';
 import { justBooted } from '../../readd/diagnosis/live-hosts';
-import { survey } from '../../readd/diagnosis/survey';
-import { verdictOf } from '../../readd/diagnosis/verdict';
-import type { Examined } from '../../readd/diagnosis/verdict-parts';
+import { survey, type Examined } from '../../readd/diagnosis/survey';
+import { partitioned, verdictOf } from '../../readd/diagnosis/verdict';
 import { unfinishedAttempt } from '../../restore/attempt';
 import { etcdMetrics } from '../cluster';
 import type { Code } from '../codes';
@@ -51,9 +51,15 @@ export const members = examination({
   judge: ({ examined, restoring, data, fault }) => [
     restoreFindings(restoring),
     data ?? [],
-    fault ?? memberFindings(examined),
+    linkFindings(examined),
+    fault ?? (partitioned(examined) === undefined ? memberFindings(examined) : []),
   ],
 });
+
+function linkFindings({ brokenLinks = [] }: Examined): Nested<Found> {
+  const report = linksReport(brokenLinks);
+  return report === undefined ? [] : problem('etcd-link', report.message, report.hint);
+}
 
 function restoreFindings(restoring: boolean): Nested<Found> {
   if (!restoring) return [];
@@ -129,11 +135,30 @@ export function latency(pauseMs = 2000) {
       const disks = slowest(read, FSYNC);
       const peers = slowest(read, ROUND_TRIP);
       const found = flattened<Found>([
+        stalled(read),
         slowDisks(disks, heartbeatMs / 10, read.alone),
         slowPeers(peers, heartbeatMs / 2),
       ]);
       return found.length > 0 ? found : summary(disks, peers);
     },
+  });
+}
+
+/** Members that have not synced entries which a connected member had already committed. A sync that never ends is in no histogram. */
+function stalled({ first, second }: Read): Nested<Found> {
+  const syncs = (body = '') => histogramsIn(body, FSYNC).get('')?.get(Infinity);
+  const earlier = [...first.values()].map(parseMetrics);
+  return [...second].map(([name, body]) => {
+    const { hasLeader, receiving, connections, committed = Infinity } = parseMetrics(body);
+    const isBehind = earlier.some(
+      one => connections?.remotes.includes(one.connections?.local ?? '') && (one.committed ?? 0) > committed,
+    );
+    if (!hasLeader || receiving || !isBehind || syncs(body) !== syncs(first.get(name))) return [];
+    return problem(
+      'etcd-stalled',
+      `etcd on ${name} has stopped writing its log, although it reaches other members. Its disk probably hangs.`,
+      `On ${name}, check \`dmesg\` and the storage of /var/lib/etcd. etcd continues by itself when the disk answers again.`,
+    );
   });
 }
 
@@ -181,7 +206,7 @@ function slowPeers(peers: readonly Slow[], limitMs: number): Nested<Found> {
   if (slow.length === 0) return [];
   return problem(
     'etcd-slow-network',
-    `The network between etcd's members is slow: 99 % of round trips take up to ${text(slow)}, and ${limitMs} ms or less is needed. Leaders are lost, and the API stops for a moment.`,
+    `The network between etcd's members is or was slow: since they started, 99 % of round trips took up to ${text(slow)}, and ${limitMs} ms or less is needed. etcd may lose its leader, which stops the API for a moment.`,
     'Check the network between the masters (`ping`, `ip -s link`) and their load (`top`).',
   );
 }

@@ -1,7 +1,10 @@
 import { posix } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
 import { dataFault, hasFinished } from '../../../cluster/etcd-data';
+import { confirmedLinks, linksReport } from '../../../cluster/etcd-links';
 import { alarmReport, etcdView } from '../../../cluster/etcd-view';
-import { check, warning, type Check, type Findings, orOk, refusing } from '../../../engine/check';
+import { readRecord } from '../../../cluster/record';
+import { check, ok, warning, type Check, type Findings, orOk, refusing } from '../../../engine/check';
 import type { HostReader } from '../../../engine/host';
 import { readText } from '../../../hosts/ask';
 import { ETCD_CLUSTER_MANIFEST, ETCD_INIT_MANIFEST } from '../../../hosts/paths';
@@ -19,6 +22,15 @@ export function etcd(settings: Settings): Check {
     return orOk(found, `${posix.basename(settings.images.etcd)}: no known bug`);
   });
 }
+
+/** For commands that restart members: the others must reach each other meanwhile. */
+export const etcdLinks = check('etcd-links', 'etcd connections', async host => {
+  const { masters = [] } = (await readRecord(host)) ?? {};
+  const look = async () => linksReport(confirmedLinks(await etcdView(host, masters), masters));
+  // A member that has just started connects to one after the other.
+  const report = masters.length < 3 ? undefined : (await look()) && (await delay(1000).then(look));
+  return report === undefined ? ok('no broken connection is reported') : refusing(report);
+});
 
 async function faults(host: HostReader, settings: Settings): Promise<Findings> {
   const fault = faultIn(settings.images.etcd);

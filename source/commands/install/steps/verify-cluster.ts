@@ -1,7 +1,7 @@
 import { apiAccess } from '../../../cluster/access';
 import { apiserverHealthy, endpointHealthy, silentEndpoint } from '../../../cluster/etcd-health';
 import { withEvidence } from '../../../cluster/evidence';
-import { mastersTunnelFaults } from '../../../cluster/tunnels';
+import { networkFaults } from '../../../cluster/network-faults';
 import { unmet } from '../../../engine/condition';
 import { until, type Condition } from '../../../engine/change';
 import type { HostReader } from '../../../engine/host';
@@ -38,19 +38,19 @@ export function verifyCluster(settings: Settings, master: Master): Step {
 /** flannel runs on all masters by then, but may not have seen the latest one yet. */
 const TUNNEL_TIMEOUT_MS = 60_000;
 
-/** Verifies that the pod network carries packets between this master and the others. */
-export function verifyTunnels(settings: Settings, master: Master): Step {
+/** Verifies that all of etcd's members reach each other, and that the pod network carries packets from this master to the others. */
+export function verifyNetwork(settings: Settings, master: Master): Step {
   return step({
-    id: 'verify-tunnels',
-    title: 'Verify the pod network between the masters',
-    probe: host => mastersTunnelFaults(host, settings, master),
+    id: 'verify-network',
+    title: 'Verify the network between the masters',
+    probe: host => networkFaults(host, settings, master),
     plan: faults => faults.map(({ conditions }) => conditions.map(one => until(one, TUNNEL_TIMEOUT_MS))),
     diagnose: async (host, failure) => {
-      const [fault] = await mastersTunnelFaults(host, settings, master);
+      const [fault] = await networkFaults(host, settings, master);
       if (fault === undefined) return failure;
       return {
         ...failure,
-        code: 'pod-traffic',
+        code: fault.code,
         message: fault.message,
         hint: `The cluster is installed: fix the network, and retry. ${fault.fix}`,
       };

@@ -5,7 +5,8 @@ import type { FailureReport } from '../../../engine/failure';
 import { listed } from '../../../engine/format';
 import { kindsOf } from '../../../kubernetes/etcd-cluster';
 import { isCorrupt } from '../plan';
-import { takesPart, type Examined, type Ruling, willDo } from './verdict-parts';
+import type { Examined } from './survey';
+import { takesPart, type Ruling, willDo } from './verdict-parts';
 
 /** The alarms that can be cleared here. */
 const KNOWN = ['CORRUPT', 'NOSPACE'];

@@ -15,9 +15,8 @@ import { findSources, type SearchOptions } from '../../restore/sources';
 import { storedVersions } from '../steps/save';
 import { withoutAddition } from './alarm-parts';
 import { justBooted, withLiveHosts } from './live-hosts';
-import { survey } from './survey';
+import { survey, type Examined } from './survey';
 import { verdictOf } from './verdict';
-import type { Examined } from './verdict-parts';
 
 /**
  * Examines etcd's members from this master, and what can be done; undefined if this host is not a master.

@@ -1,13 +1,22 @@
 import { apiAccess, etcdRequest, membersRequest } from '../../../cluster/access';
 import { canAskEtcd } from '../../../cluster/certificates';
-import { askMember } from '../../../cluster/etcd-answers';
+import { askMember, type MemberAnswer } from '../../../cluster/etcd-answers';
+import type { ExaminedMember } from '../../../cluster/diagnosis';
+import { brokenLinks, type BrokenLink } from '../../../cluster/etcd-links';
+import type { Comparison } from '../../../cluster/hashes';
 import { etcdView, type EtcdView } from '../../../cluster/etcd-view';
 import { clusterName, type ClusterRecord } from '../../../cluster/record';
 import { addressesSince, readStored } from '../../../cluster/stored';
 import type { HostReader, HttpOutcome } from '../../../engine/host';
 import type { Master } from '../../../inputs/master';
 import { askApi, type Node } from '../../../kubernetes/api';
-import { fullnessText, isNearlyFull, memberOf, type EtcdMember } from '../../../kubernetes/etcd-cluster';
+import {
+  fullnessText,
+  isNearlyFull,
+  memberOf,
+  type EtcdAlarm,
+  type EtcdMember,
+} from '../../../kubernetes/etcd-cluster';
 import { hasLearners } from '../../../kubernetes/etcd-manifests';
 import { swapPath } from '../../../kubernetes/etcd-swap';
 import {
@@ -26,7 +35,40 @@ import {
   withComparison,
   logCauseOf,
 } from './conditions';
-import type { Examined } from './verdict-parts';
+
+export interface Examined {
+  readonly cluster: string;
+  readonly here: string;
+  readonly members: readonly ExaminedMember[];
+  /** The names of masters with a Ready node. */
+  readonly ready: readonly string[];
+  /** The names of masters whose kubelet reports to the cluster, Ready or not. */
+  readonly heard: readonly string[];
+  /** The number of voters in etcd's list; 0 if no member could be queried. */
+  readonly voters: number;
+  /** Members answer, but their list cannot be read, so nobody knows who is one. */
+  readonly unlisted?: true;
+  /** The number of voters that answer, with or without a leader. */
+  readonly alive: number;
+  /** The number of healthy voters: they answer and have a quorum. */
+  readonly healthy: number;
+  /** The number of voters that have a leader, healthy or not. */
+  readonly led?: number;
+  /** Members that none of the masters runs: left over, or added by hand. */
+  readonly strangers: readonly EtcdMember[];
+  /** The names of masters whose etcd is of another cluster, which may be the right one. */
+  readonly rivals: readonly string[];
+  /** Voters that run, but do not reach each other. */
+  readonly brokenLinks?: readonly BrokenLink[];
+  /** While there is an alarm, etcd accepts no writes, and no member is changed. */
+  readonly alarms: readonly EtcdAlarm[];
+  /** How full the members are that are close to their quota, as text, by name. */
+  readonly nearlyFull: ReadonlyMap<string, string>;
+  /** The comparison of the members' data, if there was a reason for it. */
+  readonly compared?: Comparison;
+  /** Whether this etcd supports learners; without them, a new member counts as a voter before it runs. */
+  readonly learners: boolean;
+}
 
 /** Replaces OpenSSL's error, which would look like a fault of the member. */
 const UNASKED = { condition: 'unasked', detail: "this host's certificates for etcd cannot be used" } as const;
@@ -97,6 +139,7 @@ export async function survey(host: HostReader, record: ClusterRecord): Promise<E
     rivals: seen.flatMap(one =>
       isForeign(one, common) && (one.answer.healthy || isMissed(one, members)) ? [one.master.hostname] : [],
     ),
+    brokenLinks: brokenLinks(view, masters),
     alarms,
     nearlyFull: new Map(
       seen
@@ -147,7 +190,7 @@ async function look(
     answers === master || answers.address === master.address
       ? view.answers.get(master.hostname)
       : await askMember(host, answers);
-  const answer = asked ?? { healthy: false };
+  const answer = withConnection(asked ?? { healthy: false }, memberOf(members, answers), view);
   const known = answers.address === master.address ? before.get(master.hostname) : undefined;
   const isSilent = answer.roundTripMs === undefined && address === master.address;
   const [identity, stored, logCause] = await Promise.all([
@@ -169,6 +212,20 @@ async function look(
     ...(stored === undefined ? {} : { turn: stored.turn, addresses: addressesSince(master.address, stored) }),
     ...(swapping ? { swapping } : {}),
     ...(logCause === undefined ? {} : { logCause }),
+  };
+}
+
+/** A new firewall leaves the members' existing connections alone, so a member may work although it does not answer this host. */
+function withConnection(
+  answer: MemberAnswer,
+  member: EtcdMember | undefined,
+  { answers }: EtcdView,
+): MemberAnswer {
+  const isConnected = [...answers.values()].some(one => one.connections?.remotes.includes(member?.id ?? ''));
+  if (answer.roundTripMs !== undefined || !isConnected) return answer;
+  return {
+    ...answer,
+    reason: `${answer.reason ?? 'no answer'}; another member is still connected to it, so a firewall may block this host`,
   };
 }
 

@@ -1,17 +1,10 @@
 import { nearlyFullFix, ownEtcdctl } from '../../../cluster/access';
 import { isMemberHealthy, type Diagnosis, type ExaminedMember } from '../../../cluster/diagnosis';
 import { strangerRemoval, strangerText } from '../../../cluster/etcd-health';
-import type { Comparison } from '../../../cluster/hashes';
 import { listed } from '../../../engine/format';
-import {
-  type EtcdMember,
-  quorumOf,
-  quorumText,
-  spare,
-  type EtcdAlarm,
-  kindsOf,
-} from '../../../kubernetes/etcd-cluster';
+import { type EtcdMember, quorumOf, quorumText, spare, kindsOf } from '../../../kubernetes/etcd-cluster';
 import { runtime } from '../../../runtime';
+import type { Examined } from './survey';
 
 /** An unknown member blocks additions and replacements: it may be the second learner, or the voter that costs the quorum. */
 export function unknownMember(stranger: EtcdMember, { members, here }: Examined): Ruling {
@@ -176,7 +169,7 @@ function comes(coming: readonly ExaminedMember[]): Ruling {
     verdict: 'wait',
     summary: `The host of ${who} is up, but its etcd is not ready: ${coming.map(({ detail }) => detail).join('; ')}. The other masters keep running.`,
     retryForS: COMES_WITHIN_S,
-    hint: `A host that has just joined takes a minute or two, and one that has just failed still counts as running for 40 s. If this persists, check there: \`journalctl -u kubelet\`, and \`${runtime.advice.all()}\` for etcd.`,
+    hint: `A host that has just joined takes a minute or two, and one that has just failed still counts as running for 40 s. If this persists, check there: \`dmesg\` for a disk that hangs or fails, \`journalctl -u kubelet\`, and \`${runtime.advice.all()}\` for etcd.`,
   };
 }
 
@@ -223,38 +216,6 @@ export function quorumAtRisk(
 
 export function othersHint(others: readonly ExaminedMember[]): string {
   return `${names(others)} ${others.length === 1 ? 'is' : 'are'} left unchanged: ${others.map(({ detail }) => detail).join('; ')}.`;
-}
-
-export interface Examined {
-  readonly cluster: string;
-  readonly here: string;
-  readonly members: readonly ExaminedMember[];
-  /** The names of masters with a Ready node. */
-  readonly ready: readonly string[];
-  /** The names of masters whose kubelet reports to the cluster, Ready or not. */
-  readonly heard: readonly string[];
-  /** The number of voters in etcd's list; 0 if no member could be queried. */
-  readonly voters: number;
-  /** Members answer, but their list cannot be read, so nobody knows who is one. */
-  readonly unlisted?: true;
-  /** The number of voters that answer, with or without a leader. */
-  readonly alive: number;
-  /** The number of healthy voters: they answer and have a quorum. */
-  readonly healthy: number;
-  /** The number of voters that have a leader, healthy or not. */
-  readonly led?: number;
-  /** Members that none of the masters runs: left over, or added by hand. */
-  readonly strangers: readonly EtcdMember[];
-  /** The names of masters whose etcd is of another cluster, which may be the right one. */
-  readonly rivals: readonly string[];
-  /** While there is an alarm, etcd accepts no writes, and no member is changed. */
-  readonly alarms: readonly EtcdAlarm[];
-  /** How full the members are that are close to their quota, as text, by name. */
-  readonly nearlyFull: ReadonlyMap<string, string>;
-  /** The comparison of the members' data, if there was a reason for it. */
-  readonly compared?: Comparison;
-  /** Whether this etcd supports learners; without them, a new member counts as a voter before it runs. */
-  readonly learners: boolean;
 }
 
 /** The repair actions before a member is added, in order. Alarms are cleared after members with different data are removed. */

@@ -5,12 +5,13 @@ import {
   type ExaminedMember,
   type MemberCondition,
 } from '../../../cluster/diagnosis';
+import { linksReport } from '../../../cluster/etcd-links';
 import { listed } from '../../../engine/format';
 import { quorumOf } from '../../../kubernetes/etcd-cluster';
 import { clearing, doubted, unlistedAlarm } from './alarm-parts';
+import type { Examined } from './survey';
 import {
   addition,
-  type Examined,
   otherMaster,
   notYet,
   quorumLost,
@@ -62,6 +63,8 @@ export function verdictOf(examined: Examined, only: readonly string[] = []): Dia
   if (examined.unlisted) return { ...common, ...unlisted(examined) };
   const blocked = doubted(examined);
   if (blocked !== undefined) return { ...common, ...blocked };
+  const split = partitioned(examined);
+  if (split !== undefined) return { ...common, ...split };
   // An alarm concerns all of etcd: it is not cleared while a member with different data remains.
   const part = beyondAlarms(examined, alarms.length === 0 ? only : []);
   return { ...common, ...(alarms.length === 0 ? part : clearing(part, examined)) };
@@ -73,6 +76,23 @@ export function unlisted({ alive, voters, here }: Examined): Ruling {
     summary: `etcd answers on ${alive} of ${voters} masters, but ${here} cannot read the list of its members: no master answers on port 2380.`,
     hint: 'Allow TCP 2379-2381 between the masters, and from each to its own address, in their firewalls and in the network. Then check again.',
   };
+}
+
+/** Members notice within five seconds that one has stopped, but not at the same moment (rafthttp/peer.go, ConnReadTimeout). */
+const NOTICED_WITHIN_S = 15;
+
+/** Undefined unless broken links between members are all that is wrong. */
+export function partitioned({ brokenLinks = [], members, alarms, strangers }: Examined): Ruling | undefined {
+  const report = linksReport(brokenLinks);
+  const ends = brokenLinks.flatMap(link => link.ends.map(({ hostname }) => hostname));
+  const isExplained = (one: ExaminedMember): boolean =>
+    isMemberHealthy(one) || (one.condition === 'unreachable' && ends.includes(one.name));
+  if (report === undefined || alarms.length + strangers.length > 0 || !members.every(isExplained))
+    return undefined;
+  const text = { summary: report.message, hint: report.hint };
+  // What an interrupted replacement has left to do stops no member.
+  if (members.every(isMemberHealthy)) return { ...text, verdict: 'whole' };
+  return { ...text, verdict: 'wait', retryForS: NOTICED_WITHIN_S };
 }
 
 /** How long lost masters that come back after a restore may take to learn of it, and to stop their etcd. */

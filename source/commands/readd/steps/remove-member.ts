@@ -1,6 +1,7 @@
 import { apiAccess } from '../../../cluster/access';
 import { askMember } from '../../../cluster/etcd-answers';
 import { awaitVoters, awaitVotersBehindAlarm, withQuorum } from '../../../cluster/etcd-health';
+import { confirmedLinks, linksReport } from '../../../cluster/etcd-links';
 import { etcdView, type EtcdView } from '../../../cluster/etcd-view';
 import { until } from '../../../engine/change';
 import { Failure, type FailureReport } from '../../../engine/failure';
@@ -53,6 +54,8 @@ export function readdOut(readd: Readd, due: Replacement): Step {
       // A stopped member still counts as a voter, and removing it needs a quorum.
       if (view.started && there && alive && wellBeside(readd, view) < quorumOf(voters))
         throw new Failure(tooFew(due, wellBeside(readd, view), voters));
+      const split = there && alive ? linksReport(confirmedLinks(view, readd.steady)) : undefined;
+      if (split !== undefined) throw new Failure(split);
       return [
         turn?.kind === 'out' ? [] : giveTurn(hostname, { kind: 'out' }),
         until(

@@ -1,5 +1,5 @@
 import type { Diagnosis, ExaminedMember, MemberCondition } from '../../../../source/cluster/diagnosis';
-import type { Examined } from '../../../../source/commands/readd/diagnosis/verdict-parts';
+import type { Examined } from '../../../../source/commands/readd/diagnosis/survey';
 import { examinedMember } from '../../../screens/support/diagnoses';
 
 /** A member that has to be removed. */

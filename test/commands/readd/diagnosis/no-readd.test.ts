@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { verdictOf } from '../../../../source/commands/readd/diagnosis/verdict';
-import type { Examined } from '../../../../source/commands/readd/diagnosis/verdict-parts';
+import type { Examined } from '../../../../source/commands/readd/diagnosis/survey';
 import { ALIVE, OLD, cluster, plain } from './examined-cluster';
 
 describe('the verdict is to wait for the operator', () => {

@@ -1,0 +1,100 @@
+import { beforeAll, describe, expect, it } from 'vitest';
+import { readMembership } from '../../source/cluster/membership';
+import { networkFaults } from '../../source/cluster/network-faults';
+import { recordOf } from '../../source/cluster/record';
+import { examineCluster } from '../../source/commands/doctor';
+import { latency, members } from '../../source/commands/doctor/examinations/members';
+import { etcdLinks } from '../../source/commands/install/checks/etcd';
+import { additionOf, removalOf } from '../../source/commands/masters/plan';
+import { survey } from '../../source/commands/readd/diagnosis/survey';
+import { verdictOf } from '../../source/commands/readd/diagnosis/verdict';
+import { stillNeeded } from '../../source/commands/reset/check';
+import { unmet } from '../../source/engine/condition';
+import { DoctorHost, metricsOf } from '../commands/doctor/doctor-host';
+import type { Installed } from '../commands/readd/installed';
+import { certified } from '../commands/renew/certified';
+
+let made: Installed;
+
+beforeAll(async () => {
+  made = await certified({ age: 0 });
+}, 120_000);
+
+/** For each of three members, the numbers of those that it is connected to; "-" if it does not answer. */
+function connected(peers: string): DoctorHost {
+  const host = new DoctorHost(made);
+  const ids = host.members.map(({ id }) => BigInt(id).toString(16));
+  peers.split(' ').forEach((own, at) => {
+    const lines = ids.map(
+      (id, other) =>
+        `etcd_network_active_peers{Local="${ids[at] ?? ''}",Remote="${id}"} ${Number(own.includes(`${other + 1}`))}\n`,
+    );
+    host.metrics.set(`master${at + 1}`, `${metricsOf('3.4')}\n${lines.join('')}`);
+    if (own === '-') host.respond(new RegExp(`0\\.${at + 1}:23\\d\\d/`), { error: 'no answer within 5 s' });
+  });
+  return host;
+}
+
+async function fatalCodes(host: DoctorHost): Promise<readonly string[]> {
+  const { findings } = await examineCluster(host, { examinations: [members, latency(0)] });
+  return findings.filter(({ level }) => level === 'fatal').map(({ code }) => code);
+}
+
+describe("the connections between etcd's members", () => {
+  it.each([
+    ['all work', '23 13 12', [], 'ok', 'whole'],
+    ['one works in one direction only', '23 13 1', [], 'ok', 'whole'],
+    ['that between the followers is broken', '23 1 1', ['etcd-link'], 'fatal', 'whole'],
+    ['only this host does not reach a member', '2 13 -', ['etcd-link'], 'ok', 'wait'],
+    ['a member is down', '2 1 -', ['etcd-member'], 'ok', 'wait'],
+  ])('are judged by doctor, the checks and readd-member if %s', async (_, peers, codes, level, verdict) => {
+    const host = connected(peers);
+    expect(await fatalCodes(host)).toEqual(codes);
+    expect([await etcdLinks.run(host)].flat()).toMatchObject([{ level }]);
+    expect(verdictOf(await survey(host, await recordOf(host))).verdict).toBe(verdict);
+  });
+
+  it.each([
+    ['23 13 -', true],
+    ['2 1 -', false],
+  ])('tell whether a silent member may be behind a firewall: %s', async (peers, isBehind) => {
+    const host = connected(peers);
+    expect(verdictOf(await survey(host, await recordOf(host))).summary.includes('firewall')).toBe(isBehind);
+  });
+
+  it('allow only the masters at the ends of a broken one to leave, and none to be added', async () => {
+    const host = connected('3 3 12');
+    const record = await recordOf(host);
+    const examined = await survey(host, record);
+    const refused = { refusal: { code: 'etcd-link' } };
+    expect(removalOf(record, ['master3'], examined)).toMatchObject(refused);
+    expect(removalOf(record, ['master2'], examined)).not.toHaveProperty('refusal');
+    expect(additionOf(record, [{ hostname: 'master4', address: '10.0.0.4' }], examined)).toMatchObject(
+      refused,
+    );
+    expect(additionOf(record, [], examined)).not.toHaveProperty('refusal');
+    expect(stillNeeded(await readMembership(host))).toBeUndefined();
+    expect(stillNeeded(await readMembership(connected('23 1 1')))?.code).toBe('etcd-link');
+  });
+
+  it('are waited for at the end of an installation', async () => {
+    const host = connected('23 1 1');
+    const { settings, here } = await recordOf(host);
+    const [fault] = await networkFaults(host, settings, here);
+    expect(fault?.fix).toContain('between 10.0.0.2 and 10.0.0.3');
+    const lacking = async (peers: string) => (await unmet(connected(peers), fault?.conditions ?? [])).length;
+    expect(await Promise.all(['23 1 1', '23 13 1', '23 1 12'].map(lacking))).toEqual([1, 0, 0]);
+  });
+
+  it.each([
+    ['23 13 12', ['etcd-stalled']],
+    ['2 1 0', []],
+  ])('tell whether a member that writes nothing is waiting for its disk: %s', async (peers, codes) => {
+    const host = connected(peers);
+    host.metrics.set(
+      'master3',
+      host.metrics.get('master3')?.replace('committed_total 156', 'committed_total 150') ?? '',
+    );
+    expect(await fatalCodes(host)).toEqual(codes);
+  });
+});
