@@ -52,7 +52,17 @@ export const syncDisks = (directory: string) => onDisks(directory, 'sync', '--fi
  * Names survive this, but content that was not synced does not, as when the power fails just after
  * any program's fsync (ioctl_xfs_goingdown(2), XFS_FSOP_GOING_FLAGS_LOGFLUSH).
  */
-export const stopDisks = (directory: string) => onDisks(directory, 'xfs_io', '-x', '-c', 'shutdown -f');
+export async function stopDisks(directory: string): Promise<boolean> {
+  await thawDisks(directory);
+  // A disk that has already stopped has no readable directory.
+  return onDisks(directory, 'sh', '-c', '[ ! -e "$0" ] || xfs_io -x -c "shutdown -f" "$0"');
+}
+
+/** A stand-in for storage that does not answer: all writes wait. Unlike there, reads go on. */
+export const freezeDisks = (directory: string) => onDisks(directory, 'xfs_freeze', '-f');
+
+/** Does nothing to disks that are not frozen. */
+export const thawDisks = (directory: string) => onDisks(directory, 'sh', '-c', 'xfs_freeze -u "$0" || :');
 
 export async function removeDisks(directory: string): Promise<void> {
   await unmountDisks(directory);

@@ -36,7 +36,7 @@ export class LabHost {
   readonly id: string;
   /** Its root file system from outside; /var/lib/docker, /var/lib/etcd, /tmp and /run are not seen there. */
   readonly rootPath: string;
-  private readonly directory: string;
+  readonly directory: string;
   private readonly files: HostFiles;
   private readonly ssh: SshFiles;
   /** What is below the lab's own cgroup in every hierarchy. */
