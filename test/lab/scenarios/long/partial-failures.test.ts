@@ -136,7 +136,9 @@ describe('a master that runs, but has partly failed', () => {
 
   test('releases the VIP if its disk hangs, which doctor names as the cause', async () => {
     const [owner, other] = await recovered();
-    onTestFinished(async () => void (await thawDisks(owner.directory)));
+    onTestFinished(async () => {
+      await thawDisks(owner.directory);
+    });
     await freezeDisks(owner.directory);
     await servesWithout(owner);
     expect(await reports(other, `etcd-stalled: etcd on ${owner.name}`)).not.toMatch(/vip-owner|etcd-link/);
