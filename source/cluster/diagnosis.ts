@@ -165,7 +165,7 @@ export function verdictText(diagnosis: Diagnosis): string {
 }
 
 const VERDICT_WORDS: Readonly<Record<Diagnosis['verdict'], string>> = {
-  whole: 'All members are healthy: there is nothing to do',
+  whole: 'All members are healthy: none has to be replaced',
   readd: 'A repair is possible now',
   wait: 'No member can be replaced yet',
   refused: 'Refused: etcd would lose its quorum',
