@@ -48,7 +48,7 @@ export function confirmedLinks(view: View, masters: readonly Master[]): readonly
   return brokenLinks(view, masters).filter(({ confirmed }) => confirmed);
 }
 
-/** Undefined if there is no link. */
+/** Undefined if no link is broken. */
 export function linksReport(
   links: readonly BrokenLink[],
 ): (FailureReport & { readonly hint: string }) | undefined {
