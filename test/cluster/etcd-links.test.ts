@@ -6,6 +6,7 @@ import { examineCluster } from '../../source/commands/doctor';
 import { latency, members } from '../../source/commands/doctor/examinations/members';
 import { etcdLinks } from '../../source/commands/install/checks/etcd';
 import { additionOf, removalOf } from '../../source/commands/masters/plan';
+import { verdictCheck } from '../../source/commands/readd/check';
 import { survey } from '../../source/commands/readd/diagnosis/survey';
 import { verdictOf } from '../../source/commands/readd/diagnosis/verdict';
 import { stillNeeded } from '../../source/commands/reset/check';
@@ -75,6 +76,11 @@ describe("the connections between etcd's members", () => {
     expect(additionOf(record, [], examined)).not.toHaveProperty('refusal');
     expect(stillNeeded(await readMembership(host))).toBeUndefined();
     expect(stillNeeded(await readMembership(connected('23 1 1')))?.code).toBe('etcd-link');
+  });
+
+  it('are a warning with advice in the checks of readd-member', async () => {
+    const findings = await verdictCheck({ words: [] }).run(connected('23 1 1'));
+    expect(findings.find(({ level }) => level === 'warning')?.fix).toContain('between 10.0.0.2 and 10.0.0.3');
   });
 
   it('are waited for at the end of an installation', async () => {

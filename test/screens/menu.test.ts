@@ -160,6 +160,12 @@ describe('the menu', () => {
     await screens.sees('newest first');
   });
 
+  it('shows what is wrong with healthy members', async () => {
+    const summary = 'etcd has no connection between master2 and master3.';
+    const screens = await menu({}, { ...whole, summary, hint: 'Open port 2380.' }).sees(`▲ ${summary}`);
+    expect(screens.frame).not.toContain('healthy');
+  });
+
   it('lists a run in progress first, and closes to attach to it', async () => {
     let attached = 0;
     const screens = await menu(

@@ -130,6 +130,7 @@ function verdictFinding(diagnosis: Diagnosis, flags: ReaddFlags): Finding {
         ? { level: 'fatal', message, fix: OTHERS_THERE }
         : givingUp(diagnosis);
     case 'whole':
+      return hint === '' ? { level: 'ok', message } : { level: 'warning', message, fix: hint };
     case 'readd':
       return { level: 'ok', message };
     case 'quorum-lost':

@@ -33,7 +33,7 @@ function recoveryTitle({ examination }: ScreensState): string {
   const ill = listed(illMembers(found).map(({ name }) => name));
   switch (found.verdict) {
     case 'whole':
-      return 'Show the etcd members: all are healthy';
+      return `Show the etcd members${found.hint === undefined ? ': all are healthy' : ', and what to do'}`;
     case 'readd':
       return found.readd.length === 0 || found.postponed !== undefined
         ? "Clear etcd's alarm"

@@ -74,6 +74,8 @@ function etcdRows({ hostState, examination, now }: ScreensState, columns: number
     const since = asking === undefined ? '' : `, for ${durationText(Math.max(0, now - asking))}`;
     return row(`● ${progress === undefined ? 'checking its members' : `no quorum. ${progress}`}${since}`, 1);
   }
+  if (found.verdict === 'whole' && found.hint !== undefined)
+    return row(`▲ ${found.summary}`, ILL_LINES, 'warning');
   if (found.verdict === 'whole')
     return row(`✔ ${count(found.members.length, 'member')}, all healthy`, 1, 'good');
   return row(`✘ ${illText(found, text => wrap(text, room).length <= ILL_LINES)}`, ILL_LINES, 'bad');
