@@ -71,7 +71,7 @@ describe('two masters, the second prepared and joined over ssh, with an etcd tha
     await writer?.writesAfter(Date.now());
     await writer?.stop();
     console.log(
-      `growth without learners: longest pause ${String(writer?.longestPause().ms)} ms, ${JSON.stringify(writer?.counts)}`,
+      `growth, and restart of one of two members: longest pause ${String(writer?.longestPause().ms)} ms, ${JSON.stringify(writer?.counts)}`,
     );
     expect(writer?.counts.acknowledged).toBeGreaterThan(100);
     for (const { address } of nodes.masters) expect(await writer?.lost({ address })).toEqual([]);
