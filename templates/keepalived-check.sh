@@ -4,6 +4,8 @@
 # WORK is the directory of its state. keepalived 1.3.5, and 2.1 to 2.2, may start it again while it still runs
 # (vrrp_script_thread of vrrp_scheduler.c), which is harmless.
 work=${WORK:-/run/kube-el7-install}
+# For the watchdog of start.sh.
+true >"$work/unchecked"
 # The address at which the others check this master: an apiserver need not listen on the loopback address, or have it in its certificate.
 own=127.0.0.1
 [ ! -s "$work/own" ] || read -r own <"$work/own"

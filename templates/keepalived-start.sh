@@ -5,6 +5,7 @@
 # start.sh reload: gives the running keepalived a changed list of masters, without a restart.
 # start.sh loaded: succeeds if keepalived runs with the current template.
 # WORK is the directory of its state. LATE is how many seconds to wait for an interface in the VIP's network, and AGAIN how often to look for one after that.
+# EVERY is the watchdog's interval in seconds, and PROC stands for /proc.
 set -u
 umask 077
 work=${WORK:-/run/kube-el7-install}
@@ -48,8 +49,9 @@ vip=$1
 own=$2
 template=$3
 configuration=$4
+proc=${PROC:-/proc}
 # The directory outlives a container.
-rm -f "$work/started" "$work/held"
+rm -f "$work/started" "$work/held" "$work/timer"
 
 for program in ip curl keepalived; do
   command -v "$program" >/dev/null 2>&1 && continue
@@ -114,6 +116,61 @@ version=$(keepalived --version 2>&1)
 case $version in 'Keepalived v1.'*) echo "$vip" ;; esac >"$work/unwatched"
 echo "$$ $template $configuration" >"$work/started"
 say "this master uses $interface for $vip"
+
+# listens PORT: in hexadecimal. The kernel lists the listening sockets first (proc_net_tcp.rst).
+listens() {
+  for table in tcp6 tcp; do
+    while read -r _ socket _ state _; do
+      case "$socket $state" in *":$1 0A") return 0 ;; *' 0A' | *' st') ;; *) break ;; esac
+    done <"$proc/net/$table"
+  done
+  return 1
+}
+
+hangs() {
+  for file in "$proc"/[0-9]*/stat; do
+    read -r _ _ state _ <"$file" && [ "$state" = D ] && return 0
+  done
+  return 1
+}
+
+# release REASON: ends keepalived, unless it has no peers.
+release() {
+  while read -r word _; do
+    [ "$word" = unicast_peer ] || continue
+    kill $$
+    say "releasing the VIP: $1" 2>>"/proc/$$/fd/2"
+    exit
+  done <"$configuration"
+}
+
+# The host's disk, and that of the images. An XFS that has shut down refuses stat.
+test_disks() { [ -e "${template%/*}" ] && [ -e /bin/sh ] || release "a disk has failed"; }
+
+# keepalived keeps the VIP if it cannot start its check, or cannot kill it (lib/notify.c, vrrp_script_child_thread).
+# So this shell stays, and uses only its built-in commands.
+watchdog() {
+  # Rounds without a check, from the first one on: the check of an earlier version does not empty the file.
+  missed=
+  while echo >"$work/unchecked"; pause && kill -0 $$; do
+    test_disks
+    [ -s "$work/unchecked" ] && missed=${missed:+$((missed + 1))} || missed=0
+    # Longer than the check's timeout and interval.
+    [ "${missed:-0}" -ge 7 ] || continue
+    hangs && pause && hangs && release "the check hangs, probably on a disk"
+    # 6443 and 2379. All masters may be out of processes at once, and still serve the API.
+    listens 192B && listens 094B || release "the check does not start, and the apiserver or etcd has stopped"
+  done
+}
+
+if echo | read -r -t 60 _ 2>/dev/null && mkfifo "$work/timer"; then
+  pause() { read -r -t "${EVERY:-6}" _ <&3 || :; }
+else
+  # dash has no `read -t`. Its watchdog ends if it cannot start a process.
+  pause() { sleep "${EVERY:-15}" || { test_disks; sleep 1; }; }
+fi
+watchdog 3<>"$work/timer" >/dev/null 2>&1 &
+
 # A build without LVS lacks --vrrp, and would read it as --vrrp_pid, with the next flag as its value.
 case $version in *' LVS '*) only=--vrrp ;; *) only= ;; esac
 exec keepalived $only --use-file="$configuration" --dont-fork --log-console

@@ -86,6 +86,12 @@ describe.each(SHELLS)("keepalived's check, in %s", shell => {
     ran();
   };
 
+  it('tells the watchdog that it has started', () => {
+    writeFileSync(join(folder, 'work', 'unchecked'), '\n');
+    wasWell();
+    expect(readFileSync(join(folder, 'work', 'unchecked'), 'utf8')).toBe('');
+  });
+
   it('sends one request to a healthy apiserver, and verifies its certificate', () => {
     wasWell();
     expect(may()).toBe(true);

@@ -25,7 +25,7 @@ let keepalived: ChildProcess | undefined;
 
 const path = (name: string): string => join(folder, name);
 const textOf = (name: string): string => (existsSync(path(name)) ? readFileSync(path(name), 'utf8') : '');
-const environment = () => ({ PATH: `${path('bin')}:/usr/bin:/bin`, WORK: path('work') });
+const environment = () => ({ PATH: `${path('bin')}:/usr/bin:/bin`, WORK: path('work'), EVERY: '0.1' });
 const script = (...words: readonly string[]) =>
   spawnSync('sh', words, { cwd: folder, env: environment(), encoding: 'utf8' });
 const reloads = (): number => textOf('reloads').length;

@@ -58,6 +58,7 @@ function start(shell: string, addresses: string, route: string, keepalived = '')
         WORK: folder,
         LATE: '1',
         AGAIN: '0.1',
+        EVERY: '0.1',
       },
       encoding: 'utf8',
       timeout: 60_000,

@@ -81,6 +81,12 @@ export function makeCgroups(name: string, cores?: number): readonly string[] {
   return paths;
 }
 
+/** Sets how many processes and threads the cgroup `name` may have. Those that exist go on. */
+export function limitProcesses(name: string, limit: number | 'max'): void {
+  for (const { path } of v1Controllers().filter(controller => controller.name === 'pids'))
+    writeFileSync(join(path, parent, name, 'pids.max'), String(limit));
+}
+
 function processesBelow(path: string): readonly number[] {
   if (!existsSync(path)) return [];
   const own = readFileSync(join(path, 'cgroup.procs'), 'utf8').split('\n').filter(Boolean).map(Number);

@@ -58,6 +58,11 @@ export async function stopDisks(directory: string): Promise<boolean> {
   return onDisks(directory, 'sh', '-c', '[ ! -e "$0" ] || xfs_io -x -c "shutdown -f" "$0"');
 }
 
+/** Running containers can still read their images after this. */
+export async function stopSystemDisk(directory: string): Promise<void> {
+  await perform('xfs_io', ['-x', '-c', 'shutdown -f', disksIn(directory)[0]]);
+}
+
 /** A stand-in for storage that does not answer: all writes wait. Unlike there, reads go on. */
 export const freezeDisks = (directory: string) => onDisks(directory, 'xfs_freeze', '-f');
 

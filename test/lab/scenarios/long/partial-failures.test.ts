@@ -1,8 +1,10 @@
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { EXIT } from '../../../../source/commands/run/headless';
 import { upgradeVersions } from '../../artifacts/releases';
-import { freezeDisks, stopDisks, thawDisks } from '../../hosts/disk';
+import { limitProcesses } from '../../hosts/cgroups';
+import { freezeDisks, stopSystemDisk, thawDisks } from '../../hosts/disk';
 import { inside } from '../../hosts/inside';
+import { signal } from '../../hosts/processes';
 import { Lab, until, type LabHost } from '../../lab';
 import { AddressWatch } from '../../watch/address';
 import { administratorAccess } from '../../watch/api';
@@ -144,9 +146,21 @@ describe('a master that runs, but has partly failed', () => {
     expect(await reports(other, `etcd-stalled: etcd on ${owner.name}`)).not.toMatch(/vip-owner|etcd-link/);
   });
 
+  test('releases the VIP if it is out of processes, and its apiserver has stopped', async () => {
+    const [owner] = await recovered();
+    onTestFinished(() => {
+      limitProcesses(owner.cgroup, 'max');
+    });
+    limitProcesses(owner.cgroup, 0);
+    for (const { pid, arguments: words } of owner.processes())
+      if (words[0] === 'kube-apiserver') signal(pid, 'SIGKILL');
+    await servesWithout(owner);
+  });
+
   test('releases the VIP if its disk fails, and can be removed', async () => {
     const [owner, ...others] = await recovered();
-    await stopDisks(owner.directory);
+    // Without the images' disk, the check often crashes, which moves the VIP by chance.
+    await stopSystemDisk(owner.directory);
     await servesWithout(owner);
     expect(complaint(await install(others[0], `masters remove ${owner.name} --yes --output json`))).toBe('');
     await becomesWhole(others[0], others);
