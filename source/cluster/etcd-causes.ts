@@ -211,3 +211,19 @@ export const CAUSES: readonly EtcdCause[] = [
     hint: 'The line shows which one. Check `openssl x509 -noout -text -in /etc/kubernetes/pki/etcd/server.crt` and the clocks of the masters.',
   },
 ];
+
+/**
+ * The cause if a request to a running etcd failed for this reason. etcd reads its certificate for each connection (transport/listener.go),
+ * and Go answers with this alert if that fails (crypto/tls, handshake_server.go).
+ */
+export function handshakeCause(hostname: string, reason = '') {
+  const [line] = /tlsv1 alert internal error/.exec(reason) ?? [];
+  if (line === undefined) return undefined;
+  return {
+    code: 'etcd-certificate',
+    what: 'it cannot load its certificate',
+    hint: `Check the certificates and keys in /etc/kubernetes/pki/etcd on ${hostname}. If a directory was deleted and restored, running containers still see the deleted one: reboot ${hostname}, while the other masters run.`,
+    damaged: false,
+    line,
+  };
+}

@@ -63,6 +63,16 @@ describe("the connections between etcd's members", () => {
     expect(verdictOf(await survey(host, await recordOf(host))).summary.includes('firewall')).toBe(isBehind);
   });
 
+  it('do not point to a firewall if a member cannot load its certificate', async () => {
+    const host = connected('23 13 12');
+    host.respond(/0\.3:23\d\d\//, {
+      error: 'write EPROTO SSL routines:ssl3_read_bytes:tlsv1 alert internal error',
+    });
+    const { verdict, summary, hint } = verdictOf(await survey(host, await recordOf(host)));
+    expect([verdict, summary.includes('firewall')]).toEqual(['wait', false]);
+    expect(hint).toContain('reboot master3');
+  });
+
   it('allow only the masters at the ends of a broken one to leave, and none to be added', async () => {
     const host = connected('3 3 12');
     const record = await recordOf(host);

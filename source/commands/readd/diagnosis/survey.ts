@@ -2,6 +2,7 @@ import { apiAccess, etcdRequest, membersRequest } from '../../../cluster/access'
 import { canAskEtcd } from '../../../cluster/certificates';
 import { askMember, type MemberAnswer } from '../../../cluster/etcd-answers';
 import type { ExaminedMember } from '../../../cluster/diagnosis';
+import { handshakeCause } from '../../../cluster/etcd-causes';
 import { brokenLinks, type BrokenLink } from '../../../cluster/etcd-links';
 import type { Comparison } from '../../../cluster/hashes';
 import { etcdView, type EtcdView } from '../../../cluster/etcd-view';
@@ -197,7 +198,7 @@ async function look(
     // Only the port for health may be closed.
     known ?? (isSilent ? {} : askIdentity(host, answers)),
     nodes.length === 0 ? undefined : readStored(host, apiAccess(here), master.hostname),
-    logCauseOf(host, here, master, { answer, node }),
+    handshakeCause(master.hostname, answer.reason) ?? logCauseOf(host, here, master, { answer, node }),
   ]);
   const swapping =
     answer.healthy && stored?.turn.kind === 'cluster' && (await isSwapping(host, here, answers));
