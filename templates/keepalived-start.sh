@@ -157,6 +157,8 @@ watchdog() {
     [ -s "$work/unchecked" ] && missed=${missed:+$((missed + 1))} || missed=0
     # Longer than the check's timeout and interval.
     [ "${missed:-0}" -ge 7 ] || continue
+    # The DaemonSet has restored the directory by now, but only a new container sees that.
+    [ -e "$template" ] || release "${template%/*} was deleted"
     hangs && pause && hangs && release "the check hangs, probably on a disk"
     # 6443 and 2379. All masters may be out of processes at once, and still serve the API.
     listens 192B && listens 094B || release "the check does not start, and the apiserver or etcd has stopped"

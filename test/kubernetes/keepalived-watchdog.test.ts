@@ -86,6 +86,13 @@ describe.each(['dash', 'bash'])("keepalived's watchdog, in %s", shell => {
     await ends();
   });
 
+  it('ends keepalived if the directory that it has mounted stays empty', async () => {
+    await start(shell);
+    await goesOn('');
+    rmSync(path('disk/template'));
+    await ends();
+  });
+
   it('ends keepalived if its check hangs', async () => {
     await start(shell);
     await goesOn('');
