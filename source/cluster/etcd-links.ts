@@ -33,7 +33,8 @@ export function brokenLinks(
     voters.some(other => (peersOf(id) === undefined ? reaches(other.id, id) : reaches(id, other.id)));
   const connected = masters
     .map(master => ({ ...master, id: memberOf(voters, master)?.id ?? '' }))
-    .filter(isConnected);
+    .filter(isConnected)
+    .sort((one, other) => one.hostname.localeCompare(other.hostname));
   return connected.flatMap((one, at) =>
     connected.slice(at + 1).flatMap(other => {
       const reporting = [one, other].filter(({ id }) => peersOf(id) !== undefined).length;
