@@ -88,6 +88,12 @@ describe("the connections between etcd's members", () => {
     expect(stillNeeded(await readMembership(connected('23 1 1')))?.code).toBe('etcd-link');
   });
 
+  it('are named in the same order, however etcd lists its members', async () => {
+    const host = connected('23 1 1');
+    host.members.reverse();
+    expect(stillNeeded(await readMembership(host))?.message).toContain('between master2 and master3');
+  });
+
   it('are a warning with advice in the checks of readd-member', async () => {
     const findings = await verdictCheck({ words: [] }).run(connected('23 1 1'));
     expect(findings.find(({ level }) => level === 'warning')?.fix).toContain('between 10.0.0.2 and 10.0.0.3');
