@@ -1,10 +1,11 @@
-import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
+import { spawnSync } from 'node:child_process';
 import { copyFileSync, existsSync, mkdirSync, readFileSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it } from 'vitest';
 import type { Master } from '../../source/inputs/master';
 import { keepalivedFiles } from '../../source/kubernetes/keepalived';
 import { lookedUpHost, settings as settingsOf } from '../inputs/load-settings';
+import { startScript } from '../support/container-script';
 import { temporaryDirectory } from '../support/temporary-directory';
 
 const masters = (...numbers: readonly number[]): readonly Master[] =>
@@ -21,7 +22,6 @@ async function filesFor(all: readonly Master[], text = '') {
 }
 
 let folder: string;
-let keepalived: ChildProcess | undefined;
 
 const path = (name: string): string => join(folder, name);
 const textOf = (name: string): string => (existsSync(path(name)) ? readFileSync(path(name), 'utf8') : '');
@@ -52,12 +52,8 @@ beforeEach(async () => {
     writeFileSync(path(`bin/${name}`), `#!/bin/sh\n${text}\n`, { mode: 0o755 });
   store((await filesFor(masters(1, 2, 3))).template, 2000);
   const words = ['10.0.0.100', '10.0.0.2', path('keepalived.conf.template'), path('work/keepalived.conf')];
-  keepalived = spawn('sh', ['start.sh', ...words], { cwd: folder, env: environment(), stdio: 'ignore' });
+  startScript('sh', ['start.sh', ...words], { cwd: folder, env: environment() });
   await eventually(() => textOf('runs')).toBe('yes\n');
-});
-
-afterEach(() => {
-  keepalived?.kill();
 });
 
 describe('a changed list of masters', () => {

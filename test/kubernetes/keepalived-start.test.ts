@@ -2,6 +2,7 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { chmodSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
+import { UNTIL_ALL_EXIT } from '../support/container-script';
 import { temporaryDirectory } from '../support/temporary-directory';
 
 const START = resolve('templates/keepalived-start.sh');
@@ -60,6 +61,7 @@ function start(shell: string, addresses: string, route: string, keepalived = '')
         AGAIN: '0.1',
         EVERY: '0.1',
       },
+      stdio: UNTIL_ALL_EXIT,
       encoding: 'utf8',
       timeout: 60_000,
     },

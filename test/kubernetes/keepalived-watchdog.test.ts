@@ -1,4 +1,4 @@
-import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
+import type { ChildProcess } from 'node:child_process';
 import {
   copyFileSync,
   existsSync,
@@ -9,7 +9,8 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it } from 'vitest';
+import { startScript } from '../support/container-script';
 import { temporaryDirectory } from '../support/temporary-directory';
 
 const [APISERVER, ETCD] = [6443, 2379];
@@ -47,12 +48,14 @@ async function start(shell: string, { template = '    unicast_peer {\n', fakes =
   for (const [name, text] of Object.entries(programs))
     writeFileSync(path(`bin/${name}`), `#!/bin/sh\n${text}\n`, { mode: 0o755 });
   listen(APISERVER, ETCD);
-  keepalived = spawn(shell, ['start.sh', '10.0.0.100', '10.0.0.2', 'disk/template', 'keepalived.conf'], {
-    cwd: folder,
-    detached: true,
-    env: { PATH: 'bin:/usr/bin:/bin', WORK: '.', PROC: '.', EVERY: '0.05', POSIXLY_CORRECT: '1' },
-  });
-  onTestFinished(() => void spawnSync('sh', ['-c', `kill -9 -${String(keepalived.pid)}`]));
+  keepalived = startScript(
+    shell,
+    ['start.sh', '10.0.0.100', '10.0.0.2', 'disk/template', 'keepalived.conf'],
+    {
+      cwd: folder,
+      env: { PATH: 'bin:/usr/bin:/bin', WORK: '.', PROC: '.', EVERY: '0.05', POSIXLY_CORRECT: '1' },
+    },
+  );
   await eventually(() => existsSync(path('unchecked'))).toBe(true);
 }
 

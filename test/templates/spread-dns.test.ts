@@ -1,7 +1,7 @@
-import { spawn, type ChildProcess } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { beforeEach, describe, expect, it, vi } from 'vitest';
+import { startScript } from '../support/container-script';
 import { temporaryDirectory } from '../support/temporary-directory';
 
 const script = join(__dirname, '../../templates/spread-dns.sh');
@@ -30,7 +30,6 @@ esac
 `;
 
 let directory: string;
-let child: ChildProcess | undefined;
 let output: string;
 const at = (name: string): string => join(directory, name);
 const asked = (): readonly string[] =>
@@ -52,16 +51,9 @@ beforeEach(() => {
   set('nodes', 'master1 True role/master\n');
 });
 
-afterEach(() => {
-  if (child?.pid !== undefined && child.exitCode === null) process.kill(-child.pid, 'SIGKILL');
-  child = undefined;
-});
-
 function start(shell: string, more: Readonly<Record<string, string>> = {}): Promise<number | null> {
   const [file = 'sh', ...words] = shell.split(' ');
-  const started = spawn(file, [...words, script], {
-    detached: true,
-    stdio: ['ignore', 'pipe', 'pipe'],
+  const started = startScript(file, [...words, script], {
     env: {
       ...{ PATH: `${at('bin')}:${process.env['PATH'] ?? ''}`, CLUSTER: directory, WORK: at('work') },
       ...{
@@ -74,9 +66,8 @@ function start(shell: string, more: Readonly<Record<string, string>> = {}): Prom
       },
     },
   });
-  child = started;
   for (const stream of [started.stdout, started.stderr])
-    stream.on('data', (bytes: Buffer) => (output += bytes.toString()));
+    stream?.on('data', (bytes: Buffer) => (output += bytes.toString()));
   return new Promise(resolve => started.once('close', resolve));
 }
 
