@@ -7,7 +7,7 @@ import { unmet } from '../../engine/condition';
 import { check, fatal, ok, orOk, warning, type Check, type Finding } from '../../engine/check';
 import { okBody, type HostReader } from '../../engine/host';
 import { listed } from '../../engine/format';
-import { readText } from '../../hosts/ask';
+import { readText, secondsSinceBoot } from '../../hosts/ask';
 import { KUBELET_SYSCONFIG, BUNDLE_REGISTRY, APISERVER_MANIFEST } from '../../hosts/paths';
 import { runtimeHere } from '../../inputs/container-runtime';
 import { namesOf, type Master } from '../../inputs/master';
@@ -101,6 +101,7 @@ export function mastersHealthy(settings: Settings): Check {
     );
     const ill = faults.filter(({ fault }) => fault !== undefined);
     if (ill.length === 0) return ok(`${namesOf(masters)}: etcd, the apiserver and the node are healthy`);
+    const uptime = await secondsSinceBoot(host);
     return ill.map(({ master, fault = '', isLost }) => {
       if (master === here && cutOff.length > 0) {
         return warning(
@@ -108,7 +109,7 @@ export function mastersHealthy(settings: Settings): Check {
           'No action is needed: it is restored first.',
         );
       }
-      if (!started || master === here) return notWell(master, fault);
+      if (!started || master === here) return notWell(master, fault, uptime);
       // The new version may be what keeps its apiserver down, and would do the same on the next master.
       return isLost
         ? warning(
@@ -123,14 +124,16 @@ export function mastersHealthy(settings: Settings): Check {
   });
 }
 
-function notWell({ hostname }: Master, fault: string): Finding {
+/** `uptime` is this host's, in seconds. After a power failure, the other masters have just booted too. */
+function notWell({ hostname }: Master, fault: string, uptime: number): Finding {
   const fix = editedFix(fault);
-  return fix === undefined
-    ? fatal(
-        `${hostname} is not healthy: ${fault}`,
-        'See kube-el7-install doctor, and repair it before the upgrade.',
-      )
-    : fatal(`${hostname} cannot be upgraded: ${fault}`, fix);
+  if (fix !== undefined) return fatal(`${hostname} cannot be upgraded: ${fault}`, fix);
+  return fatal(
+    `${hostname} is not healthy: ${fault}`,
+    uptime < 5 * 60
+      ? `This host booted ${uptime} s ago, and the cluster may still be starting. Try again in a few minutes. If this persists, see kube-el7-install doctor.`
+      : 'See kube-el7-install doctor, and repair it before the upgrade.',
+  );
 }
 
 /** What is wrong with a master's etcd, apiserver or node; undefined if nothing is. */

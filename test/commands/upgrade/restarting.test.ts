@@ -38,6 +38,17 @@ describe('three masters', () => {
   });
 
   it.each([
+    [40, 'Try again'],
+    [400, 'repair it'],
+  ])('that are not healthy %i s after a boot get the advice "%s"', async (seconds, advice) => {
+    const host = new UpgradeHost(installed);
+    host.put('/proc/1/stat', `1 (systemd) S${' 0'.repeat(20)}`).put('/proc/uptime', `${seconds} 0\n`);
+    host.respond(/0\.2:6443\//, { error: 'connect ECONNREFUSED' });
+    const [found] = await mastersHealthy({ kubeVersion: '1.21.14' } as Settings).run(host);
+    expect(found?.fix).toContain(advice);
+  });
+
+  it.each([
     ['v1.21.14', 'cluster', []],
     ['v1.20.2', 'cluster', ['master2']],
     ['v1.21.14', "refused: etcd's data is gone", ['master2']],
