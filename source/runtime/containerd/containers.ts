@@ -65,15 +65,18 @@ const filesOf = (name: string): string => `/run/${name}.files`;
 
 const CRICTL = ['crictl', ...crictl().args].join(' ');
 
-/** `fetch IMAGE` pulls a missing image, which docker does by itself: a new host does not have etcd's. If that fails, the next command reports it. */
-export const FETCH = `fetch() { ${CRICTL} inspecti "$1" >/dev/null 2>&1 || ${CRICTL} pull "$1" >/dev/null || :; }`;
+/**
+ * `ctr_` leaves out the warning that EL7's version prints at every call if config.toml has a login. It would be taken for the cause of a failure.
+ * `fetch IMAGE` pulls a missing image, which docker does by itself: a new host does not have etcd's. If that fails, the next command reports it.
+ */
+export const CLIENTS = `ctr_() { CONTAINERD_SUPPRESS_DEPRECATION_WARNINGS=1 ctr --namespace k8s.io "$@"; }
+fetch() { ${CRICTL} inspecti "$1" >/dev/null 2>&1 || ${CRICTL} pull "$1" >/dev/null || :; }`;
 
 /**
  * `as_root IMAGE NAME FLAG… ARGUMENT…` runs a program in an image. By the image's name, `ctr run` would take the user of the image, which may not read
  * root's files, and only containerd 1.7 and later have --user. In a mounted image, it takes root, and none of the image's variables.
  */
-const FUNCTIONS = `ctr_() { ctr --namespace k8s.io "$@"; }
-${FETCH}
+const FUNCTIONS = `${CLIENTS}
 release() {
   ctr_ images unmount --rm "$1" >/dev/null 2>&1 || :
   rmdir "$1" 2>/dev/null || :

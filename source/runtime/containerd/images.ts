@@ -8,7 +8,7 @@ import { registryHost } from '../../inputs/images';
 import type { Registry } from '../../inputs/settings';
 import { type Abilities, type Puller, OWN_CA, proxiesIn, unitEnvironment, registryFiles } from '../puller';
 import type { Runtime, Configured } from '../runtime';
-import { crictl, ctr, FETCH, referenceOf, SOCKET } from './containers';
+import { CLIENTS, crictl, ctr, referenceOf, SOCKET } from './containers';
 
 /** A directory for each registry: containerd reads it at every pull. */
 export const CERTIFICATES = '/etc/containerd/certs.d';
@@ -20,16 +20,16 @@ const PINNED = 'io.cri-containerd.pinned=pinned';
 const COPY = `set -e
 image=$1 place=/run/$2 target=$3
 shift 3
+${CLIENTS}
 clear_up() {
-  ctr --namespace k8s.io images unmount --rm "$place" >/dev/null 2>&1 || :
+  ctr_ images unmount --rm "$place" >/dev/null 2>&1 || :
   rmdir "$place" 2>/dev/null || :
 }
 clear_up
 trap clear_up EXIT
-${FETCH}
 fetch "$image"
 mkdir -p "$place"
-ctr --namespace k8s.io images mount "$image" "$place" >/dev/null
+ctr_ images mount "$image" "$place" >/dev/null
 for path in "$@"; do
   file=$place$path
   while [ -L "$file" ]; do
