@@ -196,6 +196,15 @@ it('restarts containerd if it does not answer, its configuration is newer, or it
   expect(await actions()).toEqual(['restart', 'await']);
 });
 
+it('reads the settings from containerd if crictl cannot print them, but not if its request fails', async () => {
+  const dump = `root = "/data"\n${(await configured('version = 2\n[plugins."io.containerd.grpc.v1.cri".containerd]\ndefault_runtime_name = "crun"')).text(CONFIG) ?? ''}`;
+  const host = new El7({ [SOCKET]: '' }).answer('containerd config dump', dump).answer(/^find /, '');
+  const after = (stderr: string) => runtime.info(host.answer(/^crictl /, { code: 1, stderr }));
+  const found = await after('unmarshal status info JSON: json: cannot unmarshal string');
+  expect(found).toMatchObject({ rootDirectory: '/data', cgroupDriver: 'systemd' });
+  expect(await after('rpc error: code = Unknown desc = invalid UUID length: 0')).toBeUndefined();
+});
+
 it("pulls with containerd, even if the site's crictl.yaml names docker's socket for images", () => {
   expect(runtime.images.pull('pause:3.2').command.args.join(' ')).toContain(
     `--image-endpoint unix://${SOCKET}`,

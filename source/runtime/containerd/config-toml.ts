@@ -26,6 +26,18 @@ export function configToml(original: string, { registry, images }: NodeSettings)
   );
 }
 
+/** Some settings from the output of `containerd config dump`, with the names that `crictl info` has for them. */
+export function criConfigIn(dump: string): Table {
+  const { root, plugins } = parsed(dump);
+  const { containerd, cni } = object(object(plugins)[CRI]);
+  const { snapshotter, runtimes, default_runtime_name: defaultRuntimeName } = object(containerd);
+  return {
+    containerdRootDir: root,
+    containerd: { snapshotter, runtimes, defaultRuntimeName },
+    cni: { confDir: object(cni)['conf_dir'] },
+  };
+}
+
 /** Integers as bigint: otherwise 1.0 would become 1, which containerd does not accept as a float. */
 function parsed(original: string): Table {
   try {

@@ -24,13 +24,24 @@ const CRICTL_YAML = '/etc/crictl.yaml';
 /** containerd creates this socket at each start. */
 const SOCKET = ENDPOINT.replace('unix://', '');
 
+/** containerd has answered, but crictl cannot print that: 1.31.0 never can (cri-tools#1570), earlier ones not if a CNI error has quotes. */
+const UNPRINTABLE = /unmarshal status info JSON|invalid character/;
+
+/** The settings of the CRI plugin; undefined if it does not answer. */
+async function criConfig(host: HostReader): Promise<unknown> {
+  const asked = await host.query(crictl('info', '--output', 'json'), { timeoutMs: 25_000 });
+  if (asked.code === 0) return parseObject(asked.stdout)?.['config'];
+  if (!UNPRINTABLE.test(asked.stderr)) return undefined;
+  const { code, stdout } = await ask(host, 'containerd', ['config', 'dump']);
+  return code === 0 ? (await import('./config-toml')).criConfigIn(stdout) : undefined;
+}
+
 /** From its CRI plugin, which the package's own configuration disables. */
 export async function info(host: HostReader): Promise<RuntimeInfo | undefined> {
   // While containerd does not run, crictl would wait for its whole timeout.
   if ((await host.stat(SOCKET)) === undefined) return undefined;
-  const { code, stdout } = await host.query(crictl('info', '--output', 'json'), { timeoutMs: 25_000 });
-  const config = parseObject(stdout)?.['config'];
-  if (code !== 0 || config === undefined) return undefined;
+  const config = await criConfig(host);
+  if (config === undefined) return undefined;
   const { containerd, containerdRootDir: root, cni } = object(config);
   const { snapshotter, defaultRuntimeName: name, runtimes } = object(containerd);
   const { SystemdCgroup: systemd } = object(object(object(runtimes)[text(name)])['options']);
