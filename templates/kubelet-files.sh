@@ -50,14 +50,91 @@ remove_damaged_images() {
   docker rmi --force $images
 }
 
-if [ "$1" = images ]; then
-  remove_damaged_images
+# containerd does not sync its snapshots either (containerd#5854; EL7's 1.6 has no image_pull_with_sync_fs). But it records their size,
+# and unpacks a missing one again from its own copy of the image (WithNewSnapshot in pkg/cri/opts/container.go).
+export CONTAINERD_NAMESPACE=k8s.io CONTAINERD_SUPPRESS_DEPRECATION_WARNINGS=1
+
+# The layers of the five minutes up to the most recent one. The kernel had written all others by then.
+latest_snapshots() {
+  made=$(echo "$all" | awk '$NF == "Committed" { print $1 }' | xargs -r -n 1 -P 4 ctr snapshots info |
+    awk -F '"' '$2 == "Name" { name = $4 } $2 == "Created" { print $4, name }' | sort -r)
+  [ -n "$made" ] && since=$(date -u -d "${made%% *} 5 minutes ago" +%FT%T) || return
+  echo "$made" | awk -v since="$since" '$1 >= since { print $2 }'
+}
+
+# Only a view reveals a layer's directory. Its own comes first, before those of its parents.
+has_shrunk() {
+  view=kube-el7-install-$$-$1
+  directory=$(ctr snapshots view --mounts "$view" "$1" | grep -o '/[^:"]*/fs' | head -n 1)
+  ctr snapshots rm "$view"
+  [ -n "$directory" ] || return
+  # Blocks of 512 bytes, once for each inode. XFS allocates them before it sets a file's size, so those far beyond its end do not count.
+  used=$(find "$directory" -printf '%i %b %s %y\n' |
+    awk '!seen[$1]++ && ($4 != "f" || $2 * 512 < $3 + 65536) { sum += $2 } END { printf "%.0f", sum * 512 }')
+  [ "$used" -lt "$(ctr snapshots usage -b "$1" | awk 'NR == 2 { print $2 }')" ]
+}
+
+# Prints a snapshot after all that are based on it. The key of an interrupted pull has a space.
+with_children() {
+  echo "$all" | awk -v top="$1" '
+    function visit(key,  one) { for (one in parent) if (parent[one] == key) visit(one); print key }
+    NR == 1 { at = index($0, "PARENT"); next }
+    { key = substr($0, 1, at - 1); sub(/ +$/, "", key); $0 = substr($0, at); if (NF == 2) parent[key] = $1 }
+    END { visit(top) }'
+}
+
+# containerd refuses to remove a layer that once had a child which its garbage collector took (remove in metadata/gc.go).
+# The collector takes that layer too, if no image refers to it.
+discard() {
+  ctr snapshots rm "$1" 2>/dev/null && return
+  label=containerd.io/gc.ref.snapshot.overlayfs
+  for blob in $(ctr content list --quiet "labels.\"$label\"==\"$1\""); do ctr content label "$blob" "$label=" >/dev/null; done
+}
+
+# An interrupted pull keeps its layers with a lease. Only the deletion of a lease waits for the collector.
+collect_garbage() {
+  started=$(date -u -r "${ROOT:-}/run/containerd/containerd.sock" +%FT%TZ)
+  { ctr leases list | awk -v started="$started" '$2 < started && $3 ~ /gc.expire/ { print $1 }'; ctr leases create; } |
+    xargs ctr leases delete --sync >/dev/null
+}
+
+# incomplete_images UNPACKED: those of which containerd has no whole copy, as with discard_unpacked_layers.
+incomplete_images() { ctr images check | awk -v unpacked="$1" '$4 == "incomplete" && $NF == unpacked { print $1 }'; }
+
+remove_damaged_snapshots() {
+  until running=$(ctr tasks list --quiet 2>/dev/null); do sleep 1; done
+  [ -z "$running" ] && all=$(ctr snapshots list) || return
+  damaged=$(for key in $(latest_snapshots); do ! has_shrunk "$key" 2>/dev/null || with_children "$key"; done)
+  [ -n "$damaged" ] || return
+  # The kubelet replaces its containers after a boot. Any other one keeps its files, and so its layers.
+  foreign=$(ctr containers list --quiet 'labels."io.cri-containerd.kind"!=container,labels."io.cri-containerd.kind"!=sandbox') || return
+  say 'removing damaged layers, so that containerd unpacks them again'
+  usable=$(incomplete_images true)
+  echo "$damaged" | awk '!seen[$0]++' | while read -r key; do
+    echo "$foreign" | grep -v ^kube-el7-install- | grep -qxF -e "$key" || discard "$key"
+  done
+  collect_garbage
+  ! ctr snapshots list | cut -d ' ' -f 1 | grep -qxF -e "$damaged" ||
+    say 'damaged layers remain. If a container outside of a pod uses them, remove it, and reboot (ctr -n k8s.io containers list)'
+  # The kubelet has to pull these again.
+  [ -z "$usable" ] || incomplete_images false | grep -xF -e "$usable" | xargs -r ctr images rm
+}
+
+case $1 in images | snapshots)
+  "remove_damaged_$1"
   exit 0
-fi
+  ;;
+esac
 
 if [ "$1" = repair ]; then
+  booted=${ROOT:-}/run/kube-el7-install-kubelet-started
   # systemd allows a start 90 s.
-  [ -e "$kubernetes/kubelet.conf" ] && [ -n "$(damaged_layers)" ] && systemctl --quiet is-enabled docker && timeout 60 sh "$0" images
+  if grep -qs containerd.sock "$kubelet/kubeadm-flags.env"; then
+    [ -e "$booted" ] || timeout 60 sh "$0" snapshots || say "containerd's layers could not be checked within a minute"
+  elif [ -e "$kubernetes/kubelet.conf" ] && [ -n "$(damaged_layers)" ] && systemctl --quiet is-enabled docker; then
+    timeout 60 sh "$0" images
+  fi
+  touch "$booted" 2>/dev/null
   cd "$kubelet/pki" 2>/dev/null && repair_certificates
   # The CNI plugins cannot remove a pod whose record is empty, so that it never starts again. They accept a missing record.
   find -H "${ROOT:-}/var/lib/cni" -type f -empty ! -name lock -delete 2>/dev/null

@@ -189,8 +189,8 @@ interface Configuration {
   readonly read: (host: HostReader, settings: NodeSettings) => Promise<Configured>;
   /** The path of a registry's CA, by its host[:port]. */
   readonly caPath: (registry: string) => string;
-  /** Lines for a drop-in of its unit. */
-  readonly dropIn: string;
+  /** Lines for a drop-in of its unit; `root` is its directory on this host. */
+  readonly dropIn: (root: string) => string;
 }
 
 export interface Configured {

@@ -64,6 +64,15 @@ export async function configuredRoot(host: HostReader): Promise<string | undefin
   return /^\s*root\s*=\s*["'](\/[^"']*)["']/m.exec(top)?.[1];
 }
 
+/**
+ * Deletes an ID that a power cut has damaged, so that containerd creates a new one. Otherwise, 1.6.29 to 1.6.34 and 1.7.14 to 1.7.20
+ * fail every request for their status, and the node is never Ready (containerd#10491, Status in pkg/cri/server/status.go).
+ */
+export function dropIn(root: string): string {
+  const file = `${root}/io.containerd.grpc.v1.introspection/uuid`;
+  return `[Service]\nExecStartPre=-/bin/sh -c 'grep -qs -e - "${file}" || rm -f "${file}"'\n`;
+}
+
 export const readConfiguration: Runtime['configuration']['read'] = async (host, settings) => {
   const [config, crictlYaml, ownMode, registry] = await Promise.all([
     readText(host, CONFIG_TOML),

@@ -1,7 +1,7 @@
 import { causesOf } from '../causes';
 import { OWN_CA } from '../puller';
 import type { Runtime } from '../runtime';
-import { checkContainerd, configuredRoot, info, readConfiguration } from './configuration';
+import { checkContainerd, configuredRoot, dropIn, info, readConfiguration } from './configuration';
 import { containers, crictl, ctr, ENDPOINT, SOCKET } from './containers';
 import { advice, images, CERTIFICATES, CONFIG_TOML } from './images';
 import { mirrors } from './mirrors';
@@ -59,7 +59,7 @@ export const containerdRuntime: Runtime = {
   configuration: {
     read: readConfiguration,
     caPath: registry => `${CERTIFICATES}/${registry}/${OWN_CA}`,
-    dropIn: '',
+    dropIn,
   },
   report: {
     version: { file: 'containerd', args: ['--version'] },

@@ -75,7 +75,7 @@ export const dockerRuntime: Runtime = {
   ownNetwork: bridge,
   containers,
   images,
-  configuration: { read: readConfiguration, caPath: registryCaPath, dropIn: ORDER },
+  configuration: { read: readConfiguration, caPath: registryCaPath, dropIn: () => ORDER },
   report: {
     version: docker('version'),
     all: docker('ps', '-a'),

@@ -55,8 +55,9 @@ export function runtimeConfiguration(settings: Settings): Step {
         ),
       );
       const files = configuration.files.filter((_, at) => !stays[at]);
+      const root = (await runtime.configuredRoot(host)) ?? runtime.rootDirectory;
       const desired = [
-        write(dropInOf(runtime.unit), `${runtime.configuration.dropIn}${ACCOUNTING_TEXT}`, 0o644),
+        write(dropInOf(runtime.unit), `${runtime.configuration.dropIn(root)}${ACCOUNTING_TEXT}`, 0o644),
         ...files.map(({ path, content, mode }): Desired => {
           if (content === undefined) return remove(path);
           const view = VIEWS[posix.extname(path)] ?? variablesView;

@@ -87,7 +87,12 @@ describe('hosts that lose their power, and all that was not synced', () => {
   test('become a worker after a power cut at the end of `prepare`, and of `kubeadm join`', async () => {
     const worker = await furtherHost(lab, 'worker1', { faces: ['xfs'] });
     expect(complaint(await install(worker, `prepare ${INSTALL}`))).toBe('');
+    // This creates containerd's ID, and fails if that is empty. With EL7's version, every request for its status does.
+    const askId = () =>
+      labRuntime === 'containerd' && worker.succeed('systemctl start containerd && ctr version');
+    await askId();
     await cut(worker);
+    await askId();
     await joinAll(master, [worker]);
     await cut(worker);
     await kubectl(master, 'wait --for=condition=Ready node/worker1 --timeout=120s');
@@ -108,6 +113,22 @@ describe('hosts that lose their power, and all that was not synced', () => {
       await worker.succeed(`docker run --rm --entrypoint sh ${image} -c 'test -s /tiller'`);
     },
   );
+
+  test.runIf(labRuntime === 'containerd')('unpack a damaged image again, without a pull', async () => {
+    const worker = lab.host('worker1');
+    const image = `${lab.registry.plain}/tiller:v2.17.0`;
+    await kubectl(master, 'delete pod probe-client');
+    await worker.succeed(`crictl pull ${image}`);
+    await cut(worker);
+    await until('the layers to be removed', 90_000, () =>
+      worker.succeed("journalctl -b -u kubelet | grep 'removing damaged layers'"),
+    );
+    const how = `--image=${image} --image-pull-policy=Never --overrides='{"apiVersion":"v1","spec":{"nodeName":"worker1"}}'`;
+    await kubectl(master, `run unpacked --restart=Never ${how} --command -- sh -c 'test -s /tiller'`);
+    await until('the pod to succeed', 120_000, async () => {
+      expect(await kubectl(master, 'get pod unpacked')).toContain('Completed');
+    });
+  });
 
   test('continue an upgrade with an empty kubeadm, an empty manifest and an empty kubelet', async () => {
     const repairAsAdvised = async (name: string): Promise<void> => {
