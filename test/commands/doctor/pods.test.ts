@@ -43,6 +43,25 @@ describe('system pods', () => {
     ]);
   });
 
+  it('are reported once for a node on which they stopped together', () => {
+    const pod = (name: string, nodeName: string, minutes: number, state = {}) => ({
+      metadata: { name: `${name}-1` },
+      spec: { nodeName, containers: [] },
+      status: { containerStatuses: [{ ...crashed(minutes, 3), name, state }] },
+    });
+    const all = [
+      ...['etcd', 'kube-proxy', 'kube-apiserver'].map(name => pod(name, 'master1', 12)),
+      pod('kube-scheduler', 'master1', 2),
+      pod('coredns', 'master1', 12, { waiting: { reason: 'CrashLoopBackOff' } }),
+      pod('kube-proxy', 'worker1', 12),
+    ];
+    const found = pods.judge({ now: NOW, ready: [], refused: [], stalled: [], pods: all });
+    expect(found.map(({ message }) => message.split(/ of | stopped/)[0])).toEqual([
+      '3 containers on master1',
+      ...['kube-scheduler', 'coredns', 'kube-proxy'].map(name => `The container ${name}`),
+    ]);
+  });
+
   it("are not reported with a kubelet's own text in the command to copy", () => {
     expect(JSON.stringify(judge({ ...crashed(12, 3), name: '$(reboot)' }))).not.toContain('reboot');
   });

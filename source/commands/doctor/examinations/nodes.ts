@@ -4,7 +4,7 @@ import { otherDnsAnswers, readKubeadmObjects } from '../../../cluster/kubeadm-st
 import { admitHint, refusedPods } from '../../../cluster/refused-pods';
 import { stalledRollOuts, type Stalled } from '../../../cluster/roll-outs';
 import type { Nested } from '../../../engine/nested';
-import { DAY_MS, listed } from '../../../engine/format';
+import { listed } from '../../../engine/format';
 import { isTrue, type Node, type Pod } from '../../../kubernetes/api';
 import { dnsHosts, hasRoom, readPlacement } from '../../../kubernetes/coredns';
 import { missingObjects } from '../../../kubernetes/lost-objects';
@@ -16,6 +16,7 @@ import { kubeletLogin } from '../../install/checks/kubelet-login';
 import { registryOf } from '../../install/prepare/runtime';
 import { examination, orWell, problem, problemsOf, well, type Found } from '../examination';
 import { ageText } from './database';
+import { restarts } from './restarts';
 
 /** Conditions that make a kubelet evict pods. */
 const PRESSURES = ['DiskPressure', 'MemoryPressure', 'PIDPressure'] as const;
@@ -71,8 +72,6 @@ function migrating({ metadata: { name, annotations } }: Node): Nested<Found> {
 /** The pods in kube-system and in flannel's namespace that this installer and kubeadm create. */
 const OURS =
   /^(?:etcd|kube-(?:apiserver|controller-manager|scheduler|proxy|flannel|el7-install)|keepalived|coredns|tiller-deploy)-/;
-/** A container that ran longer than this probably did not crash; its host may have been restarted. */
-const SHORT_MS = 60 * 60_000;
 
 /** The cluster's own pods that restart repeatedly, do not start, or are not admitted. */
 export const pods = examination({
@@ -98,7 +97,8 @@ export const pods = examination({
     const own = all.filter(({ metadata }) => OURS.test(metadata.name));
     return orWell(
       [
-        own.map(pod => [restarts(pod, now), ready.includes(pod.spec?.nodeName ?? '') ? stuck(pod, now) : []]),
+        restarts(own, now),
+        own.map(pod => (ready.includes(pod.spec?.nodeName ?? '') ? stuck(pod, now) : [])),
         refused.map(({ workload, reason }) =>
           problem(
             'pod-refused',
@@ -148,35 +148,6 @@ function stuck(
     `${name} on ${spec?.nodeName ?? ''} has not started for ${ageText(age)} (${reason}).`,
     `See why: \`kubectl --namespace ${namespace} describe pod ${name}\`.`,
   );
-}
-
-function restarts(
-  { metadata: { name, namespace = 'kube-system' }, spec, status }: Pod,
-  now: Date,
-): readonly Found[] {
-  return (status?.containerStatuses ?? []).flatMap(one => {
-    // The apiserver accepts any name from a kubelet (ValidatePodStatusUpdate), and an operator copies it into a shell.
-    if (!/^[a-z0-9-]+$/.test(one.name)) return [];
-    const { restartCount = 0, state, lastState } = one;
-    const { exitCode, reason = '', startedAt = '', finishedAt = '' } = lastState?.terminated ?? {};
-    const crashing = state?.waiting?.reason === 'CrashLoopBackOff';
-    const ago = now.getTime() - Date.parse(finishedAt);
-    const lasted = Date.parse(finishedAt) - Date.parse(startedAt);
-    // keepalived has no liveness probe. It is stopped to hand the VIP over, and again by a kubelet of a new minor version.
-    const wasStopped = one.name === 'keepalived' && exitCode === 0;
-    if (!crashing && (wasStopped || !(restartCount > 1 && ago < DAY_MS && lasted < SHORT_MS))) return [];
-    const where = spec?.nodeName === undefined ? '' : ` on ${spec.nodeName}`;
-    const last = Number.isNaN(ago) ? '' : `, the last time ${ageText(ago)} ago`;
-    const why = exitCode === undefined ? '' : ` (${reason === '' ? '' : `${reason}, `}exit code ${exitCode})`;
-    const message = `The container ${one.name} of ${name}${where} has restarted ${restartCount} times${last}${why}.`;
-    return [
-      problem(
-        crashing ? 'pod-crashing' : 'pod-restarts',
-        crashing ? `${message} It is not running now.` : message,
-        `See its last output: \`kubectl --namespace ${namespace} logs ${name} --container ${one.name} --previous\`.`,
-      ),
-    ];
-  });
 }
 
 /** The objects of kubeadm that a run would restore. Others may have been removed intentionally. */
