@@ -83,7 +83,7 @@ export interface FileStat {
 
 export interface QueryOptions {
   readonly timeoutMs?: number;
-  /** A large file that determines the result. The host may return an earlier success while that file is unchanged. */
+  /** A file that determines the result. The host may return an earlier success while that file is unchanged. */
   readonly cachedFor?: string;
   /** It may take minutes. If the run is stopped, the host may end it, and throws `Stopped`. It also ends when the installer exits. */
   readonly stoppable?: true;

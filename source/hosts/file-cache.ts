@@ -4,7 +4,7 @@ import type { Command, CommandResult } from '../engine/host';
 /** By command. It belongs to the process, because each screen and each run has a host object of its own. */
 const results = new Map<string, { readonly identity: string; readonly result: CommandResult }>();
 
-/** Runs a query that reads a whole file, unless it has succeeded before and the file has not changed since. */
+/** Runs a query whose result depends on a file, unless it has succeeded before and the file has not changed since. */
 export async function cachedQuery(
   path: string,
   command: Command,

@@ -48,8 +48,8 @@ export interface Runtime extends RuntimePaths {
   readonly causes: readonly Cause[];
   /** An output line of its command that explains why it does nothing. */
   readonly complaint: RegExp;
-  /** Undefined if it does not answer: it may be missing, stopped or broken. */
-  readonly info: (host: HostReader) => Promise<RuntimeInfo | undefined>;
+  /** Undefined if it does not answer: it may be missing, stopped or broken. `cached` allows any answer since its start, which is enough for its drivers. */
+  readonly info: (host: HostReader, age?: 'cached') => Promise<RuntimeInfo | undefined>;
   /** The directory for images in its files, for when it does not answer; undefined for the default. */
   readonly configuredRoot: (host: HostReader) => Promise<string | undefined>;
   /** Checks an existing runtime: whether it can run a cluster with its configuration. */

@@ -137,13 +137,18 @@ export interface DockerInfo extends RuntimeInfo {
   readonly environment: ReadonlyMap<string, string>;
 }
 
+const INFO = docker('info', '--format', '{{json .}}');
+/** dockerd writes it at each start. */
+const PID_FILE = '/var/run/docker.pid';
+
 /** Undefined if docker does not answer: it may be missing, stopped or broken. */
-export async function readDockerInfo(host: HostReader): Promise<DockerInfo | undefined> {
-  const { code, stdout } = await ask(host, 'docker', ['info', '--format', '{{json .}}'], 20_000);
+export async function readDockerInfo(host: HostReader, age?: 'cached'): Promise<DockerInfo | undefined> {
+  const { code, stdout } = await host.query(INFO, { timeoutMs: 20_000, ...(age && { cachedFor: PID_FILE }) });
   if (code !== 0) return undefined;
   const info = parseObject(stdout);
   // Without a daemon, docker 20.10 returns exit code 0 from `info`, and reports the error only in ServerErrors.
-  if (info === undefined || text(info['ServerVersion']) === '') return undefined;
+  if (info === undefined || text(info['ServerVersion']) === '')
+    return age === 'cached' ? readDockerInfo(host) : undefined;
   const {
     IndexConfigs: indexes,
     InsecureRegistryCIDRs: networks,

@@ -81,7 +81,7 @@ async function accounting(host: HostReader, release: string): Promise<Findings> 
   ]);
   // From EL7.3 on, the exit code for an unknown property is 1 (systemd-rhel7, show_one in systemctl.c).
   if (code > 1 || stdout.trim() !== '' || stderr.includes('Failed to')) return [];
-  if ((await runtime.info(host))?.cgroupDriver === 'cgroupfs') return [];
+  if ((await runtime.info(host, 'cached'))?.cgroupDriver === 'cgroupfs') return [];
   return fatal(
     "this host's systemd is that of EL7.3 or earlier, with which the kubelet does not start (TasksAccounting)",
     'yum update systemd',

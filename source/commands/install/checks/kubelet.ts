@@ -37,7 +37,7 @@ export function kubelet(settings: Settings, purpose: Purpose = 'install'): Check
     if (flags === undefined) {
       return [unread(text), await otherCommand(host, settings), refusing(openQuote().report)];
     }
-    const wanted = wantedArguments(settings, (await runtime.info(host))?.cgroupDriver);
+    const wanted = wantedArguments(settings, (await runtime.info(host, 'cached'))?.cgroupDriver);
     const address = await knownBy(host, settings);
     const kept = flags.filter(({ name }) => !wanted.some(one => one.startsWith(`--${name}=`)));
     return orOk(

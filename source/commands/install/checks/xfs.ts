@@ -5,7 +5,7 @@ import { fileSystemOf, nearestDirectory, NETWORK } from './directory';
 
 /** overlayfs requires a local file system, and of XFS one with ftype=1, the default of EL7 since 7.3. */
 export const xfs = check('xfs', 'File system of images', async host => {
-  const info = await runtime.info(host);
+  const info = await runtime.info(host, 'cached');
   const wanted = info?.rootDirectory ?? (await runtime.configuredRoot(host)) ?? runtime.rootDirectory;
   const directory = await nearestDirectory(host, wanted);
   const { type, target, options } = await fileSystemOf(host, directory);

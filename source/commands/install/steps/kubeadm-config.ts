@@ -82,7 +82,7 @@ async function takenOver(host: HostReader): Promise<readonly Desired[]> {
 
 /** EL7's docker uses systemd's driver; the runtime's own value counts as soon as it runs. */
 export async function cgroupDriver(host: HostReader): Promise<string> {
-  return (await runtime.info(host))?.cgroupDriver ?? 'systemd';
+  return (await runtime.info(host, 'cached'))?.cgroupDriver ?? 'systemd';
 }
 
 async function configuration(host: HostReader, settings: Settings, master: Master): Promise<string> {
