@@ -1,5 +1,5 @@
 import { apiAccess } from '../../../cluster/access';
-import { apiserverHealthyOn } from '../../../cluster/etcd-health';
+import { apiserverHealthyOn, etcdHealthyOn } from '../../../cluster/etcd-health';
 import { type Change, type Probe, until } from '../../../engine/change';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
@@ -42,7 +42,8 @@ export function awaitSwap(asked: Master, one: Master, voters: readonly Probe[]):
     {
       kind: 'all',
       title: `etcd on ${one.hostname} runs as the cluster pod, and all voters and the apiserver there are healthy`,
-      of: [swapSucceeded(asked, one), ...voters, apiserverHealthyOn(one)],
+      // Each attempt ends at the first one that is not met, and the voters' metrics cost the most.
+      of: [swapSucceeded(asked, one), etcdHealthyOn(one), apiserverHealthyOn(one), ...voters],
     },
     SWAP_TIMEOUT_MS,
   );
