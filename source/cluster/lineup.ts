@@ -57,7 +57,7 @@ export function addedIn({ before, after }: Lineup): readonly Master[] {
   return after.filter(({ hostname }) => before.every(one => one.hostname !== hostname));
 }
 
-const REFRESH = /\bvrrp_garp_master_refresh \d+/;
+const INTERVALS = /\b(vrrp_garp_master_refresh|advert_int) [\d.]+/g;
 
 /**
  * keepalived's configuration on one master after the change, with the existing password. The last remaining master keeps its configuration:
@@ -70,9 +70,9 @@ export function keepalivedIn({ settings, after }: Lineup, hostname: string, exis
   const content = file?.content ?? existing;
   const text = typeof content === 'string' ? content : 'template' in content ? content.template : existing;
   const password = /\bauth_pass (\S+)/.exec(existing)?.[1] ?? '';
-  // Earlier versions had another interval. keepalived would have to restart for it, where it otherwise reloads.
-  const refresh = REFRESH.exec(existing)?.[0];
+  // An earlier version or an interrupted run may have left other intervals. keepalived would have to restart for them, where it otherwise reloads.
+  const kept = new Map([...existing.matchAll(INTERVALS)].map(([line, name]) => [name, line]));
   return text
     .replace(/(\bauth_pass )\S+/, (_, words: string) => `${words}${password}`)
-    .replace(REFRESH, own => refresh ?? own);
+    .replace(INTERVALS, (own, name: string) => kept.get(name) ?? own);
 }

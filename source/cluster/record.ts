@@ -24,6 +24,7 @@ import type { Loaded } from '../inputs/load';
 import { mastersText, type Master } from '../inputs/master';
 import { OWN_TIMINGS } from '../inputs/timings';
 import type { ImageName, Settings, Vip } from '../inputs/settings';
+import { advertisementMs } from '../inputs/vip';
 import { hostnameOf, readText } from '../hosts/ask';
 import { lacksAddress } from '../hosts/ip';
 import { askObject } from '../kubernetes/api';
@@ -249,17 +250,19 @@ async function vipOf(
   if (endpoint === undefined) return undefined;
   const text = await readText(host, KEEPALIVED_CONFIGURATION);
   const number = (word: string): number | undefined => {
-    const found = new RegExp(`^\\s*${word} (\\d+)$`, 'm').exec(text)?.[1];
+    const found = new RegExp(`^\\s*${word} (\\d+(?:\\.\\d+)?)$`, 'm').exec(text)?.[1];
     return found === undefined ? undefined : Number(found);
   };
   const address = /^\s+(\d+\.\d+\.\d+\.\d+)\/32 dev /m.exec(text)?.[1];
-  return {
+  const vip: Vip = {
     endpoint,
     addresses: address === undefined ? [] : [address],
     carrier: manifest === '' && address === undefined ? 'load-balancer' : 'keepalived',
     routerId: number('virtual_router_id') ?? 0,
     vrrpVersion: number('vrrp_version') === 2 ? 2 : 3,
   };
+  const intervalMs = Math.round(1000 * (number('advert_int') ?? 0));
+  return [0, advertisementMs(vip)].includes(intervalMs) ? vip : { ...vip, intervalMs };
 }
 
 /** The cluster's recorded settings. The operands must be names of its masters. */

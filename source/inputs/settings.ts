@@ -41,6 +41,8 @@ export interface Vip {
   readonly routerId: number;
   /** 3 takes over in about a second; 2 has a password and takes over in about four. */
   readonly vrrpVersion: 2 | 3;
+  /** VRRP_INTERVAL; `advertisementMs` has the default. */
+  readonly intervalMs?: number;
 }
 
 /** The platform of the hosts, and how it was recognized: "sys_vendor is "VMware, Inc."" or "flag --platform". */

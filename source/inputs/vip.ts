@@ -31,6 +31,29 @@ const vrrpVersion: Validator = value =>
         right: '3, which takes over in about a second, or 2, which has a password',
       };
 
+/** With version 2, masters ignore advertisements with another interval (RFC 3768, 7.1), so it could never be changed. */
+function vrrpInterval(version: string): Validator {
+  return value => {
+    if (version === '2') {
+      return {
+        wrong: 'cannot be set with VRRP_VERSION=2',
+        right: 'no value: version 2 advertises once a second',
+      };
+    }
+    return /^[1-9]\d?00$/.test(value) && Number(value) >= 300 && Number(value) <= 3000
+      ? undefined
+      : {
+          wrong: 'is not a supported number of milliseconds',
+          right: 'a multiple of 100 from 300 to 3000, without a unit',
+        };
+  };
+}
+
+/** Milliseconds between VRRP's advertisements. Another master takes the VIP after a little more than three of them are missing. */
+export function advertisementMs({ vrrpVersion: version, intervalMs = 300 }: Vip): number {
+  return version === 2 ? 1000 : intervalMs;
+}
+
 /** Resolves the endpoint, or returns what is wrong with it. */
 async function resolved(
   host: HostReader,
@@ -121,11 +144,13 @@ export async function vipOf(collector: Collector, host: HostReader, raw: RawVip)
   const vrrp = found?.carrier === 'keepalived';
   const id = collector.take('VIP_ROUTER_ID', vrrp ? String(rule) : '', routerId);
   const version = collector.take('VRRP_VERSION', vrrp ? '3' : '', vrrpVersion);
+  const interval = collector.optional('VRRP_INTERVAL', vrrpInterval(version));
   if (found === undefined) return undefined;
   return {
     ...found,
     routerId: id === '' ? rule : Number(id),
     vrrpVersion: version === '2' ? 2 : 3,
+    ...(interval === undefined ? {} : { intervalMs: Number(interval) }),
   };
 }
 

@@ -11,6 +11,7 @@ import {
 } from '../hosts/paths';
 import type { Master } from '../inputs/master';
 import type { Settings, Vip } from '../inputs/settings';
+import { advertisementMs } from '../inputs/vip';
 import { type ApiAccess, kubectl } from './api';
 import { staticPodName } from './names';
 import { ROOT } from './objects';
@@ -89,7 +90,7 @@ function address({ addresses: [first], endpoint }: Vip): string {
 }
 
 /**
- * VRRPv3 advertises every 0.3 s, so a dead owner is noticed within 0.9 s plus (256-priority)/256 of 0.3 s; v2 supports only whole seconds.
+ * A dead owner is noticed within three intervals, plus (256-priority)/256 of one (RFC 5798, 6.1).
  * High priorities keep that last part small, and steps of twenty prevent two masters from taking over at the same moment.
  */
 function configurationOf(vip: Vip, all: readonly Master[], index: number, master: Master): string {
@@ -101,7 +102,7 @@ function configurationOf(vip: Vip, all: readonly Master[], index: number, master
     check: [CHECK, ...others].join(' '),
     routerId: String(vip.routerId),
     priority: String(Math.max(250 - 20 * index, 1)),
-    interval: signed ? '1' : '0.3',
+    interval: String(advertisementMs(vip) / 1000),
     authentication: signed
       ? block('authentication', ['auth_type PASS', `auth_pass {{${PASSWORD}}}`])
       : '# VRRPv3 knows no authentication (RFC 5798, 9).',

@@ -15,7 +15,7 @@ const OWN = '/var/lib/kube-el7-install/kubeadm-init.yaml';
 const MANIFESTS = '/etc/kubernetes/manifests';
 const THREE = { vip: '10.0.0.100', masters: 'master1,master2,master3' };
 const TEXT =
-  'DOCKER_REGISTRY=10.0.0.5:5000\nKUBELET_SYSTEM_RESERVED=cpu=200m,memory=500Mi\nCLUSTER_DOMAIN=lab.local\nCERTIFICATE_VALIDITY=90\nHARDENING=yes\n';
+  'DOCKER_REGISTRY=10.0.0.5:5000\nKUBELET_SYSTEM_RESERVED=cpu=200m,memory=500Mi\nCLUSTER_DOMAIN=lab.local\nCERTIFICATE_VALIDITY=90\nVRRP_INTERVAL=1100\nHARDENING=yes\n';
 
 let configuration: string;
 
@@ -31,7 +31,11 @@ function master(name = 'master1', files: Readonly<Record<string, string>> = {}):
 /** keepalived's files as the installer leaves them on the first of three masters. */
 async function carried(vrrp: 2 | 3): Promise<Readonly<Record<string, string>>> {
   const configured = await settingsOf(THREE);
-  const vip = { ...(configured.vip as NonNullable<typeof configured.vip>), vrrpVersion: vrrp };
+  const vip = {
+    ...(configured.vip as NonNullable<typeof configured.vip>),
+    vrrpVersion: vrrp,
+    intervalMs: 1100,
+  };
   const files = keepalivedFiles({ ...configured, vip }, recordOf(3).masters, 0);
   const text = (content: unknown): string =>
     typeof content === 'string' ? content : (content as { readonly template: string }).template;

@@ -225,6 +225,8 @@ describe('the VIP', () => {
     ['VIP_ROUTER_ID=1.5', /not a VRRP router id/],
     ['VIP_ROUTER_ID=01', /not a VRRP router id/],
     ['VRRP_VERSION=1', /not a VRRP version/],
+    ...['1', '200', '1050', '3100'].map((ms): [string, RegExp] => [`VRRP_INTERVAL=${ms}`, /milliseconds/]),
+    ['VRRP_INTERVAL=1000\nVRRP_VERSION=2', /with VRRP_VERSION=2/],
   ])('refuses %s, even if there is no VIP', async (line, wrong) => {
     const text = `DOCKER_REGISTRY=10.0.0.5:5000\n${line}\n`;
     for (const vip of ['', VIP]) {

@@ -38,6 +38,11 @@ describe("keepalived's files", () => {
     await expect(single).toMatchFileSnapshot(`${folder}/single.conf`);
   });
 
+  it('have VRRP_INTERVAL in seconds', async () => {
+    const patient = await withVip({ text: 'DOCKER_REGISTRY=10.0.0.5:5000\nVRRP_INTERVAL=1500\n' });
+    expect(configuration(patient)).toContain('advert_int 1.5\n');
+  });
+
   it('give every master a unique priority, and all other masters as peers', async () => {
     const settings = await withVip({ masters: 'master1,master2,master3' });
     const all = MASTERS.map((_, index) => configuration(settings, MASTERS, index));
@@ -79,7 +84,9 @@ it('adding a master does not restart a keepalived that an earlier version config
   const settings = await withVip({});
   const start = files(settings).get('/etc/kubernetes/keepalived/start.sh') ?? '';
   const before = MASTERS.slice(0, 1);
-  const earlier = configuration(settings, before).replace('master_refresh 5', 'master_refresh 30');
+  const earlier = configuration(settings, before)
+    .replace('master_refresh 5', 'master_refresh 30')
+    .replace('advert_int 0.3', 'advert_int 2');
   const later = keepalivedIn({ settings, before, after: MASTERS }, 'master1', earlier);
   expect(later).toContain('10.0.0.3');
   expect(configurationHash(later, [start])).toBe(configurationHash(earlier, [start]));

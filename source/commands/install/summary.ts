@@ -22,6 +22,7 @@ import {
 import { type Master, namesOf } from '../../inputs/master';
 import { quorumNotes } from '../../inputs/masters';
 import type { Settings, Vip } from '../../inputs/settings';
+import { advertisementMs } from '../../inputs/vip';
 import { isTrue, type Node } from '../../kubernetes/api';
 import { dnsHosts } from '../../kubernetes/coredns';
 import { allMasters, apiEndpoint } from '../../kubernetes/api-endpoint';
@@ -145,11 +146,16 @@ export function planNotes(settings: Settings): readonly string[] {
 const RESTARTED_OF_TWO =
   'With two masters, etcd needs both members. At the end, the second one is restarted once, and the API accepts no writes for those seconds.';
 
+function takeover(vip: Vip): string {
+  const seconds = Math.ceil((3.2 * advertisementMs(vip)) / 1000);
+  return seconds === 1 ? 'about a second' : `about ${seconds} seconds`;
+}
+
 function endpointNote(settings: Settings, vip: Vip, master: Master, holder: Master | undefined): string {
   const endpoint = `The API is at ${apiEndpoint(settings, master)}`;
   if (vip.carrier === 'load-balancer') return `${endpoint}, which the load balancer forwards to the masters.`;
   const where = holder === undefined ? '' : `; ${holder.hostname} has the VIP now`;
-  const handover = `; keepalived moves it within ${vip.vrrpVersion === 3 ? 'about a second' : 'about four seconds'}`;
+  const handover = `; keepalived moves it within ${takeover(vip)}`;
   return `${endpoint}${where}${settings.others.length === 0 ? '' : handover}.`;
 }
 
@@ -173,10 +179,8 @@ function carrierNotes({ platform, others }: Settings, vip: Vip): readonly string
       `${recognised}, so ${vip.endpoint} is assumed to be an existing load balancer: make it forward TCP 6443 to port 6443 of ${targets}, with a health check by HTTPS to /healthz. The installer does not change it, and checks that it reaches the apiserver once that runs.`,
     ];
   }
-  const version =
-    vip.vrrpVersion === 3
-      ? 'VRRP version 3, which takes over in about a second'
-      : 'VRRP version 2, which has a password and takes over in about four seconds';
+  const password = vip.vrrpVersion === 2 ? 'has a password and ' : '';
+  const version = `VRRP version ${vip.vrrpVersion}, which ${password}takes over in ${takeover(vip)}`;
   return [
     `${recognised}, so keepalived on the masters manages the VIP ${vip.endpoint}: router id ${vip.routerId}, ${version}. No other VRRP router on this network may use that id; set VIP_ROUTER_ID to change it.`,
   ];

@@ -23,10 +23,13 @@ export function edits(settings: Settings): Check {
       ofFlannel(host, settings, master),
       ofKeepalived(host, settings, master),
     ]);
-    const own = settings.others.length === 0 ? ', VIP_ROUTER_ID or VRRP_VERSION' : '';
+    const own = settings.others.length === 0 ? ', VIP_ROUTER_ID, VRRP_VERSION' : '';
     const plugin = settings.facts.flannel.cniPluginImage ? ' or FLANNEL_CNI_PLUGIN_IMAGE' : '';
     return orOk(
-      [reverted(objects, `FLANNEL_IMAGE${plugin}`), reverted(files, `KEEPALIVED_IMAGE${own}`)],
+      [
+        reverted(objects, `FLANNEL_IMAGE${plugin}`),
+        reverted(files, `KEEPALIVED_IMAGE${own} or VRRP_INTERVAL`),
+      ],
       'none found in flannel or keepalived',
     );
   });
