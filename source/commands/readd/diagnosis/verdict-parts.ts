@@ -167,7 +167,7 @@ function comes(coming: readonly ExaminedMember[]): Ruling {
   const who = names(coming);
   return {
     verdict: 'wait',
-    summary: `The host of ${who} is up, but its etcd is not ready: ${coming.map(({ detail }) => detail).join('; ')}. The other masters keep running.`,
+    summary: `The host of ${who} seems to be up, but its etcd is not ready: ${coming.map(({ detail }) => detail).join('; ')}. The other masters keep running.`,
     retryForS: COMES_WITHIN_S,
     hint: `A host that has just joined takes a minute or two, and one that has just failed still counts as running for 40 s. If this persists, check there: \`dmesg\` for a disk that hangs or fails, \`journalctl -u kubelet\`, and \`${runtime.advice.all()}\` for etcd.`,
   };

@@ -22,13 +22,13 @@ describe('the verdict is to wait for the operator', () => {
       cluster(['well', 'well', ['address-changed', { ...OLD, detail: 'its node now has another address' }]], {
         ready: ['master1', 'master2'],
       }),
-      /^The host of master3 is up, but its etcd is not ready: its node now has another address\. The other masters keep running\.$/,
+      /^The host of master3 seems to be up, but its etcd is not ready: its node now has another address\. The other masters keep running\.$/,
       /has just joined takes a minute or two/,
     ],
     [
       'where a host that is heard of runs no etcd yet',
       cluster(['well', 'well', ['unreachable', { detail: 'refused' }]], { heard: ['master3'] }),
-      /^The host of master3 is up, but its etcd is not ready: refused\./,
+      /^The host of master3 seems to be up, but its etcd is not ready: refused\./,
       /journalctl -u kubelet/,
     ],
     [
