@@ -197,11 +197,12 @@ const SCHEDULE =
 
 /** "3 days", "5 hours" */
 export function ageText(ms: number): string {
+  if (ms < 60_000) return 'less than a minute';
   const [amount, unit] =
     ms >= 2 * DAY_MS
       ? [ms / DAY_MS, 'day']
       : ms >= 2 * 60 * 60_000
         ? [ms / (60 * 60_000), 'hour']
         : [ms / 60_000, 'minute'];
-  return count(Math.max(0, Math.floor(amount)), unit);
+  return count(Math.floor(amount), unit);
 }
