@@ -119,4 +119,26 @@ describe("the connections between etcd's members", () => {
     );
     expect(await fatalCodes(host)).toEqual(codes);
   });
+
+  it.each([
+    ['master3', '10.0.0.3', 'network'],
+    ['master3', '10.0.0.2', 'disk'],
+    ['master1', '10.0.0.2', 'network'],
+  ])(
+    'if %s writes nothing, and pings to %s are lost, the suspect is the %s',
+    async (name, address, cause) => {
+      const answers = Array.from(
+        { length: 99 },
+        (_, at) => `64 bytes from x: icmp_seq=${Math.round(1.2 * at)}`,
+      );
+      const host = connected('23 13 12').answer(new RegExp(`^ping .* ${address}$`), answers.join('\n'));
+      host.metrics.set(
+        name,
+        host.metrics.get(name)?.replace('committed_total 156', 'committed_total 150') ?? '',
+      );
+      const { findings } = await examineCluster(host, { examinations: [latency(0)] });
+      expect(findings.slice(0, 2).map(({ code }) => code)).toEqual(['etcd-stalled', 'packet-loss']);
+      expect(findings[0]?.message).toContain(cause);
+    },
+  );
 });

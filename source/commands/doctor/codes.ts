@@ -31,6 +31,8 @@ export const CODES = {
   'pod-refused': 'fatal',
   'vip-fault': 'fatal',
   'etcd-quota': 'warning',
+  'packet-loss': 'warning',
+  'vip-flapping': 'warning',
   'etcd-behind': 'warning',
   'certificate-expiring': 'warning',
   'certificate-renewal': 'warning',

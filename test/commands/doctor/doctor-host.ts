@@ -102,6 +102,7 @@ export class DoctorHost extends ReaddHost {
       .answer('rpm -q systemd', 'systemd-219-78.el7.x86_64\n')
       .answer('ip -4 -o addr show scope global', '2: eth0    inet 10.0.0.1/24 scope global eth0\n')
       .answer('ip -4 neigh show', '')
+      .answer(/^ping -n /, '')
       .answer(/^lvs /, { code: 127 })
       .answer(/^df /, `1B-blocks Avail Inodes IFree Mounted on\n${2 ** 36} ${2 ** 35} 4000000 3000000 /\n`);
   }

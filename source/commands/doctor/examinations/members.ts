@@ -14,6 +14,7 @@ import { unfinishedAttempt } from '../../restore/attempt';
 import { etcdMetrics } from '../cluster';
 import type { Code } from '../codes';
 import { examination, problem, well, type Found } from '../examination';
+import { lossFindings, packetLoss, type Loss } from './packet-loss';
 
 const REPAIR =
   'Run `kube-el7-install readd-member` on this host. With --plan it only shows what it would do.';
@@ -113,6 +114,9 @@ interface Read {
   /** The /metrics pages by hostname, read twice. */
   readonly first: ReadonlyMap<string, string>;
   readonly second: ReadonlyMap<string, string>;
+  /** The host that has measured the losses. */
+  readonly here?: string;
+  readonly losses?: readonly Loss[];
 }
 
 /**
@@ -124,11 +128,19 @@ export function latency(pauseMs = 2000) {
     id: 'latency',
     title: 'etcd latency',
     read: async (host, { record, metrics }) => {
+      const { timings, others } = record.settings;
       const first = await metrics;
       if (first.size === 0) return undefined;
-      await delay(pauseMs);
+      const [losses] = await Promise.all([packetLoss(host, others), delay(pauseMs)]);
       const second = await etcdMetrics(host, record);
-      return { timings: record.settings.timings.etcd, alone: record.masters.length === 1, first, second };
+      return {
+        timings: timings.etcd,
+        alone: record.masters.length === 1,
+        first,
+        second,
+        here: record.here.hostname,
+        losses,
+      };
     },
     judge: read => {
       const { heartbeatMs } = read.timings;
@@ -136,6 +148,7 @@ export function latency(pauseMs = 2000) {
       const peers = slowest(read, ROUND_TRIP);
       const found = flattened<Found>([
         stalled(read),
+        lossFindings(read.losses ?? []),
         slowDisks(disks, heartbeatMs / 10, read.alone),
         slowPeers(peers, heartbeatMs / 2),
       ]);
@@ -145,7 +158,7 @@ export function latency(pauseMs = 2000) {
 }
 
 /** Members that have not synced entries which a connected member had already committed. A sync that never ends is in no histogram. */
-function stalled({ first, second }: Read): Nested<Found> {
+function stalled({ first, second, here, losses = [] }: Read): Nested<Found> {
   const syncs = (body = '') => histogramsIn(body, FSYNC).get('')?.get(Infinity);
   const earlier = [...first.values()].map(parseMetrics);
   return [...second].map(([name, body]) => {
@@ -154,6 +167,13 @@ function stalled({ first, second }: Read): Nested<Found> {
       one => connections?.remotes.includes(one.connections?.local ?? '') && (one.committed ?? 0) > committed,
     );
     if (!hasLeader || receiving || !isBehind || syncs(body) !== syncs(first.get(name))) return [];
+    if (losses.some(loss => loss.name === name || name === here)) {
+      return problem(
+        'etcd-stalled',
+        `etcd on ${name} has stopped writing its log, possibly because the network loses packets.`,
+        `See packet-loss. If the network is not the cause, check \`dmesg\` and the storage of /var/lib/etcd on ${name}.`,
+      );
+    }
     return problem(
       'etcd-stalled',
       `etcd on ${name} has stopped writing its log, although it reaches other members. Its disk probably hangs.`,
@@ -207,7 +227,7 @@ function slowPeers(peers: readonly Slow[], limitMs: number): Nested<Found> {
   return problem(
     'etcd-slow-network',
     `The network between etcd's members is or was slow: since they started, 99 % of round trips took up to ${text(slow)}, and ${limitMs} ms or less is needed. etcd may lose its leader, which stops the API for a moment.`,
-    'Check the network between the masters (`ping`, `ip -s link`) and their load (`top`).',
+    `Check the network between the masters (\`ping\`, \`ip -s link\`) and their load (\`top\`). If they are far apart, ${MORE_TIME}`,
   );
 }
 

@@ -15,6 +15,10 @@ import { examination, problem, well, type Found } from '../examination';
 
 /** keepalived logs little else than changes of its state. */
 const TAIL = 200;
+/** A master gives way to another one that has the VIP too (vrrp_state_master_rx, 1.3.5 to 2.2). The kubelet adds the time. */
+const CONFLICT = /^(\S+) .*advert .*with higher priority/gm;
+/** A single conflict is normal after a network split, or a snapshot of a virtual machine. */
+const FLAPPING = { conflicts: 3, withinMs: 60 * 60_000, apartMs: 2000 } as const;
 
 interface ReadVip {
   readonly here: string;
@@ -27,6 +31,8 @@ interface ReadVip {
   readonly states: ReadonlyMap<string, string>;
   /** The masters whose keepalived is in FAULT although their apiserver is healthy. */
   readonly faulty?: readonly string[];
+  /** The masters that gave way recently, and how many milliseconds ago. */
+  readonly conflicts?: readonly { readonly name: string; readonly ago: number }[];
 }
 
 /** Whether the API answers at the VIP, and whether the masters agree on which of them has it. */
@@ -39,14 +45,22 @@ export const vip = examination<ReadVip | 'none'>({
     if (settings.vip === undefined || endpoint === undefined) return 'none';
     const answers = (await silence) === undefined;
     const asked = answers && settings.vip.carrier === 'keepalived' ? masters : [];
-    const [unmet, holder, states] = await Promise.all([
+    const [unmet, holder, logs] = await Promise.all([
       unmetOf(host, endpoint, PATIENT_MS),
       vipHolder(host, settings, here),
-      Promise.all(asked.map(async one => [one.hostname, await stateOn(host, one)] as const)),
+      Promise.all(asked.map(async one => [one.hostname, await logOn(host, one)] as const)),
     ]);
+    // The last entry of a master counts.
+    const states = new Map(
+      logs.flatMap(([name, log]) =>
+        [...log.matchAll(/\bEntering (MASTER|BACKUP|FAULT) STATE/g)].map(
+          ([, state = '']) => [name, state] as const,
+        ),
+      ),
+    );
     const all = (await pods) ?? [];
     const inFault = masters.filter(
-      one => new Map(states).get(one.hostname) === 'FAULT' && isSettled(all, one.hostname, now),
+      one => states.get(one.hostname) === 'FAULT' && isSettled(all, one.hostname, now),
     );
     const unwell = await Promise.all(
       inFault.map(one => unmetOf(host, apiserverHealthy('', one), PATIENT_MS)),
@@ -57,12 +71,15 @@ export const vip = examination<ReadVip | 'none'>({
       vip: settings.vip,
       ...(unmet === undefined ? {} : { silence: unmet.error }),
       ...(holder === undefined ? {} : { holder: holder.hostname }),
-      states: new Map(
-        states.flatMap(([name, state]) => (state === undefined ? [] : [[name, state] as const])),
+      states,
+      conflicts: logs.flatMap(([name, log]) =>
+        [...log.matchAll(CONFLICT)]
+          .map(([, time = '']) => ({ name, ago: now.getTime() - Date.parse(time) }))
+          .filter(({ ago }) => Math.abs(ago) < FLAPPING.withinMs),
       ),
     };
   },
-  judge: read => (read === 'none' ? [] : [ownership(read), faults(read), answering(read)]),
+  judge: read => (read === 'none' ? [] : [ownership(read), faults(read), flapping(read), answering(read)]),
 });
 
 /** After a start of either pod, keepalived stays in FAULT until its check has succeeded several times. */
@@ -78,10 +95,9 @@ function isSettled(pods: readonly Pod[], hostname: string, now: Date): boolean {
  * Asks that master's own apiserver: the VIP may not work, and two masters that both have it may not reach each other.
  * A master whose disk hangs then gives no answer, instead of an outdated log.
  */
-async function stateOn(host: HostReader, master: Master): Promise<string | undefined> {
-  const path = `${SYSTEM_PODS}/${staticPodName('keepalived', master.hostname)}/log?tailLines=${TAIL}`;
-  const log = okBody(await host.request(apiRequest(apiAccess(master), path))) ?? '';
-  return [...log.matchAll(/\bEntering (MASTER|BACKUP|FAULT) STATE/g)].at(-1)?.[1];
+async function logOn(host: HostReader, master: Master): Promise<string> {
+  const path = `${SYSTEM_PODS}/${staticPodName('keepalived', master.hostname)}/log?tailLines=${TAIL}&timestamps=true`;
+  return okBody(await host.request(apiRequest(apiAccess(master), path))) ?? '';
 }
 
 function answering({ here, vip: { endpoint, carrier }, silence, holder, states }: ReadVip): Nested<Found> {
@@ -106,6 +122,25 @@ function faults({ vip: { endpoint }, faulty = [] }: ReadVip): Nested<Found> {
       `keepalived on ${name} is in the state FAULT, although its API server is healthy. ${name} cannot take ${endpoint} over.`,
       `See why: \`kubectl --namespace kube-system logs ${staticPodName('keepalived', name)}\`. Its interface may be down or renamed.`,
     ),
+  );
+}
+
+function flapping({ vip: { endpoint, vrrpVersion }, conflicts = [] }: ReadVip): Nested<Found> {
+  // After one outage of the network, all masters but one give way.
+  const times = conflicts
+    .map(({ ago }) => ago)
+    .sort((one, other) => one - other)
+    .filter((ago, at, all) => ago - (all[at - 1] ?? -Infinity) > FLAPPING.apartMs).length;
+  if (times < FLAPPING.conflicts) return [];
+  const names = listed([...new Set(conflicts.map(({ name }) => name))]);
+  const patience =
+    vrrpVersion === 3
+      ? ' If you cannot remove the cause, raise VRRP_INTERVAL in the variables file, and run the installation again.'
+      : '';
+  return problem(
+    'vip-flapping',
+    `Several masters claimed ${endpoint} at once, ${times} times in the last hour; ${names} gave way. Each time, connections to the API may be reset.`,
+    `Advertisements of VRRP are lost or late. Check the network between the masters, their load, and whether their virtual machines are paused.${patience}`,
   );
 }
 

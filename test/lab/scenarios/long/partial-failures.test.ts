@@ -3,13 +3,13 @@ import { EXIT } from '../../../../source/commands/run/headless';
 import { upgradeVersions } from '../../artifacts/releases';
 import { limitProcesses } from '../../hosts/cgroups';
 import { freezeDisks, stopSystemDisk, thawDisks } from '../../hosts/disk';
-import { inside } from '../../hosts/inside';
 import { signal } from '../../hosts/processes';
 import { Lab, until, type LabHost } from '../../lab';
 import { AddressWatch } from '../../watch/address';
 import { administratorAccess } from '../../watch/api';
 import { Writer } from '../../watch/writer';
 import { alarms } from '../alarms';
+import { drop } from '../firewall';
 import { first, freshNodes, installAndJoin, namesOf, three, type Nodes } from '../masters';
 import { becomesWhole } from '../masters-state';
 import { complaint, home, install } from '../support';
@@ -21,15 +21,6 @@ beforeAll(async () => {
   lab = await Lab.open(undefined, console.log);
   nodes = await freshNodes(lab, { masters: three, workers: [] }, { prepared: true, faces: ['xfs'] });
 });
-
-/** Drops packets until the test ends. Not over ssh, which the rule may block. */
-async function drop(host: LabHost, rule: string): Promise<void> {
-  const iptables = async (action: string) => {
-    expect(await inside(host, `iptables -w -t mangle ${action} ${rule} -j DROP`)).toMatchObject({ code: 0 });
-  };
-  await iptables('-I');
-  onTestFinished(() => iptables('-D'));
-}
 
 async function separate(one: LabHost, other: LabHost, packets = ''): Promise<void> {
   await drop(one, `INPUT -s ${other.address} ${packets}`);
