@@ -18,7 +18,7 @@ import { memberOf } from '../../../kubernetes/etcd-cluster';
 import { listMembers } from '../../../cluster/etcd-view';
 import { ETCD_CLUSTER_MANIFEST, ETCD_INIT_MANIFEST, KUBEADM_CONFIG } from '../../../hosts/paths';
 import { missingAddress, readRecord } from '../../../cluster/record';
-import { readText } from '../../../hosts/ask';
+import { ask, readText } from '../../../hosts/ask';
 import type { Master } from '../../../inputs/master';
 import { quorumNotes } from '../../../inputs/masters';
 import { isInside } from '../../../inputs/own-address';
@@ -37,7 +37,9 @@ export function masters(settings: Settings): Check {
     if (fault !== undefined) return refusing(fault);
     const elsewhere = await madeElsewhere(host, role.began);
     if (elsewhere !== undefined) return elsewhere;
-    const found = await Promise.all(others.map(other => look(host, other, bootstrap !== undefined)));
+    const found = await Promise.all(
+      others.map(other => look(host, settings, other, bootstrap !== undefined)),
+    );
     const names = others.map(({ hostname }) => `, ${hostname}`).join('');
     return orOk(
       [
@@ -171,7 +173,12 @@ async function otherForm(host: HostReader, others: readonly Master[]): Promise<F
   );
 }
 
-async function look(host: HostReader, other: Master, started: boolean): Promise<Findings> {
+async function look(
+  host: HostReader,
+  settings: Settings,
+  other: Master,
+  started: boolean,
+): Promise<Findings> {
   const { hostname, address } = other;
   const cluster = started ? undefined : await clusterAt(host, address);
   if (cluster !== undefined) {
@@ -181,10 +188,27 @@ async function look(host: HostReader, other: Master, started: boolean): Promise<
     );
   }
   const answers = await pings(host, address);
-  if (answers !== false) return answers === true ? swallowed(host, other) : [];
+  if (answers === undefined) return [];
+  if (answers) return [await swallowed(host, other), started ? [] : await tooFar(host, settings, other)];
   return warning(
     `${hostname} (${address}) does not answer a ping`,
     `Check that it runs and that its address is correct. The installer waits for it once the control plane here is running.`,
+  );
+}
+
+/** etcd's timings are hard to change later. The limit is doctor's. This is a second ping, because the first one also waits for ARP. */
+async function tooFar(
+  host: HostReader,
+  { timings }: Settings,
+  { hostname, address }: Master,
+): Promise<Findings> {
+  const { stdout } = await ask(host, 'ping', ['-c', '1', '-W', '1', address]);
+  const ms = Number(/ time=(\d+)/.exec(stdout)?.[1] ?? 0);
+  if (ms <= timings.etcd.heartbeatMs / 2) return [];
+  const heartbeat = 100 * Math.ceil(ms / 40);
+  return warning(
+    `a round trip to ${hostname} takes ${ms} ms, more than half of etcd's heartbeat interval: writes may be slow, and etcd may lose its leader`,
+    `Use masters that are closer to each other, or set ETCD_HEARTBEAT_INTERVAL=${heartbeat} and ETCD_ELECTION_TIMEOUT=${10 * heartbeat}.`,
   );
 }
 

@@ -208,6 +208,13 @@ describe('masters', () => {
     }
   });
 
+  it('get a warning if one is too far away for etcd, until its advice is followed', async () => {
+    const host = quiet().answer('ping -c 1 -W 1 10.0.0.2', 'icmp_seq=1 ttl=64 time=80.6 ms');
+    expect((await masters(three).run(host))[0]?.fix).toMatch(/INTERVAL=200 .*TIMEOUT=2000/);
+    const timings = { ...three.timings, etcd: { heartbeatMs: 200, electionMs: 2000 } };
+    expect(await levels(masters({ ...three, timings }), host)).toEqual(['ok']);
+  });
+
   it('get a warning if one does not answer a ping, but not if ping is missing', async () => {
     const host = quiet().answer('ping -c 1 -W 1 10.0.0.2', { code: 1 });
     const findings = await found(masters(three), host);
