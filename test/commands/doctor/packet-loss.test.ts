@@ -11,7 +11,7 @@ it.each<[string, (ping: number) => boolean, number | undefined]>([
   ['none', () => false, undefined],
   ['all but one burst', ping => ping < 50 || ping > 70, undefined],
   ['all but the first and the last ones', ping => ping > 20 && ping < 180, undefined],
-  ['a burst, and then 50 a second', ping => ping < 30 || ping % 2 === 0, undefined],
+  ['a burst, and then every second one', ping => ping < 30 || ping % 2 === 0, undefined],
   ['19 of 20', ping => ping % 20 !== 7, 5],
   ['half', ping => ping % 4 < 2, 50],
 ])('the loss of a master that answers %s of the pings', async (_, isAnswered, percent) => {

@@ -11,8 +11,8 @@ export interface Loss {
   readonly percent: number;
 }
 
-/** Two seconds. */
-const PING = ['-n', '-c', '200', '-i', '0.01', '-W', '1'];
+/** Without the deadline, EL7's ping takes nine seconds for a host that is off. */
+const PING = ['-n', '-c', '200', '-i', '0.01', '-w', '3'];
 /** A busy host may drop one burst. */
 const LEAST_GAPS = 4;
 const LEAST_PAIRS = 10;
