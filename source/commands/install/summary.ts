@@ -146,6 +146,7 @@ export function planNotes(settings: Settings): readonly string[] {
 const RESTARTED_OF_TWO =
   'With two masters, etcd needs both members. At the end, the second one is restarted once, and the API accepts no writes for those seconds.';
 
+/** Three intervals, and the skew time of the next masters (RFC 5798, 6.1). */
 function takeover(vip: Vip): string {
   const seconds = Math.ceil((3.2 * advertisementMs(vip)) / 1000);
   return seconds === 1 ? 'about a second' : `about ${seconds} seconds`;
