@@ -8,6 +8,7 @@ import { printResult } from '../../source/commands/run/process-context';
 import { internalAddress } from '../../source/kubernetes/master-node';
 import { given } from '../commands/run/ports';
 import { FakeHost } from '../support/fake-host';
+import { answer } from '../support/http-answer';
 
 const here = { hostname: 'master1', address: '10.0.0.1' };
 const annotations = { [RENEWAL_ANNOTATION]: '2026-12-01T00:00:00Z 0 - p m' };
@@ -29,8 +30,6 @@ it("a node's address is used only if it is one", () => {
   const addresses = [{ type: 'InternalIP', address: '10.0.0.9 $(reboot)' }];
   expect(internalAddress({ ...node('worker1'), status: { addresses } }, '')).toBeUndefined();
 });
-
-const answer = (body: object) => ({ status: 200, headers: {}, roundTripMs: 1, body: JSON.stringify(body) });
 
 it("a worker's pod is not taken for an apiserver", async () => {
   const pod = (nodeName: string, tag: string) => ({

@@ -3,6 +3,7 @@ import type { Condition, Probe } from '../../source/engine/change';
 import { Stopped, waitUntil } from '../../source/engine/wait';
 import { FakeClock } from '../support/fake-clock';
 import { FakeHost } from '../support/fake-host';
+import { answer } from '../support/http-answer';
 
 const up: Condition = {
   kind: 'command',
@@ -166,7 +167,6 @@ describe('a wait that watches for changes', () => {
   function watchedHost(news: (revision: string, clock: FakeClock) => Promise<string | { error: string }>) {
     const state = { revision: 1, asked: [] as number[], news: [] as number[], padding: 0, reports: 0 };
     const clock = new FakeClock();
-    const answer = (body: string) => ({ status: 200, headers: {}, roundTripMs: 1, body });
     const host = new FakeHost()
       .respond(/health$/, () => {
         state.asked.push(clock.elapsed());

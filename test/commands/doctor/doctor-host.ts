@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import type { HttpOutcome } from '../../../source/engine/host';
+import { answer } from '../../support/http-answer';
 import { MASTERS } from '../install/etcd-host';
 import { initObjects } from '../install/kubeadm-stand-in';
 import type { Installed } from '../readd/installed';
@@ -18,11 +18,6 @@ export function metricsOf(release: '3.3' | '3.4' | '3.5'): string {
 function onGoodDisk(body: string): string {
   return body.replace(/(fsync_duration_seconds_bucket\{le="0\.0(?:08|16|32)"\}) \d+/g, '$1 157');
 }
-
-const answer = (body: unknown): HttpOutcome => ({
-  ...{ status: 200, headers: {}, roundTripMs: 1 },
-  body: typeof body === 'string' ? body : JSON.stringify(body),
-});
 
 /** A replica of CoreDNS. */
 export function dnsPod(at: number, host: string): object {

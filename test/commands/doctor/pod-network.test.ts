@@ -1,6 +1,7 @@
 import { beforeAll, expect, it } from 'vitest';
 import { examineCluster } from '../../../source/commands/doctor';
 import { podNetwork } from '../../../source/commands/doctor/examinations/pod-network';
+import { answer } from '../../support/http-answer';
 import type { Installed } from '../readd/installed';
 import { certified } from '../renew/certified';
 import { DoctorHost } from './doctor-host';
@@ -12,7 +13,6 @@ beforeAll(async () => {
 }, 120_000);
 
 const NOW = new Date();
-const json = (body: object) => ({ status: 200, headers: {}, roundTripMs: 1, body: JSON.stringify(body) });
 
 const creating = { waiting: { reason: 'ContainerCreating' } };
 const pod = (state: object, nodeName = 'worker1') => ({
@@ -69,11 +69,11 @@ async function examined(state: State) {
     lastTimestamp: ago(state.eventMinutes ?? 1),
   };
   const host = new DoctorHost(made)
-    .respond(/\/api\/v1\/nodes$/, json({ items: [node] }))
-    .respond(/\/api\/v1\/endpoints/, json({ items: [{}, { subsets }] }))
-    .respond(/\/events\?.*FailedCreatePodSandBox/, json({ items: [failed] }))
-    .respond(/\/api\/v1\/pods\?.*Pending/, json({ items: pod ? [{ metadata: web, ...pod }] : [] }))
-    .respond(/\/shop\/pods\/web-0$/, pod ? json(pod) : { ...json({}), status: 404 });
+    .respond(/\/api\/v1\/nodes$/, answer({ items: [node] }))
+    .respond(/\/api\/v1\/endpoints/, answer({ items: [{}, { subsets }] }))
+    .respond(/\/events\?.*FailedCreatePodSandBox/, answer({ items: [failed] }))
+    .respond(/\/api\/v1\/pods\?.*Pending/, answer({ items: pod ? [{ metadata: web, ...pod }] : [] }))
+    .respond(/\/shop\/pods\/web-0$/, pod ? answer(pod) : { ...answer({}), status: 404 });
   host.systemPods = minutes === null ? [] : [flannel];
   if (state.cniFile) host.put(`/etc/cni/net.d/${state.cniFile}`, '{}');
   for (const link of state.links ?? []) host.put(`/sys/class/net/${link}/mtu`, '1500');

@@ -1,5 +1,6 @@
 import type { HttpOutcome } from '../../../source/engine/host';
 import { FakeHost, type Answer } from '../../support/fake-host';
+import { answer } from '../../support/http-answer';
 import { ETCD_PODS } from './kubeadm-stand-in';
 
 type Member = { readonly id: string; readonly url: string; name: string; learner: boolean };
@@ -14,7 +15,6 @@ export const MASTERS = [
 type Refusal = Exclude<Answer, string>;
 
 const REFUSED: HttpOutcome = { error: 'connect ECONNREFUSED' };
-const answer = (body: string, status = 200): HttpOutcome => ({ status, headers: {}, body, roundTripMs: 1 });
 const hex = (id: string): string => BigInt(id).toString(16);
 
 /**

@@ -9,6 +9,7 @@ import type { Step } from '../../../source/engine/step';
 import { settings } from '../../inputs/load-settings';
 import { apply } from '../../support/apply';
 import type { Answer } from '../../support/fake-host';
+import { answer } from '../../support/http-answer';
 import { EtcdHost, MASTERS } from './etcd-host';
 
 const [FIRST, SECOND] = MASTERS;
@@ -21,7 +22,6 @@ beforeAll(async () => {
   withoutLearners = addSteps({ ...memberAdditionOf(three, FIRST, SECOND), learners: false });
 });
 
-const answer = (body: string, status = 200) => ({ status, headers: {}, roundTripMs: 1, body });
 const metrics = (...lines: readonly string[]) => answer(['etcd_server_has_leader 1', ...lines].join('\n'));
 const free = (mebibytes: number): string =>
   `Filesystem 1024-blocks Used Available Capacity Mounted on\n/dev/sdb 99999999 7 ${mebibytes * 1024} 98% /var/lib/etcd\n`;

@@ -2,9 +2,9 @@ import { describe, expect, it } from 'vitest';
 import { isNamed, kubeProxies } from '../../../source/commands/install/steps/pod-network';
 import type { HttpOutcome } from '../../../source/engine/host';
 import { FakeHost } from '../../support/fake-host';
+import { answer } from '../../support/http-answer';
 import { MASTER } from './cluster-host';
 
-const answer = (body: string, status = 200): HttpOutcome => ({ status, headers: {}, body, roundTripMs: 1 });
 const lookup =
   'E1126 16:32:46 1 reflector.go:138] Failed to watch *v1.Service: Get "https://vip.lab:6443/api/v1/services": dial tcp: lookup vip.lab on 10.0.0.1:53: no such host\n';
 

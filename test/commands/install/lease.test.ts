@@ -3,11 +3,11 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import { otherRun } from '../../../source/commands/install/checks/other-run';
 import { endLease, takeLease } from '../../../source/commands/install/steps/lease';
 import { runElsewhere, type Leased } from '../../../source/commands/install/steps/lease-object';
-import type { HttpOutcome } from '../../../source/engine/host';
 import { pathOf, type KubeObject } from '../../../source/kubernetes/objects';
 import { factsFor } from '../../../source/versions/table';
 import { markedStep, command, RunFixture, stage } from '../../engine/run-fixture';
 import { FakeHost } from '../../support/fake-host';
+import { answer } from '../../support/http-answer';
 import { mergeInto } from '../../support/merge-patch';
 import { recorded, recordOf } from '../readd/diagnosis/recorded';
 import { found } from './checks/found';
@@ -15,10 +15,6 @@ import { found } from './checks/found';
 const NAME = 'kube-el7-install-renewal';
 const LEASES = '/apis/coordination.k8s.io/v1/namespaces/kube-system/leases';
 const MINUTE = 60_000;
-
-const answer = (body: object, status = 200): HttpOutcome => ({
-  ...{ status, headers: {}, roundTripMs: 1, body: JSON.stringify(body) },
-});
 
 interface Lease extends KubeObject {
   readonly spec?: Readonly<Record<string, string>>;

@@ -1,12 +1,8 @@
-import type { HttpOutcome } from '../../../source/engine/host';
 import { FakeHost } from '../../support/fake-host';
+import { answer } from '../../support/http-answer';
 
 const NODES = ['master1', 'worker1', 'worker2'];
 const HASH = 'controller-revision-hash';
-const json = (body: object): HttpOutcome => ({
-  ...{ status: 200, headers: {}, roundTripMs: 1 },
-  body: JSON.stringify(body),
-});
 const ready = (is: boolean) => ({ conditions: [{ type: 'Ready', status: is ? 'True' : 'False' }] });
 
 /** A cluster whose kube-proxy and flannel have a new template. Their pods are replaced only if they are deleted. */
@@ -34,12 +30,12 @@ export class StalledHost extends FakeHost {
         /namespaces\/([^/]+)\/(\w+)(?:\/(.+))?/.exec(pathname) ?? [];
       const there = daemons.filter(([one]) => one === namespace);
       if (pathname.endsWith('/nodes'))
-        return json({
+        return answer({
           items: NODES.map(one => ({ metadata: { name: one }, status: ready(!this.away.includes(one)) })),
         });
       if (kind === 'pods') {
         const pods = there.flatMap(([where, one]) => this.pods(where, one));
-        return json({ items: pods.filter(({ spec }) => spec.nodeName === (selected ?? spec.nodeName)) });
+        return answer({ items: pods.filter(({ spec }) => spec.nodeName === (selected ?? spec.nodeName)) });
       }
       if (kind === 'controllerrevisions') {
         const revisions = (owner: string, hashes: readonly string[]) =>
@@ -48,12 +44,12 @@ export class StalledHost extends FakeHost {
             revision: at + 1,
           }));
         const own = there.flatMap(([, one]) => revisions(one, ['old', 'new']));
-        return json({ items: [...own, ...revisions('other', ['a', 'b', 'old'])] });
+        return answer({ items: [...own, ...revisions('other', ['a', 'b', 'old'])] });
       }
       const daemon = there.find(([, one]) => kind === 'daemonsets' && one === name);
-      if (daemon === undefined) return { ...json({}), status: 404 };
+      if (daemon === undefined) return { ...answer({}), status: 404 };
       const found = this.daemonSet(daemon[0], daemon[1]);
-      return json(selected === undefined ? found : { items: [found] });
+      return answer(selected === undefined ? found : { items: [found] });
     }).answer(/^kubectl .* delete pod\//, ({ args }) => {
       const [pod = '', , namespace = ''] = args.slice(args.indexOf('delete') + 1);
       this.deleted.push(pod.replace('pod', namespace));

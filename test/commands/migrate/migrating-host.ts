@@ -1,5 +1,6 @@
 import type { HttpOutcome } from '../../../source/engine/host';
 import type { Answer } from '../../support/fake-host';
+import { answer } from '../../support/http-answer';
 import { El7 } from '../install/prepare/el7';
 
 const FLAGS = '/var/lib/kubelet/kubeadm-flags.env';
@@ -15,9 +16,6 @@ interface Pod {
   /** Its template has a nodeName, so it comes back after an eviction. */
   readonly pinned?: true;
 }
-const answer = (body: unknown, status = 200): HttpOutcome => ({
-  ...{ status, headers: {}, body: typeof body === 'string' ? body : JSON.stringify(body), roundTripMs: 1 },
-});
 
 /**
  * A stand-in for a node: its kubelet starts all its pods at once, with the runtime in its flags, and each runtime keeps what it runs until

@@ -7,6 +7,7 @@ import { sha256 } from '../../../source/engine/digest';
 import { KEEPALIVED_CONFIGURATION } from '../../../source/hosts/paths';
 import type { Master } from '../../../source/inputs/master';
 import type { Answer } from '../../support/fake-host';
+import { answer } from '../../support/http-answer';
 import { EtcdHost, MASTERS } from '../install/etcd-host';
 import { node } from '../install/masters-host';
 import type { Installed } from './installed';
@@ -14,11 +15,6 @@ import type { Installed } from './installed';
 const API = '/api/v1/namespaces/kube-system';
 const CONFIGMAP = `${API}/configmaps/kubeadm-config`;
 export const LEASE = '/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/kube-el7-install-renewal';
-
-const answer = (body: unknown, status = 200): HttpOutcome => ({
-  ...{ status, headers: {}, roundTripMs: 1 },
-  body: typeof body === 'string' ? body : JSON.stringify(body),
-});
 
 /** A fake of one of three masters with a healthy etcd. The cluster stores what it gets, and masters apply it at once. */
 export class ReaddHost extends EtcdHost {

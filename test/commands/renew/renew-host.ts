@@ -1,13 +1,13 @@
 import { X509Certificate } from 'node:crypto';
 import type { HttpOutcome, HttpRequest } from '../../../source/engine/host';
 import type { Master } from '../../../source/inputs/master';
+import { answer } from '../../support/http-answer';
 import { MASTERS } from '../install/etcd-host';
 import type { Installed } from '../readd/installed';
 import { ReaddHost } from '../readd/readd-host';
 
 const PKI = '/etc/kubernetes/pki';
 const MANIFESTS = '/etc/kubernetes/manifests';
-const answer = (body: string, status = 200): HttpOutcome => ({ status, headers: {}, body, roundTripMs: 1 });
 const print = (pem: string): X509Certificate => new X509Certificate(pem);
 const hasEnded = (pem: string): boolean => Date.parse(print(pem).validTo) < Date.now();
 

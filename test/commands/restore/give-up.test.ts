@@ -8,6 +8,7 @@ import { findSources } from '../../../source/commands/restore/sources';
 import { restoreStop } from '../../../source/commands/restore/steps/restore-keep';
 import type { Arguments } from '../../../source/installer';
 import { toYaml } from '../../../source/kubernetes/yaml';
+import { answer } from '../../support/http-answer';
 import { configurationOf, recorded, recordOf } from '../readd/diagnosis/recorded';
 import { apply, APISERVER, CLUSTER, RestoreHost } from './restore-host';
 
@@ -53,7 +54,6 @@ async function cutOff(host: RestoreHost, before: string): Promise<RestoreHost> {
 
 /** The other masters are back, and are healthy if they have a quorum together with this etcd. */
 function others(host: RestoreHost, ...addresses: readonly string[]): RestoreHost {
-  const answer = (body: string, status = 200) => ({ status, headers: {}, body, roundTripMs: 1 });
   for (const address of addresses) host.others.add(address);
   const quorate = () => addresses.length + (host.etcd === undefined ? 0 : 1) >= 2;
   host.respond(/:2381\/health$/, ({ url }) => {

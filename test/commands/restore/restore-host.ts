@@ -4,6 +4,7 @@ import type { ClusterRecord } from '../../../source/cluster/record';
 import { CURL_WITH_OLD_TLS } from '../../support/el7';
 import { apply as applySteps, type Before } from '../../support/apply';
 import { FakeHost, type Answer } from '../../support/fake-host';
+import { answer } from '../../support/http-answer';
 import { LOG } from './wal/written';
 import { KUBELET_CONF, KUBELET_CONFIG } from '../../../source/hosts/paths';
 
@@ -17,7 +18,6 @@ export const LOG_FILE = 'wal/0000000000000000-0000000000000000.wal';
 export const SECRET_FILES = (sum: string): string =>
   `${sum} 600 manifests.kube-apiserver.yaml ${APISERVER}\n${'a'.repeat(64)} 600 admin.conf /etc/kubernetes/admin.conf\n`;
 
-const answer = (body: string, status = 200): HttpOutcome => ({ status, headers: {}, body, roundTripMs: 1 });
 const REFUSED: HttpOutcome = { error: 'connect ECONNREFUSED' };
 
 /** A fake database is a text that contains its newest revision. */

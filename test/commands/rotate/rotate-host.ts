@@ -20,14 +20,11 @@ import type { KubeObject } from '../../../source/kubernetes/objects';
 import { MARK_ANNOTATION, markIn } from '../../../source/kubernetes/renewal-mark';
 import { fromYaml } from '../../../source/kubernetes/yaml';
 import { certificatesIn, isSignedBy, parseKey } from '../../../source/pki/parse';
+import { answer } from '../../support/http-answer';
 import { MASTERS } from '../install/etcd-host';
 import type { Installed } from '../readd/installed';
 import { RenewHost } from '../renew/renew-host';
 
-const answer = (body: object): HttpOutcome => ({
-  ...{ status: 200, headers: {}, roundTripMs: 1 },
-  body: JSON.stringify(body),
-});
 const base64 = (text: string): string => Buffer.from(text).toString('base64');
 const JOBS = '/apis/batch/v1/namespaces/kube-system/jobs';
 const known = new Map<string, boolean>();
@@ -113,7 +110,7 @@ export class RotateHost extends RenewHost {
       })
       .respond(/component%3Detcd/, ({ url }) => {
         const mark = this.#etcdMark(/nodeName%3D(master\d)/.exec(url)?.[1] ?? '');
-        const metadata = { annotations: { [MARK_ANNOTATION]: mark } };
+        const metadata = { name: 'etcd-cluster-a', annotations: { [MARK_ANNOTATION]: mark } };
         return answer({ items: [{ metadata, spec: { containers: [{ image: 'etcd' }] } }] });
       });
     this.look();

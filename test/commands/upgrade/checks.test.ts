@@ -12,6 +12,7 @@ import {
 import { settingsAt } from '../../../source/commands/upgrade/upgrade';
 import { BUNDLE_REGISTRY, KEPT_KUBEADM_CONFIG } from '../../../source/hosts/paths';
 import { COREDNS, COREDNS_MAP, KUBEADM_CONFIG_MAP } from '../../../source/kubernetes/kubeadm-config';
+import { answer } from '../../support/http-answer';
 import type { Installed } from '../readd/installed';
 import { certified } from '../renew/certified';
 import { apply } from '../../support/apply';
@@ -158,7 +159,6 @@ describe('API versions that are gone in the new version', () => {
     const host = new UpgradeHost(installed);
     const text = host.text(KEPT_KUBEADM_CONFIG) ?? '';
     host.put(KEPT_KUBEADM_CONFIG, text.replaceAll('v1.20.2', 'v1.24.17'));
-    const answer = (body: string) => ({ status: 200, headers: {}, body, roundTripMs: 1 });
     const used =
       'apiserver_requested_deprecated_apis{group="policy",removed_release="1.25",resource="podsecuritypolicies",subresource="",version="v1beta1"} 1\n';
     host.respond(/\/metrics$/, answer(used));

@@ -8,6 +8,7 @@ import { withOverrides } from '../../../source/engine/host';
 import type { Arguments } from '../../../source/installer';
 import type { Node } from '../../../source/kubernetes/api';
 import { FakeHost } from '../../support/fake-host';
+import { answer } from '../../support/http-answer';
 import { MASTERS } from '../install/etcd-host';
 import { settingsWith } from '../install/prepare/el7';
 import { MigratingHost } from '../migrate/migrating-host';
@@ -36,7 +37,6 @@ async function cluster(
   isBusy = false,
   kubeletVersion = 'v1.10.0',
 ) {
-  const answer = (body: object) => ({ status: 200, headers: {}, roundTripMs: 1, body: JSON.stringify(body) });
   const status = { conditions: [{ type: 'Ready', status: 'True' }], nodeInfo: { kubeletVersion } };
   const node = (name: string) => ({
     metadata: { name },

@@ -4,19 +4,13 @@ import type { Settings } from '../../../source/inputs/settings';
 import { settings as settingsOf } from '../../inputs/load-settings';
 import { apply } from '../../support/apply';
 import { FakeHost } from '../../support/fake-host';
+import { answer } from '../../support/http-answer';
 import { MASTER } from '../install/cluster-host';
 
 let settings: Settings;
 
 beforeAll(async () => {
   settings = await settingsOf({ text: 'DOCKER_REGISTRY=10.0.0.5:5000\n' });
-});
-
-const json = (body: object, status = 200) => ({
-  status,
-  headers: {},
-  roundTripMs: 1,
-  body: JSON.stringify(body),
 });
 
 /** `ready`: for how many seconds it has been, or false. */
@@ -47,10 +41,10 @@ function run(pods: readonly (() => object)[], type = 'RollingUpdate', desiredNum
     status: { desiredNumberScheduled },
   };
   const host = new FakeHost()
-    .respond(/daemonsets\/kube-flannel-ds$/, json({}, 404))
-    .respond(/daemonsets\/kube-proxy$/, json(daemon))
+    .respond(/daemonsets\/kube-flannel-ds$/, answer({}, 404))
+    .respond(/daemonsets\/kube-proxy$/, answer(daemon))
     .respond(/kube-system\/pods\?labelSelector=k8s-app%3Dkube-proxy$/, () =>
-      json({ items: pods.map(one => one()) }),
+      answer({ items: pods.map(one => one()) }),
     );
   return apply([newPods({ settings, here: MASTER })], host);
 }
