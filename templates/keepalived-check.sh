@@ -13,8 +13,22 @@ own=127.0.0.1
 # well SECONDS ADDRESS [SECONDS TO CONNECT]: succeeds if the apiserver is healthy. If its etcd does not answer, it reports that after two seconds (DefaultHealthcheckTimeout of k8s.io/apiserver).
 # Not /readyz or /livez: in 1.16 they do not check etcd (kubernetes/kubernetes#82712), and an apiserver is useless without its etcd.
 well() {
-  curl --silent --fail --max-time "$1" ${3:+--connect-timeout "$3"} --output /dev/null --noproxy '*' \
-    --cacert /etc/kubernetes/pki/ca.crt "https://$2:6443/healthz"
+  status=$(curl --silent --fail --max-time "$1" ${3:+--connect-timeout "$3"} --output /dev/null --write-out '%{http_code}' --noproxy '*' \
+    --cacert /etc/kubernetes/pki/ca.crt "https://$2:6443/healthz")
+  failed=$?
+  [ "$status" = 401 ] || return "$failed"
+  # With --anonymous-auth=false, the answer only shows that the apiserver runs.
+  [ "$2" != "$own" ] || etcd_works
+}
+
+# Fails only if etcd here has no leader, hangs or has stopped. Not its /health, which an alarm makes false on all masters.
+etcd_works() {
+  metrics=$(fetch http://127.0.0.1:2381/metrics)
+  case "$? $metrics" in
+  '28 '* | *'etcd_server_has_leader 0'*) return 1 ;;
+  # A site may have moved the metrics to another address.
+  '7 '*) fetch "http://$own:2379/" >/dev/null || [ "$?" != 7 ] ;;
+  esac
 }
 
 # Succeeds if another apiserver is healthy now. All are checked at the same time. A host that is off takes two seconds.

@@ -32,11 +32,13 @@ beforeEach(() => {
   program(
     'curl',
     `for word; do url=$word; done
-     case $url in http:*) cat "${folder}/answers/$(echo "$url" | cut -d/ -f3)" 2>/dev/null || echo '${BUSY}'; exit ;; esac
+     file="${folder}/answers/$(echo "$url" | cut -d/ -f3)"
+     case $url in http:*) cat "$file" 2>/dev/null || echo '${BUSY}'; exit "$(cat "$file.code" 2>/dev/null || echo 0)" ;; esac
      host=\${url#https://}; file="${folder}/answers/\${host%%:*}"
      echo "$*" >>"${folder}/asked"
      read -r answer <"$file" 2>/dev/null || exit 28
      if [ "$(wc -l <"$file")" -gt 1 ]; then sed -i 1d "$file"; fi
+     [ "$answer" -lt 400 ] || { printf %s "$answer"; exit 22; }
      exit "$answer"`,
   );
   program('sleep', `echo "sleep $*" >>"${folder}/asked"`);
@@ -51,7 +53,7 @@ function program(name: string, script: string): void {
   chmodSync(path, 0o755);
 }
 
-/** What an apiserver answers from now on, as curl's codes. */
+/** What an apiserver answers from now on, as curl's codes, or an HTTP status from 400 on. */
 function answers(address: string, ...codes: readonly number[]): void {
   writeFileSync(join(folder, 'answers', address), codes.map(code => `${code}\n`).join(''));
 }
@@ -96,7 +98,7 @@ describe.each(SHELLS)("keepalived's check, in %s", shell => {
     wasWell();
     expect(may()).toBe(true);
     expect(ran()).toEqual([
-      '--silent --fail --max-time 4 --output /dev/null --noproxy * --cacert /etc/kubernetes/pki/ca.crt https://10.0.0.1:6443/healthz',
+      '--silent --fail --max-time 4 --output /dev/null --write-out %{http_code} --noproxy * --cacert /etc/kubernetes/pki/ca.crt https://10.0.0.1:6443/healthz',
     ]);
   });
 
@@ -132,6 +134,24 @@ describe.each(SHELLS)("keepalived's check, in %s", shell => {
     expect(lines.filter(line => line.includes('10.0.0.')).every(line => line.includes('--cacert'))).toBe(
       true,
     );
+  });
+
+  it.each([
+    ['keeps the VIP', 401, 'etcd_server_has_leader 1', 0, 0],
+    ['keeps it without the metrics', 401, '', REFUSED, 56],
+    ['releases it without its apiserver', REFUSED, 'etcd_server_has_leader 1', 0, 0],
+    ['releases it without a leader', 401, 'etcd_server_has_leader 0', 0, 0],
+    ['releases it if etcd hangs', 401, '', SLOW, 0],
+    ['releases it without etcd', 401, '', REFUSED, REFUSED],
+    ['releases it while its apiserver starts', 403, 'etcd_server_has_leader 1', 0, 0],
+  ])('with --anonymous-auth=false, %s', (outcome, apiserver, page, metrics, clients) => {
+    wasWell();
+    for (const one of OTHERS) answers(one, 401);
+    own(apiserver);
+    writeFileSync(join(folder, 'answers', '127.0.0.1:2381'), page);
+    answers('127.0.0.1:2381.code', metrics);
+    answers('10.0.0.1:2379.code', clients);
+    expect([may(), may(), may()].at(-1)).toBe(outcome.startsWith('keeps'));
   });
 
   it('keeps the VIP if one of the three tries succeeds', () => {
