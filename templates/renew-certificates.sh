@@ -60,6 +60,7 @@ has_launcher() { [ "$(sed -n 2p "$launcher" 2>/dev/null)" = "$(sed -n 2p "$progr
 
 # A pod unpacks the program on a master's host and starts the timer there, with the host's own tar and systemctl: so it needs no ssh.
 # Its image is on every node; where it has no chroot, the host's is used. Names of pods are short: hosts may have long ones.
+# A kubelet that is short of disk space starts only critical pods.
 send() {
   pod=kube-el7-install-program-$(echo "$1" | cksum | cut -d ' ' -f 1)
   kubectl delete pod "$pod" --namespace kube-system --ignore-not-found >/dev/null || return 1
@@ -68,6 +69,7 @@ send() {
   tar -c -C / "${units#/}.service" "${units#/}.timer" $(ls -d "$program"/* | sed -e 's|^/||' -e '/\/made$/d') "${program#/}/made" 2>/dev/null |
     kubectl run "$pod" --namespace kube-system --image "$2" --restart Never --rm --stdin --quiet --pod-running-timeout 3m --overrides '{"apiVersion": "v1", "spec": {
       "nodeName": "'"$1"'", "hostPID": true, "hostNetwork": true, "tolerations": [{"operator": "Exists"}], "automountServiceAccountToken": false,
+      "priorityClassName": "system-node-critical",
       "containers": [{"name": "receive", "image": "'"$2"'", "imagePullPolicy": "IfNotPresent", "stdin": true, "stdinOnce": true,
         "securityContext": {"privileged": true},
         "command": ["sh", "-c", "PATH=$PATH:/proc/1/root/usr/sbin exec chroot /proc/1/root \"$@\"", "sh", "/bin/sh", "-c", "'"$unpack && exec sh $incoming$program"'/templates/renew-certificates.sh received"]}]}}'

@@ -86,7 +86,7 @@ export type Placement =
       readonly kind: 'together';
       readonly room: Room;
       readonly patch: string;
-      /** The Ready nodes that can never run a replica: cordoned ones, and those that the site's own rules exclude. */
+      /** The Ready nodes that cannot run a replica soon: cordoned or full ones, and those that the site's own rules exclude. */
       readonly refusing: readonly string[];
     };
 
@@ -108,7 +108,7 @@ export function placementOf(deployment: Deployment, nodes: readonly Node[]): Pla
   const isOther = labels !== undefined && labels['k8s-app'] !== 'kube-dns';
   if (replicas < 2 || isOther) return { kind: 'left' };
   const room = roomOf(deployment, nodes);
-  if (rules.length > 0) return rules.some(isOurs) ? { kind: 'spread', room } : { kind: 'left' };
+  if (rules.length > 0) return rules.some(isSpreadRule) ? { kind: 'spread', room } : { kind: 'left' };
   const chosen = affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution !== undefined;
   if (chosen || topologySpreadConstraints.length > 0 || strategy?.type === 'Recreate')
     return { kind: 'left' };
@@ -143,7 +143,8 @@ function tmpFor({ name, image, volumeMounts = [] }: Container): object {
   };
 }
 
-function isOurs(rule: unknown): boolean {
+/** Whether a required rule of podAntiAffinity is the one that the installer sets. */
+export function isSpreadRule(rule: unknown): boolean {
   const { topologyKey, labelSelector } = rule as Partial<typeof SPREAD>;
   const { matchLabels } = labelSelector ?? {};
   return topologyKey === SPREAD.topologyKey && matchLabels?.['k8s-app'] === 'kube-dns';
@@ -173,10 +174,10 @@ function givesWay(maxUnavailable: number | string, replicas: number): boolean {
   return Math.floor(count) > 0;
 }
 
-/** Without temporary taints: those of the cluster itself, except for the one of a cordoned node. */
+/** Without temporary taints: those of the cluster itself, except for a cordoned node, or one that is short of disk space or memory. */
 function settled(node: Node): Node {
   const stays = ({ key }: Taint): boolean =>
-    key === 'node.kubernetes.io/unschedulable' || !/^node\.(?:cloudprovider\.)?kubernetes\.io\//.test(key);
+    /\/(?:unschedulable|\w+-pressure)$/.test(key) || !/^node\.(?:cloudprovider\.)?kubernetes\.io\//.test(key);
   return { ...node, spec: { ...node.spec, taints: (node.spec?.taints ?? []).filter(stays) } };
 }
 

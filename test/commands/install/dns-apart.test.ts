@@ -106,6 +106,7 @@ describe('CoreDNS on several masters', () => {
 
   it.each([
     ['is cordoned', { key: 'node.kubernetes.io/unschedulable', effect: 'NoSchedule' }, ['write', APPLY]],
+    ['is full', { key: 'node.kubernetes.io/disk-pressure', effect: 'NoSchedule' }, ['write', APPLY]],
     ['is kept free by the site', { key: 'example.com/own', effect: 'NoSchedule' }, ['write', APPLY]],
     ['is just coming', { key: 'node.kubernetes.io/not-ready', effect: 'NoSchedule' }, ['await', MOVE]],
   ])(
