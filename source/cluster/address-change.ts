@@ -105,7 +105,7 @@ const APISERVER_CERTIFICATE = `${PKI}/apiserver.crt`;
 const NAMING_ALL: readonly string[] = [APISERVER_CERTIFICATE, `${ETCD_PKI}/server.crt`];
 
 function certificateOf(
-  { hostname, reissued = [] }: StoredMaster,
+  { hostname, reissued = [], apiNames }: StoredMaster,
   path: string,
   content: Buffer,
   { addressChanges, lineup }: MasterChanges,
@@ -114,9 +114,16 @@ function certificateOf(
   if (certificate === undefined) return undefined;
   const { commonName, organization, dnsNames, addresses, isCa } = certificateFacts(certificate);
   const added = lineup === undefined || !NAMING_ALL.includes(path) ? [] : addedIn(lineup);
-  const lacking = added.filter(({ address }) => !addresses.includes(address));
+  const site = path === APISERVER_CERTIFICATE ? apiNames : undefined;
+  const wanted = [
+    ...[...addresses, ...(site?.addresses ?? [])].map(address => addressChanges.get(address) ?? address),
+    ...added.map(({ address }) => address),
+  ];
+  const lacks = [...wanted, ...(site?.dnsNames ?? [])].some(
+    one => ![...addresses, ...dnsNames].includes(one),
+  );
   const isMoved = addresses.some(address => addressChanges.has(address));
-  if (isCa || !(isMoved || lacking.length > 0 || reissued.includes(path))) return undefined;
+  if (isCa || !(isMoved || lacks || reissued.includes(path))) return undefined;
   const names = path === APISERVER_CERTIFICATE ? added.map(one => one.hostname) : [];
   // Only the master's address is used here.
   const copy = ownCopy({ hostname, address: '' }, path);
@@ -124,13 +131,8 @@ function certificateOf(
     ...pairOf(copy),
     commonName,
     ...(organization === '' ? {} : { organization }),
-    dnsNames: [...new Set([...dnsNames, ...names])],
-    addresses: [
-      ...new Set([
-        ...addresses.map(address => addressChanges.get(address) ?? address),
-        ...lacking.map(({ address }) => address),
-      ]),
-    ],
+    dnsNames: [...new Set([...dnsNames, ...names, ...(site?.dnsNames ?? [])])],
+    addresses: [...new Set(wanted)],
     usage: 'server',
     issuer: path.startsWith(`${ETCD_PKI}/`) ? ETCD_CA : CLUSTER_CA,
   };

@@ -62,8 +62,12 @@ export async function withCurrentKeys(host: HostReader, stored: StoredMaster): P
     if (certificate !== '') texts.set(path, withClientPair(trusting, certificate, key));
   }
   const changed = [...texts].filter(([path, now]) => ![now, text(path)].includes('') && now !== text(path));
+  const [before, present] = [kept, own].map(all =>
+    all.find(one => one.ours && one.place.path === `${PKI}/apiserver.crt`),
+  );
   return {
     ...stored,
+    ...(before && present && { apiNames: present.facts }),
     values: new Map([
       ...stored.values,
       ...changed.map(([path, now]) => [keyOf(path), Buffer.from(now)] as const),

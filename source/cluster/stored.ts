@@ -27,6 +27,8 @@ export interface StoredMaster {
   readonly lent?: readonly string[];
   /** Paths of the master's own certificates that must be created again. */
   readonly reissued?: readonly string[];
+  /** The names that its apiserver's certificate must have: an operator may have added some since it was stored. */
+  readonly apiNames?: Readonly<Record<'dnsNames' | 'addresses', readonly string[]>>;
 }
 
 const TRIES = 10;

@@ -1,7 +1,11 @@
 import { X509Certificate } from 'node:crypto';
 import { beforeAll, expect, it } from 'vitest';
+import { apiAccess } from '../../../source/cluster/access';
+import { readdressedFiles } from '../../../source/cluster/address-change';
+import { withCurrentKeys } from '../../../source/cluster/current-keys';
 import { recordOf } from '../../../source/cluster/record';
 import { RENEWAL_ANNOTATION } from '../../../source/cluster/renewals';
+import { readStored } from '../../../source/cluster/stored';
 import { takeOverRenewal } from '../../../source/commands/install/steps/automatic-renewal';
 import { apiserverCertificate } from '../../../source/commands/install/steps/cluster-certificates';
 import { vipCertificate } from '../../../source/commands/masters/steps/vip';
@@ -53,4 +57,21 @@ it("a new apiserver certificate keeps the site's own DNS names", async () => {
   await apply([vipCertificate({ ...settings, clusterDomain: 'other.local' }, here)], host);
   const { subjectAltName } = new X509Certificate(host.text(own.certPath) ?? '');
   expect(subjectAltName).toMatch(/other\.local.*api\.example\.com/);
+});
+
+it('a replaced master gets the names that were added since its certificate was stored', async () => {
+  const host = new GrowHost(made);
+  const { settings, here } = await recordOf(host);
+  const reissued = async () => {
+    const stored = await readStored(host, apiAccess(here), 'master3');
+    return (
+      stored &&
+      readdressedFiles(await withCurrentKeys(host, stored), { addressChanges: new Map() }).certificates
+    );
+  };
+  expect(await reissued()).toEqual([]);
+  const names = { dnsNames: ['api.example.com'], addresses: ['192.0.2.1'] };
+  const certificate = { ...apiserverCertificate(settings, here, `${PKI}/apiserver`), ...names };
+  await apply([desiredStep({ id: 'own', title: '' }, [{ kind: 'certificate', certificate }])], host);
+  expect(JSON.stringify(await reissued())).toMatch(/"master3".*"api.example.com".*"10.0.0.3".*"192.0.2.1"/);
 });
