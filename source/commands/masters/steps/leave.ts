@@ -4,7 +4,8 @@ import { etcdView } from '../../../cluster/etcd-view';
 import { Failure } from '../../../engine/failure';
 import { step, type Step } from '../../../engine/step';
 import type { Master } from '../../../inputs/master';
-import { askApi, runKubectl } from '../../../kubernetes/api';
+import { askApi, askObject, runKubectl } from '../../../kubernetes/api';
+import { heldByFinalizers } from '../../../kubernetes/finalizers';
 import { memberOf, quorumText, spare } from '../../../kubernetes/etcd-cluster';
 import { masterSecret, masterSecretPath } from '../../../kubernetes/master-secret';
 import { KUBE_SYSTEM } from '../../../kubernetes/names';
@@ -80,5 +81,11 @@ export function forget(here: Master, { hostname }: Master): Step {
             '--timeout=60s',
           ]),
         ),
+    diagnose: async (host, failure) => {
+      const held = objects.map(async ({ path, words }) =>
+        heldByFinalizers(failure, words, await askObject(host, apiAccess(here), path)),
+      );
+      return (await Promise.all(held)).find(one => one !== undefined) ?? failure;
+    },
   });
 }

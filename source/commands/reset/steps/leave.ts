@@ -11,12 +11,14 @@ import {
 import { answered, run, until, type Change, type PlannedChanges } from '../../../engine/change';
 import { Failure, type FailureReport } from '../../../engine/failure';
 import type { HostReader } from '../../../engine/host';
+import { parsed } from '../../../engine/json';
 import { step, type Step } from '../../../engine/step';
 import { lacksAddress } from '../../../hosts/ip';
 import { ADMIN_CONF } from '../../../hosts/paths';
 import type { Master } from '../../../inputs/master';
 import { assignedTo } from '../../../inputs/own-address';
 import { kubectl } from '../../../kubernetes/api';
+import { heldByFinalizers } from '../../../kubernetes/finalizers';
 import { localEndpoint } from '../../../kubernetes/api-endpoint';
 import type { EtcdMember } from '../../../kubernetes/etcd-cluster';
 import { giveTurn, masterSecret, parseTurn, TURN_KEY } from '../../../kubernetes/master-secret';
@@ -144,6 +146,10 @@ export function deleteNode(membership: Membership): Step {
             90_000,
           )
         : [],
+    diagnose: async (host, failure) => {
+      const found = await askCluster(host, membership, ['get', 'node', hostname, '--output=json']);
+      return heldByFinalizers(failure, ['node', hostname], parsed(found?.text ?? '')) ?? failure;
+    },
   });
 }
 
