@@ -1,21 +1,14 @@
 import type { FailureReport } from '../engine/failure';
 import type { HostReader } from '../engine/host';
-import { readText } from '../hosts/ask';
+import { isFinished, readText } from '../hosts/ask';
 import { APISERVER_MANIFEST } from '../hosts/paths';
 import type { Settings } from '../inputs/settings';
 import { askApi, items, type ApiAccess, type Pod } from '../kubernetes/api';
 import { FLANNEL_NAMESPACES } from '../kubernetes/flannel';
 import { apiAccess } from './access';
+import { admitHint, isRefusal, tryAdmission, type Refusal } from './admission';
 import { kubeletErrors } from './evidence';
 import { readRecord } from './record';
-
-/** A workload of the cluster's own whose pods the apiserver does not admit. */
-export interface Refusal {
-  /** "the DaemonSet kube-proxy" */
-  readonly workload: string;
-  /** The apiserver's answer to the controller. */
-  readonly reason: string;
-}
 
 interface Event {
   readonly involvedObject: {
@@ -35,21 +28,7 @@ interface Workload {
   readonly status?: { readonly replicas?: number };
 }
 
-/** Other requests fail only for a moment. */
-const REFUSED = /is forbidden|webhook/;
 const OURS = /^(?:kube-(?:proxy$|flannel-ds$|el7-install-)|(?:coredns|tiller-deploy)-[a-z0-9]+$)/;
-
-const BY_LEVEL = /violates PodSecurity/;
-const BY_POLICY = /PodSecurity|pod security policy|no providers available to validate/;
-
-/** What to do about a refusal. */
-export function admitHint(reason: string): string {
-  if (BY_LEVEL.test(reason))
-    return 'Allow these pods: `kubectl label namespace kube-system pod-security.kubernetes.io/enforce=privileged --overwrite`.';
-  return BY_POLICY.test(reason)
-    ? "Create a PodSecurityPolicy that allows privileged pods with root and the host's network, processes and paths. Let the groups system:serviceaccounts:kube-system and system:nodes use it."
-    : 'Change the webhook, quota or policy so that it admits these pods. They need the host network, host paths and root.';
-}
 
 /** The workloads that still want pods, and that have got no pod since their controller's last refused request. None without an answer. */
 export async function refusedPods(host: HostReader, access: ApiAccess): Promise<readonly Refusal[]> {
@@ -60,7 +39,7 @@ export async function refusedPods(host: HostReader, access: ApiAccess): Promise<
     ),
   );
   const events = (lists.flat() as readonly Event[])
-    .filter(({ involvedObject, message = '' }) => OURS.test(involvedObject.name) && REFUSED.test(message))
+    .filter(({ involvedObject, message = '' }) => OURS.test(involvedObject.name) && isRefusal(message))
     .sort((one, other) => (one.lastTimestamp ?? '').localeCompare(other.lastTimestamp ?? ''));
   const latest = new Map(events.map(event => [event.involvedObject.uid, event]));
   const found = await Promise.all(
@@ -80,7 +59,7 @@ export async function refusedPods(host: HostReader, access: ApiAccess): Promise<
           creationTimestamp >= (lastTimestamp ?? ''),
       );
       const reason = message.replace(/^(?:\(combined from similar events\): )?Error creating: /, '');
-      return wants && !admitted ? [{ workload: `the ${kind} ${namespace}/${name}`, reason }] : [];
+      return wants && !admitted ? [{ pods: `the pods of the ${kind} ${namespace}/${name}`, reason }] : [];
     }),
   );
   return found.flat();
@@ -91,27 +70,30 @@ async function hasPolicy(host: HostReader): Promise<boolean> {
   return /PodSecurityPolicy|--admission-control-config-file/.test(await readText(host, APISERVER_MANIFEST));
 }
 
-/** Also this host's mirror pods, by which a run sees that a static pod has restarted. Only the kubelet's log has their refusals. */
+/** Also this host's mirror pods, by which a run sees that a static pod has restarted. Without a dry run, only the kubelet's log has their refusals. */
 async function allRefusals(host: HostReader, own: Settings['own']): Promise<readonly Refusal[]> {
-  const master = own ?? (await readRecord(host))?.here;
+  const record = await readRecord(host);
+  const master = own ?? record?.here;
   if (master === undefined) return [];
-  const about = new RegExp(`creating a mirror pod.*(?:${BY_POLICY.source})`);
-  const mirrors = (await hasPolicy(host)) ? await kubeletErrors(host, about) : [];
-  return [
-    ...(await refusedPods(host, apiAccess(master))),
-    ...mirrors.map(reason => ({ workload: `the kubelet (the mirror pods of ${master.hostname})`, reason })),
-  ];
+  const [refused, tried] = await Promise.all([
+    refusedPods(host, apiAccess(master)),
+    record && tryAdmission(host, record),
+  ]);
+  if (tried !== undefined) return [...refused, ...tried];
+  const mirrors = (await kubeletErrors(host, /creating a mirror pod/)).filter(isRefusal);
+  return [...refused, ...mirrors.map(reason => ({ pods: `the mirror pods of ${master.hostname}`, reason }))];
 }
 
-const refuses = ({ workload }: Refusal): string => `The cluster refuses to create the pods of ${workload}.`;
+const refuses = ({ pods }: Refusal): string => `The cluster refuses to create ${pods}.`;
 
-/** Lines for a wait that is still running, if a policy refuses pods. The wait continues, because it may not need these pods. */
+/** Lines for a wait that is still running, if the cluster refuses pods. The wait continues, because it may not need these pods. */
 export async function policyRefusal(
   host: HostReader,
   { own }: Pick<Settings, 'own'>,
 ): Promise<readonly string[]> {
-  const refusals = (await hasPolicy(host)) ? await allRefusals(host, own) : [];
-  const first = refusals.find(({ reason }) => BY_POLICY.test(reason));
+  // A cluster that is being installed has no quotas or webhooks yet.
+  const mayRefuse = (await isFinished(host)) || (await hasPolicy(host));
+  const [first] = mayRefuse ? await allRefusals(host, own) : [];
   return first === undefined ? [] : [refuses(first), first.reason, admitHint(first.reason)];
 }
 

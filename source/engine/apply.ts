@@ -181,7 +181,7 @@ function explaining({ explainWait }: ApplyContext): (elapsedMs: number) => reado
       .catch(() => [])
       .then(lines => {
         found.push(...lines);
-        if (lines.length === 0) next = elapsedMs + EXPLAIN_MS;
+        if (lines.length === 0) next = elapsedMs + Math.min(elapsedMs, 6 * EXPLAIN_MS);
       });
     return [];
   };

@@ -121,6 +121,7 @@ function revisionOf(list: unknown): string | undefined {
 /** The parts of metadata that are used. */
 export interface Metadata {
   readonly name: string;
+  readonly uid?: string;
   /** The base of its generated name. */
   readonly generateName?: string;
   readonly namespace?: string;
@@ -142,6 +143,8 @@ export interface Metadata {
 
 interface Container {
   readonly image: string;
+  readonly imagePullPolicy?: string;
+  readonly name?: string;
   readonly volumeMounts?: readonly { readonly mountPath: string }[];
 }
 
@@ -168,6 +171,7 @@ interface ContainerState {
 interface ContainerStatus {
   readonly name: string;
   readonly ready: boolean;
+  readonly imageID?: string;
   readonly containerID?: string;
   readonly restartCount?: number;
   readonly state?: ContainerState;

@@ -39,6 +39,8 @@ export interface VersionFacts {
   readonly severalMasters: boolean;
   /** Whether the apiserver can encrypt Secrets in etcd with a stable configuration (--encryption-provider-config, kubernetes#71206). */
   readonly encryption: boolean;
+  /** Whether the apiserver supports a dry run without a feature gate (DryRun in k8s.io/apiserver pkg/features). */
+  readonly dryRun: boolean;
   /** Whether the API serves version v1 of Leases (coordination.k8s.io). */
   readonly leases: boolean;
   /** Whether the API serves version v1 of EndpointSlices (discovery.k8s.io). */
@@ -92,6 +94,8 @@ export interface VersionFacts {
   readonly kubeletSkew: number;
   /** Whether kubeadm upgrades CoreDNS and kube-proxy only once all masters have the new version (cmd/kubeadm/app/phases/upgrade/postupgrade.go). */
   readonly addonsLast: boolean;
+  /** Whether kubeadm's upgrade skips an addon whose ConfigMap is missing (kubernetes#89593). */
+  readonly skipsAddons: boolean;
   /** Whether kubeadm's upgrade uses timeoutForControlPlane for the startup probes (GetStaticPodSpecs in cmd/kubeadm/app/phases/controlplane). */
   readonly upgradeKeepsTimeout: boolean;
   /** Whether every `kubeadm upgrade apply` replaces admin.conf (createSuperAdminKubeConfig in cmd/kubeadm/app/phases/upgrade/postupgrade.go). */

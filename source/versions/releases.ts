@@ -79,7 +79,16 @@ export const CHANGES: readonly (readonly [version: string, changed: Changed])[] 
   ],
   ['1.12.7', { cniPackage: '0.7.5' }],
   ['1.12.10', { cniPackage: '0.*' }],
-  ['1.13.0', { supportEnded: '2019-10', encryption: true, kubeadmPackage: undefined, cniPackage: '0.6.0' }],
+  [
+    '1.13.0',
+    {
+      supportEnded: '2019-10',
+      encryption: true,
+      dryRun: true,
+      kubeadmPackage: undefined,
+      cniPackage: '0.6.0',
+    },
+  ],
   ['1.13.5', { cniPackage: '0.7.5' }],
   ['1.13.7', { cniPackage: '0.*' }],
   [
@@ -133,6 +142,7 @@ export const CHANGES: readonly (readonly [version: string, changed: Changed])[] 
       supportEnded: '2021-10',
       tags: { etcd: '3.4.9-1', coredns: '1.7.0' },
       signingDuration: 'cluster-signing-duration',
+      skipsAddons: true,
       dockerLimit: undefined,
       pingsApi: false,
     },

@@ -2,6 +2,7 @@ import { expect, it } from 'vitest';
 import { policyRefusal, withRefusals } from '../../source/cluster/refused-pods';
 import { APISERVER_MANIFEST } from '../../source/hosts/paths';
 import { FakeHost } from '../support/fake-host';
+import { answer } from '../support/http-answer';
 
 const JOB = 'kube-el7-install-swap-master2';
 const REASON = `pods "${JOB}-" is forbidden: failed quota: site: must specify cpu`;
@@ -10,7 +11,6 @@ const TIMEOUT = { code: 'timed-out', message: 'Timed out.' } as const;
 const OWN = { own: { hostname: 'master1', address: '10.0.0.1' } };
 
 function refusing({ name = JOB, uid = '1', podAt = '', spec = {}, reason = REASON }) {
-  const answer = (body: object) => ({ status: 200, headers: {}, roundTripMs: 1, body: JSON.stringify(body) });
   const event = (message: string, time: string) => ({
     involvedObject: { kind: 'Job', namespace: 'kube-system', name, uid: '1' },
     message: `Error creating: ${message}`,
@@ -18,6 +18,7 @@ function refusing({ name = JOB, uid = '1', podAt = '', spec = {}, reason = REASO
   });
   const pod = { metadata: { ownerReferences: [{ name }], creationTimestamp: `2026-12-29T${podAt}:00Z` } };
   return new FakeHost()
+    .answer(/^journalctl /, '')
     .respond(/kube-flannel\/events/, answer({ items: [] }))
     .respond(
       /kube-system\/events/,
@@ -55,9 +56,7 @@ it.each([
   [PLUGIN, 'no providers available to validate pod request', 'system:nodes'],
 ])('with %j, the refusal %j gets its own advice, during a wait and after it', async (flag, why, advice) => {
   const reason = `pods "${JOB}-" is forbidden: ${why}`;
-  const host = refusing({ reason })
-    .put(APISERVER_MANIFEST, flag)
-    .answer(/^journalctl /, '');
+  const host = refusing({ reason }).put(APISERVER_MANIFEST, flag);
   expect((await withRefusals(host, OWN, TIMEOUT)).hint).toContain(advice);
   expect(await policyRefusal(host, OWN)).toEqual([
     expect.stringContaining(JOB),
@@ -84,7 +83,7 @@ it.each([
   expect((await policyRefusal(host, OWN)).join()).toContain('mirror pods of master1');
 });
 
-it('a wait asks nothing if the apiserver has no policy for pods', async () => {
+it('a wait asks nothing in a new cluster without a policy for pods', async () => {
   const host = refusing({ reason: 'is forbidden: PodSecurityPolicy: unable to admit pod' });
   expect(await policyRefusal(host, OWN)).toEqual([]);
 });

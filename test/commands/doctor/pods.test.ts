@@ -22,6 +22,7 @@ describe('system pods', () => {
       now: NOW,
       ready: [],
       refused: [],
+      tried: [],
       stalled: [],
       pods: [
         {
@@ -50,12 +51,14 @@ describe('system pods', () => {
       status: { containerStatuses: [{ ...crashed(minutes, 3), name, state }] },
     });
     const all = [
-      ...['etcd', 'kube-proxy', 'kube-apiserver'].map(name => pod(name, 'master1', 12)),
+      ...['etcd-cluster', 'etcd-backup', 'kube-proxy', 'kube-apiserver'].map(name =>
+        pod(name, 'master1', 12),
+      ),
       pod('kube-scheduler', 'master1', 2),
       pod('coredns', 'master1', 12, { waiting: { reason: 'CrashLoopBackOff' } }),
       pod('kube-proxy', 'worker1', 12),
     ];
-    const found = pods.judge({ now: NOW, ready: [], refused: [], stalled: [], pods: all });
+    const found = pods.judge({ now: NOW, ready: [], refused: [], tried: [], stalled: [], pods: all });
     expect(found.map(({ message }) => message.split(/ of | stopped/)[0])).toEqual([
       '3 containers on master1',
       ...['kube-scheduler', 'coredns', 'kube-proxy'].map(name => `The container ${name}`),
@@ -104,6 +107,8 @@ describe('system pods', () => {
       spec: { nodeName: 'master2', containers: [] },
       status,
     };
-    expect(codes(pods.judge({ now: NOW, ready, refused: [], stalled: [], pods: [pod] }))).toEqual([code]);
+    expect(codes(pods.judge({ now: NOW, ready, refused: [], tried: [], stalled: [], pods: [pod] }))).toEqual([
+      code,
+    ]);
   });
 });

@@ -1,7 +1,8 @@
 import { withAddonImages } from '../../../cluster/addon-images';
 import { apiAccess } from '../../../cluster/access';
+import { admitHint, byFix, tryAdmission } from '../../../cluster/admission';
 import { otherDnsAnswers, readKubeadmObjects } from '../../../cluster/kubeadm-state';
-import { admitHint, refusedPods } from '../../../cluster/refused-pods';
+import { refusedPods } from '../../../cluster/refused-pods';
 import { stalledRollOuts, type Stalled } from '../../../cluster/roll-outs';
 import type { Nested } from '../../../engine/nested';
 import { listed } from '../../../engine/format';
@@ -71,7 +72,7 @@ function migrating({ metadata: { name, annotations } }: Node): Nested<Found> {
 
 /** The pods in kube-system and in flannel's namespace that this installer and kubeadm create. */
 const OURS =
-  /^(?:etcd|kube-(?:apiserver|controller-manager|scheduler|proxy|flannel|el7-install)|keepalived|coredns|tiller-deploy)-/;
+  /^(?:etcd-(?:cluster|init)|kube-(?:apiserver|controller-manager|scheduler|proxy|flannel|el7-install)|keepalived|coredns(?!-autoscaler)|tiller-deploy)-/;
 
 /** The cluster's own pods that restart repeatedly, do not start, or are not admitted. */
 export const pods = examination({
@@ -87,22 +88,28 @@ export const pods = examination({
         !(now.getTime() - Date.parse(readyCondition(node)?.lastTransitionTime ?? '') < START_MS),
     );
     const access = apiAccess(record.here);
-    const [refused, stalled = []] = await Promise.all([
+    const [refused, tried = [], stalled = []] = await Promise.all([
       refusedPods(host, access),
+      tryAdmission(host, record),
       stalledRollOuts(host, access, record.settings.facts, nodes),
     ]);
-    return all && { now, refused, stalled, pods: all, ready: settled.map(({ metadata }) => metadata.name) };
+    return (
+      all && { now, refused, tried, stalled, pods: all, ready: settled.map(({ metadata }) => metadata.name) }
+    );
   },
-  judge: ({ now, refused, stalled, pods: all, ready }) => {
+  judge: ({ now, refused, tried, stalled, pods: all, ready }) => {
     const own = all.filter(({ metadata }) => OURS.test(metadata.name));
     return orWell(
       [
         restarts(own, now),
         own.map(pod => (ready.includes(pod.spec?.nodeName ?? '') ? stuck(pod, now) : [])),
-        refused.map(({ workload, reason }) =>
+        refused.map(({ pods, reason }) =>
+          problem('pod-refused', `The cluster refuses to create ${pods}: ${reason}.`, admitHint(reason)),
+        ),
+        byFix(refused.length > 0 ? [] : tried).map(({ pods, reason }) =>
           problem(
-            'pod-refused',
-            `The cluster refuses to create the pods of ${workload}: ${reason}.`,
+            'pod-admission',
+            `Renewals, upgrades and repairs may stop halfway, because the cluster refuses ${pods}: ${reason}.`,
             admitHint(reason),
           ),
         ),
