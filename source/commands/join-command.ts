@@ -1,3 +1,4 @@
+import { joinsRefused } from '../cluster/anonymous';
 import { readRecord } from '../cluster/record';
 import type { Event } from '../engine/event';
 import { Failure } from '../engine/failure';
@@ -37,6 +38,9 @@ export async function printJoinCommand(options: {
       hint: 'Run this on the master, after the installation has succeeded.',
     });
   }
+  const record = await readRecord(host);
+  const refused = record && (await joinsRefused(host, record.here));
+  if (refused !== undefined) options.complain(`${refused.message} ${refused.fix}\n`);
   // A run would replace the last one in `status`, and its journal would push out an older one.
   const { steps } = await installer.plan(settings);
   const current = (await readOptionalText(host, JOIN_WORKER))?.trim() ?? '';

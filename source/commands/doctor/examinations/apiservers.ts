@@ -1,4 +1,5 @@
 import { yumCommand } from '../../../changes/yum';
+import { healthRefused, joinsRefused } from '../../../cluster/anonymous';
 import { newestOf, runningVersions, withOwn, type Running } from '../../../cluster/control-plane-version';
 import { withEvidence } from '../../../cluster/evidence';
 import { masters } from '../../../cluster/observers/masters';
@@ -12,13 +13,14 @@ import { faultIn } from '../../../kubernetes/etcd-version';
 import { runtime } from '../../../runtime';
 import { compareVersions, factsFor, minorOf } from '../../../versions/table';
 import type { Code } from '../codes';
-import { examination, problem, well, type Found } from '../examination';
+import { examination, orWell, problem, well, type Found } from '../examination';
 
 interface Read {
   readonly here: string;
   readonly masters: readonly MasterStatus[];
   /** The failure of the apiserver on this host, with the messages of its container and the kubelet. */
   readonly silent?: FailureReport;
+  readonly refused?: readonly Found[];
 }
 
 const SILENT: Code = 'api-silent';
@@ -36,16 +38,21 @@ export const apiservers = examination<Read>({
     }
     const events = await masters(record.settings, record.here).observe(host);
     const all = events.flatMap(event => (event.type === 'master' ? [event.master] : []));
-    return all.length === 0 ? undefined : { here, masters: all };
+    const movesVip = record.settings.vip?.carrier === 'keepalived' && record.masters.length > 1;
+    const asked = await Promise.all(
+      [joinsRefused, ...(movesVip ? [healthRefused] : [])].map(ask => ask(host, record.here)),
+    );
+    const refused = asked.flatMap(one => (one ? problem('anonymous-refused', one.message, one.fix) : []));
+    return all.length === 0 ? undefined : { here, masters: all, refused };
   },
-  judge: ({ here, masters: all, silent }) => {
+  judge: ({ here, masters: all, silent, refused = [] }) => {
     if (silent !== undefined) {
       const { message, hint = '', seen = [] } = silent;
       const why = message === '' ? ` (${seen[0] ?? 'no answer'}).` : `. ${message}`;
       return problem(SILENT, `The API server on ${here}, this host, does not answer${why}`, hint);
     }
     const down = all.filter(({ joined, apiserver }) => !joined || apiserver !== 'healthy');
-    if (down.length === 0) return well(`${all.length} of ${all.length} answer`);
+    if (down.length === 0) return orWell(refused, `${all.length} of ${all.length} answer`);
     return down.map(({ name, joined, apiserver }) => {
       if (!joined && apiserver === 'healthy') {
         const { message, fix } = deletedNode(name);
