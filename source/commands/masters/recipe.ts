@@ -1,4 +1,6 @@
+import { admission } from '../../cluster/admission';
 import { newestOf, runningVersions } from '../../cluster/control-plane-version';
+import { staticPods } from '../../cluster/manifest-edits';
 import { recordedSettings, readRecord, recordOf } from '../../cluster/record';
 import type { HostReader } from '../../engine/host';
 import { hostnameOf } from '../../hosts/ask';
@@ -11,6 +13,8 @@ import { Collector, resolve, type RawVariables } from '../../inputs/resolve';
 import type { Problem, Settings } from '../../inputs/settings';
 import { platformOf, vipOf } from '../../inputs/vip';
 import type { Arguments, Recipe, Work } from '../../installer';
+import { flannelEdits } from '../install/checks/edits';
+import { neededFiles } from '../install/checks/needed-files';
 import { otherRun } from '../install/checks/other-run';
 import { ownData } from '../install/checks/own-data';
 import { root } from '../install/checks/root';
@@ -24,7 +28,7 @@ import { etcdMembers } from '../../cluster/observers/etcd-members';
 import { masters } from '../../cluster/observers/masters';
 import { hasRecord, storedFor } from '../../cluster/stored';
 import { withNetworkNotes } from '../../cluster/network-faults';
-import { check, fatal, ok, type Check, refusing } from '../../engine/check';
+import { fatal, warning } from '../../engine/check';
 import { stageSequence } from '../../engine/schedule';
 import { listed } from '../../engine/format';
 import { SNAPSHOTS } from '../../hosts/paths';
@@ -32,7 +36,6 @@ import { canonicalName } from '../../inputs/fields';
 import { spare } from '../../kubernetes/etcd-cluster';
 import { keepalivedRestarts } from '../readd/check';
 import { survey } from '../readd/diagnosis/survey';
-import { silentKubelets } from '../readd/kubelets';
 import type { Readd } from '../readd/plan';
 import { additionStages, removalEnd, removalStages, verifyStage, vipStage } from '.';
 import {
@@ -45,7 +48,7 @@ import {
   type Planned,
   type Removal,
 } from './plan';
-import { neededFiles } from './needed-files';
+import { quorumCheck, workloads } from './checks';
 import { nodesLeft } from './nodes-left';
 import { enrolledOnly } from './steps/enroll';
 
@@ -60,9 +63,11 @@ export const addRecipe: Recipe = {
       otherRun,
       ownData,
       noRotation,
-      ...(isGiven ? [vip(settings.vip)] : []),
+      ...(isGiven ? [vip(settings.vip), flannelEdits(settings)] : []),
       ...(args.words === undefined ? [] : [neededFiles(settings)]),
       keepalivedRestarts(fatal),
+      admission(fatal),
+      staticPods(warning),
       quorumCheck(host => planAddition(host, settings, args)),
     ];
   },
@@ -78,6 +83,8 @@ export const removeRecipe: Recipe = {
     otherRun,
     ownData,
     keepalivedRestarts(fatal, { leaving: args.words }),
+    staticPods(warning),
+    workloads(args.words),
     quorumCheck(host => planRemoval(host, args)),
   ],
   work: (_, host, args) => removalWork(host, args),
@@ -201,15 +208,6 @@ async function notYetRemoved(host: HostReader, { words = [] }: Arguments): Promi
     masters.every(({ hostname }) => hostname !== name) &&
     lists.some(list => `-${list}-`.includes(`-${name}-`));
   return words.filter(word => !isRemoved(word.toLowerCase()));
-}
-
-/** Checks the effect on etcd's quorum, and whether it is allowed. */
-function quorumCheck(plan: (host: HostReader) => Promise<Planned<{ readonly readd: Readd }>>): Check {
-  return check('quorum', "etcd's quorum", async host => {
-    const planned = await plan(host);
-    if ('refusal' in planned) return refusing(planned.refusal);
-    return [ok(planned.notes.join(' ')), await silentKubelets(host, planned.readd)];
-  });
 }
 
 /** Plans the addition of the masters that are new in the settings. */

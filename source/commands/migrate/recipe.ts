@@ -1,5 +1,6 @@
+import { staticPods } from '../../cluster/manifest-edits';
 import { requiringApi } from '../../cluster/required-answers';
-import { check, fatal, ok, orOk, warning, type Check, type Finding } from '../../engine/check';
+import { caution, check, fatal, ok, orOk, warning, type Check, type Finding } from '../../engine/check';
 import type { HostReader } from '../../engine/host';
 import { listed } from '../../engine/format';
 import { readText } from '../../hosts/ask';
@@ -9,6 +10,7 @@ import type { Settings } from '../../inputs/settings';
 import type { Recipe } from '../../installer';
 import type { Pod } from '../../kubernetes/api';
 import { askNodes, isReady, MIGRATES } from '../../kubernetes/master-node';
+import { imagesFound, isMissing } from '../../registry/presence';
 import { formerRuntime, runtime } from '../../runtime';
 import { isInsecure } from '../../runtime/puller';
 import { diskSpace } from '../install/checks/disk-space';
@@ -20,11 +22,12 @@ import { ownData } from '../install/checks/own-data';
 import { packages } from '../install/checks/packages';
 import { root } from '../install/checks/root';
 import { readFlags } from '../install/prepare/kubelet-arguments';
+import { registryOf } from '../install/prepare/runtime';
 import { healthProblemOf } from '../upgrade/check';
 import { readPods } from '../upgrade/steps/drain';
 import { migrationStages } from './index';
 import { nodeSettings, readMigration, type Migration } from './migration';
-import { podImages, missingProxies } from './steps/prepare';
+import { isSystem, podImages, missingProxies } from './steps/prepare';
 
 /** Moves the node on this host to another container runtime, by the cluster's record or the node's own files. */
 export const migrateRecipe: Recipe = {
@@ -34,10 +37,12 @@ export const migrateRecipe: Recipe = {
     root,
     otherRun,
     ownData,
+    staticPods(warning),
     etcdLinks,
     neighbours(settings),
     clients(settings),
     otherRegistries(settings),
+    localImages(settings),
     runtime.check(settings),
     selectingFlags(settings),
     diskSpace('prepare'),
@@ -180,6 +185,43 @@ export function otherRegistries(settings: Settings): Check {
       'none that needs settings',
     );
   });
+}
+
+/** Images of the pods here that only the former runtime has: they were loaded or built on this host, or the registry has deleted them since. */
+export function localImages(settings: Settings): Check {
+  const former = formerRuntime();
+  return check('local-images', `Images that only ${former.name} has`, async host => {
+    const used = (await podsHere(host, settings)).filter(pod => !isSystem(pod)).flatMap(startedContainers);
+    const own = used
+      .map(({ image }) => image)
+      .filter(image => image.startsWith(`${registryHost(settings.registry)}/`));
+    const answers =
+      own.length === 0
+        ? []
+        : await imagesFound(host, await registryOf(host, settings.registry, former), own, undefined, former);
+    const local = used.filter(({ image, imageID, imagePullPolicy }) => {
+      const answer = answers.find(one => one.image === image);
+      if (imagePullPolicy === 'Never') return true;
+      if (answer !== undefined && !isMissing(answer)) return false;
+      // Other refusals prove nothing: a pod may have its own login. Only a pull or a push gives an image a digest.
+      return answer?.reason === 'is not in the registry' || !imageID.includes('@');
+    });
+    const left: string[] = [];
+    for (const image of new Set(local.map(one => one.image)))
+      if ((await host.query(runtime.images.id(image))).code !== 0) left.push(image);
+    if (left.length === 0) return ok('none that a pod here uses');
+    return caution(
+      `${runtime.name} probably cannot pull ${listed(left)}, so the pods that use them would not start here any more`,
+      'Push them to a registry, or copy them. See "Images that only docker has" in docs/containerd.md.',
+    );
+  });
+}
+
+function startedContainers({ spec, status }: Pod) {
+  const statuses = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])];
+  return [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])]
+    .map(one => ({ ...one, imageID: statuses.find(({ name }) => name === one.name)?.imageID ?? '' }))
+    .filter(({ imageID }) => imageID !== '');
 }
 
 /** This does not depend on the current pods: one that needs docker.io may be scheduled here later. */

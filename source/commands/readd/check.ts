@@ -1,7 +1,10 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { apiAccess } from '../../cluster/access';
+import { admission } from '../../cluster/admission';
 import { etcdView } from '../../cluster/etcd-view';
+import { unstoredFlags } from '../../cluster/manifest-edits';
 import { readRecord, recordOf } from '../../cluster/record';
+import { readStored } from '../../cluster/stored';
 import {
   caution,
   check,
@@ -23,6 +26,7 @@ import {
   type RestoreSource,
 } from '../../cluster/diagnosis';
 import { askNodes, isReporting, masterReport } from '../../kubernetes/master-node';
+import { neededFiles } from '../install/checks/needed-files';
 import { noRoomForMember } from '../install/steps/etcd-transfer';
 import { newMember } from '../install/steps/member-addition';
 import { ageNotes } from '../restore/snapshot-age';
@@ -67,7 +71,23 @@ async function replacementFindings(host: HostReader, diagnosis: Diagnosis, pause
     await versionFindings(host, diagnosis),
     await silentKubelets(host, readd, pauseMs),
     await roomFindings(host, readd),
+    await siteFindings(host, readd),
   ];
+}
+
+/** A replaced master gets its stored manifests, which lack later edits. That would show only when it gets the VIP. */
+async function siteFindings(host: HostReader, { settings, here, due }: Readd): Promise<readonly Finding[]> {
+  const edits = due.map(async ({ master: { hostname } }) => {
+    const stored = await readStored(host, apiAccess(here), hostname);
+    const flags = stored === undefined ? [] : await unstoredFlags(host, here, stored);
+    if (flags.length === 0) return [];
+    return caution(
+      `the stored manifests of ${hostname} differ from those here in ${listed(flags)}`,
+      `If ${hostname} is a new host, repeat your edits in /etc/kubernetes/manifests there as soon as the run has ended.`,
+    );
+  });
+  const others = [neededFiles(settings), admission(caution)].map(one => one.run(host));
+  return (await Promise.all([...edits, ...others])).flat().filter(({ level }) => level !== 'ok');
 }
 
 /** With --yes, nobody could react to them, and opening the snapshot once more would only delay the restore. */

@@ -1,4 +1,5 @@
 import { apiAccess, etcdRequest } from '../../cluster/access';
+import { admission } from '../../cluster/admission';
 import {
   CERTIFICATE_PLACES,
   certificatesOn,
@@ -6,7 +7,9 @@ import {
   NOT_VALID_YET,
   type FoundCertificate,
 } from '../../cluster/certificates';
+import { staticPods } from '../../cluster/manifest-edits';
 import { recordedSettings, readRecord, storesFiles, type ClusterRecord } from '../../cluster/record';
+import { warning } from '../../engine/check';
 import type { Summary } from '../../engine/event';
 import type { HostReader } from '../../engine/host';
 import { sequence, stageSequence } from '../../engine/schedule';
@@ -44,7 +47,15 @@ export const renewRecipe: Recipe = {
     const named = usesNamed(words);
     return 'problems' in named ? named : recordedSettings(host, args);
   },
-  checks: settings => [root, otherRun, authorities(IF_DAMAGED), clock(settings), secretKeys],
+  checks: settings => [
+    root,
+    otherRun,
+    authorities(IF_DAMAGED),
+    clock(settings),
+    secretKeys,
+    admission(warning),
+    staticPods(warning),
+  ],
   work: (_, host, args) => renewalWork(host, args),
 };
 

@@ -1,7 +1,9 @@
 import { manifestVersion } from '../../cluster/control-plane-version';
+import { unstoredFlags } from '../../cluster/manifest-edits';
 import { readRecord, storesFiles, type ClusterRecord } from '../../cluster/record';
 import { storedText, type StoredMaster } from '../../cluster/stored';
-import { fatal, ok, warning, type Findings } from '../../engine/check';
+import { orOk, fatal, warning, type Findings } from '../../engine/check';
+import { listed } from '../../engine/format';
 import type { HostReader } from '../../engine/host';
 import { readText } from '../../hosts/ask';
 import { CLUSTER_CA, ETCD_CA } from '../../hosts/paths';
@@ -55,10 +57,18 @@ export async function fitOf(host: HostReader, record: ClusterRecord, path: strin
       : [],
   ].flat();
   if (differences.length > 0) return differences.map(message => fatal(message, LATER));
-  if (certificates.length === 0) return ok('the snapshot has the present version, masters and certificates');
-  return warning(
+  const flags = own === undefined ? [] : await unstoredFlags(host, here, own);
+  const renewed = warning(
     'certificates were renewed after the snapshot: the other masters get the earlier ones back, unless those expire soon',
     'If they must not be used any more, run `kube-el7-install certs renew --all` afterwards.',
+  );
+  const edited = warning(
+    `the manifests in the snapshot differ from those here in ${listed(flags)}, and the masters may get them back`,
+    'Save the manifests now. Afterwards, check these flags on each master.',
+  );
+  return orOk(
+    [certificates.length === 0 ? [] : renewed, flags.length === 0 ? [] : edited],
+    'the snapshot has the present version, masters and certificates',
   );
 }
 

@@ -2,6 +2,7 @@ import { apiAccess } from '../../cluster/access';
 import { runningVersions, type Running } from '../../cluster/control-plane-version';
 import type { RestoreSource } from '../../cluster/diagnosis';
 import { memberStatus } from '../../cluster/etcd-answers';
+import { manifestFault } from '../../cluster/manifest-edits';
 import { etcdMembers } from '../../cluster/observers/etcd-members';
 import { recordedSettings, recordOf, type ClusterRecord } from '../../cluster/record';
 import { readStored } from '../../cluster/stored';
@@ -80,6 +81,8 @@ export function rollBackCheck(
   return check('roll-back', "etcd's data", async host => {
     const target = await targetOf(host);
     if (target === undefined) return [];
+    const edit = await manifestFault(host);
+    if (edit !== undefined) return fatal(edit.message, edit.hint);
     const { path } = target;
     const planned = await planRollBack(host, target);
     if ('refusal' in planned) return refusing(planned.refusal);

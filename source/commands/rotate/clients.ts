@@ -1,10 +1,11 @@
 import { apiAccess } from '../../cluster/access';
 import { authoritiesOn, commonPhase, trustMark, TRUST_ANNOTATION } from '../../cluster/authorities';
 import { readRecord } from '../../cluster/record';
-import { check, ok, warning } from '../../engine/check';
+import { caution, check, ok, warning } from '../../engine/check';
 import type { HostReader } from '../../engine/host';
 import { listed } from '../../engine/format';
-import { CLUSTER_CA } from '../../hosts/paths';
+import { readText } from '../../hosts/ask';
+import { CLUSTER_CA, KUBELET_CONFIG, KUBELET_SYSCONFIG } from '../../hosts/paths';
 import type { Master } from '../../inputs/master';
 import { askApi, items, LONG_LIST, type Pod } from '../../kubernetes/api';
 
@@ -63,3 +64,21 @@ export const clients = check('clients', 'Pods with the old CA', async host => {
         restartText(behind),
       );
 });
+
+/** The runs replace only the kubelets' client certificates. A request for a serving certificate needs the site's approval. */
+export const servingCertificates = check(
+  'serving-certificates',
+  "The kubelets' serving certificates",
+  async host => {
+    const texts = await Promise.all([KUBELET_CONFIG, KUBELET_SYSCONFIG].map(path => readText(host, path)));
+    const areSigned = /^serverTLSBootstrap: *true|--rotate-server-certificates(?!=false)/m.test(
+      texts.join('\n'),
+    );
+    if (!areSigned || commonPhase(await authoritiesOn(host)) !== 'sign')
+      return ok('this run does not affect them');
+    return caution(
+      'those that the old CA has signed are not valid after this run: clients that verify them lose logs, exec and metrics',
+      'Unless you have done so since the second run, on each node: rm /var/lib/kubelet/pki/kubelet-server-current.pem && systemctl restart kubelet. Then approve the requests: see `kubectl get csr`.',
+    );
+  },
+);

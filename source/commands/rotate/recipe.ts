@@ -1,6 +1,8 @@
 import { setTimeout as delay } from 'node:timers/promises';
+import { admission } from '../../cluster/admission';
 import { authoritiesOn, commonPhase, rotationPhase, type Phase, trustMark } from '../../cluster/authorities';
 import { REPLACE_DAMAGED } from '../../cluster/certificates';
+import { staticPods } from '../../cluster/manifest-edits';
 import { recordedSettings, readRecord, storesFiles } from '../../cluster/record';
 import { fatal } from '../../engine/check';
 import type { FailureReport } from '../../engine/failure';
@@ -35,7 +37,7 @@ import { restartEtcd } from '../renew/steps/etcd-pod';
 import { renewFiles, renewStored } from '../renew/steps/others';
 import { renewOwn, ROTATING } from '../renew/steps/own';
 import { NO_RECORD, renewalOn } from '../renew/recipe';
-import { clients, namespacesBehind, restartText } from './clients';
+import { clients, namespacesBehind, restartText, servingCertificates } from './clients';
 import { reachedNodes } from './nodes';
 import { type Rotation, aheadOf } from './rotation';
 import { hasNextStarted, rotateAuthorities, rotateEnd } from './steps/authorities';
@@ -50,10 +52,13 @@ export const rotateRecipe: Recipe = {
   checks: settings => [
     root,
     otherRun,
+    staticPods(fatal),
     etcdLinks,
     authorities(REPLACE_DAMAGED),
     clock(settings),
     clients,
+    servingCertificates,
+    admission(fatal),
     keepalivedRestarts(fatal, { files: [KEEPALIVED_MANIFEST] }),
   ],
   work: (_, host, args) => rotationWork(host, args),

@@ -2,7 +2,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { apiAccess } from '../../cluster/access';
 import { manifestVersion, runningVersions } from '../../cluster/control-plane-version';
 import { apiserverHealthyOn, areVoters } from '../../cluster/etcd-health';
-import { aboutCopies, manifestCopies } from '../../cluster/manifest-copies';
+import { manifestFault } from '../../cluster/manifest-edits';
 import { unmet } from '../../engine/condition';
 import { check, fatal, ok, orOk, warning, type Check, type Finding } from '../../engine/check';
 import { okBody, type HostReader } from '../../engine/host';
@@ -83,9 +83,8 @@ export function mastersHealthy(settings: Settings): Check {
   return check('masters-well', 'Masters', async host => {
     const record = await recordOf(host);
     const { here, masters } = record;
-    const copies = await manifestCopies(host);
-    const { what, fix } = aboutCopies(copies);
-    if (copies.length > 0) return fatal(what, `Move it away: ${fix}`);
+    const edit = await manifestFault(host);
+    if (edit !== undefined) return fatal(edit.message, edit.hint);
     if ((await damagedPackages(host))?.level === 'fatal')
       return fatal(`${here.hostname} has damaged packages`, 'See the check "Packages".');
     await settled(host, record, kubeVersion);

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { neededFiles } from '../../../source/commands/masters/needed-files';
+import { neededFiles } from '../../../source/commands/install/checks/needed-files';
 import { FakeHost } from '../../support/fake-host';
 import { settings } from '../../inputs/load-settings';
 

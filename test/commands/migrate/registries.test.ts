@@ -1,9 +1,10 @@
 import { beforeEach, expect, it } from 'vitest';
 import { nodeSettings } from '../../../source/commands/migrate/migration';
-import { otherRegistries } from '../../../source/commands/migrate/recipe';
+import { localImages, otherRegistries } from '../../../source/commands/migrate/recipe';
 import type { Settings } from '../../../source/inputs/settings';
 import type { Arguments } from '../../../source/installer';
 import { useRuntime } from '../../../source/runtime';
+import { answer } from '../../support/http-answer';
 import { MigratingHost } from './migrating-host';
 
 beforeEach(() => useRuntime('docker'));
@@ -15,10 +16,8 @@ async function settingsOn(host: MigratingHost): Promise<Settings> {
   return loaded.settings;
 }
 
-function listing(spec: object) {
-  const body = JSON.stringify({ items: [{ metadata: { name: 'pod' }, spec }] });
-  return { status: 200, headers: {}, roundTripMs: 1, body };
-}
+const listing = (spec: object, status = {}) =>
+  answer({ items: [{ metadata: { name: 'pod' }, spec, status }] });
 
 it('runtime migrate warns of a registry that only an init container uses', async () => {
   const host = new MigratingHost().put('/etc/docker/certs.d/apps.example.org/ca.crt', 'a CA');
@@ -38,3 +37,25 @@ it.each([
   host.answer(/^docker info/, JSON.stringify(info));
   expect(await otherRegistries(settings).run(host)).toMatchObject([{ level }]);
 });
+
+it.each([
+  ['shop:1', 'docker://sha256:1', 'IfNotPresent', 'warning'],
+  ['shop:1', 'docker-pullable://shop@sha256:1', 'IfNotPresent', 'ok'],
+  ['shop:1', 'docker-pullable://shop@sha256:1', 'Never', 'warning'],
+  ['copied:1', 'docker://sha256:1', 'Never', 'ok'],
+  ['REGISTRY/deleted:1', 'docker-pullable://shop@sha256:1', 'IfNotPresent', 'warning'],
+])(
+  'runtime migrate checks the image %s, with the ID %s and the policy %s: %s',
+  async (name, imageID, imagePullPolicy, level) => {
+    const host = new MigratingHost();
+    const settings = await settingsOn(host);
+    const containers = [
+      { name: 'a', image: name.replace('REGISTRY', settings.registry.address), imagePullPolicy },
+    ];
+    host
+      .respond(/\/api\/v1\/pods\?/, listing({ containers }, { containerStatuses: [{ name: 'a', imageID }] }))
+      .respond(/\/v2\//, ({ url }) => answer({}, url.endsWith('/v2/') ? 200 : 404))
+      .answer(/ inspecti /, { code: name === 'copied:1' ? 0 : 1 });
+    expect(await localImages(settings).run(host)).toMatchObject([{ level }]);
+  },
+);

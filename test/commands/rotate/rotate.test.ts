@@ -1,9 +1,11 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { rotationPhase, TRUST_ANNOTATION } from '../../../source/cluster/authorities';
 import { renewalWork } from '../../../source/commands/renew/recipe';
+import { servingCertificates } from '../../../source/commands/rotate/clients';
 import { rotationWork } from '../../../source/commands/rotate/recipe';
 import { Secret } from '../../../source/engine/secret';
 import {
+  KUBELET_CONFIG,
   ADMIN_CONF,
   CLUSTER_CA,
   CLUSTER_SIGNER,
@@ -247,4 +249,14 @@ it('the summary says how to renew super-admin.conf on other masters, once the ne
   await rotate(host);
   expect(await notes('kubeadm:cluster-admins')).toContain('kubeadm certs renew super-admin.conf');
   expect(await notes('system:masters')).not.toContain('super-admin');
+}, 600_000);
+
+it("only the third run warns of the kubelets' serving certificates, if the CA signs those", async () => {
+  const host = cluster();
+  const level = async (isOn: boolean) =>
+    (await servingCertificates.run(host.put(KUBELET_CONFIG, `serverTLSBootstrap: ${isOn}`)))[0]?.level;
+  await rotate(host);
+  expect(await level(true)).toBe('ok');
+  await rotate(host);
+  expect([await level(true), await level(false)]).toEqual(['warning', 'ok']);
 }, 600_000);

@@ -1,5 +1,5 @@
 import { apiAccess } from '../../../cluster/access';
-import { aboutCopies, manifestCopies, manifestsWithProxy } from '../../../cluster/manifest-copies';
+import { aboutCopies, manifestCopies, manifestsWithProxy } from '../../../cluster/manifest-edits';
 import { storesFiles } from '../../../cluster/record';
 import { findStored, listOf, type StoredMaster } from '../../../cluster/stored';
 import type { HostReader } from '../../../engine/host';

@@ -2,6 +2,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { canAskEtcd, etcdCertificateFault } from '../../../cluster/certificates';
 import { dataFault } from '../../../cluster/etcd-data';
 import { linksReport } from '../../../cluster/etcd-links';
+import { metricsFault } from '../../../cluster/manifest-edits';
 import type { HostReader } from '../../../engine/host';
 import { flattened, type Nested } from '../../../engine/nested';
 import { ETCD_CLUSTER_MANIFEST } from '../../../hosts/paths';
@@ -42,6 +43,8 @@ export const members = examination({
     const data =
       wrong && started === undefined ? { data: problem('etcd-data', wrong.message, wrong.hint ?? '') } : {};
     const read = { examined, restoring: started !== undefined, ...data };
+    const edit = await metricsFault(host);
+    if (edit !== undefined) return { ...read, fault: problem('etcd-unchecked', edit.message, edit.hint) };
     if (fault === undefined) {
       const early = started || wrong ? undefined : await justBooted(host, verdictOf(examined));
       return early ? { ...read, fault: problem(codeOf(examined), early.summary, early.hint ?? '') } : read;

@@ -1,6 +1,8 @@
 import { difference } from '../../../changes/desired';
 import { apiAccess } from '../../../cluster/access';
-import { check, ok, orOk, warning, type Check, type Findings } from '../../../engine/check';
+import { withAddonImages } from '../../../cluster/addon-images';
+import { recordOf } from '../../../cluster/record';
+import { caution, check, ok, orOk, warning, type Check, type Findings } from '../../../engine/check';
 import { listed } from '../../../engine/format';
 import type { HostReader } from '../../../engine/host';
 import { isFinished, present } from '../../../hosts/ask';
@@ -12,6 +14,7 @@ import { allMasters } from '../../../kubernetes/api-endpoint';
 import { flannelObjects, isReplaced, keepingNetwork } from '../../../kubernetes/flannel';
 import { keepalivedFiles } from '../../../kubernetes/keepalived';
 import { marked, observeObjects, pathOf } from '../../../kubernetes/objects';
+import { tillerObjects } from '../../../kubernetes/tiller';
 import { keepsFiles } from '../steps/vip';
 
 /** What a run on a finished cluster overwrites. The plan shows the writes, but not that an edit is lost with them. */
@@ -19,9 +22,10 @@ export function edits(settings: Settings): Check {
   return check('edits', 'Edits', async host => {
     if (!(await isFinished(host))) return ok('none: the cluster is new');
     const master = await masterHere(host, settings);
-    const [objects, files] = await Promise.all([
+    const [objects, files, tiller] = await Promise.all([
       ofFlannel(host, settings, master),
       ofKeepalived(host, settings, master),
+      ofTiller(host, settings, master),
     ]);
     const own = settings.others.length === 0 ? ', VIP_ROUTER_ID, VRRP_VERSION' : '';
     const plugin = settings.facts.flannel.cniPluginImage ? ' or FLANNEL_CNI_PLUGIN_IMAGE' : '';
@@ -29,10 +33,36 @@ export function edits(settings: Settings): Check {
       [
         reverted(objects, `FLANNEL_IMAGE${plugin}`),
         reverted(files, `KEEPALIVED_IMAGE${own} or VRRP_INTERVAL`),
+        reverted(tiller, 'TILLER_IMAGE, or TILLER=no to leave tiller as it is'),
       ],
-      'none found in flannel or keepalived',
+      'none found in flannel, keepalived or tiller',
     );
   });
+}
+
+/** The same for other commands, which deploy flannel with the `wanted` settings. */
+export function flannelEdits(wanted: Settings, deploys: (before: Settings) => boolean = () => true): Check {
+  return check('edits', 'Edits', async host => {
+    const { settings, here } = await withAddonImages(host, await recordOf(host));
+    const differing = async (from: Settings) =>
+      (await ofFlannel(host, from, here)).filter(name => /^(?:DaemonSet|ConfigMap) /.test(name));
+    // An interrupted run may have deployed it already.
+    const stays = settings.facts.flannel.namespace === wanted.facts.flannel.namespace;
+    const isDone = !deploys(settings) || (stays && (await differing(wanted)).length === 0);
+    const names = isDone ? [] : await differing(settings);
+    if (names.length === 0) return ok('none found in flannel that would be lost');
+    return caution(
+      `flannel is deployed again, which reverts any edits to ${listed(names)}, except those to net-conf.json`,
+      `Save them now, and repeat them after the run: kubectl --namespace ${settings.facts.flannel.namespace} get daemonset,configmap --selector app=flannel --output yaml`,
+    );
+  });
+}
+
+/** Also what is missing: a site may have deleted the binding to cluster-admin. */
+async function ofTiller(host: HostReader, settings: Settings, master: Master): Promise<readonly string[]> {
+  if (!settings.tiller) return [];
+  const observed = await observeObjects(host, apiAccess(master), tillerObjects(settings, master).map(marked));
+  return 'differing' in observed && !observed.absent ? observed.differing : [];
 }
 
 function reverted(names: readonly string[], variables: string): Findings {

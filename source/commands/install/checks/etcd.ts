@@ -3,8 +3,9 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { dataFault, hasFinished } from '../../../cluster/etcd-data';
 import { confirmedLinks, linksReport } from '../../../cluster/etcd-links';
 import { alarmReport, etcdView } from '../../../cluster/etcd-view';
+import { metricsFault } from '../../../cluster/manifest-edits';
 import { readRecord } from '../../../cluster/record';
-import { check, ok, warning, type Check, type Findings, orOk, refusing } from '../../../engine/check';
+import { fatal, check, ok, warning, type Check, type Findings, orOk, refusing } from '../../../engine/check';
 import type { HostReader } from '../../../engine/host';
 import { readText } from '../../../hosts/ask';
 import { ETCD_CLUSTER_MANIFEST, ETCD_INIT_MANIFEST } from '../../../hosts/paths';
@@ -70,6 +71,9 @@ async function state(host: HostReader, settings: Settings): Promise<Findings> {
   const own = await masterHere(host, settings);
   const fault = await dataFault(host, own, settings.others);
   if (fault !== undefined) return refusing(fault);
+  // A run writes the manifest of a single master again.
+  const edit = settings.others.length === 0 ? undefined : await metricsFault(host);
+  if (edit !== undefined) return fatal(edit.message, edit.hint);
   const all = allMasters(settings, own);
   const view = await etcdView(host, all);
   const nearly = nearlyFullText(view.answers);

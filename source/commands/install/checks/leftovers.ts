@@ -1,6 +1,6 @@
 import { basename, dirname } from 'node:path';
 import { memberMounts } from '../../../cluster/etcd-data';
-import { aboutCopies, manifestCopies } from '../../../cluster/manifest-copies';
+import { aboutCopies, manifestCopies } from '../../../cluster/manifest-edits';
 import { readRole, type Role, otherFix, otherText } from '../../../cluster/role';
 import { manifestNames } from '../../../cluster/static-pods';
 import { check, fatal, type Check, type Purpose, type Findings, orOk } from '../../../engine/check';

@@ -74,16 +74,21 @@ interface Addon {
   readonly status?: { readonly desiredNumberScheduled?: number; readonly observedGeneration?: number };
 }
 
+/** Whether a Deployment or a DaemonSet wants no pods, like kube-proxy in Calico's documentation, "Enable the eBPF data plane". */
+export function isSwitchedOff(addon: unknown): boolean {
+  const { metadata, spec, status } = addon as Addon;
+  const hasNoNodes =
+    status?.desiredNumberScheduled === 0 && status.observedGeneration === metadata.generation;
+  return spec?.replicas === 0 || hasNoNodes;
+}
+
 async function deployed(host: HostReader, { facts }: Settings, master: Master): Promise<Deployed> {
   const placement = readPlacement(host, apiAccess(master));
   const [coredns, proxy] = await Promise.all(
     [COREDNS, PROXY].map(async path => {
       const answer = await askApi(host, apiAccess(master), served(facts, path));
       if (answer.kind !== 'found') return answer.kind === 'silent';
-      const { metadata, spec, status } = answer.body as Addon;
-      // As in Calico's documentation, "Enable the eBPF data plane", for kube-proxy.
-      const isOff = status?.desiredNumberScheduled === 0 && status.observedGeneration === metadata.generation;
-      return spec?.replicas !== 0 && !isOff;
+      return !isSwitchedOff(answer.body);
     }),
   );
   const where = await placement;

@@ -1,6 +1,7 @@
 import { etcdCertificateFault } from '../../../cluster/certificates';
 import { OWN, type Diagnosis } from '../../../cluster/diagnosis';
 import { dataFault, MOUNT_AGAIN } from '../../../cluster/etcd-data';
+import { manifestFault } from '../../../cluster/manifest-edits';
 import { missingAddress, readRecord, type ClusterRecord } from '../../../cluster/record';
 import type { FailureReport } from '../../../engine/failure';
 import type { HostReader } from '../../../engine/host';
@@ -47,7 +48,7 @@ export async function examine(
   if (unfinished === undefined) {
     // Without data here, the restore replaces lost and expired certificates itself.
     const certificate = await etcdCertificateFault(host, new Date(), { renews: fault !== undefined });
-    const cause = (await networkFault(host, record)) ?? certificate;
+    const cause = (await networkFault(host, record)) ?? (await manifestFault(host)) ?? certificate;
     if (cause !== undefined) return misled(diagnosis, cause);
     const explained = fault === undefined ? await withStoppedService(host, examined) : undefined;
     if (explained !== undefined) diagnosis = verdictOf(explained);

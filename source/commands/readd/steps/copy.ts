@@ -48,12 +48,17 @@ export function readdCopy(readd: Readd): readonly Step[] {
         return {
           ...failure,
           message: `No other master can take a copy of the snapshot: ${causes.join('; ')}.`,
-          hint: `On ${others.join(' or ')}, free space on the disk of ${ETCD_DATA} (older copies are in ${COPIED_SNAPSHOTS}), or start the kubelet if it does not run. Then run the same command again: it continues.`,
+          hint: /x509: |tls: internal error/.test(causes.join())
+            ? UNTRUSTED
+            : `On ${others.join(' or ')}, free space on the disk of ${ETCD_DATA} (older copies are in ${COPIED_SNAPSHOTS}), or start the kubelet if it does not run. Then run the same command again: it continues.`,
         };
       },
     }),
   ];
 }
+
+const UNTRUSTED =
+  "The copy needs `kubectl exec`, and the kubelets have no serving certificate that the apiserver accepts. Approve their requests (`kubectl get csr`), or remove the apiserver's --kubelet-certificate-authority. Then run the same command again.";
 
 interface Placement {
   /** The snapshot, without its extension; absent until it is saved. */

@@ -1,6 +1,7 @@
 import { beforeAll, expect, it } from 'vitest';
 import { stages } from '../../../../source/commands/install';
 import { checks } from '../../../../source/commands/install/checks';
+import { flannelEdits } from '../../../../source/commands/install/checks/edits';
 import { flannel } from '../../../../source/commands/install/steps/pod-network';
 import { keepalived } from '../../../../source/commands/install/steps/vip';
 import { KEEPALIVED_CONFIGURATION, KEEPALIVED_MANIFEST } from '../../../../source/hosts/paths';
@@ -16,7 +17,7 @@ let settings: Settings;
 let finished: ClusterHost;
 
 beforeAll(async () => {
-  settings = { ...(await settingsOf({ vip: '10.0.0.100' })), own: MASTER };
+  settings = { ...(await settingsOf({ vip: '10.0.0.100' })), tiller: true, own: MASTER };
   finished = new ClusterHost();
   await apply(ordered(stages(settings, MASTER)), finished);
 }, 60_000);
@@ -67,4 +68,20 @@ it.each([
   const host = withFlannel(`"${list}":[`, `"${list}":[${JSON.stringify(added)},`);
   expect(await warnings(host)).toBe('');
   expect(await apply([flannel(settings, MASTER)], host)).toEqual([]);
+});
+
+it('warns before tiller gets cluster-admin again', async () => {
+  const host = finished.copy();
+  host.state.objects.delete('/apis/rbac.authorization.k8s.io/v1/clusterrolebindings/tiller');
+  expect(await warnings(host)).toMatch(/^warning ClusterRoleBinding tiller .*TILLER=no/);
+});
+
+it.each([
+  ['"--ip-masq=false"', true, 'warning'],
+  ['"--ip-masq=false"', false, 'ok'],
+  ['"--ip-masq"', true, 'ok'],
+])('another command finds flannel with %s, and deploys it (%s): %s', async (flag, deploys, level) => {
+  const host = withFlannel('"--ip-masq"', flag).answer('hostname', MASTER.hostname);
+  const wanted = { ...settings, images: { ...settings.images, flannel: 'flannel:2' } };
+  expect(await flannelEdits(wanted, () => deploys).run(host)).toMatchObject([{ level }]);
 });

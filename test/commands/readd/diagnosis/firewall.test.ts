@@ -3,7 +3,12 @@ import { examineCluster } from '../../../../source/commands/doctor';
 import { members } from '../../../../source/commands/doctor/examinations/members';
 import { settled } from '../../../../source/commands/readd/check';
 import { examine } from '../../../../source/commands/readd/diagnosis/examine';
-import { ETCD_HEALTH_CHECK, ETCD_MEMBER, RESTORE } from '../../../../source/hosts/paths';
+import {
+  ETCD_CLUSTER_MANIFEST,
+  ETCD_HEALTH_CHECK,
+  ETCD_MEMBER,
+  RESTORE,
+} from '../../../../source/hosts/paths';
 import { certified } from '../../renew/certified';
 import type { Installed } from '../installed';
 import { ReaddHost } from '../readd-host';
@@ -99,4 +104,11 @@ it('offers no restore, and blames no firewall, until three minutes after a boot'
   await expect.poll(looks, { timeout: 60_000 }).toBeGreaterThan(3);
   host.put('/proc/uptime', '185.00 300.00\n');
   expect((await waiting)?.verdict).toBe('quorum-lost');
+});
+
+it("offers no restore if etcd's manifest has lost the address for its health", async () => {
+  const host = cutOff().put(ETCD_CLUSTER_MANIFEST, '    - --listen-metrics-urls=http://0.0.0.0:2381\n');
+  expect(await examine(host)).toMatchObject({ verdict: 'wait' });
+  const { findings } = await examineCluster(host, { examinations: [members] });
+  expect(findings.map(({ code }) => code)).toContain('etcd-unchecked');
 });

@@ -1,9 +1,9 @@
-import { check, ok, warning, type Check } from '../../engine/check';
-import { listed } from '../../engine/format';
-import { hostnameOf, readText } from '../../hosts/ask';
-import { CONTROL_PLANE_MANIFESTS } from '../../hosts/paths';
-import type { Settings } from '../../inputs/settings';
-import { masterFilesOf } from '../../kubernetes/master-files';
+import { check, ok, warning, type Check } from '../../../engine/check';
+import { listed } from '../../../engine/format';
+import { hostnameOf, readText } from '../../../hosts/ask';
+import { CONTROL_PLANE_MANIFESTS } from '../../../hosts/paths';
+import type { Settings } from '../../../inputs/settings';
+import { masterFilesOf } from '../../../kubernetes/master-files';
 
 /** Flags with a file that a program reads when it starts. */
 const READ = /^ +- ["']?--(?:[\w-]+-)?(?:file|config|kubeconfig)=(\/[^\s"']+)/gm;

@@ -1,0 +1,69 @@
+import { apiAccess } from '../../cluster/access';
+import { recordOf } from '../../cluster/record';
+import { caution, check, ok, orOk, refusing, type Check } from '../../engine/check';
+import { listed } from '../../engine/format';
+import type { HostReader } from '../../engine/host';
+import { object } from '../../engine/json';
+import { canonicalName } from '../../inputs/fields';
+import { askApi, items, LONG_LIST, type Pod } from '../../kubernetes/api';
+import { askNode, isReady } from '../../kubernetes/master-node';
+import type { KubeObject } from '../../kubernetes/objects';
+import { silentKubelets } from '../readd/kubelets';
+import type { Readd } from '../readd/plan';
+import { readPods } from '../upgrade/steps/drain';
+import type { Planned } from './plan';
+
+function isWorkload({ metadata: { name, annotations, ownerReferences = [] }, status }: Pod): boolean {
+  return (
+    status?.phase === 'Running' &&
+    annotations?.['kubernetes.io/config.mirror'] === undefined &&
+    !ownerReferences.some(({ kind }) => kind === 'DaemonSet') &&
+    !/^(?:coredns|tiller-deploy|kube-el7-install)-/.test(name)
+  );
+}
+
+const some = (names: readonly string[]): string =>
+  listed(names.length > 4 ? [...names.slice(0, 3), `${names.length - 3} more`] : names);
+
+/** What the site runs and stores on masters that are removed. The pods of a deleted node are not evicted, but deleted (pkg/controller/podgc). */
+export function workloads(names: readonly string[] = []): Check {
+  return check('workloads', 'Workloads', async host => {
+    const access = apiAccess((await recordOf(host)).here);
+    const volumes = (items(await askApi(host, access, '/api/v1/persistentvolumes', LONG_LIST)) ??
+      []) as readonly KubeObject[];
+    const found = names.map(canonicalName).map(async name => {
+      const node = await askNode(host, access, name);
+      if (node === undefined) return [];
+      const pods = (isReady(node) ? await readPods(host, access, name, { cached: true }) : [])
+        .filter(isWorkload)
+        .map(({ metadata }) => `${metadata.namespace ?? ''}/${metadata.name}`);
+      const local = volumes
+        .filter(one => JSON.stringify([object(one['spec'])['nodeAffinity']]).includes(`["${name}"]`))
+        .map(({ metadata }) => metadata.name);
+      return [
+        pods.length === 0
+          ? []
+          : caution(
+              `the pods on ${name} are deleted with its node, regardless of disruption budgets: ${some(pods)}`,
+              `Move them first: kubectl drain ${name} --ignore-daemonsets`,
+            ),
+        local.length === 0
+          ? []
+          : caution(
+              `only ${name} has the data of these PersistentVolumes: ${some(local)}`,
+              'Move the data to other volumes. Pods that claim these stay Pending.',
+            ),
+      ];
+    });
+    return orOk(await Promise.all(found), 'no pods or volumes of yours were found there');
+  });
+}
+
+/** Checks the effect on etcd's quorum, and whether it is allowed. */
+export function quorumCheck(plan: (host: HostReader) => Promise<Planned<{ readonly readd: Readd }>>): Check {
+  return check('quorum', "etcd's quorum", async host => {
+    const planned = await plan(host);
+    if ('refusal' in planned) return refusing(planned.refusal);
+    return [ok(planned.notes.join(' ')), await silentKubelets(host, planned.readd)];
+  });
+}
