@@ -1,4 +1,3 @@
-import { isDeepStrictEqual } from 'node:util';
 import { storesFiles } from '../../cluster/record';
 import { sequence, stageSequence } from '../../engine/schedule';
 import type { Stage, Step } from '../../engine/step';
@@ -18,18 +17,14 @@ import { pullImages } from '../install/steps/pull-images';
 import { rollOuts } from '../install/steps/roll-outs';
 import { verifyCluster } from '../install/steps/verify-cluster';
 import { verifyEtcd } from '../install/steps/verify-etcd';
-import {
-  areAddonsLast,
-  upgradeAddons,
-  upgradeApply,
-  upgradeRecord,
-  removeFlannel,
-} from './steps/kubeadm-upgrade';
+import { keepAddonEdits } from './steps/addon-edits';
+import { areAddonsLast, upgradeAddons, upgradeApply, upgradeRecord } from './steps/kubeadm-upgrade';
 import { localKubeconfigs } from './steps/kubeconfigs';
 import { upgradeDns } from './steps/dns';
 import { drainWorker, uncordon } from './steps/drain';
 import { forgetBefore, keepBefore, restoreHere, restoreLost, upgradeSave } from './steps/backup';
 import { upgradeEtcd, upgradeMaster } from './steps/master';
+import { changesFlannel, removeFlannel } from './steps/move-flannel';
 import { newPods } from './steps/new-pods';
 import {
   awaitMasters,
@@ -73,6 +68,7 @@ export function upgradeStages(upgrade: Upgrade, lost: readonly Master[]): readon
         isNew && settings.others.length > 0 ? localKubeconfigs(upgrade) : [],
         upgradeKubeadm(settings),
         upgradeApply(upgrade),
+        areAddonsLast(upgrade) ? [] : siteAddons(upgrade),
         keepSigner(upgrade, 'upgrade-signer'),
       ),
     },
@@ -81,10 +77,9 @@ export function upgradeStages(upgrade: Upgrade, lost: readonly Master[]): readon
       id: 'addons',
       title: 'Upgrade the addons',
       // kubeadm leaves them alone while a lost master has the version before.
-      steps: !areAddonsLast(upgrade)
-        ? [upgradeDns(upgrade)]
-        : lost.length === 0
-          ? sequence(upgradeAddons(upgrade), keepSigner(upgrade, 'upgrade-signer-again'), upgradeDns(upgrade))
+      steps:
+        areAddonsLast(upgrade) && lost.length === 0
+          ? sequence(upgradeAddons(upgrade), siteAddons(upgrade), keepSigner(upgrade, 'upgrade-signer-again'))
           : [],
     },
     etcd,
@@ -117,6 +112,11 @@ export function upgradeStages(upgrade: Upgrade, lost: readonly Master[]): readon
     },
     verify,
   );
+}
+
+/** Directly after kubeadm: its defaults may not work in this cluster. */
+function siteAddons(upgrade: Upgrade): readonly Step[] {
+  return sequence(keepAddonEdits(upgrade), upgradeDns(upgrade));
 }
 
 function changesEtcd({ before, settings, etcdLeft }: Upgrade): boolean {
@@ -207,12 +207,7 @@ export function backStages(back: Upgrade, lost: readonly Master[], end: readonly
 function networkSteps({ before, settings, here, flannelLeft, startedWith }: Upgrade): readonly Step[] {
   const from = flannelLeft ?? before.facts.flannel.namespace;
   const moves = from !== settings.facts.flannel.namespace;
-  // A policy that a version no longer has is no reason to revert a site's edits.
-  const same = isDeepStrictEqual(
-    { ...(startedWith ?? before.facts).flannel, podSecurityPolicy: false },
-    { ...settings.facts.flannel, podSecurityPolicy: false },
-  );
-  if (same && !moves && before.images.flannel === settings.images.flannel) return [];
+  if (!moves && !changesFlannel({ ...before, facts: startedWith ?? before.facts }, settings)) return [];
   return sequence(
     pullImages('addons', "the addons' images", settings),
     moves ? removeFlannel(from, here) : [],

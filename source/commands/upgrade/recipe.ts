@@ -13,6 +13,7 @@ import type { Recipe } from '../../installer';
 import { CORRUPT_CHECK } from '../../kubernetes/etcd-manifests';
 import { RUNTIMES } from '../../runtime';
 import { upgradeSpace } from '../install/checks/disk-space';
+import { flannelEdits } from '../install/checks/edits';
 import { images } from '../install/checks/images';
 import { kubeletLogin } from '../install/checks/kubelet-login';
 import { etcdLinks } from '../install/checks/etcd';
@@ -34,12 +35,14 @@ import {
   stayingPods,
   unlessLost,
 } from './check';
+import { nodeDisks, replacedProxy, singleDns, upgradeAdmission } from './cluster-checks';
 import { upgradeStages } from '.';
 import { lostPlugins, migratableDns, ownFlags, ownSettings, masterNames } from './site-changes';
-import { haveNewAddons, withFlannelLeft } from './steps/kubeadm-upgrade';
+import { haveNewAddons } from './steps/kubeadm-upgrade';
 import { apiHost } from './steps/backup';
 import { drainArguments } from './steps/drain';
 import { withEtcdCheck, withEtcdLeft } from './steps/master';
+import { changesFlannel, withFlannelLeft } from './steps/move-flannel';
 import { FLAG_FILES, KEEP_PROGRAM, RESTORE_PROGRAM, withKubeadm } from './steps/node';
 import { rotationAllows } from './steps/rotation';
 import { startedWith, upgradedSettings, nodesOf } from './target';
@@ -67,7 +70,9 @@ export const upgradeRecipe: Recipe = {
     });
     const here = [
       ...[mastersHealthy(settings), ownFlags, ownSettings, lostPlugins(settings), removedApis(settings)],
-      ...[migratableDns(settings), masterNames(settings), knownBugs(settings)],
+      ...[migratableDns(settings), masterNames(settings), knownBugs(settings), upgradeAdmission(settings)],
+      ...[replacedProxy(settings), singleDns(settings), nodeDisks],
+      flannelEdits(settings, before => changesFlannel(before, settings)),
       ...(settings.ssh === undefined ? [] : [stayingPods(settings)]),
       ...[keptFlags(settings), upgradeSpace, packages(settings), images(settings), kubeletLogin(settings)],
     ];

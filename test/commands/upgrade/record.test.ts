@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 import { upgradeStages } from '../../../source/commands/upgrade';
 import { otherSettings } from '../../../source/commands/install/steps/created-with';
 import { nodeCommand } from '../../../source/commands/upgrade/recipe';
-import { withFlannelLeft } from '../../../source/commands/upgrade/steps/kubeadm-upgrade';
+import { withFlannelLeft } from '../../../source/commands/upgrade/steps/move-flannel';
 import { upgradePause } from '../../../source/commands/upgrade/steps/node';
 import { upgradedConfiguration, settingsAt, upgradedRecord } from '../../../source/commands/upgrade/upgrade';
 import { BUNDLE_REGISTRY } from '../../../source/hosts/paths';

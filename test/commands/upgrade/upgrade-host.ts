@@ -12,6 +12,7 @@ import {
   kubeadmPhases,
   kubeletConfigMap,
   PROXY,
+  PROXY_MAP,
 } from '../../../source/kubernetes/kubeadm-config';
 import { pathOf, type KubeObject } from '../../../source/kubernetes/objects';
 import { keyOf } from '../../../source/kubernetes/master-files';
@@ -127,12 +128,15 @@ export class UpgradeHost extends RenewHost {
     const configuration = `dns:\n  imageTag: 1.7.0\nkubernetesVersion: v1.20.2\n`;
     this.#give(KUBEADM_CONFIG_MAP, { data: { ClusterConfiguration: configuration } });
     this.#give(kubeletConfigMap(installed.settings.facts), {});
+    this.#give(PROXY_MAP, { data: {} });
     this.#deploy('1.7.0', 'v1.20.2');
     this.put('/var/lib/kubelet/kubeadm-flags.env', 'KUBELET_KUBEADM_ARGS="--network-plugin=cni"\n');
     this.put(ETCD_CLUSTER_MANIFEST, `kind: Pod\n    image: ${installed.settings.images.etcd}\n`);
     this.respond(ETCD_PODS, ({ url }) => {
       const image = this.etcdOn(ETCD_PODS.exec(url)?.[1] ?? '');
-      const body = JSON.stringify({ items: [{ spec: { containers: [{ image }] } }] });
+      const body = JSON.stringify({
+        items: [{ metadata: { name: 'etcd-cluster-a' }, spec: { containers: [{ image }] } }],
+      });
       return { status: 200, headers: {}, body, roundTripMs: 1 };
     })
       .answer(/^kubectl .* create .*upgrade-etcd-/, ({ args }) => {
@@ -176,6 +180,7 @@ export class UpgradeHost extends RenewHost {
         this.objects.delete(`/apis/apps/v1/namespaces/${namespace}/daemonsets/kube-flannel-ds`);
         return {};
       })
+      .answer(/^kubectl .*delete pods --selector app=flannel /)
       // The lease is no secret.
       .answer(
         ({ args, input }) => args.includes('replace') && input instanceof Secret,

@@ -89,7 +89,10 @@ function etcdRuns({ here }: ClusterRecord, { hostname }: Master, what: string, {
   const query = { labelSelector: 'component=etcd', fieldSelector: `spec.nodeName=${hostname}` };
   const list = { path: SYSTEM_PODS, query };
   return listCondition(`etcd on ${hostname} runs with ${what}`, apiAccess(here), list, pods => {
-    const all = pods as readonly Pod[];
+    // A site's backup Job may have that label, and the new image.
+    const all = (pods as readonly Pod[]).filter(({ metadata }) =>
+      /^etcd-(?:cluster|init)-/.test(metadata.name),
+    );
     if (all.some(has)) return undefined;
     const images = all.flatMap(({ spec }) => spec?.containers.map(({ image }) => image) ?? []);
     return images.length === 0 ? 'it does not run' : `the previous pod still runs (${images.join(', ')})`;

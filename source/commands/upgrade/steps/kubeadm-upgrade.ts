@@ -20,18 +20,23 @@ import {
   STATE,
 } from '../../../hosts/paths';
 import { tagOf } from '../../../inputs/images';
-import type { Master } from '../../../inputs/master';
 import type { Settings } from '../../../inputs/settings';
 import { OWN_TIMINGS } from '../../../inputs/timings';
-import { askApi, askObject, runKubectl, WHILE_UNANSWERED } from '../../../kubernetes/api';
+import { askApi, askObject, WHILE_UNANSWERED } from '../../../kubernetes/api';
 import { imageIn } from '../../../kubernetes/etcd-version';
-import { flannelPath, isNotMoved, FLANNEL_DAEMON } from '../../../kubernetes/flannel';
-import { COREDNS, kubeadmPhases, kubeletConfigMap, PROXY } from '../../../kubernetes/kubeadm-config';
+import {
+  COREDNS,
+  kubeadmPhases,
+  kubeletConfigMap,
+  PROXY,
+  PROXY_MAP,
+} from '../../../kubernetes/kubeadm-config';
 import { CONFIG_WITHOUT_TOKEN } from '../../../kubernetes/master-files';
 import { toYaml } from '../../../kubernetes/yaml';
 import { configuredFlags } from '../configured-flags';
 import { configuredWith, upgradedConfiguration, upgradedRecord, type Upgrade } from '../upgrade';
 import { handVipOver } from '../../install/steps/hand-vip-over';
+import { keepAddons } from './addon-edits';
 import { HIDE_DNS, stopsKubeadm } from './dns';
 import { runtime } from '../../../runtime';
 
@@ -195,8 +200,10 @@ export function upgradeAddons(upgrade: Upgrade): Step {
     probe: async host => ({
       upgraded: await haveNewAddons(requiringApi(host), upgrade),
       hidesDns: await mustHideDns(requiringApi(host), upgrade),
+      kept: await keepAddons(requiringApi(host), upgrade),
     }),
-    plan: ({ upgraded, hidesDns }) => (upgraded ? [] : [hidesDns ? HIDE_DNS : [], apply(upgrade)]),
+    plan: ({ upgraded, hidesDns, kept }) =>
+      upgraded ? [] : [kept, hidesDns ? HIDE_DNS : [], apply(upgrade)],
   });
 }
 
@@ -206,19 +213,24 @@ async function mustHideDns(host: HostReader, upgrade: Upgrade): Promise<boolean>
 }
 
 /** Whether kubeadm has upgraded CoreDNS and then kube-proxy. It may have left the image of the first one (`upgradeDns`). */
-export async function haveNewAddons(host: HostReader, upgrade: Upgrade): Promise<boolean> {
-  const [text, dns, proxy] = await Promise.all([
+export async function haveNewAddons(
+  host: HostReader,
+  upgrade: Pick<Upgrade, 'here' | 'settings'>,
+): Promise<boolean> {
+  const [text, dns, proxy, map] = await Promise.all([
     clusterConfiguration(host, upgrade.here),
     addonTag(host, upgrade, COREDNS),
     addonTag(host, upgrade, PROXY),
+    askApi(host, apiAccess(upgrade.here), PROXY_MAP),
   ]);
   const dnsTag = /^ +imageTag: *["']?(\S+?)["']?$/m.exec(text ?? '')?.[1];
-  if (proxy !== undefined) return proxy === `v${upgrade.settings.kubeVersion}`;
+  const isSkipped = upgrade.settings.facts.skipsAddons && map.kind === 'absent';
+  if (proxy !== undefined && !isSkipped) return proxy === `v${upgrade.settings.kubeVersion}`;
   return dns === undefined || dnsTag === undefined || dns === dnsTag;
 }
 
-/** The tag of an addon's image; undefined if the cluster does not have it: kubeadm does not create it again. */
-async function addonTag(host: HostReader, { here }: Upgrade, path: string): Promise<string | undefined> {
+/** The tag of an addon's image; undefined if the cluster does not have it. */
+async function addonTag(host: HostReader, { here }: Pick<Upgrade, 'here'>, path: string) {
   const addon = await askObject<{ spec?: { template?: object } }>(host, apiAccess(here), path);
   const image = imageIn(toYaml(addon?.spec?.template ?? {}));
   return image && tagOf(image);
@@ -234,33 +246,6 @@ export function upgradeRecord(upgrade: Upgrade): Step {
     [CONFIG_WITHOUT_TOKEN, KUBEADM_CONFIG],
     text => upgradedRecord(text, upgrade),
   );
-}
-
-/** Deletes flannel's DaemonSet in the namespace of the version before: two on one node would both manage its interface. */
-export function removeFlannel(namespace: string, here: Master): Step {
-  const { name } = FLANNEL_DAEMON;
-  return step({
-    id: 'upgrade-remove-flannel',
-    title: `Delete flannel in ${namespace}`,
-    probe: async host => (await askApi(host, apiAccess(here), flannelPath(namespace))).kind !== 'absent',
-    plan: exists =>
-      exists
-        ? runKubectl(`Delete the DaemonSet ${name} in ${namespace}`, [
-            'delete',
-            'daemonset',
-            name,
-            '--namespace',
-            namespace,
-            '--ignore-not-found',
-          ])
-        : [],
-  });
-}
-
-/** A run on another master records the version here before it moves flannel, and may never have done that. */
-export async function withFlannelLeft(host: HostReader, upgrade: Upgrade): Promise<Upgrade> {
-  const isLeft = await isNotMoved(host, apiAccess(upgrade.here), upgrade.before.facts.flannel.namespace);
-  return isLeft ? { ...upgrade, flannelLeft: 'kube-system' } : upgrade;
 }
 
 /**

@@ -183,10 +183,15 @@ export function runsNew({ here, settings }: Upgrade, master: Master): readonly P
 export function upgradeEtcd(upgrade: Upgrade, master: Master): Step {
   const image = upgrade.settings.images.etcd;
   const adds = upgrade.addsCheck === true;
+  const before = upgrade.before.images.etcd;
+  const onlyMoves = before !== image && tagOf(before) === tagOf(image);
+  // A webhook may give the mirror pod another registry, or add a digest.
+  const isNew = (found: string) =>
+    found === image || (!onlyMoves && tagOf(found.replace(/@.*/, '')) === tagOf(image));
   const change = {
     changed: (manifest: string) => withImage(adds ? withCorruptCheck(manifest) : manifest, image),
     sed: `s|^\\( *-* *image: \\).*|\\1${image}|${adds ? `;${CORRUPT_CHECK_SCRIPT}` : ''}`,
-    has: ({ spec }: Pod) => spec?.containers.some(one => one.image === image) === true,
+    has: ({ spec }: Pod) => spec?.containers.some(one => isNew(one.image)) === true,
   };
   return restartEtcd(upgrade, master, {
     id: 'upgrade-etcd',

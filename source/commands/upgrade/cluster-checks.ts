@@ -1,0 +1,90 @@
+import { posix } from 'node:path';
+import { apiAccess } from '../../cluster/access';
+import { admission } from '../../cluster/admission';
+import { recordOf } from '../../cluster/record';
+import { caution, check, fatal, ok, warning, type Check } from '../../engine/check';
+import { listed } from '../../engine/format';
+import type { HostReader } from '../../engine/host';
+import type { Settings } from '../../inputs/settings';
+import { askApi, isTrue, items } from '../../kubernetes/api';
+import { COREDNS, COREDNS_MAP, PROXY, PROXY_MAP } from '../../kubernetes/kubeadm-config';
+import { askNodes } from '../../kubernetes/master-node';
+import type { KubeObject } from '../../kubernetes/objects';
+import { isSwitchedOff } from '../install/steps/verify-cluster';
+import { readKept } from './steps/backup';
+import { haveNewAddons } from './steps/kubeadm-upgrade';
+
+/** Whether this run begins an upgrade. */
+async function begins(host: HostReader, { kubeVersion }: Settings): Promise<boolean> {
+  return (await recordOf(host)).settings.kubeVersion !== kubeVersion && (await readKept(host)) === undefined;
+}
+
+async function deploysAddons(host: HostReader, settings: Settings): Promise<boolean> {
+  return (
+    (await begins(host, settings)) || !(await haveNewAddons(host, { ...(await recordOf(host)), settings }))
+  );
+}
+
+/** An upgrade that continues may need no new pod any more, and may have to uncordon a worker. */
+export function upgradeAdmission(settings: Settings): Check {
+  return {
+    ...admission(fatal),
+    run: async host => admission((await begins(host, settings)) ? fatal : caution).run(host),
+  };
+}
+
+/** kubeadm starts kube-proxy on every node, and its rules break the program that has replaced it (kube-router#833). */
+export function replacedProxy(settings: Settings): Check {
+  const { facts, kubeVersion } = settings;
+  return check('kube-proxy', 'kube-proxy', async host => {
+    const { here } = await recordOf(host);
+    const fine = ok('the upgrade does not switch it on');
+    if (!(await deploysAddons(host, settings))) return fine;
+    const ask = (path: string) => askApi(host, apiAccess(here), path);
+    const [daemon, map] = await Promise.all([ask(PROXY), ask(PROXY_MAP)]);
+    const isOff = daemon.kind === 'absent' || (daemon.kind === 'found' && isSwitchedOff(daemon.body));
+    if (!isOff || (facts.skipsAddons && map.kind === 'absent')) return fine;
+    const message = `kube-proxy runs on no node, and kubeadm ${kubeVersion} would start it on all of them`;
+    return facts.skipsAddons
+      ? fatal(
+          message,
+          'If another program replaces it: kubectl --namespace kube-system delete --ignore-not-found daemonset/kube-proxy configmap/kube-proxy. kubeadm then skips it. Otherwise, start it before the upgrade.',
+        )
+      : caution(
+          message,
+          'Before 1.19, kubeadm cannot skip it. If another program replaces it, switch it off again after the upgrade, and reboot the nodes one at a time to remove its rules.',
+        );
+  });
+}
+
+/** kubeadm fails with "multiple DNS addon deployments found", after it has upgraded the control plane (DeployedDNSAddon in phases/addons/dns). */
+export function singleDns(settings: Settings): Check {
+  return check('dns-deployments', 'DNS Deployments', async host => {
+    const { here } = await recordOf(host);
+    const ask = (path: string) => askApi(host, apiAccess(here), path);
+    const all = items(await ask(`${posix.dirname(COREDNS)}?labelSelector=k8s-app%3Dkube-dns`)) ?? [];
+    const isFine =
+      all.length < 2 ||
+      !(await deploysAddons(host, settings)) ||
+      (settings.facts.skipsAddons && (await ask(COREDNS_MAP)).kind === 'absent');
+    if (isFine) return ok('none is in the way of kubeadm');
+    const others = (all as readonly KubeObject[])
+      .map(({ metadata }) => metadata.name)
+      .filter(name => name !== 'coredns');
+    return fatal(
+      `kubeadm accepts only one Deployment with the label k8s-app=kube-dns, and would also find ${listed(others)}`,
+      `Remove that label; the pods keep theirs: kubectl --namespace kube-system label deployment ${others.join(' ')} k8s-app-`,
+    );
+  });
+}
+
+/** A node pulls a new image only after its old pod has stopped. On a master, the pull may also fill etcd's disk. */
+export const nodeDisks = check('node-disks', 'Disks of the nodes', async host => {
+  const nodes = (await askNodes(host, apiAccess((await recordOf(host)).here))) ?? [];
+  const full = nodes.filter(({ status }) => isTrue(status.conditions, 'DiskPressure'));
+  if (full.length === 0) return ok('no node reports DiskPressure');
+  return warning(
+    `the kubelet reports DiskPressure on ${listed(full.map(({ metadata }) => metadata.name))}: if the new images do not fit there, their pods stay down`,
+    'Free disk space there first: see `df -h`. The kubelet clears the condition after five minutes.',
+  );
+});
