@@ -1,6 +1,6 @@
 import type { HostReader } from '../engine/host';
 import { readText } from '../hosts/ask';
-import { CLUSTER_CA, CLUSTER_SIGNER, ENCRYPTION_CONFIG, KUBERNETES, PKI } from '../hosts/paths';
+import { CLUSTER_CA, CLUSTER_SIGNER, ENCRYPTION_CONFIG, ETCD_PKI, KUBERNETES, PKI } from '../hosts/paths';
 import { embeddedPair, withClientPair, withTrust } from '../kubernetes/kubeconfig';
 import { keyOf, OWN_PAIRS } from '../kubernetes/master-files';
 import { certificatesIn as parseCertificates } from '../pki/parse';
@@ -62,12 +62,9 @@ export async function withCurrentKeys(host: HostReader, stored: StoredMaster): P
     if (certificate !== '') texts.set(path, withClientPair(trusting, certificate, key));
   }
   const changed = [...texts].filter(([path, now]) => ![now, text(path)].includes('') && now !== text(path));
-  const [before, present] = [kept, own].map(all =>
-    all.find(one => one.ours && one.place.path === `${PKI}/apiserver.crt`),
-  );
   return {
     ...stored,
-    ...(before && present && { apiNames: present.facts }),
+    ...(factsAt(kept, APISERVER) && { apiNames: sharedNames(own) }),
     values: new Map([
       ...stored.values,
       ...changed.map(([path, now]) => [keyOf(path), Buffer.from(now)] as const),
@@ -75,6 +72,19 @@ export async function withCurrentKeys(host: HostReader, stored: StoredMaster): P
     lent: [...(stored.lent ?? []), ...changed.map(([path]) => path)],
     reissued,
   };
+}
+
+const APISERVER = `${PKI}/apiserver.crt`;
+
+const factsAt = (all: readonly FoundCertificate[], path: string) =>
+  all.find(({ ours, place }) => ours && place.path === path)?.facts;
+
+/** The names of this host's apiserver, without those of the host itself, which its peer certificate has. */
+function sharedNames(own: readonly FoundCertificate[]) {
+  const [api, peer] = [factsAt(own, APISERVER), factsAt(own, `${ETCD_PKI}/peer.crt`)];
+  const shared = (kind: 'dnsNames' | 'addresses') =>
+    api?.[kind].filter(one => peer?.[kind].includes(one) !== true) ?? [];
+  return { dnsNames: shared('dnsNames'), addresses: shared('addresses') };
 }
 
 /** Whether masters with the stored CAs and masters with this host's would refuse each other. */
