@@ -6,7 +6,17 @@ import type { HostReader } from '../engine/host';
 import { isObject, parsed } from '../engine/json';
 import { completed, text, texts, bool, type Infer } from '../engine/schema';
 import { FLANNEL_SUBNET } from '../hosts/paths';
-import { askApi, askObject, isTrue, items, listCondition, type ApiAccess, type Node } from './api';
+import {
+  LONG_LIST,
+  type Pod,
+  askApi,
+  askObject,
+  isTrue,
+  items,
+  listCondition,
+  type ApiAccess,
+  type Node,
+} from './api';
 import { MASTER_ANNOTATION } from './master-secret';
 
 /** The report of the DaemonSet kube-el7-install-masters, in an annotation of its node. Anyone who can change a node can change it, so its fields are validated. */
@@ -173,4 +183,15 @@ export function kubeletVersionOf({ status }: Node): string {
 /** A node that is not Ready keeps the runtime of its last report. */
 export function reportsContainerd({ status }: Node): boolean {
   return status.nodeInfo?.containerRuntimeVersion?.startsWith('containerd:') === true;
+}
+
+/** The pods of a node; none without an answer. Unless `cached`, the apiserver reads all pods of the cluster from etcd for that. */
+export async function readPods(
+  host: HostReader,
+  access: ApiAccess,
+  hostname: string,
+  { cached = false } = {},
+): Promise<readonly Pod[]> {
+  const path = `/api/v1/pods?fieldSelector=spec.nodeName%3D${hostname}${cached ? '&resourceVersion=0' : ''}`;
+  return (items(await askApi(host, access, path, LONG_LIST)) ?? []) as readonly Pod[];
 }

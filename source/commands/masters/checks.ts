@@ -6,11 +6,10 @@ import type { HostReader } from '../../engine/host';
 import { object } from '../../engine/json';
 import { canonicalName } from '../../inputs/fields';
 import { askApi, items, LONG_LIST, type Pod } from '../../kubernetes/api';
-import { askNode, isReady } from '../../kubernetes/master-node';
+import { readPods, askNode, isReady } from '../../kubernetes/master-node';
 import type { KubeObject } from '../../kubernetes/objects';
 import { silentKubelets } from '../readd/kubelets';
 import type { Readd } from '../readd/plan';
-import { readPods } from '../upgrade/steps/drain';
 import type { Planned } from './plan';
 
 function isWorkload({ metadata: { name, annotations, ownerReferences = [] }, status }: Pod): boolean {

@@ -2,9 +2,9 @@ import { requiringApi } from '../../../cluster/required-answers';
 import { run, type Change } from '../../../engine/change';
 import { step, type Step } from '../../../engine/step';
 import { KUBECTL_TIMEOUT_MS, WHILE_UNANSWERED, type Pod } from '../../../kubernetes/api';
-import { askNode, MIGRATES } from '../../../kubernetes/master-node';
+import { readPods, askNode, MIGRATES } from '../../../kubernetes/master-node';
 import { ownKubectl } from '../../install/steps/join-other';
-import { evictions, hasOtherWorker, isStuck, leaves, readPods } from '../../upgrade/steps/drain';
+import { evictions, hasOtherWorker, isStuck, leaves } from '../../upgrade/steps/drain';
 import type { Migration } from '../migration';
 
 /**

@@ -7,11 +7,11 @@ import { readText, readUnit } from '../../../hosts/ask';
 import { STATIC_PODS, dropInsOf } from '../../../hosts/paths';
 import type { Pod } from '../../../kubernetes/api';
 import { FLANNEL_DAEMON } from '../../../kubernetes/flannel';
+import { readPods } from '../../../kubernetes/master-node';
 import { MASTERS_DAEMON } from '../../../kubernetes/master-objects';
 import { neededImages } from '../../../registry/needed';
 import { runtime, formerRuntime } from '../../../runtime';
 import { pullStep } from '../../install/steps/pull-images';
-import { readPods } from '../../upgrade/steps/drain';
 import type { Migration } from '../migration';
 
 /** Pulls the images without which the node does not become Ready, before anything stops. */

@@ -17,7 +17,7 @@ import {
   type Node,
   type Pod,
 } from '../../../kubernetes/api';
-import { askNode, askNodes, isReady, kubeletVersionOf } from '../../../kubernetes/master-node';
+import { readPods, askNode, askNodes, isReady, kubeletVersionOf } from '../../../kubernetes/master-node';
 import { roleLabels } from '../../../versions/table';
 import type { Upgrade } from '../upgrade';
 import { apiHost } from './backup';
@@ -146,17 +146,6 @@ function evict({ metadata: { name, namespace = '' } }: Pod, by: Evictor['by']): 
 
 function nameOf({ metadata: { name, namespace = '' } }: Pod): string {
   return `${namespace}/${name}`;
-}
-
-/** The pods of a node; none without an answer. Unless `cached`, the apiserver reads all pods of the cluster from etcd for that. */
-export async function readPods(
-  host: HostReader,
-  access: ApiAccess,
-  hostname: string,
-  { cached = false } = {},
-): Promise<readonly Pod[]> {
-  const path = `/api/v1/pods?fieldSelector=spec.nodeName%3D${hostname}${cached ? '&resourceVersion=0' : ''}`;
-  return (items(await askApi(host, access, path, LONG_LIST)) ?? []) as readonly Pod[];
 }
 
 /** Whether a worker could take the pods of a node. Usually one of the first nodes can, so that the whole list is not read for each node. */
