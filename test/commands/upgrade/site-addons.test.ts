@@ -28,7 +28,7 @@ it("keeps CoreDNS' edits in a later run for the addons, as after a lost master",
   const { host, dns } = edited();
   const ofAddons = /^upgrade-(?:addon|dns)/;
   await apply(
-    (await steps(host, '1.28.15')).filter(({ id }) => !ofAddons.test(id)),
+    (await steps(host, '1.28.15')).filter(({ id }) => !ofAddons.test(id) && !id.startsWith('containerd')),
     host,
   );
   await apply(

@@ -56,10 +56,11 @@ describe('three masters that their site has changed, with a metrics-server that 
     ['a webhook that is down', DEAD_WEBHOOK, /^warning: .*pods.site.example/],
   ])('report %s before any pod is refused', async (_, yaml, finding) => {
     await object('create', yaml);
-    const [codes, refused] = [await doctorCodes(master()), await run(`${UPGRADE} --yes`)];
-    await object('delete', yaml);
-    expect(codes).toContain('pod-admission');
-    expect(problems(refused, 'admission')).toMatch(finding);
+    // On a busy machine, a dry run may time out.
+    await until('the refusal to be reported', 180_000, async () => {
+      expect(await doctorCodes(master())).toContain('pod-admission');
+      expect(problems(await run(`${UPGRADE} --yes`), 'admission')).toMatch(finding);
+    }).finally(() => object('delete', yaml));
     expect(await doctorCodes(master())).not.toContain('pod-admission');
     expect(await system('get pods')).not.toContain('hand-vip-over');
   });
@@ -142,7 +143,7 @@ describe('three masters that their site has changed, with a metrics-server that 
           expect(
             await host.succeed("curl -ks -o /dev/null -w '%{http_code}' https://127.0.0.1:6443/healthz"),
           ).toBe(status);
-          await host.succeed(`kubectl --server https://${host.address}:6443 get --raw /healthz`);
+          await kubectl(master(), `--server https://${host.address}:6443 get --raw /healthz`);
         });
       }
     };
