@@ -2,6 +2,7 @@ import type { HostReader } from '../engine/host';
 import { CLUSTER_CA } from '../hosts/paths';
 import type { Master } from '../inputs/master';
 import { CLUSTER_INFO_MAP } from '../kubernetes/kubeadm-config';
+import { PUBLISH_CLUSTER_INFO } from '../kubernetes/lost-objects';
 
 /** A request without credentials that hardening guides forbid, and what depends on it. */
 interface Refused {
@@ -24,7 +25,7 @@ export async function joinsRefused(host: HostReader, here: Master): Promise<Refu
     fix:
       status === 401
         ? 'While a node joins, remove --anonymous-auth=false from the API server of each master.'
-        : 'Allow them: `kubectl create rolebinding kubeadm:bootstrap-signer-clusterinfo --namespace kube-public --role kubeadm:bootstrap-signer-clusterinfo --user system:anonymous`.',
+        : `Allow them: \`${PUBLISH_CLUSTER_INFO}\`.`,
   };
 }
 

@@ -11,7 +11,7 @@ import type { Master } from '../inputs/master';
 import { isPodManifest } from '../kubernetes/etcd-manifests';
 import { keyOf } from '../kubernetes/master-files';
 import { manifestVersion } from './control-plane-version';
-import { manifestNames } from './static-pods';
+import { manifestNames, TLS_METRICS } from './static-pods';
 import { storedText, type StoredMaster } from './stored';
 
 /**
@@ -59,7 +59,7 @@ export async function metricsFault(host: HostReader): Promise<ManifestFault | un
   for (const path of manifests) {
     const flags = flagsIn(await readText(host, path));
     const urls = flags.get('listen-metrics-urls');
-    if (urls === undefined || /https:\/\/[^,]+:2381\b/.test(urls)) continue;
+    if (urls === undefined || TLS_METRICS.test(urls)) continue;
     const address = /\/\/([^:]+)/.exec(flags.get('initial-advertise-peer-urls') ?? '')?.[1] ?? '0.0.0.0';
     return {
       message: `etcd may be healthy, but that cannot be checked: --listen-metrics-urls in ${path} has no HTTPS address on port 2381.`,

@@ -178,13 +178,14 @@ export function hasOurName({ path }: Pick<StaticContainer, 'path'>): boolean {
   return OUR_NAME.test(path);
 }
 
+/** In --listen-metrics-urls: the address at which the installer reads a member's health. */
+export const TLS_METRICS = /https:\/\/[^,]+:2381\b/;
+
 /** Whether an etcd manifest was written by this installer: only those serve health and metrics also at the member's address over TLS (kubernetes/etcd-pod.ts). */
 export function isOurEtcd(container: StaticContainer): boolean {
   const { flags } = container;
   const metrics = flags.get('listen-metrics-urls') ?? '';
-  return (
-    hasOurName(container) && /https:\/\/[^,]+:2381\b/.test(metrics) && flags.get('data-dir') === ETCD_DATA
-  );
+  return hasOurName(container) && TLS_METRICS.test(metrics) && flags.get('data-dir') === ETCD_DATA;
 }
 
 /** Without a flag, as from kubeadm up to 1.10 (etcd embed/config.go, DefaultInitialAdvertisePeerURLs). */

@@ -109,7 +109,7 @@ function lostOfJoins(lacks: Lacks): readonly Lost[] {
         left(
           'the RoleBinding kubeadm:bootstrap-signer-clusterinfo in kube-public',
           'it may have been removed for hardening; without it, nodes cannot join with the join command',
-          'kubectl create rolebinding kubeadm:bootstrap-signer-clusterinfo --namespace kube-public --role kubeadm:bootstrap-signer-clusterinfo --user system:anonymous',
+          PUBLISH_CLUSTER_INFO,
         ),
       ]
     : [];
@@ -175,3 +175,7 @@ function podOf(workload: object | undefined): PodSpec {
   };
   return spec?.template?.spec ?? {};
 }
+
+/** The command that lets joining nodes read cluster-info. */
+export const PUBLISH_CLUSTER_INFO =
+  'kubectl create rolebinding kubeadm:bootstrap-signer-clusterinfo --namespace kube-public --role kubeadm:bootstrap-signer-clusterinfo --user system:anonymous';
