@@ -78,7 +78,7 @@ export const servingCertificates = check(
       return ok('this run does not affect them');
     return caution(
       'those that the old CA has signed are not valid after this run: clients that verify them lose logs, exec and metrics',
-      'Unless you have done so since the second run, on each node: rm /var/lib/kubelet/pki/kubelet-server-current.pem && systemctl restart kubelet. Then approve the requests: see `kubectl get csr`.',
+      'Unless you have done so since the second run, on each node: `rm /var/lib/kubelet/pki/kubelet-server-current.pem && systemctl restart kubelet`. Then approve the requests: see `kubectl get csr`.',
     );
   },
 );

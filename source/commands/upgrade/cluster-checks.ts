@@ -48,7 +48,7 @@ export function replacedProxy(settings: Settings): Check {
     return facts.skipsAddons
       ? fatal(
           message,
-          'If another program replaces it: kubectl --namespace kube-system delete --ignore-not-found daemonset/kube-proxy configmap/kube-proxy. kubeadm then skips it. Otherwise, start it before the upgrade.',
+          'If another program replaces it: `kubectl --namespace kube-system delete --ignore-not-found daemonset/kube-proxy configmap/kube-proxy`. kubeadm then skips it. Otherwise, start it before the upgrade.',
         )
       : caution(
           message,
