@@ -3,7 +3,7 @@ import { requiringApi } from '../../cluster/required-answers';
 import { caution, check, fatal, ok, orOk, warning, type Check, type Finding } from '../../engine/check';
 import type { HostReader } from '../../engine/host';
 import { listed } from '../../engine/format';
-import { readText } from '../../hosts/ask';
+import { readText, readUnit } from '../../hosts/ask';
 import { KUBELET_SYSCONFIG } from '../../hosts/paths';
 import { DOCKER_IO, registryHost } from '../../inputs/images';
 import type { Settings } from '../../inputs/settings';
@@ -189,7 +189,7 @@ export function otherRegistries(settings: Settings): Check {
 /** Images of the pods here that only the former runtime has: they were loaded or built on this host, or the registry has deleted them since. */
 export function localImages(settings: Settings): Check {
   const former = formerRuntime();
-  return check('local-images', `Images that only ${former.name} has`, async host => {
+  return check('local-images', 'Local images', async host => {
     const used = (await podsHere(host, settings)).filter(pod => !isSystem(pod)).flatMap(startedContainers);
     const own = used
       .map(({ image }) => image)
@@ -205,9 +205,11 @@ export function localImages(settings: Settings): Check {
       // Other refusals prove nothing: a pod may have its own login. Only a pull or a push gives an image a digest.
       return answer?.reason === 'is not in the registry' || !imageID.includes('@');
     });
+    // Without containerd, crictl would wait for its whole timeout, for each image.
+    const runs = local.length > 0 && (await readUnit(host, `${runtime.name}.service`)).active === 'active';
     const left: string[] = [];
     for (const image of new Set(local.map(one => one.image)))
-      if ((await host.query(runtime.images.id(image))).code !== 0) left.push(image);
+      if (!runs || (await host.query(runtime.images.id(image))).code !== 0) left.push(image);
     if (left.length === 0) return ok('none that a pod here uses');
     return caution(
       `${runtime.name} probably cannot pull ${listed(left)}, so the pods that use them would not start here any more`,

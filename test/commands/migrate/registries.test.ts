@@ -36,6 +36,7 @@ it.each([
   const info = { ServerVersion: '20.10.24', RegistryConfig: { Mirrors: ['https://mirror.example.org/'] } };
   host.answer(/^docker info/, JSON.stringify(info));
   expect(await otherRegistries(settings).run(host)).toMatchObject([{ level }]);
+  expect(host.calls.filter(({ what }) => / inspecti .*shop/.test(what))).toEqual([]);
 });
 
 it.each([
@@ -55,6 +56,7 @@ it.each([
     host
       .respond(/\/api\/v1\/pods\?/, listing({ containers }, { containerStatuses: [{ name: 'a', imageID }] }))
       .respond(/\/v2\//, ({ url }) => answer({}, url.endsWith('/v2/') ? 200 : 404))
+      .answer(/^systemctl show .*containerd/, `ActiveState=${name === 'shop:1' ? 'inactive' : 'active'}\n`)
       .answer(/ inspecti /, { code: name === 'copied:1' ? 0 : 1 });
     expect(await localImages(settings).run(host)).toMatchObject([{ level }]);
   },
