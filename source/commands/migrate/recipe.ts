@@ -205,7 +205,7 @@ export function localImages(settings: Settings): Check {
       // Other refusals prove nothing: a pod may have its own login. Only a pull or a push gives an image a digest.
       return answer?.reason === 'is not in the registry' || !imageID.includes('@');
     });
-    // Without containerd, crictl would wait for its whole timeout, for each image.
+    // A request to a stopped runtime waits for its whole timeout, for each image.
     const runs = local.length > 0 && (await readUnit(host, `${runtime.name}.service`)).active === 'active';
     const left: string[] = [];
     for (const image of new Set(local.map(one => one.image)))
