@@ -45,7 +45,7 @@ another_is_well() {
     case $? in
     0) return 0 ;;
     # Its certificate is not valid for this host, which cannot serve the API then either.
-    60) clock_is_behind && return 0 ;;
+    60) if clock_is_behind || has_other_cas; then return 0; fi ;;
     esac
   done
   return 1
@@ -53,6 +53,10 @@ another_is_well() {
 
 # Succeeds if this script seems to be from the future, as after a boot with an empty battery of the hardware clock.
 clock_is_behind() { echo >"$work/now" && [ "$0" -nt "$work/now" ]; }
+
+# Succeeds if this host seems to be from before a rotation of the CAs: its etcd cannot reach the others then.
+# If the certificate here is invalid too, all have probably expired, and one master must keep the VIP.
+has_other_cas() { [ "$code" != 60 ] && ! etcd_works; }
 
 # Without its address, as after a DHCP lease has ended, a master hears no other one, and keepalived takes the VIP. It does not notice
 # that itself if unicast_src_ip is set (netlink_if_address_filter in keepalived_netlink.c, 2.0.20).

@@ -225,6 +225,18 @@ describe.each(SHELLS)("keepalived's check, in %s", shell => {
     expect(writtenIn(2037)).toBe(true);
   });
 
+  it.each([
+    ['refuses the VIP without its apiserver and etcd', REFUSED, 0, false],
+    ['refuses it while its apiserver waits for etcd', SLOW, 0, false],
+    ['keeps it if its etcd has a leader', SLOW, 1, true],
+    ['keeps it if its own certificate is invalid too', INVALID, 0, true],
+  ])("if the others' certificates are invalid here, %s", (_, apiserver, leader, keeps) => {
+    own(apiserver);
+    for (const one of OTHERS) answers(one, INVALID);
+    writeFileSync(join(folder, 'answers', '127.0.0.1:2381'), `etcd_server_has_leader ${leader}`);
+    expect(may()).toBe(keeps);
+  });
+
   it('keeps the VIP if all apiservers recover at the same time', () => {
     wasWell();
     own(SLOW, SLOW, SLOW, 0);
