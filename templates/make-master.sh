@@ -380,6 +380,9 @@ write_due() {
   done <"$work/files"
 }
 
+# Sites restrict certificates to mode 600 for the CIS benchmark. A renewed one keeps that mode.
+is_private() { [ -s "$1" ] && [ "$(stat -c %a "$1" 2>/dev/null)" = 600 ]; }
+
 # fill DIRECTORY: writes the due files of a directory, each atomically. The umask gives them mode 600.
 fill() {
   half=${ROOT:-}$1/.kube-el7-install
@@ -390,7 +393,7 @@ fill() {
     case $due in *" $path "*) ;; *) continue ;; esac
     file=$half/${path##*/}
     value "$key" | save "$file" || return 1
-    [ "$mode" = 600 ] || chmod "$mode" "$file" || return 1
+    [ "$mode" = 600 ] || is_private "${ROOT:-}$path" || chmod "$mode" "$file" || return 1
   done <"$work/files"
   flush "$half"/* && mv -f "$half"/* "${ROOT:-}$1" && rm -rf "$half"
 }

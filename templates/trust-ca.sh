@@ -53,7 +53,9 @@ kubectl --kubeconfig="$half.trial" --cache-dir=/tmp --request-timeout=20s get no
   fail 'the apiserver does not accept the new files: nothing is changed'
 rm -f "$half.trial"
 
-printf %s "$CA" | base64 -d | save "$kubernetes/pki/.ca.crt" && chmod 644 "$kubernetes/pki/.ca.crt" && flush "$kubernetes/pki/.ca.crt" "$half" &&
+# On a hardened node, it has mode 600.
+mode=$(stat -L -c %a "$kubernetes/pki/ca.crt" 2>/dev/null) || mode=644
+printf %s "$CA" | base64 -d | save "$kubernetes/pki/.ca.crt" && chmod "$mode" "$kubernetes/pki/.ca.crt" && flush "$kubernetes/pki/.ca.crt" "$half" &&
   mv -f "$kubernetes/pki/.ca.crt" "$kubernetes/pki/ca.crt" || fail "$kubernetes/pki/ca.crt cannot be written"
 if [ -s "$secret" ]; then
   ln -sf "$current" "$pki/.current" && mv -f "$pki/.current" "$pki/kubelet-client-current.pem" || fail 'the certificate cannot be replaced'

@@ -1,3 +1,4 @@
+import { chmodSync } from 'node:fs';
 import { afterEach, describe, expect, it } from 'vitest';
 import { MasterTrial, shells } from './master-trial';
 
@@ -34,6 +35,15 @@ describe.each(shells)('make-master.sh, in %s', shell => {
     expect(trial.done[1]).toContain('"labels":{"role/master":"","role/control-plane":""}');
     expect(trial.report).toMatchObject({ missing: [], changed: [], etcd: 'wait' });
     expect(trial.list('/etc/kubernetes/manifests').filter(name => name.startsWith('.'))).toEqual([]);
+  });
+
+  it.each([0o644, 0o600])('replaces a certificate with the mode %i, and keeps that', async mode => {
+    const [certificate = ''] = startTrial(shell, true).paths;
+    await trial.until(() => trial.report.complete === true);
+    chmodSync(trial.root + certificate, mode);
+    trial.store('two');
+    await trial.until(() => trial.has('two'));
+    expect(trial.mode(certificate)).toBe(mode);
   });
 
   it('restores files that were deleted or emptied', async () => {

@@ -5,6 +5,7 @@ import {
   readFileSync,
   readlinkSync,
   rmSync,
+  statSync,
   symlinkSync,
   writeFileSync,
 } from 'node:fs';
@@ -83,6 +84,12 @@ describe.each(SHELLS.map(shell => [shell.join(' '), shell] as const))('trust-ca.
     expect([code, output]).toEqual([0, expect.stringContaining('the kubelet (8) runs')]);
     expect(text('etc/kubernetes/kubelet.conf')).toBe(CONF.replace('b2xk', 'bmV3'));
     expect(text('etc/kubernetes/pki/ca.crt')).toBe('new');
+  });
+
+  it.each([0o600, 0o644])('keeps the mode %i of ca.crt', async mode => {
+    chmodSync(at('etc/kubernetes/pki/ca.crt'), mode);
+    expect((await run(true)).code).toBe(0);
+    expect(statSync(at('etc/kubernetes/pki/ca.crt')).mode & 0o777).toBe(mode);
   });
 
   it('also installs a client certificate for the kubelet, after testing it with kubectl', async () => {

@@ -15,9 +15,9 @@ import {
   APISERVER_MANIFEST,
   CLUSTER_CA,
   CLUSTER_SIGNER,
+  CONTROL_PLANE,
   ENCRYPTION_CONFIG,
   MASTERS,
-  CONTROL_PLANE,
 } from '../../../hosts/paths';
 import type { Master } from '../../../inputs/master';
 import { embeddedPair, withClientPair, withTrust } from '../../../kubernetes/kubeconfig';
@@ -169,9 +169,8 @@ async function changeOf(host: HostReader, { choice: { rotation }, here }: Renewa
 /** A master has that file only while the CA is replaced. */
 function withSigner(files: readonly StoredFile[], needed: boolean): readonly StoredFile[] {
   const others = files.filter(({ path }) => path !== CLUSTER_SIGNER);
-  return needed
-    ? [{ sum: '', mode: '644', key: keyOf(CLUSTER_SIGNER), path: CLUSTER_SIGNER }, ...others]
-    : others;
+  const { mode = '644' } = files.find(({ path }) => path === CLUSTER_CA.certPath) ?? {};
+  return needed ? [{ sum: '', mode, key: keyOf(CLUSTER_SIGNER), path: CLUSTER_SIGNER }, ...others] : others;
 }
 
 function conditionsFor(renewal: Renewal, master: Master, kept: KeptMaster): readonly Probe[] {
