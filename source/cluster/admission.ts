@@ -1,4 +1,4 @@
-import { check, ok, warning, type Check, type fatal } from '../engine/check';
+import { check, orOk, warning, type Check, type fatal } from '../engine/check';
 import type { HostReader } from '../engine/host';
 import { object, parseObject, text } from '../engine/json';
 import { readText } from '../hosts/ask';
@@ -9,6 +9,7 @@ import { askNode } from '../kubernetes/master-node';
 import { jobName, KUBE_SYSTEM, staticPodName, SYSTEM_PODS } from '../kubernetes/names';
 import { fromYaml } from '../kubernetes/yaml';
 import { apiAccess } from './access';
+import { tokenFault } from './account-tokens';
 import { readRecord, type ClusterRecord } from './record';
 
 /** Pods of the cluster's own that the apiserver does not admit. */
@@ -156,14 +157,21 @@ export function byFix(refusals: readonly Refusal[]): readonly Refusal[] {
 export function admission(problem: typeof fatal): Check {
   return check('admission', 'Admission', async host => {
     const record = await readRecord(host);
-    const refusals = record && (await tryAdmission(host, record));
-    if (refusals === undefined) return ok('not checked: the API does not answer a dry run');
-    if (refusals.length === 0) return ok('the cluster admits the pods of this run');
-    return byFix(refusals).map(({ pods, reason }) =>
+    const [refusals, token] = await Promise.all([
+      record && tryAdmission(host, record),
+      record && tokenFault(host, record),
+    ]);
+    const refused = byFix(refusals ?? []).map(({ pods, reason }) =>
       (WEBHOOK_DOWN.test(reason) ? warning : problem)(
         `the cluster refuses ${pods}, so the run may stop halfway: ${reason}`,
         admitHint(reason),
       ),
+    );
+    return orOk(
+      [refused, token === undefined ? [] : problem(token.message, token.hint)],
+      refusals === undefined
+        ? 'not checked: the API does not answer a dry run'
+        : 'the cluster admits the pods of this run',
     );
   });
 }

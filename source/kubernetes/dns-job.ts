@@ -73,6 +73,7 @@ function job(
         metadata: { labels: LABELS },
         spec: {
           serviceAccountName: NAME,
+          automountServiceAccountToken: true,
           priorityClassName: 'system-cluster-critical',
           restartPolicy: 'OnFailure',
           terminationGracePeriodSeconds: 2,

@@ -84,6 +84,7 @@ function daemonSet(settings: Settings, all: readonly Master[], scripts: string):
           // The host's own DNS, not the cluster's: the endpoint may be a name that only the host resolves.
           dnsPolicy: 'Default',
           serviceAccountName: NAME,
+          automountServiceAccountToken: true,
           priorityClassName: 'system-node-critical',
           terminationGracePeriodSeconds: 5,
           // In any state of the node, because it may have to be repaired.

@@ -57,3 +57,19 @@ it('sends no pod to an apiserver that would create it', async () => {
 it('a wait in a finished cluster shows the refusal', async () => {
   expect(await policyRefusal(answering(KUBELET, 422, LIMITED), {})).toContain(LIMITED);
 });
+
+it.each([
+  [false, {}, 'fatal'],
+  [true, {}, 'ok'],
+  [false, { automountServiceAccountToken: true }, 'ok'],
+  [
+    false,
+    { containers: [{ volumeMounts: [{ mountPath: '/var/run/secrets/kubernetes.io/serviceaccount' }] }] },
+    'ok',
+  ],
+])("kube-proxy's account mounts its token: %s; with the pods %j, that is %s", async (mounts, spec, level) => {
+  const host = answering(KUBELET, 201, '')
+    .respond(/serviceaccounts\/kube-proxy$/, answer({ automountServiceAccountToken: mounts }))
+    .respond(/daemonsets\/kube-proxy$/, answer({ spec: { template: { spec } } }));
+  expect(await admission(fatal).run(host)).toMatchObject([{ level }]);
+});

@@ -53,6 +53,7 @@ export const CODES = {
   'pod-restarts': 'warning',
   'pod-outdated': 'warning',
   'pod-admission': 'warning',
+  'pod-token': 'warning',
   'anonymous-refused': 'warning',
   'registry-silent': 'warning',
   'image-missing': 'warning',

@@ -23,6 +23,7 @@ describe('system pods', () => {
       ready: [],
       refused: [],
       tried: [],
+      token: undefined,
       stalled: [],
       pods: [
         {
@@ -58,7 +59,15 @@ describe('system pods', () => {
       pod('coredns', 'master1', 12, { waiting: { reason: 'CrashLoopBackOff' } }),
       pod('kube-proxy', 'worker1', 12),
     ];
-    const found = pods.judge({ now: NOW, ready: [], refused: [], tried: [], stalled: [], pods: all });
+    const found = pods.judge({
+      now: NOW,
+      ready: [],
+      refused: [],
+      tried: [],
+      token: undefined,
+      stalled: [],
+      pods: all,
+    });
     expect(found.map(({ message }) => message.split(/ of | stopped/)[0])).toEqual([
       '3 containers on master1',
       ...['kube-scheduler', 'coredns', 'kube-proxy'].map(name => `The container ${name}`),
@@ -107,8 +116,10 @@ describe('system pods', () => {
       spec: { nodeName: 'master2', containers: [] },
       status,
     };
-    expect(codes(pods.judge({ now: NOW, ready, refused: [], tried: [], stalled: [], pods: [pod] }))).toEqual([
-      code,
-    ]);
+    expect(
+      codes(
+        pods.judge({ now: NOW, ready, refused: [], tried: [], token: undefined, stalled: [], pods: [pod] }),
+      ),
+    ).toEqual([code]);
   });
 });

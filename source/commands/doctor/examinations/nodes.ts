@@ -1,3 +1,4 @@
+import { tokenFault } from '../../../cluster/account-tokens';
 import { withAddonImages } from '../../../cluster/addon-images';
 import { apiAccess } from '../../../cluster/access';
 import { admitHint, byFix, tryAdmission } from '../../../cluster/admission';
@@ -88,16 +89,25 @@ export const pods = examination({
         !(now.getTime() - Date.parse(readyCondition(node)?.lastTransitionTime ?? '') < START_MS),
     );
     const access = apiAccess(record.here);
-    const [refused, tried = [], stalled = []] = await Promise.all([
+    const [refused, tried = [], stalled = [], token] = await Promise.all([
       refusedPods(host, access),
       tryAdmission(host, record),
       stalledRollOuts(host, access, record.settings.facts, nodes),
+      tokenFault(host, record),
     ]);
     return (
-      all && { now, refused, tried, stalled, pods: all, ready: settled.map(({ metadata }) => metadata.name) }
+      all && {
+        now,
+        refused,
+        tried,
+        stalled,
+        token,
+        pods: all,
+        ready: settled.map(({ metadata }) => metadata.name),
+      }
     );
   },
-  judge: ({ now, refused, tried, stalled, pods: all, ready }) => {
+  judge: ({ now, refused, tried, stalled, token, pods: all, ready }) => {
     const own = all.filter(({ metadata }) => OURS.test(metadata.name));
     return orWell(
       [
@@ -113,6 +123,7 @@ export const pods = examination({
             admitHint(reason),
           ),
         ),
+        token === undefined ? [] : problem('pod-token', token.message, token.hint),
         stalled.map(notReplaced),
       ],
       `none of ${own.length} restarts repeatedly`,
