@@ -3,12 +3,10 @@ import { isObject, list, object } from '../engine/json';
 import { certificateFacts, isSignedBy, parseCertificate, parseKey } from '../pki/parse';
 import { fromYaml } from './yaml';
 
-/** The text fields of the first cluster or user of a kubeconfig; undefined if it has none. */
-function firstEntry(
-  document: unknown,
-  kind: 'cluster' | 'user',
-): Readonly<Record<string, string>> | undefined {
-  const entry = object(list(object(document)[`${kind}s`])[0])[kind];
+/** The text fields of this cluster, or of its user, in a kubeconfig; undefined if it has none. */
+function ownEntry(document: unknown, kind: 'cluster' | 'user'): Readonly<Record<string, string>> | undefined {
+  const entries = list(object(document)[`${kind}s`]).map(object);
+  const entry = ownAmong(document, entries, one => one['name'])?.[kind];
   if (!isObject(entry)) return undefined;
   const fields = Object.entries(entry).flatMap(([name, value]) =>
     typeof value === 'string' ? [[name, value] as const] : [],
@@ -23,7 +21,7 @@ export function kubeconfigShortcoming(
 ): string | undefined {
   const [document] = fromYaml(text) ?? [];
   if (typeof document !== 'object' || document === null) return 'it is not a kubeconfig';
-  const [entry, user] = [firstEntry(document, 'cluster'), firstEntry(document, 'user')];
+  const [entry, user] = [ownEntry(document, 'cluster'), ownEntry(document, 'user')];
   if (entry === undefined || user === undefined) return 'it is truncated';
   if (!cluster.servers.includes(entry['server'] ?? ''))
     return `its server is ${entry['server'] ?? 'missing'}`;
@@ -45,20 +43,29 @@ function dataField(name: string): RegExp {
 /** The name of root's user in certificates and kubeconfigs. */
 export const ADMINISTRATOR_NAME = 'administrator';
 
+/** The user in admin.conf. */
+export const KUBEADM_ADMIN = 'kubernetes-admin';
+
 /** The cluster that root's user is for. Those of kubeadm all have the same name, so whoever merges two of them renames them. */
-function clusterName(text: string): unknown {
-  const contexts = list(object(fromYaml(text)?.[0])['contexts']).map(one => object(object(one)['context']));
+function clusterName(document: unknown): unknown {
+  const contexts = list(object(document)['contexts']).map(one => object(object(one)['context']));
   return contexts.find(({ user }) => user === ADMINISTRATOR_NAME)?.['cluster'] ?? 'kubernetes';
 }
 
-/** A kubeconfig before, in and after the entry that has a field: somebody may have added other clusters, so ours counts, or else the first one. */
+/** This cluster's entry among the clusters or users, or else the first one. kubectl sorts added ones in by their names. */
+function ownAmong<Entry>(document: unknown, entries: readonly Entry[], nameOf: (entry: Entry) => unknown) {
+  const names = [ADMINISTRATOR_NAME, clusterName(document), KUBEADM_ADMIN];
+  return names.flatMap(name => entries.filter(one => nameOf(one) === name))[0] ?? entries[0];
+}
+
+/** A kubeconfig before, in and after this cluster's entry with that field. */
 function around(text: string, field: RegExp): readonly [string, string, string] {
   const [indent = ''] = /^ *(?=- )/m.exec(text) ?? [];
   const entries = text.split(new RegExp(`^(?=${indent}- )`, 'm'));
   const having = entries.filter(one => field.test(one));
-  const names = having.length > 1 ? [ADMINISTRATOR_NAME, clusterName(text)] : [];
-  const ours = having.find(one => names.includes(/^[ -]*name: *['"]?([^'"\n]*)/m.exec(one)?.[1]));
-  const at = entries.indexOf(ours ?? having[0] ?? '');
+  const document = having.length > 1 ? fromYaml(text)?.[0] : undefined;
+  const ours = ownAmong(document, having, one => /^[ -]*name: *['"]?([^'"\n]*)/m.exec(one)?.[1]);
+  const at = entries.indexOf(ours ?? '');
   return [entries.slice(0, at).join(''), entries[at] ?? '', entries.slice(at + 1).join('')];
 }
 
@@ -86,8 +93,7 @@ function valueOf(text: string, name: string): string | undefined {
   return field.exec(around(text, field)[1])?.[2];
 }
 
-function withValue(text: string, name: string, value: string): string {
-  const field = dataField(name);
+function withValue(text: string, field: RegExp, value: string): string {
   if (!field.test(text)) return text;
   const [before, entry, after] = around(text, field);
   return before + entry.replace(field, (_, label: string) => label + value) + after;
@@ -115,7 +121,7 @@ export function trustedCas(text: string): string | undefined {
 
 /** Replaces the CAs that a kubeconfig trusts, in base64; its other lines stay unchanged. */
 export function withTrust(text: string, authorities: string): string {
-  return withValue(text, AUTHORITY, authorities);
+  return withValue(text, dataField(AUTHORITY), authorities);
 }
 
 /**
@@ -132,18 +138,22 @@ export function clientGroup(text: string): string | undefined {
 
 /** Replaces the client certificate and key in a kubeconfig; its other lines stay unchanged. */
 export function withClientPair(text: string, certificate: string, key: string): string {
-  return withValue(withValue(text, 'client-certificate', certificate), 'client-key', key);
+  return withValue(
+    withValue(text, dataField('client-certificate'), certificate),
+    dataField('client-key'),
+    key,
+  );
 }
 
 /** A kubeconfig with another server, such as "https://10.0.0.100:6443"; its other lines stay unchanged. */
 export function withServer(text: string, server: string): string {
-  return text.replace(/^([ -]*server: ).*$/m, (_, label: string) => label + server);
+  return withValue(text, /^([ -]*server: ).*$/m, server);
 }
 
 /** The server in a kubeconfig: "https://10.0.0.100:6443"; undefined if there is none. */
 export function kubeconfigServer(text: string): string | undefined {
   const [document] = fromYaml(text) ?? [];
-  return firstEntry(document, 'cluster')?.['server'];
+  return ownEntry(document, 'cluster')?.['server'];
 }
 
 /** A kubeconfig with placeholders for the base64 of the CA, the certificate and the key. */

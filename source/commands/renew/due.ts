@@ -12,7 +12,7 @@ import { readStored, storedFor, type StoredMaster } from '../../cluster/stored';
 import type { CertificateSpec } from '../../engine/change';
 import type { HostReader } from '../../engine/host';
 import { readText } from '../../hosts/ask';
-import { CONTROL_PLANE_MANIFESTS } from '../../hosts/paths';
+import { ADMIN_CONF, CONTROL_PLANE_MANIFESTS } from '../../hosts/paths';
 import type { Master } from '../../inputs/master';
 import { askApi, type Node } from '../../kubernetes/api';
 import { allMasters } from '../../kubernetes/api-endpoint';
@@ -250,7 +250,14 @@ export async function whyNotFromHere(
 const EDITED = 'files on it differ from those that the cluster stores for it';
 
 /** What to do if edited files are the reason from `whyNotFromHere`; undefined for other reasons. */
-export function editedFix(reason: string): string | undefined {
+export function editedFix(reason: string, aboutManifests = ''): string | undefined {
   if (!reason.startsWith(EDITED)) return undefined;
-  return 'To keep an edit of a manifest, make it on the master where the cluster was installed, and run the installer there: it stores the edit for all masters. Then move the files away, on one master at a time: the stored ones are put back. If `kubeadm upgrade` has changed them, first run `kube-el7-install upgrade` with that version: older manifests are not put back.';
+  if (reason.endsWith(`(${ADMIN_CONF})`))
+    return `Commands such as kubectl config set-context edit that file. On that master, run \`mv ${ADMIN_CONF} /root/admin.conf.edited\`: the stored one is put back within seconds.`;
+  return [
+    'To keep an edit of a manifest, make it on the master where the cluster was installed, and run the installer there: it stores the edit for all masters. Then move the files away, on one master at a time: the stored ones are put back. If `kubeadm upgrade` has changed them, first run `kube-el7-install upgrade` with that version: older manifests are not put back.',
+    aboutManifests,
+  ]
+    .join(' ')
+    .trim();
 }

@@ -39,12 +39,12 @@ const BETWEEN_RUNS =
   'You cannot run the installer during a CA rotation. If one has begun, only move the files away, and repeat the edit after its third run.';
 
 function masterAway(hostname: string, reason: string): FailureReport {
-  const edited = editedFix(reason);
+  const edited = editedFix(reason, BETWEEN_RUNS);
   const repair = `Repair ${hostname}, replace it (kube-el7-install readd-member), or remove it (kube-el7-install masters remove ${hostname}).`;
   return {
     code: 'rotation-waits',
     message: `${hostname} cannot receive the new CAs: ${reason}.`,
-    hint: `Nothing was changed. ${edited === undefined ? repair : `${edited} ${BETWEEN_RUNS}`} Then run the same command again.`,
+    hint: `Nothing was changed. ${edited ?? repair} Then run the same command again.`,
   };
 }
 

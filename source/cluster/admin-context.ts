@@ -1,0 +1,36 @@
+import { fatal, warning, type Finding } from '../engine/check';
+import type { HostReader } from '../engine/host';
+import { list, object, text } from '../engine/json';
+import { readText } from '../hosts/ask';
+import { ADMIN_CONF } from '../hosts/paths';
+import { KUBEADM_ADMIN } from '../kubernetes/kubeconfig';
+import { fromYaml } from '../kubernetes/yaml';
+
+/**
+ * With KUBECONFIG set to admin.conf, `kubectl config use-context` edits that file. kubectl and kubeadm would then change
+ * another cluster, or act as another user. Undefined if they would not, or if the file does not have kubeadm's names.
+ */
+export async function contextFinding(host: HostReader): Promise<Finding | undefined> {
+  // Only root can read it, which another check reports.
+  const document = object(fromYaml(await readText(host, ADMIN_CONF).catch(() => ''))?.[0]);
+  const clusters = list(document['clusters']).map(object);
+  const contexts = list(document['contexts']).map(entry => {
+    const { name, context } = object(entry);
+    const { cluster, user } = object(context);
+    const { server, 'certificate-authority-data': ca } = object(
+      clusters.find(one => one['name'] === cluster)?.['cluster'],
+    );
+    return { name: text(name), cluster, user, server, ca };
+  });
+  const own = contexts.find(({ cluster, user }) => cluster === 'kubernetes' && user === KUBEADM_ADMIN);
+  if (own === undefined) return undefined;
+  const name = text(document['current-context']);
+  const current = contexts.find(one => one.name === name);
+  const what = `the current context in ${ADMIN_CONF} is "${name}"`;
+  const fix = `Run \`kubectl --kubeconfig ${ADMIN_CONF} config use-context ${own.name}\`. Keep other contexts in a kubeconfig of your own.`;
+  if (current === undefined || (current.ca !== own.ca && current.server !== own.server))
+    return fatal(`${what}: kubectl and kubeadm may act on another cluster`, fix);
+  return current.user === own.user
+    ? undefined
+    : warning(`${what}: kubectl and kubeadm act as another user, who may lack rights`, fix);
+}
