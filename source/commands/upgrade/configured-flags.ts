@@ -1,4 +1,4 @@
-import { isObject, object, text } from '../../engine/json';
+import { isObject, list, object, text } from '../../engine/json';
 import { fromYaml } from '../../kubernetes/yaml';
 
 const PROGRAMS = {
@@ -7,16 +7,25 @@ const PROGRAMS = {
   scheduler: 'kube-scheduler',
 } as const;
 
-type Program = (typeof PROGRAMS)[keyof typeof PROGRAMS];
+type ByProgram = ReadonlyMap<(typeof PROGRAMS)[keyof typeof PROGRAMS], readonly string[]>;
 
 /** The flags that kubeadm's ClusterConfiguration adds to each program of the control plane, as "--name=value". */
-export function configuredFlags(configuration: string): ReadonlyMap<Program, readonly string[]> {
+export function configuredFlags(configuration: string): ByProgram {
+  return extra(configuration, 'Args', flagsOf);
+}
+
+/** The paths in each program's container at which it adds volumes. */
+export function configuredMounts(configuration: string): ByProgram {
+  return extra(configuration, 'Volumes', volumes => list(volumes).map(one => text(object(one)['mountPath'])));
+}
+
+function extra(configuration: string, kind: string, read: (value: unknown) => readonly string[]): ByProgram {
   const document = object(fromYaml(configuration)?.[0]);
   return new Map(
     Object.entries(PROGRAMS).map(([part, program]) => [
       program,
       // The second form is that before kubeadm.k8s.io/v1beta1.
-      flagsOf(object(document[part])['extraArgs'] ?? document[`${part}ExtraArgs`]),
+      read(object(document[part])[`extra${kind}`] ?? document[`${part}Extra${kind}`]),
     ]),
   );
 }

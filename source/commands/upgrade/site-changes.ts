@@ -1,6 +1,6 @@
 import { clusterConfiguration } from '../../cluster/configuration';
 import { manifestVersion } from '../../cluster/control-plane-version';
-import { check, fatal, ok, warning, type Check } from '../../engine/check';
+import { check, type Check, fatal, ok, orOk, warning } from '../../engine/check';
 import { listed } from '../../engine/format';
 import { kubeletVersion, readText } from '../../hosts/ask';
 import {
@@ -18,6 +18,7 @@ import { fromYaml } from '../../kubernetes/yaml';
 import { ownKubectl } from '../install/steps/join-other';
 import { apiAccess } from '../../cluster/access';
 import { askApi, items, LONG_LIST, type Metadata } from '../../kubernetes/api';
+import { lostMounts } from './lost-mounts';
 import { apiHost, readKept } from './steps/backup';
 import { tagOf, withoutTag } from '../../inputs/images';
 import { imageOf, type Deployment } from '../../kubernetes/coredns';
@@ -74,11 +75,14 @@ export const ownFlags = check('own-flags', 'Control plane flags', async host => 
       return flag === undefined || isKubeadms || known.includes(flag) ? [] : [name];
     });
   });
-  if (configuration === '' || own.length === 0) return ok("kubeadm's configuration has all of them");
+  const mounts = configuration === '' ? [] : lostMounts(configuration, manifests);
+  if (configuration === '' || own.length === 0)
+    return orOk(mounts, "kubeadm's configuration has all of them");
   const what = `the upgrade would remove or reset what only the manifests in ${STATIC_PODS} have: ${listed([...new Set(own)].map(name => `--${name}`))}`;
-  return own.some(name => OF_DATA.test(name))
+  const flags = own.some(name => OF_DATA.test(name))
     ? fatal(`${what}; the apiserver could not read the cluster's data any more`, FIX)
     : warning(what, FIX);
+  return [flags, mounts];
 });
 
 /** Admission plugins that sites enable, and the first minor version without them (kubernetes#94090, #98669, #109798, #122612, #124505). */

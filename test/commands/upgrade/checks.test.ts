@@ -54,6 +54,21 @@ it.each([
 });
 
 it.each([
+  ['/etc/kubernetes/pki', 'ok'],
+  ['/etc/site/policy.yaml', 'ok'],
+  ['/etc/localtime', 'warning'],
+  ['/var/log/au', 'warning'],
+  ['/var/log/audit/', 'fatal'],
+])('a mount at %s that is only in the manifest is %s', async (path, level) => {
+  const host = new UpgradeHost(installed);
+  host.put('/etc/kubernetes/manifests/kube-apiserver.yaml', `    - mountPath: ${path}\n`);
+  const ClusterConfiguration =
+    'apiServer: { extraArgs: { audit-log-path: /var/log/audit/log }, extraVolumes: [{ mountPath: /etc/site }] }';
+  host.objects.set(KUBEADM_CONFIG_MAP, { data: { ClusterConfiguration } });
+  expect(await ownFlags.run(host)).toMatchObject([{ level }]);
+});
+
+it.each([
   ['1.24.17', 'NodeRestriction,PodSecurityPolicy', 'ok'],
   ['1.25.0', 'NodeRestriction,PodSecurityPolicy', 'fatal'],
   ['1.25.0', 'NodeRestriction,PodSecurity', 'ok'],
