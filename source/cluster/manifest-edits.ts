@@ -83,7 +83,8 @@ export function staticPods(problem: typeof fatal): Check {
   });
 }
 
-function flagsIn(manifest: string): ReadonlyMap<string, string> {
+/** The flags in a static pod's manifest, by their names without dashes. */
+export function flagsIn(manifest: string): ReadonlyMap<string, string> {
   const found = [...manifest.matchAll(/^ +- ["']?--([\w-]+)(?:=(.*?))?["']? *$/gm)];
   return new Map(found.map(([, name = '', value = '']) => [name, value]));
 }

@@ -1,5 +1,7 @@
 import { expect, it } from 'vitest';
 import { neededFiles } from '../../../source/commands/install/checks/needed-files';
+import { ETCD_CLUSTER_MANIFEST } from '../../../source/hosts/paths';
+import { etcdManifests } from '../../../source/kubernetes/etcd-manifests';
 import { FakeHost } from '../../support/fake-host';
 import { settings } from '../../inputs/load-settings';
 
@@ -9,11 +11,23 @@ it.each([
   ['--audit-log-path=/var/log/audit.log', undefined],
   ['--oidc-ca-file=/etc/ssl/oidc.pem', '/etc/ssl/oidc.pem'],
   ['--encryption-provider-config=/etc/kubernetes/enc.yaml', '/etc/kubernetes/enc.yaml'],
+  ['--kubelet-certificate-authority=/etc/ssl/ca.pem', '/etc/ssl/ca.pem'],
+  ['--admission-control-config-file=/etc/site/plugins.yaml', '/etc/site/events.yaml'],
 ])('masters add warns only about files that a new master would not get: %s', async (flag, missing) => {
   const manifest = `    - kube-apiserver\n    - ${flag}\n`;
   const host = new FakeHost({ '/etc/kubernetes/manifests/kube-apiserver.yaml': manifest });
+  host.put('/etc/site/plugins.yaml', 'plugins:\n- name: EventRateLimit\n  path: events.yaml\n');
   host.answer('hostname', 'master1\n');
   const [finding] = await neededFiles(await settings({})).run(host);
   expect(finding?.level).toBe(missing === undefined ? 'ok' : 'warning');
   if (missing !== undefined) expect(finding?.message).toContain(missing);
+});
+
+it("names the flags that were added to etcd's manifest", async () => {
+  const given = await settings({});
+  const { cluster } = etcdManifests(given, [{ hostname: 'master1', address: '10.0.0.1' }], 0);
+  const edited = cluster.replace(/( *- )--data-dir/, '$1--cipher-suites=a\n$&');
+  const host = new FakeHost().put(ETCD_CLUSTER_MANIFEST, edited).answer('hostname', 'master1\n');
+  const [finding] = await neededFiles(given).run(host);
+  expect(finding?.message.match(/--[\w-]+/g)).toEqual(['--cipher-suites']);
 });
