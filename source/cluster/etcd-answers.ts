@@ -19,6 +19,10 @@ export interface MemberAnswer extends Partial<EtcdMetrics> {
   readonly reason?: string;
 }
 
+/** OpenSSL's errors for an unknown issuer. The last one is for a CA with a known name, but another key. */
+export const UNKNOWN_CA =
+  /unable to verify the first|unable to get local issuer|self.signed cert|certificate signature failure/;
+
 export interface MemberAnswers {
   /** By hostname. */
   readonly answers: ReadonlyMap<string, MemberAnswer>;

@@ -206,7 +206,7 @@ export async function missingAddress(
   const otherwise =
     masters.length === 1
       ? 'A single master cannot change its address.'
-      : `If this host is replacing ${here.hostname}, finish \`kube-el7-install readd-member\` on another master. To keep a new address, run \`kube-el7-install reset\` here, join again, and run \`readd-member\` there.`;
+      : `If this host is replacing ${here.hostname}, finish \`kube-el7-install readd-member\` on another master. To keep a new address, ${masters.length === 2 ? 'first restore the old one, which etcd needs for its quorum. Then ' : ''}run \`kube-el7-install reset\` here, join again, and run \`readd-member\` there.`;
   return {
     code: 'no-address',
     message: `This host does not have its address ${here.address}, which the cluster has recorded for ${here.hostname}.`,

@@ -97,3 +97,11 @@ export function requiringRuntime(
     },
   });
 }
+
+/** Whether the runtime is active, but does not list its containers in time. It often still answers other requests then. */
+export async function isHanging(host: HostReader, runtime: Runtime): Promise<boolean> {
+  return runtime.containers.ofPods(requiringRuntime(host, runtime, { onlyTimeouts: true })).then(
+    () => false,
+    (error: unknown) => error instanceof Failure && error.report.code === 'runtime-silent',
+  );
+}

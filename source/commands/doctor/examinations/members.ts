@@ -9,6 +9,7 @@ import { ETCD_CLUSTER_MANIFEST } from '../../../hosts/paths';
 import type { EtcdTimings } from '../../../inputs/settings';
 import { parseMetrics, quorumOf, spare } from '../../../kubernetes/etcd-cluster';
 import { justBooted } from '../../readd/diagnosis/live-hosts';
+import { otherCas } from '../../readd/diagnosis/other-cas';
 import { survey, type Examined } from '../../readd/diagnosis/survey';
 import { partitioned, verdictOf } from '../../readd/diagnosis/verdict';
 import { unfinishedAttempt } from '../../restore/attempt';
@@ -89,7 +90,9 @@ function memberFindings(examined: Examined): Nested<Found> {
   return problem(codeOf(examined), summary, [hint, repairs ? REPAIR : ''].filter(Boolean).join(' '));
 }
 
-function codeOf({ members: all, voters, alive, healthy, alarms }: Examined): Code {
+function codeOf(examined: Examined): Code {
+  const { members: all, voters, alive, healthy, alarms } = examined;
+  if (otherCas(examined) !== undefined) return 'etcd-certificate';
   const isEnough = alive >= quorumOf(Math.max(voters, 1));
   if (!isEnough && healthy === 0) return 'etcd-quorum-lost';
   if (isEnough && healthy < quorumOf(voters)) return 'etcd-no-leader';

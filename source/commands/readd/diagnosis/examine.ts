@@ -3,6 +3,7 @@ import { OWN, type Diagnosis } from '../../../cluster/diagnosis';
 import { dataFault, MOUNT_AGAIN } from '../../../cluster/etcd-data';
 import { manifestFault } from '../../../cluster/manifest-edits';
 import { missingAddress, readRecord, type ClusterRecord } from '../../../cluster/record';
+import { isHanging } from '../../../cluster/required-answers';
 import type { FailureReport } from '../../../engine/failure';
 import type { HostReader } from '../../../engine/host';
 import { listed } from '../../../engine/format';
@@ -63,6 +64,8 @@ export async function examine(
     return givenUp(diagnosis, whoIsBack(there));
   if (there?.serving !== undefined)
     return givenUp(diagnosis, `the apiserver on ${there.serving} reads from etcd, so that has a quorum`);
+  // Each source is opened in a container, and would look unusable after a long wait.
+  if (await isHanging(host, runtime)) return misled(diagnosis, hangingRuntime());
   const { sources, rejected } = await findSources(host, record, also, search);
   const unusable = rejected
     .map(({ id, reason }) => `${id === OWN ? "This host's own etcd data" : id} cannot be used: ${reason}.`)
@@ -125,6 +128,13 @@ async function withStoppedService(host: HostReader, examined: Examined): Promise
     return { ...examined, members: examined.members.map(one => (one === own ? stopped : one)) };
   }
   return undefined;
+}
+
+function hangingRuntime(): Cause {
+  return {
+    message: `Too few etcd members answer, and ${runtime.name} hangs on this host: it does not list its containers.`,
+    hint: `Run \`systemctl restart ${runtime.name}\`, and check again: etcd's data may need no repair. If that hangs too, check \`dmesg\`, and reboot.`,
+  };
 }
 
 const IF_LOST = 'Only if the data is lost for good, restore the cluster from a snapshot.';

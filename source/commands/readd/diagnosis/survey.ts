@@ -36,6 +36,7 @@ import {
   withComparison,
   logCauseOf,
 } from './conditions';
+import { withOtherCa } from './other-cas';
 
 export interface Examined {
   readonly cluster: string;
@@ -107,10 +108,11 @@ export async function survey(host: HostReader, record: ClusterRecord): Promise<E
   const seen = looked.map(({ clockMs = clock, ...one }) =>
     withComparison({ ...one, clockMs: clockMs - clock }, compared, voters.length),
   );
-  const found = seen.map(one => ({
-    ...examined(one, common),
-    ...(unasked && one.logCause === undefined ? UNASKED : {}),
-  }));
+  const found = seen.map(one =>
+    unasked
+      ? { ...examined(one, common), ...(one.logCause === undefined ? UNASKED : {}) }
+      : withOtherCa(examined(one, common), here.hostname),
+  );
   // Members list each other at the port for peers: if a firewall blocks it everywhere, they may all run without a leader.
   const isListed = members.length > 0;
   const answers = seen.flatMap(one => {

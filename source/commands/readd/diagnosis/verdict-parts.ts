@@ -153,7 +153,7 @@ function reportsAnother(misplaced: readonly ExaminedMember[]): Ruling {
   return {
     verdict: 'wait',
     summary: `${names(misplaced)} ${is} not replaced, because etcd there is healthy: ${misplaced.map(({ name, detail }) => (misplaced.length === 1 ? detail : `${name}: ${detail}`)).join('; ')}.`,
-    hint: `etcd needs no repair. Make ${their} kubelet report the recorded address: add --node-ip=${first?.address ?? ''} to KUBELET_EXTRA_ARGS in /etc/sysconfig/kubelet${misplaced.length === 1 ? ` on ${first?.name ?? ''}` : ', on each with its own address'}, then run \`systemctl restart kubelet\`. Check /etc/hosts too: without the flag, a kubelet reports the address that the host's name resolves to.`,
+    hint: `etcd needs no repair. If a replaced host runs again at the reported address, switch it off. Otherwise, make ${their} kubelet report the recorded address: add --node-ip=${first?.address ?? ''} to KUBELET_EXTRA_ARGS in /etc/sysconfig/kubelet${misplaced.length === 1 ? ` on ${first?.name ?? ''}` : ', on each with its own address'}, then run \`systemctl restart kubelet\`. Check /etc/hosts too: without the flag, a kubelet reports the address that the host's name resolves to.`,
   };
 }
 

@@ -9,6 +9,7 @@ import { linksReport } from '../../../cluster/etcd-links';
 import { listed } from '../../../engine/format';
 import { quorumOf } from '../../../kubernetes/etcd-cluster';
 import { clearing, doubted, unlistedAlarm } from './alarm-parts';
+import { otherCas } from './other-cas';
 import type { Examined } from './survey';
 import {
   addition,
@@ -48,6 +49,8 @@ export function verdictOf(examined: Examined, only: readonly string[] = []): Dia
   const { cluster, here, members, voters, alive, healthy, led = 0, alarms } = examined;
   const common = { cluster, here, members, quorum: [nowText(voters, healthy)], readd: [], willDo: [] };
   if (isUnasked(examined)) return { ...common, ...quorumLost(examined), summary: UNASKED, quorum: [] };
+  const untrusted = otherCas(examined);
+  if (untrusted !== undefined) return { ...common, ...untrusted, verdict: 'wait', quorum: [] };
   const rivalled = contested(examined);
   if (rivalled !== undefined) return { ...common, ...rivalled };
   // A healthy member proves that there is a quorum, even if others vote that are no masters.
@@ -102,22 +105,29 @@ const STOPS_WITHIN_S = 90;
 export function contested({ here, rivals, healthy }: Examined): Ruling | undefined {
   if (rivals.length === 0 || rivals.length < healthy) return undefined;
   const [who, [first = '']] = [listed(rivals), rivals];
+  // With as many members on each side, the command refuses there too.
+  const theirs =
+    rivals.length > healthy
+      ? `run \`kube-el7-install readd-member\` on ${first}: it replaces the member on ${here}`
+      : `run \`kube-el7-install reset --accept-data-loss\` here, join again, and check again on ${first}`;
   return {
     verdict: 'wait',
     summary: `etcd on ${who} belongs to another cluster than etcd on ${here}, this host, and may have the right data.`,
     retryForS: STOPS_WITHIN_S,
-    hint: `Nothing is changed, because one of the two would lose its data. If ${who} ${rivals.length === 1 ? 'has' : 'have'} the right data, run \`kube-el7-install readd-member\` on ${first}: it replaces the member on ${here}. If ${here} has it, as after a restore, run \`kube-el7-install reset --accept-data-loss\` on ${who}, join again, and check again here.`,
+    hint: `Nothing is changed, because one of the two would lose its data. If ${who} ${rivals.length === 1 ? 'has' : 'have'} the right data, ${theirs}. If ${here} has it, as after a restore, run \`kube-el7-install reset --accept-data-loss\` on ${who}, join again, and check again here.`,
   };
 }
 
 function beyondAlarms(examined: Examined, only: readonly string[]): Ruling {
   const { members, here } = examined;
-  const [stranger] = examined.strangers;
-  if (stranger !== undefined) return unknownMember(stranger, examined);
   const ill = members.filter(one => !isMemberHealthy(one));
-  if (ill.length === 0) return allHealthy(examined);
   const own = ill.find(({ name, condition }) => name === here && condition !== 'node-address');
+  const [stranger] = examined.strangers;
+  // An unhealthy host may have an outdated list of masters, and would take a new one for a stranger.
+  if (stranger !== undefined && (own === undefined || ill.length === members.length))
+    return unknownMember(stranger, examined);
   if (own !== undefined) return otherMaster(own, members);
+  if (ill.length === 0) return allHealthy(examined);
   const asked = only.length === 0 ? ill : ill.filter(({ name }) => only.includes(name));
   if (asked.length === 0) return needsNoRepair(only, ill);
   const taken = takenAddresses(asked, members);
