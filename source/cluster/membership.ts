@@ -12,7 +12,7 @@ import type { Master } from '../inputs/master';
 import { findMaster, assignedTo } from '../inputs/own-address';
 import type { Settings } from '../inputs/settings';
 import { allMasters } from '../kubernetes/api-endpoint';
-import { type EtcdAlarm, memberOf, type EtcdMember, quorumOf } from '../kubernetes/etcd-cluster';
+import { type EtcdAlarm, memberOf, type EtcdMember } from '../kubernetes/etcd-cluster';
 import { OUR_ETCD, type EtcdAccess } from './access';
 import { readConfiguration, recordedMasters, stillRecorded } from './configuration';
 import { askMember, askMembers, type MemberAnswer } from './etcd-answers';
@@ -40,6 +40,8 @@ export interface Membership {
   readonly alarms: readonly EtcdAlarm[];
   /** Whether etcd here has the data of another cluster than the other masters. The other fields then describe their cluster. */
   readonly strange: boolean;
+  /** The names of other masters with a healthy etcd of another cluster than that of `members`. */
+  readonly rivals: readonly string[];
   /** Why this installer cannot reset this host. */
   readonly beyond?: string;
 }
@@ -60,7 +62,7 @@ export async function readMembership(host: HostReader): Promise<Membership> {
   const asks = role.kind === 'master' || role.kind === 'incomplete' ? ours || etcd !== undefined : false;
   const elsewhere = asks ? (await namedHere(host, role)).filter(address => !local.includes(address)) : [];
   const named = elsewhere.map(one => ({ hostname: one, address: one }));
-  const separated = ours ? await inOtherCluster(host, own, named) : [];
+  const { separated, foreign } = await byCluster(host, ours ? [own, ...named] : []);
   const strange = separated.length > 0;
   const members = asks ? await listMembers(host, strange ? separated : [own, ...named], known) : undefined;
   const access = ours ? known : { ...known, clientHosts: clientHostsOf(members, known) };
@@ -75,7 +77,15 @@ export async function readMembership(host: HostReader): Promise<Membership> {
     ...one,
     hostname: one.address,
   }));
-  const { answers, alarms } = await askMembers(host, asking, access);
+  const isForeign = ({ address }: Master) => foreign.some(one => one.address === address);
+  const [{ answers, alarms }, { answers: theirs }] = await Promise.all([
+    askMembers(
+      host,
+      asking.filter(one => !isForeign(one)),
+      access,
+    ),
+    askMembers(host, others.filter(isForeign), access),
+  ]);
   const beyond = role.beyond ?? unknownEtcd(role, mine);
   return {
     own,
@@ -88,18 +98,23 @@ export async function readMembership(host: HostReader): Promise<Membership> {
     answers,
     alarms,
     strange,
+    rivals: [...theirs].flatMap(([name, { healthy }]) => (healthy ? name : [])),
     ...(beyond === undefined ? {} : { beyond }),
   };
 }
 
-/** If etcd here has the data of another cluster, returns the masters with the recorded cluster ID, or with the most common one. */
-async function inOtherCluster(host: HostReader, own: Master, others: readonly Master[]) {
-  const [mine, ...ids] = await Promise.all([own, ...others].map(one => clusterIdOf(host, one)));
+/**
+ * Compares the cluster IDs of this host, which comes first, and of the others. If etcd here has the data of another cluster,
+ * `separated` are the masters with the recorded ID, or with the most common one. Otherwise, `foreign` are those with another ID.
+ */
+async function byCluster(host: HostReader, masters: readonly Master[]) {
+  const [mine, ...ids] = await Promise.all(masters.map(one => clusterIdOf(host, one)));
+  if (mine === undefined) return { separated: [], foreign: [] };
   const recorded = await recordedClusterId(host);
-  const weight = (id: string | undefined): number =>
-    id === recorded ? Infinity : ids.filter(one => one === id).length;
-  if (mine === undefined) return [];
-  return others.filter((_, at) => ids[at] !== undefined && weight(ids[at]) > weight(mine) + 1);
+  const weight = (id: string): number => (id === recorded ? Infinity : ids.filter(one => one === id).length);
+  const having = (is: (id: string) => boolean) => masters.slice(1).filter((_, at) => is(ids[at] ?? mine));
+  const separated = having(id => weight(id) > weight(mine) + 1);
+  return { separated, foreign: separated.length > 0 ? [] : having(id => id !== mine) };
 }
 
 /** An apiserver that uses an etcd on this host that is not a pod of the kubelet, and whose data directory is unknown. */
@@ -199,77 +214,6 @@ export function memberAt(
 
 function hostOf(url: string): string | undefined {
   return /^https?:\/\/(\[[^\]]+\]|[^:/]+)/.exec(url)?.[1];
-}
-
-/** The effect of removing a host on etcd. */
-export type Departure =
-  /** No effect: the host has no etcd, or is not a member any more. */
-  | { readonly kind: 'free' }
-  /** It is the last member: the cluster ends with it. */
-  | { readonly kind: 'last' }
-  /** There are other members, but none can be reached. */
-  | { readonly kind: 'unknown' }
-  /** An alarm is raised, so members cannot be changed. */
-  | { readonly kind: 'alarm' }
-  | { readonly kind: 'leaves' | 'costs-quorum'; readonly figures: Figures };
-
-/** The quorum before and after the removal. */
-export interface Figures {
-  readonly voters: number;
-  readonly healthy: number;
-  readonly votersAfter: number;
-  readonly healthyAfter: number;
-  /** The names of the unhealthy remaining members. */
-  readonly ill: readonly string[];
-}
-
-/** Whether a host can be removed: the remaining members must have a quorum, and etcd must have one now to remove it. */
-export function departureOf(membership: Membership): Departure {
-  const { role, members, mine, others } = membership;
-  if (role.kind !== 'master' && role.kind !== 'incomplete') return { kind: 'free' };
-  if (role.maker !== 'ours') return ofAnother(membership);
-  const { kind, data, etcd, asks } = role;
-  if (others.length === 0)
-    // Its data may be on a disk that is not mounted now.
-    return kind === 'master' && (data ?? etcd) !== undefined ? { kind: 'last' } : { kind: 'free' };
-  if (members === undefined) {
-    // Before the first master has an apiserver, no other host can have joined.
-    const first = etcd?.named.includes(',') !== true && asks.length === 0;
-    return kind === 'incomplete' && first ? { kind: 'free' } : { kind: 'unknown' };
-  }
-  return mine === undefined ? { kind: 'free' } : counted(membership);
-}
-
-/** Clusters of other tools have no record of their masters here, so missing answers mean that they are unknown. */
-function ofAnother(membership: Membership): Departure {
-  const { role, members, mine, others } = membership;
-  if (role.etcd === undefined) return { kind: role.data === undefined ? 'free' : 'unknown' };
-  if (members === undefined || mine === undefined) return { kind: 'unknown' };
-  return others.length === 0 ? { kind: 'last' } : counted(membership);
-}
-
-function counted({ own, mine, others, members = [], answers, alarms }: Membership): Departure {
-  if (alarms.length > 0) return { kind: 'alarm' };
-  const voters = members.filter(member => !member.learner);
-  const healthyOnes = others.filter(({ address }) => answers.get(address)?.healthy === true);
-  const remaining = others.filter(one => memberAt(members, one)?.learner === false);
-  const healthyAfter = remaining.filter(one => healthyOnes.includes(one)).length;
-  const ownHealthy = mine?.learner === false && answers.get(own.address)?.healthy === true;
-  const figures: Figures = {
-    voters: voters.length,
-    healthy: healthyAfter + (ownHealthy ? 1 : 0),
-    votersAfter: remaining.length,
-    healthyAfter,
-    ill: remaining.filter(one => !healthyOnes.includes(one)).map(({ hostname }) => hostname),
-  };
-  const possible =
-    figures.healthyAfter >= quorumOf(figures.votersAfter) && figures.healthy >= quorumOf(figures.voters);
-  return { kind: possible ? 'leaves' : 'costs-quorum', figures };
-}
-
-/** "now 3 of 3 voters are healthy, quorum 2; after it 2 of 2, quorum 2" */
-export function figuresText({ voters, healthy, votersAfter, healthyAfter }: Figures): string {
-  return `now ${healthy} of ${voters} voters are healthy, quorum ${quorumOf(voters)}; without this host ${healthyAfter} of ${votersAfter}, quorum ${quorumOf(votersAfter)}`;
 }
 
 /**

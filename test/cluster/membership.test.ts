@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { departureOf, readMembership } from '../../source/cluster/membership';
+import { departureOf } from '../../source/cluster/departure';
+import { readMembership } from '../../source/cluster/membership';
 import { OWN_ETCD } from '../../source/kubernetes/etcd-manifests';
 import { ResetHost } from '../commands/reset/reset-host';
 import { kubeadmEtcd, kubeadmMaster, MANIFESTS } from './kubeadm-host';

@@ -1,12 +1,7 @@
+import { departureOf, type Figures, figuresText, whyExpendable } from '../../cluster/departure';
 import { confirmedLinks, linksReport } from '../../cluster/etcd-links';
 import { alarmReport } from '../../cluster/etcd-view';
-import {
-  departureOf,
-  figuresText,
-  readMembership,
-  type Figures,
-  type Membership,
-} from '../../cluster/membership';
+import { readMembership, type Membership } from '../../cluster/membership';
 import { otherFix, otherText, strayText } from '../../cluster/role';
 import {
   check,
@@ -112,8 +107,20 @@ function findings(membership: Membership, flags: ResetFlags): Findings {
       ];
     }
     case 'costs-quorum':
-      return fatal(...quorumLoss(membership, found.figures));
+      return withoutQuorum(membership, found.figures, flags);
   }
+}
+
+function withoutQuorum(membership: Membership, figures: Figures, { acceptsLoss }: ResetFlags): Finding {
+  const why = whyExpendable(membership, figures);
+  if (why === undefined) return fatal(...quorumLoss(membership, figures));
+  const what = `${membership.own.hostname} cannot leave etcd, and may have data that no other master has: ${why}`;
+  return acceptsLoss
+    ? warning(`${what}; it is reset anyway`, 'Its data is kept, unless you use --keep-nothing.')
+    : fatal(
+        what,
+        'To keep this data, run `kube-el7-install readd-member` instead. If the cluster continues on other masters, or is not needed any more, add --accept-data-loss.',
+      );
 }
 
 function quorumLoss({ own, role, others }: Membership, figures: Figures): readonly [string, string] {
@@ -127,11 +134,12 @@ function quorumLoss({ own, role, others }: Membership, figures: Figures): readon
 }
 
 /** Why this member must stay. The run asks again, because another member can fail after the preflight checks. */
-export function stillNeeded(membership: Membership): FailureReport | undefined {
+export function stillNeeded(membership: Membership, acceptsLoss = false): FailureReport | undefined {
   const found = departureOf(membership);
   if (found.kind === 'alarm') return alarmReport(membership, [membership.own, ...membership.others]);
   if (found.kind === 'leaves') return linksReport(confirmedLinks(membership, membership.others));
   if (found.kind !== 'costs-quorum') return undefined;
+  if (acceptsLoss && whyExpendable(membership, found.figures) !== undefined) return undefined;
   const [what, hint] = quorumLoss(membership, found.figures);
   return { code: 'quorum-at-risk', message: `Nothing was changed, because ${what}.`, hint };
 }

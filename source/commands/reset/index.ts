@@ -1,4 +1,5 @@
-import { readMembership, type Membership, departureOf } from '../../cluster/membership';
+import { departureOf } from '../../cluster/departure';
+import { readMembership, type Membership } from '../../cluster/membership';
 import type { Role } from '../../cluster/role';
 import type { HostReader } from '../../engine/host';
 import { sequence, stageSequence } from '../../engine/schedule';
@@ -34,7 +35,7 @@ export const resetRecipe: Recipe = {
     otherRunOnly,
     departure({ unasked: yes, acceptsLoss: acceptDataLoss === true }),
   ],
-  async work(settings, host, { keepNothing }) {
+  async work(settings, host, { keepNothing, acceptDataLoss }) {
     const membership = await readMembership(host);
     const found = await findKeeping(host, RESET, {
       now: new Date(),
@@ -42,7 +43,7 @@ export const resetRecipe: Recipe = {
       membership,
     });
     const keeping = found.keeps ? found : { ...found, remaining: await remainingSnapshots(host, found) };
-    const refused = keeping.left ? undefined : stillNeeded(membership);
+    const refused = keeping.left ? undefined : stillNeeded(membership, acceptDataLoss);
     if (refused !== undefined) return { stages: [], refused };
     // Otherwise, the run would fail when the cluster is already gone.
     const problem = hasRegistry(settings)

@@ -1,6 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import { departure } from '../../../source/commands/reset/check';
+import { readMembership } from '../../../source/cluster/membership';
+import { departure, stillNeeded } from '../../../source/commands/reset/check';
 import { KEPT_KUBEADM_CONFIG, KUBEADM_CONFIG } from '../../../source/hosts/paths';
+import { answer } from '../../support/http-answer';
 import { ResetHost } from './reset-host';
 import { found } from '../install/checks/found';
 
@@ -27,6 +29,29 @@ describe('the reset of a host', () => {
     expect(finding?.fix).toContain('Repair etcd on master3');
   });
 
+  const leaderless = () => new ResetHost().respond(/:2381\/health/, answer({ health: 'false' }, 503));
+  const alone = (error: string) => leaderless().respond(/0\.[23]:23\d\d\//, { error });
+  const restoredElsewhere = () => {
+    const host = new ResetHost();
+    for (const [name, id] of Object.entries({ master1: 'c1', master2: 'c1', master3: 'ff' }))
+      host.heads.set(name, { 'x-etcd-cluster-id': id });
+    return host;
+  };
+
+  it.each([
+    ['has another CA', () => alone('unable to verify the first certificate'), 'warning'],
+    ["only 1 of etcd's 3 voters", () => alone('connect EHOSTUNREACH'), 'warning'],
+    ['master3 belongs to another cluster', restoredElsewhere, 'warning'],
+    ['now 0 of 3 voters are healthy', leaderless, 'fatal'],
+  ])('is refused with %j; --accept-data-loss may override that', async (reason, host, level) => {
+    const message = expect.stringContaining(reason) as string;
+    expect(await found(departure(unasked), host())).toMatchObject([{ level: 'fatal', message }]);
+    expect(await found(departure(accepting), host())).toMatchObject([{ level }]);
+    const membership = await readMembership(host());
+    expect(stillNeeded(membership)).toBeDefined();
+    expect(stillNeeded(membership, true) === undefined).toBe(level === 'warning');
+  });
+
   it('is allowed if only its own etcd is unhealthy', async () => {
     const host = new ResetHost();
     host.broken.add('master1');
@@ -36,7 +61,7 @@ describe('the reset of a host', () => {
   it('is refused if the other of two masters is down, as etcd could not commit it', async () => {
     const host = new ResetHost(2);
     host.broken.add('master2');
-    expect((await found(departure(accepting), host))[0]?.level).toBe('fatal');
+    expect((await found(departure(unasked), host))[0]?.level).toBe('fatal');
   });
 
   it('needs --accept-data-loss if no etcd member answers', async () => {

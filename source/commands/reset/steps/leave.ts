@@ -1,13 +1,7 @@
 import { membersRequest } from '../../../cluster/access';
+import { departureOf, figuresText, type Figures } from '../../../cluster/departure';
 import { alarmReport, listMembers } from '../../../cluster/etcd-view';
-import {
-  departureOf,
-  figuresText,
-  type Figures,
-  memberAt,
-  readMembership,
-  type Membership,
-} from '../../../cluster/membership';
+import { memberAt, readMembership, type Membership } from '../../../cluster/membership';
 import { answered, run, until, type Change, type PlannedChanges } from '../../../engine/change';
 import { Failure, type FailureReport } from '../../../engine/failure';
 import type { HostReader } from '../../../engine/host';

@@ -50,4 +50,10 @@ test('one of three masters is reset only if the others keep quorum, and joins ag
   expect(complaint(await install(first, 'readd-member --yes --output json master2'))).toBe('');
   expect(await voters(first)).toEqual(names);
   await expectKnownImages(nodes.masters, flags);
+
+  // The last survivor has the only copy of the data.
+  await Promise.all([second.powerCut(), third.powerCut()]);
+  expect(complaint(await install(first, 'reset --yes --output json'))).toContain('--accept-data-loss');
+  expect(complaint(await install(first, 'reset --accept-data-loss --yes --output json'))).toBe('');
+  expect(await first.succeed("find /var/lib/kube-el7-install/kept -name '*.wal'")).not.toBe('');
 });
