@@ -74,6 +74,14 @@ describe('after a restore', () => {
     expect(more.map(({ kind }) => kind)).toEqual(['await']);
   });
 
+  it('an encryption key that the operator has added since the snapshot is stored', async () => {
+    const host = new RenewHost(young);
+    const both = `secret: bmV3\n${host.text(ENCRYPTION_CONFIG) ?? ''}`;
+    for (const change of await planned(host.put(ENCRYPTION_CONFIG, both)))
+      if (change.kind !== 'await') await perform(change, host);
+    expect(host.kept('master1', ENCRYPTION_CONFIG)).toBe(both);
+  });
+
   it('the DaemonSet has to read the keys, but may refuse manifests from before an upgrade', async () => {
     const host = restored(new RenewHost(young), other, HERE);
     const [, store, wait] = await planned(host);

@@ -1,15 +1,16 @@
 import { apiAccess } from '../../../cluster/access';
 import { isSecretFile, withSums } from '../../../cluster/address-change';
 import { publishCas } from '../../../cluster/cluster-info';
-import { isKeyFile, keySource, renewedSince, trustsSigner } from '../../../cluster/current-keys';
+import { canDecrypt, isKeyFile, keySource, renewedSince, trustsSigner } from '../../../cluster/current-keys';
 import type { ClusterRecord } from '../../../cluster/record';
-import { listOf, storedFor } from '../../../cluster/stored';
+import { listOf, storedFor, storedText } from '../../../cluster/stored';
 import { until, write, type Change, type Probe } from '../../../engine/change';
 import { isMet } from '../../../engine/condition';
 import { sha256 } from '../../../engine/digest';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
 import { readText } from '../../../hosts/ask';
+import { ENCRYPTION_CONFIG } from '../../../hosts/paths';
 import type { Master } from '../../../inputs/master';
 import { askApi } from '../../../kubernetes/api';
 import { WRITTEN_FILES } from '../../../kubernetes/master-files';
@@ -54,7 +55,11 @@ async function storeOwn(host: HostReader, here: Master): Promise<readonly Change
   for (const { path, key, sum } of stored.files.filter(file => isKeyFile(file.path))) {
     const source = await keySource(host, path);
     const present = sha256((await host.read(source)) ?? '');
-    if (present === sum || !(written.includes(`${present}  ${source}\n`) || renewed.includes(path))) continue;
+    const isOurs = written.includes(`${present}  ${source}\n`) || renewed.includes(path);
+    // The exception: the stored file could not decrypt the Secrets that are written from now on.
+    const isNewKey =
+      path === ENCRYPTION_CONFIG && !canDecrypt(storedText(stored, key), await readText(host, path));
+    if (present === sum || !(isOurs || isNewKey)) continue;
     sums.set(path, present);
     files.push({ key, source, secret: isSecretFile(path) });
   }
