@@ -205,6 +205,22 @@ describe('certificates', () => {
     expect(found[0]?.message).toMatch(/: etcd on master1, master2 \(2026-12-18\)\.$/);
   });
 
+  it.each([
+    [{}, 'certs renew'],
+    [{ ca: true }, 'certs rotate-ca'],
+    [{ matchesCa: false }, 'renew it there'],
+  ])('that expire with %j get the advice %j', (more, advice) => {
+    const all = [{ ...listed('expiring', '2026-12-30T00:00:00.000Z'), ...more }];
+    const found = certificates.judge({
+      certificates: all,
+      renewals: [],
+      automatic: true,
+      unknown: [],
+      now: NOW,
+    });
+    expect(found[0]?.fix).toContain(advice);
+  });
+
   it('are reported with their most recent automatic renewal', () => {
     const renewal = (hostname: string, renewed: string): AutomaticRenewal => ({
       ...{ hostname, renewed, checked: '2026-12-19T01:40:00Z', succeeded: true, output: [] },

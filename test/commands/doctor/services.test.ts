@@ -1,7 +1,7 @@
 import { beforeAll, expect, it } from 'vitest';
 import { examineCluster } from '../../../source/commands/doctor';
 import { versions } from '../../../source/commands/doctor/examinations/apiservers';
-import { services } from '../../../source/commands/doctor/examinations/host-health';
+import { host as hostState, services } from '../../../source/commands/doctor/examinations/host-health';
 import type { Installed } from '../readd/installed';
 import { certified } from '../renew/certified';
 import { DoctorHost } from './doctor-host';
@@ -66,4 +66,22 @@ it.each([
   expect(findings.filter(({ level }) => level !== 'ok')).toMatchObject([
     { code: 'host-changed', fix: expect.stringContaining(fix) as string },
   ]);
+});
+
+it('reports a docker that answers, but does not list its containers', async () => {
+  const host = new DoctorHost(made).answer(/^docker ps /, { code: 124 });
+  const { findings } = await examineCluster(host, { examinations: [services] });
+  expect(findings.map(({ code }) => code)).toEqual(['runtime-down']);
+});
+
+it('reports a master of a hardened cluster that was prepared without HARDENING', async () => {
+  const host = new DoctorHost(
+    await certified({ age: 0, text: 'DOCKER_REGISTRY=10.0.0.5:5000\nHARDENING=yes\n' }),
+  );
+  const report = async () => JSON.stringify(await examineCluster(host, { examinations: [hostState] }));
+  const modes = '/etc/systemd/system/kubelet.service.d/10-kube-el7-install-modes.conf';
+  host.drop(modes);
+  expect(await report()).toContain('HARDENING=yes');
+  host.put(modes, '');
+  expect(await report()).not.toContain('HARDENING=yes');
 });

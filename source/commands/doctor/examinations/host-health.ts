@@ -1,7 +1,10 @@
 import { apiAccess } from '../../../cluster/access';
+import { contextFinding } from '../../../cluster/admin-context';
 import { aboutCopies, manifestCopies, manifestsWithProxy } from '../../../cluster/manifest-edits';
 import { storesFiles } from '../../../cluster/record';
+import { isHanging } from '../../../cluster/required-answers';
 import { findStored, listOf, type StoredMaster } from '../../../cluster/stored';
+import type { Finding } from '../../../engine/check';
 import type { HostReader } from '../../../engine/host';
 import { sha256 } from '../../../engine/digest';
 import { flattened, type Nested } from '../../../engine/nested';
@@ -18,6 +21,7 @@ import { kernel } from '../../install/checks/kernel';
 import { exitCause, type ExitCause } from '../../install/checks/service-exit';
 import { CLOCK_UNKNOWN, time } from '../../install/checks/time';
 import { kernelModules, sysctls } from '../../install/prepare/kernel';
+import { unhardened } from '../../install/prepare/kubelet';
 import { registryOf } from '../../install/prepare/runtime';
 import { selinux } from '../../install/prepare/selinux';
 import { swap } from '../../install/prepare/swap';
@@ -52,13 +56,15 @@ export const host: Examination = {
   id: 'host',
   title: 'Host',
   run: async (reader, { record: { here, settings } }) => {
-    const [ofKernel, copies, proxied, changed, ...atBoot] = await Promise.all([
+    const [ofKernel, copies, proxied, changed, ...others] = await Promise.all([
       kernel.run(reader),
       manifestCopies(reader),
       manifestsWithProxy(reader),
       Promise.all(PREPARED.map(one => changedBy(reader, one))),
       afterBoot(reader, here.hostname),
       interfaceAtBoot(reader, settings),
+      settings.hardened ? unhardened(reader) : [],
+      contextFinding(reader).then(finding => finding ?? []),
     ]);
     return orWell(
       [
@@ -66,7 +72,7 @@ export const host: Examination = {
         ...changed.flat(),
         ...copied(copies),
         ...byProxy(proxied),
-        ...problemsOf(flattened(atBoot), () => 'host-changed'),
+        ...problemsOf(flattened<Finding>(others), () => 'host-changed'),
       ],
       'kernel, swap, kernel parameters and SELinux are as prepared',
     );
@@ -110,13 +116,18 @@ export const services = examination({
         if ((await asked) !== undefined) throw error;
         return undefined;
       });
-    const [kubelet, unit, info] = await Promise.all([unitOf('kubelet.service'), unitOf(runtime.unit), asked]);
+    const [kubelet, unit, info, hangs] = await Promise.all([
+      unitOf('kubelet.service'),
+      unitOf(runtime.unit),
+      asked,
+      isHanging(host, runtime),
+    ]);
     const check = runtime.check({ ...settings, registry: await registryOf(host, settings.registry) });
     return {
       kubelet,
       runtime: unit,
       // The findings on its configuration; undefined if it does not answer.
-      configured: info && (await check.run(host)),
+      configured: hangs ? undefined : info && (await check.run(host)),
       ofKubelet: await exitCause(host, 'kubelet', kubelet),
       ofRuntime: await exitCause(host, runtime.name, unit),
     };

@@ -1,6 +1,7 @@
 import { type Desired, difference } from '../../../changes/desired';
 import { variablesView, withView } from '../../../cluster/disclosure/files';
 import { directory, remove, service, write } from '../../../engine/change';
+import { warning, type Findings } from '../../../engine/check';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
 import { fileMode, readText, readToEdit, readUnit } from '../../../hosts/ask';
@@ -118,12 +119,23 @@ const NO_METADATA = '/etc/systemd/system/kubelet.service.d/10-kube-el7-install-n
 /** Up to 1.26, the kubelet looks for credentials of AWS's registry at its start, and outside of AWS waits six seconds for an answer (aws-sdk-go, ec2metadata). */
 const NO_METADATA_TEXT = '[Service]\nEnvironment=AWS_EC2_METADATA_DISABLED=true\n';
 
+const MODES = '/etc/systemd/system/kubelet.service.d/10-kube-el7-install-modes.conf';
+
 /** At each start, because packages, kubeadm and flannel write these files with mode 0644; the CIS benchmark for 1.24 and later wants 0600. */
 const HARDENED: Desired = write(
-  '/etc/systemd/system/kubelet.service.d/10-kube-el7-install-modes.conf',
+  MODES,
   `[Service]\nExecStartPre=-/bin/sh -c 'chmod --quiet 600 ${KUBELET_CONFIG} ${CNI_NETWORKS}/* ${PKI}/*.crt ${PKI}/*/*.crt ${PACKAGED.join(' ')}'\n`,
   0o644,
 );
+
+/** For a master of a hardened cluster: a host that was prepared without the variable can still join it. */
+export async function unhardened(host: HostReader): Promise<Findings> {
+  if ((await host.stat(MODES)) !== undefined) return [];
+  return warning(
+    "the cluster is hardened, but this host is not: every user may be able to read the audit log and the kubelet's configuration",
+    'Set HARDENING=yes in the variables file here, and run `kube-el7-install prepare`. Then run `systemctl restart kubelet`.',
+  );
+}
 
 /** Up to 1.9, the kubelet has no configuration file, and the drop-in of kubeadm's package has a fixed DNS server and cgroup driver. */
 export function byFlags({ clusterDns, clusterDomain }: Settings): Desired {
