@@ -250,7 +250,11 @@ function daemonObject(settings: Settings, master: Master): KubeObject {
             { name: 'run', hostPath: { path: '/run/flannel' } },
             ...(cniPluginImage ? SINCE_PLUGIN : []),
             { name: 'cni', hostPath: { path: '/etc/cni/net.d' } },
-            { name: 'flannel-cfg', configMap: { name: CONFIG } },
+            // The copy in /etc/cni/net.d gets this mode.
+            {
+              name: 'flannel-cfg',
+              configMap: { name: CONFIG, ...(settings.hardened ? { defaultMode: 0o600 } : {}) },
+            },
           ],
         },
       },

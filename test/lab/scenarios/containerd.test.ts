@@ -48,6 +48,7 @@ describe('a hardened single master with containerd, from a registry with a CA an
     );
     expect(stored).toBe('k8s:enc:secretbox:v1:key1:\n');
     expect(await master.succeed('grep -c "audit.k8s.io/v1" /var/log/kubernetes/audit.log')).toMatch(/^[1-9]/);
+    expect(await master.succeed('stat -c %a /etc/cni/net.d/10-flannel.conflist')).toBe('600\n');
     const { code, stdout } = await master.run(`${home}/kube-el7-install doctor --cis --output json`);
     const { items } = JSON.parse(stdout) as CisReport;
     const failing = items.filter(({ status }) => status === 'fails').map(({ id }) => id);
