@@ -3,6 +3,7 @@ import {
   copyFileSync,
   existsSync,
   mkdirSync,
+  mkdtempSync,
   readFileSync,
   renameSync,
   rmSync,
@@ -92,6 +93,21 @@ export async function renewRoot(files: HostFiles, base: string, ownDisks: boolea
   // /etc is not part of the overlay: there, `tail -F` does not trust inotify (coreutils, src/tail.c).
   await perform('cp', ['--archive', join(base, 'etc'), system]);
   await mountRoot(files);
+}
+
+/** Copies the disks of a host that is off, like a hypervisor. The result puts them back, once. Not for the face `xfs`. */
+export async function snapshotRoot(files: HostFiles): Promise<() => Promise<void>> {
+  const snapshot = mkdtempSync(join(files.directory, 'snapshot-'));
+  await unmountRoot(files);
+  await perform('cp', ['--archive', ...kept.map(name => join(files.directory, name)), snapshot]);
+  return async () => {
+    await unmountRoot(files);
+    for (const name of kept) {
+      rmSync(join(files.directory, name), { recursive: true });
+      renameSync(join(snapshot, name), join(files.directory, name));
+    }
+    rmSync(snapshot, { recursive: true });
+  };
 }
 
 /** Changes the address of one name in the root's /etc/hosts; the host may run. */

@@ -131,3 +131,10 @@ export async function fileTimes(host: LabHost): Promise<string> {
     `find ${places} ${expectedToMove} -type f -printf '%T@ %m %p\\n' 2>/dev/null | sort -k3; true`,
   );
 }
+
+/** The problems that one check has found, each as "LEVEL: MESSAGE FIX". */
+export const problems = ({ events }: InstallRun, check: string): string =>
+  eventsOfType(events, 'check-finished')
+    .flatMap(({ id, findings }) => (id === check ? findings : []))
+    .flatMap(({ level, message, fix = '' }) => (level === 'ok' ? [] : `${level}: ${message} ${fix}`))
+    .join('\n');

@@ -7,7 +7,7 @@ import { doctorCodes } from '../doctor-faults';
 import { expectNothingLost, inUse } from '../in-use';
 import { first, joinInPlace, prepareNew, three } from '../masters';
 import { becomesWhole } from '../masters-state';
-import { complaint, eventsOfType, home, install, kubectl, type InstallRun } from '../support';
+import { complaint, eventsOfType, home, install, kubectl, problems } from '../support';
 import { InstallUnderWay } from '../under-way';
 
 const UPGRADE = `upgrade ${upgradeVersions().to}`;
@@ -24,13 +24,6 @@ const DEAD_API = `{ apiVersion: apiregistration.k8s.io/v1, kind: APIService, met
 
 /** A command of sed for the apiserver's manifest. */
 const addFlag = (flag: string) => `s|^\\( *- \\)kube-apiserver$|&\\n\\1${flag}|`;
-
-/** The problems that one check has found, each as "LEVEL: MESSAGE FIX". */
-const problems = ({ events }: InstallRun, check: string): string =>
-  eventsOfType(events, 'check-finished')
-    .flatMap(({ id, findings }) => (id === check ? findings : []))
-    .flatMap(({ level, message, fix = '' }) => (level === 'ok' ? [] : `${level}: ${message} ${fix}`))
-    .join('\n');
 
 describe('three masters that their site has changed, with a metrics-server that is down', () => {
   const cluster = inUse();
