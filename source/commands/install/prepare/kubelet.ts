@@ -6,12 +6,13 @@ import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
 import { fileMode, readText, readToEdit, readUnit } from '../../../hosts/ask';
 import {
-  KUBELET_SYSCONFIG,
   AUDIT_LOGS,
+  AUDIT_POLICY,
   CNI_NETWORKS,
   KUBELET_BY_FLAGS,
   KUBELET_CONF,
   KUBELET_CONFIG,
+  KUBELET_SYSCONFIG,
   PKI,
   STATE,
 } from '../../../hosts/paths';
@@ -130,7 +131,8 @@ const HARDENED: Desired = write(
 
 /** For a master of a hardened cluster: a host that was prepared without the variable can still join it. */
 export async function unhardened(host: HostReader): Promise<Findings> {
-  if ((await host.stat(MODES)) !== undefined) return [];
+  // A cluster also counts as hardened if its site has set up encryption itself, but it has no such policy then.
+  if ((await host.stat(MODES)) !== undefined || (await host.stat(AUDIT_POLICY)) === undefined) return [];
   return warning(
     "the cluster is hardened, but this host is not: every user may be able to read the audit log and the kubelet's configuration",
     'Set HARDENING=yes in the variables file here, and run `kube-el7-install prepare`. Then run `systemctl restart kubelet`.',
