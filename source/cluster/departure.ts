@@ -78,10 +78,12 @@ export function figuresText({ voters, healthy, votersAfter, healthyAfter }: Figu
  * Why an operator may give up this member although that costs the quorum: there is none to protect, or another cluster
  * has taken over. Undefined while enough members run, even if they are just electing a leader.
  */
-export function whyExpendable({ others, answers, rivals }: Membership, figures: Figures): string | undefined {
+export function whyExpendable(
+  { others, answers, rivals, running }: Membership,
+  figures: Figures,
+): string | undefined {
   if (rivals.length > 0)
     return `etcd on ${listed(rivals)} belongs to another cluster, as after a restore there`;
-  const running = [...answers.values()].filter(({ roundTripMs }) => roundTripMs !== undefined).length;
   if (figures.healthy > 0 || running >= quorumOf(figures.voters)) return undefined;
   const untrusted = others.filter(({ address }) => UNKNOWN_CA.test(answers.get(address)?.reason ?? ''));
   return untrusted.length > 0

@@ -40,6 +40,8 @@ export interface Membership {
   readonly alarms: readonly EtcdAlarm[];
   /** Whether etcd here has the data of another cluster than the other masters. The other fields then describe their cluster. */
   readonly strange: boolean;
+  /** How many members answer on the port for peers or for health, with or without a leader. */
+  readonly running: number;
   /** The names of other masters with a healthy etcd of another cluster than that of `members`. */
   readonly rivals: readonly string[];
   /** Why this installer cannot reset this host. */
@@ -62,7 +64,7 @@ export async function readMembership(host: HostReader): Promise<Membership> {
   const asks = role.kind === 'master' || role.kind === 'incomplete' ? ours || etcd !== undefined : false;
   const elsewhere = asks ? (await namedHere(host, role)).filter(address => !local.includes(address)) : [];
   const named = elsewhere.map(one => ({ hostname: one, address: one }));
-  const { separated, foreign } = await byCluster(host, ours ? [own, ...named] : []);
+  const { separated, foreign, peers } = await byCluster(host, ours ? [own, ...named] : []);
   const strange = separated.length > 0;
   const members = asks ? await listMembers(host, strange ? separated : [own, ...named], known) : undefined;
   const access = ours ? known : { ...known, clientHosts: clientHostsOf(members, known) };
@@ -98,6 +100,7 @@ export async function readMembership(host: HostReader): Promise<Membership> {
     answers,
     alarms,
     strange,
+    running: Math.max(peers, [...answers.values()].filter(one => one.roundTripMs !== undefined).length),
     rivals: [...theirs].flatMap(([name, { healthy }]) => (healthy ? name : [])),
     ...(beyond === undefined ? {} : { beyond }),
   };
@@ -108,13 +111,17 @@ export async function readMembership(host: HostReader): Promise<Membership> {
  * `separated` are the masters with the recorded ID, or with the most common one. Otherwise, `foreign` are those with another ID.
  */
 async function byCluster(host: HostReader, masters: readonly Master[]) {
-  const [mine, ...ids] = await Promise.all(masters.map(one => clusterIdOf(host, one)));
-  if (mine === undefined) return { separated: [], foreign: [] };
+  const all = await Promise.all(masters.map(one => clusterIdOf(host, one)));
+  const [own, ...ids] = all;
+  // Like the list of members, from the first one that answers.
+  const mine = all.find(id => id !== undefined);
+  if (mine === undefined) return { separated: [], foreign: [], peers: 0 };
   const recorded = await recordedClusterId(host);
   const weight = (id: string): number => (id === recorded ? Infinity : ids.filter(one => one === id).length);
   const having = (is: (id: string) => boolean) => masters.slice(1).filter((_, at) => is(ids[at] ?? mine));
-  const separated = having(id => weight(id) > weight(mine) + 1);
-  return { separated, foreign: separated.length > 0 ? [] : having(id => id !== mine) };
+  const separated = own === undefined ? [] : having(id => weight(id) > weight(mine) + 1);
+  if (separated.length > 0) return { separated, foreign: [], peers: separated.length };
+  return { separated, foreign: having(id => id !== mine), peers: all.filter(id => id === mine).length };
 }
 
 /** An apiserver that uses an etcd on this host that is not a pod of the kubelet, and whose data directory is unknown. */

@@ -14,6 +14,7 @@ import {
   refusing,
 } from '../../engine/check';
 import { type FailureReport } from '../../engine/failure';
+import { listed } from '../../engine/format';
 import { quorumNotes } from '../../inputs/masters';
 import { findKeeping, RESET } from './kept';
 
@@ -114,13 +115,18 @@ function findings(membership: Membership, flags: ResetFlags): Findings {
 function withoutQuorum(membership: Membership, figures: Figures, { acceptsLoss }: ResetFlags): Finding {
   const why = whyExpendable(membership, figures);
   if (why === undefined) return fatal(...quorumLoss(membership, figures));
-  const what = `${membership.own.hostname} cannot leave etcd, and may have data that no other master has: ${why}`;
-  return acceptsLoss
-    ? warning(`${what}; it is reset anyway`, 'Its data is kept, unless you use --keep-nothing.')
-    : fatal(
-        what,
-        'To keep this data, run `kube-el7-install readd-member` instead. If the cluster continues on other masters, or is not needed any more, add --accept-data-loss.',
-      );
+  const { own, rivals } = membership;
+  const works =
+    figures.healthy > 0 ? `. The cluster of ${own.hostname} still works, and loses its quorum` : '';
+  const what = `${own.hostname} cannot leave etcd, and may have data that no other master has: ${why}${works}`;
+  if (acceptsLoss)
+    return warning(what, 'It is reset anyway. Its data is kept, unless you use --keep-nothing.');
+  return fatal(
+    what,
+    rivals.length > 0
+      ? `If this host has the right data, reset ${listed(rivals)} instead. Only if the right data is there, add --accept-data-loss.`
+      : 'To keep this data, run `kube-el7-install readd-member` instead. If the cluster continues on other masters, or is not needed any more, add --accept-data-loss.',
+  );
 }
 
 function quorumLoss({ own, role, others }: Membership, figures: Figures): readonly [string, string] {

@@ -97,7 +97,7 @@ export function resetNotes(
       ? ['This host is not part of a cluster: only what an earlier one has left is removed.']
       : []),
     keeping.keeps
-      ? `${keeping.path} keeps, for root only: keys and configuration, and on a master a verified snapshot of etcd, or etcd's data if etcd here does not answer.`
+      ? `${keeping.path} keeps, for root only: keys and configuration, and on a master a verified snapshot of etcd, or etcd's data if etcd here does not answer or cannot leave its cluster.`
       : keeping.filled === true
         ? `Nothing more is kept. What an interrupted reset has kept in ${keeping.path} stays: delete it if you do not need it.`
         : "Nothing is kept: neither etcd's data nor the cluster's keys.",
@@ -135,8 +135,10 @@ export function takeDown(
   const { others, role, external } = membership;
   const data = keeping.data ?? dataOf(role);
   const etcdImage = role.etcd?.image ?? '';
-  const leaves = !keeping.left && departureOf(membership).kind === 'leaves';
-  const saves = keeping.keeps && role.kind === 'master';
+  const effect = keeping.left ? undefined : departureOf(membership).kind;
+  const leaves = effect === 'leaves';
+  // A member that cannot leave may accept writes after a snapshot, so its data is kept instead.
+  const saves = keeping.keeps && role.kind === 'master' && effect !== 'costs-quorum';
   const withImage = { ...settings, images: { ...settings.images, etcd: etcdImage } };
   const asksEtcd = etcdImage !== '' && (leaves || saves);
   return [

@@ -42,6 +42,16 @@ describe('the reset of a host', () => {
     ['has another CA', () => alone('unable to verify the first certificate'), 'warning'],
     ["only 1 of etcd's 3 voters", () => alone('connect EHOSTUNREACH'), 'warning'],
     ['master3 belongs to another cluster', restoredElsewhere, 'warning'],
+    [
+      'another cluster',
+      () => restoredElsewhere().respond(/0\.1:23\d\d\//, { error: 'ECONNREFUSED' }),
+      'warning',
+    ],
+    [
+      'the cluster needs master1',
+      () => restoredElsewhere().respond(/:2381\//, { error: 'no answer' }),
+      'fatal',
+    ],
     ['now 0 of 3 voters are healthy', leaderless, 'fatal'],
   ])('is refused with %j; --accept-data-loss may override that', async (reason, host, level) => {
     const message = expect.stringContaining(reason) as string;

@@ -71,6 +71,15 @@ describe('the reset of one of three masters', () => {
     expect(host.executed.filter(one => one.includes('move-leader'))).toEqual([]);
   });
 
+  it('keeps its data instead of a snapshot if a restored cluster has taken over', async () => {
+    const host = new ResetHost().put('/var/lib/etcd/member/wal/1.wal', 'the last write');
+    for (const [name, id] of Object.entries({ master1: 'c1', master2: 'c1', master3: 'ff' }))
+      host.heads.set(name, { 'x-etcd-cluster-id': id });
+    await reset(host);
+    expect(host.text(`${KEPT}/etcd/member/wal/1.wal`)).toBe('the last write');
+    expect(host.members).toHaveLength(3);
+  });
+
   it('hands over the VIP before its etcd leaves, which stops its apiserver', async () => {
     const done = async (host: ResetHost): Promise<readonly string[]> => {
       const titles: string[] = [];
