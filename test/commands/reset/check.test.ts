@@ -3,7 +3,7 @@ import { readMembership } from '../../../source/cluster/membership';
 import { departure, stillNeeded } from '../../../source/commands/reset/check';
 import { KEPT_KUBEADM_CONFIG, KUBEADM_CONFIG } from '../../../source/hosts/paths';
 import { answer } from '../../support/http-answer';
-import { ResetHost } from './reset-host';
+import { ResetHost, restoredElsewhere } from './reset-host';
 import { found } from '../install/checks/found';
 
 const unasked = { unasked: true, acceptsLoss: false };
@@ -31,12 +31,6 @@ describe('the reset of a host', () => {
 
   const leaderless = () => new ResetHost().respond(/:2381\/health/, answer({ health: 'false' }, 503));
   const alone = (error: string) => leaderless().respond(/0\.[23]:23\d\d\//, { error });
-  const restoredElsewhere = () => {
-    const host = new ResetHost();
-    for (const [name, id] of Object.entries({ master1: 'c1', master2: 'c1', master3: 'ff' }))
-      host.heads.set(name, { 'x-etcd-cluster-id': id });
-    return host;
-  };
 
   it.each([
     ['has another CA', () => alone('unable to verify the first certificate'), 'warning'],

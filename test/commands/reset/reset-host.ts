@@ -256,3 +256,11 @@ export async function resetSteps(host: ResetHost, keeps = true, now = NOW): Prom
 export async function reset(host: ResetHost, before?: Before): Promise<readonly string[]> {
   return apply(await resetSteps(host), host, before);
 }
+
+/** One of two old masters, while master3 runs a restored etcd. */
+export function restoredElsewhere(): ResetHost {
+  const host = new ResetHost();
+  for (const [name, id] of Object.entries({ master1: 'c1', master2: 'c1', master3: 'ff' }))
+    host.heads.set(name, { 'x-etcd-cluster-id': id });
+  return host;
+}

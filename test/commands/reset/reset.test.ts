@@ -13,7 +13,7 @@ import {
 } from '../../../source/hosts/paths';
 import { settings } from '../../inputs/load-settings';
 import { apply } from '../../support/apply';
-import { KEPT, reset, ResetHost, resetSteps } from './reset-host';
+import { KEPT, reset, ResetHost, resetSteps, restoredElsewhere } from './reset-host';
 
 /** What a reset leaves, apart from what it keeps. */
 function end(host: ResetHost): object {
@@ -72,9 +72,7 @@ describe('the reset of one of three masters', () => {
   });
 
   it('keeps its data instead of a snapshot if a restored cluster has taken over', async () => {
-    const host = new ResetHost().put('/var/lib/etcd/member/wal/1.wal', 'the last write');
-    for (const [name, id] of Object.entries({ master1: 'c1', master2: 'c1', master3: 'ff' }))
-      host.heads.set(name, { 'x-etcd-cluster-id': id });
+    const host = restoredElsewhere().put('/var/lib/etcd/member/wal/1.wal', 'the last write');
     await reset(host);
     expect(host.text(`${KEPT}/etcd/member/wal/1.wal`)).toBe('the last write');
     expect(host.members).toHaveLength(3);
