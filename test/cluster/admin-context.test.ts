@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { contextFinding } from '../../source/cluster/admin-context';
+import { contextChecks, contextFinding } from '../../source/cluster/admin-context';
 import { ADMIN_CONF } from '../../source/hosts/paths';
 import { embeddedPair, kubeconfigServer, withServer } from '../../source/kubernetes/kubeconfig';
 import { toYaml } from '../../source/kubernetes/yaml';
@@ -34,4 +34,14 @@ it("added users and clusters are not taken for kubeadm's", () => {
   expect(embeddedPair(text).certificate).toBe('kubernetes-admin');
   expect(kubeconfigServer(text)).toBe('https://kubernetes');
   expect(withServer(text, 'https://vip')).toBe(text.replace(/'?https:\/\/kubernetes'?/, 'https://vip'));
+});
+
+it.each([
+  ['certs renew', ['fatal', 'warning']],
+  ['reset', ['fatal']],
+  ['snapshot save', undefined],
+])('with another cluster in admin.conf, %s gets the findings %j', async (command, levels) => {
+  const host = new FakeHost().put(ADMIN_CONF, adminConf('alice@dev'));
+  const [check] = await contextChecks(host, command, [{ hostname: 'master2', address: '10.0.0.2' }]);
+  expect((await check?.run(host))?.map(({ level }) => level)).toEqual(levels);
 });

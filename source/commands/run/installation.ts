@@ -1,9 +1,8 @@
 import { join } from 'node:path';
 import { changesOn } from '../../changes';
 import { UndoFiles, UndoRecord } from '../../changes/undo/undo-record';
-import { contextFinding } from '../../cluster/admin-context';
+import { contextChecks } from '../../cluster/admin-context';
 import { askingTwice } from '../../cluster/required-answers';
-import { check, type Check } from '../../engine/check';
 import { plan, run, type Hosts, type RunOptions } from '../../engine/engine';
 import { EventStream, type RunPosition } from '../../engine/events';
 import { Failure, type FailureReport } from '../../engine/failure';
@@ -127,7 +126,11 @@ export async function openInstaller(
       const others = await ports.others(settings, host);
       try {
         const checks = await recipe.checks(settings, others.hosts, args);
-        return await preflight([...checks, ...(await contextChecks(host, recipe))], patient, stream);
+        return await preflight(
+          [...checks, ...(await contextChecks(host, recipe.command, settings.others))],
+          patient,
+          stream,
+        );
       } finally {
         await others.close();
         remove();
@@ -283,15 +286,4 @@ async function settle(ports: Ports, stream: EventStream, signal: AbortSignal): P
   await ports.settleLeftovers({ onWait, signal });
   if (announced === undefined) return;
   stream.emit({ type: 'wait-finished', step, title: announced.title, ms: Date.now() - announced.since });
-}
-
-/** They need no kubectl, or must not fail because of it, like the timer that saves snapshots. */
-const WITH_ANY_CONTEXT = ['doctor', 'prepare', 'bundle unpack', 'snapshot save', 'snapshot schedule'];
-
-/** All commands share this check. It is listed only if it has a finding. */
-async function contextChecks(host: HostReader, { command }: Recipe): Promise<readonly Check[]> {
-  const finding = WITH_ANY_CONTEXT.includes(command) ? undefined : await contextFinding(host);
-  return finding === undefined
-    ? []
-    : [check('admin-context', 'kubectl context', () => Promise.resolve(finding))];
 }
