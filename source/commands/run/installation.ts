@@ -1,7 +1,6 @@
 import { join } from 'node:path';
 import { changesOn } from '../../changes';
 import { UndoFiles, UndoRecord } from '../../changes/undo/undo-record';
-import { contextChecks } from '../../cluster/admin-context';
 import { askingTwice } from '../../cluster/required-answers';
 import { plan, run, type Hosts, type RunOptions } from '../../engine/engine';
 import { EventStream, type RunPosition } from '../../engine/events';
@@ -126,6 +125,8 @@ export async function openInstaller(
       const others = await ports.others(settings, host);
       try {
         const checks = await recipe.checks(settings, others.hosts, args);
+        // It loads the YAML parser, which the first frame does not need.
+        const { contextChecks } = await import('../../cluster/admin-context');
         return await preflight(
           [...checks, ...(await contextChecks(host, recipe.command, settings.others))],
           patient,
