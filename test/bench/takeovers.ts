@@ -2,6 +2,7 @@ import { fileURLToPath } from 'node:url';
 import { start } from '../lab/hosts/command';
 import type { Profile } from '../lab/hosts/profiles';
 import type { Lab } from '../lab/lab';
+import { describePauses } from '../lab/watch/writes';
 import type { Figure } from './figures';
 import { none, podGoals } from './goals';
 import { installer } from './installer-masters';
@@ -14,13 +15,14 @@ import { workerDeath } from './worker-death';
 const project = fileURLToPath(new URL('../..', import.meta.url));
 
 /** Builds this project repeatedly until the given time, to load the machine. */
-async function builds(until: number): Promise<number> {
+async function builds(until: number, afterEach: () => void): Promise<number> {
   let times = 0;
   while (Date.now() < until) {
     const { code, stderr } = await start('npm', ['run', '--silent', 'build'], { cwd: project }).result;
     if (code !== 0) throw new Error(`the build failed: ${stderr}`);
     await start('npx', ['tsc', '--noEmit', '-p', '.'], { cwd: project }).result;
     times += 1;
+    afterEach();
   }
   return times;
 }
@@ -36,7 +38,15 @@ export async function takeovers(lab: Lab, minutes: number, profile: Profile): Pr
   tellRaised(side, raised);
   await recovered(hosts.masters);
   const startedAt = Date.now();
-  const times = await builds(startedAt + minutes * 60_000);
+  // Pauses are printed while the hosts still run, so that their logs can be read.
+  let printed = 0;
+  const times = await builds(startedAt + minutes * 60_000, () => {
+    const lines = describePauses(raised.writer.attempts, 1500);
+    for (const line of lines.slice(printed)) console.log(line);
+    printed = lines.length;
+  });
+  // A pause counts only once it has ended.
+  await raised.writer.writesAfter(Date.now());
   const moves = raised.watch.moves(startedAt);
   const pause = raised.writer.longestPause(startedAt).ms / 1000;
   console.log(

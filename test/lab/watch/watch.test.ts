@@ -13,7 +13,7 @@ import type { ApiAccess } from './api';
 import { longestAbsence } from './looks';
 import type { Look } from './looks';
 import { Writer } from './writer';
-import { judge, longestPause, tally } from './writes';
+import { describePauses, judge, longestPause, tally } from './writes';
 import type { Attempt } from './writes';
 
 type Behaviour = 'well' | 'stores and says nothing' | 'fails' | 'hangs up';
@@ -177,6 +177,19 @@ describe('the report of writes', () => {
     expect(longestPause(attempts)).toEqual({ from: 10, to: 510, ms: 500 });
     expect(longestPause(attempts, 510)).toEqual({ from: 510, to: 810, ms: 300 });
     expect(tally(attempts)).toEqual({ acknowledged: 3, refused: 1, unclear: 1 });
+  });
+
+  it('describes each long pause with its own errors', () => {
+    const failed = (at: number, detail: string) => ({ ...attempt(at, 'unclear'), detail });
+    const attempts = [
+      ...[attempt(0, 'acknowledged'), failed(50, 'ECONNRESET'), attempt(1000, 'acknowledged')],
+      ...[failed(1050, 'timeout'), failed(2050, 'timeout'), attempt(3500, 'acknowledged')],
+      attempt(5000, 'acknowledged'),
+    ];
+    expect(describePauses(attempts, 1500)).toEqual([
+      '00:00:01 writes paused for 2.50 s: timeout (2)',
+      '00:00:03 writes paused for 1.50 s: no attempt failed',
+    ]);
   });
 
   it('counts a write as acknowledged only if the API confirmed it', () => {

@@ -101,16 +101,35 @@ export interface Pause {
   readonly ms: number;
 }
 
-/** The longest time between two acknowledged writes that follow each other, of those that end after `since`. */
-export function longestPause(attempts: readonly Attempt[], since = 0): Pause {
+/** The times between two acknowledged writes that follow each other, of those that end after `since`. */
+function pauses(attempts: readonly Attempt[], since: number): readonly Pause[] {
   const times = attempts.filter(one => one.outcome === 'acknowledged').map(one => one.at + one.ms);
-  let longest: Pause = { from: 0, to: 0, ms: 0 };
-  for (let index = 1; index < times.length; index += 1) {
-    const from = times[index - 1] ?? 0;
-    const to = times[index] ?? 0;
-    if (to > since && to - from > longest.ms) longest = { from, to, ms: to - from };
-  }
-  return longest;
+  return times.flatMap((to, index) => {
+    const from = times[index - 1];
+    return from === undefined || to <= since ? [] : { from, to, ms: to - from };
+  });
+}
+
+/** The longest of the pauses that end after `since`. */
+export function longestPause(attempts: readonly Attempt[], since = 0): Pause {
+  const none = { from: 0, to: 0, ms: 0 };
+  return pauses(attempts, since).reduce((longest, one) => (one.ms > longest.ms ? one : longest), none);
+}
+
+/** A line for each pause of `leastMs` or more: its start in UTC, as in the hosts' logs, and the errors. */
+export function describePauses(attempts: readonly Attempt[], leastMs: number): string[] {
+  return pauses(attempts, 0)
+    .filter(({ ms }) => ms >= leastMs)
+    .map(({ from, to, ms }) => {
+      const failed = attempts.filter(
+        ({ at, outcome }) => outcome !== 'acknowledged' && at >= from && at < to,
+      );
+      const errors = [...new Set(failed.map(({ detail }) => detail))].map(
+        error => `${error} (${failed.filter(({ detail }) => detail === error).length})`,
+      );
+      const why = errors.length === 0 ? 'no attempt failed' : errors.join(', ');
+      return `${new Date(from).toISOString().slice(11, 19)} writes paused for ${(ms / 1000).toFixed(2)} s: ${why}`;
+    });
 }
 
 /** How many attempts had each outcome. */
