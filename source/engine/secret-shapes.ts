@@ -84,7 +84,7 @@ const HEADER =
   /(\b(?:(?:proxy-)?authorization|(?:set-)?cookie|x-[a-z0-9-]{0,60}(?:token|key|auth|secret|art-api)[a-z0-9-]{0,60})\\?["']?[ \t]{0,4}:[ \t]{0,4}(?:\[\]string\{)?\\?["']?)([^\r\n"'\\]{3,})/gi;
 /** Its flags, also as in a .curlrc: `user = "bob:hunter2"`. */
 const USER_OF_CURL =
-  /((?:^|[\s"'])(?:(?:-[a-zA-Z]{0,5}u|--user|--proxy-user|-U|(?:proxy-)?user(?=\s*[=:]))(?:[ \t]{0,4}[=:]?[ \t]{0,4}|\\?["'],[ \t]?|\n[ \t]*- )\\?["']?(?!system:|\d+:\d)[^\s:"'\\]{1,100}|(?:-E|--(?:proxy-)?cert)[= ]\\?["']?[^\s:"'\\]+\.\w{2,5}):)([^\s"'\\]+)/gm;
+  /((?:^|[\s"'])(?:(?:-[a-zA-Z]{0,5}u|--user|--proxy-user|-U|(?:proxy-)?user(?=\s*[=:]))(?:[ \t]{0,4}[=:]?[ \t]{0,4}|\\?["'],[ \t]?|\n[ \t]*- )\\?["']?(?!system:|\d+:\d|\):\$\(id )[^\s:"'\\]{1,100}|(?:-E|--(?:proxy-)?cert)[= ]\\?["']?[^\s:"'\\]+\.\w{2,5}):)([^\s"'\\]+)/gm;
 /** The same for etcdctl, in its environment. */
 const USER_OF_ETCDCTL = /(\bETCDCTL_USER(?:=|[, ]Value:)["']?[^\s:,]+:)([^\s"']+?)(?=,ValueFrom:|[\s"']|$)/g;
 /** An entry of a .netrc. */

@@ -257,6 +257,7 @@ describe('secrets in a text', () => {
     'echo done > /tmp/x; x:1643034060386:80: y',
     'secrets:\n- name: a\nresources:\n- secrets\nauthorization:\n  mode: Webhook',
     'user: system:node:master1 and User="system:kube-scheduler", docker run --user 1000:1000',
+    'sudo chown $(id -u):$(id -g) $HOME/.kube/config',
     'certificate-authority-data: LS0tLS1CRUdJTiBDRVJUSUZJQ0FURS0tLS0t',
     'secrets "kube-el7-install-master2" not found',
     'MountVolume.SetUp failed for volume "x" : secret "tls" not found; secret "b" is immutable',
