@@ -1,7 +1,8 @@
+import { posix } from 'node:path';
 import pMap from 'p-map';
 import type { HostReader } from '../engine/host';
 import { hostnameOf } from '../hosts/ask';
-import { CLUSTER_CA, KUBELET_CLIENT } from '../hosts/paths';
+import { CLUSTER_CA, KUBELET_CLIENT, TILLER_CA } from '../hosts/paths';
 import { LEAF_MINUTES, MINUTE_MS } from '../pki/holds';
 import { apiAccess } from './access';
 import { rotationPhase, type Phase } from './authorities';
@@ -104,6 +105,27 @@ export async function allCertificates(host: HostReader, now: Date): Promise<Cert
     automatic: record?.settings.renewsCertificates ?? false,
     renewals,
   };
+}
+
+/** `certs renew` does not reach the kubelets of other hosts. */
+export const KUBELET_NOT_RENEWED =
+  'A kubelet renews its own certificate, long before it expires. Look for a pending request (`kubectl get csr`), and see `journalctl -u kubelet` on that node. If it is a master, `kube-el7-install certs renew` there renews it, too.';
+
+/** What to do about certificates that have expired, or expire soon. Each advice is listed once. */
+export function renewalAdvice(due: readonly ListedCertificate[]): readonly string[] {
+  return [...new Set(due.map(fixOf))];
+}
+
+/** `certs renew` replaces neither CAs nor what another CA has signed. */
+function fixOf({ ca, matchesCa, use, path, status }: ListedCertificate): string {
+  if (path === TILLER_CA.certPath)
+    return `To replace tiller's CA, move ${posix.dirname(path)} away, and run the installer again.`;
+  if (ca && status === 'expired')
+    return 'For an expired CA, see "Manual rotation of CA certificates" in the Kubernetes documentation.';
+  if (ca) return 'Replace the CAs: `kube-el7-install certs rotate-ca`.';
+  if (!matchesCa) return `Another CA has signed that of ${use}: renew it there.`;
+  if (path === KUBELET_CLIENT) return KUBELET_NOT_RENEWED;
+  return 'Run `kube-el7-install certs renew`. It shows the plan first.';
 }
 
 /** The status of a kubelet's certificate, which is valid for so many minutes when it is new. */

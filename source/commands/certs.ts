@@ -1,12 +1,17 @@
 import { PHASE_TEXTS } from '../cluster/authorities';
-import { allCertificates, type Certificates, type ListedCertificate } from '../cluster/certificate-list';
+import {
+  allCertificates,
+  renewalAdvice,
+  type Certificates,
+  type ListedCertificate,
+} from '../cluster/certificate-list';
 import { NOT_VALID_YET, REPLACE_DAMAGED } from '../cluster/certificates';
 import { lastRenewal } from '../cluster/renewals';
 import { Failure } from '../engine/failure';
 import { LocalHost } from '../hosts/local';
 import type { Arguments } from '../installer';
 import { MINUTE_MS } from '../pki/holds';
-import { table } from '../renderers/texts';
+import { table, wrapped } from '../renderers/texts';
 import { EXIT } from './run/headless';
 import { printResult, type ProcessContext, requireRoot } from './run/process-context';
 
@@ -108,8 +113,8 @@ function dueLines(due: readonly ListedCertificate[], all: number): readonly stri
   if (due.some(({ status }) => status === 'not-valid-yet')) return NOT_VALID_YET.split(/(?<=clock\.) /);
   const ended = due.filter(({ status }) => status === 'expired').length;
   return [
-    `${due.length} of ${all} expire soon${ended === 0 ? '' : ` or have expired (${ended})`}. To renew them, run:`,
-    '  kube-el7-install certs renew',
+    `${due.length} of ${all} expire soon${ended === 0 ? '' : ` or have expired (${ended})`}.`,
+    ...renewalAdvice(due).flatMap(advice => wrapped(advice, COLUMNS)),
   ];
 }
 

@@ -1,5 +1,5 @@
 import { apiAccess } from '../cluster/access';
-import { kubeletStatus, kubeletCertificates } from '../cluster/certificate-list';
+import { KUBELET_NOT_RENEWED, kubeletStatus, kubeletCertificates } from '../cluster/certificate-list';
 import type { CertificateStatus } from '../cluster/certificates';
 import { runningVersions } from '../cluster/control-plane-version';
 import { apiserverHealthy } from '../cluster/etcd-health';
@@ -123,15 +123,9 @@ async function missingMaster(host: HostReader, master: Master): Promise<ListedNo
 function certificateProblems(name: string, { expires, status }: NonNullable<ListedNode['certificate']>) {
   // The apiserver has accepted one that is not valid yet by this clock.
   if (status === 'valid' || status === 'not-valid-yet') return [];
-  const fix = `See \`journalctl -u kubelet\` on ${name}: a kubelet renews its certificate itself, long before it expires.`;
+  const what = status === 'expired' ? 'has expired' : `expires on ${expires.slice(0, 10)}`;
   return [
-    status === 'expired'
-      ? problem('certificate-expired', `The kubelet's certificate on ${name} has expired.`, fix)
-      : problem(
-          'certificate-expiring',
-          `The kubelet's certificate on ${name} expires on ${expires.slice(0, 10)}.`,
-          fix,
-        ),
+    problem(`certificate-${status}`, `The kubelet's certificate on ${name} ${what}.`, KUBELET_NOT_RENEWED),
   ];
 }
 

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { certificateLines } from '../../../source/commands/certs';
 import type { ListedCertificate } from '../../../source/cluster/certificate-list';
 import type { AutomaticRenewal } from '../../../source/cluster/renewals';
 import type { Found } from '../../../source/commands/doctor/examination';
@@ -209,16 +210,12 @@ describe('certificates', () => {
     [{}, 'certs renew'],
     [{ ca: true }, 'certs rotate-ca'],
     [{ matchesCa: false }, 'renew it there'],
+    [{ path: '/var/lib/kubelet/pki/kubelet-client-current.pem' }, 'kubectl get csr'],
   ])('that expire with %j get the advice %j', (more, advice) => {
     const all = [{ ...listed('expiring', '2026-12-30T00:00:00.000Z'), ...more }];
-    const found = certificates.judge({
-      certificates: all,
-      renewals: [],
-      automatic: true,
-      unknown: [],
-      now: NOW,
-    });
-    expect(found[0]?.fix).toContain(advice);
+    const read = { certificates: all, renewals: [], automatic: true, unknown: [], now: NOW };
+    expect(certificates.judge(read)[0]?.fix).toContain(advice);
+    expect(certificateLines(read, NOW).join(' ')).toContain(advice);
   });
 
   it('are reported with their most recent automatic renewal', () => {

@@ -3,13 +3,14 @@ import { posix } from 'node:path';
 import { PHASE_TEXTS, rotationPhase } from '../../../cluster/authorities';
 import {
   allCertificates,
+  renewalAdvice,
   type Certificates,
   type ListedCertificate,
 } from '../../../cluster/certificate-list';
 import { REPLACE_DAMAGED } from '../../../cluster/certificates';
 import { lastRenewal, type AutomaticRenewal } from '../../../cluster/renewals';
 import { listed } from '../../../engine/format';
-import { RENEWAL_TIMER, SUPER_ADMIN_CONF, TILLER_CA } from '../../../hosts/paths';
+import { RENEWAL_TIMER, SUPER_ADMIN_CONF } from '../../../hosts/paths';
 import type { Code } from '../codes';
 import { examination, notice, orWell, problem, type Found } from '../examination';
 
@@ -112,16 +113,5 @@ function report(code: Code, what: string, all: readonly ListedCertificate[]): Ne
   const list = all
     .map(({ use, hosts, expires }) => `${use} on ${hosts.join(', ')} (${expires.slice(0, 10)})`)
     .join('; ');
-  return problem(code, `These certificates ${what}: ${list}.`, [...new Set(all.map(fixOf))].join(' '));
-}
-
-/** `certs renew` replaces neither CAs nor what another CA has signed. */
-function fixOf({ ca, matchesCa, use, path, status }: ListedCertificate): string {
-  if (path === TILLER_CA.certPath)
-    return `To replace tiller's CA, move ${posix.dirname(path)} away, and run the installer again.`;
-  if (ca && status === 'expired')
-    return 'For an expired CA, see "Manual rotation of CA certificates" in the Kubernetes documentation.';
-  if (ca) return 'Replace the CAs: `kube-el7-install certs rotate-ca`.';
-  if (!matchesCa) return `Another CA has signed that of ${use}: renew it there.`;
-  return 'Run `kube-el7-install certs renew`. It shows the plan first.';
+  return problem(code, `These certificates ${what}: ${list}.`, renewalAdvice(all).join(' '));
 }
