@@ -217,6 +217,7 @@ export interface Node {
     readonly addresses?: readonly { readonly type: string; readonly address: string }[];
     readonly conditions?: readonly StatusCondition[];
     readonly nodeInfo?: {
+      readonly bootID?: string;
       readonly kubeletVersion?: string;
       readonly operatingSystem?: string;
       /** "docker://20.10.24" */

@@ -20,6 +20,7 @@ export const CODES = {
   'api-silent': 'fatal',
   'vip-silent': 'fatal',
   'vip-owner': 'fatal',
+  'node-duplicate': 'fatal',
   'etcd-member': 'fatal',
   'disk-full': 'fatal',
   'apiserver-down': 'fatal',

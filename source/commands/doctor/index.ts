@@ -29,7 +29,7 @@ import { database, snapshots } from './examinations/database';
 import { firewall } from './examinations/firewall';
 import { files, disks, clock, host, services } from './examinations/host-health';
 import { latency, members } from './examinations/members';
-import { images, dns, nodes, objects, pods } from './examinations/nodes';
+import { images, dns, duplicates, nodes, objects, pods } from './examinations/nodes';
 import { podNetwork, podTraffic } from './examinations/pod-network';
 import { vip } from './examinations/vip';
 
@@ -42,6 +42,7 @@ const EXAMINATIONS: readonly Examination[] = [
   apiservers,
   vip,
   nodes,
+  duplicates,
   pods,
   podNetwork,
   podTraffic,

@@ -1,6 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { apiAccess } from '../../cluster/access';
 import { admission } from '../../cluster/admission';
+import { duplicateNodes } from '../../cluster/duplicate-nodes';
 import { etcdView } from '../../cluster/etcd-view';
 import { unstoredFlags } from '../../cluster/manifest-edits';
 import { readRecord, recordOf } from '../../cluster/record';
@@ -58,11 +59,19 @@ export function verdictCheck(flags: ReaddFlags, pauseMs = PAUSE_MS): Check {
     if (diagnosis === undefined) return [];
     return [
       await ageFindings(host, diagnosis, flags),
+      await duplicateFindings(host, diagnosis),
       diagnosis.members.map(memberFinding),
       verdictFinding(diagnosis, flags),
       diagnosis.readd.length === 0 ? [] : await replacementFindings(host, diagnosis, pauseMs),
     ];
   });
+}
+
+/** Not fatal: the finding outlasts its cause by minutes, and a repair of etcd must not wait for that. */
+async function duplicateFindings(host: HostReader, { members }: Diagnosis): Promise<readonly Finding[]> {
+  if (!members.some(({ healthy }) => healthy)) return [];
+  const found = await duplicateNodes(host, await recordOf(host), new Date());
+  return (found ?? []).map(({ message, fix = '' }) => caution(message, fix));
 }
 
 async function replacementFindings(host: HostReader, diagnosis: Diagnosis, pauseMs: number) {

@@ -1,5 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { admission } from '../../cluster/admission';
+import { oneHostEach } from '../../cluster/duplicate-nodes';
 import { authoritiesOn, commonPhase, rotationPhase, type Phase, trustMark } from '../../cluster/authorities';
 import { REPLACE_DAMAGED } from '../../cluster/certificates';
 import { staticPods } from '../../cluster/manifest-edits';
@@ -59,6 +60,7 @@ export const rotateRecipe: Recipe = {
     clients,
     servingCertificates,
     admission(fatal),
+    oneHostEach,
     keepalivedRestarts(fatal, { files: [KEEPALIVED_MANIFEST] }),
   ],
   work: (_, host, args) => rotationWork(host, args),
@@ -132,11 +134,11 @@ function workOf(host: HostReader, rotation: Rotation, stages: readonly Stage[]):
 
 /** The installation wrote root's kubeconfig, and the cluster does not store it. */
 function rootKubeconfig({ hostname }: Master): string {
-  return `Root's kubeconfig on ${hostname} was not changed. Run there: cp --backup=numbered ${ADMIN_CONF} ${ADMIN_KUBECONFIG}. Other clusters that you had added stay in the backup.`;
+  return `Root's kubeconfig on ${hostname} was not changed. Run there: \`cp --backup=numbered ${ADMIN_CONF} ${ADMIN_KUBECONFIG}\`. Other clusters that you had added stay in the backup.`;
 }
 
 /** The cluster does not store it either. kubeadm also replaces the CA in it (cmd/kubeadm/app/phases/certs/renewal, readwriter.go). */
-const SUPER_ADMIN = `If another master has ${SUPER_ADMIN_CONF}, that file was not changed, and works only with the old CA. After run 3, that master's next automatic renewal replaces it. To do it now, run there: kubeadm certs renew super-admin.conf`;
+const SUPER_ADMIN = `If another master has ${SUPER_ADMIN_CONF}, that file was not changed, and works only with the old CA. After run 3, that master's next automatic renewal replaces it. To do it now, run there: \`kubeadm certs renew super-admin.conf\``;
 
 const RERUN_HINT = 'kube-el7-install certs rotate-ca';
 

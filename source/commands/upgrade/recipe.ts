@@ -1,3 +1,4 @@
+import { oneHostEach } from '../../cluster/duplicate-nodes';
 import { expireMetadata, ONLY_BUNDLE, yumCommand } from '../../changes/yum';
 import { withAddonImages } from '../../cluster/addon-images';
 import { rotationPhase } from '../../cluster/authorities';
@@ -71,7 +72,7 @@ export const upgradeRecipe: Recipe = {
     const here = [
       ...[mastersHealthy(settings), ownFlags, ownSettings, lostPlugins(settings), removedApis(settings)],
       ...[migratableDns(settings), masterNames(settings), knownBugs(settings), upgradeAdmission(settings)],
-      ...[replacedProxy(settings), singleDns(settings), nodeDisks],
+      ...[replacedProxy(settings), singleDns(settings), nodeDisks, oneHostEach],
       flannelEdits(settings, before => changesFlannel(before, settings)),
       ...(settings.ssh === undefined ? [] : [stayingPods(settings)]),
       ...[keptFlags(settings), upgradeSpace, packages(settings), images(settings), kubeletLogin(settings)],
@@ -133,7 +134,7 @@ export async function summaryOf(host: HostReader, upgrade: Upgrade): Promise<Sum
     lostMasters(host, upgrade),
     haveNewAddons(host, upgrade),
   ]);
-  const again = `Once all masters have the new version, run kube-el7-install upgrade ${settings.kubeVersion} again.`;
+  const again = `Once all masters have the new version, run \`kube-el7-install upgrade ${settings.kubeVersion}\` again.`;
   return {
     ...summary,
     notes: [

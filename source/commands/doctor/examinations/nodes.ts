@@ -2,6 +2,7 @@ import { tokenFault } from '../../../cluster/account-tokens';
 import { withAddonImages } from '../../../cluster/addon-images';
 import { apiAccess } from '../../../cluster/access';
 import { admitHint, byFix, tryAdmission } from '../../../cluster/admission';
+import { duplicateNodes } from '../../../cluster/duplicate-nodes';
 import { otherDnsAnswers, readKubeadmObjects } from '../../../cluster/kubeadm-state';
 import { refusedPods } from '../../../cluster/refused-pods';
 import { stalledRollOuts, type Stalled } from '../../../cluster/roll-outs';
@@ -30,6 +31,14 @@ export const nodes = examination<readonly Node[]>({
   read: (_, cluster) => cluster.nodes,
   judge: all =>
     orWell([all.map(notReady), all.map(pressed), all.map(migrating)], `all ${all.length} are Ready`),
+});
+
+/** Several hosts that run as one node. The report has no line for it if there are none. */
+export const duplicates = examination({
+  id: 'duplicates',
+  title: 'Nodes',
+  read: async (host, { record, now }) => (await duplicateNodes(host, record, now)) ?? [],
+  judge: found => problemsOf(found, () => 'node-duplicate'),
 });
 
 /** `master` is used up to 1.23, and `control-plane` from 1.20 on. */
