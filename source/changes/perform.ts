@@ -179,7 +179,7 @@ async function install(host: Host, packages: readonly string[], context: ChangeC
   throw new Failure({
     code: 'package-not-installed',
     message: `yum reported success, but ${missing.join(', ')} ${missing.length === 1 ? 'is' : 'are'} not installed.`,
-    hint: `Check whether a repository has ${missing.length === 1 ? 'it' : 'them'}: yum ${PASS_EXCLUDES} --showduplicates list ${missing.join(' ')}. Check includepkgs= in /etc/yum.repos.d, and yum versionlock list.`,
+    hint: `Check whether a repository has ${missing.length === 1 ? 'it' : 'them'}: \`yum ${PASS_EXCLUDES} --showduplicates list ${missing.join(' ')}\`. Check includepkgs= in /etc/yum.repos.d, and \`yum versionlock list\`.`,
   });
 }
 

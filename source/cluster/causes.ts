@@ -34,7 +34,7 @@ export const causes = (): readonly Cause[] => [
     // XFS leaves a file empty that was written just before (client-go, certificate_store.go).
     pattern: /kubelet-client-current\.pem\\?" into cert\/key pair/,
     message: 'The kubelet does not start, because its own certificate is damaged, as after a power cut.',
-    hint: 'Use the previous certificate: cd /var/lib/kubelet/pki && ln -sf "$(grep -l BEGIN kubelet-client-2* | tail -n 1)" kubelet-client-current.pem. Then run again.',
+    hint: 'Use the previous certificate: `cd /var/lib/kubelet/pki && ln -sf "$(grep -l BEGIN kubelet-client-2* | tail -n 1)" kubelet-client-current.pem`. Then run again.',
   },
   {
     // This comes first, because leaked cgroups and a full disk produce the same error text.
@@ -98,7 +98,7 @@ export const causes = (): readonly Cause[] => [
     pattern: /interface (?<path>flannel[.-]\S+) to UP state: address already in use/,
     message:
       'flannel does not start on a node, because another VXLAN interface there has its port, such as that of another pod network.',
-    hint: 'See `ip -details link show type vxlan` there, and delete the other one: ip link delete, with its name. Then run again.',
+    hint: 'See `ip -details link show type vxlan` there, and delete the other one: `ip link delete`, with its name. Then run again.',
   },
   {
     pattern: /Error registering network: (?:.*: )?operation not supported/,
@@ -138,13 +138,13 @@ export const causes = (): readonly Cause[] => [
   {
     pattern: /"cni0" already has an IP address different from/,
     message: "No pod starts, because the bridge cni0 has an address of another cluster's network.",
-    hint: 'Delete the bridge, it is created again: ip link delete cni0',
+    hint: 'Delete the bridge, it is created again: `ip link delete cni0`',
   },
   {
     pattern: /interface (?<path>flannel[.-]\S+): link has incompatible addresses/,
     message:
       "flannel does not start on a node, because its interface PATH has an address of another cluster's network.",
-    hint: 'Delete the interface there, it is created again: ip link delete PATH',
+    hint: 'Delete the interface there, it is created again: `ip link delete PATH`',
   },
   {
     // An error of the CNI plugin host-local, after many restarts of a node (kubernetes#57280).

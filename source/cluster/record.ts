@@ -190,7 +190,7 @@ async function renamedText(host: HostReader): Promise<Fault | undefined> {
   if (before === undefined || before === name) return undefined;
   return {
     wrong: `has the hostname ${name}, and the cluster knows it as ${before}`,
-    right: `Restore the name, because a node cannot be renamed: hostnamectl set-hostname ${before}. Then run the same command again.`,
+    right: `Restore the name, because a node cannot be renamed: \`hostnamectl set-hostname ${before}\`. Then run the same command again.`,
   };
 }
 

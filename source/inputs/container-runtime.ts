@@ -55,6 +55,6 @@ function fault(value: string, here: RuntimeName | undefined, facts: VersionFacts
   if (here === undefined || here === value) return undefined;
   return {
     wrong: `is not what the node on this host uses, and an installation does not change it`,
-    right: `${here}, or first run: kube-el7-install runtime migrate ${value}`,
+    right: `${here}, or first run: \`kube-el7-install runtime migrate ${value}\``,
   };
 }

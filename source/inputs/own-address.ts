@@ -178,7 +178,7 @@ export async function cardOf(
 export function onLo({ address, prefix }: Assigned): { readonly why: string; readonly fix: string } {
   return {
     why: 'on lo, whose MTU flannel would use: packets of pods would be too large for the network',
-    fix: `Move it to an interface of its own: nmcli connection add type dummy ifname dummy0 ipv4.method manual ipv4.addresses ${address}/32; ip addr del ${address}/${prefix} dev lo. Remove it also from the configuration of lo.`,
+    fix: `Move it to an interface of its own: \`nmcli connection add type dummy ifname dummy0 ipv4.method manual ipv4.addresses ${address}/32; ip addr del ${address}/${prefix} dev lo\`. Remove it also from the configuration of lo.`,
   };
 }
 
@@ -225,7 +225,7 @@ export async function findMaster(host: HostReader, clues: Clues = {}): Promise<M
   if (hostname !== '' && 'address' in own) return { hostname, address: own.address };
   const { what, fix } =
     hostname === '' || 'address' in own
-      ? { what: 'This host has no name.', fix: 'Set one, for example: hostnamectl set-hostname master1' }
+      ? { what: 'This host has no name.', fix: 'Set one, for example: `hostnamectl set-hostname master1`' }
       : await unclear(host, hostname, own.candidates, clues.subnet);
   const seen = stderr === '' ? [] : [stderr];
   throw new Failure({ code: 'no-address', message: what, hint: fix, seen });

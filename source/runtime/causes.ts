@@ -111,7 +111,7 @@ export const causesOf = (runtime: string, root: string): readonly Cause[] => [
     // From docker 20.10 on (moby#41609).
     pattern: /ZONE_CONFLICT: 'docker0'/,
     message: `${runtime} does not start, because firewalld has its bridge docker0 in another zone than its own.`,
-    hint: 'Remove it from that zone: firewall-cmd --permanent --zone=$(firewall-cmd --get-zone-of-interface=docker0) --remove-interface=docker0; systemctl restart firewalld. Then run again.',
+    hint: 'Remove it from that zone: `firewall-cmd --permanent --zone=$(firewall-cmd --get-zone-of-interface=docker0) --remove-interface=docker0; systemctl restart firewalld`. Then run again.',
   },
   {
     pattern: /exec failed:.*read parent: connection reset by peer/,
@@ -129,7 +129,7 @@ export const causesOf = (runtime: string, root: string): readonly Cause[] => [
     // After a power cut (moby#17083, #49291).
     pattern: /networks have same bridge name|default bridge network: .*has active endpoints/,
     message: `${runtime} does not start, because its own list of networks is damaged, as after a power cut.`,
-    hint: `Delete it, so that docker creates it again: rm -r ${root}/network/files. Then run again.`,
+    hint: `Delete it, so that docker creates it again: \`rm -r ${root}/network/files\`. Then run again.`,
   },
   {
     // docker-ce before 18.09 has no docker.socket on EL7 (moby#27661).
@@ -197,7 +197,7 @@ export const causesOf = (runtime: string, root: string): readonly Cause[] => [
   {
     pattern: /iptables failed: .*No chain\/target\/match by that name/,
     message: `${runtime}'s iptables rules are gone, as after a restart of firewalld or of iptables.`,
-    hint: `Restart ${runtime}, which creates them again: systemctl restart ${runtime}. Then run again.`,
+    hint: `Restart ${runtime}, which creates them again: \`systemctl restart ${runtime}\`. Then run again.`,
   },
   {
     // EL7's services with PrivateTmp keep the mounts that they saw when they started (moby#27381).
@@ -241,13 +241,13 @@ export const causesOf = (runtime: string, root: string): readonly Cause[] => [
     pattern:
       /readlink \S+\/overlay2\/l: invalid|layer does not exist|(?:stat|overlay mount to|symlink \S+) \S+\/overlay2\/\S+: (?:no such file|invalid argument)/,
     message: `${runtime}'s copy of an image is damaged, as after a power cut.`,
-    hint: `Remove all stopped containers and unused images: find ${root}/overlay2 -maxdepth 2 -name link -empty -delete; docker container prune --force; docker image prune --all --force. If that does not help, remove all of docker's data, including its volumes: systemctl stop kubelet docker; rm -rf ${root}. Then run again: they are pulled again.`,
+    hint: `Remove all stopped containers and unused images: \`find ${root}/overlay2 -maxdepth 2 -name link -empty -delete; docker container prune --force; docker image prune --all --force\`. If that does not help, remove all of docker's data, including its volumes: \`systemctl stop kubelet docker; rm -rf ${root}\`. Then run again: they are pulled again.`,
   },
   {
     // moby: daemon/names.go
     pattern: /The container name "\/?[^"]+" is already in use by container "?(?<path>\w+)/,
     message: `A container does not start, because ${runtime} still has one with the same name.`,
-    hint: 'Remove the old one: docker rm --force PATH. Then run again.',
+    hint: 'Remove the old one: `docker rm --force PATH`. Then run again.',
   },
   {
     // McAfee's threat prevention, isectpd (moby#37817).

@@ -124,7 +124,7 @@ interface DockerLimit {
 export const DOCKER_25: DockerLimit = {
   from: '25.0',
   why: 'its kubelet would start no container ("Id or size of image is not set")',
-  fix: 'Use docker before 25: yum downgrade docker-ce-24.0.9 docker-ce-cli-24.0.9.',
+  fix: 'Use docker before 25: `yum downgrade docker-ce-24.0.9 docker-ce-cli-24.0.9`.',
 };
 
 /** kubeadm up to 1.12 knows later versions only by the suffix -ce, which they do not have any more (cmd/kubeadm/app/util/system/docker_validator.go). */

@@ -39,7 +39,7 @@ export function troubleOf(version: string): Trouble | undefined {
   );
 }
 
-const RESTART = 'If it happens, run this on that node: systemctl restart kubelet';
+const RESTART = 'If it happens, run this on that node: `systemctl restart kubelet`';
 const WORKAROUNDS: Readonly<Record<string, string>> = { [STATIC_PODS]: RESTART, [DEAD_CONNECTION]: RESTART };
 
 /** An installation turns the offload off on each host, but an upgrade does not reach all nodes. */

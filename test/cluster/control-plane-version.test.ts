@@ -126,7 +126,7 @@ describe('the check of the control plane version', () => {
         level: 'warning',
         message: expect.stringContaining('10.0.0.5:5000/coredns:1.7.0') as string,
         fix: expect.stringMatching(
-          /^Remove COREDNS_IMAGE from the variables \(variables:2\)\..* kubectl set image /,
+          /^Remove COREDNS_IMAGE from the variables \(variables:2\)\..* `kubectl set image /,
         ) as string,
       },
     ]);

@@ -113,7 +113,7 @@ it.each([
   ],
   [
     'Error response from daemon: Conflict. The container name "/k8s_POD_a" is already in use by container "ab". You have to remove it',
-    /docker rm --force ab\./,
+    /docker rm --force ab`/,
   ],
 ])('gives a hint for the node error: %s', (line, hint) => {
   expect(explain(['something else', line])?.hint).toMatch(hint);

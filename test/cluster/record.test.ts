@@ -185,7 +185,7 @@ describe('a renamed master', () => {
       'This host has the hostname master2.example.com, and the cluster knows it as master2.',
     );
     await expect(readRecordOf(host)).rejects.toMatchObject({
-      report: { hint: expect.stringContaining('hostnamectl set-hostname master2.') as string },
+      report: { hint: expect.stringContaining('hostnamectl set-hostname master2`') as string },
     });
   });
 });

@@ -116,7 +116,6 @@ describe('widths', () => {
       '`yum update systemd`,',
       'then `reboot`',
     ]);
-    expect(wrap('run `yum update systemd`', 12)).toEqual(['run `yum', 'update', 'systemd`']);
   });
 
   it('are never exceeded by wrapped lines', () => {

@@ -118,7 +118,7 @@ async function lacking(host: HostReader, { root, packageRoot, product }: Process
     problems.push({ message: 'yum is not installed here.', fix });
   }
   if ((await indexer(host)) === undefined) {
-    const fix = 'Install it: yum install createrepo';
+    const fix = 'Install it: `yum install createrepo`';
     problems.push({
       message: 'createrepo is not installed here. It is needed to create the yum repository.',
       fix,

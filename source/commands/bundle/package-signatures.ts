@@ -74,6 +74,6 @@ function unsigned(repository: string, paths: readonly string[]): Failure {
   return new Failure({
     code: 'packages-not-bundled',
     message: `The repository ${repository} has gpgcheck=1, but neither its keys nor this host's keys signed ${names.slice(0, 3).join(', ')}${more}.`,
-    hint: `If the key could not be read, import it: rpm --import FILE. Otherwise, do not trust these packages: delete them in ${posix.dirname(paths[0] ?? '')}, and check the repository. Then run the same command again.`,
+    hint: `If the key could not be read, import it: \`rpm --import FILE\`. Otherwise, do not trust these packages: delete them in ${posix.dirname(paths[0] ?? '')}, and check the repository. Then run the same command again.`,
   });
 }

@@ -202,7 +202,7 @@ export async function fits(host: HostReader, file: string): Promise<Finding> {
   if (registry !== BUNDLE_REGISTRY) {
     return fatal(
       `this cluster pulls its images from ${registry}, not from a bundle`,
-      `Copy them there: kube-el7-install images load ${file} --to ${registry}. Add the packages (rpms in the bundle) to your yum repository. Then upgrade without --bundle.`,
+      `Copy them there: \`kube-el7-install images load ${file} --to ${registry}\`. Add the packages (rpms in the bundle) to your yum repository. Then upgrade without --bundle.`,
     );
   }
   const bill = parseObject(await inArchive(file, archive => archive.read(BILL))) ?? {};

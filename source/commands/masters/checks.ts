@@ -44,7 +44,7 @@ export function workloads(names: readonly string[] = []): Check {
           ? []
           : caution(
               `the pods on ${name} are deleted with its node, regardless of disruption budgets: ${some(pods)}`,
-              `Move them first: kubectl drain ${name} --ignore-daemonsets`,
+              `Move them first: \`kubectl drain ${name} --ignore-daemonsets\``,
             ),
         local.length === 0
           ? []

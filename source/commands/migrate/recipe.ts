@@ -66,7 +66,7 @@ async function notes(host: HostReader, { record, hostname, started, migrated }: 
       : []),
     others.length > 0
       ? `${former.name} stays enabled, because it also runs ${listed(others)}.`
-      : `${former.name} stays installed with its images${isSpare ? ', but is disabled' : ''}. To go back: kube-el7-install runtime migrate ${former.name}`,
+      : `${former.name} stays installed with its images${isSpare ? ', but is disabled' : ''}. To go back: \`kube-el7-install runtime migrate ${former.name}\``,
     ...(isSpare && others.length === 0
       ? [
           `When you no longer need to go back, remove ${former.name}'s package without its dependencies (yum remove --setopt=clean_requirements_on_remove=0), and its data: ${former.remains.join(', ')}`,

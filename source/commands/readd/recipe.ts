@@ -110,7 +110,7 @@ async function giveUpWork(host: HostReader, record: ClusterRecord, diagnosis: Di
 }
 
 const GIVEN_UP =
-  'The restore was aborted: etcd here has its previous data. Check its members again: kube-el7-install readd-member --plan.';
+  'The restore was aborted: etcd here has its previous data. Check its members again: `kube-el7-install readd-member --plan`.';
 
 /** A host that replaces a lost master, and so has none of its timers. */
 interface NewHost {

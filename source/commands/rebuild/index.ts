@@ -112,7 +112,7 @@ const UNUSABLE =
   'another snapshot; or, if you have copies of /etc/kubernetes and /var/lib/kube-el7-install of a master, put them here and run this again';
 const LOSS = 'is needed, because everything that was stored after the snapshot is lost';
 const prepared = (version: string): string =>
-  `v${version}: run kube-el7-install prepare --kube-version ${version}`;
+  `v${version}: run \`kube-el7-install prepare --kube-version ${version}\``;
 
 function one(field: string, value: string, wrong: string, right: string): readonly Problem[] {
   return [{ field, value, where: 'here', wrong, right }];

@@ -64,7 +64,7 @@ async function faultOf(host: HostReader, { place, facts, status }: FoundCertific
   if (status === 'not-valid-yet')
     return fatal(
       `${place.use} is not valid yet, by the clock of this host`,
-      'Correct the clock: chronyc makestep, or date --set.',
+      'Correct the clock: `chronyc makestep`, or `date --set`.',
     );
   return status === 'valid'
     ? []
@@ -102,7 +102,7 @@ export function clock({ others, certificateMinutes }: Settings): Check {
       return ok('no conflict with other masters');
     return fatal(
       `this host's clock is ${skewText(first.aheadMs / 1000)} that of ${namesOf(known.map(({ master }) => master))}, where certificates issued here would not be valid`,
-      'Correct the clock that is wrong: chronyc makestep, or date --set. Then run this again.',
+      'Correct the clock that is wrong: `chronyc makestep`, or `date --set`. Then run this again.',
     );
   });
 }

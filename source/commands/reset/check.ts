@@ -90,7 +90,7 @@ function findings(membership: Membership, flags: ResetFlags): Findings {
       return role.kind === 'worker'
         ? warning(
             `${own.hostname} is a worker: its Node object stays in the cluster, because a worker cannot delete it`,
-            `Afterwards, run on a master: kubectl delete node ${own.hostname}`,
+            `Afterwards, run on a master: \`kubectl delete node ${own.hostname}\``,
           )
         : ok(freeText(membership));
     case 'last':
@@ -179,7 +179,7 @@ function unknownOthers({ own, others }: Membership, { acceptsLoss }: ResetFlags)
   return acceptsLoss
     ? warning(
         `${what}; it is removed anyway`,
-        `If the other masters remain, and this host is not a clone of ${own.hostname}, remove it there: kube-el7-install masters remove ${own.hostname}`,
+        `If the other masters remain, and this host is not a clone of ${own.hostname}, remove it there: \`kube-el7-install masters remove ${own.hostname}\``,
       )
     : fatal(
         what,

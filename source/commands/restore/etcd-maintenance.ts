@@ -66,7 +66,7 @@ export const defragCheck = (isUnattended: boolean) =>
     const unchecked = others.filter((_, at) => results[at]?.code !== 0).map(({ hostname }) => hostname);
     if (unchecked.length === 0) return ok('files of an interrupted one will be removed first');
     const risk = `kubectl exec does not work on ${listed(unchecked)}, so the file of an interrupted defragmentation cannot be removed there. This version of etcd would bring deleted data back from it`;
-    const remove = `there while no defragmentation is in progress: rm -f ${DEFRAG_FILE}`;
+    const remove = `there while no defragmentation is in progress: \`rm -f ${DEFRAG_FILE}\``;
     return isUnattended
       ? fatal(risk, `Run this ${remove}; then repeat readd-member without --yes, and confirm.`)
       : caution(risk, `Before you continue, run this ${remove}`);

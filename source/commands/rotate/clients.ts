@@ -43,7 +43,7 @@ export async function namespacesBehind(
 
 /** How to restart them. */
 export function restartText(namespaces: readonly string[] = ['every namespace']): string {
-  return `Restart those that use the API, in ${listed(namespaces)}: kubectl rollout restart deployment,daemonset,statefulset --namespace NAMESPACE (before 1.15, delete their pods)`;
+  return `Restart those that use the API, in ${listed(namespaces)}: \`kubectl rollout restart deployment,daemonset,statefulset --namespace NAMESPACE\` (before 1.15, delete their pods)`;
 }
 
 /** Once the new CA signs, pods that know only the old one lose the API. */

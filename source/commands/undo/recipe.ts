@@ -67,7 +67,7 @@ async function askRpm(here: HostReader, others: ReadonlyMap<string, HostReader>,
 
 const NO_UPGRADE = fatal(
   '--roll-back-data is for an unfinished upgrade, and the last run on this host was not an upgrade',
-  'To take etcd back to a snapshot: kube-el7-install snapshot restore SNAPSHOT --roll-back-data.',
+  'To take etcd back to a snapshot: `kube-el7-install snapshot restore SNAPSHOT --roll-back-data`.',
 );
 
 function undoSummary({ runs, targets }: Undoing): string {
@@ -87,17 +87,17 @@ const OTHERWISE: Readonly<Partial<Record<string, () => readonly [did: string, fi
   ],
   'snapshot restore': () => [
     'restored a cluster from a snapshot, which cannot be reverted: the cluster needs the files that it wrote',
-    'To remove this host and the cluster: kube-el7-install reset --accept-data-loss.',
+    'To remove this host and the cluster: `kube-el7-install reset --accept-data-loss`.',
   ],
   'masters add': () => MASTERS_CHANGED,
   'masters remove': () => MASTERS_CHANGED,
   'runtime migrate': () => [
     'moved the node to another container runtime, which undo does not revert',
-    `To revert it: kube-el7-install runtime migrate ${formerRuntime().name}`,
+    `To revert it: \`kube-el7-install runtime migrate ${formerRuntime().name}\``,
   ],
   'certs renew': () => [
     'renewed certificates, which undo does not revert: all masters use the new ones, and the earlier ones expire sooner',
-    'There is nothing to do. To end scheduled snapshots or checks: kube-el7-install snapshot schedule --off, or doctor --off. To remove this host from its cluster: kube-el7-install reset.',
+    'There is nothing to do. To end scheduled snapshots or checks: `kube-el7-install snapshot schedule --off`, or `kube-el7-install doctor --off`. To remove this host from its cluster: `kube-el7-install reset`.',
   ],
   'certs rotate-ca': () => [
     'replaced CAs, which cannot be reverted',
@@ -147,10 +147,10 @@ async function notOurs(host: HostReader, { cluster, targets }: Undoing): Promise
   if (used !== undefined) return used;
   if (cluster || !takes || role.kind === 'nothing' || role.kind === 'prepared') return undefined;
   const isWorker = role.kind === 'worker';
-  const node = isWorker ? `, then on a master: kubectl delete node ${host.name}` : '';
+  const node = isWorker ? `, then on a master: \`kubectl delete node ${host.name}\`` : '';
   return fatal(
     `this host is a ${isWorker ? 'worker' : 'master'} of a cluster (${role.evidence[0] ?? ''}), which needs what undo would revert: ${runtime.name}, the kubelet, their settings`,
-    `To remove it from its cluster, run kube-el7-install reset${node}. The packages and settings stay: undo does not revert them after a reset.`,
+    `To remove it from its cluster, run \`kube-el7-install reset${node}\`. The packages and settings stay: undo does not revert them after a reset.`,
   );
 }
 
@@ -186,13 +186,13 @@ async function breaks(host: HostReader, undoing: Undoing, flags: Flags): Promise
     const names = joined.join(', ');
     return fatal(
       `${names} ${joined.length === 1 ? 'has' : 'have'} joined the cluster that undo would delete`,
-      `First run kube-el7-install reset on ${names}, then here: kubectl delete node ${joined.join(' ')}. Or, to remove only this host: kube-el7-install reset.`,
+      `First run \`kube-el7-install reset\` on ${names}, then here: \`kubectl delete node ${joined.join(' ')}\`. Or, to remove only this host: \`kube-el7-install reset\`.`,
     );
   }
   if (nodes === undefined && role.kind === 'master') {
     return fatal(
       'the apiserver here does not answer, so it is not known whether other hosts have joined the cluster that undo would delete',
-      `Start it (systemctl start ${runtime.name} kubelet) and check again. To delete the cluster in any case: kube-el7-install reset --accept-data-loss.`,
+      `Start it (\`systemctl start ${runtime.name} kubelet\`) and check again. To delete the cluster in any case: \`kube-el7-install reset --accept-data-loss\`.`,
     );
   }
   if (role.kind !== 'master') return undefined;

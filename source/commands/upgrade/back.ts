@@ -46,7 +46,7 @@ async function wayBack(host: HostReader): Promise<Back | Finding> {
     );
   }
   const { from, to, since, attempted = to } = kept;
-  const complete = `Complete it: kube-el7-install upgrade ${to}`;
+  const complete = `Complete it: \`kube-el7-install upgrade ${to}\``;
   const settings: Settings = { ...record.settings, images: { ...record.settings.images, ...kept.images } };
   const before = settingsAt(settings, to);
   const etcd = tagOf(settings.images.etcd);
@@ -106,13 +106,13 @@ async function etcdFormat(host: HostReader, masters: readonly Master[]): Promise
 
 const ROLLING_BACK = fatal(
   "the masters are reverted, but the rollback of etcd's data is incomplete",
-  'Continue it: kube-el7-install undo --roll-back-data',
+  'Continue it: `kube-el7-install undo --roll-back-data`',
 );
 
 const NO_SNAPSHOT = {
   code: 'no-snapshot',
   message: `The snapshot from before the upgrade is not in ${SNAPSHOTS} on this host.`,
-  hint: 'Run undo without --roll-back-data. If you have a copy, then run: kube-el7-install snapshot restore FILE --roll-back-data',
+  hint: 'Run undo without --roll-back-data. If you have a copy, then run: `kube-el7-install snapshot restore FILE --roll-back-data`',
 } as const;
 
 /** Whether the last upgrade can be reverted here. */
@@ -177,7 +177,7 @@ export async function backWork(
     saved === undefined
       ? elsewhere
       : [
-          `To revert etcd's data too, and lose everything that was written since the upgrade began, run this afterwards: kube-el7-install snapshot restore ${posix.basename(saved.path)} --roll-back-data`,
+          `To revert etcd's data too, and lose everything that was written since the upgrade began, run this afterwards: \`kube-el7-install snapshot restore ${posix.basename(saved.path)} --roll-back-data\``,
         ];
   const keepsEtcd = lost.length > 0 && before.images.etcd !== settings.images.etcd;
   const left = keepsEtcd

@@ -155,8 +155,8 @@ export function leftFix({ hostname }: Master, settings: Settings, before: Settin
   const lost =
     settings.registry.address === BUNDLE_REGISTRY &&
     (settings.images.etcd !== before.images.etcd || settings.facts.addonsLast)
-      ? `remove it afterwards: kube-el7-install masters remove ${hostname}. Then run ${upgrade} again, and add a new host with masters add`
-      : `replace it afterwards: kube-el7-install readd-member ${hostname}`;
+      ? `remove it afterwards: \`kube-el7-install masters remove ${hostname}\`. Then run ${upgrade} again, and add a new host with masters add`
+      : `replace it afterwards: \`kube-el7-install readd-member ${hostname}\``;
   return `If ${hostname} is lost, ${lost}. Otherwise, run ${upgrade} there.`;
 }
 

@@ -73,7 +73,7 @@ export function singleDns(settings: Settings): Check {
       .filter(name => name !== 'coredns');
     return fatal(
       `kubeadm accepts only one Deployment with the label k8s-app=kube-dns, and would also find ${listed(others)}`,
-      `Remove that label; the pods keep theirs: kubectl --namespace kube-system label deployment ${others.join(' ')} k8s-app-`,
+      `Remove that label; the pods keep theirs: \`kubectl --namespace kube-system label deployment ${others.join(' ')} k8s-app-\``,
     );
   });
 }

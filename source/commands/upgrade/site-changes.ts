@@ -57,7 +57,7 @@ const FLAG = /^--([\w-]+)(?:=([^\s"']*))?/;
 const OF_DATA = /^(?:(?:experimental-)?encryption-provider-config|etcd-prefix)$/;
 
 const FIX =
-  "Add them to the component's extraArgs, and the files that they need to its extraVolumes: kubectl --namespace kube-system edit configmap kubeadm-config. Then run this again.";
+  "Add them to the component's extraArgs, and the files that they need to its extraVolumes: `kubectl --namespace kube-system edit configmap kubeadm-config`. Then run this again.";
 
 /** kubeadm regenerates the manifests from its configuration in the cluster, so changes made only in the manifests would be lost. */
 export const ownFlags = check('own-flags', 'Control plane flags', async host => {
@@ -108,7 +108,7 @@ export function lostPlugins({ kubeVersion }: Settings): Check {
     if (lost.length === 0) return ok(`${kubeVersion} has all of them`);
     return fatal(
       `the apiserver of ${kubeVersion} does not start with ${listed(lost)}, which it does not have any more`,
-      "Set up a replacement if your site needs one, and remove the plugin from the apiserver's extraArgs: kubectl --namespace kube-system edit configmap kubeadm-config. Then run this again.",
+      "Set up a replacement if your site needs one, and remove the plugin from the apiserver's extraArgs: `kubectl --namespace kube-system edit configmap kubeadm-config`. Then run this again.",
     );
   });
 }
@@ -135,7 +135,7 @@ export function migratableDns(settings: Settings): Check {
     const known = `${withoutTag(images.coredns)}:${facts.tags.coredns}`;
     return fatal(
       `kubeadm ${kubeVersion} does not know CoreDNS ${tag}, so it would fail to migrate the changed Corefile`,
-      `For 1.19 or 1.20, choose a later patch release. Otherwise, copy ${known} to the registry, and run that version until the upgrade: kubectl --namespace kube-system set image deployment/coredns coredns=${known}`,
+      `For 1.19 or 1.20, choose a later patch release. Otherwise, copy ${known} to the registry, and run that version until the upgrade: \`kubectl --namespace kube-system set image deployment/coredns coredns=${known}\``,
     );
   });
 }
@@ -166,7 +166,7 @@ export const ownSettings = check('own-settings', "The kubelet's settings", async
   if (name === undefined || changed.length === 0) return ok('they match those of the cluster');
   return warning(
     `the upgrade would set ${listed(changed)} in ${KUBELET_CONFIG} to the cluster's values`,
-    `To keep them on all nodes, set them in the cluster: kubectl --namespace kube-system edit configmap ${name}. For this node alone, use flags in /etc/sysconfig/kubelet, such as --max-pods.`,
+    `To keep them on all nodes, set them in the cluster: \`kubectl --namespace kube-system edit configmap ${name}\`. For this node alone, use flags in /etc/sysconfig/kubelet, such as --max-pods.`,
   );
 });
 

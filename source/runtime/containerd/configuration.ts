@@ -111,7 +111,7 @@ export function checkContainerd({ registry }: { readonly registry: Registry }): 
     return [
       problem ? refusing(problem) : [],
       minor !== undefined && Number(minor) < 6
-        ? fatal(`containerd 1.${minor} is older than 1.6`, 'Update it: yum update containerd.io.')
+        ? fatal(`containerd 1.${minor} is older than 1.6`, 'Update it: `yum update containerd.io`.')
         : [],
       unasked(registry, running?.insecureRegistries ?? []),
       running === undefined && unit.active === 'active' ? await restarts(host) : [],

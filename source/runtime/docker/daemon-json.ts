@@ -83,7 +83,7 @@ function labelsProblem({ selinux, flags }: DaemonConfig, options: string) {
   if (!selinux || !(LABELS.test(command) || (LABELS.test(flags) && !LABELS.test(options)))) return undefined;
   return {
     message: "docker is started with --selinux-enabled, with which EL7's kernel does not start CoreDNS.",
-    hint: 'Remove that flag where it is set (systemctl cat docker), run systemctl daemon-reload, restart docker, and run again.',
+    hint: 'Remove that flag where it is set (`systemctl cat docker`), run `systemctl daemon-reload`, restart docker, and run again.',
   };
 }
 

@@ -101,7 +101,7 @@ function checkDocker({ registry, facts, images: { coredns } }: Parameters<Runtim
     if ((await readUnit(host, 'docker-latest.service')).active === 'active') {
       return fatal(
         'docker-latest is running; it cannot run next to docker',
-        'Run systemctl disable --now docker-latest; the installer then installs docker.',
+        'Run `systemctl disable --now docker-latest`; the installer then installs docker.',
       );
     }
     const unit = await readUnit(host, 'docker.service');
@@ -125,7 +125,7 @@ function running(info: DockerInfo): Findings {
   const { serverVersion, storageDriver, storageStatus, cgroupDriver, logDriver } = info;
   const findings: Finding[] = [];
   if (compareVersions(serverVersion, '1.13') < 0) {
-    findings.push(fatal(`docker ${serverVersion} is older than 1.13`, 'Update docker: yum update docker.'));
+    findings.push(fatal(`docker ${serverVersion} is older than 1.13`, 'Update docker: `yum update docker`.'));
   }
   const loop = storageStatus.get('Data loop file') ?? '';
   if (storageDriver === 'devicemapper' && loop !== '') {
@@ -194,14 +194,14 @@ async function notAnswering(host: HostReader, loaded: string, active: string): P
   if (active === 'active' || active === 'activating') {
     return fatal(
       'docker runs but does not answer',
-      'Find out why: journalctl -u docker; systemctl restart docker.',
+      'Find out why: `journalctl -u docker; systemctl restart docker`.',
     );
   }
   if (loaded === 'masked') return fatal('docker.service is masked', 'systemctl unmask docker.service');
   if (active === 'failed') {
     return warning(
       'docker has failed to start before; it will be started',
-      'If that fails again: journalctl -u docker',
+      'If that fails again: `journalctl -u docker`',
     );
   }
   if (loaded === 'loaded') return ok('docker is installed; it will be started');

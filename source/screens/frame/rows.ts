@@ -1,6 +1,6 @@
 import { count } from '../../engine/format';
 import type { Size } from '../terminal/painter';
-import { cut, ends, shorten } from '../terminal/width';
+import { continuedLines, cut, ends, shorten } from '../terminal/width';
 
 /** The meaning of a piece of text; its colour only repeats what its word or symbol says. */
 export type Tone = 'good' | 'bad' | 'warning' | 'accent' | 'faint';
@@ -129,24 +129,11 @@ export function bytes(count: number): string {
   return `${(count / 1000 ** exponent).toFixed(1)} ${units[exponent - 1] ?? ''}`;
 }
 
-/** The width of the backslash at the end of a continued line. */
-const BACKSLASH = 2;
-
 /** Wraps a command over several lines, only between words and with the shell's backslash, so that it can be copied. */
 export function commandRows(command: string, columns: number, indent = '   '): readonly Row[] {
   const more = indent === '' ? '' : `${indent}  `;
-  const room = columns - more.length - BACKSLASH;
-  const lines: string[] = [];
-  for (const word of command.split(' ')) {
-    const last = lines[lines.length - 1];
-    if (last !== undefined && last.length + 1 + word.length <= room) {
-      lines[lines.length - 1] = `${last} ${word}`;
-    } else {
-      lines.push(word);
-    }
-  }
-  return lines.map((text, index) =>
-    plain(`${index === 0 ? indent : more}${text}${index === lines.length - 1 ? '' : ' \\'}`),
+  return continuedLines(command, columns - more.length).map((text, at) =>
+    plain((at === 0 ? indent : more) + text),
   );
 }
 

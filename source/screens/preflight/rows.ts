@@ -2,7 +2,7 @@ import type { Finding } from '../../engine/check';
 import type { CheckState, RunState } from '../../engine/view/run-types';
 import { count } from '../../engine/format';
 import { type Row, type Tone } from '../frame/rows';
-import { fit, wrap } from '../terminal/width';
+import { fit, longCommand, wrap } from '../terminal/width';
 
 type Level = Finding['level'];
 
@@ -41,11 +41,13 @@ export function findingRows(title: string, finding: Finding, columns: number): r
   const room = columns - TITLE - 5;
   const indent = ' '.repeat(TITLE + 4);
   const [first = '', ...more] = wrap(finding.message, room);
-  const fix = finding.fix === undefined ? [] : wrap(`fix: ${finding.fix}`, room);
+  // A long command needs the whole width.
+  const fixIndent = longCommand(finding.fix ?? '', room) === undefined ? indent : '   ';
+  const fix = finding.fix === undefined ? [] : wrap(`fix: ${finding.fix}`, columns - fixIndent.length - 1);
   return [
     [{ text: ` ${glyph} `, tone }, { text: `${fit(title, TITLE)} ${first}` }],
     ...more.map((text): Row => [{ text: indent + text }]),
-    ...fix.map((text): Row => [{ text: indent + text, bold: true }]),
+    ...fix.map((text): Row => [{ text: fixIndent + text, bold: true }]),
   ];
 }
 

@@ -71,9 +71,9 @@ function cutMiddle(text: string, width: number): string {
 
 /** Wraps into a maximum number of lines; `less` shortens the rest, at its end or in its middle. */
 function wrapInto(text: string, width: number, lines: number, less: (text: string, width: number) => string) {
-  let wrapped = wrap(text, width);
+  let wrapped = wrapWords(text, width);
   for (let room = width * lines; wrapped.length > lines && room > 0; room--) {
-    wrapped = wrap(less(text, room), width);
+    wrapped = wrapWords(less(text, room), width);
   }
   return wrapped;
 }
@@ -116,8 +116,54 @@ function wordsOf(text: string, width: number): readonly string[] {
     : text.split(' ');
 }
 
-/** Wraps at spaces, and inside words that are longer than a line (paths, digests). */
+/** A command in backticks, with the punctuation around it. Not the `quotes' of older GNU programs. */
+const COMMAND = /\(?`([\w./-]+ (?:[^`'"]|'[^`']*'|"[^`"]*")+)`\)?[.,;:]?|`[^`]*`/g;
+const SHELL_WORD = /(?:[^ '"]|'[^']*'|"[^"]*"|['"])+/g;
+
+/** The first command in a text that does not fit into a line. */
+export function longCommand(text: string, width: number): RegExpExecArray | undefined {
+  return [...text.matchAll(COMMAND)].find(
+    ([all, command]) => command !== undefined && textWidth(all) > width,
+  );
+}
+
+/** Wraps a command between its words, with the shell's backslash. A word that is too long exceeds the width. */
+export function continuedLines(command: string, width: number): string[] {
+  const lines: string[] = [];
+  for (const word of command.match(SHELL_WORD) ?? []) {
+    const last = lines.at(-1);
+    if (last === undefined || textWidth(`${last} ${word} \\`) > width) lines.push(word);
+    else lines[lines.length - 1] = `${last} ${word}`;
+  }
+  return lines.map((line, at) => (at === lines.length - 1 ? line : `${line} \\`));
+}
+
+function commandLines(command: string, width: number): string[] {
+  const lines = continuedLines(command, width - 2).map(line => `  ${line}`);
+  if (lines.every(line => textWidth(line) <= width)) return lines;
+  // As comments, the lines do nothing if they are pasted. `rm -r` with the first half of a path would.
+  return wrapWords(`${command} (to copy this, widen the terminal)`, Math.max(2, width - 2)).map(
+    line => `# ${line}`,
+  );
+}
+
+/**
+ * Wraps at spaces, and inside words that are longer than a line (paths, digests).
+ * A command in backticks that is longer than a line gets lines of its own, which can be pasted into a shell.
+ */
 export function wrap(text: string, width: number): string[] {
+  const found = longCommand(text, width);
+  if (found === undefined) return wrapWords(text, width);
+  const [all, command = ''] = found;
+  const prose = (part: string) => (part.trim() === '' ? [] : wrap(part.trim(), width));
+  return [
+    ...prose(text.slice(0, found.index)),
+    ...commandLines(command, width),
+    ...prose(text.slice(found.index + all.length)),
+  ];
+}
+
+function wrapWords(text: string, width: number): string[] {
   const lines: string[] = [];
   let line = '';
   for (const word of wordsOf(text, width)) {

@@ -285,7 +285,7 @@ describe('adding a member', () => {
     await expect(apply([add], host)).rejects.toMatchObject({
       report: {
         code: 'etcd-out-of-order',
-        hint: 'To replace a former member, run: kube-el7-install readd-member master2',
+        hint: 'To replace a former member, run: `kube-el7-install readd-member master2`',
       },
     });
     expect(host.changes).toEqual([]);

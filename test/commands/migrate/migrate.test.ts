@@ -126,7 +126,7 @@ describe('a worker', () => {
     if (!('settings' in loaded)) throw new Error(JSON.stringify(loaded.problems));
     useRuntime('docker');
     const notes = (await migrateRecipe.work(loaded.settings, host, {} as Arguments)).notes?.join(' ');
-    expect(notes).toContain('To go back: kube-el7-install runtime migrate containerd');
+    expect(notes).toContain('To go back: `kube-el7-install runtime migrate containerd`');
     expect(notes).not.toMatch(/moby|disabled|yum remove/);
   });
 

@@ -37,5 +37,5 @@ it.each([
   expect(await ownSettings.run(host.put(KUBELET_CONFIG, own))).toMatchObject([{ level: 'ok' }]);
   const [finding] = await ownSettings.run(host.put(KUBELET_CONFIG, own.replace('110', '250')));
   expect(finding?.message).toMatch(/set maxPods in/);
-  expect(finding?.fix).toContain(`configmap kubelet-config-1.${newer === undefined ? 20 : 21}.`);
+  expect(finding?.fix).toContain(`configmap kubelet-config-1.${newer === undefined ? 20 : 21}\``);
 });

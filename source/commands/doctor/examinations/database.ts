@@ -64,7 +64,7 @@ function shortened({ here, members, dropped }: Read): Nested<Found> {
     `etcd's log was damaged when it last started, and etcd dropped the entries ${from} to ${to}. Those that its database did not have yet are lost.${ignored}`,
     left > 0
       ? 'Run `systemctl stop kubelet`, `pkill -x etcd`, then `kube-el7-install readd-member`: it creates etcd again from its own data, which then accepts all writes.'
-      : `Check the changes that were made just before that start, and the disk (\`dmesg\`). Then remove the copy of the damaged log: rm ${ETCD_MEMBER}/wal/*.broken`,
+      : `Check the changes that were made just before that start, and the disk (\`dmesg\`). Then remove the copy of the damaged log: \`rm ${ETCD_MEMBER}/wal/*.broken\``,
   );
 }
 

@@ -32,7 +32,7 @@ function olderImages({ values }: Settings): Findings {
     // The installer leaves the image of a running CoreDNS as it is.
     const back =
       name === 'COREDNS_IMAGE'
-        ? ` To use the older one: kubectl set image --namespace=kube-system deployment/coredns coredns=${value}`
+        ? ` To use the older one: \`kubectl set image --namespace=kube-system deployment/coredns coredns=${value}\``
         : '';
     return line === undefined
       ? []

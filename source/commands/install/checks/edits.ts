@@ -53,7 +53,7 @@ export function flannelEdits(wanted: Settings, deploys: (before: Settings) => bo
     if (names.length === 0) return ok('none found in flannel that would be lost');
     return caution(
       `flannel is deployed again, which reverts any edits to ${listed(names)}, except those to net-conf.json`,
-      `Save them now, and repeat them after the run: kubectl --namespace ${settings.facts.flannel.namespace} get daemonset,configmap --selector app=flannel --output yaml`,
+      `Save them now, and repeat them after the run: \`kubectl --namespace ${settings.facts.flannel.namespace} get daemonset,configmap --selector app=flannel --output yaml\``,
     );
   });
 }

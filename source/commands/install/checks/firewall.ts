@@ -63,7 +63,7 @@ function untracked(rules: string): Findings {
   if (rule === undefined) return [];
   return warning(
     `iptables does not track all connections (${rule}), so Services do not work for these`,
-    `Delete the rule: iptables -t raw ${rule.replace('-A', '-D')}. Remove it also where it is loaded from, such as /etc/sysconfig/iptables or /etc/firewalld/direct.xml.`,
+    `Delete the rule: \`iptables -t raw ${rule.replace('-A', '-D')}\`. Remove it also where it is loaded from, such as /etc/sysconfig/iptables or /etc/firewalld/direct.xml.`,
   );
 }
 
@@ -81,8 +81,8 @@ function silent(stderr: string): Findings {
   return fatal(
     `firewalld is active, but firewall-cmd fails, so the cluster's ports cannot be opened: ${reason}`,
     /\b(?:Import|ModuleNotFound|Syntax)Error\b/.test(reason)
-      ? 'firewall-cmd needs the Python 2 of EL7: ls -l /usr/bin/python; ln -sf python2 /usr/bin/python; yum reinstall python-firewall'
-      : 'Restart it (systemctl restart firewalld) until `firewall-cmd --state` prints "running"; or turn it off: systemctl disable --now firewalld',
+      ? 'firewall-cmd needs the Python 2 of EL7: `ls -l /usr/bin/python; ln -sf python2 /usr/bin/python; yum reinstall python-firewall`'
+      : 'Restart it (`systemctl restart firewalld`) until `firewall-cmd --state` prints "running"; or turn it off: `systemctl disable --now firewalld`',
   );
 }
 
@@ -124,7 +124,7 @@ async function filter(host: HostReader, settings: Settings, saved: string): Prom
   if (firewalld.file === 'enabled') {
     return warning(
       "firewalld is stopped, but starts at the next boot and would then block the cluster's ports",
-      'Run systemctl start firewalld before installing, so that the ports are opened; or systemctl disable firewalld.',
+      'Run `systemctl start firewalld` before installing, so that the ports are opened; or `systemctl disable firewalld`.',
     );
   }
   if (starts !== undefined && runs === undefined)

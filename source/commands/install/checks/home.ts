@@ -16,7 +16,7 @@ export function home({ tiller }: Settings): Check {
       (await unwritable(host, path)).map(at =>
         fatal(
           `root cannot write to ${at}, so ${path} cannot be written`,
-          `If it is immutable: chattr -i ${at}. If it is on NFS, export it with no_root_squash, or give root a local home directory.`,
+          `If it is immutable: \`chattr -i ${at}\`. If it is on NFS, export it with no_root_squash, or give root a local home directory.`,
         ),
       ),
     );

@@ -21,12 +21,12 @@ export function hostname(settings: Settings, purpose: Purpose = 'prepare'): Chec
     if (wrong !== undefined) {
       return fatal(
         `the host's name "${name}" ${wrong}`,
-        'Set a unique name in lower case, for example: hostnamectl set-hostname master1',
+        'Set a unique name in lower case, for example: `hostnamectl set-hostname master1`',
       );
     }
     const capitals = warning(
       `the host's name "${name}" has capital letters; the node will be called ${name.toLowerCase()}`,
-      `hostnamectl set-hostname ${name.toLowerCase()}, if the two names would be confusing.`,
+      `Run \`hostnamectl set-hostname ${name.toLowerCase()}\` if the two names would be confusing.`,
     );
     return [
       name === name.toLowerCase() ? [] : capitals,

@@ -84,7 +84,7 @@ async function byProxy(
     return [];
   return fatal(
     `the kubelet would connect to the API at ${endpoint} through a proxy, which is in its environment, and NO_PROXY does not name ${endpoint}`,
-    "Add the VIP, the masters' addresses and the networks of pods and Services to NO_PROXY where it is set (systemctl cat kubelet; /etc/systemd/system.conf), and run systemctl daemon-reexec.",
+    "Add the VIP, the masters' addresses and the networks of pods and Services to NO_PROXY where it is set (`systemctl cat kubelet`; /etc/systemd/system.conf), and run `systemctl daemon-reexec`.",
   );
 }
 
@@ -171,7 +171,7 @@ async function otherCommand(host: HostReader, { facts }: Settings): Promise<Find
     flags,
     fatal(
       `${path} starts the kubelet without ${missing.map(([variable]) => `$${variable}`).join(', ')}, so the settings of kubeadm and the installer have no effect`,
-      `Remove it, if it is left from an earlier installation: rm ${path}; systemctl daemon-reload`,
+      `Remove it, if it is left from an earlier installation: \`rm ${path}; systemctl daemon-reload\``,
     ),
   ];
 }
@@ -214,7 +214,7 @@ async function kernelDefaults(host: HostReader, flags: readonly Flag[]): Promise
   if (wrong.length === 0) return [];
   return fatal(
     `${KUBELET_SYSCONFIG} has --protect-kernel-defaults, with which the kubelet does not start unless ${wrong.map(([name, right]) => `${name} is ${right}`).join(', ')}`,
-    `Set them in /etc/sysctl.d, and now: sysctl -w ${wrong.map(([name, right]) => `${name}=${right}`).join(' ')}; or remove the flag.`,
+    `Set them in /etc/sysctl.d, and now: \`sysctl -w ${wrong.map(([name, right]) => `${name}=${right}`).join(' ')}\`; or remove the flag.`,
   );
 }
 

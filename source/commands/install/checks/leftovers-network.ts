@@ -62,21 +62,21 @@ export async function networkOfBefore(host: HostReader, settings: Settings): Pro
       ? []
       : fatal(
           `flanneld.service of EL7's package flannel is enabled: it uses the same interface as the flannel of the cluster, and ${runtime.name} does not start without it`,
-          `Remove it, which also stops ${runtime.name}: systemctl disable --now flanneld; yum remove flannel`,
+          `Remove it, which also stops ${runtime.name}: \`systemctl disable --now flanneld; yum remove flannel\``,
         ),
     left.length === 0 ? [] : interfaces(left, assigned, settings),
     configurations.length === 0
       ? []
       : fatal(
           `${CNI_NETWORKS} has ${configurations.join(', ')} of another pod network: until flannel runs, the kubelet uses that one, and pods get its addresses`,
-          `Remove it: rm ${pathsOf(configurations)}`,
+          `Remove it: \`rm ${pathsOf(configurations)}\``,
         ),
     // With podman's, the node is Ready too early, and CoreDNS gets an address of podman's bridge (kubeadm#2400).
     others.length === 0
       ? []
       : fatal(
           `${CNI_NETWORKS} has ${others.join(', ')} of podman or another program: until flannel runs, the kubelet uses that, too, and other hosts cannot reach pods with its addresses`,
-          `Move it elsewhere until this node is Ready, then move it back: mv ${pathsOf(others)} /root/`,
+          `Move it elsewhere until this node is Ready, then move it back: \`mv ${pathsOf(others)} /root/\``,
         ),
     what.length === 0 ? [] : warning(`an earlier cluster left ${what.join(', ')}`, fixes.join('; ')),
   ];
@@ -90,7 +90,7 @@ export async function bridgeFault(host: HostReader): Promise<Findings> {
   if (bridge === undefined || isIn(bridge.address, subnet)) return [];
   return fatal(
     `cni0 has ${text(bridge)}, but flannel assigns ${subnet} to this node: no pod starts here`,
-    'Reboot the host, so that running pods get new addresses, too. If none runs, this is enough: ip link delete cni0',
+    'Reboot the host, so that running pods get new addresses, too. If none runs, this is enough: `ip link delete cni0`',
   );
 }
 
@@ -120,7 +120,7 @@ function interfaces(names: readonly string[], assigned: readonly Assigned[], set
         ? 'pods do not start if the bridge has another network than flannel assigns to this node'
         : `their addresses are not in POD_SUBNET ${podSubnet}, so no pod would start`
     }`,
-    `Delete them: ${commands.slice(0, 6).join('; ')}${commands.length > 6 ? '; and so on, or reboot the host' : ''}`,
+    `Delete them: \`${commands.slice(0, 6).join('; ')}\`${commands.length > 6 ? '; and so on, or reboot the host' : ''}`,
   );
 }
 

@@ -79,7 +79,7 @@ async function otherMaster(host: HostReader, role: Role): Promise<Findings> {
     fresh && (await host.stat(KUBELET_CLIENT)) !== undefined
       ? fatal(
           `the kubelet has a certificate of an earlier cluster (${KUBELET_CLIENT}), which the new one refuses`,
-          `Remove it: rm -r ${dirname(KUBELET_CLIENT)}`,
+          `Remove it: \`rm -r ${dirname(KUBELET_CLIENT)}\``,
         )
       : [],
     reasons.map(reason =>
@@ -93,7 +93,7 @@ async function otherMaster(host: HostReader, role: Role): Promise<Findings> {
       .map(({ directory, unit }) =>
         fatal(
           `${directory} holds the data of ${unit === undefined ? 'an etcd that this installer did not start' : `etcd (${unit} of systemd)`}`,
-          `If it is not needed: rm -r ${directory}/member. Otherwise move it away, or use another host.`,
+          `If it is not needed: \`rm -r ${directory}/member\`. Otherwise move it away, or use another host.`,
         ),
       ),
   ];

@@ -38,7 +38,7 @@ export function managedFiles(settings: Settings): Check {
     if (immutable.length > 0) {
       return fatal(
         `${listed(immutable)} will be changed, but ${immutable.length === 1 ? 'is' : 'are'} immutable`,
-        `Allow changes until the installation has finished: chattr -i ${immutable.join(' ')}`,
+        `Allow changes until the installation has finished: \`chattr -i ${immutable.join(' ')}\``,
       );
     }
     const marks = await Promise.all(paths.map(async path => MARK.exec(await readText(host, path))?.[1]));

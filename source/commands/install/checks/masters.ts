@@ -144,7 +144,7 @@ async function outOfOrder(host: HostReader, { own, others }: Settings): Promise<
   if (names.length === 0) return [];
   return fatal(
     `${names.join(', ')} ${names.length === 1 ? 'does' : 'do'} not take part in etcd any more: ${names.length === 1 ? 'it was' : 'they were'} reset, lost or removed`,
-    `To replace a former member, join it to the cluster, then run: kube-el7-install readd-member ${names.join(' ')}`,
+    `To replace a former member, join it to the cluster, then run: \`kube-el7-install readd-member ${names.join(' ')}\``,
   );
 }
 
@@ -226,6 +226,6 @@ async function swallowed(host: HostReader, { hostname, address }: Master): Promi
   if (mtu <= USUAL_MTU || (await pings(host, address, mtu)) !== false) return [];
   return warning(
     `${hostname} (${address}) answers a ping, but not one of ${mtu} bytes, the MTU of ${device}: connections to it would hang`,
-    `Set the same MTU on all masters and on the switches between them; or here: ip link set ${device} mtu ${USUAL_MTU}, and MTU=${USUAL_MTU} in /etc/sysconfig/network-scripts/ifcfg-${device}`,
+    `Set the same MTU on all masters and on the switches between them; or here: \`ip link set ${device} mtu ${USUAL_MTU}\`, and MTU=${USUAL_MTU} in /etc/sysconfig/network-scripts/ifcfg-${device}`,
   );
 }

@@ -25,7 +25,7 @@ export const mounts = check('mounts', 'Mount options', async host => {
     return [
       fatal(
         `${target} is mounted with ${option}, but ${why} (${path})`,
-        `Replace ${option} by ${right} in the options of ${target} in /etc/fstab, and run mount -o remount,${right} ${target}`,
+        `Replace ${option} by ${right} in the options of ${target} in /etc/fstab, and run \`mount -o remount,${right} ${target}\``,
       ),
     ];
   });

@@ -62,7 +62,7 @@ export async function damagedPackages(host: HostReader): Promise<Finding | undef
   const reinstall = commandLine(yumCommand('reinstall', names, await onlyBundleOn(host)));
   return fatal(
     `${what}; the kubelet of ${host.name} does not work without them`,
-    `Run this there, and then run again: yum clean all; ${reinstall} && systemctl daemon-reload && systemctl restart kubelet`,
+    `Run this there, and then run again: \`yum clean all; ${reinstall} && systemctl daemon-reload && systemctl restart kubelet\``,
   );
 }
 
@@ -72,7 +72,7 @@ async function withoutIpv6(host: HostReader, version = '1'): Promise<Findings> {
   if ((await readText(host, '/sys/module/ipv6/parameters/disable')).trim() !== '1') return [];
   return fatal(
     `the kernel runs without IPv6 (ipv6.disable=1), and kubernetes-cni ${version} then starts no pod`,
-    'Disable IPv6 with net.ipv6.conf.all.disable_ipv6=1 in /etc/sysctl.d instead: grubby --update-kernel=ALL --remove-args=ipv6.disable=1, remove it from /etc/default/grub, and reboot.',
+    'Disable IPv6 with net.ipv6.conf.all.disable_ipv6=1 in /etc/sysctl.d instead: `grubby --update-kernel=ALL --remove-args=ipv6.disable=1`, remove it from /etc/default/grub, and reboot.',
   );
 }
 
@@ -115,7 +115,7 @@ async function otherOwners(host: HostReader): Promise<Finding | undefined> {
   if (owners.length === 0) return undefined;
   return fatal(
     `${listed(owners)} ${owners.length === 1 ? 'has' : 'have'} programs in /usr/bin that ${listed(KUBE_PACKAGES)} have, too: yum installs no package over another one`,
-    `Remove ${owners.length === 1 ? 'it' : 'them'}: yum remove ${owners.join(' ')}`,
+    `Remove ${owners.length === 1 ? 'it' : 'them'}: \`yum remove ${owners.join(' ')}\``,
   );
 }
 
@@ -222,7 +222,7 @@ async function refused(
         : `yum did not answer within ${TIMEOUT_MS / 1000} s`,
       held
         ? 'Wait until it has finished (ps -ef | grep yum; yum-cron and PackageKit also start it), then check again.'
-        : 'Find out what it waits for: yum repolist. Disable repositories that do not answer.',
+        : 'Find out what it waits for: `yum repolist`. Disable repositories that do not answer.',
     );
   }
   if (isWhole(await again({ withoutPlugins: true, fromCache: !found.unverified }), names)) {

@@ -83,7 +83,7 @@ async function unreserved(host: HostReader, needed: readonly number[]): Promise<
   const all = [reserved, ...open].filter(one => one !== '').join(',');
   return warning(
     `outgoing connections can use the ports from ${first} on, so they can take ${open.join(', ')} while the program that listens there restarts`,
-    `Reserve them: echo "net.ipv4.ip_local_reserved_ports = ${all}" >/etc/sysctl.d/99-reserved-ports.conf; sysctl --system`,
+    `Reserve them: \`echo "net.ipv4.ip_local_reserved_ports = ${all}" >/etc/sysctl.d/99-reserved-ports.conf; sysctl --system\``,
   );
 }
 
@@ -107,7 +107,7 @@ function refuse({ port, program, pid }: Listener, wanted: string, { strays }: Ro
   if (program === 'etcd' && etcds.length > 0) {
     return fatal(
       `${message}: it is a standalone etcd, with its data in ${strayText(etcds)}`,
-      `If nothing uses it any more: systemctl disable --now ${etcds[0]?.unit ?? ''}. Otherwise, use another host.`,
+      `If nothing uses it any more: \`systemctl disable --now ${etcds[0]?.unit ?? ''}\`. Otherwise, use another host.`,
     );
   }
   return fatal(

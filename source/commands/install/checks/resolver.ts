@@ -73,7 +73,7 @@ async function unusable(host: HostReader, { path, state, file }: Resolver): Prom
     const { stdout } = await ask(host, 'readlink', ['--', path]);
     return fatal(
       `${path} is a link to ${stdout.trim()}, which does not exist: the kubelet starts no pod`,
-      `Start the service that creates it, or replace the link with a file: rm ${path}, then write "nameserver ADDRESS" to it.`,
+      `Start the service that creates it, or replace the link with a file: \`rm ${path}\`, then write "nameserver ADDRESS" to it.`,
     );
   }
   if (state === 'absent' && path !== RESOLV_CONF) {

@@ -23,7 +23,7 @@ export const selinux = check('selinux', 'SELinux', async host => {
       kernel === 'enforcing=1' && atBoot !== 'disabled'
         ? warning(
             'the kernel is started with enforcing=1, which overrides /etc/selinux/config: SELinux is enforcing again after the next boot',
-            'grubby --update-kernel=ALL --remove-args=enforcing, and remove it from GRUB_CMDLINE_LINUX in /etc/default/grub.',
+            'Run `grubby --update-kernel=ALL --remove-args=enforcing`, and remove it from GRUB_CMDLINE_LINUX in /etc/default/grub.',
           )
         : [],
     ],

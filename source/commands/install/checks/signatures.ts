@@ -51,7 +51,7 @@ async function keyFindings(
   { id, names, gpgkey }: { readonly id: string; readonly names: readonly string[]; readonly gpgkey: string },
 ): Promise<readonly Finding[]> {
   const keys = gpgkey.split(/[\s,]+/).filter(key => key !== '');
-  const fix = `Import the key that signs these packages: rpm --import FILE; or set gpgkey= in the configuration of ${id}.`;
+  const fix = `Import the key that signs these packages: \`rpm --import FILE\`; or set gpgkey= in the configuration of ${id}.`;
   const open = keys.find(key => /^(http|ftp):/i.test(key));
   if (open !== undefined && yumUnsigned !== true) {
     return [

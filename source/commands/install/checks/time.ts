@@ -34,7 +34,7 @@ export function time(registry?: Registry): Check {
     if ((await ask(host, 'ntpstat', [])).code === 0) return ok('ntpd keeps the clock synchronized');
     if (/^Enabled/.test((await ask(host, 'vmware-toolbox-cmd', ['timesync', 'status'])).stdout))
       return ok('VMware synchronizes the clock with its host');
-    if (chrony.code === 124) return warning(CLOCK_UNKNOWN, 'Check it with: chronyc tracking');
+    if (chrony.code === 124) return warning(CLOCK_UNKNOWN, 'Check it with: `chronyc tracking`');
     const detail = chrony.code === 127 ? '' : ` (chronyc: ${firstLine(chrony.stdout + chrony.stderr)})`;
     const differs = registry === undefined ? '' : await difference(host, registry);
     return warning(

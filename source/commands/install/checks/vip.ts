@@ -145,7 +145,7 @@ async function owned(host: HostReader, address: string): Promise<Finding | undef
   const { device, prefix } = here;
   return fatal(
     `this host already has ${address}, on ${device}, but no cluster here uses it`,
-    `If it is a leftover, remove it: ip addr del ${address}/${prefix} dev ${device}. ${ANOTHER}`,
+    `If it is a leftover, remove it: \`ip addr del ${address}/${prefix} dev ${device}\`. ${ANOTHER}`,
   );
 }
 

@@ -15,7 +15,7 @@ export const xfs = check('xfs', 'File system of images', async host => {
   // Whether overlayfs inherits noexec depends on the kernel (moby#19631).
   const noexec = warning(
     `${wanted} is on ${target}, which is mounted with noexec: containers may not start (permission denied)`,
-    `Remove noexec from the options of ${target} in /etc/fstab, and run mount -o remount,exec ${target}; or put ${wanted} on a separate file system.`,
+    `Remove noexec from the options of ${target} in /etc/fstab, and run \`mount -o remount,exec ${target}\`; or put ${wanted} on a separate file system.`,
   );
   const more = options.includes('noexec') ? [noexec] : [];
   if (NETWORK.test(type)) {

@@ -79,7 +79,7 @@ function lacks(who: string, what: string, rest: string): string {
 const FIXES: readonly (readonly [RegExp, string])[] = [
   [
     WITHOUT_KEY,
-    'Set gpgkey= for it in /etc/yum.repos.d, or import its key: rpm --import FILE. If its packages are not signed, set gpgcheck=0 there: /etc/yum.conf has 1 by default.',
+    'Set gpgkey= for it in /etc/yum.repos.d, or import its key: `rpm --import FILE`. If its packages are not signed, set gpgcheck=0 there: /etc/yum.conf has 1 by default.',
   ],
   [
     /packages\.cloud\.google\.com/,
@@ -114,11 +114,11 @@ const FIXES: readonly (readonly [RegExp, string])[] = [
   [/conflicts with/, 'Remove whichever of the two is installed (yum remove), or use another host.'],
   [
     /No module named|SyntaxError/,
-    'yum needs Python 2, but /usr/bin/python is another version: ls -l /usr/bin/python; ln -sf python2 /usr/bin/python',
+    'yum needs Python 2, but /usr/bin/python is another version: `ls -l /usr/bin/python; ln -sf python2 /usr/bin/python`',
   ],
   [
     /importing one of the Python modules/,
-    'Another library takes the place of one that yum needs: rpm -V yum python-pycurl libcurl; ldconfig -p | grep libcurl',
+    'Another library takes the place of one that yum needs: `rpm -V yum python-pycurl libcurl; ldconfig -p | grep libcurl`',
   ],
   [
     // As where a proxy's page was saved as a .repo file.
@@ -138,7 +138,7 @@ const FIXES: readonly (readonly [RegExp, string])[] = [
   [
     // As after an update of Oracle Linux without its new release package.
     /:\/\/[^\s"]*\$[a-z]/i,
-    'yum does not know the variables in this URL, which begin with a dollar sign. Write the value of each into a file of its name, such as: echo oracle.com >/etc/yum/vars/ocidomain. Or write the whole URL into the .repo file.',
+    'yum does not know the variables in this URL, which begin with a dollar sign. Write the value of each into a file of its name, such as: `echo oracle.com >/etc/yum/vars/ocidomain`. Or write the whole URL into the .repo file.',
   ],
   [
     /pkgs\.k8s\.io\S* \[Errno 14\] HTTPS Error 40[34]/,
@@ -160,15 +160,15 @@ const FIXES: readonly (readonly [RegExp, string])[] = [
   [
     // Errors of useradd and groupadd in package scripts.
     /cannot (?:open|lock) \/etc\/g?(?:passwd|shadow|group)/,
-    'The users of this host cannot be changed. For an immutable file: lsattr /etc/passwd /etc/*shadow /etc/group; chattr -i with its name. After a crash: rm -f /etc/{passwd,shadow,group,gshadow}.lock',
+    'The users of this host cannot be changed. For an immutable file: `lsattr /etc/passwd /etc/*shadow /etc/group`, then `chattr -i` with its name. After a crash: `rm -f /etc/{passwd,shadow,group,gshadow}.lock`',
   ],
   [
     /unpacking of archive failed.*cpio: (?:open|rename|unlink|chown|mkdir)/,
-    'This file cannot be replaced. If `lsattr` with its name shows an i, it is immutable: chattr -i. Otherwise, see whether `findmnt --target` shows a read-only file system.',
+    'This file cannot be replaced. If `lsattr` with its name shows an i, it is immutable: `chattr -i`. Otherwise, see whether `findmnt --target` shows a read-only file system.',
   ],
   [
     /Read-only file system/,
-    'Packages cannot be installed there. Find the file system with findmnt, and make it writable: mount -o remount,rw',
+    'Packages cannot be installed there. Find the file system with findmnt, and make it writable: `mount -o remount,rw`',
   ],
   [
     /curl#77\b/,
@@ -184,11 +184,11 @@ const FIXES: readonly (readonly [RegExp, string])[] = [
   ],
   [
     /does not match (?:checksum|metalink|intended download)|disk image is malformed|requested datatype \w+ not available|not well-formed/,
-    "The repository has changed, or a proxy has kept old files of it: yum clean all. If that does not help, run createrepo on the repository's server.",
+    "The repository has changed, or a proxy has kept old files of it: `yum clean all`. If that does not help, run createrepo on the repository's server.",
   ],
   [
     /(?:\.rpm|repodata\/(?!repomd)\S+): \[Errno 14\] HTTPS? Error 40[04]/,
-    "The repository has changed since this host last read it, or is an incomplete copy: yum clean expire-cache, then run again. If that does not help, run createrepo on the repository's server.",
+    "The repository has changed since this host last read it, or is an incomplete copy: `yum clean expire-cache`, then run again. If that does not help, run createrepo on the repository's server.",
   ],
   [
     /No space left on device|Insufficient space|needs \d+\w+ (?:inodes )?on the|cpio: write/,
@@ -196,7 +196,7 @@ const FIXES: readonly (readonly [RegExp, string])[] = [
   ],
   [
     /is a duplicate with/,
-    'An interrupted yum has left packages in two versions. Remove the old ones: yum install yum-utils; package-cleanup --cleandupes',
+    'An interrupted yum has left packages in two versions. Remove the old ones: `yum install yum-utils; package-cleanup --cleandupes`',
   ],
   [
     /Protected multilib versions/,
@@ -216,7 +216,7 @@ const FIXES: readonly (readonly [RegExp, string])[] = [
   ],
   [
     /curl#35\b/,
-    "This host has no common version of TLS with the repository's server: yum update nss curl; or allow TLS 1.2 on that server.",
+    "This host has no common version of TLS with the repository's server: `yum update nss curl`; or allow TLS 1.2 on that server.",
   ],
   [
     /Error 407|HTTP code 40\d from proxy|Proxy Authentication Required|curl#5\b/i,
@@ -225,7 +225,7 @@ const FIXES: readonly (readonly [RegExp, string])[] = [
   [
     // On pay-as-you-go cloud machines, a package provides the certificates for the repositories.
     /\brhui\S* \[Errno 14\] (?:HTTPS? Error 40[13]|curl#58)/i,
-    "The cloud's certificate for its repositories has expired. Update the package that has it: yum update --disablerepo='*' --enablerepo='*microsoft*' in Azure, --enablerepo='*client-config*' in AWS",
+    "The cloud's certificate for its repositories has expired. Update the package that has it: `yum update --disablerepo='*' --enablerepo='*microsoft*'` in Azure, --enablerepo='*client-config*' in AWS",
   ],
   [
     /(?:cdn\.redhat\.com|\/pulp\/)\S* \[Errno 14\] (?:HTTPS? Error 40[134]|curl#58)/,
@@ -243,7 +243,7 @@ const FIXES: readonly (readonly [RegExp, string])[] = [
   [/rpmdb: |rpmdb open|Packages (?:database|index)|DB_RUNRECOVERY|BDB\d/, REBUILD_RPM],
   [
     /\/7(Server|Client|Workstation|ComputeNode)\b/,
-    "yum's $releasever is not 7 on this host. Write 7 instead of $releasever in the URL, or: echo 7 >/etc/yum/vars/releasever",
+    "yum's $releasever is not 7 on this host. Write 7 instead of $releasever in the URL, or: `echo 7 >/etc/yum/vars/releasever`",
   ],
   [
     /curl#(?:6|7|18|28|52|56)\b|\[Errno 12\] Timeout|Cannot retrieve metalink/,

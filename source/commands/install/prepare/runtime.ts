@@ -161,7 +161,7 @@ export async function diagnose(
     (why === undefined ? {} : { message: `${by.name} does not start: ${why.replace(/[.\s]+$/, '')}.` });
   return {
     ...failure,
-    hint: failure.hint ?? `Fix what ${by.name} reports, then run again: journalctl -u ${by.name}`,
+    hint: failure.hint ?? `Fix what ${by.name} reports, then run again: \`journalctl -u ${by.name}\``,
     ...cause,
     // The hint of a known cause refers to the last line.
     seen: [...(failure.seen ?? []), ...(known === undefined ? seen : own)],

@@ -33,7 +33,7 @@ function refuseOutOfOrder({ members = [] }: EtcdView, { all, before, other, inOr
   throw new Failure({
     code: 'etcd-out-of-order',
     message: `${other.hostname} is not a member of etcd, but ${first.hostname}, a later master, is one: ${other.hostname} was a member before, and was reset or lost.`,
-    hint: `To replace a former member, run: kube-el7-install readd-member ${other.hostname}`,
+    hint: `To replace a former member, run: \`kube-el7-install readd-member ${other.hostname}\``,
   });
 }
 

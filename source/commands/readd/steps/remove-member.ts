@@ -140,7 +140,7 @@ function refuseWell(due: Replacement, view: EtcdView): void {
   throw new Failure({
     code: 'member-well',
     message: `${hostname} is not removed from etcd: it is healthy at ${address}, and only its node reports ${due.master.address}.`,
-    hint: `If a second host has that name, switch it off. Otherwise, make the kubelet report the member's address (--node-ip=${address} in /etc/sysconfig/kubelet). Then check again: kube-el7-install readd-member --plan.`,
+    hint: `If a second host has that name, switch it off. Otherwise, make the kubelet report the member's address (--node-ip=${address} in /etc/sysconfig/kubelet). Then check again: \`kube-el7-install readd-member --plan\`.`,
   });
 }
 

@@ -26,7 +26,7 @@ export function rotationAllows({ kubeVersion }: Settings): Check {
           message,
           'This run completes it; undo cannot revert it. Then run kube-el7-install certs rotate-ca.',
         )
-      : fatal(message, `Complete that one first: kube-el7-install upgrade ${newest}.`);
+      : fatal(message, `Complete that one first: \`kube-el7-install upgrade ${newest}\`.`);
   });
 }
 

@@ -78,7 +78,7 @@ describe('firewall', () => {
     const host = new El7().answer('iptables-save', `*raw\n:PREROUTING ACCEPT [0:0]\n${rule}\nCOMMIT\n`);
     const findings = await found(firewall(settings), host);
     expect(findings.map(({ level }) => level)).toEqual(isWarned ? ['ok', 'warning'] : ['ok']);
-    if (isWarned) expect(findings[1]?.fix).toContain(`iptables -t raw ${rule.replace('-A', '-D')}.`);
+    if (isWarned) expect(findings[1]?.fix).toContain(`iptables -t raw ${rule.replace('-A', '-D')}\``);
   });
 
   it.each([

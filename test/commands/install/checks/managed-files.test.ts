@@ -22,7 +22,7 @@ it('refuses to begin if a file that will be changed is immutable', async () => {
   expect(finding).toMatchObject({
     level: 'fatal',
     message: '/etc/selinux/config will be changed, but is immutable',
-    fix: expect.stringMatching(/chattr -i \/etc\/selinux\/config$/) as string,
+    fix: expect.stringMatching(/chattr -i \/etc\/selinux\/config`$/) as string,
   });
   expect(more).toEqual([]);
 });

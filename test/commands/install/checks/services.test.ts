@@ -201,7 +201,7 @@ describe('leftovers', () => {
   it('refuses a kubelet certificate from an earlier cluster, but not from this one', async () => {
     const pem = { '/var/lib/kubelet/pki/kubelet-client-current.pem': '' };
     const [finding] = await found(check, new El7(pem));
-    expect(finding).toMatchObject({ level: 'fatal', fix: 'Remove it: rm -r /var/lib/kubelet/pki' });
+    expect(finding).toMatchObject({ level: 'fatal', fix: 'Remove it: `rm -r /var/lib/kubelet/pki`' });
     expect(await levels(check, new El7({ ...pem, [KUBEADM_CONFIG]: '' }))).toEqual(['ok']);
     expect(await levels(leftovers(settings, 'prepare'), new El7(pem))).toEqual(['ok']);
   });

@@ -143,7 +143,7 @@ describe('masters', () => {
     const [finding] = await found(masters(three), host);
     expect(finding?.level).toBe(message === undefined ? 'ok' : 'fatal');
     expect(finding?.message).toContain(message ?? 'master2, master3');
-    if (message !== undefined) expect(finding?.fix).toMatch(/kube-el7-install readd-member master2$/);
+    if (message !== undefined) expect(finding?.fix).toMatch(/kube-el7-install readd-member master2`$/);
   });
 
   it('accepts the last of several masters if its etcd manifest is lost, so that the run restores it', async () => {

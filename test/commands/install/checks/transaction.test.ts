@@ -33,7 +33,7 @@ it('refuses if another package owns the programs, which yum notices only after t
   const owned = 'file /usr/bin/kubelet is not owned by any package\nkubernetes-client\n';
   const host = asking({ first: {} }).answer(/^rpm -qf /, { code: 2, stdout: owned });
   const [finding] = await found(packages(await settingsWith()), host);
-  expect(finding).toMatchObject({ level: 'fatal', fix: 'Remove it: yum remove kubernetes-client' });
+  expect(finding).toMatchObject({ level: 'fatal', fix: 'Remove it: `yum remove kubernetes-client`' });
 });
 
 it('refuses old CNI plugins if the kernel runs without IPv6', async () => {

@@ -134,7 +134,7 @@ describe('hosts that lose their power, and all that was not synced', () => {
     const repairAsAdvised = async (name: string): Promise<void> => {
       expect(await emptyPrograms(master, '/usr/bin')).toContain(name);
       const refusal = complaint(await install(master, UPGRADE));
-      const [advice = ''] = /yum clean all; .*/.exec(refusal) ?? [];
+      const [advice = ''] = /yum clean all; [^`]*/.exec(refusal) ?? [];
       expect(advice, refusal).toContain(name);
       await master.succeed(advice);
     };
