@@ -1,6 +1,6 @@
 import type { FailureReport } from '../engine/failure';
 import type { HostReader } from '../engine/host';
-import { isFinished, readText } from '../hosts/ask';
+import { readText } from '../hosts/ask';
 import { APISERVER_MANIFEST } from '../hosts/paths';
 import type { Settings } from '../inputs/settings';
 import { askApi, items, type ApiAccess, type Pod } from '../kubernetes/api';
@@ -86,13 +86,16 @@ async function allRefusals(host: HostReader, own: Settings['own']): Promise<read
 
 const refuses = ({ pods }: Refusal): string => `The cluster refuses to create ${pods}.`;
 
-/** Lines for a wait that is still running, if the cluster refuses pods. The wait continues, because it may not need these pods. */
+/**
+ * Lines for a wait that is still running, if the cluster refuses pods. The wait continues, because it may not need these pods.
+ * `existed`: the cluster was there before this run. A new one has no quotas or webhooks yet, and no CPU time for dry runs.
+ */
 export async function policyRefusal(
   host: HostReader,
   { own }: Pick<Settings, 'own'>,
+  { existed }: { readonly existed: boolean },
 ): Promise<readonly string[]> {
-  // A cluster that is being installed has no quotas or webhooks yet.
-  const mayRefuse = (await isFinished(host)) || (await hasPolicy(host));
+  const mayRefuse = existed || (await hasPolicy(host));
   const [first] = mayRefuse ? await allRefusals(host, own) : [];
   return first === undefined ? [] : [refuses(first), first.reason, admitHint(first.reason)];
 }

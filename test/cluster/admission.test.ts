@@ -55,7 +55,13 @@ it('sends no pod to an apiserver that would create it', async () => {
 });
 
 it('a wait in a finished cluster shows the refusal', async () => {
-  expect(await policyRefusal(answering(KUBELET, 422, LIMITED), {})).toContain(LIMITED);
+  expect(await policyRefusal(answering(KUBELET, 422, LIMITED), {}, { existed: true })).toContain(LIMITED);
+});
+
+it('a wait sends no pod to a cluster that its run has created', async () => {
+  const host = answering(KUBELET, 422, LIMITED);
+  expect(await policyRefusal(host, {}, { existed: false })).toEqual([]);
+  expect(host.calls.filter(({ what }) => what.startsWith('POST'))).toEqual([]);
 });
 
 it.each([

@@ -58,7 +58,7 @@ it.each([
   const reason = `pods "${JOB}-" is forbidden: ${why}`;
   const host = refusing({ reason }).put(APISERVER_MANIFEST, flag);
   expect((await withRefusals(host, OWN, TIMEOUT)).hint).toContain(advice);
-  expect(await policyRefusal(host, OWN)).toEqual([
+  expect(await policyRefusal(host, OWN, { existed: false })).toEqual([
     expect.stringContaining(JOB),
     reason,
     expect.stringContaining(advice),
@@ -80,10 +80,10 @@ it.each([
     .put(APISERVER_MANIFEST, PLUGIN)
     .answer(/^journalctl /, [line, ...later].join('\n'));
   expect((await withRefusals(host, OWN, TIMEOUT)).hint).toContain(advice);
-  expect((await policyRefusal(host, OWN)).join()).toContain('mirror pods of master1');
+  expect((await policyRefusal(host, OWN, { existed: false })).join()).toContain('mirror pods of master1');
 });
 
 it('a wait asks nothing in a new cluster without a policy for pods', async () => {
   const host = refusing({ reason: 'is forbidden: PodSecurityPolicy: unable to admit pod' });
-  expect(await policyRefusal(host, OWN)).toEqual([]);
+  expect(await policyRefusal(host, OWN, { existed: false })).toEqual([]);
 });

@@ -228,6 +228,7 @@ async function perform(open: OpenRun): ReturnType<typeof run> {
     files.note(INTERRUPTED, line);
   });
   const undo = undoRecord(recipe, settings, stream.run, ports);
+  const existed = await isFinished(host);
   return run(stages, {
     host: reader,
     changes: changesOn(host, undo),
@@ -238,7 +239,8 @@ async function perform(open: OpenRun): ReturnType<typeof run> {
     ask,
     signal,
     start: { product: ports.product, command: recipe.command, values: settings.values },
-    explainWait: async () => (await import('../../cluster/refused-pods')).policyRefusal(host, settings),
+    explainWait: async () =>
+      (await import('../../cluster/refused-pods')).policyRefusal(host, settings, { existed }),
     explainTimeout: async failure =>
       (await import('../../cluster/refused-pods')).withRefusals(host, settings, failure),
     ...(observers === undefined ? {} : { observers }),
