@@ -29,14 +29,18 @@ export interface MemberAnswers {
   readonly alarms: readonly EtcdAlarm[];
 }
 
+/** Whose metrics are read. A member renders 150 kB for each request, which a small host notices; those of an unhealthy one say why it is. */
+export type MetricsOf = 'all' | 'unhealthy';
+
 /** Reads the health of all masters' etcd, by hostname, and the alarms. */
 export async function askMembers(
   host: HostReader,
   all: readonly Master[],
   access = OUR_ETCD,
+  metricsOf: MetricsOf = 'all',
 ): Promise<MemberAnswers> {
   const asked = await Promise.all(
-    all.map(async master => ({ master, answer: await ask(host, master, access) })),
+    all.map(async master => ({ master, answer: await ask(host, master, access, metricsOf) })),
   );
   const alarms = await alarmsBehind(host, asked, access);
   const answers = new Map(
@@ -59,10 +63,16 @@ interface Asked extends MemberAnswer {
  * /health is false with an alarm, without a leader, and without a quorum. Only 3.5 and later report the reason.
  * From 3.4.16 on, a parameter excludes alarms (etcdserver/api/etcdhttp/metrics.go); earlier versions ignore it.
  */
-async function ask(host: HostReader, { address }: Master, access: EtcdAccess): Promise<Asked> {
+async function ask(
+  host: HostReader,
+  { address }: Master,
+  access: EtcdAccess,
+  metricsOf: MetricsOf,
+): Promise<Asked> {
   const health = await host.request(etcdRequest(address, '/health', { access }));
   if ('error' in health) return { healthy: false, denies: false, reason: health.error };
   const denies = !saysHealthy(health);
+  if (!denies && metricsOf === 'unhealthy') return { healthy: true, denies, roundTripMs: health.roundTripMs };
   const metrics = okBody(await host.request(etcdRequest(address, '/metrics', { access })));
   const figures = metrics === undefined ? {} : parseMetrics(metrics);
   const healthy =

@@ -5,7 +5,7 @@ import { ETCD_CLUSTER_MANIFEST, ETCD_INIT_MANIFEST } from '../hosts/paths';
 import type { Master } from '../inputs/master';
 import { type EtcdAlarm, memberOf, parseMembers, type EtcdMember, kindsOf } from '../kubernetes/etcd-cluster';
 import { membersRequest, OUR_ETCD } from './access';
-import { askMembers, type MemberAnswer } from './etcd-answers';
+import { askMembers, type MemberAnswer, type MetricsOf } from './etcd-answers';
 
 /** The state of etcd at one moment: its members, and the health of each master's etcd. */
 export interface EtcdView {
@@ -19,13 +19,20 @@ export interface EtcdView {
   readonly alarms: readonly EtcdAlarm[];
 }
 
-/** Reads the state of etcd from this host. It works without a quorum, however many members are lost. */
-export async function etcdView(host: HostReader, all: readonly Master[]): Promise<EtcdView> {
+/**
+ * Reads the state of etcd from this host. It works without a quorum, however many members are lost.
+ * Without its metrics, a member's answer has only its health: nothing about the leader, its size or its connections.
+ */
+export async function etcdView(
+  host: HostReader,
+  all: readonly Master[],
+  metricsOf: MetricsOf = 'all',
+): Promise<EtcdView> {
   const [init, cluster, members, { answers, alarms }] = await Promise.all([
     host.stat(ETCD_INIT_MANIFEST),
     host.stat(ETCD_CLUSTER_MANIFEST),
     listMembers(host, all),
-    askMembers(host, all),
+    askMembers(host, all, OUR_ETCD, metricsOf),
   ]);
   const started = init !== undefined || cluster !== undefined;
   return { started, answers, alarms, ...(members === undefined ? {} : { members }) };

@@ -1,4 +1,6 @@
+import { isDeepStrictEqual } from 'node:util';
 import type { MemberStatus } from '../../engine/event';
+import type { HostReader } from '../../engine/host';
 import type { Observer } from '../../engine/watch';
 import type { Master } from '../../inputs/master';
 import { kindsOf, memberOf } from '../../kubernetes/etcd-cluster';
@@ -8,15 +10,48 @@ import { etcdView, type EtcdView } from '../etcd-view';
 /** The interval: long enough not to cause load, short enough for a screen. */
 const INTERVAL_MS = 5000;
 
-/** Observes etcd's members for the screens; the first one is this host. */
+/** How many rounds may show the leader and the sizes from earlier metrics, while the members and their health stay the same. */
+const STEADY_ROUNDS = 3;
+
+/** Observes etcd's members for the screens; the first one is this host. Health is read in every round. */
 export function etcdMembers(masters: readonly Master[]): Observer {
+  let last: { readonly view: EtcdView; rounds: number } | undefined;
+  const look = async (host: HostReader): Promise<EtcdView> => {
+    if (last !== undefined && last.rounds < STEADY_ROUNDS && isSteady(last.view)) {
+      const now = await etcdView(host, masters, 'unhealthy');
+      last.rounds += 1;
+      if (isSteady(now) && isDeepStrictEqual(healthOf(now), healthOf(last.view))) return over(last.view, now);
+    }
+    last = { view: await etcdView(host, masters), rounds: 0 };
+    return last.view;
+  };
   return {
     intervalMs: INTERVAL_MS,
     observe: async host => {
-      const view = await etcdView(host, masters);
+      const view = await look(host);
       return masters.map(master => ({ type: 'member', member: memberStatusOf(view, masters, master) }));
     },
   };
+}
+
+/** Whether every member is a healthy voter. A learner's lag changes all the time. */
+function isSteady({ members, answers, alarms }: EtcdView): boolean {
+  const healthy = [...answers.values()].filter(answer => answer.healthy);
+  return (
+    alarms.length === 0 && healthy.length === members?.length && members.every(({ learner }) => !learner)
+  );
+}
+
+function healthOf({ members, answers }: EtcdView) {
+  return { members, healthy: [...answers.values()].map(({ healthy }) => healthy) };
+}
+
+/** The current view, with the metrics of an earlier one. */
+function over(earlier: EtcdView, now: EtcdView): EtcdView {
+  const answers = [...now.answers].map(
+    ([name, one]) => [name, { ...earlier.answers.get(name), ...one }] as const,
+  );
+  return { ...now, answers: new Map(answers) };
 }
 
 /** The current state of one member. If it does not answer, etcd's list shows whether it is absent, added and about to start, or unhealthy. */

@@ -102,6 +102,60 @@ describe('a member of etcd', () => {
   });
 });
 
+describe('during a run', () => {
+  const members = [listed('master1', 1), listed('master2', 2)];
+  const both = { 1: HEALTHY, 2: HEALTHY };
+  const ledBy = (leader: number) => ({ [leader]: { etcd_server_is_leader: '1' } });
+  const first = { health: both, members, metrics: ledBy(1) };
+
+  /** The roles in each round, and whether metrics were read for it. */
+  async function rounds(...states: readonly Parameters<typeof host>[0][]): Promise<readonly string[]> {
+    const observer = etcdMembers(MASTERS.slice(0, 2));
+    const seen: string[] = [];
+    for (const on of states.map(host)) {
+      const roles = (await observer.observe(on)).map(body =>
+        body.type === 'member' ? body.member.role : '',
+      );
+      seen.push(
+        [...roles, ...(on.calls.some(({ what }) => what.endsWith('/metrics')) ? ['read'] : [])].join(' '),
+      );
+    }
+    return seen;
+  }
+
+  it('the metrics of healthy voters are read in every fourth round', async () => {
+    const next = { ...first, metrics: ledBy(2) };
+    expect(await rounds(first, next, next, next, next)).toEqual([
+      'leader voter read',
+      ...Array<string>(3).fill('leader voter'),
+      'voter leader read',
+    ]);
+  });
+
+  it.each([
+    ['a member is lost', first, { health: { 2: HEALTHY }, members, metrics: ledBy(2) }, 'voter leader read'],
+    [
+      'it is back',
+      { ...first, health: { 1: HEALTHY } },
+      { ...first, metrics: ledBy(2) },
+      'voter leader read',
+    ],
+    [
+      'one is added',
+      { ...first, health: { 1: HEALTHY }, members: members.slice(0, 1) },
+      first,
+      'leader voter read',
+    ],
+  ])('they are read at once if %s', async (_, before, after, expected) => {
+    expect((await rounds(before, after))[1]).toBe(expected);
+  });
+
+  it('they are read in every round while there is a learner', async () => {
+    const learning = { ...first, members: [listed('master1', 1), listed('master2', 2, true)] };
+    expect(await rounds(learning, learning)).toEqual(Array(2).fill('leader learner read'));
+  });
+});
+
 describe('members on other masters', () => {
   const first = { 1: HEALTHY };
 

@@ -96,3 +96,13 @@ describe('a new master, with a large database in the cluster', () => {
     );
   });
 });
+
+it('the metrics are not read for a member that has been added', async () => {
+  const host = new EtcdHost();
+  await apply(steps, host);
+  const before = host.calls.length;
+  await apply(steps, host);
+  const paths = host.calls.slice(before).map(({ what }) => what.replace(/.*\//, ''));
+  expect(paths).toContain('health');
+  expect(paths).not.toContain('metrics');
+});

@@ -13,7 +13,7 @@ import { attemptOf, giveTurn, MASTER_ANNOTATION } from '../../../kubernetes/mast
 import { KUBE_SYSTEM, staticPodName } from '../../../kubernetes/names';
 import { etcdSnapshot } from './etcd-snapshot';
 import { etcdPromote, etcdStart } from './etcd-start';
-import { noRoomForMember } from './etcd-transfer';
+import { noRoomForMember, withMetrics } from './etcd-transfer';
 import {
   MEMBER_ADD,
   awaitMembers,
@@ -46,7 +46,9 @@ export function etcdAdd(addition: MemberAddition): Step {
     probe: async host => {
       const observed = await observeAddition(host, addition);
       const isDue = newMember(observed, addition) === undefined;
-      const lack = isDue ? await noRoomForMember(host, observed.view, other) : undefined;
+      const lack = isDue
+        ? await noRoomForMember(host, await withMetrics(host, observed.view, all), other)
+        : undefined;
       return { ...observed, lack, now: new Date() };
     },
     plan: observed => {

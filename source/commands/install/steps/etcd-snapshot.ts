@@ -1,4 +1,5 @@
 import { etcdctlCommand, ETCDCTL_LONG } from '../../../cluster/access';
+import { listMembers } from '../../../cluster/etcd-view';
 import { parseVerdict, type Verdict, snapshotProgramText } from '../../../cluster/etcdctl';
 import { discard, run, type Change, directory, write } from '../../../engine/change';
 import { Failure } from '../../../engine/failure';
@@ -9,7 +10,7 @@ import { readOptionalText, readText } from '../../../hosts/ask';
 import { SNAPSHOT_PROGRAM, SNAPSHOTS } from '../../../hosts/paths';
 import type { Master } from '../../../inputs/master';
 import { noRoomForSnapshot } from '../checks/disk-space';
-import { newMember, observeAddition, type MemberAddition } from './member-addition';
+import { newMember, type MemberAddition } from './member-addition';
 
 /** How many snapshots are kept in addition to a new one. */
 const KEPT = 4;
@@ -98,9 +99,9 @@ export function etcdSnapshot(addition: MemberAddition): Step {
     title: `Save a snapshot of etcd before ${other.hostname} is added`,
     probe: async host => {
       const now = new Date();
-      const observed = await observeAddition(host, addition);
+      const view = { members: await listMembers(host, addition.all) };
       const files = (await host.list(SNAPSHOTS)) ?? [];
-      const due = newMember(observed, addition) === undefined && !hasFresh(files, now);
+      const due = newMember({ view }, addition) === undefined && !hasFresh(files, now);
       return { due, now, old: await (due ? oldSnapshots(host, addition.master) : cutOff(host, files)) };
     },
     plan: ({ due, now, old }) => {

@@ -11,7 +11,7 @@ import { nodeReports } from '../../../kubernetes/master-node';
 import { attemptOf, giveTurn } from '../../../kubernetes/master-secret';
 import { staticPodName } from '../../../kubernetes/names';
 import { runtime } from '../../../runtime';
-import { databaseReceived, failedTransfer } from './etcd-transfer';
+import { databaseReceived, failedTransfer, withMetrics } from './etcd-transfer';
 import {
   awaitMembers,
   awaitTurn,
@@ -38,7 +38,11 @@ export function etcdStart(addition: MemberAddition): Step {
     title: addition.learners
       ? `Start etcd on ${other.hostname} (quorum ${quorumText(voters)} stays)`
       : `Wait for etcd on ${other.hostname} (quorum ${quorumText(voters + 1)})`,
-    probe: host => observeAddition(host, addition),
+    probe: async host => {
+      const observed = await observeAddition(host, addition);
+      const runs = observed.view.answers.get(other.hostname)?.healthy === true;
+      return runs ? observed : { ...observed, view: await withMetrics(host, observed.view, addition.all) };
+    },
     plan: observed => {
       const { started, members, answers } = observed.view;
       if (started && members === undefined) return awaitMembers(addition);

@@ -60,7 +60,7 @@ export function etcdSwap(
     title: title(all.length + silent, all.length - 1, one),
     probe: async host => {
       const [view, turn, files, state, swapped, answering] = await Promise.all([
-        etcdView(host, all),
+        etcdView(host, all, 'unhealthy'),
         turnOf(host, asked, one),
         difference(host, [manifestFile(id, toYaml(job))]),
         jobState(host, asked, swapPath(one)),

@@ -1,5 +1,5 @@
 import { etcdRequest } from '../../../cluster/access';
-import { askMember } from '../../../cluster/etcd-answers';
+import { askMember, askMembers } from '../../../cluster/etcd-answers';
 import type { EtcdView } from '../../../cluster/etcd-view';
 import { snapshotProgram } from '../../../cluster/etcdctl';
 import { answered, type Probe } from '../../../engine/change';
@@ -16,6 +16,17 @@ const LARGE = 256 * MIB;
 const LOG_BYTES = 384 * MIB;
 /** The leader starts again after each failed transfer, without a limit. The pattern in databaseReceived needs a single digit. */
 const ATTEMPTS = 5;
+
+/** Adds the metrics of the healthy members to a view that lacks them. The others are not asked again: each may take a timeout. */
+export async function withMetrics(
+  host: HostReader,
+  view: EtcdView,
+  all: readonly Master[],
+): Promise<EtcdView> {
+  const healthy = all.filter(({ hostname }) => view.answers.get(hostname)?.healthy === true);
+  const { answers } = await askMembers(host, healthy);
+  return { ...view, answers: new Map([...view.answers, ...answers]) };
+}
 
 /** The bytes that a new member receives, if they are many: the leader sends its whole file, with the unused pages. */
 function largeDatabase({ answers }: EtcdView): number | undefined {

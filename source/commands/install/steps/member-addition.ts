@@ -54,6 +54,7 @@ export function memberAdditionOf(settings: Settings, master: Master, other: Mast
 
 /** The state that every step of the addition reads. */
 export interface ObservedAddition {
+  /** Without the metrics of healthy members. */
   readonly view: EtcdView;
   /** The last instruction for the new member's pod; undefined if it cannot be read. */
   readonly turn?: EtcdTurn;
@@ -64,7 +65,7 @@ export interface ObservedAddition {
 export async function observeAddition(host: HostReader, addition: MemberAddition): Promise<ObservedAddition> {
   const { master, other, all, recordsClusterId } = addition;
   const [view, turn, clusterId] = await Promise.all([
-    etcdView(host, all),
+    etcdView(host, all, 'unhealthy'),
     turnOf(host, master, other),
     recordsClusterId && clusterIdOf(host, master),
   ]);
@@ -84,7 +85,7 @@ export function awaitTurn(master: Master, of: Master): readonly Change[] {
 
 /** The new member in etcd's list. */
 export function newMember(
-  { view: { members = [] } }: ObservedAddition,
+  { view: { members = [] } }: { readonly view: { readonly members?: EtcdView['members'] | undefined } },
   { other, outgoing }: { readonly other: Master; readonly outgoing?: string | undefined },
 ): ReturnType<typeof memberOf> {
   return memberOf(

@@ -120,7 +120,7 @@ export function storedManifest(stored: StoredMaster | undefined): string {
 /** The masters whose own member can be used; the one with the VIP comes last. */
 async function able(host: HostReader, settings: Settings, here: Master, others: readonly Found[]) {
   const [view, holder] = await Promise.all([
-    etcdView(host, allMasters(settings, here)),
+    etcdView(host, allMasters(settings, here), 'unhealthy'),
     vipHolder(host, settings, here),
   ]);
   const voters = others
