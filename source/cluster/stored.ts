@@ -40,7 +40,7 @@ export async function readStored(
   access: ApiAccess,
   hostname: string,
 ): Promise<StoredMaster | undefined> {
-  return storedIn(await ask(host, access, hostname), hostname);
+  return storedIn(await askStored(host, access, hostname), hostname);
 }
 
 /** The same, but 'absent' if the API says that there are none. */
@@ -49,7 +49,7 @@ export async function findStored(
   access: ApiAccess,
   hostname: string,
 ): Promise<StoredMaster | 'absent' | undefined> {
-  const answer = await ask(host, access, hostname);
+  const answer = await askStored(host, access, hostname);
   return answer.kind === 'absent' ? 'absent' : storedIn(answer, hostname);
 }
 
@@ -63,10 +63,10 @@ export async function storedFor(
   hostname: string,
   pauseMs = PAUSE_MS,
 ): Promise<StoredMaster | undefined> {
-  let answer = await ask(host, access, hostname);
+  let answer = await askStored(host, access, hostname);
   for (let tries = 1; tries < TRIES && answer.kind === 'silent'; tries += 1) {
     await delay(pauseMs);
-    answer = await ask(host, access, hostname);
+    answer = await askStored(host, access, hostname);
   }
   if (answer.kind !== 'silent') return storedIn(answer, hostname);
   throw new Failure({
@@ -77,11 +77,13 @@ export async function storedFor(
   });
 }
 
-function ask(host: HostReader, access: ApiAccess, hostname: string): Promise<ApiAnswer> {
+/** The API's answer for a master's Secret, which has more than 100 kB. */
+export function askStored(host: HostReader, access: ApiAccess, hostname: string): Promise<ApiAnswer> {
   return askApi(host, access, masterSecretPath(hostname));
 }
 
-function storedIn(answer: ApiAnswer, hostname: string): StoredMaster | undefined {
+/** The stored files in that answer; undefined if there are none. */
+export function storedIn(answer: ApiAnswer, hostname: string): StoredMaster | undefined {
   const data = dataIn(answer);
   if (data === undefined) return undefined;
   const values = Object.entries(data).map(([key, text]) => [key, Buffer.from(text, 'base64')] as const);

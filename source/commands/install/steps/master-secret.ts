@@ -1,11 +1,11 @@
 import { apiAccess } from '../../../cluster/access';
-import { ETCD_MANIFEST_KEY, listOf, type StoredFile } from '../../../cluster/stored';
+import { askStored, ETCD_MANIFEST_KEY, listOf, type StoredFile } from '../../../cluster/stored';
 import type { Change, Filling } from '../../../engine/change';
 import { sha256 } from '../../../engine/digest';
 import type { HostReader } from '../../../engine/host';
 import type { Master } from '../../../inputs/master';
 import type { Settings } from '../../../inputs/settings';
-import { askApi, dataIn } from '../../../kubernetes/api';
+import { dataIn, type ApiAnswer } from '../../../kubernetes/api';
 import {
   etcdCopy,
   keyOf,
@@ -15,7 +15,7 @@ import {
 } from '../../../kubernetes/master-files';
 import { masterSecret, parseTurn, TURN_KEY } from '../../../kubernetes/master-secret';
 import { KUBE_SYSTEM, labelValue } from '../../../kubernetes/names';
-import { hasAppliedCopy, pathOf, type KubeObject } from '../../../kubernetes/objects';
+import { hasAppliedCopy, type KubeObject } from '../../../kubernetes/objects';
 import { markIn, withMark } from '../../../kubernetes/renewal-mark';
 import { storeSecret } from './manifest-step';
 
@@ -85,7 +85,7 @@ export function storeEntries(
 }
 
 /** The metadata of the Secret, without its values. */
-export function masterIdentity(master: Master): KubeObject {
+function masterIdentity(master: Master): KubeObject {
   return {
     apiVersion: 'v1',
     kind: 'Secret',
@@ -134,14 +134,12 @@ export interface LiveSecret {
  * Compares the Secret in the cluster with the desired one. It ignores additional keys (from a later step, and etcd's
  * instruction), the mark of a restart, and the manifest of an init pod that has started: `readd-member` and `masters add` write another one.
  */
-export async function compareSecret(
-  host: HostReader,
-  first: Master,
+export function compareSecret(
+  answer: ApiAnswer,
   master: Master,
   wanted: WantedSecret | undefined,
-): Promise<LiveSecret> {
+): LiveSecret {
   if (wanted === undefined) return { state: 'other' };
-  const answer = await askApi(host, apiAccess(first), pathOf(masterIdentity(master)));
   const data = dataIn(answer);
   if (answer.kind !== 'found' || data === undefined) return { state: 'other' };
   if (hasAppliedCopy(answer.body)) return { state: 'copied' };
@@ -172,6 +170,6 @@ export async function storedDigest(
   first: Master,
   master: Master,
 ): Promise<string | undefined> {
-  const files = dataIn(await askApi(host, apiAccess(first), pathOf(masterIdentity(master))))?.['files'];
+  const files = dataIn(await askStored(host, apiAccess(first), master.hostname))?.['files'];
   return files && sha256(Buffer.from(files, 'base64'));
 }

@@ -81,7 +81,7 @@ export function otherMasters(settings: Settings, master: Master, before: Before)
 interface Observed {
   /** undefined if the apiserver does not answer. */
   readonly nodes: readonly Node[] | undefined;
-  /** The digest of the list of files in its Secret. */
+  /** The digest of the list of files in its Secret; read only for a part that waits for the files. */
   readonly digest: string | undefined;
   readonly healthy: boolean;
 }
@@ -120,7 +120,7 @@ export function otherMaster(
       const asked = askNodes(host, apiAccess(master));
       const [nodes, digest, healthy] = await Promise.all([
         asked,
-        storedDigest(host, master, other),
+        phases.includes('made') ? storedDigest(host, master, other) : undefined,
         // A starting apiserver answers slowly, so only the part 'ready' uses a long timeout.
         part === 'ready'
           ? isServing(host, other, 30_000)

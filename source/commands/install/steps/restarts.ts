@@ -45,7 +45,8 @@ export async function restartsOn(
     path => {
       const now = storedText(stored, keyOf(path));
       const isLeftAlone = hostname !== here.hostname && report.changed.includes(path);
-      return !isLeftAlone && next(path) !== '' && !isDeepStrictEqual(fromYaml(now), fromYaml(next(path)));
+      if (isLeftAlone || [now, ''].includes(next(path))) return false;
+      return !isDeepStrictEqual(fromYaml(now), fromYaml(next(path)));
     },
   );
   const pods = await Promise.all(

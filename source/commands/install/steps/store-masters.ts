@@ -7,6 +7,8 @@ import {
 } from '../../../cluster/address-change';
 import { pairOf } from '../../../cluster/certificates';
 import {
+  askStored,
+  storedIn,
   storedText,
   ETCD_MANIFEST_KEY,
   listOf,
@@ -94,13 +96,14 @@ export function storeMasters(settings: Settings, master: Master, part: FileSet):
 }
 
 async function look(host: HostReader, first: Master, master: Master, entries: readonly Entry[]) {
-  const [stored, node] = await Promise.all([
-    readStored(host, apiAccess(first), master.hostname),
+  const [answer, node] = await Promise.all([
+    askStored(host, apiAccess(first), master.hostname),
     askNode(host, apiAccess(first), master.hostname),
   ]);
+  const stored = storedIn(answer, master.hostname);
   const kept = (stored?.files ?? []).filter(({ path }) => !entries.some(({ file }) => file?.path === path));
   const wanted = await wantedSecret(host, entries, kept);
-  const live = await compareSecret(host, first, master, wanted);
+  const live = compareSecret(answer, master, wanted);
   const digest = live.digest ?? wanted?.digest;
   const restarts = stored && node && wanted && (await restartsOn(host, first, node, stored, wanted.values));
   const running = stored && node ? awaitRunning(first, node, stored) : [];

@@ -3,7 +3,7 @@ import { directory } from '../../../engine/change';
 import { difference } from '../../../changes/desired';
 import { apiAccess } from '../../../cluster/access';
 import { keepalivedIn, type Lineup } from '../../../cluster/lineup';
-import { readStored, storedFor } from '../../../cluster/stored';
+import { askStored, readStored, storedFor } from '../../../cluster/stored';
 import type { HostReader } from '../../../engine/host';
 import { Secret } from '../../../engine/secret';
 import { step, type Step } from '../../../engine/step';
@@ -40,7 +40,8 @@ export function enroll(lineup: Lineup, here: Master, master: Master): Step {
         return { changes, entries, stored: false };
       // Upgrades and renewals leave out a master that is not in the record, so its files of an abandoned run may be old.
       if (record.masters.some(one => one.hostname === hostname)) return { changes, entries, stored: true };
-      const { state } = await compareSecret(host, here, master, await wantedSecret(host, entries));
+      const answer = await askStored(host, apiAccess(here), hostname);
+      const { state } = compareSecret(answer, master, await wantedSecret(host, entries));
       return { changes, entries, stored: changes.length === 0 && state === 'same' };
     },
     plan: ({ stored, changes, entries }) => {
