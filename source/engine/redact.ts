@@ -155,9 +155,9 @@ export class Redactor {
   }
 }
 
-/** Short texts in which nothing has the form of a secret. Events repeat their types, steps and titles, and there are dozens of patterns. */
+/** Short texts in which nothing has the form of a secret. Events repeat their titles and the lines of scripts, and there are dozens of patterns. */
 const harmless = new Set<string>();
-const HARMLESS = { length: 200, count: 500 };
+const HARMLESS = { length: 200, count: 4000 };
 
 function maskForms(text: string): string {
   if (harmless.has(text)) return text;

@@ -1,4 +1,3 @@
-import { createHash } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { Agent } from 'node:https';
 import type { Socket } from 'node:net';
@@ -23,14 +22,14 @@ const IDLE_MS = 25_000;
 const AT_ONCE = 8;
 const KEPT_CONTENTS = 8;
 
-const known = new Map<string, Connections>();
+const known = new Map<Trust, Connections>();
 
 /**
  * Reuses connections, because the TLS handshake is the most expensive part of a wait. If a certificate file changes,
  * new ones are opened. Idle connections do not keep the process running.
  */
 export function connectionsFor(trust: Trust): Connections {
-  const key = digest(trust);
+  const key = [...known.keys()].find(other => isSame(other, trust)) ?? trust;
   const found = known.get(key) ?? opened(trust);
   // The latest entry of the map comes last.
   known.delete(key);
@@ -59,12 +58,12 @@ function opened({ ca, cert, key }: Trust): Connections {
   return { agent, secureContext };
 }
 
-function digest({ ca, cert, key }: Trust): string {
-  const hash = createHash('sha256');
-  for (const part of [Buffer.isBuffer(ca) ? ca : ca.join('\n'), cert ?? '', key ?? '']) {
-    hash.update(`${part.length}\n`).update(part);
-  }
-  return hash.digest('hex');
+function isSame(one: Trust, other: Trust): boolean {
+  return (['cert', 'key', 'ca'] as const).every(part => bytesOf(one[part]).equals(bytesOf(other[part])));
+}
+
+function bytesOf(pem: Trust['ca'] = []): Buffer {
+  return Buffer.isBuffer(pem) ? pem : Buffer.from(pem.join('\n'));
 }
 
 /** A connection to the server of a URL, from another host. */
