@@ -20,7 +20,8 @@ export function etcdMembers(masters: readonly Master[]): Observer {
     if (last !== undefined && last.rounds < STEADY_ROUNDS && isSteady(last.view)) {
       const now = await etcdView(host, masters, 'unhealthy');
       last.rounds += 1;
-      if (isSteady(now) && isDeepStrictEqual(healthOf(now), healthOf(last.view))) return over(last.view, now);
+      if (isSteady(now) && isDeepStrictEqual(healthOf(now), healthOf(last.view)))
+        return withEarlierMetrics(now, last.view);
     }
     last = { view: await etcdView(host, masters), rounds: 0 };
     return last.view;
@@ -46,8 +47,7 @@ function healthOf({ members, answers }: EtcdView) {
   return { members, healthy: [...answers.values()].map(({ healthy }) => healthy) };
 }
 
-/** The current view, with the metrics of an earlier one. */
-function over(earlier: EtcdView, now: EtcdView): EtcdView {
+function withEarlierMetrics(now: EtcdView, earlier: EtcdView): EtcdView {
   const answers = [...now.answers].map(
     ([name, one]) => [name, { ...earlier.answers.get(name), ...one }] as const,
   );
