@@ -68,14 +68,15 @@ function backStages(readd: Readd): readonly Stage[] {
     {
       id: 'add',
       title: `Add ${names} again`,
-      steps: sequence(...due.map(one => backSteps(readd, one))),
+      // The other masters' new keys are generated while etcd starts. Later, that would delay the new apiserver.
+      steps: sequence(...due.map((one, at) => backSteps(readd, one, at === 0 ? filesSteps(readd) : []))),
     },
     {
       id: 'tell',
       title: 'Update all masters',
       // The new control planes start meanwhile, so the wait for them is last.
       steps: sequence(
-        updateSteps(readd),
+        updateSteps(readd, []),
         ...(startsKeepalived ? replaced.map(master => readdKeepalived(readd, master)) : []),
         ...replaced.map(master => otherMaster(settings, here, master, 'ready')),
       ),
@@ -135,13 +136,18 @@ function removeSteps(readd: Readd, due: Replacement): readonly Step[] {
   return due.outgoing === undefined ? [] : [readdRemove(readd, due)];
 }
 
-function backSteps(readd: Readd, due: Replacement): readonly Step[] {
+function backSteps(readd: Readd, due: Replacement, meanwhile: readonly Step[]): readonly Step[] {
   const { settings, here } = readd;
   return sequence(
     readdFiles(readd, due.master),
     readdStore(readd, due),
-    otherMaster(settings, here, due.master, 'made'),
-    addSteps(additionFor(readd, due, hasLearners(settings))),
+    parallel(
+      sequence(
+        otherMaster(settings, here, due.master, 'made'),
+        addSteps(additionFor(readd, due, hasLearners(settings))),
+      ),
+      meanwhile,
+    ),
   );
 }
 
@@ -153,19 +159,22 @@ function swapSteps(readd: Readd, masters: readonly Master[]): readonly Step[] {
   return sequence(...swaps, swaps.length === 0 ? [] : swapsEnd(masters, here));
 }
 
+/** Creates the remaining masters' changed files on this host. */
+function filesSteps(readd: Readd): readonly Step[] {
+  const masters = isChange(readd) ? [...readd.steady, ...readd.away] : [];
+  return sequence(...masters.map(master => readdFiles(readd, master)));
+}
+
 /**
  * Updates the changed addresses on the remaining masters, one at a time. They know only the address of another master:
- * each apiserver uses its local etcd.
+ * each apiserver uses its local etcd. `files` is empty if an earlier stage creates them.
  */
-export function updateSteps(readd: Readd): readonly Step[] {
+export function updateSteps(readd: Readd, files = filesSteps(readd)): readonly Step[] {
   const { away, settings, here } = readd;
-  const updates = [...inTurn(readd), ...away].flatMap(master => [
-    readdFiles(readd, master),
-    readdUpdate(readd, master, 'addresses'),
-  ]);
+  const updates = [...inTurn(readd), ...away].map(master => readdUpdate(readd, master, 'addresses'));
   return sequence(
     ownEtcd(settings, here),
-    ...(isChange(readd) ? [...updates, readdConfiguration(readd)] : []),
+    ...(isChange(readd) ? [files, ...updates, readdConfiguration(readd)] : []),
   );
 }
 
