@@ -17,7 +17,7 @@ file=$(mktemp "$1/.kube-el7-install.XXXXXXXX") || exit 1
 exec 9>>"$file" || { rm -f "$file"; exit 1; }
 rm -f "$file" || exit 1
 for write in $(seq ${WRITES}); do
-  dd if=/dev/zero bs=8192 count=1 conv=fdatasync 2>&1 >&9 | tail -n 1
+  dd if=/dev/zero bs=8192 count=1 conv=fdatasync 2>&1 >&9 || exit 1
 done
 `;
 
@@ -52,10 +52,10 @@ export const diskLatency = check('disk-latency', 'Disk latency', async host => {
     );
   }
   if (code !== 0 || times.length < WRITES) {
-    const reason = stderr.trim().split('\n').pop() ?? '';
+    const reason = /^dd: .*/m.exec(stdout)?.[0] ?? stderr.trim().split('\n').pop() ?? '';
     return fatal(
-      `nothing can be written below ${directory}: ${reason}`,
-      `Find out why: touch ${directory}/x`,
+      `a synced write below ${directory} failed: ${reason}`,
+      `Check the free space with \`df -h ${directory}\`, and look for errors of the disk with \`dmesg | tail\`.`,
     );
   }
   const slow = times[Math.ceil(times.length * 0.99) - 1] ?? 0;

@@ -1,10 +1,11 @@
+import { execa } from 'execa';
 import { describe, expect, it } from 'vitest';
 import { diskLatency } from '../../../../source/commands/install/checks/disk-latency';
 import { diskSpace, upgradeSpace } from '../../../../source/commands/install/checks/disk-space';
 import { mounts } from '../../../../source/commands/install/checks/mounts';
 import { xfs } from '../../../../source/commands/install/checks/xfs';
-import type { Answer } from '../../../support/fake-host';
 import { FakeHost } from '../../../support/fake-host';
+import { temporaryDirectory } from '../../../support/temporary-directory';
 import { found, levels } from './found';
 
 const GIB = 1024 ** 3;
@@ -192,7 +193,7 @@ describe('disk-space', () => {
 });
 
 describe('disk-latency', () => {
-  const host = (answer: Answer) =>
+  const host = (answer: Parameters<FakeHost['answer']>[1]) =>
     new FakeHost({ '/var/lib/rpm/x': '' })
       .answer(/^findmnt /, 'xfs / rw\n')
       .answer(/^sh -c [\s\S]* \/var\/lib$/, answer);
@@ -232,6 +233,18 @@ describe('disk-latency', () => {
     expect((await found(diskLatency, readOnly))[0]?.message).toContain('Read-only file system');
     expect(await levels(diskLatency, host({ code: 124 }))).toEqual(['fatal']);
     expect(await levels(diskLatency, host({ code: 0, stdout: el7('0.1') }))).toEqual(['fatal']);
+  });
+
+  it.each([
+    ['unlimited', /^99 of 100 synced writes/],
+    ['32', /^a synced write below \/var\/lib failed: dd: .*File too large$/],
+  ])('runs its script, with a limit of %s blocks for the file', async (blocks, message) => {
+    const one = host(async ({ args: [, script = ''] }) => {
+      const words = ['-c', `trap '' XFSZ; ulimit -f ${blocks}; ${script}`, 'sh', temporaryDirectory()];
+      const { exitCode, stdout, stderr } = await execa('sh', words, { env: { LC_ALL: 'C' }, reject: false });
+      return { code: exitCode, stdout, stderr };
+    });
+    expect((await found(diskLatency, one))[0]?.message).toMatch(message);
   });
 });
 
