@@ -36,9 +36,7 @@ export async function networkOfBefore(host: HostReader, settings: Settings): Pro
   const found = namesOf(links.stdout).filter(isOfCluster);
   // The kernel creates it when its module is loaded, by any program.
   const left = found.filter(name => name !== 'tunl0' || assigned.some(({ device }) => device === name));
-  const ofNetworks = (files ?? []).filter(name =>
-    POD_NETWORKS.some(({ name: of, configuration }) => of !== 'flannel' && configuration.test(name)),
-  );
+  const ofNetworks = (files ?? []).filter(isOfOtherNetwork);
   const configurations = ofNetworks.filter(isCniConfiguration);
   const others = (files ?? []).filter(
     name => isCniConfiguration(name) && name > FLANNEL_NETWORK && !configurations.includes(name),
@@ -80,6 +78,11 @@ export async function networkOfBefore(host: HostReader, settings: Settings): Pro
         ),
     what.length === 0 ? [] : warning(`an earlier cluster left ${what.join(', ')}`, fixes.join('; ')),
   ];
+}
+
+/** Whether a file in /etc/cni/net.d belongs to a known pod network other than flannel. */
+export function isOfOtherNetwork(file: string): boolean {
+  return POD_NETWORKS.some(({ name, configuration }) => name !== 'flannel' && configuration.test(file));
 }
 
 /** On a node, the bridge must have the network that flannel assigned. Otherwise, no pod starts (kubernetes#39557). */

@@ -21,7 +21,7 @@ import type { Settings } from '../../../inputs/settings';
 import { isCniConfiguration } from '../../../kubernetes/pod-networks';
 import { readInstalled } from '../prepare/packages';
 import { unusableCas } from '../steps/kubeadm-files';
-import { bridgeFault, FLANNEL_NETWORK, networkOfBefore } from './leftovers-network';
+import { bridgeFault, FLANNEL_NETWORK, isOfOtherNetwork, networkOfBefore } from './leftovers-network';
 
 /** The manifests of an installation's etcd, and of the VIP with several masters. */
 const OURS = [...CONTROL_PLANE_MANIFESTS, ETCD_INIT_MANIFEST, ETCD_CLUSTER_MANIFEST, KEEPALIVED_MANIFEST].map(
@@ -41,13 +41,15 @@ export function leftovers(settings: Settings, purpose: Purpose): Check {
         await otherNetwork(host, role),
         role.kind === 'master' ? [] : await mountedMember(host),
         // Running programs are not remains.
-        ['nothing', 'prepared'].includes(role.kind)
-          ? await networkOfBefore(host, settings)
-          : await bridgeFault(host),
+        isFresh(role) ? await networkOfBefore(host, settings) : await bridgeFault(host),
       ],
       role.maker === 'ours' ? 'an installation by this installer, which will be continued' : 'none',
     );
   });
+}
+
+function isFresh({ kind }: Role): boolean {
+  return kind === 'nothing' || kind === 'prepared';
 }
 
 /** The same text as in reset. */
@@ -64,7 +66,6 @@ async function otherMaster(host: HostReader, role: Role): Promise<Findings> {
   const copies = inUse ? await manifestCopies(host) : [];
   const { what, fix } = aboutCopies(copies);
   const [kubelet] = ours || role.kind !== 'worker' ? [] : role.evidence;
-  const fresh = ['nothing', 'prepared'].includes(role.kind);
   // The installation would replace unusable CAs that the site provided or that were left over, even if their key exists nowhere else.
   const reasons = role.kind === 'incomplete' && !ours ? await unusableCas(host) : [];
   // Data in other directories does not conflict, nor do copies next to the data of the cluster that runs here.
@@ -76,7 +77,7 @@ async function otherMaster(host: HostReader, role: Role): Promise<Findings> {
     copies.length === 0 ? [] : fatal(what, fix),
     kubelet === undefined ? [] : fatal(`this host is already a node of another cluster (${kubelet})`, reset),
     // After `rm -r /etc/kubernetes`, the kubelet prefers its old certificate to the one that kubeadm init creates (kubeadm#2500).
-    fresh && (await host.stat(KUBELET_CLIENT)) !== undefined
+    isFresh(role) && (await host.stat(KUBELET_CLIENT)) !== undefined
       ? fatal(
           `the kubelet has a certificate of an earlier cluster (${KUBELET_CLIENT}), which the new one refuses`,
           `Remove it: \`rm -r ${dirname(KUBELET_CLIENT)}\``,
@@ -120,14 +121,15 @@ async function mountedMember(host: HostReader): Promise<Findings> {
 }
 
 /** The kubelet uses the first configuration by name. On a node that is in use, that is the site's choice. */
-async function otherNetwork(host: HostReader, { kind }: Role): Promise<Findings> {
-  if (kind === 'master' || kind === 'worker') return [];
-  const before = ((await host.list(CNI_NETWORKS)) ?? []).filter(
-    name => isCniConfiguration(name) && name < FLANNEL_NETWORK,
-  );
+async function otherNetwork(host: HostReader, role: Role): Promise<Findings> {
+  if (role.kind === 'master' || role.kind === 'worker') return [];
+  const before = ((await host.list(CNI_NETWORKS)) ?? [])
+    .filter(name => isCniConfiguration(name) && name < FLANNEL_NETWORK)
+    // networkOfBefore reports these, with the rest of their network.
+    .filter(name => !(isFresh(role) && isOfOtherNetwork(name)));
   if (before.length === 0) return [];
   return fatal(
     `${CNI_NETWORKS} has ${before.join(', ')}, which the kubelet would use instead of flannel's network`,
-    `Move ${before.join(', ')} away from ${CNI_NETWORKS}.`,
+    `Move it elsewhere: \`mv ${before.map(name => `${CNI_NETWORKS}/${name}`).join(' ')} /root/\``,
   );
 }

@@ -100,6 +100,18 @@ const FATAL: readonly [string, Left, RegExp, string][] = [
     'rm /etc/cni/net.d/10-weave.conflist',
   ],
   [
+    'the configuration of another network that would come first, once',
+    { files: { '/etc/cni/net.d/10-calico.conflist': '' } },
+    /10-calico\.conflist of another pod network/,
+    'rm /etc/cni/net.d/10-calico.conflist',
+  ],
+  [
+    'an unknown configuration that would come first',
+    { files: { '/etc/cni/net.d/00-multus.conf': '' } },
+    /00-multus\.conf, which the kubelet would use instead/,
+    'mv /etc/cni/net.d/00-multus.conf /root/',
+  ],
+  [
     'that of OpenShift 3',
     { files: { '/etc/cni/net.d/80-openshift-network.conf': '' } },
     /80-openshift-network\.conf of another pod network/,
