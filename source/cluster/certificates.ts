@@ -283,4 +283,4 @@ export function isInvalid({ status }: { readonly status: CertificateStatus }): b
 }
 
 export const NOT_VALID_YET =
-  'Some certificates are not valid yet. Check the clock. If it is correct, run: kube-el7-install certs renew --all';
+  'Some certificates are not valid yet. Check the clock. If it is correct, run: `kube-el7-install certs renew --all`';

@@ -43,7 +43,7 @@ export function aboutCopies(names: readonly string[]): { readonly what: string; 
   const paths = names.map(name => `${STATIC_PODS}/${name}`).join(' ');
   return {
     what: `${paths}: the kubelet reads every file there, so it may run this copy instead of the manifest`,
-    fix: `mv ${paths} /root/`,
+    fix: `Move it away: \`mv ${paths} /root/\``,
   };
 }
 
@@ -73,7 +73,7 @@ export async function metricsFault(host: HostReader): Promise<ManifestFault | un
 export async function manifestFault(host: HostReader): Promise<ManifestFault | undefined> {
   const copies = await manifestCopies(host);
   const { what, fix } = aboutCopies(copies);
-  return copies.length > 0 ? { message: `${what}.`, hint: `Move it away: ${fix}` } : metricsFault(host);
+  return copies.length > 0 ? { message: `${what}.`, hint: fix } : metricsFault(host);
 }
 
 export function staticPods(problem: typeof fatal): Check {

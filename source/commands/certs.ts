@@ -65,7 +65,7 @@ export function certificateLines(all: Certificates, now: Date): readonly string[
     ...(unknown.length === 0 ? [] : wrappedUnknown(unknown)),
     ...(rotation === undefined
       ? []
-      : ['', PHASE_TEXTS[rotation], 'To continue: kube-el7-install certs rotate-ca']),
+      : ['', PHASE_TEXTS[rotation], 'To continue: `kube-el7-install certs rotate-ca`']),
     ...['', ...renewalLines(all)],
   ];
 }

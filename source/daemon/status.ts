@@ -151,7 +151,7 @@ export function statusHeadline({ state, process, run }: Status): readonly string
       if (process?.attachable === false) {
         return [`Process ${process.pid} of the installer has been running since ${moment(process.since)}.`];
       }
-      return [`${what} is in progress: ${by}.`, 'Watch it: kube-el7-install attach'];
+      return [`${what} is in progress: ${by}.`, 'Watch it: `kube-el7-install attach`'];
     }
   }
 }

@@ -62,7 +62,7 @@ export async function inArchive<Found>(
 }
 
 const MADE_BY =
-  'Use a key created with openssl: openssl genpkey -algorithm RSA -pkeyopt rsa_keygen_bits:3072';
+  'Use a key created with openssl: `openssl genpkey -algorithm RSA -pkeyopt rsa_keygen_bits:3072`';
 
 /** Ed25519 and Ed448 have their own digest; `openssl dgst -sha256 -verify` checks all others. */
 function digestFor({ asymmetricKeyType: type }: KeyObject): 'sha256' | null {
@@ -118,7 +118,7 @@ export async function signatureFault(
   const isRight = isSigned(sums, Buffer.from(signature, 'latin1'), pem);
   if (isRight === true) return undefined;
   if (isRight === undefined) {
-    const fix = 'Create one from the private key: openssl pkey -in KEY -pubout';
+    const fix = 'Create one from the private key: `openssl pkey -in KEY -pubout`';
     return { message: `${path} ${pem === '' ? 'does not exist' : 'is not a public key'}.`, fix };
   }
   if (!hasSignature) return { message: 'The bundle is not signed.', fix: 'Create it with --sign KEY.' };

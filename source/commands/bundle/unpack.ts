@@ -235,7 +235,7 @@ export async function fits(host: HostReader, file: string): Promise<Finding> {
   if (factsFor(bundled)?.dockershim === false && (await runtimeHere(host)) === 'docker') {
     return fatal(
       `Kubernetes ${bundled} in the bundle needs containerd, and this node uses docker`,
-      `First unpack a bundle created with KUBE_VERSION=${kubelet} and CONTAINER_RUNTIME=containerd. Then run: kube-el7-install runtime migrate`,
+      `First unpack a bundle created with KUBE_VERSION=${kubelet} and CONTAINER_RUNTIME=containerd. Then run: \`kube-el7-install runtime migrate\``,
     );
   }
   const missing = recorded === undefined ? [] : missingImages(recorded, kubelet, bill);

@@ -91,7 +91,7 @@ export function neighbours(settings: Settings): Check {
       findings.push(
         fatal(
           `${names(moving)} is being moved to another runtime, and only one node can move at a time`,
-          'Wait until it has finished. If it was interrupted, run the same command there again: kube-el7-install runtime migrate containerd, or runtime migrate docker if it was going back.',
+          'Wait until it has finished. If it was interrupted, run the same command there again: `kube-el7-install runtime migrate containerd`, or `runtime migrate docker` if it was going back.',
         ),
       );
     }

@@ -70,7 +70,7 @@ async function faultOf(host: HostReader, { place, facts, status }: FoundCertific
     ? []
     : warning(
         `${place.use} expires on ${until}, and with it all certificates that it signed`,
-        'Replace it before then: kube-el7-install certs rotate-ca.',
+        'Replace it before then: `kube-el7-install certs rotate-ca`.',
       );
 }
 

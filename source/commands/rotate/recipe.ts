@@ -165,8 +165,8 @@ const AFTER: Readonly<Record<Phase, readonly string[]>> = {
     'Before that, replace kubeconfigs and client certificates that the old CA has signed, such as copies of /etc/kubernetes/admin.conf.',
   ],
   end: [
-    'The old CAs are removed. For new workers, print the join command again: kube-el7-install join-command.',
-    'You cannot roll back to earlier snapshots. Save a new one: kube-el7-install snapshot save. If you keep copies of /etc/kubernetes and /var/lib/kube-el7-install, copy them again.',
+    'The old CAs are removed. For new workers, print the join command again: `kube-el7-install join-command`.',
+    'You cannot roll back to earlier snapshots. Save a new one: `kube-el7-install snapshot save`. If you keep copies of /etc/kubernetes and /var/lib/kube-el7-install, copy them again.',
   ],
 };
 

@@ -57,7 +57,7 @@ export async function lostCluster(
     throw new Failure({
       code: 'no-cluster',
       message: 'This host is not part of a cluster.',
-      hint: 'If a master of the cluster is left, run the same command there. If all are lost, copy a snapshot to this host, and name it: kube-el7-install snapshot restore FILE.',
+      hint: 'If a master of the cluster is left, run the same command there. If all are lost, copy a snapshot to this host, and name it: `kube-el7-install snapshot restore FILE`.',
     });
   }
   await recognizeRuntime(host);

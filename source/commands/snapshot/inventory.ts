@@ -32,7 +32,7 @@ export async function listSnapshots(host: HostReader): Promise<readonly ListedSn
 /** The list as text, grouped by directory because the full paths are long. */
 export function snapshotLines(all: readonly ListedSnapshot[]): readonly string[] {
   if (all.length === 0)
-    return ['There are no snapshots on this host. To save one: kube-el7-install snapshot save'];
+    return ['There are no snapshots on this host. To save one: `kube-el7-install snapshot save`'];
   const directories = [...new Set(all.map(({ path }) => directoryOf(path)))];
   return directories.flatMap((directory, at) => [
     ...(at === 0 ? [] : ['']),

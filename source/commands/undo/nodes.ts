@@ -34,7 +34,7 @@ export async function runtimeInUse(
   if (others.length === 0) return undefined;
   const [where, instead] =
     name === undefined
-      ? ['', 'To remove only the cluster: kube-el7-install reset.']
+      ? ['', 'To remove only the cluster: `kube-el7-install reset`.']
       : [` on ${name}`, WITHOUT_SSH];
   return fatal(
     `${runtime.name}${where} runs containers that do not belong to a cluster: ${listed(others)}; undo would stop and remove ${runtime.name}`,

@@ -41,7 +41,7 @@ export function undoCheck(
     if (undoing === undefined) {
       return fatal(
         'there is no run on this host to revert',
-        'There is nothing to do. To remove this host from a cluster: kube-el7-install reset.',
+        'There is nothing to do. To remove this host from a cluster: `kube-el7-install reset`.',
       );
     }
     if (isUpgrade(undoing)) return upgradeBack(host, withData);
@@ -101,12 +101,12 @@ const OTHERWISE: Readonly<Partial<Record<string, () => readonly [did: string, fi
   ],
   'certs rotate-ca': () => [
     'replaced CAs, which cannot be reverted',
-    'To continue the replacement: kube-el7-install certs rotate-ca.',
+    'To continue the replacement: `kube-el7-install certs rotate-ca`.',
   ],
 };
 const MASTERS_CHANGED = [
   'changed the masters of the cluster, which undo does not revert',
-  'To revert it: kube-el7-install masters remove, or kube-el7-install masters add.',
+  'To revert it: `kube-el7-install masters remove`, or `kube-el7-install masters add`.',
 ] as const;
 
 /** Why runs are reverted in another way, or not at all. */
@@ -120,7 +120,7 @@ function refusal({ runs, targets, upgraded }: Undoing): Finding | undefined {
   if (upgraded === true) {
     return fatal(
       'the upgrade has been reverted; the next run to revert would be the installation of a cluster that is in use',
-      'There is nothing to do. To delete the cluster: kube-el7-install reset.',
+      'There is nothing to do. To delete the cluster: `kube-el7-install reset`.',
     );
   }
   const mended = targets.some(
@@ -129,7 +129,7 @@ function refusal({ runs, targets, upgraded }: Undoing): Finding | undefined {
   if (!mended) return undefined;
   return fatal(
     `the last run here (${newest?.run ?? ''}) repaired an existing cluster: reverting it would break the cluster again`,
-    'To remove this host from its cluster: kube-el7-install reset.',
+    'To remove this host from its cluster: `kube-el7-install reset`.',
   );
 }
 
@@ -166,7 +166,7 @@ async function otherMasters(host: HostReader, { runs: [run] }: Undoing): Promise
   if (addresses(now) === addresses(run.others)) return undefined;
   return fatal(
     `the masters have changed since the last run here (${run.run}): undo could restore files that name the earlier ones`,
-    'To change a setting back, run the installer with its earlier value. To remove this host from its cluster: kube-el7-install reset.',
+    'To change a setting back, run the installer with its earlier value. To remove this host from its cluster: `kube-el7-install reset`.',
   );
 }
 

@@ -145,7 +145,7 @@ const STARTED_ELSEWHERE =
   "The upgrade was started on another master. CoreDNS, kube-proxy and kubeadm's configuration are reverted only by undo on that master.";
 
 const EARLIER_BUNDLE =
-  'Each host pulls from its own bundle. Before you continue, unpack the earlier one on all other masters and workers: kube-el7-install bundle unpack FILE';
+  'Each host pulls from its own bundle. Before you continue, unpack the earlier one on all other masters and workers: `kube-el7-install bundle unpack FILE`';
 
 /**
  * Plans the rollback. `end` gives the last steps for an upgrade that started at the given time.

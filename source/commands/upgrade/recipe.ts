@@ -119,7 +119,7 @@ export function notesBefore({ before, settings, here, addsCheck }: Upgrade): rea
       : []),
     ...(registry.address === BUNDLE_REGISTRY && others.length + workers.length > 0
       ? [
-          `Each host pulls from its own bundle. Before you continue, copy the bundle to ${namesOf([...others, ...workers])}, and run there: kube-el7-install bundle unpack FILE`,
+          `Each host pulls from its own bundle. Before you continue, copy the bundle to ${namesOf([...others, ...workers])}, and run there: \`kube-el7-install bundle unpack FILE\``,
         ]
       : []),
     `Until the new version is recorded, \`kube-el7-install undo\` reverts it. Before anything else, a snapshot of etcd is saved in ${SNAPSHOTS}.`,

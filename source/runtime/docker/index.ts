@@ -159,7 +159,7 @@ function running(info: DockerInfo): Findings {
     findings.push(
       warning(
         'docker belongs to a swarm (Docker Swarm), whose services run on this host, too: they stop whenever docker restarts',
-        'No action is needed if they may share this host with Kubernetes. Otherwise, remove it from the swarm first: docker swarm leave.',
+        'No action is needed if they may share this host with Kubernetes. Otherwise, remove it from the swarm first: `docker swarm leave`.',
       ),
     );
   }

@@ -11,6 +11,6 @@ export async function interruption(host: HostReader, why: string): Promise<Findi
   if (stdout.trim() === 'true') return [];
   return warning(
     `${why}; that stops ${listed(others)}, too`,
-    `Let them start again by themselves: docker update --restart=unless-stopped ${others.join(' ')}. Or install at a time when they may stop.`,
+    `Let them start again by themselves: \`docker update --restart=unless-stopped ${others.join(' ')}\`. Or install at a time when they may stop.`,
   );
 }

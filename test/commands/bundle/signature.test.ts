@@ -142,7 +142,7 @@ it('signing needs an unencrypted private key that only its owner can read', asyn
   };
   expect(await problem('locked.key')).toMatch(/^locked\.key is encrypted\. /);
   expect(await problem('wide.key')).toBe('wide.key can be read by other users. chmod 600 wide.key');
-  expect(await problem('text.key')).toMatch(/^text\.key is not a private key .* openssl genpkey/);
+  expect(await problem('text.key')).toMatch(/^text\.key is not a private key .* `openssl genpkey/);
   expect(await problem('none.key')).toMatch(/^none\.key does not exist\. /);
 });
 

@@ -81,7 +81,7 @@ export const host: Examination = {
 
 function copied(names: readonly string[]): readonly Found[] {
   const { what, fix } = aboutCopies(names);
-  return names.length === 0 ? [] : [problem('host-changed', `${what}.`, `\`${fix}\``)];
+  return names.length === 0 ? [] : [problem('host-changed', `${what}.`, fix)];
 }
 
 function byProxy(paths: readonly string[]): readonly Found[] {

@@ -6,7 +6,7 @@ export const bundle = check('bundle', 'Bundle', async host =>
   (await host.stat(`${BUNDLE}/index.json`)) === undefined
     ? fatal(
         'no bundle is unpacked on this host, so it cannot pull images',
-        'Copy the bundle to it, and run there: kube-el7-install bundle unpack FILE',
+        'Copy the bundle to it, and run there: `kube-el7-install bundle unpack FILE`',
       )
     : ok('its images are on this host'),
 );

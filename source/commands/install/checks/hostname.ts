@@ -45,7 +45,7 @@ export async function afterBoot(host: HostReader, name: string): Promise<Finding
   const there = kept === undefined ? '/etc/hostname has no name' : `${kept.trim()} in /etc/hostname`;
   return warning(
     `this host is called ${name} now, but ${there}: if its name changes at a boot, the cluster does not recognize the node any more`,
-    `hostnamectl set-hostname ${name}`,
+    `\`hostnamectl set-hostname ${name}\``,
   );
 }
 

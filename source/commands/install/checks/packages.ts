@@ -255,7 +255,7 @@ function absent(specification: string, offer: ReadonlyMap<string, readonly strin
   return fatal(
     `${fromBundle ? "this host's bundle does not have" : 'no repository offers'} ${specification}${others}`,
     fromBundle
-      ? 'Copy a bundle that has it to this host, and run here: kube-el7-install bundle unpack FILE'
+      ? 'Copy a bundle that has it to this host, and run here: `kube-el7-install bundle unpack FILE`'
       : specification === runtime.package
         ? "It is in EL7's extras (on RHEL: subscription-manager repos --enable=rhel-7-server-extras-rpms; on Oracle Linux: yum-config-manager --enable ol7_addons). Enable them, add it to the repository, or install docker-ce first."
         : 'Add it to the repository, or configure one that has it in /etc/yum.repos.d. If one has it, check includepkgs= there. If none has it any more, kube-el7-install rpms build creates it from the official binaries.',

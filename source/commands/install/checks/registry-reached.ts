@@ -31,7 +31,7 @@ export function registryReached(registry: Registry): Check {
     const instead = others.length === 0 ? '' : '; it can pull only from its mirrors, which were not checked';
     return (instead === '' ? fatal : warning)(
       `this host does not reach the registry ${name}: ${reason}${instead}`,
-      `Make its name resolve there (in DNS or /etc/hosts), and let the network allow the connection. This must work: curl -v https://${name}/v2/`,
+      `Make its name resolve there (in DNS or /etc/hosts), and let the network allow the connection. This must work: \`curl -v https://${name}/v2/\``,
     );
   });
 }

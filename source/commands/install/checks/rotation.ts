@@ -11,5 +11,5 @@ export const noRotation = check('ca-rotation', 'Replacement of the CAs', async h
     record && (await rotationPhase(host, await askNodes(host, apiAccess(record.here)), record.masters));
   return phase === undefined
     ? ok('none is under way')
-    : fatal(PHASE_TEXTS[phase], 'Complete it first: kube-el7-install certs rotate-ca.');
+    : fatal(PHASE_TEXTS[phase], 'Complete it first: `kube-el7-install certs rotate-ca`.');
 });

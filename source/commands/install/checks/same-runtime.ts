@@ -9,6 +9,6 @@ export const sameRuntime = check('same-runtime', 'Container runtime', async host
     ? ok(`it uses ${runtime.name}, or no runtime yet`)
     : fatal(
         `its node uses ${there}, but the node on this host uses ${runtime.name}`,
-        'Run the same command there, without --ssh; or first give both the same runtime: kube-el7-install runtime migrate.',
+        'Run the same command there, without --ssh; or first give both the same runtime: `kube-el7-install runtime migrate`.',
       );
 });

@@ -123,7 +123,7 @@ const FIXES: readonly (readonly [RegExp, string])[] = [
   [
     // As where a proxy's page was saved as a .repo file.
     /no section headers|Parsing file failed/i,
-    "A file in /etc/yum.repos.d is not a yum configuration: grep -L '^\\[' /etc/yum.repos.d/*.repo names it. Remove or replace it.",
+    "A file in /etc/yum.repos.d is not a yum configuration: `grep -L '^\\[' /etc/yum.repos.d/*.repo` names it. Remove or replace it.",
   ],
   [/contains parsing errors/i, 'Correct the line of that file, or remove the file.'],
   [
@@ -172,7 +172,7 @@ const FIXES: readonly (readonly [RegExp, string])[] = [
   ],
   [
     /curl#77\b/,
-    'The CAs of this host cannot be read, or sslcacert= of the repository names no file: ls -lL /etc/pki/tls/certs/ca-bundle.crt; update-ca-trust',
+    'The CAs of this host cannot be read, or sslcacert= of the repository names no file: `ls -lL /etc/pki/tls/certs/ca-bundle.crt; update-ca-trust`',
   ],
   [
     /file:\S* \[Errno 14\] curl#37\b/,
@@ -192,7 +192,7 @@ const FIXES: readonly (readonly [RegExp, string])[] = [
   ],
   [
     /No space left on device|Insufficient space|needs \d+\w+ (?:inodes )?on the|cpio: write/,
-    'Free space for yum: df -h /var/cache/yum /var/lib/rpm /tmp',
+    'Free space for yum: `df -h /var/cache/yum /var/lib/rpm /tmp`',
   ],
   [
     /is a duplicate with/,

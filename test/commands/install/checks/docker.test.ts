@@ -209,7 +209,7 @@ describe('docker', () => {
     const host = running().answer('docker ps --format {{.Names}}', 'postgres\nk8s_POD_x\n');
     const [finding] = await found(runtime.check(plain), host);
     expect(finding?.level).toBe('warning');
-    expect(finding?.fix).toContain('--restart=unless-stopped postgres.');
+    expect(finding?.fix).toContain('--restart=unless-stopped postgres`');
     expect(await levels(runtime.check(plain), running())).toEqual(['ok']);
     host.answer('docker info --format {{.LiveRestoreEnabled}}', 'true\n');
     expect(await levels(runtime.check(plain), host)).toEqual(['ok']);

@@ -154,7 +154,7 @@ describe('leftovers', () => {
     expect(await levels(check, host)).toEqual(['ok']);
     host.put(`${MANIFESTS}/kube-scheduler.yaml.bak`, pod('kube-scheduler'));
     expect(await found(check, host)).toMatchObject([
-      { level: 'fatal', fix: `mv ${MANIFESTS}/kube-scheduler.yaml.bak /root/` },
+      { level: 'fatal', fix: `Move it away: \`mv ${MANIFESTS}/kube-scheduler.yaml.bak /root/\`` },
     ]);
   });
 
