@@ -487,10 +487,10 @@ start() {
       return
     fi
     if [ -e "$data/member" ]; then
-      aside=$data/member.before-$attempt
-      [ -e "$aside" ] && aside=$aside.$(date +%s)
-      mv "$data/member" "$aside" || cannot "$aside"
-      did "moved etcd's earlier data to ${aside##*/}"
+      earlier=$data/member.before-$attempt
+      [ -e "$earlier" ] && earlier=$earlier.$(date +%s)
+      mv "$data/member" "$earlier" || cannot "$earlier"
+      did "moved etcd's earlier data to ${earlier##*/}"
     fi
     mkdir -p "$data" && chmod 700 "$data" && echo "$attempt" >"$attempts.new" && flush "$attempts.new" &&
       mv -f "$attempts.new" "$attempts" || cannot "$attempts"
