@@ -49,3 +49,22 @@ it('the VIP flaps if masters have given way three times in an hour', async () =>
     ]);
   expect(await flaps('(kubernetes) Entering MASTER STATE', 3, 2, 1)).toBe(false);
 }, 120_000);
+
+it('a keepalived that has been in FAULT since its start is reported', async () => {
+  const installed = await certified({ age: 0 });
+  const conditions = [{ type: 'Ready', status: 'True', lastTransitionTime: '2020-01-01T00:00:00Z' }];
+  const isFaulty = async (body: string) => {
+    const log = { status: 200, headers: {}, roundTripMs: 1, body };
+    const host = new DoctorHost(installed).respond(/keepalived-master3.log/, log);
+    host.systemPods = ['keepalived', 'kube-apiserver'].map(name => ({
+      metadata: { name: `${name}-master3` },
+      status: { conditions },
+    }));
+    const { findings } = await examineCluster(host, { examinations: [vip] });
+    return findings.some(({ code }) => code === 'vip-fault');
+  };
+  const started = '(kubernetes): entering FAULT state due to script apiserver\n';
+  expect(await isFaulty(started)).toBe(true);
+  expect(await isFaulty('VRRP_Instance(kubernetes) Now in FAULT state\n')).toBe(true);
+  expect(await isFaulty(`${started}(kubernetes) Entering BACKUP STATE\n`)).toBe(false);
+}, 120_000);

@@ -15,6 +15,8 @@ import { examination, problem, well, type Found } from '../examination';
 
 /** keepalived logs little else than changes of its state. */
 const TAIL = 200;
+/** A keepalived that has been in FAULT since its start logs only "entering" (2.x, vrrp_track.c) or "Now in" (1.3.5, vrrp_scheduler.c). */
+const STATE = /\b(?:[Ee]ntering|Now in) (MASTER|BACKUP|FAULT) (?:STATE|state)/g;
 /** A master gives way to another one that has the VIP too (vrrp_state_master_rx, 1.3.5 to 2.2). The kubelet adds the time. */
 const CONFLICT = /^(\S+) .*advert .*with higher priority/gm;
 /** A single conflict is normal after a network split, or a snapshot of a virtual machine. */
@@ -52,11 +54,7 @@ export const vip = examination<ReadVip | 'none'>({
     ]);
     // The last entry of a master counts.
     const states = new Map(
-      logs.flatMap(([name, log]) =>
-        [...log.matchAll(/\bEntering (MASTER|BACKUP|FAULT) STATE/g)].map(
-          ([, state = '']) => [name, state] as const,
-        ),
-      ),
+      logs.flatMap(([name, log]) => [...log.matchAll(STATE)].map(([, state = '']) => [name, state] as const)),
     );
     const all = (await pods) ?? [];
     const inFault = masters.filter(
