@@ -27,6 +27,17 @@ repair_certificates() {
   done
 }
 
+# Finishes what swap-etcd.sh had begun before a reboot. With two members, the API needs this one, so the Job could not start again.
+# A restore hides the same manifest, and keeps etcd stopped.
+finish_etcd_swap() {
+  hidden=$kubernetes/manifests/.etcd-init.yaml cluster=$kubernetes/manifests/etcd-cluster.yaml half=$kubernetes/manifests/.etcd-cluster.yaml
+  [ -e "$hidden" ] && [ ! -e "$kubernetes/manifests/etcd-init.yaml" ] && [ ! -e "${ROOT:-}/var/lib/kube-el7-install/restore.json" ] &&
+    grep -qs '^kind: PodERROR$' "$cluster" || return 0
+  say "etcd's init pod was being replaced: the cluster pod starts"
+  (umask 077 && sed 's/^kind: PodERROR$/kind: Pod/' "$cluster" >"$half") && dd if=/dev/null conv=fsync status=none 1<"$half" &&
+    mv -f "$half" "$cluster" && rm -f "$hidden"
+}
+
 # docker does not sync the layers that it pulls. No container starts from one whose `link` is empty, and the kubelet does not pull it again.
 layers=${ROOT:-}/var/lib/docker/overlay2
 damaged_layers() { for link in "$layers"/*/link; do ! is_empty "$link" || basename "${link%/link}"; done; }
@@ -128,6 +139,7 @@ esac
 
 if [ "$1" = repair ]; then
   booted=${ROOT:-}/run/kube-el7-install-kubelet-started
+  [ -e "$booted" ] || finish_etcd_swap
   # systemd allows a start 90 s.
   if grep -qs containerd.sock "$kubelet/kubeadm-flags.env"; then
     [ -e "$booted" ] || timeout 60 sh "$0" snapshots || say "containerd's layers could not be checked within a minute"

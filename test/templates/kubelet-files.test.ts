@@ -1,7 +1,8 @@
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
+import { ETCD_INIT_MANIFEST, RESTORE, STATIC_PODS } from '../../source/hosts/paths';
 import { templateText } from '../../source/kubernetes/yaml';
 import { temporaryDirectory } from '../support/temporary-directory';
 
@@ -11,8 +12,12 @@ const CURRENT = 'kubelet-client-current.pem';
 const LATEST = 'kubelet-client-2027.pem';
 
 /** The files in a folder after the script. */
-function after(action: string, files: Files, path = 'var/lib/kubelet/pki'): Files {
+function after(action: string, files: Files, path = 'var/lib/kubelet/pki', elsewhere?: string): Files {
   const ROOT = temporaryDirectory();
+  if (elsewhere !== undefined) {
+    mkdirSync(dirname(join(ROOT, elsewhere)), { recursive: true });
+    writeFileSync(join(ROOT, elsewhere), '');
+  }
   const folder = join(ROOT, path);
   mkdirSync(folder, { recursive: true });
   for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text);
@@ -43,6 +48,26 @@ it('replaces an empty client certificate with the most recent other one, or with
 it("removes the pod network's empty records, but not its lock", () => {
   const intact = { '10.244.0.2': 'a', lock: '' };
   expect(after('repair', { ...intact, '10.244.0.3': '' }, 'var/lib/cni/networks/cbr0')).toEqual(intact);
+});
+
+describe("a replacement of etcd's init pod that a reboot has interrupted", () => {
+  const waiting = { 'etcd-cluster.yaml': 'apiVersion: v1\nkind: PodERROR\n' };
+  const begun = { ...waiting, '.etcd-init.yaml': 'kind: Pod\n' };
+
+  it('is finished before the kubelet starts', () => {
+    expect(after('repair', begun, STATIC_PODS)).toEqual({
+      'etcd-cluster.yaml': 'apiVersion: v1\nkind: Pod\n',
+    });
+  });
+
+  it.each([
+    ['it has not begun', waiting, undefined],
+    ['the init pod is back', begun, ETCD_INIT_MANIFEST],
+    ['a restore has stopped etcd', begun, RESTORE],
+    ['only the kubelet restarts, so that the Job still runs', begun, '/run/kube-el7-install-kubelet-started'],
+  ])('is left alone if %s', (_, files, elsewhere) => {
+    expect(after('repair', files, STATIC_PODS, elsewhere)).toMatchObject(files);
+  });
 });
 
 it('removes exactly the images with an empty layer, after it has filled its link', () => {
