@@ -9,6 +9,8 @@ true >"$work/unchecked"
 # The address at which the others check this master: an apiserver need not listen on the loopback address, or have it in its certificate.
 own=127.0.0.1
 [ ! -s "$work/own" ] || read -r own <"$work/own"
+# Before Kubernetes 1.14, /healthz succeeds even if etcd has no leader (kubernetes#72896).
+healthz_needs_quorum={{healthzNeedsQuorum}}
 
 # well SECONDS ADDRESS [SECONDS TO CONNECT]: succeeds if the apiserver is healthy. If its etcd does not answer, it reports that after two seconds (DefaultHealthcheckTimeout of k8s.io/apiserver).
 # Not /readyz or /livez: in 1.16 they do not check etcd (kubernetes/kubernetes#82712), and an apiserver is useless without its etcd.
@@ -16,8 +18,8 @@ well() {
   status=$(curl --silent --fail --max-time "$1" ${3:+--connect-timeout "$3"} --output /dev/null --write-out '%{http_code}' --noproxy '*' \
     --cacert /etc/kubernetes/pki/ca.crt "https://$2:6443/healthz")
   failed=$?
-  [ "$status" = 401 ] || return "$failed"
   # With --anonymous-auth=false, the answer only shows that the apiserver runs.
+  [ "$status" = 401 ] || [ "$failed $healthz_needs_quorum" = '0 no' ] || return "$failed"
   [ "$2" != "$own" ] || etcd_works
 }
 
@@ -44,8 +46,8 @@ another_is_well() {
     wait "$one"
     case $? in
     0) return 0 ;;
-    # Its certificate is not valid for this host, which cannot serve the API then either.
-    60) if clock_is_behind || has_other_cas; then return 0; fi ;;
+    # Its certificate is not valid for this host, but it runs. That is enough if this host cannot serve the API.
+    60) if [ "$code" = 7 ] || clock_is_behind || has_other_cas; then return 0; fi ;;
     esac
   done
   return 1

@@ -45,9 +45,11 @@ export function keepalivedFiles(
   const master = all[index];
   if (vip?.carrier !== 'keepalived' || master === undefined) return [];
   const configuration = configurationOf(vip, all, index, master);
-  const scripts = ['keepalived-start.sh', 'keepalived-check.sh'].map(name => fillTemplate(name, {}));
-  const [start = '', check = ''] = scripts;
-  const hash = configurationHash(configuration, scripts);
+  const start = fillTemplate('keepalived-start.sh', {});
+  const check = fillTemplate('keepalived-check.sh', {
+    healthzNeedsQuorum: settings.facts.healthzNeedsQuorum ? 'yes' : 'no',
+  });
+  const hash = configurationHash(configuration, [start, check]);
   return [
     write(KEEPALIVED_CONFIGURATION, withPassword(configuration, vip), 0o600),
     write(START, start, 0o700),

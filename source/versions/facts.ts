@@ -112,6 +112,8 @@ export interface VersionFacts {
   readonly localKubeconfigs: boolean;
   /** Whether clients notice a dead connection to the API within 45 s, by HTTP/2 pings (kubernetes#95981). */
   readonly pingsApi: boolean;
+  /** Whether the apiserver's /healthz fails if its etcd has no leader (kubernetes#72896). */
+  readonly healthzNeedsQuorum: boolean;
 }
 
 interface DockerLimit {

@@ -72,4 +72,5 @@ export const OLDEST = {
   vxlanChecksums: false,
   localKubeconfigs: false,
   pingsApi: false,
+  healthzNeedsQuorum: false,
 } as const satisfies Changed;

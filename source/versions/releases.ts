@@ -97,6 +97,7 @@ export const CHANGES: readonly (readonly [version: string, changed: Changed])[] 
       supportEnded: '2019-12',
       tags: { coredns: '1.3.1' },
       leases: true,
+      healthzNeedsQuorum: true,
       newestKernel: 5,
       osLabel: 'kubernetes.io/os',
       cniPackage: '0.7.5',

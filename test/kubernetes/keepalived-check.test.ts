@@ -12,6 +12,7 @@ import {
 } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
+import { fillTemplate } from '../../source/kubernetes/yaml';
 import { temporaryDirectory } from '../support/temporary-directory';
 
 const CHECK = resolve('templates/keepalived-check.sh');
@@ -154,6 +155,21 @@ describe.each(SHELLS)("keepalived's check, in %s", shell => {
     expect([may(), may(), may()].at(-1)).toBe(outcome.startsWith('keeps'));
   });
 
+  it.each([
+    ['no', 0, false],
+    ['no', 1, true],
+    ['yes', 0, true],
+  ])(
+    'asks etcd too unless /healthz needs a quorum: %s, has_leader %i',
+    (healthzNeedsQuorum, leader, keeps) => {
+      const script = join(folder, 'check.sh');
+      writeFileSync(script, fillTemplate('keepalived-check.sh', { healthzNeedsQuorum }));
+      wasWell();
+      writeFileSync(join(folder, 'answers', '127.0.0.1:2381'), `etcd_server_has_leader ${leader}`);
+      expect([1, 2, 3].map(() => check(shell, OTHERS, script))).toEqual([true, true, keeps]);
+    },
+  );
+
   it('keeps the VIP if one of the three tries succeeds', () => {
     wasWell();
     own(REFUSED, REFUSED, 0);
@@ -218,7 +234,7 @@ describe.each(SHELLS)("keepalived's check, in %s", shell => {
       utimesSync(script, new Date(year, 0), new Date(year, 0));
       return check(shell, OTHERS, script);
     };
-    own(REFUSED);
+    own(INVALID);
     for (const one of OTHERS) answers(one, INVALID);
     expect([writtenIn(2020), writtenIn(2037)]).toEqual([true, false]);
     for (const one of OTHERS) answers(one, SLOW);
@@ -227,6 +243,7 @@ describe.each(SHELLS)("keepalived's check, in %s", shell => {
 
   it.each([
     ['refuses the VIP without its apiserver and etcd', REFUSED, 0, false],
+    ['refuses it without its apiserver, although its etcd has a leader', REFUSED, 1, false],
     ['refuses it while its apiserver waits for etcd', SLOW, 0, false],
     ['keeps it if its etcd has a leader', SLOW, 1, true],
     ['keeps it if its own certificate is invalid too', INVALID, 0, true],

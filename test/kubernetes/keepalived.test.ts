@@ -38,6 +38,15 @@ describe("keepalived's files", () => {
     await expect(single).toMatchFileSnapshot(`${folder}/single.conf`);
   });
 
+  it.each([
+    ['1.13.12', 'no'],
+    ['1.14.0', 'yes'],
+  ])('tell the check whether /healthz of %s needs a quorum: %s', async (version, needs) => {
+    const settings = await withVip({ text: `DOCKER_REGISTRY=10.0.0.5:5000\nKUBE_VERSION=${version}\n` });
+    const check = files(settings).get('/etc/kubernetes/keepalived/check-apiserver.sh');
+    expect(check).toContain(`\nhealthz_needs_quorum=${needs}\n`);
+  });
+
   it('have VRRP_INTERVAL in seconds', async () => {
     const patient = await withVip({ text: 'DOCKER_REGISTRY=10.0.0.5:5000\nVRRP_INTERVAL=1500\n' });
     expect(configuration(patient)).toContain('advert_int 1.5\n');
