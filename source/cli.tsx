@@ -1,15 +1,13 @@
 import { runCommand } from './commands/index';
 import { parseArguments } from './commands/parse';
 import { interruptions, closeLostTerminal } from './commands/run/interruptions';
-import { complain, FAILED, flush, print } from './commands/run/output';
+import { complain, flush, print } from './commands/run/output';
+import { EXIT } from './engine/exit-codes';
 import { failureIn, stackOf } from './engine/failure';
 import { limitExit } from './hosts/exit';
 import { LOGS, settleUmask, settledDirectory } from './hosts/paths';
 import { packageRoot, product } from './package-root';
 import { failureLines, problemsText } from './renderers/texts';
-
-const INVALID = 3;
-const INTERRUPTED = 130;
 
 /** An expected problem prints its message and hint. Anything else is a bug and prints its stack. */
 function explain(error: unknown): string {
@@ -27,7 +25,7 @@ function explain(error: unknown): string {
 /** Exits once the output is written, even if something is still pending. */
 function exit(code: number): void {
   // The reader of the output may never take the rest.
-  for (const name of ['SIGINT', 'SIGTERM']) process.on(name, () => exitNow(INTERRUPTED));
+  for (const name of ['SIGINT', 'SIGTERM']) process.on(name, () => exitNow(EXIT.interrupted));
   flush(() => process.exit(code === 0 ? process.exitCode : code));
 }
 
@@ -53,14 +51,14 @@ async function main(): Promise<number> {
       complain(
         `${problemsText(parsed.problems)}kube-el7-install --help lists all commands, COMMAND --help the flags of one.\n`,
       );
-      return INVALID;
+      return EXIT.invalid;
     case 'arguments': {
       const args = parsed.arguments.askSudoPassword
         ? await (
             await import('./commands/run/sudo-password')
           ).withSudoPassword(parsed.arguments, process.stdin, complain)
         : parsed.arguments;
-      if (args === undefined) return INTERRUPTED;
+      if (args === undefined) return EXIT.interrupted;
       return runCommand(args, {
         environment: process.env,
         workingDirectory,
@@ -78,11 +76,11 @@ async function main(): Promise<number> {
 }
 
 process.on('exit', closeLostTerminal);
-process.on('exit', code => limitExit(code === INTERRUPTED));
+process.on('exit', code => limitExit(code === EXIT.interrupted));
 
 main()
   .then(exit)
   .catch((error: unknown) => {
     complain(explain(error));
-    exit(FAILED);
+    exit(EXIT.failed);
   });

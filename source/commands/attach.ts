@@ -11,9 +11,9 @@ import { RUN_DIRECTORY, STATE } from '../hosts/paths';
 import type { Arguments } from '../installer';
 import { nearlyFullText } from '../kubernetes/etcd-cluster';
 import { nearlyFullFix } from '../cluster/access';
+import { EXIT, EXIT_OF } from '../engine/exit-codes';
 import { ownCommand } from '../package-root';
 import { jsonListener, plainListener } from '../renderers/plain';
-import { EXIT, EXIT_OF } from './run/headless';
 import { either } from './run/interruptions';
 import { printResult, type ProcessContext, requireRoot } from './run/process-context';
 

@@ -1,11 +1,11 @@
 import type { Arguments } from '../installer';
 import { missingAddress, readRecord } from '../cluster/record';
 import { askingTwice } from '../cluster/required-answers';
+import { EXIT } from '../engine/exit-codes';
 import type { HostReader } from '../engine/host';
 import { LocalHost } from '../hosts/local';
 import type { Commands } from './command';
 import { renewalWork } from './renew/recipe';
-import { EXIT } from './run/headless';
 import type { ProcessContext } from './run/process-context';
 import { startRun } from './start';
 

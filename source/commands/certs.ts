@@ -7,12 +7,12 @@ import {
 } from '../cluster/certificate-list';
 import { NOT_VALID_YET, REPLACE_DAMAGED } from '../cluster/certificates';
 import { lastRenewal } from '../cluster/renewals';
+import { EXIT } from '../engine/exit-codes';
 import { Failure } from '../engine/failure';
 import { LocalHost } from '../hosts/local';
 import type { Arguments } from '../installer';
 import { MINUTE_MS } from '../pki/holds';
 import { table, wrapped } from '../renderers/texts';
-import { EXIT } from './run/headless';
 import { printResult, type ProcessContext, requireRoot } from './run/process-context';
 
 /** Prints all certificates that this host can list. Returns 1 if one is damaged, has expired or expires soon. */

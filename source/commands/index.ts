@@ -1,3 +1,4 @@
+import { EXIT } from '../engine/exit-codes';
 import type { Arguments } from '../installer';
 import type { ProcessContext } from './run/process-context';
 import type { Commands } from './command';
@@ -285,8 +286,7 @@ export async function runCommand(
 
 async function runOne(args: Arguments, context: ProcessContext, commands: Commands): Promise<number> {
   const { reportMissing } = await import('./missing-files');
-  if (await reportMissing(args, context, commands[args.command]?.reads))
-    return (await import('./run/headless')).EXIT.invalid;
+  if (await reportMissing(args, context, commands[args.command]?.reads)) return EXIT.invalid;
   const run = commands[args.command]?.run ?? (await import('./start')).startRun;
   return run(args, context, commands);
 }

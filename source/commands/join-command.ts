@@ -1,6 +1,7 @@
 import { joinsRefused } from '../cluster/anonymous';
 import { readRecord } from '../cluster/record';
 import type { Event } from '../engine/event';
+import { EXIT } from '../engine/exit-codes';
 import { Failure } from '../engine/failure';
 import type { HostReader } from '../engine/host';
 import { readOptionalText } from '../hosts/ask';
@@ -9,7 +10,7 @@ import type { Problem } from '../inputs/settings';
 import { LocalHost } from '../hosts/local';
 import { JOIN_WORKER } from '../hosts/paths';
 import { acceptsToken } from './install/steps/join';
-import { EXIT, validSettings } from './run/headless';
+import { validSettings } from './run/headless';
 import { openInstaller } from './run/installation';
 import { portsOf, type ProcessContext } from './run/process-context';
 import { either } from './run/interruptions';

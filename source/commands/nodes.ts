@@ -18,9 +18,9 @@ import { problem, type Found } from './doctor/examination';
 import { runningKubelet, kubeletProblems } from './doctor/examinations/apiservers';
 import { nodes as conditions } from './doctor/examinations/nodes';
 import { problemLines } from './doctor/report';
-import { EXIT } from './run/headless';
 import { printResult, type ProcessContext, requireRoot } from './run/process-context';
 import { recordOf } from '../cluster/record';
+import { EXIT } from '../engine/exit-codes';
 
 /** For all requests together. Kubelets that were not asked in this time are listed without their certificate. */
 const LIMIT_MS = 20_000;

@@ -1,4 +1,5 @@
 import { dirname } from 'node:path';
+import { EXIT } from '../engine/exit-codes';
 import { Failure, failureIn, stackOf } from '../engine/failure';
 import { Redactor } from '../engine/redact';
 import { Stopped } from '../engine/wait';
@@ -9,7 +10,6 @@ import type { EngineRequest, Final } from './messages';
 import { takeRequest } from './request';
 import { EngineServer } from './server';
 
-const INTERRUPTED = 130;
 /** How long clients may take to receive the message about an immediate stop. */
 const AT_ONCE_MS = 500;
 
@@ -40,7 +40,9 @@ export async function runEngine(options: EngineOptions): Promise<number> {
     onStopNow: () => {
       // Nothing else starts while the clients are notified.
       stop.abort();
-      void server.end({ kind: 'ended', outcome: 'interrupted' }, AT_ONCE_MS).then(() => exit(INTERRUPTED));
+      void server
+        .end({ kind: 'ended', outcome: 'interrupted' }, AT_ONCE_MS)
+        .then(() => exit(EXIT.interrupted));
     },
   });
   const finalOf = (error: unknown): Final => {

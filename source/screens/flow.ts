@@ -1,3 +1,4 @@
+import { EXIT } from '../engine/exit-codes';
 import { EMPTY_RUN, without } from '../engine/view/run-types';
 import { listed } from '../engine/format';
 import type { Offer, OpenChanges, Opening, NextAction } from './offers';
@@ -167,8 +168,8 @@ export function commandTitle(state: ScreensState): string {
 
 /** The exit code when leaving the current screen. */
 export function codeWhenLeft({ screen, run, phase }: ScreensState): number {
-  if (screen.kind === 'summary') return 0;
-  if (phase !== 'not-started') return 1;
-  if (screen.kind === 'loading' && screen.unready !== undefined) return 3;
-  return screen.kind === 'preflight' && (run.preflight?.fatal ?? 0) > 0 ? 2 : 130;
+  if (screen.kind === 'summary') return EXIT.done;
+  if (phase !== 'not-started') return EXIT.failed;
+  if (screen.kind === 'loading' && screen.unready !== undefined) return EXIT.invalid;
+  return screen.kind === 'preflight' && (run.preflight?.fatal ?? 0) > 0 ? EXIT.preflight : EXIT.interrupted;
 }

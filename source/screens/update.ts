@@ -1,4 +1,5 @@
 import type { Event } from '../engine/event';
+import { EXIT } from '../engine/exit-codes';
 import { applyEvent } from '../engine/view/run';
 import { checked, codeWhenLeft, goOn, installed, loaded, openOther } from './flow';
 import { healthFound, healthTicked } from './health/keys';
@@ -68,9 +69,11 @@ export function update(state: ScreensState, action: Action): Next {
       return onEnd({ ...state, run: { ...state.run, failures: [], end } }, 'failed');
     }
     case 'stop':
-      return state.phase === 'running' ? stopped(state) : [state, { kind: 'exit', code: 130 }];
+      return state.phase === 'running' ? stopped(state) : [state, { kind: 'exit', code: EXIT.interrupted }];
     case 'stop-now':
-      return state.phase === 'running' ? stoppedAtOnce(state) : [state, { kind: 'exit', code: 130 }];
+      return state.phase === 'running'
+        ? stoppedAtOnce(state)
+        : [state, { kind: 'exit', code: EXIT.interrupted }];
     case 'installer': {
       const next = installed(state, action);
       return next[0].screen.kind === 'wizard' ? asking(next[0]) : next;
@@ -99,9 +102,9 @@ export function update(state: ScreensState, action: Action): Next {
       return state.phase === 'running'
         ? [
             { ...state, left: 'detached' },
-            { kind: 'exit', code: 129 },
+            { kind: 'exit', code: EXIT.hungUp },
           ]
-        : [state, { kind: 'exit', code: 130 }];
+        : [state, { kind: 'exit', code: EXIT.interrupted }];
   }
 }
 
@@ -146,7 +149,7 @@ function onPaste(state: ScreensState, text: string): Next {
 /** Before and after a run, Ctrl-C quits immediately; during a run it asks. A second Ctrl-C stops immediately, and a third does not wait for that. */
 function onInterrupt(state: ScreensState): Next {
   if (state.phase !== 'running') return [state, { kind: 'exit', code: codeWhenLeft(state) }];
-  if (state.stopping === 'at-once') return [state, { kind: 'exit', code: 130 }];
+  if (state.stopping === 'at-once') return [state, { kind: 'exit', code: EXIT.interrupted }];
   return state.overlay?.kind === 'stop' || state.stopping !== undefined
     ? stoppedAtOnce(state)
     : [{ ...state, overlay: { kind: 'stop' } }];
@@ -183,10 +186,10 @@ function onEnd(state: ScreensState, outcome: 'succeeded' | 'failed' | 'interrupt
   const { overlay, screen } = state;
   const kept = overlay?.kind === 'log' ? { overlay } : {};
   const ended: ScreensState = { ...uncovered(state), ...kept, phase: 'over' };
-  if (outcome === 'interrupted') return [ended, { kind: 'exit', code: 130 }];
+  if (outcome === 'interrupted') return [ended, { kind: 'exit', code: EXIT.interrupted }];
   if (outcome === 'succeeded') return [{ ...ended, screen: { kind: 'summary', top: 0 } }];
   const afterwards = screen.kind === 'failure' ? screen.afterwards : undefined;
   if (afterwards === 'undo') return openOther(ended, { command: 'undo' }, 'check');
   const failed: ScreensState = { ...ended, screen: { kind: 'failure', top: 0 } };
-  return afterwards === 'leave' ? [failed, { kind: 'exit', code: 1 }] : [failed];
+  return afterwards === 'leave' ? [failed, { kind: 'exit', code: EXIT.failed }] : [failed];
 }

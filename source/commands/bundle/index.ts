@@ -1,11 +1,11 @@
 import { resolve } from 'node:path';
+import { EXIT } from '../../engine/exit-codes';
 import { object, parseObject, text } from '../../engine/json';
 import { LocalHost } from '../../hosts/local';
 import { BUNDLE_KEY } from '../../hosts/paths';
 import type { Arguments } from '../../installer';
 import { table } from '../../renderers/texts';
 import { fileIn } from '../images';
-import { EXIT } from '../run/headless';
 import { printResult, type ProcessContext } from '../run/process-context';
 import {
   BILL,

@@ -4,11 +4,11 @@ import { readFile, stat } from 'node:fs/promises';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream';
+import { EXIT } from '../../engine/exit-codes';
 import { list, object, parseObject, text } from '../../engine/json';
 import { BUNDLE } from '../../hosts/paths';
 import type { Arguments } from '../../installer';
 import { IMAGE_NAME_ANNOTATION, blobPath } from '../images/archive-writer';
-import { EXIT } from '../run/headless';
 import type { ProcessContext } from '../run/process-context';
 
 /** The socket that systemd passes to a service (sd_listen_fds). */

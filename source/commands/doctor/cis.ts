@@ -10,10 +10,10 @@ import { ENCRYPTION_PROVIDER } from '../../kubernetes/benchmark/items';
 import type { FileRule, FlagRule } from '../../kubernetes/benchmark/rules';
 import { fromYaml } from '../../kubernetes/yaml';
 import { minorOf } from '../../versions/table';
-import { EXIT } from '../run/headless';
 import { printResult, type ProcessContext, requireRoot } from '../run/process-context';
 import { labelled } from './report';
 import { recordOf } from '../../cluster/record';
+import { EXIT } from '../../engine/exit-codes';
 
 /** The result for one item of the benchmark. */
 interface Judged {

@@ -1,5 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { recordedSettings, clusterName, recordOf } from '../../cluster/record';
+import { EXIT } from '../../engine/exit-codes';
 import { messageOf } from '../../engine/failure';
 import type { Host, HostReader } from '../../engine/host';
 import { sequence } from '../../engine/schedule';
@@ -10,7 +11,6 @@ import { root } from '../install/checks/root';
 import { keepProgram } from '../install/steps/automatic-renewal';
 import { startTimer, timerUnits } from '../install/steps/timer';
 import { endChecks } from '../reset/steps/clear';
-import { EXIT } from '../run/headless';
 import { printResult, type ProcessContext, requireRoot } from '../run/process-context';
 import { askCluster, type Cluster, LATE, PATIENT_MS, TimeLimitedHost } from './cluster';
 import type { Examination } from './examination';

@@ -1,3 +1,4 @@
+import { EXIT } from '../../engine/exit-codes';
 import { Failure, fileReason } from '../../engine/failure';
 import type { HostReader } from '../../engine/host';
 import { registryName, tagOf } from '../../inputs/images';
@@ -8,7 +9,6 @@ import { usedImages } from '../../registry/needed';
 import type { MissingImage } from '../../registry/presence';
 import { Refusal } from '../../registry/refusal';
 import { findingsOf } from '../install/checks/images';
-import { EXIT } from '../run/headless';
 import { interrupted } from '../run/interruptions';
 import type { ProcessContext } from '../run/process-context';
 import { openArchive, type Archive } from './archive-reader';

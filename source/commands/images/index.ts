@@ -1,4 +1,5 @@
 import { resolve } from 'node:path';
+import { EXIT } from '../../engine/exit-codes';
 import { LocalHost } from '../../hosts/local';
 import { registryAddress } from '../../inputs/images';
 import type { RawInputs } from '../../inputs/load';
@@ -8,7 +9,6 @@ import type { Arguments } from '../../installer';
 import { usedImages } from '../../registry/needed';
 import { table } from '../../renderers/texts';
 import { runtime } from '../../runtime';
-import { EXIT } from '../run/headless';
 import { printResult, type ProcessContext, siteSettings } from '../run/process-context';
 import { kubeadmLines, onlyOfKubeadm } from './kubeadm';
 import { originOf } from './registries';

@@ -1,4 +1,5 @@
 import { fatal, type Finding } from '../../engine/check';
+import { EXIT } from '../../engine/exit-codes';
 import { failureIn } from '../../engine/failure';
 import type { HostReader } from '../../engine/host';
 import type { Master } from '../../inputs/master';
@@ -7,7 +8,6 @@ import type { Arguments } from '../../installer';
 import { usedImages } from '../../registry/needed';
 import { seenImages } from '../install/checks/images';
 import { identity } from '../install/checks/ssh';
-import { EXIT } from '../run/headless';
 import { otherHosts } from '../run/preflight';
 import { printResult, type ProcessContext } from '../run/process-context';
 import { withoutVip, withSettings } from '.';

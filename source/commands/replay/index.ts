@@ -3,6 +3,7 @@ import { resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { constants, gunzip } from 'node:zlib';
 import { parseJournal, type Event, type JournalText } from '../../engine/event';
+import { EXIT } from '../../engine/exit-codes';
 import { count } from '../../engine/format';
 import { LARGEST_JOURNAL } from '../../engine/journal';
 import { clean } from '../../engine/view/stage';
@@ -10,7 +11,6 @@ import type { Problem } from '../../inputs/settings';
 import type { Arguments } from '../../installer';
 import { jsonListener, plainListener } from '../../renderers/plain';
 import { problemsText } from '../../renderers/texts';
-import { EXIT } from '../run/headless';
 import type { ProcessContext } from '../run/process-context';
 
 /** What a replay needs from the process; it reads only the journal. */

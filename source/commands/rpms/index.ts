@@ -1,5 +1,6 @@
 import { mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
+import { EXIT } from '../../engine/exit-codes';
 import type { HostReader } from '../../engine/host';
 import { ask } from '../../hosts/ask';
 import { LocalHost } from '../../hosts/local';
@@ -10,7 +11,6 @@ import { problemsText } from '../../renderers/texts';
 import { reported } from '../images/copies';
 import { ownDirectory } from '../images/own-files';
 import type { Report } from '../images/progress';
-import { EXIT } from '../run/headless';
 import { either } from '../run/interruptions';
 import type { ProcessContext } from '../run/process-context';
 import { findPrograms, type Problem } from './binaries';

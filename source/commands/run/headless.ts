@@ -2,22 +2,12 @@ import { count } from '../../engine/format';
 import type { Arguments, Installer } from '../../installer';
 import type { Listener } from '../../engine/event';
 import { EventStream } from '../../engine/events';
+import { EXIT, EXIT_OF } from '../../engine/exit-codes';
 import { Redactor } from '../../engine/redact';
 import { interrupted, type Interruptions } from './interruptions';
 import { problemsText } from '../../renderers/texts';
 import type { Loaded } from '../../inputs/load';
 import type { Problem, Settings } from '../../inputs/settings';
-
-/** The exit codes, as documented in --help. */
-export const EXIT = { done: 0, failed: 1, preflight: 2, invalid: 3, hungUp: 129, interrupted: 130 } as const;
-
-/** The exit code for each outcome of a run; `left` is a run that continued after its terminal was closed. */
-export const EXIT_OF = {
-  succeeded: EXIT.done,
-  failed: EXIT.failed,
-  interrupted: EXIT.interrupted,
-  left: EXIT.hungUp,
-} as const;
 
 interface Headless extends Interruptions {
   readonly installer: Installer;

@@ -1,8 +1,8 @@
 import { getEventListeners } from 'node:events';
 import { closeSync, fstatSync } from 'node:fs';
 import { isatty } from 'node:tty';
+import { EXIT } from '../../engine/exit-codes';
 
-const INTERRUPTED = 130;
 /** How long an immediate stop may take to be reported. */
 const AT_ONCE_MS = 1000;
 /** timeout(1) sends SIGTERM to its child, and then to the process group (coreutils src/timeout.c, cleanup): that is one request. */
@@ -30,10 +30,10 @@ export function interruptions(exitNow: (code: number) => void): Interruptions {
       if (name === 'SIGTERM' && performance.now() - lastAt < SAME_SIGTERM_MS) return;
       lastAt = performance.now();
       const isHeard = getEventListeners(stop.signal, 'abort').length > 0;
-      if (now.signal.aborted || !isHeard) exitNow(INTERRUPTED);
+      if (now.signal.aborted || !isHeard) exitNow(EXIT.interrupted);
       if (stop.signal.aborted) {
         now.abort();
-        setTimeout(() => exitNow(INTERRUPTED), AT_ONCE_MS).unref();
+        setTimeout(() => exitNow(EXIT.interrupted), AT_ONCE_MS).unref();
       }
       stop.abort();
     });

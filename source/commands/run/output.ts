@@ -1,8 +1,7 @@
 import { fstatSync, writeFileSync } from 'node:fs';
+import { EXIT } from '../../engine/exit-codes';
 import { fileReason } from '../../engine/failure';
 import { visible } from '../../renderers/texts';
-
-export const FAILED = 1;
 
 type Output = NodeJS.WriteStream & { readonly fd: number };
 
@@ -15,7 +14,7 @@ function lose(stream: Output, error: unknown): void {
   lost.add(stream);
   const { code = '' } = Object(error) as { readonly code?: string };
   if (code === 'EPIPE' || stream === process.stderr) return;
-  process.exitCode = FAILED;
+  process.exitCode = EXIT.failed;
   complain(`The output is incomplete: ${fileReason(code)}.\n`);
 }
 

@@ -1,10 +1,10 @@
 import { resolve } from 'node:path';
 import { readRole } from '../../cluster/role';
+import { EXIT } from '../../engine/exit-codes';
 import { Failure } from '../../engine/failure';
 import { LocalHost } from '../../hosts/local';
 import type { Arguments } from '../../installer';
 import { recognizeRuntime } from '../../runtime';
-import { EXIT } from '../run/headless';
 import { printResult, type ProcessContext, requireRoot } from '../run/process-context';
 import { listSnapshots, snapshotLines, statusLines, scheduleStatus } from './inventory';
 

@@ -1,5 +1,6 @@
 import { open, rm, type FileHandle } from 'node:fs/promises';
 import { resolve } from 'node:path';
+import { EXIT } from '../../engine/exit-codes';
 import type { HostReader } from '../../engine/host';
 import { Redactor } from '../../engine/redact';
 import { stamp } from '../../engine/format';
@@ -8,7 +9,6 @@ import type { Problem } from '../../inputs/settings';
 import type { Arguments, Opened } from '../../installer';
 import { problemsText } from '../../renderers/texts';
 import { installRecipe } from '../install/recipe';
-import { EXIT } from '../run/headless';
 import { openInstaller } from '../run/installation';
 import { portsOf, type ProcessContext } from '../run/process-context';
 import { tarball, collect, type Collected, settingsParts } from './collect';

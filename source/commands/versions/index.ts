@@ -1,3 +1,4 @@
+import { EXIT } from '../../engine/exit-codes';
 import type { HostReader } from '../../engine/host';
 import { LocalHost } from '../../hosts/local';
 import { loadSettings, type RawInputs } from '../../inputs/load';
@@ -8,7 +9,6 @@ import { imagesMissing } from '../../registry/presence';
 import { table, wrapped } from '../../renderers/texts';
 import { outlookOf, type Outlook } from '../../versions/outlook';
 import { versionsAtSite } from '../install/checks/offer';
-import { EXIT } from '../run/headless';
 import { printResult, type ProcessContext, siteSettings } from '../run/process-context';
 import { withAnswers } from '../run/raw-inputs';
 

@@ -1,3 +1,4 @@
+import { EXIT } from '../../engine/exit-codes';
 import { anywhere } from '../scroll';
 import { bundled, goOn, openOther, starting, toPlan } from '../flow';
 import type { KeyHint } from '../frame/rows';
@@ -32,7 +33,7 @@ export function pressedFailure(state: ScreensState, screen: ScreenOf<'failure'>,
       // The path is in the last line.
       return bundled({ ...state, screen: { ...screen, top: Infinity } });
     case 'q':
-      return asked ? ended(state, screen, 'leave') : [state, { kind: 'exit', code: 1 }];
+      return asked ? ended(state, screen, 'leave') : [state, { kind: 'exit', code: EXIT.failed }];
     default:
       return [anywhere(state, key)];
   }

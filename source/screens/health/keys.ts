@@ -1,3 +1,4 @@
+import { EXIT } from '../../engine/exit-codes';
 import { scrolled } from '../scroll';
 import { bundled } from '../flow';
 import type { KeyHint } from '../frame/rows';
@@ -44,7 +45,7 @@ export function pressedHealth(state: ScreensState, key: Key): Next {
     case 'escape':
       return [{ ...state, screen: { kind: 'menu' } }];
     case 'q':
-      return [state, { kind: 'exit', code: 0 }];
+      return [state, { kind: 'exit', code: EXIT.done }];
     case '?':
       return [{ ...state, overlay: { kind: 'help' } }];
     default:

@@ -1,3 +1,4 @@
+import { EXIT } from '../../engine/exit-codes';
 import { bundled, openOther } from '../flow';
 import type { KeyHint } from '../frame/rows';
 import { textField } from '../frame/text-field';
@@ -16,7 +17,7 @@ function entered(state: ScreensState, { id }: Entry): Next {
     case 'attach':
       return [
         { ...state, left: 'attaching' },
-        { kind: 'exit', code: 0 },
+        { kind: 'exit', code: EXIT.done },
       ];
     case 'install':
       return openOther(state, { command: 'install' }, 'wizard');
@@ -39,14 +40,14 @@ function entered(state: ScreensState, { id }: Entry): Next {
     case 'snapshot verify':
       return [
         { ...state, left: id },
-        { kind: 'exit', code: 0 },
+        { kind: 'exit', code: EXIT.done },
       ];
     case 'masters add':
     case 'masters remove':
     case 'version':
       return [prompting(state, { id, field: textField('') })];
     case 'quit':
-      return [state, { kind: 'exit', code: 0 }];
+      return [state, { kind: 'exit', code: EXIT.done }];
     default:
       return openOther(state, { command: id }, 'check');
   }
@@ -88,9 +89,9 @@ export function pressedMenu(state: ScreensState, menu: Menu, key: Key): Next {
     case 'b':
     case 'escape':
       if (menu.more === true) return [{ ...state, screen: { kind: 'menu' } }];
-      return key === 'b' ? [state] : [state, { kind: 'exit', code: 0 }];
+      return key === 'b' ? [state] : [state, { kind: 'exit', code: EXIT.done }];
     case 'q':
-      return [state, { kind: 'exit', code: 0 }];
+      return [state, { kind: 'exit', code: EXIT.done }];
     case 'r':
       return recheck(state);
     case '?':

@@ -1,3 +1,4 @@
+import { EXIT } from '../../engine/exit-codes';
 import { scrolled } from '../scroll';
 import type { KeyHint } from '../frame/rows';
 import type { Listed } from '../offers';
@@ -27,7 +28,7 @@ export function pressedListing(state: ScreensState, { command, lines }: ScreenOf
     case 'escape':
       return [{ ...state, screen: { kind: 'menu', more: true, mark: command } }];
     case 'q':
-      return [state, { kind: 'exit', code: 0 }];
+      return [state, { kind: 'exit', code: EXIT.done }];
     default:
       return [scrolled(state, key)];
   }

@@ -1,3 +1,4 @@
+import { EXIT } from '../../engine/exit-codes';
 import { without } from '../../engine/view/run-types';
 import { planText } from '../../renderers/texts';
 import { answered } from '../failure/keys';
@@ -16,7 +17,7 @@ export function pressedPlan(state: ScreensState, screen: ScreenOf<'plan'>, key: 
       return left(state, screen);
     case 'q':
       if (failureAsked(state)) return left(state, screen);
-      return [state, { kind: 'exit', code: state.phase === 'not-started' ? 130 : 1 }];
+      return [state, { kind: 'exit', code: state.phase === 'not-started' ? EXIT.interrupted : EXIT.failed }];
     case 'r':
       if (plan !== undefined && 'failed' in plan) return toPlan(state, nextAction, at);
       break;

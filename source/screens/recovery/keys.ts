@@ -1,4 +1,5 @@
 import type { Diagnosis } from '../../cluster/diagnosis';
+import { EXIT } from '../../engine/exit-codes';
 import { scrolled } from '../scroll';
 import type { Key } from '../terminal/decode-keys';
 import { recheck, saying } from './refresh';
@@ -9,7 +10,7 @@ import type { Next, ScreensState } from '../state';
 /** Leaves without a change. */
 function left(state: ScreensState): Next {
   const whole = state.examination?.found?.verdict === 'whole';
-  return [state, { kind: 'exit', code: whole ? 0 : 130 }];
+  return [state, { kind: 'exit', code: whole ? EXIT.done : EXIT.interrupted }];
 }
 
 /** Why y has no effect. */

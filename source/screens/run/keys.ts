@@ -1,3 +1,4 @@
+import { EXIT } from '../../engine/exit-codes';
 import { awaitedMasters } from '../../engine/view/run';
 import { without } from '../../engine/view/run-types';
 import { currentStage } from '../../engine/view/stage';
@@ -78,6 +79,6 @@ export function stoppedAtOnce(state: ScreensState): Next {
 export function detached(state: ScreensState): Next {
   return [
     { ...uncovered(state), left: 'detached' },
-    { kind: 'exit', code: 0 },
+    { kind: 'exit', code: EXIT.done },
   ];
 }

@@ -1,3 +1,4 @@
+import { EXIT } from '../../engine/exit-codes';
 import { anywhere } from '../scroll';
 import type { KeyHint } from '../frame/rows';
 import { recheck } from '../recovery/refresh';
@@ -8,7 +9,7 @@ export function pressedSummary(state: ScreensState, key: Key): Next {
   switch (key) {
     case 'q':
     case 'enter':
-      return [state, { kind: 'exit', code: 0 }];
+      return [state, { kind: 'exit', code: EXIT.done }];
     case 'c':
       return commandOf(state) === 'install'
         ? [{ ...state, overlay: { kind: 'details', top: 0 } }]

@@ -1,6 +1,6 @@
 import { beforeAll, describe, expect, test } from 'vitest';
-import { EXIT } from '../../../../source/commands/run/headless';
 import type { Event } from '../../../../source/engine/event';
+import { EXIT } from '../../../../source/engine/exit-codes';
 import { upgradeVersions } from '../../artifacts/releases';
 import { Hopeless } from '../../hosts/until';
 import { Lab, until } from '../../lab';

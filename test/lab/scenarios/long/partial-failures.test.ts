@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import { EXIT } from '../../../../source/commands/run/headless';
+import { EXIT } from '../../../../source/engine/exit-codes';
 import { upgradeVersions } from '../../artifacts/releases';
 import { limitProcesses } from '../../hosts/cgroups';
 import { freezeDisks, stopSystemDisk, thawDisks } from '../../hosts/disk';
