@@ -1,6 +1,6 @@
 import type { Collector } from './resolve';
 import type { Validator, Fault } from './fields';
-import type { Timings } from './settings';
+import type { EtcdTimings, Timings } from './settings';
 import type { VariableName } from './variables';
 
 /** The defaults of the programs: etcd (embed/config.go), kube-controller-manager and kube-scheduler (component-base/config), kubeadm (constants.go). */
@@ -71,4 +71,9 @@ function related(collector: Collector, heartbeatMs: number, electionMs: number):
       right: `at least ${least}, better ${Math.min(10 * heartbeatMs, LONGEST_ELECTION_MS)}`,
     });
   }
+}
+
+/** The longest round trip between etcd's members that the preflight check and doctor accept. */
+export function roundTripLimitMs({ heartbeatMs }: EtcdTimings): number {
+  return heartbeatMs / 2;
 }

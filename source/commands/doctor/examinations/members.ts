@@ -7,6 +7,7 @@ import type { HostReader } from '../../../engine/host';
 import { flattened, type Nested } from '../../../engine/nested';
 import { ETCD_CLUSTER_MANIFEST } from '../../../hosts/paths';
 import type { EtcdTimings } from '../../../inputs/settings';
+import { roundTripLimitMs } from '../../../inputs/timings';
 import { parseMetrics, quorumOf, spare } from '../../../kubernetes/etcd-cluster';
 import { justBooted } from '../../readd/diagnosis/live-hosts';
 import { otherCas } from '../../readd/diagnosis/other-cas';
@@ -149,14 +150,13 @@ export function latency(pauseMs = 2000) {
       };
     },
     judge: read => {
-      const { heartbeatMs } = read.timings;
       const disks = slowest(read, FSYNC);
       const peers = slowest(read, ROUND_TRIP);
       const found = flattened<Found>([
         stalled(read),
         lossFindings(read.losses ?? []),
-        slowDisks(disks, heartbeatMs / 10, read.alone),
-        slowPeers(peers, heartbeatMs / 2),
+        slowDisks(disks, read.timings.heartbeatMs / 10, read.alone),
+        slowPeers(peers, roundTripLimitMs(read.timings)),
       ]);
       return found.length > 0 ? found : summary(disks, peers);
     },

@@ -23,6 +23,7 @@ import type { Master } from '../../../inputs/master';
 import { quorumNotes } from '../../../inputs/masters';
 import { isInside } from '../../../inputs/own-address';
 import type { Settings } from '../../../inputs/settings';
+import { roundTripLimitMs } from '../../../inputs/timings';
 import { isPodManifest } from '../../../kubernetes/etcd-manifests';
 import { clusterAt, pings } from './probe-tcp';
 
@@ -196,7 +197,7 @@ async function look(
   );
 }
 
-/** etcd's timings are hard to change later. The limit is doctor's. This is a second ping, because the first one also waits for ARP. */
+/** etcd's timings are hard to change later. This is a second ping, because the first one also waits for ARP. */
 async function tooFar(
   host: HostReader,
   { timings }: Settings,
@@ -204,7 +205,7 @@ async function tooFar(
 ): Promise<Findings> {
   const { stdout } = await ask(host, 'ping', ['-c', '1', '-W', '1', address]);
   const ms = Number(/ time=(\d+)/.exec(stdout)?.[1] ?? 0);
-  if (ms <= timings.etcd.heartbeatMs / 2) return [];
+  if (ms <= roundTripLimitMs(timings.etcd)) return [];
   const heartbeat = 100 * Math.ceil(ms / 40);
   return warning(
     `a round trip to ${hostname} takes ${ms} ms, more than half of etcd's heartbeat interval: writes may be slow, and etcd may lose its leader`,
