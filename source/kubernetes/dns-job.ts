@@ -2,6 +2,7 @@ import type { Master } from '../inputs/master';
 import type { Settings } from '../inputs/settings';
 import type { Room } from './coredns';
 import { allMasters } from './api-endpoint';
+import { cpuOf } from './cpu-requests';
 import { jobPath } from './master-job';
 import { KUBE_SYSTEM } from './names';
 import { accountObjects, DIRECT, onlyOn, type KubeObject } from './objects';
@@ -109,7 +110,7 @@ function container(image: string, { selector, tolerated, spare }: Omit<Room, 'us
       ),
       set('TOLERATED', tolerated?.join(' ') ?? 'all'),
     ],
-    resources: { requests: { cpu: '5m', memory: '30Mi' } },
+    resources: { requests: { cpu: cpuOf('dnsJob'), memory: '30Mi' } },
     securityContext: { readOnlyRootFilesystem: true, capabilities: { drop: ['ALL'] } },
     volumeMounts: [
       { name: 'work', mountPath: WORK },

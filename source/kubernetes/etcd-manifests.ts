@@ -1,6 +1,7 @@
 import { ETCD_DATA, ETCD_LOG, ETCD_PKI } from '../hosts/paths';
 import type { Master } from '../inputs/master';
 import type { EtcdTimings, Settings } from '../inputs/settings';
+import { cpuOf } from './cpu-requests';
 import { etcdFacts, imageIn, withImage } from './etcd-version';
 import { nodeCritical } from './served';
 import { etcdTimingFlags, etcdTimingsIn, etcdTuningFlags, withEtcdTuning } from './timings';
@@ -60,7 +61,7 @@ export function etcdPod(spec: EtcdPodSpec): object {
           image: spec.image,
           imagePullPolicy: 'IfNotPresent',
           command: [...(spec.awaits === undefined ? ['etcd'] : awaiting(spec, spec.awaits)), ...flags(spec)],
-          resources: { requests: { cpu: '100m', memory: '100Mi' } },
+          resources: { requests: { cpu: cpuOf('etcd'), memory: '100Mi' } },
           securityContext: ROOT,
           env: [DIRECT],
           ...(probed ? probes(spec) : {}),

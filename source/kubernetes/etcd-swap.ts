@@ -1,15 +1,10 @@
 import type { Probe } from '../engine/change';
 import type { Master } from '../inputs/master';
 import { listCondition, type ApiAccess, type Pod } from './api';
+import { cpuOf } from './cpu-requests';
 import { masterJob, jobPath } from './master-job';
 import { SYSTEM_PODS, jobName, staticPodName } from './names';
 import type { KubeObject } from './objects';
-
-/**
- * Without a request, the Job gets almost no CPU time while the control plane starts, even when it has stopped the member.
- * This much fits into one allocatable CPU, beside a master's pods and a replica of CoreDNS.
- */
-const CPU = '40m';
 
 /** The name of the Job that replaces etcd's init pod on one master. */
 export function swapName({ hostname }: Master): string {
@@ -27,7 +22,8 @@ export function swapPath(master: Master): string {
  */
 export function swapJob(master: Master, image: string, script: string, vip?: string): KubeObject {
   const env = vip === undefined ? [] : [{ name: 'VIP', value: vip }];
-  return masterJob(master, { name: swapName(master), container: 'swap', image, script, env, cpu: CPU });
+  const cpu = cpuOf('swap');
+  return masterJob(master, { name: swapName(master), container: 'swap', image, script, env, cpu });
 }
 
 /**

@@ -7,6 +7,7 @@ import { askApi, dataIn, type ApiAccess } from './api';
 import { clusterRoleBinding, DIRECT, type KubeObject } from './objects';
 import { isCniConfiguration, POD_NETWORKS } from './pod-networks';
 import { CNI_NETWORKS } from '../hosts/paths';
+import { cpuOf } from './cpu-requests';
 import { asServed, nodeCritical, served } from './served';
 
 const NAME = 'flannel';
@@ -230,7 +231,7 @@ function daemonObject(settings: Settings, master: Master): KubeObject {
               // Otherwise it uses the interface of the default route, and exits without one (LookupExtIface in flannel's main.go).
               args: ['--ip-masq', '--kube-subnet-mgr', '--iface=$(NODE_IP)'],
               // No limits, which its manifest had before 0.21: with many rules in iptables, 50 MiB are too little on EL7 (flannel#963, #1124, #1415).
-              resources: { requests: { cpu: '100m', memory: '50Mi' } },
+              resources: { requests: { cpu: cpuOf('flannel'), memory: '50Mi' } },
               securityContext: { privileged: false, capabilities: { add: ['NET_ADMIN', 'NET_RAW'] } },
               env: [
                 DIRECT,

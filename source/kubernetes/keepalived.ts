@@ -13,6 +13,7 @@ import type { Master } from '../inputs/master';
 import type { Settings, Vip } from '../inputs/settings';
 import { advertisementMs } from '../inputs/vip';
 import { type ApiAccess, kubectl } from './api';
+import { cpuOf } from './cpu-requests';
 import { staticPodName } from './names';
 import { ROOT } from './objects';
 import { podsRun } from './pods-run';
@@ -161,7 +162,7 @@ function podOf({ images, facts }: Settings, vip: string, master: Master, hash: s
           imagePullPolicy: 'IfNotPresent',
           command: ['/bin/sh', START, vip, master.address, KEEPALIVED_CONFIGURATION, configuration],
           // It uses little CPU time; this request lets it send advertisements in time on a busy host.
-          resources: { requests: { cpu: '100m', memory: '20Mi' } },
+          resources: { requests: { cpu: cpuOf('keepalived'), memory: '20Mi' } },
           securityContext: { ...ROOT, capabilities: { add: ['NET_ADMIN', 'NET_BROADCAST', 'NET_RAW'] } },
           volumeMounts: [
             { name: 'configuration', mountPath: KEEPALIVED, readOnly: true },

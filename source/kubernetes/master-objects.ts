@@ -3,6 +3,7 @@ import { sha256 } from '../engine/digest';
 import type { Settings } from '../inputs/settings';
 import { CRI_SOCKETS } from '../runtime';
 import { allMasters } from './api-endpoint';
+import { cpuOf } from './cpu-requests';
 import { masterSecret } from './master-secret';
 import { KUBE_SYSTEM } from './names';
 import { accountObjects, DIRECT, onlyOn, ROOT, type KubeObject } from './objects';
@@ -127,7 +128,7 @@ function container(settings: Settings, all: readonly Master[]): object {
       set('TAINTS', facts.masterTaints.join(' ')),
       set('CRI_SOCKETS', CRI_SOCKETS),
     ],
-    resources: { requests: { cpu: '10m', memory: '30Mi' } },
+    resources: { requests: { cpu: cpuOf('masters'), memory: '30Mi' } },
     // Not allowPrivilegeEscalation: EL7's docker does not start such containers while it labels them for SELinux, as on a host that was not prepared (kubeadm#998).
     securityContext: { ...ROOT, readOnlyRootFilesystem: true },
     volumeMounts: [

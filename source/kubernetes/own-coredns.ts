@@ -1,4 +1,5 @@
 import type { Settings } from '../inputs/settings';
+import { cpuOf } from './cpu-requests';
 import { kubeDnsService, type KubeObject } from './objects';
 import { PERMISSIONS } from './permissions';
 import { asServed } from './served';
@@ -48,7 +49,7 @@ function deployment(image: string): KubeObject {
       { name: 'dns', containerPort: 53, protocol: 'UDP' },
       { name: 'dns-tcp', containerPort: 53, protocol: 'TCP' },
     ],
-    resources: { requests: { cpu: '100m', memory: '70Mi' }, limits: { memory: '170Mi' } },
+    resources: { requests: { cpu: cpuOf('coredns'), memory: '70Mi' }, limits: { memory: '170Mi' } },
     livenessProbe: { ...health, initialDelaySeconds: 60, failureThreshold: 5 },
     readinessProbe: { ...health, periodSeconds: 2 },
     securityContext: {

@@ -4,6 +4,7 @@ import { ask, readText } from '../../../hosts/ask';
 import { KUBELET_SYSCONFIG } from '../../../hosts/paths';
 import { amountOf } from '../../../inputs/fields';
 import type { Settings } from '../../../inputs/settings';
+import { CPU_REQUESTS } from '../../../kubernetes/cpu-requests';
 import type { Flag } from '../prepare/kubelet-arguments';
 
 /**
@@ -43,24 +44,14 @@ export async function reserved(
   );
 }
 
-/** In millicores. The control plane's and CoreDNS's are kubeadm's (cmd/kubeadm/app/phases: controlplane and addons/dns). */
-const REQUESTS = {
-  controlPlane: 550,
-  etcd: 100,
-  flannel: 100,
-  coredns: 200,
-  dnsJob: 5,
-  keepalived: 100,
-  masters: 10,
-  swap: 40,
-};
+const COREDNS_REPLICAS = 2;
 
 /** Only a warning: a master works without CoreDNS, if a worker can run that. */
 function crowded({ vip, others }: Settings, allocatable: number): Findings {
-  const { controlPlane, etcd, flannel, coredns, dnsJob, keepalived, masters, swap } = REQUESTS;
+  const { controlPlane, etcd, flannel, coredns, dnsJob, keepalived, masters, swap } = CPU_REQUESTS;
   const optional =
     (vip?.carrier === 'keepalived' ? keepalived : 0) + (others.length > 0 ? masters + swap : 0);
-  const requested = controlPlane + etcd + flannel + coredns + dnsJob + optional;
+  const requested = controlPlane + etcd + flannel + COREDNS_REPLICAS * coredns + dnsJob + optional;
   if (allocatable >= requested) return [];
   return warning(
     `KUBELET_SYSTEM_RESERVED and --kube-reserved leave ${allocatable}m of CPU, but the pods of a master request up to ${requested}m: some may stay Pending or be evicted`,
