@@ -21,6 +21,7 @@ import { problemLines } from './doctor/report';
 import { printResult, type ProcessContext, requireRoot } from './run/process-context';
 import { recordOf } from '../cluster/record';
 import { EXIT } from '../engine/exit-codes';
+import { NODES } from '../kubernetes/names';
 
 /** For all requests together. Kubelets that were not asked in this time are listed without their certificate. */
 const LIMIT_MS = 20_000;
@@ -54,7 +55,7 @@ export async function allNodes(host: HostReader, now: Date): Promise<readonly Li
   const { here, masters, settings } = await recordOf(host);
   const access = apiAccess(here);
   const [answer, running] = await Promise.all([
-    askApi(host, access, '/api/v1/nodes', { timeoutMs: PATIENT_MS }),
+    askApi(host, access, NODES, { timeoutMs: PATIENT_MS }),
     runningVersions(host, masters),
   ]);
   if (answer.kind !== 'found') {

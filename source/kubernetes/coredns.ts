@@ -12,10 +12,9 @@ import {
   type Taint,
 } from './api';
 import { COREDNS } from './kubeadm-config';
-import { SYSTEM_PODS } from './names';
+import { NODES, SYSTEM_PODS } from './names';
 
 const LABEL = 'k8s-app=kube-dns';
-const NODES = '/api/v1/nodes';
 /** A ready replica counts as available only after this many seconds, so that every kube-proxy knows it before the next one is replaced. */
 const MIN_READY_S = 10;
 

@@ -3,7 +3,7 @@ import type { Master } from '../inputs/master';
 import { listCondition, type ApiAccess, type Pod } from './api';
 import { cpuOf } from './cpu-requests';
 import { masterJob, jobPath } from './master-job';
-import { SYSTEM_PODS, jobName, staticPodName } from './names';
+import { etcdPodListing, jobName, staticPodName } from './names';
 import type { KubeObject } from './objects';
 
 /** The name of the Job that replaces etcd's init pod on one master. */
@@ -32,17 +32,12 @@ export function swapJob(master: Master, image: string, script: string, vip?: str
  */
 export function clusterPodRuns(access: ApiAccess, { hostname }: Master): Probe {
   const name = staticPodName('etcd-cluster', hostname);
-  const query = { labelSelector: 'component=etcd', fieldSelector: `spec.nodeName=${hostname}` };
-  return listCondition(
-    `the cluster pod of etcd runs on ${hostname}`,
-    access,
-    { path: SYSTEM_PODS, query },
-    items => {
-      const pods = items as readonly Pod[];
-      const runs = pods.some(({ metadata, status }) => metadata.name === name && status?.phase === 'Running');
-      if (runs) return undefined;
-      if (pods.length === 0) return `no pod of etcd is listed on ${hostname}`;
-      return pods.map(({ metadata, status }) => `${metadata.name} ${status?.phase ?? ''}`.trim()).join(', ');
-    },
-  );
+  const list = etcdPodListing(hostname);
+  return listCondition(`the cluster pod of etcd runs on ${hostname}`, access, list, items => {
+    const pods = items as readonly Pod[];
+    const runs = pods.some(({ metadata, status }) => metadata.name === name && status?.phase === 'Running');
+    if (runs) return undefined;
+    if (pods.length === 0) return `no pod of etcd is listed on ${hostname}`;
+    return pods.map(({ metadata, status }) => `${metadata.name} ${status?.phase ?? ''}`.trim()).join(', ');
+  });
 }

@@ -7,6 +7,7 @@ import { hardened } from './benchmark';
 import { certSans, endpointHost } from './api-endpoint';
 import { OWN_ETCD } from './etcd-manifests';
 import { alphaPhase, masterConfiguration, type Component, earlyConfiguration } from './kubeadm-alpha';
+import { SYSTEM_NAMESPACE } from './names';
 import { goDuration, leaderElectionArgs, signingArgs } from './timings';
 import { toYaml } from './yaml';
 
@@ -163,21 +164,20 @@ function parseReserved(text: string): Readonly<Record<string, string>> {
 /** The node annotation with its runtime's socket, which kubeadm sets last. */
 export const CRI_ANNOTATION = 'kubeadm.alpha.kubernetes.io/cri-socket';
 
-const SYSTEM = '/api/v1/namespaces/kube-system';
 const APPS = '/apis/apps/v1/namespaces/kube-system';
 const RBAC = '/apis/rbac.authorization.k8s.io/v1';
 const SYSTEM_RBAC = `${RBAC}/namespaces/kube-system`;
 const PUBLIC_RBAC = `${RBAC}/namespaces/kube-public`;
 
 export const SERVICES = '/api/v1/services';
-export const KUBEADM_CONFIG_MAP = `${SYSTEM}/configmaps/kubeadm-config`;
+export const KUBEADM_CONFIG_MAP = `${SYSTEM_NAMESPACE}/configmaps/kubeadm-config`;
 export const CLUSTER_INFO_MAP = '/api/v1/namespaces/kube-public/configmaps/cluster-info';
 /** Allows anonymous access to cluster-info, which a node reads before it has joined. */
 export const CLUSTER_INFO_BINDING = `${PUBLIC_RBAC}/rolebindings/kubeadm:bootstrap-signer-clusterinfo`;
-export const COREDNS_MAP = `${SYSTEM}/configmaps/coredns`;
+export const COREDNS_MAP = `${SYSTEM_NAMESPACE}/configmaps/coredns`;
 export const COREDNS = `${APPS}/deployments/coredns`;
-export const KUBE_DNS = `${SYSTEM}/services/kube-dns`;
-export const PROXY_MAP = `${SYSTEM}/configmaps/kube-proxy`;
+export const KUBE_DNS = `${SYSTEM_NAMESPACE}/services/kube-dns`;
+export const PROXY_MAP = `${SYSTEM_NAMESPACE}/configmaps/kube-proxy`;
 export const PROXY = `${APPS}/daemonsets/kube-proxy`;
 /** Allows kube-proxy to do its work. */
 export const PROXIER_BINDING = `${RBAC}/clusterrolebindings/kubeadm:node-proxier`;
@@ -186,7 +186,7 @@ export const PROXY_BINDING = `${SYSTEM_RBAC}/rolebindings/kube-proxy`;
 
 /** The kubelets' configuration. */
 export function kubeletConfigMap({ kubeletConfig }: Settings['facts']): string {
-  return `${SYSTEM}/configmaps/${kubeletConfig}`;
+  return `${SYSTEM_NAMESPACE}/configmaps/${kubeletConfig}`;
 }
 
 /** The existing ones of the objects that kubeadm creates in a cluster and needs later. */

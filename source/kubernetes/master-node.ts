@@ -18,6 +18,7 @@ import {
   type Node,
 } from './api';
 import { MASTER_ANNOTATION } from './master-secret';
+import { nodeListing, NODES } from './names';
 
 /** The report of the DaemonSet kube-el7-install-masters, in an annotation of its node. Anyone who can change a node can change it, so its fields are validated. */
 const masterReported = v.object({
@@ -72,7 +73,7 @@ export function ofMasters(
 
 /** The nodes of the cluster; undefined if its API does not answer. */
 export async function askNodes(host: HostReader, access: ApiAccess): Promise<readonly Node[] | undefined> {
-  return items(await askApi(host, access, '/api/v1/nodes')) as readonly Node[] | undefined;
+  return items(await askApi(host, access, NODES)) as readonly Node[] | undefined;
 }
 
 /** One of them; undefined if there is none with that name, or no answer. */
@@ -151,7 +152,7 @@ export function nodeShows(
   hostname: string,
   lacks: (node: Node) => string | undefined,
 ): Probe {
-  const list = { path: '/api/v1/nodes', query: { fieldSelector: `metadata.name=${hostname}` } };
+  const list = nodeListing(hostname);
   const silence = watchSilence();
   return listCondition(title, access, list, nodes => {
     const node = (nodes as readonly Node[]).find(({ metadata }) => metadata.name === hostname);

@@ -9,7 +9,24 @@ const HASH = 10;
 
 /** The namespace of the control plane, and of the installer's own objects. */
 export const KUBE_SYSTEM = 'kube-system';
-export const SYSTEM_PODS = `/api/v1/namespaces/${KUBE_SYSTEM}/pods`;
+export const SYSTEM_NAMESPACE = `/api/v1/namespaces/${KUBE_SYSTEM}`;
+export const SYSTEM_PODS = `${SYSTEM_NAMESPACE}/pods`;
+export const NODES = '/api/v1/nodes';
+
+/** For a condition: the list with only that node. */
+export function nodeListing(hostname: string) {
+  return { path: NODES, query: { fieldSelector: `metadata.name=${hostname}` } };
+}
+
+/** For a condition: the list of all pods on a node. */
+export function podListing(hostname: string) {
+  return { path: '/api/v1/pods', query: { fieldSelector: `spec.nodeName=${hostname}` } };
+}
+
+/** For a condition: the list of etcd's pods on a master. */
+export function etcdPodListing(hostname: string) {
+  return { path: SYSTEM_PODS, query: { labelSelector: 'component=etcd', ...podListing(hostname).query } };
+}
 
 /** The name of an object that belongs to one host: "kube-el7-install-master-HOST". */
 export function objectName(what: string, hostname: string): string {

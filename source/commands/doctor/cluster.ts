@@ -11,6 +11,7 @@ import {
 } from '../../engine/host';
 import { systemClock } from '../../engine/watch';
 import { askApi, items, type ApiAnswer, type Node, type Pod } from '../../kubernetes/api';
+import { NODES } from '../../kubernetes/names';
 
 /** The data that several examinations need. It is requested once, and awaited only by those that use it. */
 export interface Cluster {
@@ -27,7 +28,7 @@ export interface Cluster {
 
 export function askCluster(host: HostReader, record: ClusterRecord, now: Date): Cluster {
   const access = apiAccess(record.here);
-  const nodes = askApi(host, access, '/api/v1/nodes');
+  const nodes = askApi(host, access, NODES);
   const namespaces = new Set(['kube-system', record.settings.facts.flannel.namespace]);
   const pods = Promise.all(
     [...namespaces].map(async name => items(await askApi(host, access, `/api/v1/namespaces/${name}/pods`))),

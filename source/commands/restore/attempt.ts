@@ -10,6 +10,7 @@ import { readOptionalText, readText } from '../../hosts/ask';
 import { ETCD_MEMBER, ETCD_DATA, RESTORE, SNAPSHOTS } from '../../hosts/paths';
 import type { Master } from '../../inputs/master';
 import { apiRequest } from '../../kubernetes/api';
+import { SYSTEM_NAMESPACE } from '../../kubernetes/names';
 
 /** Where readd-member stores copies of snapshots from another master. */
 export const COPIED_SNAPSHOTS = `${ETCD_DATA}/kube-el7-install-snapshots`;
@@ -159,7 +160,7 @@ export async function memberDirectory(host: HostReader): Promise<string> {
 
 /** Nothing can be decided before the API answers, so the step waits and then checks again. */
 export function awaitApi(here: Master): Change {
-  const request = apiRequest(apiAccess(here), '/api/v1/namespaces/kube-system');
+  const request = apiRequest(apiAccess(here), SYSTEM_NAMESPACE);
   return until(answered(`the API on ${here.hostname} answers`, request), 10 * 60_000);
 }
 

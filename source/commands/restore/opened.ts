@@ -10,6 +10,7 @@ import { list, object, parseObject, text } from '../../engine/json';
 import { ETCD_DATA } from '../../hosts/paths';
 import type { Master } from '../../inputs/master';
 import { askApi } from '../../kubernetes/api';
+import { SYSTEM_NAMESPACE } from '../../kubernetes/names';
 import { templateText } from '../../kubernetes/yaml';
 import { runtime } from '../../runtime';
 import { type FoundLog, commitAll, printable } from './wal/log';
@@ -194,7 +195,7 @@ export async function servingAmong(
   masters: readonly Master[],
 ): Promise<string | undefined> {
   const answers = await Promise.all(
-    masters.map(one => askApi(host, apiAccess(one), '/api/v1/namespaces/kube-system', { timeoutMs: 3000 })),
+    masters.map(one => askApi(host, apiAccess(one), SYSTEM_NAMESPACE, { timeoutMs: 3000 })),
   );
   return masters.find((_, at) => answers[at]?.kind === 'found')?.hostname;
 }

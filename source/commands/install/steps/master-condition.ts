@@ -18,7 +18,7 @@ import {
   readyCondition,
   watchSilence,
 } from '../../../kubernetes/master-node';
-import { SYSTEM_PODS, KUBE_SYSTEM } from '../../../kubernetes/names';
+import { nodeListing, NODES, SYSTEM_PODS, KUBE_SYSTEM } from '../../../kubernetes/names';
 
 /** The time for someone to run a command on another host. */
 const JOIN_TIMEOUT_MS = 60 * 60_000;
@@ -36,11 +36,8 @@ export function awaitJoinPhase(
 ): Change {
   const { hostname, address } = other;
   const silence = watchSilence();
-  const query = { fieldSelector: `metadata.name=${hostname}` };
-  const nodesList = {
-    path: '/api/v1/nodes',
-    ...(phase === 'joined' ? { watchS: 60, awaited: query } : { query }),
-  };
+  const own = nodeListing(hostname);
+  const nodesList = phase === 'joined' ? { path: NODES, watchS: 60, awaited: own.query } : own;
   const shows = (title: string, lack: string, reached: (node: Node) => boolean): Probe =>
     listCondition(title, apiAccess(first), nodesList, found => {
       const nodes = found as readonly Node[];

@@ -7,6 +7,7 @@ import type { Master } from '../../../inputs/master';
 import type { Settings } from '../../../inputs/settings';
 import { apiRequest, isTrue, listCondition, type ApiAccess, type Pod } from '../../../kubernetes/api';
 import { askNodes } from '../../../kubernetes/master-node';
+import { NODES } from '../../../kubernetes/names';
 import { podsRun } from '../../../kubernetes/pods-run';
 import { startAnew } from './pod-network';
 
@@ -22,7 +23,7 @@ const WAY_BACK =
  */
 export function rollOuts({ facts }: Settings, master: Master, isBack = false): Step {
   const access = apiAccess(master);
-  const listed = answered('the API lists the nodes', apiRequest(access, '/api/v1/nodes'));
+  const listed = answered('the API lists the nodes', apiRequest(access, NODES));
   return step({
     id: 'roll-outs',
     title: 'Replace outdated pods of kube-proxy and flannel if a node is down',

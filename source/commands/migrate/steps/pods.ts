@@ -12,6 +12,7 @@ import { isTrue, listCondition, type Node, type Pod } from '../../../kubernetes/
 import { quorumWhileStopped } from '../../../kubernetes/etcd-cluster';
 import { CRI_ANNOTATION } from '../../../kubernetes/kubeadm-config';
 import { askNode } from '../../../kubernetes/master-node';
+import { nodeListing, podListing } from '../../../kubernetes/names';
 import { formerRuntime, runtime } from '../../../runtime';
 import { cgroupDriver } from '../../install/steps/kubeadm-config';
 import { removeTree } from '../../reset/kept';
@@ -183,7 +184,7 @@ export function registerAgain({ hostname, access }: Migration): Step {
 }
 
 function usesRuntime({ hostname, access }: Migration): Probe {
-  const list = { path: '/api/v1/nodes', query: { fieldSelector: `metadata.name=${hostname}` } };
+  const list = nodeListing(hostname);
   return listCondition(`${hostname} is Ready with ${runtime.name}`, access, list, nodes => {
     const [node] = nodes as readonly Node[];
     const uses = node?.status.nodeInfo?.containerRuntimeVersion ?? 'no runtime yet';
@@ -194,7 +195,7 @@ function usesRuntime({ hostname, access }: Migration): Probe {
 
 /** The API shows the old containers until the kubelet reports the new ones. */
 function podsRun({ hostname, access }: Migration): Probe {
-  const list = { path: '/api/v1/pods', query: { fieldSelector: `spec.nodeName=${hostname}` } };
+  const list = podListing(hostname);
   return listCondition(`the system pods of ${hostname} run with ${runtime.name}`, access, list, pods => {
     const late = (pods as readonly Pod[]).filter(
       one =>

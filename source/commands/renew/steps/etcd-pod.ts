@@ -13,7 +13,7 @@ import { askApi, listCondition, type Pod } from '../../../kubernetes/api';
 import { quorumWhileStopped } from '../../../kubernetes/etcd-cluster';
 import { isPodManifest } from '../../../kubernetes/etcd-manifests';
 import { masterJob, deleteJob, jobPath } from '../../../kubernetes/master-job';
-import { SYSTEM_PODS, jobName } from '../../../kubernetes/names';
+import { etcdPodListing, jobName } from '../../../kubernetes/names';
 import { toYaml } from '../../../kubernetes/yaml';
 import { handVipOver } from '../../install/steps/hand-vip-over';
 import { create } from '../../install/steps/manifest-step';
@@ -86,8 +86,7 @@ export function restartEtcd(record: ClusterRecord, master: Master, { id, what, c
 }
 
 function etcdRuns({ here }: ClusterRecord, { hostname }: Master, what: string, { has }: ManifestChange) {
-  const query = { labelSelector: 'component=etcd', fieldSelector: `spec.nodeName=${hostname}` };
-  const list = { path: SYSTEM_PODS, query };
+  const list = etcdPodListing(hostname);
   return listCondition(`etcd on ${hostname} runs with ${what}`, apiAccess(here), list, pods => {
     // A site's backup Job may have that label, and the new image.
     const all = (pods as readonly Pod[]).filter(({ metadata }) =>

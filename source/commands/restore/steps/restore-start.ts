@@ -24,6 +24,7 @@ import { namesOf, type Master } from '../../../inputs/master';
 import { kubectl, askApi, runKubectl, type Metadata } from '../../../kubernetes/api';
 import { etcdManifests, runningText } from '../../../kubernetes/etcd-manifests';
 import { etcdFacts } from '../../../kubernetes/etcd-version';
+import { SYSTEM_NAMESPACE } from '../../../kubernetes/names';
 import { type Attempt, awaitAlone, endAttempt, isInPlace, restorePaths, WORK } from '../attempt';
 import {
   controlPlaneOn,
@@ -256,7 +257,7 @@ export function restoreFinish(record: ClusterRecord, attempt: Attempt): Step {
     id: 'restore-finish',
     title: 'Write to the cluster, and clean up',
     probe: async host => {
-      const answer = await askApi(host, apiAccess(here), '/api/v1/namespaces/kube-system');
+      const answer = await askApi(host, apiAccess(here), SYSTEM_NAMESPACE);
       const { metadata } = (answer.kind === 'found' ? answer.body : {}) as { readonly metadata?: Metadata };
       const left = await Promise.all([RESTORE, WORK].map(path => host.stat(path)));
       return {

@@ -18,6 +18,7 @@ import {
   type Pod,
 } from '../../../kubernetes/api';
 import { readPods, askNode, askNodes, isReady, kubeletVersionOf } from '../../../kubernetes/master-node';
+import { NODES, podListing } from '../../../kubernetes/names';
 import { roleLabels } from '../../../versions/table';
 import type { Upgrade } from '../upgrade';
 import { apiHost } from './backup';
@@ -113,7 +114,7 @@ export function evictions(
   pods: readonly Pod[],
   goes: (pod: Pod) => boolean,
 ): PlannedChanges {
-  const list = { path: '/api/v1/pods', query: { fieldSelector: `spec.nodeName=${hostname}` } };
+  const list = podListing(hostname);
   const left = listCondition(`the pods have left ${hostname}`, access, list, now => {
     const names = (now as readonly Pod[]).filter(goes).map(nameOf);
     return names.length === 0 ? undefined : `still there: ${names.join(', ')}`;
@@ -160,7 +161,7 @@ export async function hasOtherWorker(
     const nodes = (items(await askApi(host, access, path, LONG_LIST)) ?? []) as readonly Node[];
     return nodes.some(one => isOpen(one, own, roleLabels(facts)));
   };
-  return (await isIn('/api/v1/nodes?limit=20')) || isIn('/api/v1/nodes');
+  return (await isIn(`${NODES}?limit=20`)) || isIn(NODES);
 }
 
 /** Lets pods run on a worker again, or on all, if this program has drained it. */
