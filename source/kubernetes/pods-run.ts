@@ -19,13 +19,24 @@ export function isPodOf({ kind, name }: Workload, { name: own, generateName = ''
   }
 }
 
+/** All containers of a pod, in the order in which they start. */
+export function containersOf({ spec }: Pod) {
+  return [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])];
+}
+
+/** Their statuses, in the same order. */
+export function containerStatusesOf({ status }: Pod) {
+  return [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])];
+}
+
 /** Why a pod is not ready; undefined if it is. */
-export function lackOf({ metadata: { name, deletionTimestamp }, status = {} }: Pod): string | undefined {
+export function lackOf(pod: Pod): string | undefined {
+  const { name, deletionTimestamp } = pod.metadata;
+  const { status = {} } = pod;
   if (deletionTimestamp !== undefined) return `${name} is being removed`;
   if (isTrue(status.conditions, 'Ready')) return undefined;
   const unplaced = status.conditions?.find(one => one.type === 'PodScheduled' && one.status === 'False');
-  const containers = [...(status.initContainerStatuses ?? []), ...(status.containerStatuses ?? [])];
-  const waiting = containers.flatMap(({ state }) => state?.waiting ?? []);
+  const waiting = containerStatusesOf(pod).flatMap(({ state }) => state?.waiting ?? []);
   const reasons = [
     status.reason,
     unplaced?.message,

@@ -10,6 +10,7 @@ import type { Settings } from '../../inputs/settings';
 import type { Recipe } from '../../installer';
 import type { Pod } from '../../kubernetes/api';
 import { readPods, askNodes, isReady, MIGRATES } from '../../kubernetes/master-node';
+import { containersOf, containerStatusesOf } from '../../kubernetes/pods-run';
 import { imagesFound, isMissing } from '../../registry/presence';
 import { formerRuntime, runtime } from '../../runtime';
 import { isInsecure } from '../../runtime/puller';
@@ -218,9 +219,9 @@ export function localImages(settings: Settings): Check {
   });
 }
 
-function startedContainers({ spec, status }: Pod) {
-  const statuses = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])];
-  return [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])]
+function startedContainers(pod: Pod) {
+  const statuses = containerStatusesOf(pod);
+  return containersOf(pod)
     .map(one => ({ ...one, imageID: statuses.find(({ name }) => name === one.name)?.imageID ?? '' }))
     .filter(({ imageID }) => imageID !== '');
 }

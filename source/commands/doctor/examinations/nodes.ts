@@ -12,6 +12,7 @@ import { isTrue, type Node, type Pod } from '../../../kubernetes/api';
 import { dnsHosts, hasRoom, readPlacement } from '../../../kubernetes/coredns';
 import { missingObjects } from '../../../kubernetes/lost-objects';
 import { isReady, MIGRATES, readyCondition } from '../../../kubernetes/master-node';
+import { containerStatusesOf } from '../../../kubernetes/pods-run';
 import { neededImages } from '../../../registry/needed';
 import { imagesMissing } from '../../../registry/presence';
 import { runtime } from '../../../runtime';
@@ -153,17 +154,11 @@ function notReplaced({ name, namespace, away, outdated }: Stalled): Nested<Found
 const START_MS = 5 * 60_000;
 
 /** A container that cannot be created: its image, a volume or the pod network is missing. */
-function stuck(
-  { metadata: { name, namespace = 'kube-system' }, spec, status }: Pod,
-  now: Date,
-): Nested<Found> {
-  const {
-    initContainerStatuses = [],
-    containerStatuses = [],
-    conditions = [],
-    startTime = '',
-  } = status ?? {};
-  const reason = [...initContainerStatuses, ...containerStatuses]
+function stuck(pod: Pod, now: Date): Nested<Found> {
+  const { metadata, spec, status } = pod;
+  const { name, namespace = 'kube-system' } = metadata;
+  const { containerStatuses = [], conditions = [], startTime = '' } = status ?? {};
+  const reason = containerStatusesOf(pod)
     .map(({ state }) => state?.waiting?.reason)
     .find(one => one !== undefined);
   const since = conditions.find(({ type }) => type === 'Ready')?.lastTransitionTime ?? startTime;

@@ -8,6 +8,7 @@ import { askApi, items, type ApiAccess, type Node, type Pod } from '../../../kub
 import { FLANNEL_DAEMON } from '../../../kubernetes/flannel';
 import { isReady } from '../../../kubernetes/master-node';
 import { POD_NETWORKS } from '../../../kubernetes/pod-networks';
+import { containerStatusesOf } from '../../../kubernetes/pods-run';
 import { examination, orWell, problem } from '../examination';
 
 interface Reference {
@@ -209,7 +210,7 @@ async function withOtherBridge(host: HostReader, access: ApiAccess) {
     }));
 }
 
-function isBeingCreated({ status }: Pod): boolean {
-  const [first] = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])];
+function isBeingCreated(pod: Pod): boolean {
+  const [first] = containerStatusesOf(pod);
   return /^(?:ContainerCreating|PodInitializing)$/.test(first?.state?.waiting?.reason ?? '');
 }

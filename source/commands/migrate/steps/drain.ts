@@ -3,6 +3,7 @@ import { run, type Change } from '../../../engine/change';
 import { step, type Step } from '../../../engine/step';
 import { KUBECTL_TIMEOUT_MS, WHILE_UNANSWERED, type Pod } from '../../../kubernetes/api';
 import { readPods, askNode, MIGRATES } from '../../../kubernetes/master-node';
+import { containerStatusesOf } from '../../../kubernetes/pods-run';
 import { ownKubectl } from '../../install/steps/join-other';
 import { evictions, hasOtherWorker, isStuck, leaves } from '../../upgrade/steps/drain';
 import type { Migration } from '../migration';
@@ -39,10 +40,7 @@ export function drain({ hostname, access, settings }: Migration): Step {
 
 /** A stuck pod is skipped only if its containers have ended. One that cannot be stopped would fail the run when the kubelet and etcd are down. */
 function goes(pod: Pod): boolean {
-  const { initContainerStatuses = [], containerStatuses = [] } = pod.status ?? {};
-  const runs = [...initContainerStatuses, ...containerStatuses].some(
-    ({ state }) => state?.running !== undefined,
-  );
+  const runs = containerStatusesOf(pod).some(({ state }) => state?.running !== undefined);
   return leaves(pod) && (runs || !isStuck(pod));
 }
 

@@ -9,6 +9,7 @@ import type { Pod } from '../../../kubernetes/api';
 import { FLANNEL_DAEMON } from '../../../kubernetes/flannel';
 import { readPods } from '../../../kubernetes/master-node';
 import { MASTERS_DAEMON } from '../../../kubernetes/master-objects';
+import { containersOf } from '../../../kubernetes/pods-run';
 import { neededImages } from '../../../registry/needed';
 import { runtime, formerRuntime } from '../../../runtime';
 import { pullStep } from '../../install/steps/pull-images';
@@ -37,8 +38,8 @@ export function isSystem({ metadata: { name: pod, ownerReferences = [] } }: Pod)
   );
 }
 
-export function podImages({ spec }: Pod): readonly string[] {
-  return [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])].map(({ image }) => image);
+export function podImages(pod: Pod): readonly string[] {
+  return containersOf(pod).map(({ image }) => image);
 }
 
 /** Also readable while the API does not answer. */
