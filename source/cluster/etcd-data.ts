@@ -1,6 +1,6 @@
 import type { FailureReport } from '../engine/failure';
 import type { HostReader } from '../engine/host';
-import { readText, isFinished, targetOf } from '../hosts/ask';
+import { readText, isFinished, readTexts, targetOf } from '../hosts/ask';
 import {
   APISERVER_MANIFEST,
   ETCD_ADDED_TO,
@@ -54,7 +54,7 @@ export async function readEtcdData(
   const [names, unit] = await Promise.all([host.list(ETCD_DATA), firstUnit(host)]);
   const named = [...(unit?.text ?? '').matchAll(ENVIRONMENT_FILE)].map(([, path = '']) => path);
   const paths = [...new Set([...CONFIGURATIONS, ...named])];
-  const texts = await Promise.all(paths.map(path => readText(host, path)));
+  const texts = await readTexts(host, paths);
   const flags = [...texts, unit?.text ?? ''];
   const configuration = flags.map(text => CONFIG_FILE.exec(text)?.[1]).find(path => path !== undefined);
   const sources = configuration === undefined ? flags : [...flags, await readText(host, configuration)];
@@ -82,7 +82,7 @@ async function firstUnit(
   for (const folder of UNIT_FOLDERS) {
     for (const name of ((await host.list(folder)) ?? []).filter(one => UNIT.test(one))) {
       const files = [`${folder}/${name}`, ...(await dropIns(host, name))];
-      const text = (await Promise.all(files.map(path => readText(host, path)))).join('\n');
+      const text = (await readTexts(host, files)).join('\n');
       if (RUNS_ETCD.test(text)) return { name, text };
     }
   }

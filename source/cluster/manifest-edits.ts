@@ -1,6 +1,6 @@
 import { check, ok, type Check, type fatal } from '../engine/check';
 import type { HostReader } from '../engine/host';
-import { readText } from '../hosts/ask';
+import { readText, readTexts } from '../hosts/ask';
 import {
   ETCD_CLUSTER_MANIFEST,
   ETCD_INIT_MANIFEST,
@@ -32,7 +32,7 @@ export async function manifestCopies(host: HostReader): Promise<readonly string[
 
 /** Manifests with the proxy of the shell in which somebody has run kubeadm: it copies these variables (cmd/kubeadm/app/util/env.go, GetProxyEnvVars). */
 export async function manifestsWithProxy(host: HostReader): Promise<readonly string[]> {
-  const texts = await Promise.all(CONTROL_PLANE_MANIFESTS.map(path => readText(host, path)));
+  const texts = await readTexts(host, CONTROL_PLANE_MANIFESTS);
   return CONTROL_PLANE_MANIFESTS.filter((_, at) =>
     /^ *- name: (?:https?|all)_proxy$/im.test(texts[at] ?? ''),
   );

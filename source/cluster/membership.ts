@@ -1,5 +1,5 @@
 import type { HostReader } from '../engine/host';
-import { hostnameOf, readText } from '../hosts/ask';
+import { hostnameOf, readTexts } from '../hosts/ask';
 import { readAddresses, readNeighbours } from '../hosts/ip';
 import {
   APISERVER_MANIFEST,
@@ -162,7 +162,7 @@ const NAMING = [
 /** The recorded masters, and all hosts with an etcd port in the flags of apiserver and etcd, and in kubeadm's configuration. */
 async function namedHere(host: HostReader, { asks, etcd, maker }: Role): Promise<readonly string[]> {
   const ours = maker === 'ours';
-  const texts = ours ? await Promise.all(NAMING.map(path => readText(host, path))) : [];
+  const texts = ours ? await readTexts(host, NAMING) : [];
   const configuration = ours ? await readConfiguration(host) : undefined;
   const recorded = configuration === undefined ? [] : recordedMasters(configuration);
   const found = [...asks, etcd?.named ?? '', ...texts].flatMap(text => [

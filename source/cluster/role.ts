@@ -1,5 +1,5 @@
 import type { HostReader } from '../engine/host';
-import { present, readText } from '../hosts/ask';
+import { present, readTexts } from '../hosts/ask';
 import {
   KUBELET_SYSCONFIG,
   BOOTSTRAP_TOKEN,
@@ -87,7 +87,7 @@ export async function readRole(host: HostReader): Promise<Role> {
     present(host, [CLUSTER_CA.keyPath, CLUSTER_CA.certPath]),
     present(host, [JOURNAL]),
     readOtherTool(host),
-    Promise.all(KUBELET_SETTINGS.map(path => readText(host, path))),
+    readTexts(host, KUBELET_SETTINGS),
   ]);
   const ours = pods.etcd.filter(one => isOurEtcd(one) || (records.length > 0 && hasOurName(one)));
   const foreign = pods.etcd.filter(one => !ours.includes(one));

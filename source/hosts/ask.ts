@@ -83,6 +83,11 @@ export async function readOptionalText(host: HostReader, path: string): Promise<
   return (await host.read(path))?.toString('utf8');
 }
 
+/** The contents of several text files, in their order; empty for one that does not exist. */
+export function readTexts(host: HostReader, paths: readonly string[]): Promise<readonly string[]> {
+  return Promise.all(paths.map(path => readText(host, path)));
+}
+
 /** Reads a file. One in root's home counts as absent if it cannot be read: a file server may refuse root, and the cluster needs nothing there. */
 export function readTolerantOfHome(host: HostReader, path: string): Promise<Buffer | undefined> {
   return host.read(path).catch((error: unknown) => {

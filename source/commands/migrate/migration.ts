@@ -3,7 +3,7 @@ import { readRecord, recordOf, type ClusterRecord } from '../../cluster/record';
 import { readRole } from '../../cluster/role';
 import { Failure } from '../../engine/failure';
 import type { HostReader } from '../../engine/host';
-import { hostnameOf, kubeletVersion, readText } from '../../hosts/ask';
+import { hostnameOf, kubeletVersion, readText, readTexts } from '../../hosts/ask';
 import {
   KUBELET_SYSCONFIG,
   CLUSTER_CA,
@@ -103,7 +103,7 @@ async function workerSettings(host: HostReader): Promise<Loaded> {
   }
   // Throws with the reason why this host has no record.
   if (role.kind !== 'worker' || role.maker === 'other') return recordOf(host);
-  const texts = await Promise.all([KUBELET_SYSCONFIG, KUBELET_FLAGS].map(path => readText(host, path)));
+  const texts = await readTexts(host, [KUBELET_SYSCONFIG, KUBELET_FLAGS]);
   const pause = /--pod-infra-container-image=([^\s"']+)/.exec(texts.join('\n'))?.[1];
   const version = await kubeletVersion(host);
   if (pause === undefined || version === undefined) return { problems: [unknown(host, pause)] };

@@ -4,7 +4,7 @@ import { readRecord } from '../../cluster/record';
 import { caution, check, ok, warning } from '../../engine/check';
 import type { HostReader } from '../../engine/host';
 import { listed } from '../../engine/format';
-import { readText } from '../../hosts/ask';
+import { readTexts } from '../../hosts/ask';
 import { CLUSTER_CA, KUBELET_CONFIG, KUBELET_SYSCONFIG } from '../../hosts/paths';
 import type { Master } from '../../inputs/master';
 import { askApi, items, LONG_LIST, type Pod } from '../../kubernetes/api';
@@ -70,7 +70,7 @@ export const servingCertificates = check(
   'serving-certificates',
   "The kubelets' serving certificates",
   async host => {
-    const texts = await Promise.all([KUBELET_CONFIG, KUBELET_SYSCONFIG].map(path => readText(host, path)));
+    const texts = await readTexts(host, [KUBELET_CONFIG, KUBELET_SYSCONFIG]);
     const areSigned = /^serverTLSBootstrap: *true|--rotate-server-certificates(?!=false)/m.test(
       texts.join('\n'),
     );

@@ -3,7 +3,7 @@ import { flagsIn } from '../../../cluster/manifest-edits';
 import { caution, check, orOk, warning, type Check, type Findings } from '../../../engine/check';
 import { listed } from '../../../engine/format';
 import type { HostReader } from '../../../engine/host';
-import { hostnameOf, readText } from '../../../hosts/ask';
+import { hostnameOf, readText, readTexts } from '../../../hosts/ask';
 import {
   APISERVER_MANIFEST,
   CONTROL_PLANE_MANIFESTS,
@@ -48,7 +48,7 @@ export function neededFiles(settings: Settings): Check {
   return check('needed-files', 'Control plane files', async host => {
     const here = { hostname: await hostnameOf(host), address: '' };
     const written = masterFilesOf(settings, [here], 0, 'end').map(({ path }) => path);
-    const texts = await Promise.all(CONTROL_PLANE_MANIFESTS.map(path => readText(host, path)));
+    const texts = await readTexts(host, CONTROL_PLANE_MANIFESTS);
     const needed = texts.flatMap(text => [...text.matchAll(READ)].map(([, path = '']) => path));
     const missing = [...new Set([...needed, ...(await pluginFiles(host))])].filter(
       path => !written.includes(path),

@@ -3,7 +3,7 @@ import { readRecord } from '../../../cluster/record';
 import { check, fatal, ok, orOk, type Check, type Findings } from '../../../engine/check';
 import type { HostReader } from '../../../engine/host';
 import { texts } from '../../../engine/json';
-import { readText } from '../../../hosts/ask';
+import { readText, readTexts } from '../../../hosts/ask';
 import {
   FLANNEL_SUBNET,
   KUBELET_CONF,
@@ -31,7 +31,7 @@ function refused(what: string, variable: string): Findings {
 
 /** The kubelet and the runtime would be restarted, and every new pod would need the other registry. */
 async function registry(host: HostReader, { images }: Settings): Promise<Findings> {
-  const flags = await Promise.all([KUBELET_SYSCONFIG, KUBELET_FLAGS].map(path => readText(host, path)));
+  const flags = await readTexts(host, [KUBELET_SYSCONFIG, KUBELET_FLAGS]);
   const used = flags.flatMap(text => /^[^#\n]*--pod-infra-container-image=([^\s"']+)/m.exec(text)?.[1] ?? []);
   if (used[0] === undefined || used.map(withoutTag).includes(withoutTag(images.pause))) return [];
   return refused(

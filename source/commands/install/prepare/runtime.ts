@@ -18,7 +18,7 @@ import type { HostReader } from '../../../engine/host';
 import { object, parseObject, text } from '../../../engine/json';
 import { Secret } from '../../../engine/secret';
 import { step, type Step } from '../../../engine/step';
-import { readText, ask, journalOf, lines, readUnit } from '../../../hosts/ask';
+import { readText, ask, journalOf, lines, readTexts, readUnit } from '../../../hosts/ask';
 import { dropInOf, KUBELET_LOGIN } from '../../../hosts/paths';
 import { registryHost, DOCKER_IO, registryName } from '../../../inputs/images';
 import type { Settings, Registry } from '../../../inputs/settings';
@@ -178,7 +178,7 @@ export function registryLogin(settings: Settings, login: Login): Step {
     id: 'registry-login',
     title: "Store the registry's login",
     probe: async host => {
-      const texts = await Promise.all(paths.map(path => readText(host, path)));
+      const texts = await readTexts(host, paths);
       const desired = paths.map((path, at): Desired =>
         write(path, withLogin(texts[at] ?? '', key, login), 0o600),
       );

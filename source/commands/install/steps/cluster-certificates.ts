@@ -6,7 +6,7 @@ import { remove, run, type Change, type CertificateSpec, directory, write } from
 import type { HostReader } from '../../../engine/host';
 import { Secret } from '../../../engine/secret';
 import { step, type Step } from '../../../engine/step';
-import { isFinished, readOptionalText, readText } from '../../../hosts/ask';
+import { isFinished, readOptionalText, readTexts } from '../../../hosts/ask';
 import { flushExisting } from '../../../hosts/flush';
 import {
   KUBEADM_CONFIG,
@@ -62,7 +62,7 @@ export function clusterCertificates(settings: Settings, master: Master): Step {
     title: "Create the cluster's certificates",
     probe: async host => {
       const [files, used] = await Promise.all([readKubeadmFiles(host, settings, master), areUsed(host)]);
-      const texts = await Promise.all(LOCAL_KUBECONFIGS.map(path => readText(host, path)));
+      const texts = await readTexts(host, LOCAL_KUBECONFIGS);
       const usesVip = texts.some(text => kubeconfigServer(text) === apiEndpoint(settings, master));
       return { ...files, used, usesVip };
     },

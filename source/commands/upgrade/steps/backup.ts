@@ -13,7 +13,7 @@ import type { HostReader } from '../../../engine/host';
 import { parsed, list, object, parseObject } from '../../../engine/json';
 import { fits, text, time, type Infer } from '../../../engine/schema';
 import { step, type Step } from '../../../engine/step';
-import { fileMode, readText } from '../../../hosts/ask';
+import { fileMode, readText, readTexts } from '../../../hosts/ask';
 import {
   BEFORE_UPGRADE,
   KEPT,
@@ -138,7 +138,7 @@ export function keepBefore(upgrade: Upgrade): Step {
       const kept = await readKept(host);
       const isSame = kept?.from === before.kubeVersion && kept.to === settings.kubeVersion;
       if (isSame && Math.abs(Date.now() - Date.parse(kept.since)) < FRESH_MS) return [];
-      const files = await Promise.all(REPLACED.map(path => readText(host, path)));
+      const files = await readTexts(host, REPLACED);
       const isOld = CONTROL_PLANE.every(
         (_, at) => manifestVersion(files[at] ?? '') === `v${before.kubeVersion}`,
       );

@@ -8,7 +8,7 @@ import { requiringApi } from '../../../cluster/required-answers';
 import { directory, run, until, write, type Change } from '../../../engine/change';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
-import { readText } from '../../../hosts/ask';
+import { readTexts } from '../../../hosts/ask';
 import { flushExisting } from '../../../hosts/flush';
 import {
   ADMIN_CONF,
@@ -144,7 +144,7 @@ function probePatches({ facts, timings: { controlPlaneSeconds } }: Settings): re
 }
 
 async function probe(host: HostReader, upgrade: Upgrade, version: string): Promise<Observed> {
-  const manifests = await Promise.all(CONTROL_PLANE_MANIFESTS.map(path => readText(host, path)));
+  const manifests = await readTexts(host, CONTROL_PLANE_MANIFESTS);
   // Without its configuration, kubeadm would run with the old images and untested flags. But a new apiserver may be broken.
   const isOld = manifests.every(one => manifestVersion(one) === `v${upgrade.before.kubeVersion}`);
   const api = isOld ? requiringApi(host, { unlessDown: true }) : host;

@@ -6,7 +6,7 @@ import { sha256 } from '../../../engine/digest';
 import type { HostReader } from '../../../engine/host';
 import { Secret } from '../../../engine/secret';
 import { step, type Step } from '../../../engine/step';
-import { readText } from '../../../hosts/ask';
+import { readTexts } from '../../../hosts/ask';
 import { MASTERS } from '../../../hosts/paths';
 import type { Master } from '../../../inputs/master';
 import { apiEndpoint, localEndpoint } from '../../../kubernetes/api-endpoint';
@@ -28,7 +28,7 @@ export function localKubeconfigs(upgrade: Upgrade): Step {
     id: 'upgrade-kubeconfigs',
     title: "Let each master's controller manager and scheduler use its own apiserver",
     probe: async host => {
-      const own = await Promise.all(LOCAL_KUBECONFIGS.map(path => readText(host, path)));
+      const own = await readTexts(host, LOCAL_KUBECONFIGS);
       if (!own.some(text => usesVip(text, upgrade))) return [];
       // This host is last: its files show whether anything is left.
       const all = await Promise.all([...settings.others, here].map(one => changesFor(host, upgrade, one)));
