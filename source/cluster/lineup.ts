@@ -3,7 +3,7 @@ import { KEEPALIVED_CONFIGURATION } from '../hosts/paths';
 import type { Master } from '../inputs/master';
 import type { Settings } from '../inputs/settings';
 import { certSans, endpointHost } from '../kubernetes/api-endpoint';
-import { keepalivedFiles } from '../kubernetes/keepalived';
+import { keepalivedFiles, passwordIn } from '../kubernetes/keepalived';
 import { fromYaml, toYaml } from '../kubernetes/yaml';
 
 /** The masters of a cluster before and after some are added or removed, in the order of its record. */
@@ -69,7 +69,7 @@ export function keepalivedIn({ settings, after }: Lineup, hostname: string, exis
   const file = keepalivedFiles(settings, after, index).find(({ path }) => path === KEEPALIVED_CONFIGURATION);
   const content = file?.content ?? existing;
   const text = typeof content === 'string' ? content : 'template' in content ? content.template : existing;
-  const password = /\bauth_pass (\S+)/.exec(existing)?.[1] ?? '';
+  const password = passwordIn(existing);
   // An earlier version or an interrupted run may have left other intervals. keepalived would have to restart for them, where it otherwise reloads.
   const kept = new Map([...existing.matchAll(INTERVALS)].map(([line, name]) => [name, line]));
   return text

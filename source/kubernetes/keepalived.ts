@@ -59,6 +59,11 @@ export function keepalivedFiles(
   ];
 }
 
+/** VRRPv2's password in a configuration; empty if it has none. */
+export function passwordIn(configuration: string): string {
+  return /\bauth_pass (\S+)/.exec(configuration)?.[1] ?? '';
+}
+
 /** The lines that depend on the other masters; `fixed` in keepalived-start.sh has the same. */
 const OF_OTHERS = /^ *(?:unicast_peer \{[^}]*\}|[a-z]*cast_src_ip .*|priority .*|script .*)\n/gm;
 

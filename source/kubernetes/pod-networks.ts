@@ -176,3 +176,8 @@ export function podRoutes(routes: string, podSubnet: string): readonly string[] 
 export function isCniConfiguration(name: string): boolean {
   return /\.(conf|conflist|json)$/.test(name);
 }
+
+/** The cluster's pod network, from the text of flannel's subnet.env. */
+export function flannelNetworkIn(subnetEnv: string): string | undefined {
+  return /^FLANNEL_NETWORK=(\S+)$/m.exec(subnetEnv)?.[1];
+}

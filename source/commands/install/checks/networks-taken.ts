@@ -14,7 +14,7 @@ import {
 } from '../../../inputs/ipv4';
 import { isInside } from '../../../inputs/own-address';
 import type { Settings } from '../../../inputs/settings';
-import { isOfCluster } from '../../../kubernetes/pod-networks';
+import { flannelNetworkIn, isOfCluster } from '../../../kubernetes/pod-networks';
 import { runtime } from '../../../runtime';
 
 /** Networks that are in use, with their description: "the route to 10.244.0.0/14 by eth0". */
@@ -64,7 +64,7 @@ export async function takenAddresses(host: HostReader, settings: Settings): Prom
         device !== 'lo' && isInside(device) ? 'bridge' : undefined,
       ),
     ),
-    ...routesOf(routed.stdout, settings, /^FLANNEL_NETWORK=(\S+)$/m.exec(subnet)?.[1]),
+    ...routesOf(routed.stdout, settings, flannelNetworkIn(subnet)),
     ...SERVERS.flatMap(([path, what, line], at) =>
       [...(files[at] ?? '').matchAll(line)].flatMap(([, address = '']) =>
         networkOf(`${address}/32`, `the ${what} server of ${path}`, what === 'DNS' ? undefined : 'host'),

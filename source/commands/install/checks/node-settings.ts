@@ -14,6 +14,7 @@ import {
 import { withoutTag } from '../../../inputs/images';
 import { isIn } from '../../../inputs/own-address';
 import type { Settings } from '../../../inputs/settings';
+import { flannelNetworkIn } from '../../../kubernetes/pod-networks';
 import { preparedServiceSubnet } from '../prepare/kubelet';
 
 /** Keeps `prepare` from giving a node the settings of another cluster. What the node has from its cluster is accepted, so that a mistake can be corrected. */
@@ -42,7 +43,7 @@ async function registry(host: HostReader, { images }: Settings): Promise<Finding
 
 /** firewalld would accept all packets from the other network. */
 async function pods(host: HostReader, { podSubnet }: Settings): Promise<Findings> {
-  const used = /^FLANNEL_NETWORK=(\S+)$/m.exec(await readText(host, FLANNEL_SUBNET))?.[1] ?? podSubnet;
+  const used = flannelNetworkIn(await readText(host, FLANNEL_SUBNET)) ?? podSubnet;
   if (used === podSubnet) return [];
   return refused(`POD_SUBNET is ${podSubnet}, but this node's cluster has ${used}`, `POD_SUBNET=${used}`);
 }

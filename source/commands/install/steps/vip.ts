@@ -19,7 +19,7 @@ import {
 import type { Master } from '../../../inputs/master';
 import type { Settings } from '../../../inputs/settings';
 import { allMasters } from '../../../kubernetes/api-endpoint';
-import { keepalivedFiles } from '../../../kubernetes/keepalived';
+import { keepalivedFiles, passwordIn } from '../../../kubernetes/keepalived';
 
 const ALPHABET = 'abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789';
 /** VRRPv2 uses only eight characters. */
@@ -68,7 +68,7 @@ async function password(host: HostReader, { vip }: Settings, made: string): Prom
 /** VRRPv2's password, from its file or from keepalived's configuration; undefined if there is none. */
 export async function passwordInUse(host: HostReader): Promise<string | undefined> {
   const kept = await readText(host, KEEPALIVED_PASSWORD);
-  const used = /\bauth_pass (\S+)/.exec(await readText(host, KEEPALIVED_CONFIGURATION))?.[1] ?? '';
+  const used = passwordIn(await readText(host, KEEPALIVED_CONFIGURATION));
   return [kept, used].find(one => FORM.test(one));
 }
 

@@ -29,7 +29,7 @@ import {
   STATE,
 } from '../../../hosts/paths';
 import type { Settings } from '../../../inputs/settings';
-import { podRoutes, rulesRemoval } from '../../../kubernetes/pod-networks';
+import { flannelNetworkIn, podRoutes, rulesRemoval } from '../../../kubernetes/pod-networks';
 import { runtime } from '../../../runtime';
 import { isLauncher, runsFromCopy } from '../../install/steps/automatic-renewal';
 import { STANDALONE } from '../../install/steps/etcd';
@@ -173,7 +173,7 @@ export function podNetwork({ podSubnet: configured, serviceSubnet }: Networks): 
     id: 'pod-network',
     title: 'Remove the pod network',
     probe: async host => {
-      const flannelNetwork = /^FLANNEL_NETWORK=(\S+)$/m.exec(await readText(host, FLANNEL_SUBNET))?.[1];
+      const flannelNetwork = flannelNetworkIn(await readText(host, FLANNEL_SUBNET));
       // Without it, the cluster's routes and rules cannot be distinguished from the site's own.
       const podSubnet = flannelNetwork ?? configured;
       const [files, links, routes, rules] = await Promise.all([
