@@ -1,8 +1,7 @@
-import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Event, Question } from '../engine/event';
 import { Failure, messageOf } from '../engine/failure';
-import { readJournal } from '../engine/journal';
+import { CURRENT_JOURNAL, earlierJournals, readJournal } from '../engine/journal';
 import { applyEvent } from '../engine/view/run';
 import { EMPTY_RUN, type RunState } from '../engine/view/run-types';
 import { EngineConnection, stillOpen } from './connection';
@@ -39,24 +38,20 @@ export function recordedRun(events: readonly Event[], skipped = 0): RecordedRun 
   return { run, id: start.run, command: start.command, since: start.time, until, lost };
 }
 
-/** Latest first; run ids sort by time. */
+/** None on a host where the installer has never run. */
 async function earlier(stateDirectory: string): Promise<readonly string[]> {
-  const names = await readdir(stateDirectory).catch((error: unknown) => {
+  const names = await earlierJournals(stateDirectory).catch((error: unknown) => {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return [];
     throw error;
   });
-  return names
-    .filter(name => /^journal-.+\.jsonl$/.test(name))
-    .sort()
-    .reverse()
-    .map(name => join(stateDirectory, name));
+  return names.map(name => join(stateDirectory, name));
 }
 
 /** The latest run in the journal, with the journal's path; without a run, the number of invalid lines. */
 export async function lastRun(
   stateDirectory: string,
 ): Promise<{ readonly path: string; readonly inputs?: RecordedRun; readonly lost: number }> {
-  const path = join(stateDirectory, 'journal.jsonl');
+  const path = join(stateDirectory, CURRENT_JOURNAL);
   try {
     let lost = 0;
     for (const each of [path, ...(await earlier(stateDirectory))]) {

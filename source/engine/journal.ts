@@ -23,7 +23,8 @@ const KEPT = 10;
 export const LARGEST_JOURNAL = 64 * 1024 * 1024;
 /** A run id in a file name. */
 const LONGEST_NAME = 60;
-const CURRENT = 'journal.jsonl';
+/** The file name of the most recent run's journal. */
+export const CURRENT_JOURNAL = 'journal.jsonl';
 const EARLIER = /^journal-.+\.jsonl$/;
 
 /** The record of a run: appended events survive the process, synced ones survive the machine. */
@@ -48,7 +49,7 @@ export async function openJournal(directory: string): Promise<Journal> {
   try {
     return await createJournal(directory);
   } catch (error) {
-    throw notWritten(join(directory, CURRENT), error);
+    throw notWritten(join(directory, CURRENT_JOURNAL), error);
   }
 }
 
@@ -57,7 +58,7 @@ async function createJournal(directory: string): Promise<Journal> {
   await chmod(directory, 0o700);
   const cutOff = await cutOffRun(directory);
   await moveAside(directory);
-  const path = join(directory, CURRENT);
+  const path = join(directory, CURRENT_JOURNAL);
   const file = await open(path, 'a', 0o600);
   await syncDirectory(directory);
   return new JournalFile(path, cutOff, file);
@@ -147,8 +148,8 @@ class JournalFile implements Journal {
   }
 }
 
-/** Latest first; run ids sort by time. */
-async function earlierJournals(directory: string): Promise<readonly string[]> {
+/** The file names of earlier runs' journals, latest first; run ids sort by time. */
+export async function earlierJournals(directory: string): Promise<readonly string[]> {
   const names = await readdir(directory);
   return names
     .filter(name => EARLIER.test(name))
@@ -158,7 +159,7 @@ async function earlierJournals(directory: string): Promise<readonly string[]> {
 
 /** The events of the previous run, if it did not finish. */
 async function cutOffRun(directory: string): Promise<readonly Event[] | undefined> {
-  for (const name of [CURRENT, ...(await earlierJournals(directory))]) {
+  for (const name of [CURRENT_JOURNAL, ...(await earlierJournals(directory))]) {
     const { events } = await readJournal(join(directory, name));
     if (events.some(event => event.type === 'run-started')) {
       return events.some(event => event.type === 'run-finished') ? undefined : events;
@@ -168,7 +169,7 @@ async function cutOffRun(directory: string): Promise<readonly Event[] | undefine
 }
 
 async function moveAside(directory: string): Promise<void> {
-  const current = join(directory, CURRENT);
+  const current = join(directory, CURRENT_JOURNAL);
   const { events, skipped } = await readJournal(current);
   if (events.length > 0 || skipped > 0) await rename(current, join(directory, nameOf(events)));
   const own: string[] = [];
