@@ -1,5 +1,6 @@
 import { listed } from '../engine/format';
 import type { HostReader } from '../engine/host';
+import { TOKEN_DIRECTORY } from '../hosts/paths';
 import { askObject } from '../kubernetes/api';
 import { flannelPath } from '../kubernetes/flannel';
 import { COREDNS, PROXY } from '../kubernetes/kubeadm-config';
@@ -16,8 +17,6 @@ interface Mounting {
 interface Workload {
   readonly spec?: { readonly template?: { readonly spec?: Mounting } };
 }
-
-const TOKEN_DIRECTORY = '/var/run/secrets/kubernetes.io/serviceaccount';
 
 /**
  * Finds the cluster's own pods that need the API, but whose account mounts no token any more. Running pods keep theirs,

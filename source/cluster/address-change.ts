@@ -6,6 +6,7 @@ import { withLocalEtcd } from '../kubernetes/etcd-manifests';
 import { certificateFacts, parseCertificate } from '../pki/parse';
 import { LEAF_MINUTES } from '../pki/holds';
 import {
+  APISERVER_CERTIFICATE,
   APISERVER_MANIFEST,
   CLUSTER_CA,
   ENCRYPTION_CONFIG,
@@ -13,7 +14,6 @@ import {
   ETCD_PKI,
   KEEPALIVED_CONFIGURATION,
   KEEPALIVED_MANIFEST,
-  PKI,
 } from '../hosts/paths';
 import { pairOf } from './certificates';
 import { addedIn, keepalivedIn, withLineup, type Lineup } from './lineup';
@@ -100,7 +100,6 @@ export function isSecretFile(path: string): boolean {
   );
 }
 
-const APISERVER_CERTIFICATE = `${PKI}/apiserver.crt`;
 /** These certificates contain the addresses of all masters. */
 const NAMING_ALL: readonly string[] = [APISERVER_CERTIFICATE, `${ETCD_PKI}/server.crt`];
 

@@ -1,6 +1,14 @@
 import type { HostReader } from '../engine/host';
 import { readText } from '../hosts/ask';
-import { CLUSTER_CA, CLUSTER_SIGNER, ENCRYPTION_CONFIG, ETCD_PKI, KUBERNETES, PKI } from '../hosts/paths';
+import {
+  APISERVER_CERTIFICATE,
+  CLUSTER_CA,
+  CLUSTER_SIGNER,
+  ENCRYPTION_CONFIG,
+  ETCD_PKI,
+  KUBERNETES,
+  PKI,
+} from '../hosts/paths';
 import { embeddedPair, withClientPair, withTrust } from '../kubernetes/kubeconfig';
 import { keyOf, OWN_PAIRS } from '../kubernetes/master-files';
 import { certificatesIn as parseCertificates } from '../pki/parse';
@@ -64,7 +72,7 @@ export async function withCurrentKeys(host: HostReader, stored: StoredMaster): P
   const changed = [...texts].filter(([path, now]) => ![now, text(path)].includes('') && now !== text(path));
   return {
     ...stored,
-    ...(factsAt(kept, APISERVER) && { apiNames: sharedNames(own) }),
+    ...(factsAt(kept, APISERVER_CERTIFICATE) && { apiNames: sharedNames(own) }),
     values: new Map([
       ...stored.values,
       ...changed.map(([path, now]) => [keyOf(path), Buffer.from(now)] as const),
@@ -74,14 +82,12 @@ export async function withCurrentKeys(host: HostReader, stored: StoredMaster): P
   };
 }
 
-const APISERVER = `${PKI}/apiserver.crt`;
-
 const factsAt = (all: readonly FoundCertificate[], path: string) =>
   all.find(({ ours, place }) => ours && place.path === path)?.facts;
 
 /** The names of this host's apiserver, without those of the host itself, which its peer certificate has. */
 function sharedNames(own: readonly FoundCertificate[]) {
-  const [api, peer] = [factsAt(own, APISERVER), factsAt(own, `${ETCD_PKI}/peer.crt`)];
+  const [api, peer] = [factsAt(own, APISERVER_CERTIFICATE), factsAt(own, `${ETCD_PKI}/peer.crt`)];
   const shared = (kind: 'dnsNames' | 'addresses') =>
     api?.[kind].filter(one => peer?.[kind].includes(one) !== true) ?? [];
   return { dnsNames: shared('dnsNames'), addresses: shared('addresses') };

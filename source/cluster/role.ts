@@ -1,6 +1,9 @@
 import type { HostReader } from '../engine/host';
 import { present, readTexts } from '../hosts/ask';
 import {
+  APISERVER_CERTIFICATE,
+  BOOTSTRAP_CONF,
+  KUBELET_CONF,
   KUBELET_SYSCONFIG,
   BOOTSTRAP_TOKEN,
   CLUSTER_CA,
@@ -12,7 +15,6 @@ import {
   KUBELET_CONFIG,
   KUBELET_FLAGS,
   KUBERNETES,
-  PKI,
   STATE,
   STATIC_PODS,
 } from '../hosts/paths';
@@ -37,10 +39,10 @@ const RECORDS = [
 /** kubeadm writes them only on masters (kubernetes cmd/kubeadm/app/phases/kubeconfig); copies of admin.conf may be anywhere. */
 const OF_A_MASTER = [
   ...['controller-manager', 'scheduler'].map(name => `${KUBERNETES}/${name}.conf`),
-  `${PKI}/apiserver.crt`,
+  APISERVER_CERTIFICATE,
 ];
 /** Written by kubeadm on every node; the first one during the join. */
-const OF_A_NODE = ['bootstrap-kubelet', 'kubelet'].map(name => `${KUBERNETES}/${name}.conf`);
+const OF_A_NODE = [BOOTSTRAP_CONF, KUBELET_CONF];
 const JOURNAL = `${STATE}/journal.jsonl`;
 /** The files that may set a kubelet's container runtime; the last one is for operators, such as in CRI-O's instructions. */
 const KUBELET_SETTINGS = [KUBELET_FLAGS, KUBELET_CONFIG, KUBELET_SYSCONFIG];

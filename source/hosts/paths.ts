@@ -44,6 +44,8 @@ export const ADMIN_CONF = `${KUBERNETES}/admin.conf`;
 export const SUPER_ADMIN_CONF = `${KUBERNETES}/super-admin.conf`;
 /** The kubelet's kubeconfig, which exists after its node has joined. */
 export const KUBELET_CONF = `${KUBERNETES}/kubelet.conf`;
+/** Its kubeconfig with the bootstrap token, which exists only while kubeadm joins. */
+export const BOOTSTRAP_CONF = `${KUBERNETES}/bootstrap-kubelet.conf`;
 /** The flags with which kubeadm starts the kubelet. */
 export const KUBELET_FLAGS = '/var/lib/kubelet/kubeadm-flags.env';
 /** Starts the kubelet without a cluster; it exists only until kubeadm configures the kubelet. */
@@ -57,6 +59,7 @@ export const dropInsOf = (unit: string): string => `/etc/systemd/system/${unit}.
 export const dropInOf = (unit: string): string => `${dropInsOf(unit)}/10-kube-el7-install.conf`;
 export const PKI = `${KUBERNETES}/pki`;
 export const ETCD_PKI = `${PKI}/etcd`;
+export const APISERVER_CERTIFICATE = `${PKI}/apiserver.crt`;
 /**
  * With HARDENING: the key that encrypts Secrets in etcd, and the audit policy.
  * The apiserver already reads this directory, and a backup of the PKI then includes the key.
@@ -194,5 +197,8 @@ export const FLANNEL_PLUGIN = '/opt/cni/bin/flannel';
 export const ETCD_MEMBER = `${ETCD_DATA}/member`;
 /** Not in root's home, and gone after a boot. */
 export const KUBECTL_CACHE = '/run/kube-el7-install/kubectl';
+
+/** Where a container finds the token of its ServiceAccount. */
+export const TOKEN_DIRECTORY = '/var/run/secrets/kubernetes.io/serviceaccount';
 
 export const BOOT_ID = '/proc/sys/kernel/random/boot_id';

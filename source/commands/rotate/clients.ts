@@ -5,11 +5,9 @@ import { caution, check, ok, warning } from '../../engine/check';
 import type { HostReader } from '../../engine/host';
 import { listed } from '../../engine/format';
 import { readTexts } from '../../hosts/ask';
-import { CLUSTER_CA, KUBELET_CONFIG, KUBELET_SYSCONFIG } from '../../hosts/paths';
+import { CLUSTER_CA, KUBELET_CONFIG, KUBELET_SYSCONFIG, TOKEN_DIRECTORY } from '../../hosts/paths';
 import type { Master } from '../../inputs/master';
 import { askApi, items, LONG_LIST, type Pod } from '../../kubernetes/api';
-
-const TOKEN = '/var/run/secrets/kubernetes.io/serviceaccount';
 
 /**
  * The namespaces with pods that have a token for the API,
@@ -35,7 +33,7 @@ export async function namespacesBehind(
       pod.status?.phase === 'Running' &&
       began(pod) < since &&
       pod.spec?.containers.some(({ volumeMounts = [] }) =>
-        volumeMounts.some(({ mountPath }) => mountPath === TOKEN),
+        volumeMounts.some(({ mountPath }) => mountPath === TOKEN_DIRECTORY),
       ) === true,
   );
   return [...new Set(behind.map(({ metadata }) => metadata.namespace ?? 'default'))].sort();

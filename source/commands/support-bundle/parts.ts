@@ -13,6 +13,7 @@ import {
 import { messageOf } from '../../engine/failure';
 import type { Command, HostReader } from '../../engine/host';
 import {
+  KUBELET_CONFIG,
   KUBELET_FLAGS,
   KUBELET_SYSCONFIG,
   ETCD_DATA,
@@ -123,7 +124,7 @@ function files(): readonly BundlePart[] {
     names('state', STATE),
     names('kubernetes', '/etc/kubernetes'),
     names('etcd-data', ETCD_DATA),
-    file('files/kubelet-config.yaml', '/var/lib/kubelet/config.yaml', yamlView),
+    file('files/kubelet-config.yaml', KUBELET_CONFIG, yamlView),
     file('files/kubeadm-flags.env', KUBELET_FLAGS, variablesView),
     file('files/sysconfig-kubelet', KUBELET_SYSCONFIG, variablesView),
     file(

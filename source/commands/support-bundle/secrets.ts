@@ -1,7 +1,7 @@
 import type { HostReader } from '../../engine/host';
 import { Secret } from '../../engine/secret';
 import { secretValuesIn } from '../../engine/secret-shapes';
-import { ADMIN_KUBECONFIG, HELM_HOME, KEEPALIVED, STATE } from '../../hosts/paths';
+import { ADMIN_KUBECONFIG, HELM_HOME, KEEPALIVED, KUBELET_LOGIN, STATE } from '../../hosts/paths';
 import { runtime } from '../../runtime';
 
 /** Directories with files that contain secrets, and the depth of the search. */
@@ -40,7 +40,7 @@ const folders = (): readonly (readonly [path: string, depth: number])[] => [
 const files = (): readonly string[] => [
   ADMIN_KUBECONFIG,
   runtime.loginFile,
-  '/var/lib/kubelet/config.json',
+  KUBELET_LOGIN,
   '/var/lib/kubelet/kubeconfig',
   '/etc/fstab',
   '/etc/environment',

@@ -1,3 +1,4 @@
+import { KUBELET_LOGIN } from '../../hosts/paths';
 import { causesOf } from '../causes';
 import { OWN_CA } from '../puller';
 import type { Runtime } from '../runtime';
@@ -42,7 +43,7 @@ export const containerdRuntime: Runtime = {
   networkDirectories: [],
   configurationDirectory: '/etc/containerd',
   configurationFile: CONFIG_TOML,
-  loginFile: '/var/lib/kubelet/config.json',
+  loginFile: KUBELET_LOGIN,
   remains: ['/var/lib/containerd'],
   answers: crictl('version'),
   // crictl waits for a missing socket (cri-tools#384), and so does ctr.

@@ -1,5 +1,5 @@
 import { fatal, warning, type Finding } from '../../../engine/check';
-import { KUBELET_SYSCONFIG } from '../../../hosts/paths';
+import { BOOTSTRAP_CONF, KUBELET_CONFIG, KUBELET_SYSCONFIG } from '../../../hosts/paths';
 import { minorOf } from '../../../versions/table';
 import type { Flag } from '../prepare/kubelet-arguments';
 import { runtime } from '../../../runtime';
@@ -71,12 +71,9 @@ const FATAL: ReadonlyMap<string, Rule> = new Map(
       if (addresses.length === 0 || foreign.length === 0) return undefined;
       return `${foreign.join(', ')} is not an address of this host, which has ${addresses.join(', ')}`;
     },
-    config: only('/var/lib/kubelet/config.yaml', 'kubeadm writes /var/lib/kubelet/config.yaml'),
+    config: only(KUBELET_CONFIG, `kubeadm writes ${KUBELET_CONFIG}`),
     kubeconfig: only('/etc/kubernetes/kubelet.conf', 'kubeadm writes /etc/kubernetes/kubelet.conf'),
-    'bootstrap-kubeconfig': only(
-      '/etc/kubernetes/bootstrap-kubelet.conf',
-      'kubeadm writes /etc/kubernetes/bootstrap-kubelet.conf',
-    ),
+    'bootstrap-kubeconfig': only(BOOTSTRAP_CONF, `kubeadm writes ${BOOTSTRAP_CONF}`),
     'pod-manifest-path': only(
       ['/etc/kubernetes/manifests', '/etc/kubernetes/manifests/'],
       'the control plane is started from /etc/kubernetes/manifests',

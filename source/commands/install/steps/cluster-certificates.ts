@@ -9,6 +9,7 @@ import { step, type Step } from '../../../engine/step';
 import { isFinished, readOptionalText, readTexts } from '../../../hosts/ask';
 import { flushExisting } from '../../../hosts/flush';
 import {
+  APISERVER_CERTIFICATE,
   KUBEADM_CONFIG,
   KUBERNETES,
   ADMINISTRATOR,
@@ -219,7 +220,7 @@ export async function withSiteNames(
   host: HostReader,
   desired: readonly Desired[],
 ): Promise<readonly Desired[]> {
-  const current = parseCertificate((await host.read(`${PKI}/apiserver.crt`)) ?? '');
+  const current = parseCertificate((await host.read(APISERVER_CERTIFICATE)) ?? '');
   if (current === undefined) return desired;
   const facts = certificateFacts(current);
   return desired.map(one => {

@@ -14,7 +14,14 @@ import { after } from '../../../engine/schedule';
 import { Secret } from '../../../engine/secret';
 import { type Step, step } from '../../../engine/step';
 import { present, readText } from '../../../hosts/ask';
-import { KUBECTL_CACHE, CLUSTER_CA, FIRST_JOIN_WORKER, KUBELET_CONF, STATE } from '../../../hosts/paths';
+import {
+  BOOTSTRAP_CONF,
+  KUBECTL_CACHE,
+  CLUSTER_CA,
+  FIRST_JOIN_WORKER,
+  KUBELET_CONF,
+  STATE,
+} from '../../../hosts/paths';
 import type { Master } from '../../../inputs/master';
 import type { Settings } from '../../../inputs/settings';
 import { FLANNEL_SELECTOR } from '../../../kubernetes/flannel';
@@ -48,7 +55,6 @@ export function onOther(steps: readonly Step[], other: Master): readonly Step[] 
 }
 
 const CONFIG = `${STATE}/kubeadm-join.yaml`;
-const BOOTSTRAP_CONF = '/etc/kubernetes/bootstrap-kubelet.conf';
 
 /** kubeadm waits five minutes for the kubelet, and before that for the apiserver's answer. */
 const JOIN_MS = 12 * 60_000;

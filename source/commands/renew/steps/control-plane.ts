@@ -9,11 +9,11 @@ import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
 import { present, readText } from '../../../hosts/ask';
 import {
+  APISERVER_CERTIFICATE,
   CLUSTER_CA,
   CLUSTER_SIGNER,
   CONTROL_PLANE,
   ETCD_PKI,
-  PKI,
   RENEWAL,
   STATIC_PODS,
 } from '../../../hosts/paths';
@@ -146,7 +146,7 @@ export function conditionsOf(
     shown.get(`${ETCD_PKI}/server.crt`),
   );
   const title = `the apiserver on ${master.hostname} is healthy, with its new certificate`;
-  const apiserver = handshake(apiserverHealthy(title, master), shown.get(`${PKI}/apiserver.crt`));
+  const apiserver = handshake(apiserverHealthy(title, master), shown.get(APISERVER_CERTIFICATE));
   return blocked ? [etcd] : [etcd, apiserver, started];
 }
 
