@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { list, object, objects, text } from '../engine/json';
 import type { Settings } from '../inputs/settings';
+import { MASTER } from '../versions/oldest';
 import { isSpreadRule } from './coredns';
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -76,17 +77,15 @@ const SPEC = fields({
   }),
 });
 
-const OLD_LABEL = 'node-role.kubernetes.io/master';
-
 /**
  * The `spec` of CoreDNS' Deployment or kube-proxy's DaemonSet as kubeadm has just written it, with the site's edits to the earlier one.
  * Undefined if there are none. What the site had removed is back, and the images and probes are kubeadm's.
  */
 export function withEdits(before: unknown, now: unknown, { masterLabels }: Settings['facts']): unknown {
   // From 1.24 on, pods that select masters by their old label would have no node.
-  const label = masterLabels.includes(OLD_LABEL) ? OLD_LABEL : (masterLabels[0] ?? OLD_LABEL);
+  const label = masterLabels.includes(MASTER) ? MASTER : (masterLabels[0] ?? MASTER);
   const edited = JSON.stringify(before, JSON.stringify(before).includes(':1.3.1"') ? withoutTmp : undefined)
-    .replaceAll(`"${OLD_LABEL}"`, `"${label}"`)
+    .replaceAll(`"${MASTER}"`, `"${label}"`)
     // An earlier kubeadm may have left the Deployment with its copy of the Corefile (kubernetes#88725).
     .replaceAll('"Corefile-backup"', '"Corefile"');
   const isSame = isDeepStrictEqual(SPEC(JSON.parse(edited, withoutSpread), now), now);

@@ -1,5 +1,6 @@
 import type { Master } from '../inputs/master';
 import type { Settings } from '../inputs/settings';
+import { MASTER_ROLES } from '../versions/releases';
 import type { Room } from './coredns';
 import { allMasters } from './api-endpoint';
 import { cpuOf } from './cpu-requests';
@@ -20,11 +21,7 @@ const namespaced = { name: NAME, labels: LABELS, namespace: KUBE_SYSTEM };
 /** The tolerations of kubeadm's Deployment: for a plan before it exists. */
 export const ROOM_TO_COME: Omit<Room, 'usable'> = {
   selector: {},
-  tolerated: [
-    'CriticalAddonsOnly',
-    'node-role.kubernetes.io/master',
-    'node-role.kubernetes.io/control-plane',
-  ],
+  tolerated: ['CriticalAddonsOnly', ...MASTER_ROLES],
   replicas: 2,
   spare: 0,
 };

@@ -1,4 +1,5 @@
 import type { Settings } from '../inputs/settings';
+import { MASTER } from '../versions/oldest';
 import { cpuOf } from './cpu-requests';
 import { kubeDnsService, type KubeObject } from './objects';
 import { PERMISSIONS } from './permissions';
@@ -71,7 +72,7 @@ function deployment(image: string): KubeObject {
         spec: {
           serviceAccountName: METADATA.name,
           dnsPolicy: 'Default',
-          tolerations: [{ key: 'node-role.kubernetes.io/master', effect: 'NoSchedule' }],
+          tolerations: [{ key: MASTER, effect: 'NoSchedule' }],
           containers: [container],
           volumes: [{ name: 'config-volume', configMap: { name: METADATA.name } }],
         },

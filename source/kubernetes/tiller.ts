@@ -1,5 +1,6 @@
 import type { Master } from '../inputs/master';
 import type { Settings } from '../inputs/settings';
+import { MASTER_ROLES } from '../versions/releases';
 import { allMasters } from './api-endpoint';
 import { KUBE_SYSTEM } from './names';
 import { clusterRoleBinding, onlyOn, type KubeObject } from './objects';
@@ -55,15 +56,12 @@ export function tillerSecret(values: Readonly<Record<'tls.crt' | 'tls.key' | 'ca
   };
 }
 
-/** The labels and taints of a master, before and after 1.24. */
-const ROLES = ['master', 'control-plane'].map(role => `node-role.kubernetes.io/${role}`);
-
 /** The kubelet that runs tiller can read its token, which is that of cluster-admin. Before 1.11, only labels can select nodes. */
 export function tillerAffinity(settings: Settings, master: Master): object {
   // Sorted, so that it is the same on every master.
   const names = allMasters(settings, master).map(({ hostname }) => hostname);
   if (settings.facts.severalMasters) return onlyOn(names.sort());
-  const nodeSelectorTerms = ROLES.map(key => ({ matchExpressions: [{ key, operator: 'Exists' }] }));
+  const nodeSelectorTerms = MASTER_ROLES.map(key => ({ matchExpressions: [{ key, operator: 'Exists' }] }));
   return { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms } } };
 }
 
@@ -89,7 +87,7 @@ function deploymentObject(image: string, osLabel: string, affinity: object): Kub
           automountServiceAccountToken: true,
           nodeSelector: { [osLabel]: 'linux' },
           affinity,
-          tolerations: ROLES.map(key => ({ key, operator: 'Exists', effect: 'NoSchedule' })),
+          tolerations: MASTER_ROLES.map(key => ({ key, operator: 'Exists', effect: 'NoSchedule' })),
           containers: [
             {
               name: 'tiller',

@@ -2,6 +2,8 @@ import { DOCKER_25 } from './facts';
 import { BETA_APPS, EARLY_FLAGS, MASTER, type Changed } from './oldest';
 
 const CONTROL_PLANE = 'node-role.kubernetes.io/control-plane';
+/** The keys of a master's role labels and taints, in all versions. */
+export const MASTER_ROLES: readonly string[] = [MASTER, CONTROL_PLANE];
 export const NO_LOAD_BALANCER = 'node.kubernetes.io/exclude-from-external-load-balancers';
 
 /**

@@ -16,6 +16,7 @@ import { containerStatusesOf } from '../../../kubernetes/pods-run';
 import { neededImages } from '../../../registry/needed';
 import { imagesMissing } from '../../../registry/presence';
 import { runtime } from '../../../runtime';
+import { MASTER_ROLES } from '../../../versions/releases';
 import { kubeletLogin } from '../../install/checks/kubelet-login';
 import { registryOf } from '../../install/prepare/runtime';
 import { examination, orWell, problem, problemsOf, well, type Found } from '../examination';
@@ -42,13 +43,10 @@ export const duplicates = examination({
   judge: found => problemsOf(found, () => 'node-duplicate'),
 });
 
-/** `master` is used up to 1.23, and `control-plane` from 1.20 on. */
-const MASTER_LABELS = ['master', 'control-plane'].map(role => `node-role.kubernetes.io/${role}`);
-
 function notReady(node: Node): Nested<Found> {
   if (isReady(node)) return [];
   const { name, labels = {} } = node.metadata;
-  const isMaster = Object.keys(labels).some(label => MASTER_LABELS.includes(label));
+  const isMaster = Object.keys(labels).some(label => MASTER_ROLES.includes(label));
   const { message = '' } = readyCondition(node) ?? {};
   const why = message === '' ? '' : ` (${message})`;
   return problem(
