@@ -1,4 +1,5 @@
 import { listed } from '../engine/format';
+import { namesOf } from '../inputs/master';
 import { quorumOf } from '../kubernetes/etcd-cluster';
 import { UNKNOWN_CA } from './etcd-answers';
 import { memberAt, type Membership } from './membership';
@@ -87,6 +88,6 @@ export function whyExpendable(
   if (figures.healthy > 0 || running >= quorumOf(figures.voters)) return undefined;
   const untrusted = others.filter(({ address }) => UNKNOWN_CA.test(answers.get(address)?.reason ?? ''));
   return untrusted.length > 0
-    ? `etcd on ${listed(untrusted.map(({ hostname }) => hostname))} has another CA`
+    ? `etcd on ${namesOf(untrusted)} has another CA`
     : `only ${running} of etcd's ${figures.voters} voters can be reached`;
 }

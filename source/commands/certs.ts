@@ -12,7 +12,7 @@ import { Failure } from '../engine/failure';
 import { LocalHost } from '../hosts/local';
 import type { Arguments } from '../installer';
 import { MINUTE_MS } from '../pki/holds';
-import { table, wrapped } from '../renderers/texts';
+import { COLUMNS, table, wrapped } from '../renderers/texts';
 import { printResult, type ProcessContext, requireRoot } from './run/process-context';
 
 /** Prints all certificates that this host can list. Returns 1 if one is damaged, has expired or expires soon. */
@@ -33,7 +33,6 @@ export async function certs(args: Arguments, context: ProcessContext): Promise<n
 }
 
 const INVALID: Readonly<Partial<Record<string, string>>> = { expired: 'EXPIRED', 'not-valid-yet': 'NOT YET' };
-const COLUMNS = 80;
 const LONGEST = { use: 24, issuer: 16 } as const;
 
 /** The list as text, in 80 columns. */

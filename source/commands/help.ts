@@ -1,4 +1,4 @@
-import { wrapped } from '../renderers/texts';
+import { COLUMNS, wrapped } from '../renderers/texts';
 import {
   DEFAULT_COMMAND,
   visibleCommands,
@@ -10,7 +10,6 @@ import { FLAG_NAMES, flagOf, type FlagName } from './flags';
 import { COMMANDS } from './index';
 
 export const PROGRAM = 'kube-el7-install';
-const COLUMNS = 80;
 
 export const INTRODUCTION = "Installs Kubernetes on this EL7 host, from the site's own registry.";
 

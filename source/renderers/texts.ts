@@ -4,6 +4,9 @@ import { changeText, stepTitle } from '../engine/view/stage';
 import type { Problem } from '../inputs/settings';
 import type { Plan } from '../installer';
 
+/** The width of help and reports, whatever the terminal's. */
+export const COLUMNS = 80;
+
 /** A failure in full: what happened, the evidence, and what to do. */
 export function failureLines(failure: FailureReport): readonly string[] {
   return [

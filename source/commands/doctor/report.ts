@@ -1,9 +1,8 @@
 import { count } from '../../engine/format';
-import { wrapped } from '../../renderers/texts';
+import { COLUMNS, wrapped } from '../../renderers/texts';
 import { byUrgency } from './codes';
 import type { Found } from './examination';
 
-const COLUMNS = 80;
 /** The width of the column with titles. */
 const TITLE = 17;
 

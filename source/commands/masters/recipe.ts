@@ -6,7 +6,7 @@ import type { HostReader } from '../../engine/host';
 import { hostnameOf } from '../../hosts/ask';
 import { imageFault } from '../../inputs/images';
 import type { Loaded } from '../../inputs/load';
-import type { Master } from '../../inputs/master';
+import { mastersText, type Master } from '../../inputs/master';
 import { mastersOf, severalPossible } from '../../inputs/masters';
 import { assignedTo } from '../../inputs/own-address';
 import { Collector, resolve, type RawVariables } from '../../inputs/resolve';
@@ -130,7 +130,7 @@ async function withNewMasters(host: HostReader, args: Arguments, raw: RawVariabl
   ];
   if (problems.length > 0) return { problems };
   const others = [...settings.others, ...added];
-  const value = [here, ...others].map(({ hostname, address }) => `${hostname} (${address})`).join(', ');
+  const value = mastersText([here, ...others]);
   const values = settings.values.map(one => (one.name === '--masters' ? { ...one, value } : one));
   return { settings: { ...settings, ...endpoint, others, values: [...values, ...collector.shown] } };
 }

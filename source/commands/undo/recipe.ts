@@ -4,6 +4,7 @@ import { readMembership } from '../../cluster/membership';
 import { readRecord } from '../../cluster/record';
 import { readRole, otherText } from '../../cluster/role';
 import { check, fatal, ok, warning, type Check, type Finding } from '../../engine/check';
+import { DAY_MS } from '../../engine/format';
 import type { HostReader } from '../../engine/host';
 import { sequence } from '../../engine/schedule';
 import { askOrFail } from '../../hosts/ask';
@@ -27,7 +28,7 @@ import { root } from '../install/checks/root';
 type Flags = Partial<Pick<Arguments, 'yes' | 'planOnly' | 'acceptDataLoss' | 'rollBackData'>>;
 
 /** After this time, a cluster is probably in use, and an `undo` was meant for a later command. */
-const IN_USE_AFTER_MS = 24 * 60 * 60_000;
+const IN_USE_AFTER_MS = DAY_MS;
 
 /** Checks whether there is a run to revert, and whether that would break other hosts. `reached` are the hosts that --ssh reaches. */
 export function undoCheck(

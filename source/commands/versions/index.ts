@@ -6,7 +6,7 @@ import type { Settings } from '../../inputs/settings';
 import type { Arguments } from '../../installer';
 import { neededImages } from '../../registry/needed';
 import { imagesMissing } from '../../registry/presence';
-import { table, wrapped } from '../../renderers/texts';
+import { COLUMNS, table, wrapped } from '../../renderers/texts';
 import { outlookOf, type Outlook } from '../../versions/outlook';
 import { versionsAtSite } from '../install/checks/offer';
 import { printResult, type ProcessContext, siteSettings } from '../run/process-context';
@@ -59,8 +59,6 @@ export async function offeredVersions(
 function isComplete({ missing, problem }: OfferedVersion): boolean {
   return missing.length === 0 && problem === undefined;
 }
-
-const COLUMNS = 80;
 
 export function versionLines(all: readonly OfferedVersion[]): readonly string[] {
   if (all.length === 0) {

@@ -9,7 +9,7 @@ import {
 } from '../../../cluster/certificate-list';
 import { REPLACE_DAMAGED } from '../../../cluster/certificates';
 import { lastRenewal, type AutomaticRenewal } from '../../../cluster/renewals';
-import { listed } from '../../../engine/format';
+import { DAY_MS, listed } from '../../../engine/format';
 import { RENEWAL_TIMER, SUPER_ADMIN_CONF } from '../../../hosts/paths';
 import type { Code } from '../codes';
 import { examination, notice, orWell, problem, type Found } from '../examination';
@@ -79,7 +79,7 @@ function unknownText(hosts: readonly string[]): string {
 }
 
 /** A check is due every day, and after a host was off, at its next boot. */
-const SILENT_MS = 3 * 24 * 60 * 60_000;
+const SILENT_MS = 3 * DAY_MS;
 
 function renewalProblem(
   { hostname, checked, succeeded, output }: AutomaticRenewal,

@@ -80,13 +80,17 @@ export function spreadDns(settings: Settings, master: Master): Step {
       if (job.state === 'active') return [];
       if (placement.kind === 'together' && hasRoom(placement.room)) return [spread(placement.patch)];
       if (placement.kind === 'unknown' && started) return putJob(job);
-      const { room, patch } =
-        placement.kind === 'together' ? placement : { room: ROOM_TO_COME, patch: PATCH_TO_COME };
+      const { room, patch } = roomAndPatch(placement);
       // Other masters will join: this run waits for them anyway.
       if (room.replicas + room.spare > expected(placement, masters).size) return putJob(job);
       return [until(enoughNodes(access, room), READY_TIMEOUT_MS), spread(patch)];
     },
   });
+}
+
+/** Until the cluster shows its own Deployment, kubeadm's is assumed. */
+function roomAndPatch(placement: Placement) {
+  return placement.kind === 'together' ? placement : { room: ROOM_TO_COME, patch: PATCH_TO_COME };
 }
 
 /** The nodes that can run a replica, or will soon. */
@@ -110,8 +114,7 @@ function spread(patch: string): Change {
 }
 
 async function jobOf(host: HostReader, settings: Settings, master: Master, placement: Placement) {
-  const { room, patch } =
-    placement.kind === 'together' ? placement : { room: ROOM_TO_COME, patch: PATCH_TO_COME };
+  const { room, patch } = roomAndPatch(placement);
   const objects = dnsJobObjects(settings, master, room, patch).map(marked);
   const [file, state] = await Promise.all([
     difference(host, [manifestFile(ID, toYaml(...objects))]),

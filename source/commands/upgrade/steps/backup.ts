@@ -8,7 +8,7 @@ import { requiringApi } from '../../../cluster/required-answers';
 import { isMet, unmet } from '../../../engine/condition';
 import { type Change, directory, write } from '../../../engine/change';
 import { Failure } from '../../../engine/failure';
-import { stamp } from '../../../engine/format';
+import { DAY_MS, stamp } from '../../../engine/format';
 import type { HostReader } from '../../../engine/host';
 import { parsed, list, object, parseObject } from '../../../engine/json';
 import { fits, text, time, type Infer } from '../../../engine/schema';
@@ -112,7 +112,7 @@ export async function apiHost(host: HostReader, { unlessDown = true } = {}): Pro
 }
 
 /** An upgrade that was interrupted continues with its first snapshot: a later one would contain what the new version has written. */
-const FRESH_MS = 24 * 60 * 60_000;
+const FRESH_MS = DAY_MS;
 
 /** Saves and verifies a snapshot of etcd before anything is upgraded. That of an upgrade which was reverted lacks what was written since. */
 export function upgradeSave({ here, before, settings }: Upgrade): Step {
