@@ -121,6 +121,11 @@ export function durationText(ms: number): string {
   return `${Math.floor(seconds / 60)} min${rest === 0 ? '' : ` ${rest} s`}`;
 }
 
+/** ", for 12 s" after a question that is still open; empty if there is none. */
+export function askingText(now: number, since: number | undefined): string {
+  return since === undefined ? '' : `, for ${durationText(Math.max(0, now - since))}`;
+}
+
 /** "2.1 MB". */
 export function bytes(count: number): string {
   if (count < 1000) return `${count} B`;

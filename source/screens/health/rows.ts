@@ -1,4 +1,4 @@
-import { plain, durationText, type Row } from '../frame/rows';
+import { askingText, plain, type Row } from '../frame/rows';
 import { findingRows, SHOWN } from '../preflight/rows';
 import type { ScreensState } from '../state';
 import { cut, wrap } from '../terminal/width';
@@ -8,7 +8,7 @@ export function summaryRow({ health, now }: ScreensState, columns: number): Row 
   const { asking, failed, found } = health ?? {};
   if (failed !== undefined) return [{ text: cut(` ▲ Not known: ${failed}`, columns), tone: 'warning' }];
   if (found === undefined) {
-    const since = asking === undefined ? '' : `, for ${durationText(Math.max(0, now - asking))}`;
+    const since = askingText(now, asking);
     return plain(` ● Checking the cluster${since}`);
   }
   const { glyph, tone } = SHOWN[found.verdict];

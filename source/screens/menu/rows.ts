@@ -8,7 +8,7 @@ import {
 } from '../../cluster/diagnosis';
 import { count } from '../../engine/format';
 import { summaryRow, urgentRows } from '../health/rows';
-import { labelledRows, type Row, durationText } from '../frame/rows';
+import { askingText, labelledRows, type Row } from '../frame/rows';
 import { MARK } from '../list/list';
 import type { ListSheet } from '../list/sheet';
 import { ageText } from '../recovery/rows';
@@ -71,7 +71,7 @@ function etcdRows({ hostState, examination, now }: ScreensState, columns: number
     labelledRows('etcd', wrapError(text, room, lines), LABEL, tone);
   if (failed !== undefined) return row(`▲ not known: ${failed}`, 2, 'warning');
   if (found === undefined) {
-    const since = asking === undefined ? '' : `, for ${durationText(Math.max(0, now - asking))}`;
+    const since = askingText(now, asking);
     return row(`● ${progress === undefined ? 'checking its members' : `no quorum. ${progress}`}${since}`, 1);
   }
   if (found.verdict === 'whole' && found.hint !== undefined)

@@ -6,7 +6,7 @@ import {
   verdictText,
 } from '../../cluster/diagnosis';
 import { listed } from '../../engine/format';
-import { plain, type Row, type Span, labelledRows, type Tone, durationText } from '../frame/rows';
+import { askingText, plain, type Row, type Span, labelledRows, type Tone, durationText } from '../frame/rows';
 import { ROLE_SIGNS } from '../run/rows';
 import type { Examination, ScreensState } from '../state';
 import { cut, fit, textWidth, wrapError, wrap } from '../terminal/width';
@@ -132,7 +132,7 @@ function unknownRows(examination: Examination, now: number, columns: number): re
     return wrap(text, room).map(line => [{ text: ` ${line}`, tone: 'warning' }]);
   }
   if (failed !== undefined) return [];
-  const since = asking === undefined ? '' : `, for ${durationText(Math.max(0, now - asking))}`;
+  const since = askingText(now, asking);
   const what = progress === undefined ? ASKING_MEMBERS : READING_SOURCES;
   return [
     [
