@@ -6,18 +6,10 @@ import type { CertificateSpec } from '../../source/engine/change';
 import { Secret } from '../../source/engine/secret';
 import { LocalHost } from '../../source/hosts/local';
 import { makeCertificate, type MadeCertificate } from '../../source/pki/make';
+import { caSpec as ca } from '../support/ca-spec';
 import { FakeHost } from '../support/fake-host';
 import { temporaryDirectory } from '../support/temporary-directory';
 
-const ca: CertificateSpec = {
-  certPath: '/pki/ca.crt',
-  keyPath: '/pki/ca.key',
-  commonName: 'etcd-ca',
-  dnsNames: [],
-  addresses: [],
-  usage: 'ca',
-  minutes: 3650 * 1440,
-};
 const client: CertificateSpec = {
   ...ca,
   certPath: '/pki/client.crt',

@@ -4,17 +4,9 @@ import { difference, type Desired } from '../../source/changes/desired';
 import type { PerformableChange } from '../../source/engine/change';
 import type { CertificateSpec, Change } from '../../source/engine/change';
 import { Secret } from '../../source/engine/secret';
+import { caSpec as ca } from '../support/ca-spec';
 import { FakeHost } from '../support/fake-host';
 
-const ca: CertificateSpec = {
-  certPath: '/pki/ca.crt',
-  keyPath: '/pki/ca.key',
-  commonName: 'etcd-ca',
-  dnsNames: [],
-  addresses: [],
-  usage: 'ca',
-  minutes: 3650 * 1440,
-};
 const server: CertificateSpec = {
   ...ca,
   certPath: '/pki/server.crt',

@@ -8,16 +8,8 @@ import { Secret } from '../../source/engine/secret';
 import { shortcomings } from '../../source/pki/holds';
 import { makeCertificate, type MadeCertificate } from '../../source/pki/make';
 import { certificateFacts, isSignedBy, parseCertificate } from '../../source/pki/parse';
+import { caSpec } from '../support/ca-spec';
 
-const caSpec: CertificateSpec = {
-  certPath: '/pki/ca.crt',
-  keyPath: '/pki/ca.key',
-  commonName: 'etcd-ca',
-  dnsNames: [],
-  addresses: [],
-  usage: 'ca',
-  minutes: 3650 * 1440,
-};
 const serverSpec: CertificateSpec = {
   certPath: '/pki/server.crt',
   keyPath: '/pki/server.key',

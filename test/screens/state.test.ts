@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { Event, EventBody } from '../../source/engine/event';
+import type { Event } from '../../source/engine/event';
 import { duration } from '../../source/engine/format';
 import { applyEvent, stepOf } from '../../source/engine/view/run';
 import { EMPTY_RUN, type RunState, type StepStatus } from '../../source/engine/view/run-types';
@@ -10,6 +10,7 @@ import { bytes, durationText } from '../../source/screens/frame/rows';
 import { textField, typed } from '../../source/screens/frame/text-field';
 import { changesIn, openPlan, planRows, pressed } from '../../source/screens/plan/tree';
 import { stream } from './support/fake-installer';
+import { event } from './support/runs';
 
 function after(events: readonly Event[]): RunState {
   return events.reduce(applyEvent, EMPTY_RUN);
@@ -18,10 +19,6 @@ function after(events: readonly Event[]): RunState {
 function upTo(name: 'succeeded' | 'failed', last: (event: Event) => boolean): RunState {
   const events = stream(name);
   return after(events.slice(0, events.findIndex(last) + 1));
-}
-
-function event(body: EventBody): Event {
-  return { v: 1, seq: 1, time: '2026-03-02T03:00:00.000Z', run: 'r', ...body };
 }
 
 describe('the state of a run', () => {

@@ -1,3 +1,13 @@
+/** The packages that the default settings ask yum for. */
+export const WANTED = [
+  'bind-utils',
+  'docker',
+  'kubelet-1.20.2',
+  'kubeadm-1.20.2',
+  'kubectl-1.20.2',
+  'kubernetes-cni-0.*',
+];
+
 /** One row of yum's table: "kubelet 1.20.2". */
 type Row = readonly [name: string, version: string, repository?: string];
 

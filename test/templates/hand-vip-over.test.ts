@@ -12,14 +12,11 @@ import {
 import { join } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { temporaryDirectory } from '../support/temporary-directory';
+import { SHELLS } from './node-shells';
 
 const SCRIPT = readFileSync(join(__dirname, '../../templates/hand-vip-over.sh'), 'utf8');
 const VIP = '10.0.0.100';
 const MANIFEST = 'kind: Pod\nmetadata: {name: keepalived}\n';
-/** The shells on nodes: dash in Debian images, busybox in small ones. */
-const SHELLS = [['sh'], ['dash'], ['busybox', 'sh']].filter(
-  ([program = '', ...args]) => spawnSync(program, [...args, '-c', 'exit 0']).status === 0,
-);
 let directory: string;
 const at = (name: string): string => join(directory, 'manifests', name);
 const aside = (): boolean => existsSync(at('.keepalived.yaml')) && !existsSync(at('keepalived.yaml'));

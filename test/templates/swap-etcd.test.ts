@@ -6,16 +6,13 @@ import { etcdManifests } from '../../source/kubernetes/etcd-manifests';
 import { settings } from '../inputs/load-settings';
 import { CONNECTED, HEADER, LISTENING } from './sockets';
 import { temporaryDirectory } from '../support/temporary-directory';
+import { SHELLS } from './node-shells';
 
 const SCRIPT = join(__dirname, '../../templates/swap-etcd.sh');
 const MASTERS = [
   { hostname: 'master1', address: '10.0.0.1' },
   { hostname: 'master2', address: '10.0.0.2' },
 ];
-/** The shells on nodes: dash in Debian images, busybox in small ones. */
-const SHELLS = [['sh'], ['dash'], ['busybox', 'sh']].filter(
-  ([program = '', ...args]) => spawnSync(program, [...args, '-c', 'exit 0']).status === 0,
-);
 let directory: string;
 let init: string;
 let cluster: string;

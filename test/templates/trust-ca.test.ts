@@ -1,4 +1,4 @@
-import { spawn, spawnSync } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import {
   chmodSync,
   mkdirSync,
@@ -12,6 +12,7 @@ import {
 import { join } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { temporaryDirectory } from '../support/temporary-directory';
+import { SHELLS } from './node-shells';
 
 const SCRIPT = readFileSync(join(__dirname, '../../templates/trust-ca.sh'), 'utf8');
 const FOLDER = '/var/lib/kubelet/pki';
@@ -26,9 +27,6 @@ const CONF = [
   `    client-key: ${CURRENT}`,
   '',
 ].join('\n');
-const SHELLS = [['sh'], ['dash'], ['busybox', 'sh']].filter(
-  ([program = '', ...args]) => spawnSync(program, [...args, '-c', 'exit 0']).status === 0,
-);
 let root: string;
 const at = (path: string): string => join(root, path);
 const text = (path: string): string => readFileSync(at(path), 'utf8');

@@ -18,16 +18,12 @@ import { factsFor, MINORS as ALL } from '../../../source/versions/table';
 import { settings as settingsOf } from '../../inputs/load-settings';
 import { unknownToApi } from '../../support/api-types';
 import { difference, type Files } from '../../support/changed-lines';
+import { MASTERS } from './etcd-host';
 
 /** early-versions.test.ts has the others, which have other files. */
 const MINORS = ALL.filter(minor => factsFor(`${minor}.0`)?.earlyKubeadm === false);
 
 const OWN = { name: 'master1', address: '10.0.0.1' };
-const MASTERS = [
-  { hostname: 'master1', address: '10.0.0.1' },
-  { hostname: 'master2', address: '10.0.0.2' },
-  { hostname: 'master3', address: '10.0.0.3' },
-] as const;
 
 const VIP = {
   endpoint: 'vip.lab',

@@ -4,7 +4,7 @@ import { applyEvent } from '../../../source/engine/view/run';
 import { EMPTY_RUN, type RunState } from '../../../source/engine/view/run-types';
 import { stream } from './fake-installer';
 
-function event(body: EventBody): Event {
+export function event(body: EventBody): Event {
   return { v: 1, seq: 1, time: '2026-03-02T03:00:00.000Z', run: 'r', ...body };
 }
 

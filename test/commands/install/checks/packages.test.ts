@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { packages } from '../../../../source/commands/install/checks/packages';
 import { BUNDLE, REPOSITORY_FILE } from '../../../../source/hosts/paths';
-import { DNF, yumResolves, yumTable } from '../../../support/yum';
+import { DNF, WANTED, yumResolves, yumTable } from '../../../support/yum';
 import { El7, settingsWith } from '../prepare/el7';
 import { asking, found, levels } from './found';
 
@@ -10,14 +10,6 @@ const URL = 'http://10.0.0.5/el7/$basearch';
 const withUrl = await settingsWith({ yumRepository: URL });
 const check = packages(settings);
 
-const WANTED = [
-  'bind-utils',
-  'docker',
-  'kubelet-1.20.2',
-  'kubeadm-1.20.2',
-  'kubectl-1.20.2',
-  'kubernetes-cni-0.*',
-];
 const whole = yumResolves(WANTED);
 
 describe('packages', () => {

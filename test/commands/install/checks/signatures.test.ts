@@ -1,20 +1,13 @@
 import { describe, expect, it } from 'vitest';
 import { packages } from '../../../../source/commands/install/checks/packages';
-import { yumResolves } from '../../../support/yum';
+import { WANTED, yumResolves } from '../../../support/yum';
 import { El7, settingsWith } from '../prepare/el7';
 import { asking, found, levels } from './found';
 
 const URL = 'http://10.0.0.5/el7/$basearch';
 const withUrl = await settingsWith({ yumRepository: URL });
 const check = packages(await settingsWith());
-const whole = yumResolves([
-  'bind-utils',
-  'docker',
-  'kubelet-1.20.2',
-  'kubeadm-1.20.2',
-  'kubectl-1.20.2',
-  'kubernetes-cni-0.*',
-]);
+const whole = yumResolves(WANTED);
 
 describe('signatures', () => {
   const host = (repository: string, main = '') =>

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { packages } from '../../../../source/commands/install/checks/packages';
 import { parseTransaction } from '../../../../source/commands/install/checks/transaction';
-import { DNF, yumResolves, yumTable } from '../../../support/yum';
+import { DNF, WANTED, yumResolves, yumTable } from '../../../support/yum';
 import { settingsWith } from '../prepare/el7';
 import { asking, found } from './found';
 
@@ -78,15 +78,6 @@ it('warns about hourly updates of containerd if docker stops with it', async () 
   const [, finding] = await found(packages(await settingsWith()), host);
   expect(finding?.fix).toContain('(exclude=docker* containerd*)');
 });
-
-const WANTED = [
-  'bind-utils',
-  'docker',
-  'kubelet-1.20.2',
-  'kubeadm-1.20.2',
-  'kubectl-1.20.2',
-  'kubernetes-cni-0.*',
-];
 
 it.each([
   ['1.23.17', undefined, ['ok', 'warning']],
