@@ -3,13 +3,12 @@ import { readRecord, recordOf, type ClusterRecord } from '../../cluster/record';
 import { readRole } from '../../cluster/role';
 import { Failure } from '../../engine/failure';
 import type { HostReader } from '../../engine/host';
-import { hostnameOf, kubeletVersion, readText, readTexts } from '../../hosts/ask';
+import { hostnameOf, kubeletVersion, readText } from '../../hosts/ask';
 import {
   KUBELET_SYSCONFIG,
   CLUSTER_CA,
   KUBELET_CLIENT,
   KUBELET_CONF,
-  KUBELET_FLAGS,
   RUNTIME_MIGRATION,
 } from '../../hosts/paths';
 import { runtimeOfNode } from '../../inputs/container-runtime';
@@ -19,6 +18,7 @@ import type { ImageName, Problem, Registry, RuntimeName, Settings } from '../../
 import type { Arguments } from '../../installer';
 import type { ApiAccess } from '../../kubernetes/api';
 import { formerRuntime, runtime } from '../../runtime';
+import { pauseImages } from '../install/checks/node-settings';
 import { registryOf } from '../install/prepare/runtime';
 
 /** The node on this host, on its way to the selected runtime. */
@@ -103,8 +103,7 @@ async function workerSettings(host: HostReader): Promise<Loaded> {
   }
   // Throws with the reason why this host has no record.
   if (role.kind !== 'worker' || role.maker === 'other') return recordOf(host);
-  const texts = await readTexts(host, [KUBELET_SYSCONFIG, KUBELET_FLAGS]);
-  const pause = /--pod-infra-container-image=([^\s"']+)/.exec(texts.join('\n'))?.[1];
+  const [pause] = await pauseImages(host);
   const version = await kubeletVersion(host);
   if (pause === undefined || version === undefined) return { problems: [unknown(host, pause)] };
   const flags = { KUBE_VERSION: version, DOCKER_REGISTRY: pause.slice(0, pause.lastIndexOf('/')) };

@@ -1,6 +1,7 @@
 import { beforeEach, expect, it } from 'vitest';
 import { nodeSettings } from '../../../source/commands/migrate/migration';
 import { localImages, otherRegistries } from '../../../source/commands/migrate/recipe';
+import { KUBELET_SYSCONFIG } from '../../../source/hosts/paths';
 import type { Settings } from '../../../source/inputs/settings';
 import type { Arguments } from '../../../source/installer';
 import { useRuntime } from '../../../source/runtime';
@@ -61,3 +62,11 @@ it.each([
     expect(await localImages(settings).run(host)).toMatchObject([{ level }]);
   },
 );
+
+it("runtime migrate does not take a worker's registry from a comment", async () => {
+  const host = new MigratingHost();
+  const { images } = await settingsOn(host);
+  const flags = (await host.read(KUBELET_SYSCONFIG))?.toString() ?? '';
+  host.put(KUBELET_SYSCONFIG, `# --pod-infra-container-image=old.example.org/pause:3.1\n${flags}`);
+  expect((await settingsOn(host)).images.pause).toBe(images.pause);
+});

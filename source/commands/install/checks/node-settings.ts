@@ -30,10 +30,15 @@ function refused(what: string, variable: string): Findings {
   return fatal(what, `Use the variables file of this node's cluster, or set ${variable}.`);
 }
 
+/** The pause images that the kubelet's flags name, the one that applies first. Comments do not count. */
+export async function pauseImages(host: HostReader): Promise<readonly string[]> {
+  const flags = await readTexts(host, [KUBELET_SYSCONFIG, KUBELET_FLAGS]);
+  return flags.flatMap(text => /^[^#\n]*--pod-infra-container-image=([^\s"']+)/m.exec(text)?.[1] ?? []);
+}
+
 /** The kubelet and the runtime would be restarted, and every new pod would need the other registry. */
 async function registry(host: HostReader, { images }: Settings): Promise<Findings> {
-  const flags = await readTexts(host, [KUBELET_SYSCONFIG, KUBELET_FLAGS]);
-  const used = flags.flatMap(text => /^[^#\n]*--pod-infra-container-image=([^\s"']+)/m.exec(text)?.[1] ?? []);
+  const used = await pauseImages(host);
   if (used[0] === undefined || used.map(withoutTag).includes(withoutTag(images.pause))) return [];
   return refused(
     `this node starts its pods with ${used[0]}, but the variables name ${images.pause}`,
