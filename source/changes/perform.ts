@@ -258,7 +258,7 @@ async function contentOf(host: Host, path: string, content: Content, context: Ch
   });
 }
 
-/** Write the key first: a crash in between leaves an invalid pair, which is created again, but never a certificate without its key. */
+/** Write the key first: a crash in between leaves an invalid pair, which an installation or renewal creates again, but never a certificate without its key. */
 async function certify(host: Host, spec: CertificateSpec, context: ChangeContext): Promise<void> {
   const issuer = spec.issuer && {
     cert: await mustRead(host, spec.issuer.certPath, spec.certPath),

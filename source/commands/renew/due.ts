@@ -1,6 +1,5 @@
 import { apiAccess, etcdRequest } from '../../cluster/access';
 import {
-  pairOf,
   type FoundCertificate,
   CERTIFICATE_PLACES,
   certificatesIn,
@@ -9,7 +8,6 @@ import {
 import { notUpgraded } from '../../cluster/control-plane-version';
 import type { ClusterRecord } from '../../cluster/record';
 import { readStored, storedFor, type StoredMaster } from '../../cluster/stored';
-import type { CertificateSpec } from '../../engine/change';
 import type { HostReader } from '../../engine/host';
 import { readText } from '../../hosts/ask';
 import { ADMIN_CONF, CONTROL_PLANE_MANIFESTS } from '../../hosts/paths';
@@ -78,25 +76,6 @@ export function isDue(found: FoundCertificate, choice: Choice): boolean {
   if (place.form === 'kubelet') return status !== 'valid';
   // Ignores the current status: certificates that become due during the run would look as if they were skipped.
   return choice.all ? !isMadeSince(facts, choice) : isLate(facts, choice.lateAt);
-}
-
-/** A certificate with the same contents and the same CA, valid from now on. */
-export function renewedSpec(
-  { place, facts }: FoundCertificate,
-  minutes: number,
-  certPath = place.path,
-): CertificateSpec {
-  const { commonName, organization, dnsNames, addresses, serverAuth } = facts;
-  return {
-    ...pairOf(certPath),
-    commonName,
-    ...(organization === '' ? {} : { organization }),
-    dnsNames,
-    addresses,
-    minutes,
-    usage: serverAuth ? 'server' : 'client',
-    ...(place.ca === undefined ? {} : { issuer: place.ca }),
-  };
 }
 
 /** A certificate that the cluster stores for a master, and its counterpart on this host. */

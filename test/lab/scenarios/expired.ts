@@ -1,5 +1,5 @@
 import { CERTIFICATE_PLACES, certificatesIn, pairOf } from '../../../source/cluster/certificates';
-import { renewedSpec } from '../../../source/commands/renew/due';
+import { renewedSpec } from '../../../source/commands/install/steps/reissue';
 import { sha256 } from '../../../source/engine/digest';
 import { Secret } from '../../../source/engine/secret';
 import { CLUSTER_CA, KUBELET_CLIENT } from '../../../source/hosts/paths';

@@ -37,7 +37,7 @@ function signedByEtcdCa(settings: Settings, master: Master): readonly Certificat
 }
 
 /** The certificates of etcd's CA that are missing or damaged here. Without them, no command can reach etcd. */
-export async function lostCertificates(
+export async function lostEtcdCertificates(
   host: HostReader,
   { settings, here }: Pick<ClusterRecord, 'settings' | 'here'>,
 ) {

@@ -32,7 +32,7 @@ import {
   type Lease,
   type Leased,
 } from './lease-object';
-import { lostCertificates } from './etcd-certificates';
+import { lostCertificates } from './reissue';
 
 /** A run that has not renewed its lease for this long has ended. */
 const LASTS_MS = 60_000;

@@ -19,7 +19,7 @@ import {
 } from '../../../hosts/paths';
 import type { Master } from '../../../inputs/master';
 import { withMark } from '../../../kubernetes/renewal-mark';
-import { lostCertificates } from '../../install/steps/etcd-certificates';
+import { lostCertificates } from '../../install/steps/reissue';
 import { handVipOver } from '../../install/steps/hand-vip-over';
 import { podRestarted, podShows } from '../../install/steps/master-condition';
 import { isDue, type Renewal, whySkipped } from '../due';

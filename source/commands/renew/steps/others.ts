@@ -24,20 +24,11 @@ import { embeddedPair, withClientPair, withTrust } from '../../../kubernetes/kub
 import { keyOf, ownDirectories } from '../../../kubernetes/master-files';
 import { askNode, hasFiles } from '../../../kubernetes/master-node';
 import { pastMarkIn } from '../../../kubernetes/renewal-mark';
-import { lostCertificates } from '../../install/steps/etcd-certificates';
+import { lostCertificates, renewedSpec } from '../../install/steps/reissue';
 import { handVipOver } from '../../install/steps/hand-vip-over';
 import { evidenceOn } from '../../install/steps/master-condition';
 import { awaitTaken, storeChange } from '../../install/steps/store-masters';
-import {
-  isDue,
-  renewedSpec,
-  type Renewal,
-  keptFor,
-  markFor,
-  needsRestart,
-  whySkipped,
-  type KeptMaster,
-} from '../due';
+import { isDue, type Renewal, keptFor, markFor, needsRestart, whySkipped, type KeptMaster } from '../due';
 import { awaitAll, conditionsOf, restartedBy, shownBy } from './control-plane';
 
 /** Issues the certificates that name another master here, where the CAs are. Shared certificates already exist on this host. */

@@ -17,8 +17,8 @@ import { step, type Step } from '../../../engine/step';
 import { readText } from '../../../hosts/ask';
 import { ADMINISTRATOR, CLUSTER_CA, KUBELET_CLIENT, RENEWAL, type Pair } from '../../../hosts/paths';
 import { ADMINISTRATOR_NAME, withClientPair, withTrust } from '../../../kubernetes/kubeconfig';
-import { lostCertificates } from '../../install/steps/etcd-certificates';
-import { isDue, renewedSpec, type Renewal } from '../due';
+import { lostCertificates, renewedSpec } from '../../install/steps/reissue';
+import { isDue, type Renewal } from '../due';
 
 interface Due {
   readonly found: FoundCertificate;
