@@ -34,8 +34,13 @@ export function trustsSigner(trusted: string, other: string): boolean {
 
 /** Whether the encryption configuration `own` can decrypt Secrets that were written with `other`, which encrypts with its first key. */
 export function canDecrypt(own: string, other: string): boolean {
-  const [, key = ''] = /\bidentity: *\{|\bsecret: *["']?([^\s"',}]+)/.exec(other) ?? [];
-  return own.includes(key);
+  const [, key = ''] = /\bidentity: *\{|\bsecret: *["']?([^\s"',}]+)/.exec(withoutComments(other)) ?? [];
+  return withoutComments(own).includes(key);
+}
+
+/** YAML without its comments: an operator may retire a key by commenting it out. */
+export function withoutComments(yaml: string): string {
+  return yaml.replace(/(^|[ \t])#.*$/gm, '');
 }
 
 /**

@@ -23,7 +23,7 @@ import { isLauncher, keepProgram, renewalTimer } from '../install/steps/automati
 import { summarize } from '../install/summary';
 import { restoreStages } from '../restore';
 import { unfinishedAttempt, attemptFor } from '../restore/attempt';
-import { decryptionOf } from '../restore/encryption';
+import { keysFor } from '../restore/encryption';
 import { defragCheck } from '../restore/etcd-maintenance';
 import { laterNodesNotes } from '../restore/later-nodes';
 import { ageNotes } from '../restore/snapshot-age';
@@ -145,8 +145,7 @@ export async function restoreWork(
   const source = sourceOf(diagnosis, args);
   if (source === undefined || args.acceptDataLoss !== true) return refusal(diagnosis);
   const { settings, here } = record;
-  const { missing } =
-    settings.hardened && source.id !== OWN ? await decryptionOf(host, record, source.id) : {};
+  const { missing, notes: aboutKeys = [] } = source.id === OWN ? {} : await keysFor(host, record, source.id);
   if (missing !== undefined) {
     const hint = 'Add that key to the end of `keys` in that file again, or choose a later snapshot.';
     return {
@@ -214,6 +213,7 @@ export async function restoreWork(
       ...aboutAge,
       diagnosis.summary,
       source.loss,
+      ...aboutKeys,
       ...aboutTargets,
       ...aboutMasters,
       ...restoreNotes(attempt, estimated),

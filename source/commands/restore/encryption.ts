@@ -1,3 +1,4 @@
+import { withoutComments } from '../../cluster/current-keys';
 import type { ClusterRecord } from '../../cluster/record';
 import { readStaticPods } from '../../cluster/static-pods';
 import type { HostReader } from '../../engine/host';
@@ -21,11 +22,23 @@ export async function decryptionOf(
   const secrets = await valuesIn(host, record, path, '/registry/secrets/kube-system/', PREFIX_BYTES);
   if ('unusable' in secrets) return secrets;
   const configuration = (await encryptionConfigOf(host)) ?? ENCRYPTION_CONFIG;
-  const keys = missingKeys([...secrets.values()], await readText(host, configuration));
+  const keys = missingKeys([...secrets.values()], withoutComments(await readText(host, configuration)));
   if (keys.length === 0) return {};
   return {
     missing: `has Secrets that are encrypted with the key ${listed(keys)}, which ${configuration} does not have any more`,
   };
+}
+
+/** The same before a restore without a quorum, in a cluster that encrypts. A snapshot that cannot be opened only gets a note: it may be the last one. */
+export async function keysFor(
+  host: HostReader,
+  record: ClusterRecord,
+  path: string,
+): Promise<{ readonly missing?: string; readonly notes?: readonly string[] }> {
+  if (!record.settings.hardened && (await encryptionConfigOf(host)) === undefined) return {};
+  const { unusable, ...found } = await decryptionOf(host, record, path);
+  if (unusable === undefined) return found;
+  return { notes: [`It is not known whether this host has the keys of the snapshot's Secrets: ${unusable}`] };
 }
 
 /** The file with the apiserver's encryption keys; undefined if it encrypts nothing. An operator may have set that up after the installation. */

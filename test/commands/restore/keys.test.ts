@@ -1,6 +1,7 @@
 import { X509Certificate } from 'node:crypto';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { certificatesIn, certificatesOn } from '../../../source/cluster/certificates';
+import { canDecrypt } from '../../../source/cluster/current-keys';
 import { recordOf } from '../../../source/cluster/record';
 import type { Readd } from '../../../source/commands/readd/plan';
 import { readdFiles, readdStore } from '../../../source/commands/readd/steps/store';
@@ -10,7 +11,7 @@ import { RENEWAL_STARTED, renewExpired } from '../../../source/commands/renew/st
 import { restoreKeys } from '../../../source/commands/restore/steps/restore-keys';
 import { isMet } from '../../../source/engine/condition';
 import { sha256 } from '../../../source/engine/digest';
-import { CLUSTER_CA, ENCRYPTION_CONFIG, PKI } from '../../../source/hosts/paths';
+import { APISERVER_MANIFEST, CLUSTER_CA, ENCRYPTION_CONFIG, PKI } from '../../../source/hosts/paths';
 import type { Arguments } from '../../../source/installer';
 import { CLUSTER_INFO_MAP } from '../../../source/kubernetes/kubeadm-config';
 import { trustedCas } from '../../../source/kubernetes/kubeconfig';
@@ -203,15 +204,43 @@ describe('a master that is added', () => {
   });
 });
 
-it('a snapshot is not restored if its Secrets need a key that was removed', async () => {
-  const encrypted = openedWith({ a: Buffer.from('k8s:enc:aescbc:v1:removed:x') });
-  const host = new RenewHost(young).answer(/^sh -c [^]*# Starts etcd with a copy/, encrypted);
-  const record = await recordOf(host);
-  const sources = [{ id: '/a.db', revision: 1, time: '', bytes: 1, loss: '' }];
-  const args = { snapshot: '/a.db', acceptDataLoss: true } as Arguments;
-  const hardened = { ...record, settings: { ...record.settings, hardened: true } };
-  const { refused } = await restoreWork(host, hardened, { summary: '', sources }, args);
-  expect(refused?.code).toBe('restore-key-missing');
+describe('a snapshot whose Secrets are encrypted', () => {
+  const OPEN = /^sh -c [^]*# Starts etcd with a copy/;
+  const encrypted = () => openedWith({ a: Buffer.from('k8s:enc:aescbc:v1:key1:x') });
+  const work = async (host: RenewHost, hardened: boolean) => {
+    const record = await recordOf(host);
+    const sources = [{ id: '/a.db', revision: 1, time: '', bytes: 1, loss: '' }];
+    const args = { snapshot: '/a.db', acceptDataLoss: true } as Arguments;
+    const settings = { ...record.settings, hardened };
+    return restoreWork(host, { ...record, settings }, { summary: '', sources }, args);
+  };
+
+  it.each([
+    ['- name: key2\n', 'restore-key-missing'],
+    ['- name: key2\n# - name: key1\n', 'restore-key-missing'],
+    ['- name: key2\n- name: key1 # old\n', undefined],
+  ])('with the keys %j is refused: %s', async (keys, code) => {
+    const host = new RenewHost(young).answer(OPEN, encrypted()).put(ENCRYPTION_CONFIG, keys);
+    expect((await work(host, true)).refused?.code).toBe(code);
+  });
+
+  it('is checked too if the site has set the encryption up itself', async () => {
+    const host = new RenewHost(young).answer(OPEN, encrypted());
+    expect((await work(host, false)).refused).toBeUndefined();
+    const flag = '$&\n    - --encryption-provider-config=/etc/kubernetes/pki/site.yaml';
+    host.put(APISERVER_MANIFEST, (host.text(APISERVER_MANIFEST) ?? '').replace(/- kube-apiserver$/m, flag));
+    expect((await work(host, false)).refused?.code).toBe('restore-key-missing');
+  });
+
+  it('gets a note if it cannot be opened', async () => {
+    const { notes } = await work(new RenewHost(young).answer(OPEN, { code: 1, stderr: 'no space' }), true);
+    expect(notes).toContainEqual(expect.stringMatching(/^It is not known whether this host has the keys/));
+  });
+});
+
+it('a key in a comment neither decrypts nor encrypts', () => {
+  expect(canDecrypt('secret: new\n# secret: old\n', 'secret: old\n')).toBe(false);
+  expect(canDecrypt('secret: old\n', '# secret: old\nsecret: new\n')).toBe(false);
 });
 
 it.each([
