@@ -1,13 +1,16 @@
 import { beforeAll, expect, it } from 'vitest';
 import { changesOn } from '../../../source/changes';
-import { restorePaths } from '../../../source/commands/restore/attempt';
+import { restoreStages } from '../../../source/commands/restore';
+import { attemptFor, restorePaths } from '../../../source/commands/restore/attempt';
+import { findSources } from '../../../source/commands/restore/sources';
 import { restoreCopy, restoreExtract, restoreLog } from '../../../source/commands/restore/steps/restore-data';
 import { restoreBegin } from '../../../source/commands/restore/steps/restore-keep';
 import { sequence } from '../../../source/engine/schedule';
+import { KEEPALIVED_HIDDEN, KEEPALIVED_MANIFEST } from '../../../source/hosts/paths';
 import { RunFixture, stage } from '../../engine/run-fixture';
 import { apply } from '../../support/apply';
 import { recorded, recordOf } from '../readd/diagnosis/recorded';
-import { LOG_FILE, RestoreHost } from './restore-host';
+import { apply as applyStages, LOG_FILE, RestoreHost } from './restore-host';
 import { LOG } from './wal/written';
 
 const ATTEMPT = { id: '20261125T181553Z', source: 'member', revision: 900, known: 900, own: '' };
@@ -56,4 +59,15 @@ it('a new attempt completes the log of its copy, although an earlier one has lef
   host.container = true;
   const begin = restoreBegin(host.record, { ...ATTEMPT, own: '/var/lib/etcd/member' });
   expect(await apply([begin, ...stepsOf(host)], host)).toContain('restore-log');
+});
+
+it('a restore starts keepalived again if an interrupted Job has hidden its manifest', async () => {
+  const host = new RestoreHost(recordOf(2));
+  host.put(KEEPALIVED_HIDDEN, 'kind: Pod\n');
+  const { sources, known } = await findSources(host, host.record);
+  const source = sources.find(({ id }) => id === 'member');
+  if (source === undefined) throw new Error('this host has no data');
+  const stages = restoreStages(host.record, source, { attempt: await attemptFor(host, source, known) });
+  await applyStages(stages, host);
+  expect([host.text(KEEPALIVED_MANIFEST), host.text(KEEPALIVED_HIDDEN)]).toEqual(['kind: Pod\n', undefined]);
 });

@@ -11,13 +11,15 @@ import { run, until, type Change, write, service } from '../../../engine/change'
 import { Failure } from '../../../engine/failure';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
-import { readOptionalText } from '../../../hosts/ask';
+import { present, readOptionalText } from '../../../hosts/ask';
 import {
   ETCD_INIT_HIDDEN,
   APISERVER_MANIFEST,
   ETCD_CA,
   ETCD_CLUSTER_MANIFEST,
   ETCD_HEALTH_CHECK,
+  KEEPALIVED_HIDDEN,
+  KEEPALIVED_MANIFEST,
   RESTORE,
 } from '../../../hosts/paths';
 import { namesOf, type Master } from '../../../inputs/master';
@@ -197,6 +199,13 @@ const RAISE = [
   'for one in $all; do wait "$one" || exit 1; done',
 ].join('\n');
 
+/** A Job may have hidden it to move the VIP. That Job and the DaemonSet would restore it, but need the VIP to start. */
+const UNHIDE_KEEPALIVED = run(
+  `Return ${KEEPALIVED_MANIFEST} to the kubelet`,
+  ['mv', '-f', '-T', KEEPALIVED_HIDDEN, KEEPALIVED_MANIFEST],
+  30_000,
+);
+
 /**
  * Starts the apiserver with only this host's etcd, then the pods that depend on it.
  * Their caches of the old data disappeared with the old processes.
@@ -213,15 +222,18 @@ export function restoreControlPlane(record: ClusterRecord, attempt: Attempt): St
       texts: await controlPlaneOn(host),
       healthy: await isMet(host, healthy),
       inPlace: await isInPlace(host, attempt.id),
+      keepalived: await present(host, [KEEPALIVED_MANIFEST, KEEPALIVED_HIDDEN]),
     }),
-    plan: ({ texts, healthy: isHealthy, inPlace }) => {
+    plan: ({ texts, healthy: isHealthy, inPlace, keepalived }) => {
       const writes = texts.flatMap(({ path, text }): readonly Change[] => {
         if (text === undefined || /^[\s\0]*$/.test(text)) throw missing(path);
         const content = wanted(path, text);
         return inPlace && content === text ? [] : [write(path, withView(content, yamlView), 0o600)];
       });
-      if (writes.length === 0 && isHealthy) return [];
+      const isHidden = keepalived.includes(KEEPALIVED_HIDDEN) && !keepalived.includes(KEEPALIVED_MANIFEST);
+      if (writes.length === 0 && isHealthy && !isHidden) return [];
       return [
+        isHidden ? UNHIDE_KEEPALIVED : [],
         writes,
         until(healthy, HEALTHY_MS),
         until(
