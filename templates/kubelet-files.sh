@@ -9,6 +9,20 @@ kubelet=${ROOT:-}/var/lib/kubelet
 say() { echo "kubelet-files.sh: $*" >&2; }
 is_empty() { [ -f "$1" ] && [ ! -s "$1" ]; }
 
+# save HALF FILE: writes the input to disk as HALF, and renames it.
+save() { (umask 077 && cat >"$1") && [ -s "$1" ] && dd if=/dev/null conv=fsync status=none 1<"$1" && mv -f "$1" "$2"; }
+
+# An upgrade rewrites this file in place. kubeadm can only fetch it again from the API, which may need this kubelet.
+repair_configuration() {
+  configuration=$kubelet/config.yaml copy=$kubelet/.config.yaml.last
+  if [ -s "$configuration" ]; then
+    [ "$(cat "$configuration")" = "$(cat "$copy" 2>/dev/null)" ] || save "$copy.new" "$copy" <"$configuration"
+  elif is_empty "$configuration" && [ -s "$copy" ]; then
+    say 'config.yaml is empty: the kubelet uses that of its previous start'
+    save "$copy.new" "$configuration" <"$copy"
+  fi
+}
+
 repair_certificates() {
   # The kubelet creates this pair only if both files are missing (client-go, CanReadCertAndKey).
   if is_empty kubelet.crt || is_empty kubelet.key; then
@@ -34,8 +48,7 @@ finish_etcd_swap() {
   [ -e "$hidden" ] && [ ! -e "$kubernetes/manifests/etcd-init.yaml" ] && [ ! -e "${ROOT:-}/var/lib/kube-el7-install/restore.json" ] &&
     grep -qs '^kind: PodERROR$' "$cluster" || return 0
   say "etcd's init pod was being replaced: the cluster pod starts"
-  (umask 077 && sed 's/^kind: PodERROR$/kind: Pod/' "$cluster" >"$half") && dd if=/dev/null conv=fsync status=none 1<"$half" &&
-    mv -f "$half" "$cluster" && rm -f "$hidden"
+  text=$(sed 's/^kind: PodERROR$/kind: Pod/' "$cluster") && printf '%s\n' "$text" | save "$half" "$cluster" && rm -f "$hidden"
 }
 
 # docker does not sync the layers that it pulls. No container starts from one whose `link` is empty, and the kubelet does not pull it again.
@@ -139,7 +152,9 @@ esac
 
 if [ "$1" = repair ]; then
   booted=${ROOT:-}/run/kube-el7-install-kubelet-started
-  [ -e "$booted" ] || finish_etcd_swap
+  # Once after a boot. If it fails, as on a full disk, the next start tries again.
+  [ -e "$booted.etcd" ] || { finish_etcd_swap && touch "$booted.etcd" 2>/dev/null; }
+  repair_configuration
   # systemd allows a start 90 s.
   if grep -qs containerd.sock "$kubelet/kubeadm-flags.env"; then
     [ -e "$booted" ] || timeout 60 sh "$0" snapshots || say "containerd's layers could not be checked within a minute"

@@ -50,6 +50,13 @@ it("removes the pod network's empty records, but not its lock", () => {
   expect(after('repair', { ...intact, '10.244.0.3': '' }, 'var/lib/cni/networks/cbr0')).toEqual(intact);
 });
 
+it('keeps a copy of config.yaml at each start, and puts it in the place of an empty one', () => {
+  const repaired = (files: Files) => after('repair', files, 'var/lib/kubelet');
+  const kept = repaired({ 'config.yaml': 'new\n', '.config.yaml.last': 'old\n' });
+  expect(repaired({ ...kept, 'config.yaml': '' })['config.yaml']).toBe('new\n');
+  expect(repaired({ '.config.yaml.last': 'old\n' })['config.yaml']).toBeUndefined();
+});
+
 describe("a replacement of etcd's init pod that a reboot has interrupted", () => {
   const waiting = { 'etcd-cluster.yaml': 'apiVersion: v1\nkind: PodERROR\n' };
   const begun = { ...waiting, '.etcd-init.yaml': 'kind: Pod\n' };
@@ -64,7 +71,11 @@ describe("a replacement of etcd's init pod that a reboot has interrupted", () =>
     ['it has not begun', waiting, undefined],
     ['the init pod is back', begun, ETCD_INIT_MANIFEST],
     ['a restore has stopped etcd', begun, RESTORE],
-    ['only the kubelet restarts, so that the Job still runs', begun, '/run/kube-el7-install-kubelet-started'],
+    [
+      'only the kubelet restarts, so that the Job still runs',
+      begun,
+      '/run/kube-el7-install-kubelet-started.etcd',
+    ],
   ])('is left alone if %s', (_, files, elsewhere) => {
     expect(after('repair', files, STATIC_PODS, elsewhere)).toMatchObject(files);
   });

@@ -17,7 +17,8 @@ import { compareVersions } from '../../../versions/table';
 import { withFix } from '../../install/checks/yum-errors';
 import { takeBack } from '../../install/prepare/packages';
 import { apiserverHealthyOn, areVoters } from '../../../cluster/etcd-health';
-import { KUBELET_FLAGS, FLANNEL_PLUGIN, KUBELET_SYSCONFIG } from '../../../hosts/paths';
+import { flushExisting } from '../../../hosts/flush';
+import { KUBELET_CONFIG, KUBELET_FLAGS, FLANNEL_PLUGIN, KUBELET_SYSCONFIG } from '../../../hosts/paths';
 import { withoutTag } from '../../../inputs/images';
 import { handVipOver } from '../../install/steps/hand-vip-over';
 import { ownKubectl } from '../../install/steps/join-other';
@@ -196,12 +197,15 @@ export function awaitMasters(masters: readonly Master[], next: Master): Step {
 }
 
 /** Runs only this phase: a master's control plane is upgraded through its stored files, which the other phases would change. */
-const CONFIGURE: Change = run(
-  "Update the kubelet's configuration from the cluster",
-  ['kubeadm', 'upgrade', 'node', 'phase', 'kubelet-config'],
-  5 * 60_000,
-  { retry: WHILE_UNANSWERED },
-);
+const CONFIGURE: readonly Change[] = [
+  run(
+    "Update the kubelet's configuration from the cluster",
+    ['kubeadm', 'upgrade', 'node', 'phase', 'kubelet-config'],
+    5 * 60_000,
+    { retry: WHILE_UNANSWERED },
+  ),
+  flushExisting("Write the kubelet's configuration to disk", [KUBELET_CONFIG]),
+];
 
 /** `state` is the beginning of "1.20.2 True": the version of the kubelet, and whether the node is Ready. */
 function kubeletRuns({ hostname }: Master, state: string): Probe {
