@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import { examineCluster } from '../../../source/commands/doctor';
+import { files } from '../../../source/commands/doctor/examinations/host-health';
 import { vip } from '../../../source/commands/doctor/examinations/vip';
 import { packetLoss } from '../../../source/commands/doctor/examinations/packet-loss';
 import { FakeHost } from '../../support/fake-host';
@@ -67,4 +68,16 @@ it('a keepalived that has been in FAULT since its start is reported', async () =
   expect(await isFaulty(started)).toBe(true);
   expect(await isFaulty('VRRP_Instance(kubernetes) Now in FAULT state\n')).toBe(true);
   expect(await isFaulty(`${started}(kubernetes) Entering BACKUP STATE\n`)).toBe(false);
+}, 120_000);
+
+it('says what it could not read, instead of calling it healthy', async () => {
+  const silent = { error: 'no answer within 3 s' };
+  const host = new DoctorHost(await certified({ age: 0 }))
+    .respond(/keepalived-master3.log/, silent)
+    .respond(/secrets\/kube-el7-install-master-master2/, silent);
+  const { findings, notExamined } = await examineCluster(host, { examinations: [vip, files] });
+  expect(findings.map(({ message }) => message)).toEqual([
+    expect.stringMatching(/on master3 could not be read$/),
+  ]);
+  expect(notExamined).toMatchObject([{ examination: 'files' }]);
 }, 120_000);

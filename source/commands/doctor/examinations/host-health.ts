@@ -216,6 +216,10 @@ interface Drift {
   readonly absent?: true;
 }
 
+function differs({ missing, changed, outdated }: Drift): boolean {
+  return missing.length + changed.length > 0 || outdated;
+}
+
 /** Whether each master has the files that the cluster stores to repair it. */
 export const files = examination<readonly Drift[]>({
   id: 'files',
@@ -224,11 +228,12 @@ export const files = examination<readonly Drift[]>({
     const found = await nodes;
     if (found === undefined) return undefined;
     const drifts = await Promise.all(
-      record.masters.map(async ({ hostname: name }): Promise<readonly Drift[]> => {
+      record.masters.map(async ({ hostname: name }): Promise<readonly Drift[] | undefined> => {
         const stored = await findStored(host, apiAccess(record.here), name);
         if (stored === 'absent' && storesFiles(record))
           return [{ name, missing: [], changed: [], outdated: true, absent: true }];
-        if (stored === undefined || stored === 'absent') return [];
+        if (stored === undefined) return undefined;
+        if (stored === 'absent') return [];
         const node = found.find(({ metadata }) => metadata.name === name);
         const report = node && masterReport(node);
         const own = name === record.here.hostname ? await compared(host, stored) : undefined;
@@ -238,10 +243,12 @@ export const files = examination<readonly Drift[]>({
         return [{ name, missing, changed, outdated }];
       }),
     );
-    return drifts.flat();
+    const all = drifts.flatMap(one => one ?? []);
+    // Without an answer for every master, only a difference is certain.
+    return drifts.includes(undefined) && !all.some(differs) ? undefined : all;
   },
   judge: all => {
-    const differ = all.filter(one => one.missing.length + one.changed.length > 0 || one.outdated);
+    const differ = all.filter(differs);
     if (differ.length === 0) {
       return all.length === 0 ? [] : well('all masters match their stored files');
     }

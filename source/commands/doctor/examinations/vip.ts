@@ -31,6 +31,8 @@ interface ReadVip {
   readonly holder?: string;
   /** The state of keepalived on each master, by hostname: "MASTER", "BACKUP" or "FAULT". */
   readonly states: ReadonlyMap<string, string>;
+  /** The masters from which keepalived's log could not be read. */
+  readonly unread?: readonly string[];
   /** The masters whose keepalived is in FAULT although their apiserver is healthy. */
   readonly faulty?: readonly string[];
   /** The masters that gave way recently, and how many milliseconds ago. */
@@ -70,6 +72,7 @@ export const vip = examination<ReadVip | 'none'>({
       ...(unmet === undefined ? {} : { silence: unmet.error }),
       ...(holder === undefined ? {} : { holder: holder.hostname }),
       states,
+      unread: logs.flatMap(([name, log]) => (log === '' ? [name] : [])),
       conflicts: logs.flatMap(([name, log]) =>
         [...log.matchAll(CONFLICT)]
           .map(([, time = '']) => ({ name, ago: now.getTime() - Date.parse(time) }))
@@ -98,7 +101,9 @@ async function logOn(host: HostReader, master: Master): Promise<string> {
   return okBody(await host.request(apiRequest(apiAccess(master), path))) ?? '';
 }
 
-function answering({ here, vip: { endpoint, carrier }, silence, holder, states }: ReadVip): Nested<Found> {
+function answering(read: ReadVip): Nested<Found> {
+  const { here, silence, holder, states, unread = [] } = read;
+  const { endpoint, carrier } = read.vip;
   if (silence !== undefined) {
     const fix =
       carrier === 'keepalived'
@@ -110,7 +115,8 @@ function answering({ here, vip: { endpoint, carrier }, silence, holder, states }
     return problem('vip-silent', message, `${firewall}${fix}`);
   }
   const owner = holder ?? [...states].find(([, state]) => state === 'MASTER')?.[0];
-  return well(`the API answers at ${endpoint}${owner === undefined ? '' : `, which ${owner} has`}`);
+  const unknown = unread.length === 0 ? '' : `; keepalived's log on ${listed(unread)} could not be read`;
+  return well(`the API answers at ${endpoint}${owner === undefined ? '' : `, which ${owner} has`}${unknown}`);
 }
 
 function faults({ vip: { endpoint }, faulty = [] }: ReadVip): Nested<Found> {
