@@ -91,7 +91,7 @@ function roleOf(
 ): MemberStatus['role'] {
   if (answer.learner === true) return 'learner';
   const listed = members && memberOf(members, master);
-  // A new learner's own metric is 0 until it has applied its addition.
+  // A new learner's own metric is 0 until it has applied its addition, and stays 0 if it starts from a snapshot.
   if (answer.learner === false && listed?.learner !== true)
     return answer.leader === true ? 'leader' : 'voter';
   if (listed !== undefined) {

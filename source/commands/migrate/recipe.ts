@@ -106,7 +106,7 @@ export function neighbours(settings: Settings): Check {
     for (const [at, master] of masters.entries()) {
       const why = illnesses[at];
       if (why === undefined) continue;
-      const fix = 'See kube-el7-install doctor, and repair it first.';
+      const fix = 'See `kube-el7-install doctor`, and repair it first.';
       // Another master cannot be replaced while this one is stopped. A member that still runs is protected by `awaitQuorum`.
       findings.push((started ? warning : fatal)(`${master.hostname} is not healthy: ${why}`, fix));
     }

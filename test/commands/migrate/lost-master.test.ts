@@ -2,7 +2,9 @@ import { expect, it } from 'vitest';
 import { recordOf } from '../../../source/cluster/record';
 import { migrationStages } from '../../../source/commands/migrate/index';
 import { readMigration } from '../../../source/commands/migrate/migration';
+import { awaitQuorum } from '../../../source/commands/migrate/steps/pods';
 import { RUNTIME_MIGRATION } from '../../../source/hosts/paths';
+import { answer } from '../../support/http-answer';
 import { installed } from '../readd/installed';
 import { ReaddHost } from '../readd/readd-host';
 
@@ -20,4 +22,13 @@ it('a continued migration verifies the cluster without a master that was lost si
   const awaited = await planOf('verify-cluster');
   expect(awaited).toContain('the apiserver of master2 is healthy');
   expect(awaited).not.toContain('master3');
+});
+
+it('etcd is not stopped beside a learner, although its metrics do not show one', async () => {
+  const host = new ReaddHost(await installed());
+  const step = awaitQuorum(await recordOf(host), false);
+  expect(step.plan(await step.probe(host))).toEqual([]);
+  host.respond(/:2380\/members$/, answer([{ id: 3, name: 'master3', isLearner: true }]));
+  const observed = await step.probe(host);
+  expect(() => step.plan(observed)).toThrow(/master3 cannot vote yet/);
 });

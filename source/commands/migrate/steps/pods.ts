@@ -1,9 +1,11 @@
 import { areVoters, awaitVoters, withQuorum } from '../../../cluster/etcd-health';
+import { listMembers } from '../../../cluster/etcd-view';
 import { withEvidence } from '../../../cluster/evidence';
 import { requiringRuntime } from '../../../cluster/required-answers';
 import type { ClusterRecord } from '../../../cluster/record';
 import { unmet } from '../../../engine/condition';
 import { run, type Change, until, type Probe, service, write } from '../../../engine/change';
+import { Failure } from '../../../engine/failure';
 import { step, type Step } from '../../../engine/step';
 import { fileMode, readText, readToEdit, readUnit } from '../../../hosts/ask';
 import { KUBELET_SYSCONFIG, KUBELET_FLAGS } from '../../../hosts/paths';
@@ -35,9 +37,20 @@ export function awaitQuorum({ here, masters }: ClusterRecord, started: boolean):
     probe: async host => {
       const met = async (all: typeof masters): Promise<boolean> =>
         (await unmet(host, areVoters(all))).length === 0;
-      return { runs: !started || (await met([here])), all: await met(masters) };
+      // A learner that has started from a snapshot does not say so in its metrics (etcd 3.4 and 3.5).
+      const learner = (await listMembers(host, masters))?.find(member => member.learner);
+      return { runs: !started || (await met([here])), all: await met(masters), learner };
     },
-    plan: ({ runs, all }) => (runs && !all ? awaitVoters(masters) : []),
+    plan: ({ runs, all, learner }) => {
+      if (runs && learner !== undefined) {
+        throw new Failure({
+          code: 'quorum-at-risk',
+          message: `etcd on ${here.hostname} is not stopped: the member ${learner.name || learner.id} cannot vote yet.`,
+          hint: 'Finish adding it with `kube-el7-install readd-member`. Then run this again.',
+        });
+      }
+      return runs && !all ? awaitVoters(masters) : [];
+    },
     diagnose: (host, failure) => withQuorum(host, failure, masters),
   });
 }
