@@ -5,7 +5,13 @@ import { caution, check, ok, warning } from '../../engine/check';
 import type { HostReader } from '../../engine/host';
 import { listed } from '../../engine/format';
 import { readTexts } from '../../hosts/ask';
-import { CLUSTER_CA, KUBELET_CONFIG, KUBELET_SYSCONFIG, TOKEN_DIRECTORY } from '../../hosts/paths';
+import {
+  CLUSTER_CA,
+  KUBELET_CONFIG,
+  KUBELET_FLAGS,
+  KUBELET_SYSCONFIG,
+  TOKEN_DIRECTORY,
+} from '../../hosts/paths';
 import type { Master } from '../../inputs/master';
 import { askApi, items, LONG_LIST, type Pod } from '../../kubernetes/api';
 
@@ -68,8 +74,8 @@ export const servingCertificates = check(
   'serving-certificates',
   "The kubelets' serving certificates",
   async host => {
-    const texts = await readTexts(host, [KUBELET_CONFIG, KUBELET_SYSCONFIG]);
-    const areSigned = /^serverTLSBootstrap: *true|--rotate-server-certificates(?!=false)/m.test(
+    const texts = await readTexts(host, [KUBELET_CONFIG, KUBELET_SYSCONFIG, KUBELET_FLAGS]);
+    const areSigned = /^serverTLSBootstrap: *true|^[^#\n]*--rotate-server-certificates(?!=false)/m.test(
       texts.join('\n'),
     );
     if (!areSigned || commonPhase(await authoritiesOn(host)) !== 'sign')

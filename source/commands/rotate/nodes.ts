@@ -32,7 +32,7 @@ export async function reachedNodes(host: HostReader, { here, masters, settings }
 const SILENT: FailureReport = {
   code: 'cluster-silent',
   message: 'The apiserver on this host does not answer, and CAs are replaced only while everything works.',
-  hint: 'Nothing was changed. See kube-el7-install doctor.',
+  hint: 'Nothing was changed. See `kube-el7-install doctor`.',
 };
 
 const BETWEEN_RUNS =

@@ -6,6 +6,7 @@ import { rotationWork } from '../../../source/commands/rotate/recipe';
 import { Secret } from '../../../source/engine/secret';
 import {
   KUBELET_CONFIG,
+  KUBELET_FLAGS,
   ADMIN_CONF,
   CLUSTER_CA,
   CLUSTER_SIGNER,
@@ -259,4 +260,8 @@ it("only the third run warns of the kubelets' serving certificates, if the CA si
   expect(await level(true)).toBe('ok');
   await rotate(host);
   expect([await level(true), await level(false)]).toEqual(['warning', 'ok']);
+  host.put(KUBELET_FLAGS, '# --rotate-server-certificates\n');
+  expect(await level(false)).toBe('ok');
+  host.put(KUBELET_FLAGS, 'KUBELET_KUBEADM_ARGS="--rotate-server-certificates"\n');
+  expect(await level(false)).toBe('warning');
 }, 600_000);
