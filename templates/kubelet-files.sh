@@ -15,9 +15,11 @@ save() { (umask 077 && cat >"$1") && [ -s "$1" ] && dd if=/dev/null conv=fsync s
 # An upgrade rewrites this file in place. kubeadm can only fetch it again from the API, which may need this kubelet.
 repair_configuration() {
   configuration=$kubelet/config.yaml copy=$kubelet/.config.yaml.last
-  if [ -s "$configuration" ]; then
+  [ -f "$configuration" ] || return 0
+  # After a power cut, a file may also have its size, but only zeros.
+  if [ -n "$(tr -d '\0' <"$configuration")" ]; then
     [ "$(cat "$configuration")" = "$(cat "$copy" 2>/dev/null)" ] || save "$copy.new" "$copy" <"$configuration"
-  elif is_empty "$configuration" && [ -s "$copy" ]; then
+  elif [ -s "$copy" ]; then
     say 'config.yaml is empty: the kubelet uses that of its previous start'
     save "$copy.new" "$configuration" <"$copy"
   fi

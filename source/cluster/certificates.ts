@@ -168,7 +168,7 @@ export async function isKeyPair(host: HostReader, { certPath, keyPath }: Pair): 
 }
 
 export const REPLACE_DAMAGED =
-  "`kube-el7-install certs renew` replaces those that etcd's CA has signed. It also replaces a damaged key, except a CA's. Copy others from a backup.";
+  "`kube-el7-install certs renew` replaces those that etcd's CA has signed. It also replaces the key of an intact certificate that the cluster has issued. Copy others from a backup.";
 
 /** Whether this host has what it needs to ask etcd's members. If not, their silence means nothing. */
 export async function canAskEtcd(host: HostReader, now: Date): Promise<boolean> {

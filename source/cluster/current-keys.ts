@@ -32,9 +32,12 @@ export function trustsSigner(trusted: string, other: string): boolean {
   return signer === undefined || parseCertificates(trusted).some(({ raw }) => raw.equals(signer.raw));
 }
 
+/** In YAML or JSON. The provider `identity` has no key. */
+const FIRST_KEY = /\bidentity["']?\s*:\s*\{|\bsecret["']?\s*:\s*["']?([^\s"',}]+)/;
+
 /** Whether the encryption configuration `own` can decrypt Secrets that were written with `other`, which encrypts with its first key. */
 export function canDecrypt(own: string, other: string): boolean {
-  const [, key = ''] = /\bidentity: *\{|\bsecret: *["']?([^\s"',}]+)/.exec(withoutComments(other)) ?? [];
+  const [, key = ''] = FIRST_KEY.exec(withoutComments(other)) ?? [];
   return withoutComments(own).includes(key);
 }
 

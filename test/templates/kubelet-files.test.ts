@@ -53,7 +53,8 @@ it("removes the pod network's empty records, but not its lock", () => {
 it('keeps a copy of config.yaml at each start, and puts it in the place of an empty one', () => {
   const repaired = (files: Files) => after('repair', files, 'var/lib/kubelet');
   const kept = repaired({ 'config.yaml': 'new\n', '.config.yaml.last': 'old\n' });
-  expect(repaired({ ...kept, 'config.yaml': '' })['config.yaml']).toBe('new\n');
+  for (const lost of ['', '\0\0\0'])
+    expect(repaired({ ...kept, 'config.yaml': lost })['config.yaml']).toBe('new\n');
   expect(repaired({ '.config.yaml.last': 'old\n' })['config.yaml']).toBeUndefined();
 });
 

@@ -53,6 +53,6 @@ function missingKeys(values: readonly Buffer[], configuration: string): readonly
   const used = values.flatMap(
     value => /^k8s:enc:(?:aescbc|aesgcm|secretbox):v1:([^:]+):/.exec(value.toString('latin1'))?.[1] ?? [],
   );
-  const known = [...configuration.matchAll(/\bname: *["']?([^\s"',}]+)/g)].map(([, name]) => name);
+  const known = [...configuration.matchAll(/\bname["']?\s*:\s*["']?([^\s"',}]+)/g)].map(([, name]) => name);
   return [...new Set(used)].filter(name => !known.includes(name));
 }

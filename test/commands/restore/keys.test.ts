@@ -219,6 +219,7 @@ describe('a snapshot whose Secrets are encrypted', () => {
     ['- name: key2\n', 'restore-key-missing'],
     ['- name: key2\n# - name: key1\n', 'restore-key-missing'],
     ['- name: key2\n- name: key1 # old\n', undefined],
+    ['{"keys": [{"name": "key1"}]}', undefined],
   ])('with the keys %j is refused: %s', async (keys, code) => {
     const host = new RenewHost(young).answer(OPEN, encrypted()).put(ENCRYPTION_CONFIG, keys);
     expect((await work(host, true)).refused?.code).toBe(code);
@@ -238,7 +239,8 @@ describe('a snapshot whose Secrets are encrypted', () => {
   });
 });
 
-it('a key in a comment neither decrypts nor encrypts', () => {
+it('the key that encrypts is also found in JSON, but no key in a comment', () => {
+  expect(canDecrypt('secret: old\n', '{"secret": "new"}')).toBe(false);
   expect(canDecrypt('secret: new\n# secret: old\n', 'secret: old\n')).toBe(false);
   expect(canDecrypt('secret: old\n', '# secret: old\nsecret: new\n')).toBe(false);
 });

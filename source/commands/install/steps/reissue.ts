@@ -8,7 +8,7 @@ import {
 import type { ClusterRecord } from '../../../cluster/record';
 import type { CertificateSpec } from '../../../engine/change';
 import type { HostReader } from '../../../engine/host';
-import { ETCD_CA } from '../../../hosts/paths';
+import { ETCD_CA, HELM_CLIENT } from '../../../hosts/paths';
 import { lostEtcdCertificates } from './etcd-certificates';
 
 /** A certificate with the same contents and the same CA, valid from now on. */
@@ -42,6 +42,8 @@ export async function lostCertificates(
   const damaged = await damagedOn(host);
   for (const found of damaged.length === 0 ? [] : await certificatesOn(host, new Date())) {
     const { path, form, ca } = found.place;
+    // Root's home may be read-only, which must not stop the renewal of the cluster.
+    if (path === HELM_CLIENT.certPath) continue;
     // A certificate that the CA has not signed is an operator's.
     if (form !== 'pair' || ca === undefined || ca === ETCD_CA || !found.ours) continue;
     if (damaged.includes(pairOf(path).keyPath) && (await isKeyPair(host, ca)))
