@@ -442,7 +442,7 @@ hear_files() {
 kind_of() {
   if [ ! -s "$1" ]; then
     kind=none
-  elif grep -q '^kind: Pod$' "$1"; then
+  elif grep -qE '^kind: +.?Pod([^E]|$)' "$1"; then
     kind=Pod
   else
     kind=waiting

@@ -3,7 +3,7 @@ import { KEEPALIVED_CONFIGURATION } from '../hosts/paths';
 import type { Master } from '../inputs/master';
 import type { Settings } from '../inputs/settings';
 import { certSans, endpointHost } from '../kubernetes/api-endpoint';
-import { keepalivedFiles, passwordIn } from '../kubernetes/keepalived';
+import { keepalivedFiles, passwordIn, settingsOnly } from '../kubernetes/keepalived';
 import { fromYaml, toYaml } from '../kubernetes/yaml';
 
 /** The masters of a cluster before and after some are added or removed, in the order of its record. */
@@ -71,7 +71,7 @@ export function keepalivedIn({ settings, after }: Lineup, hostname: string, exis
   const text = typeof content === 'string' ? content : 'template' in content ? content.template : existing;
   const password = passwordIn(existing);
   // An earlier version or an interrupted run may have left other intervals. keepalived would have to restart for them, where it otherwise reloads.
-  const kept = new Map([...existing.matchAll(INTERVALS)].map(([line, name]) => [name, line]));
+  const kept = new Map([...settingsOnly(existing).matchAll(INTERVALS)].map(([line, name]) => [name, line]));
   return text
     .replace(/(\bauth_pass )\S+/, (_, words: string) => `${words}${password}`)
     .replace(INTERVALS, (own, name: string) => kept.get(name) ?? own);

@@ -1,5 +1,6 @@
 import { check, ok, type Check, type fatal } from '../engine/check';
 import type { HostReader } from '../engine/host';
+import { object, objects, text, texts } from '../engine/json';
 import { readText, readTexts } from '../hosts/ask';
 import {
   ETCD_CLUSTER_MANIFEST,
@@ -8,10 +9,10 @@ import {
   STATIC_PODS,
 } from '../hosts/paths';
 import type { Master } from '../inputs/master';
-import { isPodManifest } from '../kubernetes/etcd-manifests';
 import { keyOf } from '../kubernetes/master-files';
+import { fromYaml } from '../kubernetes/yaml';
 import { manifestVersion } from './control-plane-version';
-import { manifestNames, TLS_METRICS } from './static-pods';
+import { flagsOf, manifestNames, TLS_METRICS } from './static-pods';
 import { storedText, type StoredMaster } from './stored';
 
 /**
@@ -20,10 +21,10 @@ import { storedText, type StoredMaster } from './stored';
  */
 export async function manifestCopies(host: HostReader): Promise<readonly string[]> {
   const names = await manifestNames(host);
-  const texts = await Promise.all(names.map(name => readText(host, `${STATIC_PODS}/${name}`)));
-  const pods = texts.map(text =>
-    isPodManifest(text) ? /^metadata:\n(?: .*\n)*? {2}name: (\S+)$/m.exec(text)?.[1] : undefined,
-  );
+  const manifests = await Promise.all(names.map(name => readText(host, `${STATIC_PODS}/${name}`)));
+  const pods = manifests
+    .map(podIn)
+    .map(pod => (pod['kind'] === 'Pod' ? text(object(pod['metadata'])['name']) : undefined));
   return names.filter((name, at) => {
     const pod = pods[at];
     return pod !== undefined && name !== `${pod}.yaml` && names.some(one => one === `${pod}.yaml`);
@@ -32,9 +33,9 @@ export async function manifestCopies(host: HostReader): Promise<readonly string[
 
 /** Manifests with the proxy of the shell in which somebody has run kubeadm: it copies these variables (cmd/kubeadm/app/util/env.go, GetProxyEnvVars). */
 export async function manifestsWithProxy(host: HostReader): Promise<readonly string[]> {
-  const texts = await readTexts(host, CONTROL_PLANE_MANIFESTS);
+  const manifests = await readTexts(host, CONTROL_PLANE_MANIFESTS);
   return CONTROL_PLANE_MANIFESTS.filter((_, at) =>
-    /^ *- name: (?:https?|all)_proxy$/im.test(texts[at] ?? ''),
+    /^ *- name: (?:https?|all)_proxy$/im.test(manifests[at] ?? ''),
   );
 }
 
@@ -83,10 +84,20 @@ export function staticPods(problem: typeof fatal): Check {
   });
 }
 
-/** The flags in a static pod's manifest, by their names without dashes. */
+/** Empty if the text is not YAML. */
+function podIn(manifest: string) {
+  return object(fromYaml(manifest)?.[0]);
+}
+
+/** The flags in a static pod's manifest, in any layout: their names without dashes, and their values. A name may repeat. */
+export function allFlagsIn(manifest: string): readonly (readonly [name: string, value: string])[] {
+  const containers = objects(object(podIn(manifest)['spec'])['containers']);
+  return containers.flatMap(({ command, args }) => flagsOf([command, args].flatMap(texts)));
+}
+
+/** The same by name; the last value counts. */
 export function flagsIn(manifest: string): ReadonlyMap<string, string> {
-  const found = [...manifest.matchAll(/^ +- ["']?--([\w-]+)(?:=(.*?))?["']? *$/gm)];
-  return new Map(found.map(([, name = '', value = '']) => [name, value]));
+  return new Map(allFlagsIn(manifest));
 }
 
 /** Each master has its own. */

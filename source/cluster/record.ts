@@ -29,6 +29,7 @@ import { hostnameOf, readText } from '../hosts/ask';
 import { lacksAddress } from '../hosts/ip';
 import { askObject } from '../kubernetes/api';
 import { imageIn } from '../kubernetes/etcd-version';
+import { settingsOnly } from '../kubernetes/keepalived';
 import { MASTERS_CONTAINER, MASTERS_DAEMON_PATH, type DaemonSet } from '../kubernetes/master-objects';
 import { texts } from '../engine/json';
 import { Failure, type FailureReport } from '../engine/failure';
@@ -248,7 +249,7 @@ async function vipOf(
 ): Promise<Vip | undefined> {
   const endpoint = word(controlPlaneEndpoint)?.replace(/:\d+$/, '');
   if (endpoint === undefined) return undefined;
-  const text = await readText(host, KEEPALIVED_CONFIGURATION);
+  const text = settingsOnly(await readText(host, KEEPALIVED_CONFIGURATION));
   const number = (word: string): number | undefined => {
     const found = new RegExp(`^\\s*${word} (\\d+(?:\\.\\d+)?)$`, 'm').exec(text)?.[1];
     return found === undefined ? undefined : Number(found);

@@ -105,7 +105,7 @@ function inPod(path: string, document: unknown): Read['containers'] {
     const container: StaticContainer = {
       path,
       image,
-      flags: new Map([...variables(env), ...flagsIn(words)]),
+      flags: new Map([...variables(env), ...flagsOf(words)]),
       onHost: inside => hostPath(inside, mounts),
     };
     return { program: programOf(words, image), container };
@@ -122,7 +122,7 @@ function programOf(words: readonly string[], image: string): 'etcd' | 'apiserver
 }
 
 /** Parses "--name=value" and "--name value". */
-function flagsIn(words: readonly string[]): readonly (readonly [string, string])[] {
+export function flagsOf(words: readonly string[]): readonly (readonly [string, string])[] {
   return words.flatMap((word, at) => {
     const [, name, value] = /^--?([a-z][a-z0-9-]+)(?:=(.*))?$/.exec(word) ?? [];
     if (name === undefined) return [];

@@ -170,9 +170,12 @@ export const CORRUPT_CHECK_SCRIPT = `1h;1!H;$!d;g;/initial-corrupt-check/!{/INIT
 /** An invalid kind, for which the kubelet logs an error and ignores the manifest. */
 export const WAITING_KIND = 'PodERROR';
 
+/** The line with the kind of a pod, as an operator may write it too. */
+export const POD_KIND = /^kind: +["']?Pod["']? *(?:#.*)?$/m;
+
 /** Whether the kubelet starts the pod of a manifest. */
 export function isPodManifest(text: string): boolean {
-  return /^kind: Pod$/m.test(text);
+  return POD_KIND.test(text);
 }
 
 /** The same pod in a form that the kubelet starts. */
@@ -262,7 +265,7 @@ function waiting(spec: EtcdPodSpec): string {
  */
 export const OWN_ETCD = 'https://127.0.0.1:2379';
 
-const SERVERS = /^(\s*- --etcd-servers=)(.*)$/m;
+const SERVERS = /^( *- +["']?--etcd-servers=)([^\s"']*)/m;
 
 /** Whether the apiserver in this manifest uses other members, like all in clusters of earlier versions. */
 export function usesRemoteEtcd(manifest: string): boolean {

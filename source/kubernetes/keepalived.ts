@@ -61,7 +61,15 @@ export function keepalivedFiles(
 
 /** VRRPv2's password in a configuration; empty if it has none. */
 export function passwordIn(configuration: string): string {
-  return /\bauth_pass (\S+)/.exec(configuration)?.[1] ?? '';
+  return /\bauth_pass (\S+)/.exec(settingsOnly(configuration))?.[1] ?? '';
+}
+
+/** A configuration without its comments, which begin with # or ! (keepalived.conf(5)), and with single blanks between its words. */
+export function settingsOnly(configuration: string): string {
+  return configuration
+    .replace(/(^|[ \t])[#!].*$/gm, '')
+    .replace(/[ \t]+/g, ' ')
+    .replace(/ $/gm, '');
 }
 
 /** The lines that depend on the other masters; `fixed` in keepalived-start.sh has the same. */

@@ -49,8 +49,10 @@ export function withEtcdTuning(
     .join('\n');
 }
 
+/** An operator may quote the flag, add a comment, or give the value an item of its own. */
 function numberAfter(text: string, flag: string): number | undefined {
-  const digits = new RegExp(`^\\s*- ["']?${flag}=(\\d+)["']?\\s*$`, 'm').exec(text)?.[1];
+  const end = `["']? *(?:#.*)?$`;
+  const digits = new RegExp(`^ *- +["']?${flag}(?:=|${end}\\s+- +["']?)(\\d+)${end}`, 'm').exec(text)?.[1];
   return digits === undefined ? undefined : Number(digits);
 }
 

@@ -11,7 +11,8 @@ export function toYaml(...documents: readonly object[]): string {
 /** Parses the documents of a YAML stream; undefined if it is invalid (for example a truncated file). */
 export function fromYaml(text: string): readonly unknown[] | undefined {
   try {
-    return loadAll(text);
+    // Of two equal keys the last one counts, as for the kubelet (sigs.k8s.io/yaml, YAMLToJSON).
+    return loadAll(text, { json: true });
   } catch {
     return undefined;
   }

@@ -13,7 +13,13 @@ import {
   SNAPSHOTS,
   CONTROL_PLANE_MANIFESTS,
 } from '../../hosts/paths';
-import { isPodManifest, WAITING_KIND, withLocalEtcd, usesRemoteEtcd } from '../../kubernetes/etcd-manifests';
+import {
+  isPodManifest,
+  POD_KIND,
+  WAITING_KIND,
+  withLocalEtcd,
+  usesRemoteEtcd,
+} from '../../kubernetes/etcd-manifests';
 import { memberDirectory, COPIED_SNAPSHOTS } from './attempt';
 import { opened } from './opened';
 import { droppedEntries, type Entries, logIn } from './wal/log';
@@ -104,7 +110,7 @@ export function kindOf(text: string | undefined): Kind {
  * the DaemonSet kube-el7-install-masters does not touch a changed file, but restores a missing one.
  */
 export function waitingText(text: string): string {
-  return text.replace(/^kind: Pod$/m, `kind: ${WAITING_KIND}`);
+  return text.replace(POD_KIND, `kind: ${WAITING_KIND}`);
 }
 
 /**

@@ -1,5 +1,6 @@
 import { clusterConfiguration } from '../../cluster/configuration';
 import { manifestVersion } from '../../cluster/control-plane-version';
+import { allFlagsIn } from '../../cluster/manifest-edits';
 import { check, type Check, fatal, ok, orOk, warning } from '../../engine/check';
 import { listed } from '../../engine/format';
 import { kubeletVersion, readText } from '../../hosts/ask';
@@ -69,8 +70,8 @@ export const ownFlags = check('own-flags', 'Control plane flags', async host => 
   const configured = configuredFlags(configuration);
   const own = CONTROL_PLANE.flatMap((program, at) => {
     const known = (configured.get(program) ?? []).map(flag => FLAG.exec(flag)?.[0]);
-    return [...(manifests[at] ?? '').matchAll(/^ +- ["']?(--.*)/gm)].flatMap(([, word = '']) => {
-      const [flag, name = '', value = ''] = FLAG.exec(word) ?? [];
+    return allFlagsIn(manifests[at] ?? '').flatMap(([name, value]) => {
+      const [flag] = FLAG.exec(`--${name}=${value}`) ?? [];
       const isKubeadms = OF_KUBEADM.has(name) && VALUES[name]?.test(value) !== false;
       return flag === undefined || isKubeadms || known.includes(flag) ? [] : [name];
     });

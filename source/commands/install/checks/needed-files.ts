@@ -1,5 +1,5 @@
 import { posix } from 'node:path';
-import { flagsIn } from '../../../cluster/manifest-edits';
+import { allFlagsIn, flagsIn } from '../../../cluster/manifest-edits';
 import { caution, check, orOk, warning, type Check, type Findings } from '../../../engine/check';
 import { listed } from '../../../engine/format';
 import type { HostReader } from '../../../engine/host';
@@ -16,7 +16,7 @@ import { etcdManifests, withCorruptCheck } from '../../../kubernetes/etcd-manife
 import { masterFilesOf } from '../../../kubernetes/master-files';
 
 /** Flags with a file that a program reads when it starts. */
-const READ = /^ +- ["']?--(?:[\w-]+-)?(?:file|config|kubeconfig|authority)=(\/[^\s"']+)/gm;
+const READ = /(?:^|-)(?:file|config|kubeconfig|authority)$/;
 
 /** Files that an AdmissionConfiguration names, relative to itself (k8s.io/apiserver, pkg/admission/config.go). */
 async function pluginFiles(host: HostReader): Promise<readonly string[]> {
@@ -32,7 +32,7 @@ async function addedEtcdFlags(host: HostReader, settings: Settings, here: Master
   const own = await Promise.all(
     [ETCD_CLUSTER_MANIFEST, ETCD_INIT_MANIFEST].map(path => readText(host, path)),
   );
-  const added = [...flagsIn(own.join('\n')).keys()].filter(name => !generated.has(name));
+  const added = [...new Map(own.flatMap(allFlagsIn)).keys()].filter(name => !generated.has(name));
   if (added.length === 0) return [];
   return caution(
     `etcd here runs with ${listed(added.map(name => `--${name}`))}, which new members may not get`,
@@ -49,7 +49,9 @@ export function neededFiles(settings: Settings): Check {
     const here = { hostname: await hostnameOf(host), address: '' };
     const written = masterFilesOf(settings, [here], 0, 'end').map(({ path }) => path);
     const texts = await readTexts(host, CONTROL_PLANE_MANIFESTS);
-    const needed = texts.flatMap(text => [...text.matchAll(READ)].map(([, path = '']) => path));
+    const needed = texts
+      .flatMap(allFlagsIn)
+      .flatMap(([name, value]) => (READ.test(name) && value.startsWith('/') ? [value] : []));
     const missing = [...new Set([...needed, ...(await pluginFiles(host))])].filter(
       path => !written.includes(path),
     );

@@ -19,7 +19,7 @@ import {
 import type { Master } from '../../../inputs/master';
 import type { Settings } from '../../../inputs/settings';
 import { allMasters } from '../../../kubernetes/api-endpoint';
-import { keepalivedFiles, passwordIn } from '../../../kubernetes/keepalived';
+import { keepalivedFiles, passwordIn, settingsOnly } from '../../../kubernetes/keepalived';
 
 const ALPHABET = 'abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789';
 /** VRRPv2 uses only eight characters. */
@@ -75,7 +75,7 @@ export async function passwordInUse(host: HostReader): Promise<string | undefine
 /** Masters with different settings do not see each other's advertisements, so both groups would take the VIP until the last one is changed. */
 async function otherwise(host: HostReader, { vip, others }: Settings): Promise<readonly string[]> {
   if (vip === undefined || others.length === 0 || !(await isFinished(host))) return [];
-  const text = await readText(host, KEEPALIVED_CONFIGURATION);
+  const text = settingsOnly(await readText(host, KEEPALIVED_CONFIGURATION));
   const wanted = [`virtual_router_id ${vip.routerId}`, `vrrp_version ${vip.vrrpVersion}`];
   const has = wanted.map(line =>
     new RegExp(`^\\s*${line.split(' ')[0] ?? ''} \\d+$`, 'm').exec(text)?.[0].trim(),

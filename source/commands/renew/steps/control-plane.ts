@@ -89,7 +89,7 @@ export function restartedBy({ choice: { rotation } }: Renewal, mark: string, man
   return marked.replace(SIGNER_FLAG, (_, flag: string) => flag + rotation.signer);
 }
 
-const SIGNER_FLAG = /^(\s*- --cluster-signing-cert-file=)(.*)$/m;
+const SIGNER_FLAG = /^( *- +["']?--cluster-signing-cert-file=)([^\s"']*)/m;
 
 /**
  * kube-controller-manager does not start with two certificates in that file.
