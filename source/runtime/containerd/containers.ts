@@ -160,6 +160,13 @@ export const containers: Runtime['containers'] = {
   },
   exec: (name, ...args) => ctr('tasks', 'exec', '--exec-id', unique(), name, ...args),
   stop: (all, seconds) => crictl('stop', '--timeout', String(seconds), ...all),
+  stopPods: (pods, seconds) => {
+    const filter =
+      'labels.\\"io.cri-containerd.kind\\"==container,labels.\\"io.kubernetes.pod.name\\"==\\"$pod\\"';
+    const each = `for pod; do ctr --namespace k8s.io containers list --quiet "${filter}"; done`;
+    const stop = `xargs --no-run-if-empty -n 1 ${CRICTL} stop --timeout ${seconds}`;
+    return { file: 'sh', args: ['-c', `${each} | ${stop}`, 'sh', ...pods] };
+  },
   remove: name => ({ file: 'sh', args: ['-c', `${FUNCTIONS}remove "$1"`, 'sh', name] }),
   removeLeft: {
     file: 'sh',

@@ -105,6 +105,7 @@ export class RestoreHost extends FakeHost {
       this.etcd === undefined && !this.runs(APISERVER) ? {} : { code: 1 },
     )
       .answer(/^systemctl (?:is-active|restart kubelet)/, {})
+      .answer(/^sh -c waited=0; /, {})
       .answer(/^stat --format=%Y/, '1795629577\n')
       .answer(/^stat --format=%n/, { code: 1 })
       .answer(/^grep -a -o /, { code: 1 })

@@ -9,8 +9,10 @@ import { Failure, type FailureReport } from '../../../engine/failure';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
 import { kubeletRuns, readOptionalText } from '../../../hosts/ask';
-import { ETCD_DATA, ETCD_INIT_HIDDEN, RESTORE, SNAPSHOTS } from '../../../hosts/paths';
+import { CONTROL_PLANE, ETCD_DATA, ETCD_INIT_HIDDEN, RESTORE, SNAPSHOTS } from '../../../hosts/paths';
+import type { Master } from '../../../inputs/master';
 import { apiRequest } from '../../../kubernetes/api';
+import { staticPodName } from '../../../kubernetes/names';
 import { runtime } from '../../../runtime';
 import { noRoomForRestore, noRoomForSnapshot, RESTORE_COPIES } from '../../install/checks/disk-space';
 import { cutOff, saveSnapshot, verifiedSnapshots } from '../../install/steps/etcd-snapshot';
@@ -132,6 +134,18 @@ export const AWAIT_STOPPED = until(
   ENDED_MS,
 );
 
+/**
+ * A kubelet that has not reached the API since its start stops no pod (pkg/kubelet/kubelet.go, deletePod), as after a reboot without a quorum.
+ * After a minute, it has read the manifests, so it does not start them again either.
+ */
+function stopLeftPods({ hostname }: Master): Change {
+  const pods = ['etcd-init', 'etcd-cluster', ...CONTROL_PLANE].map(pod => staticPodName(pod, hostname));
+  const { file, args } = runtime.containers.stopPods(pods, 15);
+  const script = `waited=0; until ${NOBODY_LISTENS}; do [ $((waited += 1)) -le 60 ] || exec "$@"; sleep 1; done`;
+  const title = 'Give the kubelet a minute to stop them, and then stop their containers';
+  return run(title, ['sh', '-c', script, 'sh', file, ...args], ENDED_MS, { stoppable: true });
+}
+
 /** curl's exit code 7: the connection is refused, or the host is unreachable. A timeout (28) may be a busy apiserver. */
 const REFUSES = 'curl -q --silent --noproxy "*" --max-time 10 --output /dev/null "$1"; test $? = 7';
 
@@ -203,6 +217,7 @@ export function restoreStop(record: ClusterRecord, attempt: Attempt): Step {
         record.settings.facts.rereadsManifests ? [] : observed.controlPlane.flatMap(forgotten),
         hide,
         observed.kubelet ? [] : service('start', 'kubelet.service'),
+        stopLeftPods(record.here),
         AWAIT_STOPPED,
       ];
     },

@@ -1,5 +1,7 @@
+import { dump, load } from 'js-yaml';
 import { beforeAll, describe, expect, test } from 'vitest';
 import {
+  APISERVER_MANIFEST,
   ETCD_CLUSTER_MANIFEST,
   ETCD_INIT_HIDDEN,
   KEEPALIVED_HIDDEN,
@@ -58,6 +60,12 @@ describe('two masters, and a power cut', () => {
   });
 
   test("between the apiserver's new key and its certificate: certs renew repairs it", async () => {
+    // As Ansible's to_nice_yaml leaves a manifest: the renewal must not break it.
+    const indented = dump(load(await first.succeed(`cat ${APISERVER_MANIFEST}`)), {
+      indent: 4,
+      lineWidth: -1,
+    });
+    await first.succeed(`cat >${APISERVER_MANIFEST}`, { input: indented });
     await cutAfter(first, `cp ${PKI}/front-proxy-client.key ${PKI}/apiserver.key`);
     expect(complaint(await install(first, 'certs renew --yes --output json'))).toBe('');
     await becomesWhole(first, nodes.masters);
@@ -65,6 +73,7 @@ describe('two masters, and a power cut', () => {
 
   test('during a hand-over of the VIP, and the other master is lost: a restore brings the VIP back', async () => {
     await second.powerCut();
+    // After this boot, the kubelet never reaches the API, and so stops no pod by itself.
     await cutAfter(first, `mv ${KEEPALIVED_MANIFEST} ${KEEPALIVED_HIDDEN}`);
     const run = await install(first, 'readd-member --yes --accept-data-loss --output json');
     expect(complaint(run)).toBe('');
