@@ -121,10 +121,10 @@ function programOf(words: readonly string[], image: string): 'etcd' | 'apiserver
   return names.some(name => APISERVER.test(name)) ? 'apiserver' : undefined;
 }
 
-/** Parses "--name=value" and "--name value". */
+/** Parses "--name=value" and "--name value", also with one dash. A shell's "-c" is no flag. */
 export function flagsOf(words: readonly string[]): readonly (readonly [string, string])[] {
   return words.flatMap((word, at) => {
-    const [, name, value] = /^--?([a-z][a-z0-9-]+)(?:=(.*))?$/.exec(word) ?? [];
+    const [, name, value] = /^(?:--|-(?=\w\w))([a-z][\w-]*)(?:=(.*))?$/.exec(word) ?? [];
     if (name === undefined) return [];
     const next = words[at + 1];
     return [[name, unquoted(value ?? (next === undefined || next.startsWith('-') ? 'true' : next))] as const];

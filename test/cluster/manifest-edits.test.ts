@@ -9,7 +9,10 @@ it.each([
   ['http://0.0.0.0:2381', true],
   ['http://127.0.0.1:2381,https://10.0.0.1:2381,http://10.0.0.1:2382', false],
 ])("etcd's metrics at %s are in the way: %s", async (urls, isFault) => {
-  const host = new FakeHost().put(ETCD_CLUSTER_MANIFEST, `    - '--listen-metrics-urls=${urls}'\n`);
+  const host = new FakeHost().put(
+    ETCD_CLUSTER_MANIFEST,
+    `spec:\n  containers:\n  - command:\n    - '--listen-metrics-urls=${urls}'\n`,
+  );
   expect((await manifestFault(host)) !== undefined).toBe(isFault);
 });
 
@@ -22,7 +25,7 @@ it.each([
   ['--service-account-issuer=a', '--v=1', '1.19.16', []],
 ])('%s here, and %s in a stored manifest of %s, differ in %j', async (own, theirs, version, flags) => {
   const manifest = (flag: string, tag: string) =>
-    `    - ${flag}\n    image: registry/kube-apiserver:v${tag}\n`;
+    `spec:\n  containers:\n  - command:\n    - ${flag}\n    image: registry/kube-apiserver:v${tag}\n`;
   const values = { address: '10.0.0.2', [keyOf(APISERVER_MANIFEST)]: manifest(theirs, version) };
   const stored = storedFrom(
     new Map(Object.entries(values).map(([key, text]) => [key, Buffer.from(text)])),

@@ -14,7 +14,7 @@ it.each([
   ['--kubelet-certificate-authority=/etc/ssl/ca.pem', '/etc/ssl/ca.pem'],
   ['--admission-control-config-file=/etc/site/plugins.yaml', '/etc/site/events.yaml'],
 ])('masters add warns only about files that a new master would not get: %s', async (flag, missing) => {
-  const manifest = `    - kube-apiserver\n    - ${flag}\n`;
+  const manifest = `spec:\n  containers:\n  - command:\n    - kube-apiserver\n    - ${flag}\n`;
   const host = new FakeHost({ '/etc/kubernetes/manifests/kube-apiserver.yaml': manifest });
   host.put('/etc/site/plugins.yaml', 'plugins:\n- name: EventRateLimit\n  path: events.yaml\n');
   host.answer('hostname', 'master1\n');

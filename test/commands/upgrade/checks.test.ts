@@ -30,6 +30,7 @@ it.each([
   ['--tls-cert-file=x', 'ok'],
   ['--service-node-port-range=1-65535', 'warning'],
   ['--feature-gates=RemoveSelfLink=false', 'warning'],
+  ['--v=4', 'warning'],
   ['--bind-address=0.0.0.0', 'warning'],
   ['--bind-address=127.0.0.1', 'ok'],
   ['--service-account-issuer=https://kubernetes.default.svc.cluster.local', 'ok'],
@@ -42,7 +43,7 @@ it.each([
   const host = new UpgradeHost(installed);
   host.put(
     '/etc/kubernetes/manifests/kube-apiserver.yaml',
-    `  - command:\n    - kube-apiserver\n    - ${flag}\n`,
+    `spec:\n  containers:\n  - command:\n    - kube-apiserver\n    - ${flag}\n`,
   );
   // As in v1beta3 and in v1beta4.
   for (const one of ['    audit-log-path: /x', '  - name: audit-log-path\n    value: /x']) {

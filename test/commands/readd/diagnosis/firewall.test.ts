@@ -107,7 +107,10 @@ it('offers no restore, and blames no firewall, until three minutes after a boot'
 });
 
 it("offers no restore if etcd's manifest has lost the address for its health", async () => {
-  const host = cutOff().put(ETCD_CLUSTER_MANIFEST, '    - --listen-metrics-urls=http://0.0.0.0:2381\n');
+  const host = cutOff().put(
+    ETCD_CLUSTER_MANIFEST,
+    'spec:\n  containers:\n  - command:\n    - --listen-metrics-urls=http://0.0.0.0:2381\n',
+  );
   expect(await examine(host)).toMatchObject({ verdict: 'wait' });
   const { findings } = await examineCluster(host, { examinations: [members] });
   expect(findings.map(({ code }) => code)).toContain('etcd-unchecked');
