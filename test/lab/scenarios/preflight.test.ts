@@ -106,7 +106,7 @@ const faults: readonly Fault[] = [
   {
     check: 'disk-latency',
     level: 'fatal',
-    message: /nothing can be written/,
+    message: /a synced write below \S+ failed/,
     breaks: 'mount -t tmpfs -o ro none /var/lib/etcd',
     mends: 'umount /var/lib/etcd',
   },
