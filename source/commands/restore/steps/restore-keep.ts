@@ -142,7 +142,7 @@ function stopLeftPods({ hostname }: Master): Change {
   const pods = ['etcd-init', 'etcd-cluster', ...CONTROL_PLANE].map(pod => staticPodName(pod, hostname));
   const { file, args } = runtime.containers.stopPods(pods, 15);
   const script = `waited=0; until ${NOBODY_LISTENS}; do [ $((waited += 1)) -le 60 ] || exec "$@"; sleep 1; done`;
-  const title = 'Give the kubelet a minute to stop them, and then stop their containers';
+  const title = 'Stop etcd and the control plane, if the kubelet has not within a minute';
   return run(title, ['sh', '-c', script, 'sh', file, ...args], ENDED_MS, { stoppable: true });
 }
 
