@@ -37,7 +37,8 @@ export function withMark(manifest: string, mark: string): string {
   const [, end = '', indent = ''] = metadata.exec(bare) ?? [];
   const annotations = new RegExp(`^${indent}annotations:${BLOCK}`, 'm');
   const [, , next] = annotations.exec(bare) ?? [];
-  const line = `${next !== undefined && next.length > indent.length ? next : indent + indent}${MARK_ANNOTATION}: ${mark}${end}`;
+  const deeper = next !== undefined && next.length > indent.length ? next : indent + indent;
+  const line = `${deeper}${MARK_ANNOTATION}: ${mark}${end}`;
   const marked =
     next === undefined
       ? bare.replace(metadata, found => `${found}${indent}annotations:${end}${line}`)
