@@ -62,7 +62,7 @@ function wording(change: Change): { readonly title: string; readonly detail: rea
       return {
         title: `wait until ${change.condition.title}`,
         detail: [
-          `at most ${seconds(change.timeoutMs)}`,
+          `at most ${seconds(change.timeoutMs)}${change.optional ? ', then the run continues anyway' : ''}`,
           ...(change.condition.kind === 'all' ? change.condition.of : [change.condition]).flatMap(
             questionLines,
           ),

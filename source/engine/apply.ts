@@ -1,30 +1,20 @@
-import type { Change, ChangeContext, Changes, ChangeSummary } from './change';
-import type { EventStream } from './events';
+import type { Change, ChangeSummary } from './change';
 import { Failure, failureIn, messageOf, stackOf, type FailureReport } from './failure';
 import type { HostReader } from './host';
-import type { Redactor } from './redact';
+import { performChange, type PerformContext } from './perform-change';
 import type { RunFiles } from './run-files';
 import type { Step } from './step';
-import { performWithRetry, Stopped, waitUntil } from './wait';
-import { type Clock, withLogging } from './watch';
+import { Stopped } from './wait';
+import { withLogging } from './watch';
 
-export interface ApplyContext {
-  readonly host: HostReader;
-  readonly changes: Changes;
-  readonly stream: EventStream;
+export interface ApplyContext extends PerformContext {
   readonly files: Pick<RunFiles, 'note'> & { readonly journal: Pick<RunFiles['journal'], 'sync'> };
-  readonly redactor: Redactor;
-  readonly clock: Clock;
-  /** Aborted when nothing else is to be started: the current change is finished, but a wait is stopped. */
-  readonly halt: AbortSignal;
   /** Does what must be done before a change of this step. Fails if the run must change nothing more. */
   readonly mayChange: (step: Step) => Promise<void>;
   /** Called as soon as the step has failed, before its cause is determined. */
   readonly onFailure: () => void;
   /** Adds the causes that any wait may have to the step's own diagnosis, if a wait has timed out. */
   readonly explainTimeout?: (failure: FailureReport) => Promise<FailureReport>;
-  /** Lines about a cause that any wait may have, shown while it still runs; none if there is no such cause. */
-  readonly explainWait?: () => Promise<readonly string[]>;
 }
 
 export type StepOutcome =
@@ -166,72 +156,6 @@ function isUndone({ change }: Made, rolledBack: readonly Made[]): boolean {
 function placed(step: Step, report: FailureReport): FailureReport {
   if (step.host === undefined || report.message.includes(step.host)) return report;
   return { ...report, message: `On ${step.host}: ${report.message}` };
-}
-
-const EXPLAIN_MS = 10_000;
-
-/** Looks for a cause in the background, so that the wait is not delayed. A later call returns its lines, once. */
-function explaining({ explainWait }: ApplyContext): (elapsedMs: number) => readonly string[] {
-  const found: string[] = [];
-  let next = EXPLAIN_MS;
-  return elapsedMs => {
-    if (elapsedMs < next) return found.splice(0);
-    next = Infinity;
-    void explainWait?.()
-      .catch(() => [])
-      .then(lines => {
-        found.push(...lines);
-        if (lines.length === 0) next = elapsedMs + Math.min(elapsedMs, 6 * EXPLAIN_MS);
-      });
-    return [];
-  };
-}
-
-export async function performChange(
-  step: Step,
-  change: Change,
-  context: ApplyContext,
-  note: (line: string) => void,
-): Promise<void> {
-  const { stream, redactor } = context;
-  if (change.kind === 'await') {
-    const { condition, timeoutMs } = change;
-    const wait = { step: step.id, title: condition.title };
-    stream.emit({ type: 'wait-started', ...wait, timeoutMs });
-    let noted = '';
-    const explanation = explaining(context);
-    const ms = await waitUntil(context.host, condition, {
-      timeoutMs,
-      signal: context.halt,
-      clock: context.clock,
-      onProgress: (elapsedMs, lastError) => {
-        for (const line of explanation(elapsedMs))
-          stream.emit({ type: 'output', step: step.id, stream: 'stderr', line });
-        stream.emit({ type: 'wait-progress', ...wait, elapsedMs, lastError });
-        if (lastError !== noted) note(`not yet: ${lastError}`);
-        noted = lastError;
-      },
-    });
-    stream.emit({ type: 'wait-finished', ...wait, ms });
-    return;
-  }
-  const masks = { stdout: redactor.lines(), stderr: redactor.lines() };
-  const into: ChangeContext = {
-    output: (from, line) =>
-      stream.emit({ type: 'output', step: step.id, stream: from, line: masks[from](line) }),
-    note,
-    secret: secret => redactor.add(secret),
-    step: { id: step.id, title: step.title },
-  };
-  if ('retry' in change) {
-    await performWithRetry(change, change.retry, context, into);
-  } else if ('stoppable' in change) {
-    await context.changes.perform(change, { ...into, signal: context.halt }).catch((error: unknown) => {
-      throw context.halt.aborted ? new Stopped() : error;
-    });
-  } else {
-    await context.changes.perform(change, into);
-  }
 }
 
 /** The effect of a change may take a moment to be visible, while a VIP moves or etcd elects a leader. */

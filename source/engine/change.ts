@@ -169,7 +169,13 @@ export type Change =
       readonly content: Content;
       readonly retry?: Retry;
     }
-  | { readonly kind: 'await'; readonly condition: Condition; readonly timeoutMs: number };
+  /** `optional`: if the time runs out, the step reports that and continues. */
+  | {
+      readonly kind: 'await';
+      readonly condition: Condition;
+      readonly timeoutMs: number;
+      readonly optional?: true;
+    };
 
 /** Changes in parts: [] if there are none. */
 export type PlannedChanges = Nested<Change>;

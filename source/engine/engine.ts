@@ -1,4 +1,5 @@
-import { applyStep, performChange, planStep, type ApplyContext } from './apply';
+import { applyStep, planStep, type ApplyContext } from './apply';
+import { performChange } from './perform-change';
 import type { Changes } from './change';
 import type { Ask, EventBody, Question, StepPlan, Summary } from './event';
 import type { EventStream } from './events';

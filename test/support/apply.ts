@@ -1,6 +1,7 @@
 import { setImmediate } from 'node:timers/promises';
 import { changesOn } from '../../source/changes';
-import { applyStep, performChange, type ApplyContext } from '../../source/engine/apply';
+import { applyStep, type ApplyContext } from '../../source/engine/apply';
+import { performChange } from '../../source/engine/perform-change';
 import type { Change } from '../../source/engine/change';
 import { EventStream } from '../../source/engine/events';
 import { Failure } from '../../source/engine/failure';
