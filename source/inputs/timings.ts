@@ -73,6 +73,11 @@ function related(collector: Collector, heartbeatMs: number, electionMs: number):
   }
 }
 
+/** The longest synced write, at the 99th percentile, that the preflight check and doctor accept. etcd's FAQ has 10 ms for the default heartbeat. */
+export function fsyncLimitMs({ heartbeatMs }: EtcdTimings): number {
+  return heartbeatMs / 10;
+}
+
 /** The longest round trip between etcd's members that the preflight check and doctor accept. */
 export function roundTripLimitMs({ heartbeatMs }: EtcdTimings): number {
   return heartbeatMs / 2;

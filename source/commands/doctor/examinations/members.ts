@@ -7,7 +7,7 @@ import type { HostReader } from '../../../engine/host';
 import { flattened, type Nested } from '../../../engine/nested';
 import { ETCD_CLUSTER_MANIFEST } from '../../../hosts/paths';
 import type { EtcdTimings } from '../../../inputs/settings';
-import { roundTripLimitMs } from '../../../inputs/timings';
+import { fsyncLimitMs, roundTripLimitMs } from '../../../inputs/timings';
 import { parseMetrics, quorumOf, spare } from '../../../kubernetes/etcd-cluster';
 import { justBooted } from '../../readd/diagnosis/live-hosts';
 import { otherCas } from '../../readd/diagnosis/other-cas';
@@ -155,7 +155,7 @@ export function latency(pauseMs = 2000) {
       const found = flattened<Found>([
         stalled(read),
         lossFindings(read.losses ?? []),
-        slowDisks(disks, read.timings.heartbeatMs / 10, read.alone),
+        slowDisks(disks, fsyncLimitMs(read.timings), read.alone),
         slowPeers(peers, roundTripLimitMs(read.timings)),
       ]);
       return found.length > 0 ? found : summary(disks, peers);

@@ -1,12 +1,12 @@
-import { check, fatal, ok, warning } from '../../../engine/check';
+import { check, fatal, ok, warning, type Check, type Finding } from '../../../engine/check';
+import type { HostReader } from '../../../engine/host';
 import { ETCD_CLUSTER_MANIFEST, ETCD_DATA, ETCD_INIT_MANIFEST } from '../../../hosts/paths';
 import { ask } from '../../../hosts/ask';
+import type { EtcdTimings } from '../../../inputs/settings';
+import { fsyncLimitMs } from '../../../inputs/timings';
 import { fileSystemOf, nearestDirectory, NETWORK } from './directory';
 
 const WRITES = 100;
-
-/** The limit from etcd's documentation: the 99th percentile of the log's fdatasync must be below 10 ms. */
-const LIMIT_MS = 10;
 
 /**
  * Appends 8 KiB and waits for the disk, a hundred times, with one dd each: dd itself measures the time, from before the write to after the fdatasync.
@@ -22,7 +22,11 @@ done
 `;
 
 /** How long the disk of /var/lib/etcd needs for a synchronous write: etcd waits for it before it answers. */
-export const diskLatency = check('disk-latency', 'Disk latency', async host => {
+export function diskLatency(timings: EtcdTimings): Check {
+  return check('disk-latency', 'Disk latency', host => measure(host, fsyncLimitMs(timings)));
+}
+
+async function measure(host: HostReader, limitMs: number): Promise<Finding> {
   for (const manifest of [ETCD_INIT_MANIFEST, ETCD_CLUSTER_MANIFEST]) {
     if ((await host.stat(manifest)) === undefined) continue;
     return ok('not measured: etcd is running here, and the measurement would slow it down');
@@ -61,9 +65,9 @@ export const diskLatency = check('disk-latency', 'Disk latency', async host => {
   const slow = times[Math.ceil(times.length * 0.99) - 1] ?? 0;
   const middle = times[Math.floor(times.length / 2)] ?? 0;
   const what = `99 of ${WRITES} synced writes of 8 KiB below ${directory} took ${slow.toFixed(1)} ms or less, half of them ${middle.toFixed(1)} ms`;
-  if (slow <= LIMIT_MS) return ok(what);
+  if (slow <= limitMs) return ok(what);
   return warning(
-    `${what}; etcd needs ${LIMIT_MS} ms or less, or it loses its leader under load`,
-    'Put /var/lib/etcd on a faster disk, or on a separate one.',
+    `${what}; etcd needs ${limitMs} ms or less, or it loses its leader under load`,
+    'Put /var/lib/etcd on a faster disk, or on a separate one. If you cannot, raise ETCD_HEARTBEAT_INTERVAL and ETCD_ELECTION_TIMEOUT.',
   );
-});
+}

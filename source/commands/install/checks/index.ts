@@ -63,7 +63,7 @@ export function checks(settings: Settings, purpose: Purpose = 'install'): readon
     mounts,
     xfs,
     diskSpace(purpose),
-    ...(purpose === 'install' ? [diskLatency, home(settings)] : []),
+    ...(purpose === 'install' ? [diskLatency(settings.timings.etcd), home(settings)] : []),
     leftovers(settings, purpose),
     ...(purpose === 'install'
       ? [

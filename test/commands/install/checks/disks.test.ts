@@ -8,6 +8,8 @@ import { FakeHost } from '../../../support/fake-host';
 import { temporaryDirectory } from '../../../support/temporary-directory';
 import { found, levels } from './found';
 
+const latency = diskLatency({ heartbeatMs: 100, electionMs: 1000 });
+
 const GIB = 1024 ** 3;
 
 /** The output of `docker info`. */
@@ -67,7 +69,7 @@ it.each([
   ['fuse.vmhgfs-fuse', 'warning'],
 ])("refuses or warns about etcd's data directory on %s", async (type, level) => {
   const host = new FakeHost({ '/var/lib/rpm/x': '' }).answer(/^findmnt .* \/var\/lib$/, `${type} /var rw\n`);
-  expect(await levels(diskLatency, host)).toEqual([level]);
+  expect(await levels(latency, host)).toEqual([level]);
 });
 
 describe('mounts', () => {
@@ -210,18 +212,23 @@ describe('disk-latency', () => {
     ['slow, by a later dd', host(dd(50, later)), 'warning'],
     ['very quick', host(dd(0, () => el7('9.9e-05'))), 'ok'],
   ])('%s', async (_, one, level) => {
-    expect(await levels(diskLatency, one)).toEqual([level]);
+    expect(await levels(latency, one)).toEqual([level]);
+  });
+
+  it('accepts a slower disk with a longer heartbeat, as doctor does', async () => {
+    const patient = diskLatency({ heartbeatMs: 300, electionMs: 3000 });
+    expect(await levels(patient, host(dd(50, el7)))).toEqual(['ok']);
   });
 
   it('reports the measured latency', async () => {
-    expect((await found(diskLatency, host(dd(2, el7))))[0]?.message).toContain(
+    expect((await found(latency, host(dd(2, el7))))[0]?.message).toContain(
       'took 25.3 ms or less, half of them 1.0 ms',
     );
   });
 
   it.each(['etcd-init', 'etcd-cluster'])('is not measured if etcd is on the host: %s', async name => {
     const one = new FakeHost({ [`/etc/kubernetes/manifests/${name}.yaml`]: 'kind: Pod\n' });
-    expect((await found(diskLatency, one))[0]).toMatchObject({
+    expect((await found(latency, one))[0]).toMatchObject({
       level: 'ok',
       message: expect.stringContaining('not measured') as string,
     });
@@ -230,9 +237,9 @@ describe('disk-latency', () => {
 
   it('is fatal if the test write fails, times out or is incomplete', async () => {
     const readOnly = host({ code: 1, stderr: 'mktemp: failed to create file: Read-only file system\n' });
-    expect((await found(diskLatency, readOnly))[0]?.message).toContain('Read-only file system');
-    expect(await levels(diskLatency, host({ code: 124 }))).toEqual(['fatal']);
-    expect(await levels(diskLatency, host({ code: 0, stdout: el7('0.1') }))).toEqual(['fatal']);
+    expect((await found(latency, readOnly))[0]?.message).toContain('Read-only file system');
+    expect(await levels(latency, host({ code: 124 }))).toEqual(['fatal']);
+    expect(await levels(latency, host({ code: 0, stdout: el7('0.1') }))).toEqual(['fatal']);
   });
 
   it.each([
@@ -244,7 +251,7 @@ describe('disk-latency', () => {
       const { exitCode, stdout, stderr } = await execa('sh', words, { env: { LC_ALL: 'C' }, reject: false });
       return { code: exitCode, stdout, stderr };
     });
-    expect((await found(diskLatency, one))[0]?.message).toMatch(message);
+    expect((await found(latency, one))[0]?.message).toMatch(message);
   });
 });
 
