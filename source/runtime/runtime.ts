@@ -123,7 +123,7 @@ interface Containers {
   readonly run: (run: ContainerRun, ...args: readonly string[]) => Command;
   readonly exec: (name: string, ...args: readonly string[]) => Command;
   readonly stop: (ids: readonly string[], seconds: number) => Command;
-  /** Stops the containers that the pods with these names have when the command runs. */
+  /** Stops the containers that the pods with these names have when the command runs. Fails if they cannot be listed. */
   readonly stopPods: (pods: readonly string[], seconds: number) => Command;
   readonly remove: (name: string) => Command;
   /** All containers of all pods, with their sandboxes. */

@@ -163,9 +163,9 @@ export const containers: Runtime['containers'] = {
   stopPods: (pods, seconds) => {
     const filter =
       'labels.\\"io.cri-containerd.kind\\"==container,labels.\\"io.kubernetes.pod.name\\"==\\"$pod\\"';
-    const each = `for pod; do ctr --namespace k8s.io containers list --quiet "${filter}"; done`;
+    const each = `for pod; do ctr --namespace k8s.io containers list --quiet "${filter}" || exit; done`;
     const stop = `xargs --no-run-if-empty -n 1 ${CRICTL} stop --timeout ${seconds}`;
-    return { file: 'sh', args: ['-c', `${each} | ${stop}`, 'sh', ...pods] };
+    return { file: 'sh', args: ['-c', `ids=$(${each}) && echo "$ids" | ${stop}`, 'sh', ...pods] };
   },
   remove: name => ({ file: 'sh', args: ['-c', `${FUNCTIONS}remove "$1"`, 'sh', name] }),
   removeLeft: {

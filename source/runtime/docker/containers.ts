@@ -80,11 +80,9 @@ export const containers: Runtime['containers'] = {
   exec: (...args) => ({ file: 'sh', args: ['-c', `${RUN_IN}\nrun_in "$@"`, 'sh', ...args] }),
   stop: (all, seconds) => docker('stop', '--time', String(seconds), ...all),
   stopPods: (pods, seconds) => {
-    const each = 'for pod; do docker ps --quiet --filter "label=io.kubernetes.pod.name=$pod"; done';
-    return {
-      file: 'sh',
-      args: ['-c', `${each} | xargs --no-run-if-empty docker stop --time ${seconds}`, 'sh', ...pods],
-    };
+    const each = 'for pod; do docker ps --quiet --filter "label=io.kubernetes.pod.name=$pod" || exit; done';
+    const stop = `xargs --no-run-if-empty docker stop --time ${seconds}`;
+    return { file: 'sh', args: ['-c', `ids=$(${each}) && echo "$ids" | ${stop}`, 'sh', ...pods] };
   },
   remove: name => docker('rm', '--force', name),
   removeLeft: {
