@@ -185,7 +185,7 @@ async function renamedText(host: HostReader): Promise<Fault | undefined> {
     hostnameOf(host),
     readText(host, APISERVER_MANIFEST),
   ]);
-  const own = /--advertise-address=(\S+)/.exec(manifest)?.[1];
+  const own = /^[^#\n]*--advertise-address=([\d.]+)/m.exec(manifest)?.[1];
   const masters = configuration === undefined ? [] : recordedMasters(configuration);
   const before = masters.find(({ address }) => address === own)?.hostname;
   if (before === undefined || before === name) return undefined;

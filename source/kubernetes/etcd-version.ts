@@ -82,9 +82,11 @@ function versionOf(image: string): string | undefined {
   return /:v?(\d+\.\d+(?:\.\d+)?)/.exec(image.slice(image.lastIndexOf('/') + 1))?.[1];
 }
 
-/** The first image in a manifest. */
+/** The first image in a manifest, in block style or else in flow style, such as JSON. */
 export function imageIn(manifest: string): string | undefined {
-  return /^\s+(?:- )?image: *["']?([^\s"']+)/m.exec(manifest)?.[1];
+  const block = /^\s+(?:- )?image: *["']?([^\s"',]+)/m;
+  const flow = /[{,]\s*["']?image["']?: *["']?([^\s"',}]+)/;
+  return (block.exec(manifest) ?? flow.exec(manifest))?.[1];
 }
 
 /** A manifest of one container with another image; its other lines stay as they are. */

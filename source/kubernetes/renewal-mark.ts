@@ -1,12 +1,14 @@
 import { isDeepStrictEqual } from 'node:util';
 import { object } from '../engine/json';
-import { fromYaml } from './yaml';
+import { fromYaml, toYaml } from './yaml';
 
 /** The annotation of a static pod with its mark. */
 export const MARK_ANNOTATION = 'kube-el7-install/certificates';
 const LINE = new RegExp(`^ +${MARK_ANNOTATION}: ["']?([^\\s"']+)["']?\\r?\\n`, 'm');
 /** The rest of a key's line, and then, without consuming it, the indentation of the next line with content. */
 const BLOCK = ' *(?:#.*)?(\\r?\\n)(?=(?: *(?:#.*)?\\r?\\n)*( *))';
+/** The key `metadata`, up to the next key at the top level. */
+const METADATA = /^metadata:[^]*?\n(?=\w|(?![^]))/m;
 
 /** The time of a mark, which `stamp` has written; undefined for any other text. */
 export function timeOf(mark: string): Date | undefined {
@@ -28,10 +30,22 @@ export function pastMarkIn(manifest: string): string {
 }
 
 /**
- * A manifest with another mark, with which the kubelet restarts its pod; its other lines stay as they are, however they are indented.
- * Unchanged if its metadata is not in block style, as in JSON.
+ * A manifest with another mark, with which the kubelet restarts its pod. As little as possible is rewritten: one line,
+ * or else the metadata, or else, as for JSON, the whole text. Unchanged if it has no metadata.
  */
 export function withMark(manifest: string, mark: string): string {
+  const pod = object(fromYaml(manifest)?.[0]);
+  if (pod['metadata'] === undefined) return manifest;
+  const before = object(pod['metadata']);
+  const metadata = { ...before, annotations: { ...object(before['annotations']), [MARK_ANNOTATION]: mark } };
+  const marked = { ...pod, metadata };
+  const edits = [manifest, withLine(manifest, mark), manifest.replace(METADATA, () => toYaml({ metadata }))];
+  const fits = (text: string) => markIn(text) === mark && isDeepStrictEqual(fromYaml(text)?.[0], marked);
+  return edits.find(fits) ?? toYaml(marked);
+}
+
+/** For metadata in block style, however it is indented. */
+function withLine(manifest: string, mark: string): string {
   const bare = manifest.replace(LINE, '');
   const metadata = new RegExp(`^metadata:${BLOCK}`, 'm');
   const [, end = '', indent = ''] = metadata.exec(bare) ?? [];
@@ -39,18 +53,9 @@ export function withMark(manifest: string, mark: string): string {
   const [, , next] = annotations.exec(bare) ?? [];
   const deeper = next !== undefined && next.length > indent.length ? next : indent + indent;
   const line = `${deeper}${MARK_ANNOTATION}: ${mark}${end}`;
-  const marked =
-    next === undefined
-      ? bare.replace(metadata, found => `${found}${indent}annotations:${end}${line}`)
-      : bare.replace(annotations, found => found + line);
-  return isDeepStrictEqual(fromYaml(marked)?.[0], markedPod(manifest, mark)) ? marked : manifest;
-}
-
-function markedPod(manifest: string, mark: string): unknown {
-  const pod = object(fromYaml(manifest)?.[0]);
-  const metadata = object(pod['metadata']);
-  const annotations = { ...object(metadata['annotations']), [MARK_ANNOTATION]: mark };
-  return { ...pod, metadata: { ...metadata, annotations } };
+  return next === undefined
+    ? bare.replace(metadata, found => `${found}${indent}annotations:${end}${line}`)
+    : bare.replace(annotations, found => found + line);
 }
 
 /** The same as a script for sed, for a manifest that has annotations, and whose levels are indented equally. */

@@ -2,9 +2,11 @@ import { execFileSync } from 'node:child_process';
 import { dump } from 'js-yaml';
 import { describe, expect, it } from 'vitest';
 import { flagsIn, manifestCopies } from '../../source/cluster/manifest-edits';
+import { withSigner } from '../../source/commands/renew/steps/control-plane';
 import { waitingText } from '../../source/commands/restore/data';
 import { APISERVER_MANIFEST } from '../../source/hosts/paths';
 import { isPodManifest, OWN_ETCD, withLocalEtcd } from '../../source/kubernetes/etcd-manifests';
+import { imageIn } from '../../source/kubernetes/etcd-version';
 import { passwordIn, settingsOnly } from '../../source/kubernetes/keepalived';
 import { MARK_ANNOTATION, markIn, markingScript, withMark } from '../../source/kubernetes/renewal-mark';
 import { etcdQuotaIn } from '../../source/kubernetes/timings';
@@ -12,15 +14,17 @@ import { fromYaml } from '../../source/kubernetes/yaml';
 import { FakeHost } from '../support/fake-host';
 
 const MARK = '20270101T000000Z';
+const image = 'r:5000/kube-apiserver:v1.20.2';
 const command = [
   'kube-apiserver',
   '--etcd-servers=https://10.0.0.2:2379',
+  '--cluster-signing-cert-file=/etc/kubernetes/pki/ca.crt',
   '--quota-backend-bytes=8589934592',
 ];
 
 function pod(annotations?: object): object {
   const metadata = { ...(annotations && { annotations }), name: 'kube-apiserver' };
-  return { kind: 'Pod', metadata, spec: { containers: [{ command }] } };
+  return { kind: 'Pod', metadata, spec: { containers: [{ command, image }] } };
 }
 
 /** How operators and their tools write the same pod. */
@@ -62,13 +66,36 @@ describe.each(Object.entries(LAYOUTS))('a manifest %s', (_, written) => {
   });
 });
 
-it.each([JSON.stringify(pod()), dump(pod({ site: 'x' }), { flowLevel: 2 })])(
-  'a manifest in flow style is read, but not marked: %s',
-  manifest => {
-    expect(flagsIn(manifest).get('quota-backend-bytes')).toBe('8589934592');
-    expect(withMark(manifest, MARK)).toBe(manifest);
-  },
-);
+describe.each<[string, (pod: object) => string]>([
+  ['in JSON', one => JSON.stringify(one)],
+  ['in indented JSON', one => JSON.stringify(one, undefined, '\t')],
+  ['with its metadata in flow style', one => dump(one, { flowLevel: 1 })],
+  ['with its annotations in flow style', one => dump(one, { flowLevel: 2 })],
+])('a manifest %s', (_, written) => {
+  const manifest = written(pod());
+
+  it.each([undefined, {}, { site: 'yes', [MARK_ANNOTATION]: MARK }])('gets a mark beside %j', others => {
+    const marked = withMark(written(pod(others)), MARK);
+    expect(fromYaml(marked)).toEqual([pod({ ...others, [MARK_ANNOTATION]: MARK })]);
+    // The kubelet reads YAML 1.1, in which that is a boolean.
+    expect(marked).not.toContain('site: yes');
+    expect(markIn(marked)).toBe(MARK);
+    expect(withMark(marked, MARK)).toBe(marked);
+  });
+
+  it('has its image read, and its signer changed', () => {
+    expect(imageIn(manifest)).toBe(image);
+    expect(flagsIn(withSigner(manifest, '/s.crt'))).toEqual(
+      new Map([...flagsIn(manifest), ['cluster-signing-cert-file', '/s.crt']]),
+    );
+  });
+});
+
+it('a mark leaves the text outside of the metadata as it is', () => {
+  const spec = 'spec:\n  # why\n  hostNetwork: yes\n';
+  expect(withMark(`kind: Pod\nmetadata:\n  annotations: {}\n${spec}`, MARK)).toContain(spec);
+  expect(withMark(spec, MARK)).toBe(spec);
+});
 
 it('a flag may have its value in the next item, and a key may repeat', () => {
   const manifest = `kind: Pod\n${dump(pod()).replace(/( +- )(--quota-backend-bytes)=(\d+)/, '$1$2\n$1"$3"')}`;

@@ -10,6 +10,7 @@ import { clientCertificate } from '../../../source/kubernetes/kubeconfig';
 import { keyOf, ownCopy } from '../../../source/kubernetes/master-files';
 import { withMark } from '../../../source/kubernetes/renewal-mark';
 import { planAndApply, momentsOf, type Before } from '../../support/apply';
+import { answer } from '../../support/http-answer';
 import { found } from '../install/checks/found';
 import { MASTERS } from '../install/etcd-host';
 import type { Installed } from '../readd/installed';
@@ -69,6 +70,13 @@ const APISERVERS = [
 ];
 
 describe('certificates are renewed', () => {
+  it('with a failure at the end if a keepalived has not started again', async () => {
+    const host = new RenewHost(old).respond(/keepalived-master3$/, answer('', 404));
+    const seen = [expect.stringContaining('keepalived on master3')];
+    await expect(renew(host)).rejects.toMatchObject({ report: { seen } });
+    expectRenewed(host);
+  });
+
   it('on no master if none is due', async () => {
     const host = new RenewHost(young);
     const { stages, notes = [] } = await renewalWork(host, { command: 'certs renew' } as Arguments);

@@ -105,7 +105,7 @@ export function podShows(first: Master, pod: string, title: string, shows: strin
     request: apiRequest(apiAccess(first), `${SYSTEM_PODS}/${pod}`),
     status: 200,
     matches: `${shows}[^]*"type":"Ready","status":"True"`,
-    unmet: 'its pod has not been restarted yet',
+    unmet: shows === '' ? 'its pod is not Ready yet' : 'its pod has not been restarted yet',
   };
 }
 

@@ -64,7 +64,6 @@ export function renewControlPlane(renewal: Renewal): Step {
           const met = !started || (await unmet(host, conditions)).length === 0;
           // `kubeadm upgrade` resets the signer, also between the runs of rotate-ca.
           const signed = withSigner(text, signer);
-          // A manifest without metadata on separate lines is not kubeadm's, so it is left unchanged.
           const next = restartedBy(renewal, mark, signed);
           return { path, next, marked: (started ? next : signed) === text, conditions, met };
         }),
@@ -89,7 +88,7 @@ export function restartedBy({ choice: { rotation } }: Renewal, mark: string, man
   return marked.replace(SIGNER_FLAG, (_, flag: string) => flag + rotation.signer);
 }
 
-const SIGNER_FLAG = /^( *- +["']?--cluster-signing-cert-file=)([^\s"']*)/m;
+const SIGNER_FLAG = /^([^#\n]*--cluster-signing-cert-file=)([^\s"',\]]*)/m;
 
 /**
  * kube-controller-manager does not start with two certificates in that file.
@@ -177,7 +176,7 @@ export function renewEnd(renewal: Renewal): Step {
     plan: ({ started, left, renewed }) =>
       started
         ? [
-            awaitAll(renewed.flatMap(one => readyPods(here, one))),
+            renewed.map(one => awaitReady(renewal, one)),
             [...left.map(name => `${RENEWAL}/${name}`), ...marks].map(discard),
           ]
         : [],
@@ -185,6 +184,9 @@ export function renewEnd(renewal: Renewal): Step {
   });
 }
 
-function readyPods(here: Master, { hostname }: Master): readonly Probe[] {
-  return CONTROL_PLANE.map(pod => podShows(here, `${pod}-${hostname}`, `${pod} on ${hostname} is Ready`, ''));
+/** A hand-over of the VIP restarts keepalived too. */
+function awaitReady({ here, settings }: Renewal, { hostname }: Master): PlannedChanges {
+  const pods = [...CONTROL_PLANE, ...(settings.vip?.carrier === 'keepalived' ? ['keepalived'] : [])];
+  const of = pods.map(pod => podShows(here, `${pod}-${hostname}`, `${pod} on ${hostname} is Ready`, ''));
+  return until({ kind: 'all', title: `the control plane on ${hostname} is Ready`, of }, POD_TIMEOUT_MS);
 }
