@@ -1,5 +1,6 @@
 import { admission } from '../../cluster/admission';
 import { newestOf, runningVersions } from '../../cluster/control-plane-version';
+import { vipSuccessor } from '../../cluster/keepalived-state';
 import { staticPods } from '../../cluster/manifest-edits';
 import { recordedSettings, readRecord, recordOf } from '../../cluster/record';
 import type { HostReader } from '../../engine/host';
@@ -84,6 +85,7 @@ export const removeRecipe: Recipe = {
     ownData,
     keepalivedRestarts(fatal, { leaving: args.words }),
     staticPods(warning),
+    vipSuccessor(fatal, args.words ?? []),
     workloads(args.words),
     quorumCheck(host => planRemoval(host, args)),
   ],

@@ -1,6 +1,8 @@
 import { departureOf } from '../../cluster/departure';
+import { vipSuccessor } from '../../cluster/keepalived-state';
 import { readMembership, type Membership } from '../../cluster/membership';
 import type { Role } from '../../cluster/role';
+import { fatal, warning } from '../../engine/check';
 import type { HostReader } from '../../engine/host';
 import { sequence, stageSequence } from '../../engine/schedule';
 import type { Stage } from '../../engine/step';
@@ -34,6 +36,7 @@ export const resetRecipe: Recipe = {
     system,
     otherRunOnly,
     departure({ unasked: yes, acceptsLoss: acceptDataLoss === true }),
+    vipSuccessor(acceptDataLoss === true ? warning : fatal),
   ],
   async work(settings, host, { keepNothing, acceptDataLoss }) {
     const membership = await readMembership(host);

@@ -266,6 +266,7 @@ describe('three masters', () => {
       "upgrade-kubelet: Keep flannel's program",
       'upgrade-kubelet: kubelet-1.22.17 kubectl-1.22.17',
       "upgrade-kubelet: Restore flannel's program",
+      'master2 or master3 can take the VIP',
       'master1 has released the VIP, if it had it',
     ]);
   });

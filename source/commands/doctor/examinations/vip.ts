@@ -1,22 +1,16 @@
-import { apiAccess } from '../../../cluster/access';
 import { apiserverHealthy, endpointHealthy } from '../../../cluster/etcd-health';
+import { keepalivedLog, stateIn } from '../../../cluster/keepalived-state';
 import { vipHolder } from '../../../cluster/membership';
 import { unmetOf } from '../../../engine/condition';
 import { listed } from '../../../engine/format';
-import { okBody, type HostReader } from '../../../engine/host';
 import type { Nested } from '../../../engine/nested';
-import type { Master } from '../../../inputs/master';
 import type { Vip } from '../../../inputs/settings';
-import { apiRequest, type Pod } from '../../../kubernetes/api';
-import { staticPodName, SYSTEM_PODS } from '../../../kubernetes/names';
+import type { Pod } from '../../../kubernetes/api';
+import { staticPodName } from '../../../kubernetes/names';
 import { runtime } from '../../../runtime';
 import { PATIENT_MS } from '../cluster';
 import { examination, problem, well, type Found } from '../examination';
 
-/** keepalived logs little else than changes of its state. */
-const TAIL = 200;
-/** A keepalived that has been in FAULT since its start logs only "entering" (2.x, vrrp_track.c) or "Now in" (1.3.5, vrrp_scheduler.c). */
-const STATE = /\b(?:[Ee]ntering|Now in) (MASTER|BACKUP|FAULT) (?:STATE|state)/g;
 /** A master gives way to another one that has the VIP too (vrrp_state_master_rx, 1.3.5 to 2.2). The kubelet adds the time. */
 const CONFLICT = /^(\S+) .*advert .*with higher priority/gm;
 /** A single conflict is normal after a network split, or a snapshot of a virtual machine. */
@@ -52,11 +46,15 @@ export const vip = examination<ReadVip | 'none'>({
     const [unmet, holder, logs] = await Promise.all([
       unmetOf(host, endpoint, PATIENT_MS),
       vipHolder(host, settings, here),
-      Promise.all(asked.map(async one => [one.hostname, await logOn(host, one)] as const)),
+      // From each master's own apiserver: two masters that both have the VIP may not reach each other.
+      // A master whose disk hangs then gives no answer, instead of an outdated log.
+      Promise.all(asked.map(async one => [one.hostname, await keepalivedLog(host, one, one)] as const)),
     ]);
-    // The last entry of a master counts.
     const states = new Map(
-      logs.flatMap(([name, log]) => [...log.matchAll(STATE)].map(([, state = '']) => [name, state] as const)),
+      logs.flatMap(([name, log]) => {
+        const state = stateIn(log);
+        return state === undefined ? [] : [[name, state] as const];
+      }),
     );
     const all = (await pods) ?? [];
     const inFault = masters.filter(
@@ -90,15 +88,6 @@ function isSettled(pods: readonly Pod[], hostname: string, now: Date): boolean {
     const ready = status?.conditions?.find(one => one.type === 'Ready' && one.status === 'True');
     return now.getTime() - Date.parse(ready?.lastTransitionTime ?? '') > 60_000;
   });
-}
-
-/**
- * Asks that master's own apiserver: the VIP may not work, and two masters that both have it may not reach each other.
- * A master whose disk hangs then gives no answer, instead of an outdated log.
- */
-async function logOn(host: HostReader, master: Master): Promise<string> {
-  const path = `${SYSTEM_PODS}/${staticPodName('keepalived', master.hostname)}/log?tailLines=${TAIL}&timestamps=true`;
-  return okBody(await host.request(apiRequest(apiAccess(master), path))) ?? '';
 }
 
 function answering(read: ReadVip): Nested<Found> {

@@ -10,8 +10,9 @@ import {
 } from '../../../cluster/etcd-health';
 import { etcdView, type EtcdView } from '../../../cluster/etcd-view';
 import { podLines } from '../../../cluster/evidence';
+import { awaitSuccessor } from '../../../cluster/keepalived-state';
 import { isMet } from '../../../engine/condition';
-import { type Change, until } from '../../../engine/change';
+import { until } from '../../../engine/change';
 import type { HostReader } from '../../../engine/host';
 import { sequence } from '../../../engine/schedule';
 import { step, type Step } from '../../../engine/step';
@@ -20,7 +21,6 @@ import type { Settings } from '../../../inputs/settings';
 import { allMasters } from '../../../kubernetes/api-endpoint';
 import { quorumOf, quorumText } from '../../../kubernetes/etcd-cluster';
 import { clusterPodRuns, swapJob, swapName, swapPath } from '../../../kubernetes/etcd-swap';
-import { keepalivedRuns } from '../../../kubernetes/keepalived';
 import { deleteJob } from '../../../kubernetes/master-job';
 import { giveTurn } from '../../../kubernetes/master-secret';
 import { staticPodName } from '../../../kubernetes/names';
@@ -90,7 +90,8 @@ export function etcdSwap(
       return [
         ...(isActive || ['absent', 'unknown'].includes(observed.job) ? [] : [deleteJob(swapName(one))]),
         ...(isActive ? [] : prepared(view, all, one, observed.answering ?? others[0])),
-        ...(isActive ? [] : successor(settings, others, asked)),
+        // With two masters, the other one's keepalived may just be starting, after it has handed the VIP over itself.
+        ...(isActive || vip === undefined || others.length > 1 ? [] : awaitSuccessor(asked, others)),
         // Before the Job starts, so that the init pod's manifest does not count as lost and is not restored.
         ...keep,
         ...files,
@@ -123,14 +124,6 @@ function prepared(view: EtcdView, all: readonly Master[], one: Master, answering
   const voters = awaitVoters(ended ? all.filter(other => other !== one) : all);
   if (answering === undefined) return [voters];
   return [voters, until(apiserverHealthyOn(answering), ANSWERS_TIMEOUT_MS)];
-}
-
-/** With two masters, only the other one can take the VIP; its keepalived may just be starting, after it has handed the VIP over itself. */
-function successor({ vip }: Settings, others: readonly Master[], asked: Master): readonly Change[] {
-  const [only, ...more] = others;
-  if (vip?.carrier !== 'keepalived' || only === undefined || more.length > 0) return [];
-  const condition = keepalivedRuns(apiAccess(asked), only.hostname);
-  return [until(condition, ANSWERS_TIMEOUT_MS)];
 }
 
 /** The first one that is healthy; an apiserver that is starting takes seconds to answer. */

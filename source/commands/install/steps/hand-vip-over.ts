@@ -1,10 +1,10 @@
 import { apiAccess } from '../../../cluster/access';
+import { awaitSuccessor } from '../../../cluster/keepalived-state';
 import type { ClusterRecord } from '../../../cluster/record';
 import { discard, until, type Change, write } from '../../../engine/change';
 import { MANIFESTS } from '../../../hosts/paths';
 import type { Master } from '../../../inputs/master';
 import { runKubectl } from '../../../kubernetes/api';
-import { keepalivedRuns } from '../../../kubernetes/keepalived';
 import { masterJob, deleteJob, jobSucceeded } from '../../../kubernetes/master-job';
 import { jobName, KUBE_SYSTEM } from '../../../kubernetes/names';
 import { templateText, toYaml } from '../../../kubernetes/yaml';
@@ -25,8 +25,7 @@ export function handVipOver(
   const { vip, images, facts } = settings;
   const [address] = vip?.carrier === 'keepalived' ? vip.addresses : [];
   const others = masters.filter(({ hostname }) => hostname !== master.hostname);
-  const [successor, ...more] = others;
-  if (address === undefined || successor === undefined) return [];
+  if (address === undefined || others.length === 0) return [];
   const id = `hand-vip-over-${master.hostname}`;
   const name = jobName('hand-vip-over', master.hostname);
   const job = masterJob(master, {
@@ -38,8 +37,7 @@ export function handVipOver(
   });
   const path = `${MANIFESTS}/${id}.yaml`;
   return [
-    // With two masters, only the other master can take the VIP, so wait for its keepalived.
-    ...(more.length > 0 ? [] : [until(keepalivedRuns(apiAccess(here), successor.hostname), TIMEOUT_MS)]),
+    ...awaitSuccessor(here, others),
     write(path, toYaml(job), 0o600),
     // An interrupted run may have left a Job.
     deleteJob(name),
