@@ -4,6 +4,7 @@ import { diskLatency } from '../../../../source/commands/install/checks/disk-lat
 import { diskSpace, upgradeSpace } from '../../../../source/commands/install/checks/disk-space';
 import { mounts } from '../../../../source/commands/install/checks/mounts';
 import { xfs } from '../../../../source/commands/install/checks/xfs';
+import type { Command } from '../../../../source/engine/host';
 import { FakeHost } from '../../../support/fake-host';
 import { temporaryDirectory } from '../../../support/temporary-directory';
 import { found, levels } from './found';
@@ -198,10 +199,14 @@ describe('disk-latency', () => {
   const host = (answer: Parameters<FakeHost['answer']>[1]) =>
     new FakeHost({ '/var/lib/rpm/x': '' })
       .answer(/^findmnt /, 'xfs / rw\n')
-      .answer(/^sh -c [\s\S]* \/var\/lib$/, answer);
-  /** A hundred lines of dd, `slow` of them slow. */
-  const dd = (slow: number, line: (seconds: string) => string) =>
-    Array.from({ length: 100 }, (_, at) => line(at < slow ? '0.0253127' : '0.00103')).join('\n');
+      .answer(/^sh -c [\s\S]* \/var\/lib \d+$/, answer);
+  /** A line of dd for each write; the first `slow` ones are slow. */
+  const dd =
+    (slow: number, line: (seconds: string) => string) =>
+    ({ args }: Command) =>
+      Array.from({ length: Number(args.at(-1)) }, (_, at) => line(at < slow ? '0.0253127' : '0.00103')).join(
+        '\n',
+      );
   const el7 = (seconds: string) => `8192 bytes (8.2 kB) copied, ${seconds} s, 5.1 MB/s`;
   const later = (seconds: string) => `8192 bytes (8.2 kB, 8.0 KiB) copied, ${seconds} s, 5.1 MB/s`;
 
@@ -218,6 +223,13 @@ describe('disk-latency', () => {
   it('accepts a slower disk with a longer heartbeat, as doctor does', async () => {
     const patient = diskLatency({ heartbeatMs: 300, electionMs: 3000 });
     expect(await levels(patient, host(dd(50, el7)))).toEqual(['ok']);
+  });
+
+  it.each([
+    ['0.0253', '10 of 10'],
+    ['1.5', '99 of 100'],
+  ])('with %s s for each write, decides by %s', async (seconds, count) => {
+    expect((await found(latency, host(dd(0, () => el7(seconds)))))[0]?.message).toContain(`${count} synced`);
   });
 
   it('reports the measured latency', async () => {
@@ -243,11 +255,18 @@ describe('disk-latency', () => {
   });
 
   it.each([
-    ['unlimited', /^99 of 100 synced writes/],
+    // The number depends on this machine's disk.
+    ['unlimited', /^(?:10 of 10|99 of 100) synced writes/],
     ['32', /^a synced write below \/var\/lib failed: dd: .*File too large$/],
   ])('runs its script, with a limit of %s blocks for the file', async (blocks, message) => {
-    const one = host(async ({ args: [, script = ''] }) => {
-      const words = ['-c', `trap '' XFSZ; ulimit -f ${blocks}; ${script}`, 'sh', temporaryDirectory()];
+    const one = host(async ({ args: [, script = '', , , writes = ''] }) => {
+      const words = [
+        '-c',
+        `trap '' XFSZ; ulimit -f ${blocks}; ${script}`,
+        'sh',
+        temporaryDirectory(),
+        writes,
+      ];
       const { exitCode, stdout, stderr } = await execa('sh', words, { env: { LC_ALL: 'C' }, reject: false });
       return { code: exitCode, stdout, stderr };
     });
