@@ -7,12 +7,15 @@ import { apiRequest } from '../kubernetes/api';
 import { keepalivedRuns } from '../kubernetes/keepalived';
 import { staticPodName, SYSTEM_PODS } from '../kubernetes/names';
 import { apiAccess } from './access';
+import { vipHolder } from './membership';
 import { readRecord } from './record';
 
 /** keepalived logs little else than changes of its state. */
 const TAIL = 200;
 /** A keepalived that has been in FAULT since its start logs only "entering" (2.x, vrrp_track.c) or "Now in" (1.3.5, vrrp_scheduler.c). */
 const entering = (states: string): string => `\\b(?:[Ee]ntering|Now in) (${states}) (?:STATE|state)`;
+/** If its check has failed since the start, 2.2.7 logs only this, and no state. */
+const CHECK_FAILED = 'VRRP_Script\\(\\w+\\) (?:failed|timed.out)';
 /** The log of a keepalived that has the VIP or would take it. The kubelet also serves the log of one that has stopped. */
 const ELIGIBLE = `${entering('MASTER|BACKUP')}(?![^]*(?:${entering('FAULT')}|Stopped Keepalived))`;
 
@@ -32,7 +35,8 @@ export async function keepalivedLog(host: HostReader, asked: Master, master: Mas
 
 /** The most recent state in that log: "MASTER", "BACKUP" or "FAULT". */
 export function stateIn(log: string): string | undefined {
-  return [...log.matchAll(new RegExp(entering('MASTER|BACKUP|FAULT'), 'g'))].at(-1)?.[1];
+  const logged = [...log.matchAll(new RegExp(entering('MASTER|BACKUP|FAULT'), 'g'))].at(-1)?.[1];
+  return logged ?? (new RegExp(CHECK_FAILED).test(log) ? 'FAULT' : undefined);
 }
 
 /**
@@ -64,17 +68,16 @@ export function vipSuccessor(problem: typeof fatal, names?: readonly string[]): 
     const { here, masters } = record;
     const leaving = names?.map(canonicalName) ?? [here.hostname];
     const remaining = masters.filter(({ hostname }) => !leaving.includes(hostname));
-    const logsOf = (all: readonly Master[]) => Promise.all(all.map(one => keepalivedLog(host, here, one)));
-    const isEligible = (log = ''): boolean => new RegExp(ELIGIBLE).test(log);
-    const logs = await logsOf(remaining);
-    const eligible = remaining.filter((_, at) => isEligible(logs[at]));
+    const logs = await Promise.all(remaining.map(one => keepalivedLog(host, here, one)));
+    const eligible = remaining.filter((_, at) => new RegExp(ELIGIBLE).test(logs[at] ?? ''));
     if (eligible.length > 0) return ok(`${namesOf(eligible)} can take ${vip.endpoint}`);
     const faulty = remaining.filter((_, at) => stateIn(logs[at] ?? '') === 'FAULT');
     const [first] = faulty;
     if (first === undefined)
       return ok('not checked: the state of keepalived on the remaining masters is unknown');
-    // Without a working owner, there is nothing to lose.
-    if (!(await logsOf(masters.filter(one => !remaining.includes(one)))).some(isEligible))
+    // Not by its log: a kubelet that was restarted while it started a container may be unable to serve that.
+    const holder = await vipHolder(host, record.settings, here);
+    if (holder === undefined || !leaving.includes(holder.hostname))
       return ok('not checked: no master that leaves is known to have it');
     return problem(
       `keepalived on ${namesOf(faulty)} is in the state FAULT, and no other master is known to take ${vip.endpoint} over: nodes and clients would lose the API`,

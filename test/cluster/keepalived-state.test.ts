@@ -18,6 +18,8 @@ const MASTER = `${BACKUP}(kubernetes) Entering MASTER STATE\n`;
 const STOPPED = `${MASTER}Stopped Keepalived v2.2.7 (01/16,2022)\n`;
 /** keepalived 1.3.5 starts as a backup. */
 const OLD_FAULT = 'VRRP_Instance(k) Entering BACKUP STATE\nVRRP_Instance(k) Now in FAULT state\n';
+/** 2.2.7 logs no state until its check has succeeded once. */
+const NEVER_WELL = 'VRRP_Script(apiserver) failed (exited with status 1)\n';
 const DENIED = undefined;
 
 let made: Installed;
@@ -65,24 +67,29 @@ describe('a hand-over of the VIP', () => {
 });
 
 describe('a master that leaves for good', () => {
-  async function levelOf(recipe: Recipe, args: object, logs: readonly (string | undefined)[]) {
+  /** `owner` is the number of the master that has the VIP. */
+  async function levelOf(recipe: Recipe, args: object, logs: readonly (string | undefined)[], owner: number) {
     const checks = await recipe.checks(made.settings, new Map(), args as Arguments);
     const check = checks.find(({ id }) => id === 'vip-successor');
-    return (await check?.run(logging(threeMasters(made), () => logs)))?.[0]?.level;
+    const neighbours = [100, owner].map(one => `10.0.0.${one} dev eth0 lladdr 02:01 REACHABLE\n`);
+    const host = logging(threeMasters(made), () => logs).answer('ip -4 neigh show', neighbours.join(''));
+    return (await check?.run(host))?.[0]?.level;
   }
 
   it.each([
-    ['fatal', 'the others are in FAULT', [MASTER, FAULT, OLD_FAULT]],
-    ['fatal', 'one is in FAULT, and one is unknown', [MASTER, DENIED, FAULT]],
-    ['ok', 'one can take the VIP', [MASTER, FAULT, BACKUP]],
-    ['ok', 'no log can be read', [DENIED, DENIED, DENIED]],
-    ['ok', 'an interrupted run has released the VIP', [STOPPED, FAULT, FAULT]],
-  ])('is %s if %s', async (level, _, logs) => {
-    expect(await levelOf(resetRecipe, {}, logs)).toBe(level);
-    expect(await levelOf(removeRecipe, { words: ['Master3'] }, [...logs].reverse())).toBe(level);
+    ['fatal', 'the others are in FAULT', [MASTER, FAULT, OLD_FAULT], 1],
+    ['fatal', 'their checks have never succeeded', [MASTER, NEVER_WELL, NEVER_WELL], 1],
+    ['fatal', 'the only readable log shows FAULT', [DENIED, DENIED, FAULT], 1],
+    ['ok', 'one can take the VIP', [MASTER, FAULT, BACKUP], 1],
+    ['ok', 'no log can be read', [DENIED, DENIED, DENIED], 1],
+    ['ok', 'another one has the VIP', [BACKUP, DENIED, FAULT], 2],
+    ['ok', 'nobody has the VIP', [STOPPED, FAULT, FAULT], 0],
+  ])('is %s if %s', async (level, _, logs, owner) => {
+    expect(await levelOf(resetRecipe, {}, logs, owner)).toBe(level);
+    expect(await levelOf(removeRecipe, { words: ['Master3'] }, [...logs].reverse(), 4 - owner)).toBe(level);
   });
 
   it('can be reset anyway with --accept-data-loss', async () => {
-    expect(await levelOf(resetRecipe, { acceptDataLoss: true }, [MASTER, FAULT, FAULT])).toBe('warning');
+    expect(await levelOf(resetRecipe, { acceptDataLoss: true }, [MASTER, FAULT, FAULT], 1)).toBe('warning');
   });
 });

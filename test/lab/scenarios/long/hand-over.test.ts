@@ -30,6 +30,8 @@ describe("two masters, and the second one's keepalived in FAULT", () => {
     await know(first, second);
     const flags = `--vip ${lab.vip.address} --masters master1,master2 --ssh --ssh-key ${siteKey}`;
     expect(complaint(await install(first, `--yes --output json ${flags}`))).toBe('');
+    // As if the kubelet had been restarted before it linked the log.
+    await first.succeed('rm -f /var/log/pods/*keepalived*/*/*.log');
     await second.succeed(`echo 127.0.0.9 | tee ${CHECKED}`);
     await until('FAULT', 120_000, async () => {
       expect(stateIn(await kubectl(first, '-n kube-system logs keepalived-master2'))).toBe('FAULT');
