@@ -12,7 +12,7 @@ import { readRecord } from './record';
 
 /** keepalived logs little else than changes of its state. */
 const TAIL = 200;
-/** A keepalived that has been in FAULT since its start logs only "entering" (2.x, vrrp_track.c) or "Now in" (1.3.5, vrrp_scheduler.c). */
+/** FAULT may also be logged with "entering" (2.x, vrrp_track.c) or "Now in" (1.3.5, vrrp_scheduler.c). */
 const entering = (states: string): string => `\\b(?:[Ee]ntering|Now in) (${states}) (?:STATE|state)`;
 /** If its check has failed since the start, 2.2.7 logs only this, and no state. */
 const CHECK_FAILED = 'VRRP_Script\\(\\w+\\) (?:failed|timed.out)';
@@ -81,7 +81,7 @@ export function vipSuccessor(problem: typeof fatal, names?: readonly string[]): 
       return ok('not checked: no master that leaves is known to have it');
     return problem(
       `keepalived on ${namesOf(faulty)} is in the state FAULT, and no other master is known to take ${vip.endpoint} over: nodes and clients would lose the API`,
-      `If it or its apiserver has just started, try again in a minute. Otherwise, see why: \`kubectl --namespace kube-system logs ${staticPodName('keepalived', first.hostname)}\``,
+      `If keepalived or the apiserver there has just started, try again in a minute. Otherwise, see why: \`kubectl --kubeconfig /etc/kubernetes/admin.conf --namespace kube-system logs ${staticPodName('keepalived', first.hostname)}\``,
     );
   });
 }
