@@ -8,9 +8,9 @@ const SYSTEM_TESTS = 'test/**/*.system.test.ts';
 /** Unit tests that do more with `IS_SYSTEM_RUN`: they run the pods' scripts in busybox, or give packages to rpm. */
 const ALSO_SYSTEM_TESTS = [
   'test/templates/{make-master*,hand-vip-over,snapshot,spread-dns,swap-etcd,trust-ca}.test.ts',
-  'test/kubernetes/etcd-manifests.test.ts',
+  'test/kubernetes/etcd/manifests.test.ts',
   'test/commands/upgrade/corrupt-check.test.ts',
-  'test/commands/rpms/rpms.test.ts',
+  'test/commands/supplies/rpms/rpms.test.ts',
 ];
 
 const unit = {

@@ -1,7 +1,7 @@
 import { runCommand } from './commands/index';
 import { parseArguments } from './commands/parse';
-import { interruptions, closeLostTerminal } from './commands/run/interruptions';
-import { complain, flush, print } from './commands/run/output';
+import { interruptions, closeLostTerminal } from './run/interruptions';
+import { complain, flush, print } from './run/output';
 import { EXIT } from './engine/exit-codes';
 import { failureIn, stackOf } from './engine/failure';
 import { limitExit } from './hosts/exit';
@@ -56,7 +56,7 @@ async function main(): Promise<number> {
     case 'arguments': {
       const args = parsed.arguments.askSudoPassword
         ? await (
-            await import('./commands/run/sudo-password')
+            await import('./run/sudo-password')
           ).withSudoPassword(parsed.arguments, process.stdin, complain)
         : parsed.arguments;
       if (args === undefined) return EXIT.interrupted;

@@ -1,4 +1,4 @@
-import type { ApiAccess } from '../kubernetes/api';
+import type { ApiAccess } from '../kubernetes/api/api';
 import { answered, type Probe } from '../engine/change';
 import type { Command, HttpRequest } from '../engine/host';
 import type { Master } from '../inputs/master';

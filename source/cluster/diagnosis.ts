@@ -1,5 +1,5 @@
 import { SNAPSHOTS } from '../hosts/paths';
-import type { EtcdAlarm } from '../kubernetes/etcd-cluster';
+import type { EtcdAlarm } from '../kubernetes/etcd/cluster';
 
 /**
  * The condition of one master's etcd. `node-address`: healthy, but its node reports another address; `full`: healthy, but its quota is used up;

@@ -7,12 +7,12 @@ import {
   type Metadata,
   type Node,
   type Pod,
-} from '../kubernetes/api';
-import { FLANNEL_DAEMON } from '../kubernetes/flannel';
-import { isReady } from '../kubernetes/master-node';
-import { KUBE_SYSTEM } from '../kubernetes/names';
-import { isPodOf } from '../kubernetes/pods-run';
-import { served } from '../kubernetes/served';
+} from '../kubernetes/api/api';
+import { FLANNEL_DAEMON } from '../kubernetes/addons/flannel';
+import { isReady } from '../kubernetes/masters/node';
+import { KUBE_SYSTEM } from '../kubernetes/api/names';
+import { isPodOf } from '../kubernetes/api/pods-run';
+import { served } from '../kubernetes/api/served';
 import type { VersionFacts } from '../versions/facts';
 
 /** The annotation of a DaemonSet with the generation of its template, and the label of its pods with theirs. */

@@ -1,5 +1,5 @@
 import type { Arguments, Recipe } from '../installer';
-import type { ProcessContext } from './run/process-context';
+import type { ProcessContext } from '../run/process-context';
 import type { OnScreens } from '../screens/offers';
 import type { FlagName } from './flags';
 

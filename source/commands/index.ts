@@ -1,10 +1,10 @@
 import { EXIT } from '../engine/exit-codes';
 import type { Arguments } from '../installer';
-import type { ProcessContext } from './run/process-context';
+import type { ProcessContext } from '../run/process-context';
 import type { Commands } from './command';
 import { SITE, SSH } from './flags';
 import { withPathNote } from './path-note';
-import { SUPPLIES } from './supplies';
+import { SUPPLIES } from './supplies/table';
 
 const MASTERS = ['Operate', 'add masters to the cluster, or remove some'] as const;
 const RENEWAL = ['Operate', 'renew certificates, or replace the CAs'] as const;
@@ -55,7 +55,7 @@ export const COMMANDS: Commands = {
     hosts: 'this one',
     oneLine: true,
     recipe: async () => (await import('./install/recipe')).joinRecipe,
-    run: async (...all) => (await import('./join-command')).joinCommand(...all),
+    run: async (...all) => (await import('./install/join-command')).joinCommand(...all),
   },
   attach: {
     summary: 'follow the run in progress from its start; in a terminal, also answer and stop it',
@@ -94,7 +94,7 @@ export const COMMANDS: Commands = {
     menu: 'List the certificates, nearest expiry first',
     manner: 'prints',
     flags: ['output'],
-    run: async (args, context) => (await import('./certs')).certs(args, context),
+    run: async (args, context) => (await import('./certs/list')).certs(args, context),
   },
   nodes: {
     summary: 'list all nodes and their problems; exit code 1 if there are any',
@@ -102,7 +102,7 @@ export const COMMANDS: Commands = {
     menu: 'List the nodes and their problems',
     manner: 'prints',
     flags: ['output'],
-    run: async (args, context) => (await import('./nodes')).nodes(args, context),
+    run: async (args, context) => (await import('./nodes/index')).nodes(args, context),
   },
   'readd-member': {
     summary: 'replace masters whose etcd is lost; run it on a healthy master; without names, all',
@@ -148,8 +148,8 @@ export const COMMANDS: Commands = {
     hosts: 'this one',
     menu: 'Renew certificates that expire soon',
     screens: { command: 'certs renew', opens: 'plan' },
-    recipe: async () => (await import('./renew/recipe')).renewRecipe,
-    run: async (...all) => (await import('./certs-renew')).renewCertificates(...all),
+    recipe: async () => (await import('./certs/renew')).renewRecipe,
+    run: async (...all) => (await import('./certs/start-renewal')).renewCertificates(...all),
   },
   'certs rotate-ca': {
     summary: 'replace the CAs of the cluster and of etcd, in three runs; shows the plan first',
@@ -160,7 +160,7 @@ export const COMMANDS: Commands = {
     hosts: 'this one',
     menu: 'Replace the CAs, in three runs',
     screens: { command: 'certs rotate-ca', opens: 'plan' },
-    recipe: async () => (await import('./rotate/recipe')).rotateRecipe,
+    recipe: async () => (await import('./certs/rotate/recipe')).rotateRecipe,
   },
   upgrade: {
     summary: 'upgrade Kubernetes on all masters; without a version, to the newest patch release',
@@ -252,7 +252,7 @@ export const COMMANDS: Commands = {
     ],
     operands: { most: 1, what: 'a name from the list, or a file' },
     screens: { command: 'snapshot restore', opens: 'plan' },
-    recipe: async () => (await import('./roll-back/recipe')).restoreRecipe,
+    recipe: async () => (await import('./restore/recipe')).restoreRecipe,
     run: async (...all) => (await import('./snapshot-commands')).restoreSnapshot(...all),
   },
   'snapshot schedule': {

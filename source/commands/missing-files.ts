@@ -3,7 +3,7 @@ import { resolve } from 'node:path';
 import { shownProblem } from '../inputs/variables-file';
 import type { Arguments } from '../installer';
 import { problemsText } from '../renderers/texts';
-import type { ProcessContext } from './run/process-context';
+import type { ProcessContext } from '../run/process-context';
 
 /** Reports the files that a command is to read, but that do not exist; true if there are any. `reads` says that its first operand is one. */
 export async function reportMissing(

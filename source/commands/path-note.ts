@@ -1,6 +1,6 @@
 import type { Arguments } from '../installer';
 import { ownCommand, packageRoot } from '../package-root';
-import type { ProcessContext } from './run/process-context';
+import type { ProcessContext } from '../run/process-context';
 
 /** Their output is a file, a recording or a log, not advice for this host. */
 const WITHOUT_ADVICE: readonly string[] = ['variables', 'replay', 'engine'];

@@ -1,7 +1,7 @@
 import { runEngine } from '../daemon/main';
 import type { Arguments } from '../installer';
-import { openInstaller } from './run/installation';
-import { portsOf, type ProcessContext } from './run/process-context';
+import { openInstaller } from '../run/installation';
+import { portsOf, type ProcessContext } from '../run/process-context';
 import { recipeOf, type Commands } from './command';
 
 /** The internal command with which the program starts itself: performs the run in a request file, which another process has confirmed. */

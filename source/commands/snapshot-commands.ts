@@ -1,6 +1,6 @@
 import type { Arguments } from '../installer';
 import type { Commands } from './command';
-import type { ProcessContext } from './run/process-context';
+import type { ProcessContext } from '../run/process-context';
 import { lostCluster, namedSnapshot, namedSource, showSchedule } from './snapshot';
 import { startRun } from './start';
 

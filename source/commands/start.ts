@@ -1,6 +1,6 @@
 import { writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
-import { otherText, readRole } from '../cluster/role';
+import { otherText, readRole } from '../cluster/record/role';
 import { daemonInstaller } from '../daemon/daemon-installer';
 import { EXIT } from '../engine/exit-codes';
 import type { HostReader } from '../engine/host';
@@ -13,9 +13,9 @@ import { problemsText } from '../renderers/texts';
 import type { HostState, Offers, OpenChanges, Opening, ScreensCommand, Titles } from '../screens/offers';
 import { attach, attachScreens, engineAtWork } from './attach';
 import { recipeOf, type Commands } from './command';
-import { runHeadless } from './run/headless';
-import { openInstaller } from './run/installation';
-import { daemonOptionsOf, portsOf, type ProcessContext } from './run/process-context';
+import { runHeadless } from '../run/headless';
+import { openInstaller } from '../run/installation';
+import { daemonOptionsOf, portsOf, type ProcessContext } from '../run/process-context';
 import type { Problem } from '../inputs/settings';
 
 const LOCK = join(STATE, 'lock');

@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
-import { damagedPackages, packages as checkPackages } from '../../source/commands/install/checks/packages';
-import { queryYum } from '../../source/commands/install/checks/transaction';
-import { packages } from '../../source/commands/install/prepare/packages';
-import { pullStep } from '../../source/commands/install/steps/pull-images';
+import { damagedPackages, packages as checkPackages } from '../../source/preflight/packages';
+import { queryYum } from '../../source/preflight/transaction';
+import { packages } from '../../source/steps/node/packages';
+import { pullStep } from '../../source/steps/node/pull-images';
 import { readUnit } from '../../source/hosts/ask';
 import { BOOT_ID, KUBELET_CONF, PACKAGES_MARKER, UNSYNCED } from '../../source/hosts/paths';
-import { El7, planOf, settingsWith } from '../commands/install/prepare/el7';
+import { El7, planOf, settingsWith } from '../steps/node/el7';
 import { apply } from '../support/apply';
 import { FakeHost } from '../support/fake-host';
 

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { askingTwice, requiringApi } from '../../source/cluster/required-answers';
 import { stopPods } from '../../source/commands/migrate/steps/pods';
-import { nodeFiles } from '../../source/commands/reset/steps/node-files';
-import { stopKeepalived } from '../../source/commands/reset/steps/stop';
+import { nodeFiles } from '../../source/steps/teardown/node-files';
+import { stopKeepalived } from '../../source/steps/teardown/stop';
 import type { HttpOutcome } from '../../source/engine/host';
 import { useRuntime } from '../../source/runtime';
 import { FakeClock } from '../support/fake-clock';

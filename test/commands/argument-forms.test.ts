@@ -1,6 +1,6 @@
 import { afterEach, expect, it, vi } from 'vitest';
 import { parseArguments } from '../../source/commands/parse';
-import { placeProblems, readSchedule, scheduleFiles } from '../../source/commands/snapshot/scheduled';
+import { placeProblems, readSchedule, scheduleFiles } from '../../source/steps/etcd/schedule';
 import { settings } from '../inputs/load-settings';
 import { FakeHost } from '../support/fake-host';
 

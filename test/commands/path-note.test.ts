@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { withPathNote } from '../../source/commands/path-note';
-import type { ProcessContext } from '../../source/commands/run/process-context';
+import type { ProcessContext } from '../../source/run/process-context';
 import type { Arguments } from '../../source/installer';
 
 const cache = mkdtempSync(join(tmpdir(), 'npx cache-'));

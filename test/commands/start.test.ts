@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
 import { COMMANDS, runCommand } from '../../source/commands/index';
-import type { ProcessContext } from '../../source/commands/run/process-context';
+import type { ProcessContext } from '../../source/run/process-context';
 import { withKeyPath } from '../../source/commands/start';
-import { given } from './run/ports';
+import { given } from '../run/ports';
 
 it.each([
   ['.ssh/deploy', '/root/.ssh/deploy'],

@@ -6,7 +6,7 @@ import { FLAG_NAMES } from '../../source/commands/flags';
 import { helpText, bashCompletion, manPage } from '../../source/commands/help';
 import { COMMANDS, runCommand } from '../../source/commands/index';
 import { parseArguments } from '../../source/commands/parse';
-import type { ProcessContext } from '../../source/commands/run/process-context';
+import type { ProcessContext } from '../../source/run/process-context';
 import { screensCommands, startRun, titlesOf } from '../../source/commands/start';
 import type { Recipe } from '../../source/installer';
 import type { ScreensCommand } from '../../source/screens/offers';
@@ -14,7 +14,7 @@ import { temporaryDirectory } from '../support/temporary-directory';
 import { whole } from '../screens/support/diagnoses';
 import { FakeInstaller } from '../screens/support/fake-installer';
 import { MASTER, Opened } from '../screens/support/opened';
-import { recipeOf as recipe } from './run/ports';
+import { recipeOf as recipe } from '../run/ports';
 
 const never = new AbortController().signal;
 const context: ProcessContext = {

@@ -81,9 +81,9 @@ function contents(tree: string, below = ''): ReadonlyMap<string, string> {
 
 /** That they take effect in the product; beside the tests that a newcomer writes. */
 const EFFECTS = `import { describe, expect, it } from 'vitest';
-import { checks } from '../../source/commands/install/checks';
+import { checks } from '../../source/preflight';
 import { helpText } from '../../source/commands/help';
-import { explain } from '../../source/cluster/evidence';
+import { explain } from '../../source/cluster/causes/evidence';
 import { EMPTY_RUN } from '../../source/engine/view/run-types';
 import { FailureCard } from '../../source/screens/failure/failure-screen';
 import { RunHelp } from '../../source/screens/overlay/help-overlay';

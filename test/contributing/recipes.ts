@@ -39,11 +39,11 @@ export const entropy: Check = {
 `,
       },
       {
-        file: 'source/commands/install/checks/index.ts',
+        file: 'source/preflight/index.ts',
         behind: "import { diskSpace } from './disk-space';\n",
         text: "import { entropy } from './entropy';\n",
       },
-      { file: 'source/commands/install/checks/index.ts', behind: '    xfs,\n', text: '    entropy,\n' },
+      { file: 'source/preflight/index.ts', behind: '    xfs,\n', text: '    entropy,\n' },
       {
         file: 'test/commands/install/checks/entropy.test.ts',
         text: `${VITEST}import { entropy } from '../../../../source/commands/install/checks/entropy';
@@ -245,7 +245,7 @@ it('chooses the first stage', () => {
     limit: 2,
     edits: [
       {
-        file: 'source/cluster/causes.ts',
+        file: 'source/cluster/causes/causes.ts',
         behind: '  ...runtime.causes,\n',
         text: `  {
     pattern: /stale file handle/i,
@@ -255,7 +255,7 @@ it('chooses the first stage', () => {
 `,
       },
       {
-        file: 'test/cluster/evidence.test.ts',
+        file: 'test/cluster/causes/evidence.test.ts',
         behind: "    ['write /var/lib/etcd/x: no space left on device', /free space/],\n",
         text: "    ['write /var/lib/etcd/x: stale file handle', /Mount/],\n",
       },

@@ -7,13 +7,13 @@ import { takeRequest } from '../../source/daemon/request';
 import type { Answers, Arguments, Recipe } from '../../source/installer';
 import type { Event } from '../../source/engine/event';
 import { Failure } from '../../source/engine/failure';
-import { openInstaller, type Ports } from '../../source/commands/run/installation';
-import { portsOf, type ProcessContext } from '../../source/commands/run/process-context';
-import { openedSnapshot } from '../../source/commands/restore/opened';
+import { openInstaller, type Ports } from '../../source/run/installation';
+import { portsOf, type ProcessContext } from '../../source/run/process-context';
+import { openedSnapshot } from '../../source/snapshots/opened';
 import { withOverrides } from '../../source/engine/host';
 import type { OwnProgram } from '../../source/hosts/unit';
 import { FakeHost } from '../support/fake-host';
-import { fileStep, fine, given, portsOn, recipeOf, TOKEN } from '../commands/run/ports';
+import { fileStep, fine, given, portsOn, recipeOf, TOKEN } from '../run/ports';
 import { folder } from './places';
 
 const FILES = { '/site/variables': 'DOCKER_REGISTRY=10.0.0.5:5000\n' };

@@ -1,7 +1,7 @@
 import { appendFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { awaitEngine, exitCodeOf } from '../../source/commands/attach';
+import { awaitEngine, exitCodeOf } from '../../source/commands/attach/index';
 import { EngineServer } from '../../source/daemon/server';
 import { statusOf, statusLines } from '../../source/daemon/status';
 import type { Event } from '../../source/engine/event';

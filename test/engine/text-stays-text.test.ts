@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { expect, it } from 'vitest';
-import { aboutCopies } from '../../source/cluster/manifest-edits';
+import { aboutCopies } from '../../source/cluster/record/manifest-edits';
 import { printable, visible } from '../../source/engine/printable';
 import { shell } from '../../source/engine/shell';
 import { clean } from '../../source/engine/view/stage';

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { filesBelow } from '../../source/commands/rpms/binaries';
+import { filesBelow } from '../../source/commands/supplies/rpms/binaries';
 import { newerThanEl7 } from '../support/el7';
 import { FakeHost } from '../support/fake-host';
 

@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { beforeEach, expect, it } from 'vitest';
-import { keepProgram } from '../../source/commands/install/steps/automatic-renewal';
+import { keepProgram } from '../../source/steps/renewal/automatic-renewal';
 import { flushPaths } from '../../source/hosts/flush';
 import { REMOVE } from '../../source/hosts/ssh-files';
 import { apply } from '../support/apply';

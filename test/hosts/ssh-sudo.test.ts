@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { expect, it, onTestFinished } from 'vitest';
 import { parseArguments } from '../../source/commands/parse';
-import { withSudoPassword } from '../../source/commands/run/sudo-password';
+import { withSudoPassword } from '../../source/run/sudo-password';
 import { Secret } from '../../source/engine/secret';
 import { SshConnection } from '../../source/hosts/ssh-connection';
 import type { Arguments } from '../../source/installer';

@@ -10,7 +10,7 @@ import { SshHost } from '../../source/hosts/ssh';
 import { SETTLE } from '../../source/hosts/ssh-files';
 import { SshConnection } from '../../source/hosts/ssh-connection';
 import { outliving, remoteLine, script, shellWord } from '../../source/hosts/ssh-frame';
-import { askApi } from '../../source/kubernetes/api';
+import { askApi } from '../../source/kubernetes/api/api';
 import { FakeHost } from '../support/fake-host';
 import { FakeSsh } from './fake-ssh';
 import { temporaryDirectory } from '../support/temporary-directory';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { readInstalled } from '../../source/commands/install/prepare/packages';
-import { stopKubelet } from '../../source/commands/reset/steps/stop';
+import { readInstalled } from '../../source/steps/node/packages';
+import { stopKubelet } from '../../source/steps/teardown/stop';
 import { removePackages } from '../../source/commands/undo/steps/put-back';
 import { readUnit } from '../../source/hosts/ask';
 import { FakeHost } from '../support/fake-host';

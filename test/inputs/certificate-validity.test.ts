@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { kubeadmConfig } from '../../source/kubernetes/kubeadm-config';
-import { signingMinutesIn } from '../../source/kubernetes/timings';
+import { kubeadmConfig } from '../../source/kubernetes/kubeadm/kubeadm-config';
+import { signingMinutesIn } from '../../source/kubernetes/kubeadm/timings';
 import { problems, settings } from './load-settings';
 
 const REGISTRY = 'DOCKER_REGISTRY=10.0.0.5:5000\n';

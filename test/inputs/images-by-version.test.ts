@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { BUNDLE_REGISTRY } from '../../source/hosts/paths';
 import { loadSettings, NO_INPUTS } from '../../source/inputs/load';
-import { kubeadmConfig } from '../../source/kubernetes/kubeadm-config';
+import { kubeadmConfig } from '../../source/kubernetes/kubeadm/kubeadm-config';
 import { neededImages } from '../../source/registry/needed';
 import { CHANGES } from '../../source/versions/releases';
 import { lookedUpHost, problems, settings } from './load-settings';

@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { chmodSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { gather } from '../../source/commands/run/raw-inputs';
+import { gather } from '../../source/run/raw-inputs';
 import { LocalHost } from '../../source/hosts/local';
 import { readNamed } from '../../source/inputs/named-file';
 import { sshAccess } from '../../source/inputs/ssh';

@@ -3,10 +3,10 @@ import { chmodSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'n
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { describe, expect, it } from 'vitest';
-import { kubelet } from '../../source/commands/install/prepare/kubelet';
-import { kubeletAlone } from '../../source/commands/install/steps/etcd';
+import { kubelet } from '../../source/steps/node/kubelet';
+import { kubeletAlone } from '../../source/steps/etcd/first-member';
 import { findMaster, type Clues, ownAddress } from '../../source/inputs/own-address';
-import { apply, El7 } from '../commands/install/prepare/el7';
+import { apply, El7 } from '../steps/node/el7';
 import { FakeHost } from '../support/fake-host';
 import { CASES, DEFAULT, TWO, type Case } from './hosts-with-addresses';
 import { settings as load } from './load-settings';

@@ -2,7 +2,7 @@ import { generateKeyPairSync, X509Certificate } from 'node:crypto';
 import { openSync, closeSync } from 'node:fs';
 import forge from 'node-forge';
 import { describe, expect, it } from 'vitest';
-import { runtimeConfiguration } from '../../source/commands/install/prepare/runtime';
+import { runtimeConfiguration } from '../../source/steps/node/runtime';
 import { LocalHost } from '../../source/hosts/local';
 import { decoded } from '../../source/engine/encoding';
 import { readNamed } from '../../source/inputs/named-file';

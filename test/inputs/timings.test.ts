@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { etcdTimingFlags, leaderElectionArgs } from '../../source/kubernetes/timings';
+import { etcdTimingFlags, leaderElectionArgs } from '../../source/kubernetes/kubeadm/timings';
 import { OWN_TIMINGS } from '../../source/inputs/timings';
 import { problems, settings } from './load-settings';
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { clusterInfoSignature } from '../../source/kubernetes/kubeconfig';
+import { clusterInfoSignature } from '../../source/kubernetes/kubeadm/kubeconfig';
 
 it('signs cluster-info with the signature that the Kubernetes JWS test expects', () => {
   // staging/src/k8s.io/cluster-bootstrap/token/jws/jws_test.go

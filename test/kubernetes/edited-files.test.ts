@@ -1,15 +1,20 @@
 import { execFileSync } from 'node:child_process';
 import { dump } from 'js-yaml';
 import { describe, expect, it } from 'vitest';
-import { flagsIn, manifestCopies } from '../../source/cluster/manifest-edits';
-import { withSigner } from '../../source/commands/renew/steps/control-plane';
-import { waitingText } from '../../source/commands/restore/data';
+import { flagsIn, manifestCopies } from '../../source/cluster/record/manifest-edits';
+import { withSigner } from '../../source/steps/renewal/control-plane';
+import { waitingText } from '../../source/snapshots/data';
 import { APISERVER_MANIFEST } from '../../source/hosts/paths';
-import { isPodManifest, OWN_ETCD, withLocalEtcd } from '../../source/kubernetes/etcd-manifests';
-import { imageIn } from '../../source/kubernetes/etcd-version';
-import { passwordIn, settingsOnly } from '../../source/kubernetes/keepalived';
-import { MARK_ANNOTATION, markIn, markingScript, withMark } from '../../source/kubernetes/renewal-mark';
-import { etcdQuotaIn } from '../../source/kubernetes/timings';
+import { isPodManifest, OWN_ETCD, withLocalEtcd } from '../../source/kubernetes/etcd/manifests';
+import { imageIn } from '../../source/kubernetes/etcd/version';
+import { passwordIn, settingsOnly } from '../../source/kubernetes/masters/keepalived';
+import {
+  MARK_ANNOTATION,
+  markIn,
+  markingScript,
+  withMark,
+} from '../../source/kubernetes/masters/renewal-mark';
+import { etcdQuotaIn } from '../../source/kubernetes/kubeadm/timings';
 import { fromYaml } from '../../source/kubernetes/yaml';
 import { FakeHost } from '../support/fake-host';
 

@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
 import { execa } from 'execa';
 import { describe, expect, it } from 'vitest';
-import { addedSources } from '../../source/commands/install/checks/package-sources';
+import { addedSources } from '../../source/preflight/package-sources';
 import { sha256 } from '../../source/engine/digest';
 import { LocalHost } from '../../source/hosts/local';
 import { publishedChecksum } from '../../source/packages/downloads';

@@ -1,10 +1,10 @@
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { registryReached } from '../../source/commands/install/checks/registry-reached';
+import { registryReached } from '../../source/preflight/registry-reached';
 import type { HttpRequest } from '../../source/engine/host';
 import { RegistryClient } from '../../source/registry/client';
 import { imagesMissing } from '../../source/registry/presence';
 import { useRuntime } from '../../source/runtime';
-import { found } from '../commands/install/checks/found';
+import { found } from '../preflight/found';
 import { ADDRESS, answer, authorization, BASIC, DOCKER, IMAGE, LOGIN, MANIFEST } from './asking';
 import { reason, registry as answering, SITE, there } from './asking';
 

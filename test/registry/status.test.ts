@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { versionsAtSite } from '../../source/commands/install/checks/offer';
+import { versionsAtSite } from '../../source/preflight/offer';
 import { registryStatus } from '../../source/registry/presence';
 import { parseOffer } from '../../source/versions/on-offer';
 import { FakeHost } from '../support/fake-host';

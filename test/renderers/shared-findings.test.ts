@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { ssh } from '../../source/commands/install/checks/ssh';
+import { ssh } from '../../source/preflight/ssh';
 import { check, fatal, ok, warning, type Finding } from '../../source/engine/check';
 import type { EventBody } from '../../source/engine/event';
 import type { HostReader } from '../../source/engine/host';

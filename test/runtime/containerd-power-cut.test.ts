@@ -2,10 +2,10 @@ import { execFileSync, execSync } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import { runtimeConfiguration } from '../../source/commands/install/prepare/runtime';
+import { runtimeConfiguration } from '../../source/steps/node/runtime';
 import { dropInOf } from '../../source/hosts/paths';
 import { useRuntime } from '../../source/runtime';
-import { El7, apply, settingsWith } from '../commands/install/prepare/el7';
+import { El7, apply, settingsWith } from '../steps/node/el7';
 import { temporaryDirectory } from '../support/temporary-directory';
 
 let root: string;

@@ -1,12 +1,12 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { describe as describeChange } from '../../source/changes';
-import { sysctls } from '../../source/commands/install/prepare/kernel';
-import { runtimeConfiguration, runtimeService } from '../../source/commands/install/prepare/runtime';
+import { sysctls } from '../../source/steps/node/kernel';
+import { runtimeConfiguration, runtimeService } from '../../source/steps/node/runtime';
 import type { Settings } from '../../source/inputs/settings';
-import { kubeadmConfig } from '../../source/kubernetes/kubeadm-config';
+import { kubeadmConfig } from '../../source/kubernetes/kubeadm/kubeadm-config';
 import { runtime, useRuntime } from '../../source/runtime';
-import { found } from '../commands/install/checks/found';
-import { El7, LOGIN, apply, planOf, settingsWith } from '../commands/install/prepare/el7';
+import { found } from '../preflight/found';
+import { El7, LOGIN, apply, planOf, settingsWith } from '../steps/node/el7';
 import { load } from '../inputs/load-settings';
 import { FakeHost } from '../support/fake-host';
 

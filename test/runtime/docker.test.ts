@@ -1,9 +1,9 @@
 import { spawnSync } from 'node:child_process';
 import { describe, expect, it } from 'vitest';
-import { runtimeConfiguration, runtimeService } from '../../source/commands/install/prepare/runtime';
+import { runtimeConfiguration, runtimeService } from '../../source/steps/node/runtime';
 import type { Command } from '../../source/engine/host';
 import { runtime } from '../../source/runtime';
-import { El7, apply, planOf, settingsWith } from '../commands/install/prepare/el7';
+import { El7, apply, planOf, settingsWith } from '../steps/node/el7';
 import { FakeHost } from '../support/fake-host';
 
 const { containers, images } = runtime;

@@ -1,6 +1,6 @@
 import { resolve } from 'node:path';
 import ts from 'typescript';
-import type { KubeObject } from '../../source/kubernetes/objects';
+import type { KubeObject } from '../../source/kubernetes/api/objects';
 
 /** The minor versions whose types are installed (package.json, kubernetes-types-1.N): they are made from that version's OpenAPI document. */
 const TYPED = [17, 21, 25, 30];

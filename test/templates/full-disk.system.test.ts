@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
-import { EDIT_MANIFEST } from '../../source/commands/renew/steps/etcd-pod';
+import { EDIT_MANIFEST } from '../../source/steps/renewal/etcd-pod';
 import { templateText } from '../../source/kubernetes/yaml';
 import { temporaryDirectory } from '../support/temporary-directory';
 

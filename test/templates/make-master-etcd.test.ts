@@ -1,5 +1,5 @@
 import { afterEach, describe, expect, it } from 'vitest';
-import { RESTORED_MARKER } from '../../source/commands/restore/attempt';
+import { RESTORED_MARKER } from '../../source/snapshots/attempt';
 import { NODE_SHELLS } from '../support/shells';
 import { MasterTrial } from './master-trial';
 

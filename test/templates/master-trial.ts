@@ -16,7 +16,7 @@ import {
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { vi } from 'vitest';
-import type { MasterReport } from '../../source/kubernetes/master-node';
+import type { MasterReport } from '../../source/kubernetes/masters/node';
 import { processesOf } from '../support/processes';
 
 const script = new URL('../../templates/make-master.sh', import.meta.url).pathname;

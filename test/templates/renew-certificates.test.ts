@@ -11,7 +11,7 @@ import {
 } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
-import { justEnded, refusalBy } from '../../source/commands/install/steps/lease-object';
+import { justEnded, refusalBy } from '../../source/steps/shared/lease-object';
 import { DOCTOR_TIMER } from '../../source/hosts/paths';
 import { temporaryDirectory } from '../support/temporary-directory';
 

@@ -13,7 +13,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
-import { snapshotProgramText } from '../../source/cluster/etcdctl';
+import { snapshotProgramText } from '../../source/cluster/etcd/etcdctl';
 import { temporaryDirectory } from '../support/temporary-directory';
 import { installedShells } from '../support/shells';
 

@@ -11,8 +11,8 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
-import { snapshotProgramText } from '../../source/cluster/etcdctl';
-import { attemptText } from '../../source/commands/restore/attempt';
+import { snapshotProgramText } from '../../source/cluster/etcd/etcdctl';
+import { attemptText } from '../../source/snapshots/attempt';
 import { temporaryDirectory } from '../support/temporary-directory';
 import { installedShells, NODE_SHELLS } from '../support/shells';
 import { IS_SYSTEM_RUN } from '../support/system-run';

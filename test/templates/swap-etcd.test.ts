@@ -2,7 +2,7 @@ import { spawn, spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
-import { etcdManifests } from '../../source/kubernetes/etcd-manifests';
+import { etcdManifests } from '../../source/kubernetes/etcd/manifests';
 import { settings } from '../inputs/load-settings';
 import { CONNECTED, HEADER, LISTENING } from './sockets';
 import { temporaryDirectory } from '../support/temporary-directory';

@@ -3,9 +3,9 @@ import type { MemberStatus } from '../../engine/event';
 import type { HostReader } from '../../engine/host';
 import type { Observer } from '../../engine/watch';
 import type { Master } from '../../inputs/master';
-import { kindsOf, memberOf } from '../../kubernetes/etcd-cluster';
-import type { MemberAnswer } from '../etcd-answers';
-import { etcdView, type EtcdView } from '../etcd-view';
+import { kindsOf, memberOf } from '../../kubernetes/etcd/cluster';
+import type { MemberAnswer } from '../etcd/answers';
+import { etcdView, type EtcdView } from '../etcd/view';
 
 /** The interval: long enough not to cause load, short enough for a screen. */
 const INTERVAL_MS = 5000;

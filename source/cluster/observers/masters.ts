@@ -1,8 +1,8 @@
 import type { MasterStatus } from '../../engine/event';
 import type { HostReader } from '../../engine/host';
 import type { Observer } from '../../engine/watch';
-import { apiRequest, askApi, type Node } from '../../kubernetes/api';
-import { allMasters } from '../../kubernetes/api-endpoint';
+import { apiRequest, askApi, type Node } from '../../kubernetes/api/api';
+import { allMasters } from '../../kubernetes/kubeadm/api-endpoint';
 import {
   deletedNode,
   isReporting,
@@ -10,7 +10,7 @@ import {
   masterReport,
   readyCondition,
   refusalOf,
-} from '../../kubernetes/master-node';
+} from '../../kubernetes/masters/node';
 import { apiAccess } from '../access';
 import type { Master } from '../../inputs/master';
 import type { Settings } from '../../inputs/settings';

@@ -1,4 +1,4 @@
-import { readRole } from '../../cluster/role';
+import { readRole } from '../../cluster/record/role';
 import type { HostReader } from '../../engine/host';
 import { isObject } from '../../engine/json';
 import { ask, hostnameOf, lines, readText } from '../../hosts/ask';
@@ -10,9 +10,9 @@ import { ENCRYPTION_PROVIDER } from '../../kubernetes/benchmark/items';
 import type { FileRule, FlagRule } from '../../kubernetes/benchmark/rules';
 import { fromYaml } from '../../kubernetes/yaml';
 import { minorOf } from '../../versions/table';
-import { printResult, type ProcessContext, requireRoot } from '../run/process-context';
+import { printResult, type ProcessContext, requireRoot } from '../../run/process-context';
 import { labelled } from './report';
-import { recordOf } from '../../cluster/record';
+import { recordOf } from '../../cluster/record/record';
 import { EXIT } from '../../engine/exit-codes';
 import { shell } from '../../engine/shell';
 

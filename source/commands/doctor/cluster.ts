@@ -1,5 +1,5 @@
 import { apiAccess, etcdRequest } from '../../cluster/access';
-import type { ClusterRecord } from '../../cluster/record';
+import type { ClusterRecord } from '../../cluster/record/record';
 import {
   okBody,
   type HostReader,
@@ -10,8 +10,8 @@ import {
   type HttpRequest,
 } from '../../engine/host';
 import { systemClock } from '../../engine/watch';
-import { askApi, items, type ApiAnswer, type Node, type Pod } from '../../kubernetes/api';
-import { NODES } from '../../kubernetes/names';
+import { askApi, items, type ApiAnswer, type Node, type Pod } from '../../kubernetes/api/api';
+import { NODES } from '../../kubernetes/api/names';
 
 /** The data that several examinations need. It is requested once, and awaited only by those that use it. */
 export interface Cluster {

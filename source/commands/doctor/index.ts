@@ -1,5 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { recordedSettings, clusterName, recordOf } from '../../cluster/record';
+import { recordedSettings, clusterName, recordOf } from '../../cluster/record/record';
 import { EXIT } from '../../engine/exit-codes';
 import { messageOf } from '../../engine/failure';
 import type { Host, HostReader } from '../../engine/host';
@@ -7,11 +7,11 @@ import { sequence } from '../../engine/schedule';
 import { LocalHost } from '../../hosts/local';
 import { DOCTOR_TIMER, KEPT_PROGRAM } from '../../hosts/paths';
 import type { Arguments, Recipe } from '../../installer';
-import { root } from '../install/checks/root';
-import { keepProgram } from '../install/steps/automatic-renewal';
-import { startTimer, timerUnits } from '../install/steps/timer';
-import { endChecks } from '../reset/steps/clear';
-import { printResult, type ProcessContext, requireRoot } from '../run/process-context';
+import { root } from '../../preflight/root';
+import { keepProgram } from '../../steps/renewal/automatic-renewal';
+import { startTimer, timerUnits } from '../../steps/shared/timer';
+import { endChecks } from '../../steps/teardown/clear';
+import { printResult, type ProcessContext, requireRoot } from '../../run/process-context';
 import { askCluster, type Cluster, LATE, PATIENT_MS, TimeLimitedHost } from './cluster';
 import type { Examination } from './examination';
 import {

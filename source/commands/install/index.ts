@@ -2,37 +2,49 @@ import { after, parallel, sequence, type Part } from '../../engine/schedule';
 import type { Stage, Step } from '../../engine/step';
 import type { Master } from '../../inputs/master';
 import type { Settings } from '../../inputs/settings';
-import { prepareSteps } from './prepare';
-import { renewalSteps } from './steps/automatic-renewal';
+import { prepareSteps } from '../../steps/node';
+import { renewalSteps } from '../../steps/renewal/automatic-renewal';
 import {
   administrator,
   administratorCertificate,
   clusterCertificates,
   masterCertificates,
-} from './steps/cluster-certificates';
-import { clusterDns, corefile, spreadDns } from './steps/dns';
-import { etcd, etcdFinal } from './steps/etcd';
-import { etcdCreate } from './steps/etcd-create';
-import { etcdCertificates } from './steps/etcd-certificates';
-import { snapshotScript } from './steps/etcd-snapshot';
-import { etcdctl } from './steps/etcdctl';
-import { clusterInfo, bootstrapToken, joinCommand, joinCommandForMasters, joinToken } from './steps/join';
-import { hardeningFiles, kubeadmConfigFile } from './steps/kubeadm-config';
-import { kubeadmInit } from './steps/kubeadm-init';
-import { endLease } from './steps/lease';
-import { lostObjects } from './steps/lost-objects';
-import { masterFiles } from './steps/master-files';
-import { mastersDaemon } from './steps/masters-daemon';
-import { isNamed, kubeProxies, flannel } from './steps/pod-network';
-import { otherMasters, prepareOtherStages } from './steps/other-masters';
-import { ownEtcd } from './steps/own-etcd';
-import { pullImages, pullNodeImages } from './steps/pull-images';
-import { storeMasters } from './steps/store-masters';
-import { helmHome, tiller, tillerCertificates, tillerSecretStep, verifyTiller } from './steps/tiller';
-import { verifyCluster, verifyNetwork } from './steps/verify-cluster';
-import { verifyEtcd } from './steps/verify-etcd';
-import { loadBalancer, keepalived } from './steps/vip';
-import { vipObjects } from './steps/vip-objects';
+} from '../../steps/certificates/cluster-certificates';
+import { clusterDns, corefile, spreadDns } from '../../steps/addons/dns';
+import { etcd, etcdFinal } from '../../steps/etcd/first-member';
+import { etcdCreate } from '../../steps/etcd/create';
+import { etcdCertificates } from '../../steps/certificates/etcd-certificates';
+import { snapshotScript } from '../../steps/etcd/snapshot';
+import { etcdctl } from '../../steps/etcd/etcdctl';
+import {
+  clusterInfo,
+  bootstrapToken,
+  joinCommand,
+  joinCommandForMasters,
+  joinToken,
+} from '../../steps/join/join';
+import { hardeningFiles, kubeadmConfigFile } from '../../steps/control-plane/kubeadm-config';
+import { kubeadmInit } from '../../steps/control-plane/kubeadm-init';
+import { endLease } from '../../steps/shared/lease';
+import { lostObjects } from '../../steps/control-plane/lost-objects';
+import { masterFiles } from '../../steps/stored-files/master-files';
+import { mastersDaemon } from '../../steps/stored-files/masters-daemon';
+import { isNamed, kubeProxies, flannel } from '../../steps/addons/pod-network';
+import { otherMasters, prepareOtherStages } from '../../steps/join/other-masters';
+import { ownEtcd } from '../../steps/etcd/own-etcd';
+import { pullImages, pullNodeImages } from '../../steps/node/pull-images';
+import { storeMasters } from '../../steps/stored-files/store-masters';
+import {
+  helmHome,
+  tiller,
+  tillerCertificates,
+  tillerSecretStep,
+  verifyTiller,
+} from '../../steps/addons/tiller';
+import { verifyCluster, verifyNetwork } from '../../steps/verify/verify-cluster';
+import { verifyEtcd } from '../../steps/verify/verify-etcd';
+import { loadBalancer, keepalived } from '../../steps/vip/keepalived';
+import { vipObjects } from '../../steps/vip/vip-objects';
 
 /** All steps of an installation, in order. Start reading here. `lastMaster` stores the last of several masters again. */
 export function stages(

@@ -5,7 +5,7 @@ import type { Recipe } from '../../installer';
 export const installRecipe: Recipe = {
   command: 'install',
   async checks(settings, others) {
-    const { checks, checksOver } = await import('./checks/index');
+    const { checks, checksOver } = await import('../../preflight');
     return [...checks(settings, 'install'), ...checksOver(settings, others)];
   },
   async work(settings, host) {
@@ -18,9 +18,9 @@ export const installRecipe: Recipe = {
       { masters },
     ] = await Promise.all([
       import('./index'),
-      import('./steps/store-single-master'),
+      import('../../steps/control-plane/store-single-master'),
       import('../../inputs/own-address'),
-      import('./summary'),
+      import('../../steps/verify/summary'),
       import('../../cluster/observers/etcd-members'),
       import('../../cluster/observers/masters'),
     ]);
@@ -42,8 +42,8 @@ export const prepareRecipe: Recipe = {
   command: 'prepare',
   async checks(settings) {
     const [{ checks }, { nodeSettings }] = await Promise.all([
-      import('./checks/index'),
-      import('./checks/node-settings'),
+      import('../../preflight'),
+      import('../../preflight/node-settings'),
     ]);
     return [...checks(settings, 'prepare'), nodeSettings(settings)];
   },
@@ -62,7 +62,7 @@ export const joinRecipe: Recipe = {
     const [{ joinStages }, { masterHere }, { missingAddress, readRecord }] = await Promise.all([
       import('./index'),
       import('../../inputs/own-address'),
-      import('../../cluster/record'),
+      import('../../cluster/record/record'),
     ]);
     // kubeadm refuses a configuration for another version, such as the default one, or that from before an upgrade.
     const record = await readRecord(host);

@@ -1,16 +1,16 @@
 import { apiAccess } from '../../cluster/access';
-import { recordOf } from '../../cluster/record';
+import { recordOf } from '../../cluster/record/record';
 import { caution, check, ok, orOk, refusing, type Check } from '../../engine/check';
 import { listed } from '../../engine/format';
 import type { HostReader } from '../../engine/host';
 import { object } from '../../engine/json';
 import { canonicalName } from '../../inputs/fields';
-import { askApi, items, LONG_LIST, type Pod } from '../../kubernetes/api';
-import { readPods, askNode, isReady } from '../../kubernetes/master-node';
-import type { KubeObject } from '../../kubernetes/objects';
-import { silentKubelets } from '../readd/kubelets';
-import type { Readd } from '../readd/plan';
-import type { Planned } from './plan';
+import { askApi, items, LONG_LIST, type Pod } from '../../kubernetes/api/api';
+import { readPods, askNode, isReady } from '../../kubernetes/masters/node';
+import type { KubeObject } from '../../kubernetes/api/objects';
+import { silentKubelets } from '../../steps/masters/kubelets';
+import type { Readd } from '../../steps/masters/replacement';
+import type { Planned } from '../../steps/masters/removal';
 
 function isWorkload({ metadata: { name, annotations, ownerReferences = [] }, status }: Pod): boolean {
   return (

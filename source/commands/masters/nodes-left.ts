@@ -2,9 +2,9 @@ import { apiAccess } from '../../cluster/access';
 import { listed } from '../../engine/format';
 import type { HostReader } from '../../engine/host';
 import { KUBELET_CONF } from '../../hosts/paths';
-import { apiEndpoint, localEndpoint } from '../../kubernetes/api-endpoint';
-import { askNodes } from '../../kubernetes/master-node';
-import type { Readd } from '../readd/plan';
+import { apiEndpoint, localEndpoint } from '../../kubernetes/kubeadm/api-endpoint';
+import { askNodes } from '../../kubernetes/masters/node';
+import type { Readd } from '../../steps/masters/replacement';
 
 /** What the other nodes need after their cluster got a VIP. */
 export async function nodesLeft(host: HostReader, { settings, here }: Readd): Promise<readonly string[]> {

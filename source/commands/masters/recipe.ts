@@ -1,8 +1,8 @@
-import { admission } from '../../cluster/admission';
-import { newestOf, runningVersions } from '../../cluster/control-plane-version';
-import { vipSuccessor } from '../../cluster/keepalived-state';
-import { staticPods } from '../../cluster/manifest-edits';
-import { recordedSettings, readRecord, recordOf } from '../../cluster/record';
+import { admission } from '../../cluster/causes/admission';
+import { newestOf, runningVersions } from '../../cluster/record/control-plane-version';
+import { vipSuccessor } from '../../cluster/network/keepalived-state';
+import { staticPods } from '../../cluster/record/manifest-edits';
+import { recordedSettings, readRecord, recordOf } from '../../cluster/record/record';
 import type { HostReader } from '../../engine/host';
 import { hostnameOf } from '../../hosts/ask';
 import { imageFault } from '../../inputs/images';
@@ -14,30 +14,30 @@ import { Collector, resolve, type RawVariables } from '../../inputs/resolve';
 import type { Problem, Settings } from '../../inputs/settings';
 import { platformOf, vipOf } from '../../inputs/vip';
 import type { Arguments, Recipe, Work } from '../../installer';
-import { flannelEdits } from '../install/checks/edits';
-import { neededFiles } from '../install/checks/needed-files';
-import { otherRun } from '../install/checks/other-run';
-import { ownData } from '../install/checks/own-data';
-import { root } from '../install/checks/root';
-import { noRotation } from '../install/checks/rotation';
-import { vip } from '../install/checks/vip';
-import { takeOverRenewal } from '../install/steps/automatic-renewal';
-import { verifiedSnapshots } from '../install/steps/etcd-snapshot';
+import { flannelEdits } from '../../preflight/edits';
+import { neededFiles } from '../../preflight/needed-files';
+import { otherRun } from '../../preflight/other-run';
+import { ownData } from '../../preflight/own-data';
+import { root } from '../../preflight/root';
+import { noRotation } from '../../preflight/rotation';
+import { vip } from '../../preflight/vip';
+import { takeOverRenewal } from '../../steps/renewal/automatic-renewal';
+import { verifiedSnapshots } from '../../steps/etcd/snapshot';
 import { summaryOf, withHolder } from '../readd/recipe';
 import { apiAccess } from '../../cluster/access';
 import { etcdMembers } from '../../cluster/observers/etcd-members';
 import { masters } from '../../cluster/observers/masters';
-import { hasRecord, storedFor } from '../../cluster/stored';
-import { withNetworkNotes } from '../../cluster/network-faults';
+import { hasRecord, storedFor } from '../../cluster/record/stored';
+import { withNetworkNotes } from '../../cluster/network/network-faults';
 import { fatal, warning } from '../../engine/check';
 import { stageSequence } from '../../engine/schedule';
 import { listed } from '../../engine/format';
 import { SNAPSHOTS } from '../../hosts/paths';
 import { canonicalName } from '../../inputs/fields';
-import { spare } from '../../kubernetes/etcd-cluster';
+import { spare } from '../../kubernetes/etcd/cluster';
 import { keepalivedRestarts } from '../readd/check';
-import { survey } from '../readd/diagnosis/survey';
-import type { Readd } from '../readd/plan';
+import { survey } from '../../diagnosis/survey';
+import type { Readd } from '../../steps/masters/replacement';
 import { additionStages, removalEnd, removalStages, verifyStage, vipStage } from '.';
 import {
   additionOf,
@@ -48,7 +48,7 @@ import {
   removedNotes,
   type Planned,
   type Removal,
-} from './plan';
+} from '../../steps/masters/removal';
 import { quorumCheck, workloads } from './checks';
 import { nodesLeft } from './nodes-left';
 import { enrolledOnly } from './steps/enroll';

@@ -1,6 +1,6 @@
-import { withAddonImages } from '../../cluster/addon-images';
-import { readRecord, recordOf, type ClusterRecord } from '../../cluster/record';
-import { readRole } from '../../cluster/role';
+import { withAddonImages } from '../../cluster/record/addon-images';
+import { readRecord, recordOf, type ClusterRecord } from '../../cluster/record/record';
+import { readRole } from '../../cluster/record/role';
 import { Failure } from '../../engine/failure';
 import type { HostReader } from '../../engine/host';
 import { hostnameOf, kubeletVersion, readText } from '../../hosts/ask';
@@ -16,11 +16,11 @@ import { registryHost } from '../../inputs/images';
 import { loadSettings, NO_INPUTS, type Loaded } from '../../inputs/load';
 import type { ImageName, Problem, Registry, RuntimeName, Settings } from '../../inputs/settings';
 import type { Arguments } from '../../installer';
-import type { ApiAccess } from '../../kubernetes/api';
+import type { ApiAccess } from '../../kubernetes/api/api';
 import { packageSourcesOn } from '../../packages/sources';
 import { formerRuntime, runtime } from '../../runtime';
-import { pauseImages } from '../install/checks/node-settings';
-import { registryOf } from '../install/prepare/runtime';
+import { pauseImages } from '../../preflight/node-settings';
+import { registryOf } from '../../steps/node/runtime';
 
 /** The node on this host, on its way to the selected runtime. */
 export interface Migration {

@@ -1,11 +1,11 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { apiAccess } from '../../cluster/access';
-import { admission } from '../../cluster/admission';
-import { duplicateNodes } from '../../cluster/duplicate-nodes';
-import { etcdView } from '../../cluster/etcd-view';
-import { unstoredFlags } from '../../cluster/manifest-edits';
-import { readRecord, recordOf } from '../../cluster/record';
-import { readStored } from '../../cluster/stored';
+import { admission } from '../../cluster/causes/admission';
+import { duplicateNodes } from '../../cluster/network/duplicate-nodes';
+import { etcdView } from '../../cluster/etcd/view';
+import { unstoredFlags } from '../../cluster/record/manifest-edits';
+import { readRecord, recordOf } from '../../cluster/record/record';
+import { readStored } from '../../cluster/record/stored';
 import {
   caution,
   check,
@@ -26,15 +26,15 @@ import {
   type ExaminedMember,
   type RestoreSource,
 } from '../../cluster/diagnosis';
-import { askNodes, isReporting, masterReport } from '../../kubernetes/master-node';
-import { neededFiles } from '../install/checks/needed-files';
-import { noRoomForMember } from '../install/steps/etcd-transfer';
-import { newMember } from '../install/steps/member-addition';
-import { ageNotes } from '../restore/snapshot-age';
-import { examine } from './diagnosis/examine';
-import { silentKubelets } from './kubelets';
-import { readdOf, type Readd } from './plan';
-import { storedVersions } from './steps/save';
+import { askNodes, isReporting, masterReport } from '../../kubernetes/masters/node';
+import { neededFiles } from '../../preflight/needed-files';
+import { noRoomForMember } from '../../steps/etcd/transfer';
+import { newMember } from '../../steps/etcd/member-addition';
+import { ageNotes } from '../../snapshots/snapshot-age';
+import { examine } from '../../diagnosis/examine';
+import { silentKubelets } from '../../steps/masters/kubelets';
+import { readdOf, type Readd } from '../../steps/masters/replacement';
+import { storedVersions } from '../../steps/masters/save';
 
 const PAUSE_MS = 3000;
 

@@ -12,7 +12,7 @@ import type { Arguments } from '../../installer';
 import { builtIn } from '../../package-root';
 import { jsonListener, plainListener } from '../../renderers/plain';
 import { problemsText } from '../../renderers/texts';
-import type { ProcessContext } from '../run/process-context';
+import type { ProcessContext } from '../../run/process-context';
 import { printable } from '../../engine/printable';
 
 /** What a replay needs from the process; it reads only the journal. */

@@ -1,8 +1,8 @@
-import { departureOf, type Figures, figuresText, whyExpendable } from '../../cluster/departure';
-import { confirmedLinks, linksReport } from '../../cluster/etcd-links';
-import { alarmReport } from '../../cluster/etcd-view';
-import { readMembership, type Membership } from '../../cluster/membership';
-import { otherFix, otherText, strayText } from '../../cluster/role';
+import { departureOf, type Figures, figuresText, whyExpendable } from '../../cluster/etcd/departure';
+import { confirmedLinks, linksReport } from '../../cluster/etcd/links';
+import { alarmReport } from '../../cluster/etcd/view';
+import { readMembership, type Membership } from '../../cluster/etcd/membership';
+import { otherFix, otherText, strayText } from '../../cluster/record/role';
 import {
   check,
   fatal,
@@ -16,7 +16,7 @@ import {
 import { type FailureReport } from '../../engine/failure';
 import { listed } from '../../engine/format';
 import { quorumNotes } from '../../inputs/masters';
-import { findKeeping, RESET } from './kept';
+import { findKeeping, RESET } from '../../steps/teardown/kept';
 
 /** What the operator has confirmed with flags. */
 interface ResetFlags {

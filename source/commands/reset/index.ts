@@ -1,7 +1,7 @@
-import { departureOf } from '../../cluster/departure';
-import { vipSuccessor } from '../../cluster/keepalived-state';
-import { readMembership, type Membership } from '../../cluster/membership';
-import type { Role } from '../../cluster/role';
+import { departureOf } from '../../cluster/etcd/departure';
+import { vipSuccessor } from '../../cluster/network/keepalived-state';
+import { readMembership, type Membership } from '../../cluster/etcd/membership';
+import type { Role } from '../../cluster/record/role';
 import { fatal, warning } from '../../engine/check';
 import type { HostReader } from '../../engine/host';
 import { sequence, stageSequence } from '../../engine/schedule';
@@ -13,20 +13,20 @@ import type { Settings } from '../../inputs/settings';
 import type { Recipe } from '../../installer';
 import { runtime } from '../../runtime';
 import { compareVersions } from '../../versions/table';
-import { otherRunOnly } from '../install/checks/other-run';
-import { root } from '../install/checks/root';
-import { system } from '../install/checks/system';
-import { prepareSteps } from '../install/prepare';
-import { endRenewal } from '../install/steps/automatic-renewal';
-import { etcdctl } from '../install/steps/etcdctl';
+import { otherRunOnly } from '../../preflight/other-run';
+import { root } from '../../preflight/root';
+import { system } from '../../preflight/system';
+import { prepareSteps } from '../../steps/node';
+import { endRenewal } from '../../steps/renewal/automatic-renewal';
+import { etcdctl } from '../../steps/etcd/etcdctl';
 import { departure, stillNeeded } from './check';
-import { endKeeping, findKeeping, RESET, type Keeping, beginKeeping } from './kept';
-import { clearState, endChecks, endSchedule, podNetwork, type Networks } from './steps/clear';
-import { rootCredentials } from './steps/credentials';
-import { etcdData, keepEtcd, keepFiles, remainingSnapshots } from './steps/keep';
-import { leaveEtcd, deleteNode, keepEtcdStopped } from './steps/leave';
-import { nodeFiles } from './steps/node-files';
-import { handVipOver, startRuntime, stopKeepalived, stopKubelet } from './steps/stop';
+import { endKeeping, findKeeping, RESET, type Keeping, beginKeeping } from '../../steps/teardown/kept';
+import { clearState, endChecks, endSchedule, podNetwork, type Networks } from '../../steps/teardown/clear';
+import { rootCredentials } from '../../steps/teardown/credentials';
+import { etcdData, keepEtcd, keepFiles, remainingSnapshots } from '../../steps/teardown/keep';
+import { leaveEtcd, deleteNode, keepEtcdStopped } from '../../steps/teardown/leave';
+import { nodeFiles } from '../../steps/teardown/node-files';
+import { handVipOver, startRuntime, stopKeepalived, stopKubelet } from '../../steps/teardown/stop';
 
 export const resetRecipe: Recipe = {
   command: 'reset',

@@ -1,12 +1,12 @@
 import { resolve } from 'node:path';
-import { readRole } from '../../cluster/role';
+import { readRole } from '../../cluster/record/role';
 import { EXIT } from '../../engine/exit-codes';
 import { Failure } from '../../engine/failure';
 import { LocalHost } from '../../hosts/local';
 import type { Arguments } from '../../installer';
 import { recognizeRuntime } from '../../runtime';
-import { printResult, type ProcessContext, requireRoot } from '../run/process-context';
-import { listSnapshots, snapshotLines, statusLines, scheduleStatus } from './inventory';
+import { printResult, type ProcessContext, requireRoot } from '../../run/process-context';
+import { listSnapshots, snapshotLines, statusLines, scheduleStatus } from '../../snapshots/inventory';
 import { inlineShell } from '../../engine/shell';
 
 const SECRET = 'Only root can read snapshots: all Secrets of the cluster are in them.';
@@ -26,8 +26,8 @@ export async function list(args: Arguments, context: ProcessContext): Promise<nu
 export async function verify(args: Arguments, context: ProcessContext): Promise<number> {
   requireRoot(context, SECRET);
   const [{ recordOf }, { meantSnapshots, verifiedLine, verifySnapshot }] = await Promise.all([
-    import('../../cluster/record'),
-    import('./verify'),
+    import('../../cluster/record/record'),
+    import('../../snapshots/verify'),
   ]);
   const host = new LocalHost();
   const record = await recordOf(host);
@@ -62,7 +62,9 @@ export async function lostCluster(
     });
   }
   await recognizeRuntime(host);
-  const [path] = await (await import('./verify')).meantSnapshots(host, words, absoluteIn(context));
+  const [path] = await (
+    await import('../../snapshots/verify')
+  ).meantSnapshots(host, words, absoluteIn(context));
   return path;
 }
 
@@ -72,7 +74,7 @@ export async function namedSnapshot(
   context: ProcessContext,
 ): Promise<string> {
   requireRoot(context, SECRET);
-  const { meantSnapshots } = await import('./verify');
+  const { meantSnapshots } = await import('../../snapshots/verify');
   const [path] = words === undefined ? [] : await meantSnapshots(new LocalHost(), words, absoluteIn(context));
   if (path !== undefined) return path;
   throw new Failure({
@@ -89,9 +91,9 @@ export async function namedSource(
 ): Promise<string | undefined> {
   requireRoot(context, SECRET);
   const [{ recordOf }, { meantSnapshots }, { findLivePeers }] = await Promise.all([
-    import('../../cluster/record'),
-    import('./verify'),
-    import('../restore/opened'),
+    import('../../cluster/record/record'),
+    import('../../snapshots/verify'),
+    import('../../snapshots/opened'),
   ]);
   const host = new LocalHost();
   const record = await recordOf(host);

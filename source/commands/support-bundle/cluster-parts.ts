@@ -1,6 +1,6 @@
 import { objectsView } from '../../cluster/disclosure/files';
-import { kubectl } from '../../kubernetes/api';
-import { MASTERS_SELECTOR } from '../../kubernetes/master-objects';
+import { kubectl } from '../../kubernetes/api/api';
+import { MASTERS_SELECTOR } from '../../kubernetes/masters/objects';
 import type { BundlePart } from './collect';
 
 const API_LIMIT = '--request-timeout=10s';

@@ -1,16 +1,16 @@
 import { posix } from 'node:path';
 import { LARGE } from '../../changes/undo/look';
 import type { Target, Undoing } from '../../changes/undo/read';
-import type { Membership } from '../../cluster/membership';
+import type { Membership } from '../../cluster/etcd/membership';
 import type { HostReader } from '../../engine/host';
 import { sequence, stageSequence } from '../../engine/schedule';
 import type { Stage } from '../../engine/step';
 import { ETCD_DATA, KEPT, KUBERNETES, PKI, STATIC_PODS } from '../../hosts/paths';
 import type { Settings } from '../../inputs/settings';
 import { runtime } from '../../runtime';
-import { runsFromCopy } from '../install/steps/automatic-renewal';
+import { runsFromCopy } from '../../steps/renewal/automatic-renewal';
 import { takeDown } from '../reset';
-import { endKeeping, type Keeping } from '../reset/kept';
+import { endKeeping, type Keeping } from '../../steps/teardown/kept';
 import { directories, markUndone } from './steps/end';
 import { revertStep, type Loaded } from './steps/take-back';
 

@@ -1,7 +1,7 @@
 import type { Inverse } from '../../changes/undo/entry';
 import type { Undoing } from '../../changes/undo/read';
 import { requiringRuntime } from '../../cluster/required-answers';
-import { readRole } from '../../cluster/role';
+import { readRole } from '../../cluster/record/role';
 import { fatal, type Finding } from '../../engine/check';
 import { listed } from '../../engine/format';
 import type { HostReader } from '../../engine/host';

@@ -1,8 +1,8 @@
 import { nextToUndo, readUndoRuns, type Undoing } from '../../changes/undo/read';
 import { apiAccess } from '../../cluster/access';
-import { readMembership } from '../../cluster/membership';
-import { readRecord } from '../../cluster/record';
-import { readRole, otherText } from '../../cluster/role';
+import { readMembership } from '../../cluster/etcd/membership';
+import { readRecord } from '../../cluster/record/record';
+import { readRole, otherText } from '../../cluster/record/role';
 import { check, fatal, ok, warning, type Check, type Finding } from '../../engine/check';
 import { DAY_MS } from '../../engine/format';
 import type { HostReader } from '../../engine/host';
@@ -11,8 +11,8 @@ import { askOrFail } from '../../hosts/ask';
 import { KEPT } from '../../hosts/paths';
 import type { Recipe, Arguments } from '../../installer';
 import { formerRuntime, runtime } from '../../runtime';
-import { findKeeping } from '../reset/kept';
-import { rollBackCheck } from '../roll-back';
+import { findKeeping } from '../../steps/teardown/kept';
+import { rollBackCheck } from '../restore/roll-back';
 import { upgradeBack, backWork, snapshotBefore } from '../upgrade/back';
 import { forgetBefore } from '../upgrade/steps/backup';
 import { undoPurpose, undoNotes, undoStages } from '.';
@@ -22,8 +22,8 @@ import { loadSettings, NO_INPUTS, type Loaded } from '../../inputs/load';
 import type { Master } from '../../inputs/master';
 import type { Settings } from '../../inputs/settings';
 import { rawSsh } from '../../inputs/ssh';
-import { askNodes } from '../../kubernetes/master-node';
-import { root } from '../install/checks/root';
+import { askNodes } from '../../kubernetes/masters/node';
+import { root } from '../../preflight/root';
 
 type Flags = Partial<Pick<Arguments, 'yes' | 'planOnly' | 'acceptDataLoss' | 'rollBackData'>>;
 

@@ -1,8 +1,8 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { apiAccess } from '../../cluster/access';
-import { manifestVersion, runningVersions } from '../../cluster/control-plane-version';
-import { apiserverHealthyOn, areVoters } from '../../cluster/etcd-health';
-import { manifestFault } from '../../cluster/manifest-edits';
+import { manifestVersion, runningVersions } from '../../cluster/record/control-plane-version';
+import { apiserverHealthyOn, areVoters } from '../../cluster/etcd/health';
+import { manifestFault } from '../../cluster/record/manifest-edits';
 import { unmet } from '../../engine/condition';
 import { check, fatal, ok, orOk, warning, type Check, type Finding } from '../../engine/check';
 import { okBody, type HostReader } from '../../engine/host';
@@ -12,23 +12,23 @@ import { KUBELET_SYSCONFIG, BUNDLE_REGISTRY, APISERVER_MANIFEST } from '../../ho
 import { runtimeHere } from '../../inputs/container-runtime';
 import { namesOf, type Master } from '../../inputs/master';
 import type { Settings } from '../../inputs/settings';
-import { apiRequest, askApi, items, type ApiAccess } from '../../kubernetes/api';
-import { FLANNEL_POLICY } from '../../kubernetes/flannel';
-import type { KubeObject } from '../../kubernetes/objects';
-import { kubeletVersionOf, askNodes, isReporting, nodeReady, refusalOf } from '../../kubernetes/master-node';
+import { apiRequest, askApi, items, type ApiAccess } from '../../kubernetes/api/api';
+import { FLANNEL_POLICY } from '../../kubernetes/addons/flannel';
+import type { KubeObject } from '../../kubernetes/api/objects';
+import { kubeletVersionOf, askNodes, isReporting, nodeReady, refusalOf } from '../../kubernetes/masters/node';
 import { imagesMissing } from '../../registry/presence';
 import { RUNTIMES } from '../../runtime';
 import { bugsOf, firstGood } from '../../versions/outlook';
 import { compareVersions, factsFor, minorOf } from '../../versions/table';
-import { judge } from '../install/checks/kubelet-flags';
-import { readFlags } from '../install/prepare/kubelet-arguments';
-import { registryOf } from '../install/prepare/runtime';
-import { editedFix, whyNotFromHere } from '../renew/due';
-import { damagedPackages } from '../install/checks/packages';
+import { judge } from '../../preflight/kubelet-flags';
+import { readFlags } from '../../steps/node/kubelet-arguments';
+import { registryOf } from '../../steps/node/runtime';
+import { editedFix, whyNotFromHere } from '../../steps/renewal/due';
+import { damagedPackages } from '../../preflight/packages';
 import { apiHost, lostManifests, readKept } from './steps/backup';
-import { readDrain } from './steps/drain';
+import { readDrain } from '../../steps/node/drain';
 import type { Upgrade } from './upgrade';
-import { recordOf } from '../../cluster/record';
+import { recordOf } from '../../cluster/record/record';
 
 type Masters = Pick<Upgrade, 'here' | 'settings'>;
 

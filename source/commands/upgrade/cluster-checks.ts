@@ -1,16 +1,16 @@
 import { posix } from 'node:path';
 import { apiAccess } from '../../cluster/access';
-import { admission } from '../../cluster/admission';
-import { recordOf } from '../../cluster/record';
+import { admission } from '../../cluster/causes/admission';
+import { recordOf } from '../../cluster/record/record';
 import { caution, check, fatal, ok, warning, type Check } from '../../engine/check';
 import { listed } from '../../engine/format';
 import type { HostReader } from '../../engine/host';
 import type { Settings } from '../../inputs/settings';
-import { askApi, isTrue, items } from '../../kubernetes/api';
-import { COREDNS, COREDNS_MAP, PROXY, PROXY_MAP } from '../../kubernetes/kubeadm-config';
-import { askNodes } from '../../kubernetes/master-node';
-import type { KubeObject } from '../../kubernetes/objects';
-import { isSwitchedOff } from '../install/steps/verify-cluster';
+import { askApi, isTrue, items } from '../../kubernetes/api/api';
+import { COREDNS, COREDNS_MAP, PROXY, PROXY_MAP } from '../../kubernetes/kubeadm/kubeadm-config';
+import { askNodes } from '../../kubernetes/masters/node';
+import type { KubeObject } from '../../kubernetes/api/objects';
+import { isSwitchedOff } from '../../steps/verify/verify-cluster';
 import { readKept } from './steps/backup';
 import { haveNewAddons } from './steps/kubeadm-upgrade';
 

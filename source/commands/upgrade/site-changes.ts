@@ -1,6 +1,6 @@
-import { clusterConfiguration } from '../../cluster/configuration';
-import { manifestVersion } from '../../cluster/control-plane-version';
-import { allFlagsIn } from '../../cluster/manifest-edits';
+import { clusterConfiguration } from '../../cluster/record/configuration';
+import { manifestVersion } from '../../cluster/record/control-plane-version';
+import { allFlagsIn } from '../../cluster/record/manifest-edits';
 import { check, type Check, fatal, ok, orOk, warning } from '../../engine/check';
 import { listed } from '../../engine/format';
 import { kubeletVersion, readText } from '../../hosts/ask';
@@ -13,19 +13,19 @@ import {
 } from '../../hosts/paths';
 import type { Settings } from '../../inputs/settings';
 import { compareVersions, factsFor, latestVersion } from '../../versions/table';
-import { recordOf } from '../../cluster/record';
+import { recordOf } from '../../cluster/record/record';
 import { object, parseObject, text } from '../../engine/json';
 import { fromYaml } from '../../kubernetes/yaml';
-import { ownKubectl } from '../install/steps/join-other';
+import { ownKubectl } from '../../steps/join/join-other';
 import { apiAccess } from '../../cluster/access';
-import { askApi, items, LONG_LIST, type Metadata } from '../../kubernetes/api';
+import { askApi, items, LONG_LIST, type Metadata } from '../../kubernetes/api/api';
 import { lostMounts } from './lost-mounts';
 import { apiHost, readKept } from './steps/backup';
 import { tagOf, withoutTag } from '../../inputs/images';
-import { imageOf, type Deployment } from '../../kubernetes/coredns';
-import { isKubeadms } from '../../kubernetes/corefile';
-import { COREDNS } from '../../kubernetes/kubeadm-config';
-import { readCorefile } from '../install/steps/dns';
+import { imageOf, type Deployment } from '../../kubernetes/addons/coredns';
+import { isKubeadms } from '../../kubernetes/addons/corefile';
+import { COREDNS } from '../../kubernetes/kubeadm/kubeadm-config';
+import { readCorefile } from '../../steps/addons/dns';
 import { stopsKubeadm } from './steps/dns';
 import { configuredFlags } from './configured-flags';
 

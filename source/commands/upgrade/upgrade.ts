@@ -1,5 +1,5 @@
-import { configurationIn, word } from '../../cluster/configuration';
-import type { ClusterRecord } from '../../cluster/record';
+import { configurationIn, word } from '../../cluster/record/configuration';
+import type { ClusterRecord } from '../../cluster/record/record';
 import { CONTROL_PLANE } from '../../hosts/paths';
 import type { ImageName, Settings } from '../../inputs/settings';
 import { withoutTag, isNewerTag, tagOf } from '../../inputs/images';

@@ -1,7 +1,7 @@
 import { apiAccess } from '../../cluster/access';
-import { withAddonImages } from '../../cluster/addon-images';
-import type { ClusterRecord } from '../../cluster/record';
-import { RENEWAL_ANNOTATION, RENEWAL_OFF } from '../../cluster/renewals';
+import { withAddonImages } from '../../cluster/record/addon-images';
+import type { ClusterRecord } from '../../cluster/record/record';
+import { RENEWAL_ANNOTATION, RENEWAL_OFF } from '../../cluster/certificates/renewals';
 import { parseJournal } from '../../engine/event';
 import type { HostReader } from '../../engine/host';
 import { CURRENT_JOURNAL } from '../../engine/journal';
@@ -13,14 +13,14 @@ import { imageBelow } from '../../inputs/public-images';
 import type { Settings } from '../../inputs/settings';
 import { OWN_TIMINGS } from '../../inputs/timings';
 import { IMAGE_VARIABLES, type VariableName } from '../../inputs/variables';
-import { askNodes } from '../../kubernetes/master-node';
+import { askNodes } from '../../kubernetes/masters/node';
 import { fromYaml } from '../../kubernetes/yaml';
 import { packageSourcesOn } from '../../packages/sources';
 import { readYumConfiguration } from '../../packages/yum-configuration';
 import { DAY_MINUTES } from '../../pki/holds';
 import { usedImages } from '../../registry/needed';
 import { runtime } from '../../runtime';
-import { registryOf } from '../install/prepare/runtime';
+import { registryOf } from '../../steps/node/runtime';
 import type { Paragraph } from './text';
 
 /** The value that a variable had in the most recent run that set up this host, if its journal is still there. */

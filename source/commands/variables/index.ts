@@ -1,13 +1,13 @@
 import { readFile } from 'node:fs/promises';
-import { recordOf } from '../../cluster/record';
-import { readRole } from '../../cluster/role';
+import { recordOf } from '../../cluster/record/record';
+import { readRole } from '../../cluster/record/role';
 import { EXIT } from '../../engine/exit-codes';
 import type { HostReader } from '../../engine/host';
 import { LocalHost } from '../../hosts/local';
 import { ADMIN_CONF } from '../../hosts/paths';
 import type { Arguments } from '../../installer';
 import { builtIn } from '../../package-root';
-import { requireRoot, type ProcessContext } from '../run/process-context';
+import { requireRoot, type ProcessContext } from '../../run/process-context';
 import { clusterVariables } from './cluster';
 import { variablesText } from './text';
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { causes, generalCauses } from '../../../source/cluster/causes';
-import { CAUSES } from '../../../source/cluster/etcd-causes';
+import { causes, generalCauses } from '../../../source/cluster/causes/causes';
+import { CAUSES } from '../../../source/cluster/causes/etcd-causes';
 import {
   fstabView,
   jsonView,

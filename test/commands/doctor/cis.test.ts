@@ -1,6 +1,6 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { cisLines, examineCis, type CisReport } from '../../../source/commands/doctor/cis';
-import { kubeadmConfig } from '../../../source/kubernetes/kubeadm-config';
+import { kubeadmConfig } from '../../../source/kubernetes/kubeadm/kubeadm-config';
 import { fromYaml, toYaml } from '../../../source/kubernetes/yaml';
 import { settings as settingsOf } from '../../inputs/load-settings';
 import { FakeHost } from '../../support/fake-host';

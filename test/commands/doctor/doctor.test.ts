@@ -7,12 +7,12 @@ import { CODES } from '../../../source/commands/doctor/codes';
 import { dns } from '../../../source/commands/doctor/examinations/nodes';
 import { examination, problem, type Examination } from '../../../source/commands/doctor/examination';
 import { reportLines, type Report } from '../../../source/commands/doctor/report';
-import type { ProcessContext } from '../../../source/commands/run/process-context';
+import type { ProcessContext } from '../../../source/run/process-context';
 import { FakeHost } from '../../support/fake-host';
 import { PATHS } from '../install/kubeadm-stand-in';
 import type { Installed } from '../readd/installed';
-import { certified } from '../renew/certified';
-import { given } from '../run/ports';
+import { certified } from '../certs/certified';
+import { given } from '../../run/ports';
 import { DoctorHost } from './doctor-host';
 
 const HOUR_MS = 60 * 60_000;

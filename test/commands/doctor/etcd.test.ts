@@ -6,9 +6,9 @@ import {
   histogramsIn,
   quantile,
 } from '../../../source/commands/doctor/examinations/members';
-import type { ScheduleStatus } from '../../../source/commands/snapshot/inventory';
-import { parseMetrics } from '../../../source/kubernetes/etcd-cluster';
-import { ALIVE, cluster } from '../readd/diagnosis/examined-cluster';
+import type { ScheduleStatus } from '../../../source/snapshots/inventory';
+import { parseMetrics } from '../../../source/kubernetes/etcd/cluster';
+import { ALIVE, cluster } from '../../diagnosis/examined-cluster';
 import { metricsOf } from './doctor-host';
 
 const NOW = new Date('2026-12-19T12:00:00Z');

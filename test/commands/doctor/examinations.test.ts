@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { certificateLines } from '../../../source/commands/certs';
-import type { ListedCertificate } from '../../../source/cluster/certificate-list';
-import type { AutomaticRenewal } from '../../../source/cluster/renewals';
+import { certificateLines } from '../../../source/commands/certs/list';
+import type { ListedCertificate } from '../../../source/cluster/certificates/certificate-list';
+import type { AutomaticRenewal } from '../../../source/cluster/certificates/renewals';
 import type { Found } from '../../../source/commands/doctor/examination';
 import { vip } from '../../../source/commands/doctor/examinations/vip';
 import { apiservers } from '../../../source/commands/doctor/examinations/apiservers';
@@ -9,7 +9,7 @@ import { certificates } from '../../../source/commands/doctor/examinations/certi
 import { files, services } from '../../../source/commands/doctor/examinations/host-health';
 import { images, dns, nodes } from '../../../source/commands/doctor/examinations/nodes';
 import type { MasterStatus } from '../../../source/engine/event';
-import type { Node } from '../../../source/kubernetes/api';
+import type { Node } from '../../../source/kubernetes/api/api';
 import { node } from '../install/masters-host';
 
 const codes = (found: readonly Found[]): readonly string[] => found.map(({ code }) => code);

@@ -2,9 +2,9 @@ import { expect, it } from 'vitest';
 import { examineCluster } from '../../../source/commands/doctor';
 import type { Cluster } from '../../../source/commands/doctor/cluster';
 import { firewall } from '../../../source/commands/doctor/examinations/firewall';
-import { firewalld } from '../../../source/commands/install/prepare/firewalld';
-import { El7, apply, settingsWith } from '../install/prepare/el7';
-import { certified } from '../renew/certified';
+import { firewalld } from '../../../source/steps/node/firewalld';
+import { El7, apply, settingsWith } from '../../steps/node/el7';
+import { certified } from '../certs/certified';
 import { DoctorHost } from './doctor-host';
 
 const settings = await settingsWith();

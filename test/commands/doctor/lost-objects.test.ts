@@ -5,7 +5,7 @@ import { members } from '../../../source/commands/doctor/examinations/members';
 import { dns } from '../../../source/commands/doctor/examinations/nodes';
 import { ETCD_CLUSTER_ID } from '../../../source/hosts/paths';
 import type { Installed } from '../readd/installed';
-import { certified } from '../renew/certified';
+import { certified } from '../certs/certified';
 import { dnsPod, DoctorHost } from './doctor-host';
 
 let made: Installed;

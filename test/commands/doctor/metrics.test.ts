@@ -1,9 +1,9 @@
 import { beforeAll, expect, it, vi } from 'vitest';
 import { doctor } from '../../../source/commands/doctor';
-import type { ProcessContext } from '../../../source/commands/run/process-context';
+import type { ProcessContext } from '../../../source/run/process-context';
 import type { Installed } from '../readd/installed';
-import { certified } from '../renew/certified';
-import { given } from '../run/ports';
+import { certified } from '../certs/certified';
+import { given } from '../../run/ports';
 import { DoctorHost } from './doctor-host';
 
 const args = { ...given, command: 'doctor', metrics: '/srv/cluster.prom' };

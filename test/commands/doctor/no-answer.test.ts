@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
 import { examineCluster } from '../../../source/commands/doctor';
 import { SNAPSHOTS } from '../../../source/hosts/paths';
-import { examine } from '../../../source/commands/readd/diagnosis/examine';
-import { certified } from '../renew/certified';
+import { examine } from '../../../source/diagnosis/examine';
+import { certified } from '../certs/certified';
 import { DoctorHost } from './doctor-host';
 
 it('doctor does not call the API silent if only the list of nodes is too slow', async () => {

@@ -4,7 +4,7 @@ import { files } from '../../../source/commands/doctor/examinations/host-health'
 import { vip } from '../../../source/commands/doctor/examinations/vip';
 import { packetLoss } from '../../../source/commands/doctor/examinations/packet-loss';
 import { FakeHost } from '../../support/fake-host';
-import { certified } from '../renew/certified';
+import { certified } from '../certs/certified';
 import { DoctorHost } from './doctor-host';
 
 it.each<[string, (ping: number) => boolean, number | undefined]>([

@@ -3,7 +3,7 @@ import { examineCluster } from '../../../source/commands/doctor';
 import { podNetwork } from '../../../source/commands/doctor/examinations/pod-network';
 import { answer } from '../../support/http-answer';
 import type { Installed } from '../readd/installed';
-import { certified } from '../renew/certified';
+import { certified } from '../certs/certified';
 import { DoctorHost } from './doctor-host';
 
 let made: Installed;

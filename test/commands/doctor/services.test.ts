@@ -3,7 +3,7 @@ import { examineCluster } from '../../../source/commands/doctor';
 import { versions } from '../../../source/commands/doctor/examinations/apiservers';
 import { host as hostState, services } from '../../../source/commands/doctor/examinations/host-health';
 import type { Installed } from '../readd/installed';
-import { certified } from '../renew/certified';
+import { certified } from '../certs/certified';
 import { DoctorHost } from './doctor-host';
 
 let made: Installed;

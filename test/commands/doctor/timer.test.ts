@@ -4,7 +4,7 @@ import { metricsOf, reportOf } from '../../../source/commands/doctor/report';
 import { settings as settingsOf } from '../../inputs/load-settings';
 import { FakeHost } from '../../support/fake-host';
 import { apply } from '../../support/apply';
-import { given } from '../run/ports';
+import { given } from '../../run/ports';
 
 const UNIT = '/etc/systemd/system/kube-el7-install-doctor';
 

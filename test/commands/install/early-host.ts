@@ -1,6 +1,6 @@
-import { configurationIn } from '../../../source/cluster/configuration';
+import { configurationIn } from '../../../source/cluster/record/configuration';
 import type { Command } from '../../../source/engine/host';
-import { pathOf, type KubeObject } from '../../../source/kubernetes/objects';
+import { pathOf, type KubeObject } from '../../../source/kubernetes/api/objects';
 import { fromYaml } from '../../../source/kubernetes/yaml';
 import type { Answer } from '../../support/fake-host';
 import { ClusterHost, MASTER } from './cluster-host';

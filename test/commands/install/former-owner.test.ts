@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import { stages } from '../../../source/commands/install';
-import { handVipOver } from '../../../source/commands/install/steps/hand-vip-over';
-import { rewritesKubeconfigs } from '../../../source/commands/install/steps/kubeadm-files';
+import { handVipOver } from '../../../source/steps/vip/hand-vip-over';
+import { rewritesKubeconfigs } from '../../../source/steps/certificates/kubeadm-files';
 import type { Change } from '../../../source/engine/change';
-import { kubeconfigServer, withServer } from '../../../source/kubernetes/kubeconfig';
-import { LOCAL_KUBECONFIGS } from '../../../source/kubernetes/master-files';
+import { kubeconfigServer, withServer } from '../../../source/kubernetes/kubeadm/kubeconfig';
+import { LOCAL_KUBECONFIGS } from '../../../source/kubernetes/masters/files';
 import { settings as settingsOf } from '../../inputs/load-settings';
 import { apply, ordered } from '../../support/apply';
 import { ClusterHost, MASTER } from './cluster-host';

@@ -5,7 +5,7 @@ import type { Stage } from '../../../source/engine/step';
 import { factsFor, MINORS } from '../../../source/versions/table';
 import { settings } from '../../inputs/load-settings';
 import { MASTER } from './cluster-host';
-import { recorded } from '../readd/diagnosis/recorded';
+import { recorded } from '../../diagnosis/recorded';
 import { drawn, graphs } from './graph';
 
 beforeAll(recorded);

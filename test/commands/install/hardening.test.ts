@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
 import { desiredStep } from '../../../source/changes/desired';
-import { otherSettings } from '../../../source/commands/install/steps/created-with';
-import { hardeningFiles, kubeadmConfigFile } from '../../../source/commands/install/steps/kubeadm-config';
+import { otherSettings } from '../../../source/steps/control-plane/created-with';
+import { hardeningFiles, kubeadmConfigFile } from '../../../source/steps/control-plane/kubeadm-config';
 import { Failure } from '../../../source/engine/failure';
 import { CLUSTER_CA, TILLER_CA, TILLER_SERVER } from '../../../source/hosts/paths';
-import { kubeadmConfig } from '../../../source/kubernetes/kubeadm-config';
-import { masterFilesOf } from '../../../source/kubernetes/master-files';
+import { kubeadmConfig } from '../../../source/kubernetes/kubeadm/kubeadm-config';
+import { masterFilesOf } from '../../../source/kubernetes/masters/files';
 import { fromYaml } from '../../../source/kubernetes/yaml';
 import { settings as settingsOf } from '../../inputs/load-settings';
 import { FakeHost } from '../../support/fake-host';

@@ -1,10 +1,10 @@
 import { expect, it, vi } from 'vitest';
-import { memberAdditionSteps } from '../../../source/commands/install/steps/etcd-add';
+import { memberAdditionSteps } from '../../../source/steps/etcd/add';
 import { waitUntil } from '../../../source/engine/wait';
 import { settings as settingsOf } from '../../inputs/load-settings';
 import { apply } from '../../support/apply';
 import { FakeClock } from '../../support/fake-clock';
-import { failing } from './etcd-apply';
+import { failing } from '../../steps/etcd/apply';
 import { EtcdHost, MASTERS } from './etcd-host';
 
 it.each([

@@ -3,7 +3,7 @@ import { changesOn } from '../../../source/changes';
 import type { Change } from '../../../source/engine/change';
 import type { Command, HttpOutcome } from '../../../source/engine/host';
 import type { Step } from '../../../source/engine/step';
-import { pathOf, type KubeObject } from '../../../source/kubernetes/objects';
+import { pathOf, type KubeObject } from '../../../source/kubernetes/api/objects';
 import { fromYaml, toYaml } from '../../../source/kubernetes/yaml';
 import { makeCertificate } from '../../../source/pki/make';
 import type { Master } from '../../../source/inputs/master';

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { joinRecipe } from '../../../source/commands/install/recipe';
-import { masterCertificates } from '../../../source/commands/install/steps/cluster-certificates';
-import { kubeadmConfigFile } from '../../../source/commands/install/steps/kubeadm-config';
-import { keepalived } from '../../../source/commands/install/steps/vip';
+import { masterCertificates } from '../../../source/steps/certificates/cluster-certificates';
+import { kubeadmConfigFile } from '../../../source/steps/control-plane/kubeadm-config';
+import { keepalived } from '../../../source/steps/vip/keepalived';
 import {
   BOOTSTRAP_TOKEN,
   KEEPALIVED_CONFIGURATION,
@@ -12,7 +12,7 @@ import {
   TILLER_CA,
   TILLER_SERVER,
 } from '../../../source/hosts/paths';
-import { KEPT_TILLER } from '../../../source/kubernetes/master-files';
+import { KEPT_TILLER } from '../../../source/kubernetes/masters/files';
 import { settings } from '../../inputs/load-settings';
 import { apply } from '../../support/apply';
 import { FakeHost } from '../../support/fake-host';

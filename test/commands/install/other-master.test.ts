@@ -1,9 +1,9 @@
 import { afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
-import { awaitJoinPhase } from '../../../source/commands/install/steps/master-condition';
-import { masterCertificates } from '../../../source/commands/install/steps/cluster-certificates';
-import { masterFiles } from '../../../source/commands/install/steps/master-files';
-import { otherMaster } from '../../../source/commands/install/steps/other-masters';
-import { storeMasters } from '../../../source/commands/install/steps/store-masters';
+import { awaitJoinPhase } from '../../../source/steps/shared/master-condition';
+import { masterCertificates } from '../../../source/steps/certificates/cluster-certificates';
+import { masterFiles } from '../../../source/steps/stored-files/master-files';
+import { otherMaster } from '../../../source/steps/join/other-masters';
+import { storeMasters } from '../../../source/steps/stored-files/store-masters';
 import { isMet } from '../../../source/engine/condition';
 import type { Change } from '../../../source/engine/change';
 import { Failure, type FailureReport } from '../../../source/engine/failure';

@@ -1,11 +1,11 @@
 import { beforeAll, expect, it } from 'vitest';
-import { recordOf } from '../../../source/cluster/record';
-import { etcd } from '../../../source/commands/install/steps/etcd';
-import { storeLastMaster } from '../../../source/commands/install/steps/store-single-master';
-import { removedNotes } from '../../../source/commands/masters/plan';
+import { recordOf } from '../../../source/cluster/record/record';
+import { etcd } from '../../../source/steps/etcd/first-member';
+import { storeLastMaster } from '../../../source/steps/control-plane/store-single-master';
+import { removedNotes } from '../../../source/steps/masters/removal';
 import { addRecipe } from '../../../source/commands/masters/recipe';
 import { restoreWork } from '../../../source/commands/readd/recipe';
-import { renewalWork } from '../../../source/commands/renew/recipe';
+import { renewalWork } from '../../../source/commands/certs/renew';
 import {
   ETCD_CLUSTER_MANIFEST,
   KEPT_KUBEADM_CONFIG,
@@ -16,13 +16,13 @@ import {
   TILLER_SERVER,
 } from '../../../source/hosts/paths';
 import type { Arguments } from '../../../source/installer';
-import { KEPT_TILLER } from '../../../source/kubernetes/master-files';
+import { KEPT_TILLER } from '../../../source/kubernetes/masters/files';
 import { apply, perform, planAndApply } from '../../support/apply';
 import { MASTERS } from '../install/etcd-host';
 import type { Installed } from '../readd/installed';
-import { openedWith, stored } from '../rebuild/stored-secret';
-import { certified } from '../renew/certified';
-import { RenewHost } from '../renew/renew-host';
+import { openedWith, stored } from '../restore/stored-secret';
+import { certified } from '../certs/certified';
+import { RenewHost } from '../certs/renew-host';
 import { backSteps, steps, UpgradeHost } from '../upgrade/upgrade-host';
 import { remove, stepsOf, threeMasters } from './grow-host';
 

@@ -1,12 +1,12 @@
 import { X509Certificate } from 'node:crypto';
 import { beforeAll, describe, expect, it } from 'vitest';
-import { readRecord } from '../../../source/cluster/record';
+import { readRecord } from '../../../source/cluster/record/record';
 import { addRecipe, removeRecipe } from '../../../source/commands/masters/recipe';
 import { readdRecipe } from '../../../source/commands/readd/recipe';
-import { rotateRecipe } from '../../../source/commands/rotate/recipe';
+import { rotateRecipe } from '../../../source/commands/certs/rotate/recipe';
 import type { Arguments } from '../../../source/installer';
 import { planAndApply, momentsOf, type Before } from '../../support/apply';
-import { levels } from '../install/checks/found';
+import { levels } from '../../preflight/found';
 import { installed, type Installed } from '../readd/installed';
 import { LEASE } from '../readd/readd-host';
 import { remove, stepsOf, threeMasters, type GrowHost } from './grow-host';

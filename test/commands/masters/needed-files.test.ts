@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { neededFiles } from '../../../source/commands/install/checks/needed-files';
+import { neededFiles } from '../../../source/preflight/needed-files';
 import { ETCD_CLUSTER_MANIFEST } from '../../../source/hosts/paths';
-import { etcdManifests } from '../../../source/kubernetes/etcd-manifests';
+import { etcdManifests } from '../../../source/kubernetes/etcd/manifests';
 import { FakeHost } from '../../support/fake-host';
 import { settings } from '../../inputs/load-settings';
 

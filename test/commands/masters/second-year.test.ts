@@ -1,20 +1,20 @@
 import { X509Certificate } from 'node:crypto';
 import { beforeAll, expect, it } from 'vitest';
 import { apiAccess } from '../../../source/cluster/access';
-import { readdressedFiles } from '../../../source/cluster/address-change';
-import { withCurrentKeys } from '../../../source/cluster/current-keys';
-import { recordOf } from '../../../source/cluster/record';
-import { RENEWAL_ANNOTATION } from '../../../source/cluster/renewals';
-import { readStored } from '../../../source/cluster/stored';
-import { takeOverRenewal } from '../../../source/commands/install/steps/automatic-renewal';
-import { apiserverCertificate } from '../../../source/commands/install/steps/cluster-certificates';
+import { readdressedFiles } from '../../../source/cluster/record/address-change';
+import { withCurrentKeys } from '../../../source/cluster/certificates/current-keys';
+import { recordOf } from '../../../source/cluster/record/record';
+import { RENEWAL_ANNOTATION } from '../../../source/cluster/certificates/renewals';
+import { readStored } from '../../../source/cluster/record/stored';
+import { takeOverRenewal } from '../../../source/steps/renewal/automatic-renewal';
+import { apiserverCertificate } from '../../../source/steps/certificates/cluster-certificates';
 import { vipCertificate } from '../../../source/commands/masters/steps/vip';
 import { keepalivedRestarts } from '../../../source/commands/readd/check';
 import { desiredStep } from '../../../source/changes/desired';
 import { fatal } from '../../../source/engine/check';
 import { KEEPALIVED_CONFIGURATION, PKI } from '../../../source/hosts/paths';
 import { apply } from '../../support/apply';
-import { levels } from '../install/checks/found';
+import { levels } from '../../preflight/found';
 import { installed, type Installed } from '../readd/installed';
 import { GrowHost } from './grow-host';
 

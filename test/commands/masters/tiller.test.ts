@@ -1,10 +1,10 @@
 import { beforeAll, expect, it } from 'vitest';
-import { TILLER } from '../../../source/cluster/addon-images';
-import { manifestFile } from '../../../source/commands/install/steps/manifest-step';
+import { TILLER } from '../../../source/cluster/record/addon-images';
+import { manifestFile } from '../../../source/steps/shared/manifest-step';
 import type { Master } from '../../../source/inputs/master';
-import type { DaemonSet } from '../../../source/kubernetes/master-objects';
-import { marked, nodesOf } from '../../../source/kubernetes/objects';
-import { tillerObjects } from '../../../source/kubernetes/tiller';
+import type { DaemonSet } from '../../../source/kubernetes/masters/objects';
+import { marked, nodesOf } from '../../../source/kubernetes/api/objects';
+import { tillerObjects } from '../../../source/kubernetes/addons/tiller';
 import { toYaml } from '../../../source/kubernetes/yaml';
 import { MASTERS } from '../install/etcd-host';
 import { installed, type Installed } from '../readd/installed';

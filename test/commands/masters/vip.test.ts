@@ -1,9 +1,9 @@
 import { beforeAll, describe, expect, it } from 'vitest';
-import { readRecord } from '../../../source/cluster/record';
+import { readRecord } from '../../../source/cluster/record/record';
 import { stages } from '../../../source/commands/install';
 import { vipStage } from '../../../source/commands/masters';
 import { addRecipe } from '../../../source/commands/masters/recipe';
-import type { Readd } from '../../../source/commands/readd/plan';
+import type { Readd } from '../../../source/steps/masters/replacement';
 import { Schedule } from '../../../source/engine/schedule';
 import type { Step } from '../../../source/engine/step';
 import { NO_INPUTS, type Loaded } from '../../../source/inputs/load';

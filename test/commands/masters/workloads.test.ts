@@ -1,11 +1,11 @@
 import { beforeAll, expect, it } from 'vitest';
 import { workloads } from '../../../source/commands/masters/checks';
-import { forget } from '../../../source/commands/masters/steps/leave';
+import { forget } from '../../../source/steps/masters/leave';
 import { answer } from '../../support/http-answer';
 import { MASTERS } from '../install/etcd-host';
 import type { Installed } from '../readd/installed';
-import { certified } from '../renew/certified';
-import { RenewHost } from '../renew/renew-host';
+import { certified } from '../certs/certified';
+import { RenewHost } from '../certs/renew-host';
 
 let installed: Installed;
 

@@ -4,7 +4,7 @@ import { migrateRecipe } from '../../../source/commands/migrate/recipe';
 import { KEPT_KUBEADM_CONFIG } from '../../../source/hosts/paths';
 import type { Arguments } from '../../../source/installer';
 import { useRuntime } from '../../../source/runtime';
-import { configurationOf } from '../readd/diagnosis/recorded';
+import { configurationOf } from '../../diagnosis/recorded';
 import { MigratingHost } from './migrating-host';
 
 beforeEach(() => useRuntime('docker'));

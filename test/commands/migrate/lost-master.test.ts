@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { recordOf } from '../../../source/cluster/record';
+import { recordOf } from '../../../source/cluster/record/record';
 import { migrationStages } from '../../../source/commands/migrate/index';
 import { readMigration } from '../../../source/commands/migrate/migration';
 import { awaitQuorum } from '../../../source/commands/migrate/steps/pods';

@@ -11,8 +11,8 @@ import { recognizeRuntime, useRuntime } from '../../../source/runtime';
 import { factsFor } from '../../../source/versions/table';
 import { FakeHost } from '../../support/fake-host';
 import { apply, momentsOf } from '../../support/apply';
-import { settingsWith } from '../install/prepare/el7';
-import { configurationOf } from '../readd/diagnosis/recorded';
+import { settingsWith } from '../../steps/node/el7';
+import { configurationOf } from '../../diagnosis/recorded';
 import { MigratingHost } from './migrating-host';
 
 const ENDPOINT = '--container-runtime-endpoint=unix:///run/containerd/containerd.sock';

@@ -1,7 +1,7 @@
 import type { HttpOutcome } from '../../../source/engine/host';
 import type { Answer } from '../../support/fake-host';
 import { answer } from '../../support/http-answer';
-import { El7 } from '../install/prepare/el7';
+import { El7 } from '../../steps/node/el7';
 
 const FLAGS = '/var/lib/kubelet/kubeadm-flags.env';
 const MANIFESTS = '/etc/kubernetes/manifests';

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { readMigration } from '../../../source/commands/migrate/migration';
 import { startKubelet } from '../../../source/commands/migrate/steps/pods';
 import { useRuntime } from '../../../source/runtime';
-import { settingsWith } from '../install/prepare/el7';
+import { settingsWith } from '../../steps/node/el7';
 import { MigratingHost } from './migrating-host';
 
 it.each([

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { readMigration } from '../../../source/commands/migrate/migration';
 import { drain } from '../../../source/commands/migrate/steps/drain';
-import { settingsWith } from '../install/prepare/el7';
+import { settingsWith } from '../../steps/node/el7';
 import { MigratingHost } from './migrating-host';
 
 it.each([

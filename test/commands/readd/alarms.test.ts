@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { beforeAll, describe, expect, it } from 'vitest';
 import type { Change } from '../../../source/engine/change';
 import { verdictCheck } from '../../../source/commands/readd/check';
-import { examine } from '../../../source/commands/readd/diagnosis/examine';
+import { examine } from '../../../source/diagnosis/examine';
 import { recoveryWork } from '../../../source/commands/readd/recipe';
 import { apply } from '../../support/apply';
 import { MASTERS } from '../install/etcd-host';

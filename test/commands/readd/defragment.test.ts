@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { recoveryWork } from '../../../source/commands/readd/recipe';
-import { defragCheck } from '../../../source/commands/restore/etcd-maintenance';
+import { defragCheck } from '../../../source/steps/etcd/maintenance';
 import { apply } from '../../support/apply';
 import { MASTERS } from '../install/etcd-host';
 import { AlarmedHost } from './alarmed-host';

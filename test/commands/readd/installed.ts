@@ -1,15 +1,15 @@
 import { sha256 } from '../../../source/engine/digest';
-import { memberCertificates } from '../../../source/commands/install/steps/etcd-certificates';
+import { memberCertificates } from '../../../source/steps/certificates/etcd-certificates';
 import type { CertificateSpec } from '../../../source/engine/change';
 import type { Settings } from '../../../source/inputs/settings';
-import { certSans } from '../../../source/kubernetes/api-endpoint';
-import { etcdManifests, OWN_ETCD } from '../../../source/kubernetes/etcd-manifests';
-import { keepalivedFiles } from '../../../source/kubernetes/keepalived';
-import { keyOf, masterFilesOf } from '../../../source/kubernetes/master-files';
+import { certSans } from '../../../source/kubernetes/kubeadm/api-endpoint';
+import { etcdManifests, OWN_ETCD } from '../../../source/kubernetes/etcd/manifests';
+import { keepalivedFiles } from '../../../source/kubernetes/masters/keepalived';
+import { keyOf, masterFilesOf } from '../../../source/kubernetes/masters/files';
 import { makeCertificate, type MadeCertificate } from '../../../source/pki/make';
 import { settings as settingsOf } from '../../inputs/load-settings';
 import { MASTERS } from '../install/etcd-host';
-import { configurationOf } from './diagnosis/recorded';
+import { configurationOf } from '../../diagnosis/recorded';
 
 const PKI = '/etc/kubernetes/pki';
 

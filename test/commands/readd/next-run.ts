@@ -1,7 +1,7 @@
-import { readRecord } from '../../../source/cluster/record';
-import { masterCertificates } from '../../../source/commands/install/steps/cluster-certificates';
-import { masterFiles } from '../../../source/commands/install/steps/master-files';
-import { storeMasters } from '../../../source/commands/install/steps/store-masters';
+import { readRecord } from '../../../source/cluster/record/record';
+import { masterCertificates } from '../../../source/steps/certificates/cluster-certificates';
+import { masterFiles } from '../../../source/steps/stored-files/master-files';
+import { storeMasters } from '../../../source/steps/stored-files/store-masters';
 import { KEPT_KUBEADM_CONFIG, KUBEADM_CONFIG } from '../../../source/hosts/paths';
 import { apply } from '../../support/apply';
 import type { ReaddHost } from './readd-host';

@@ -1,10 +1,10 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import type { Step } from '../../../source/engine/step';
-import { examine } from '../../../source/commands/readd/diagnosis/examine';
-import { readdOf } from '../../../source/commands/readd/plan';
-import { readRecord } from '../../../source/cluster/record';
-import { readdStages } from '../../../source/commands/readd';
-import type { DaemonSet } from '../../../source/kubernetes/master-objects';
+import { examine } from '../../../source/diagnosis/examine';
+import { readdOf } from '../../../source/steps/masters/replacement';
+import { readRecord } from '../../../source/cluster/record/record';
+import { readdStages } from '../../../source/steps/masters';
+import type { DaemonSet } from '../../../source/kubernetes/masters/objects';
 import { templateText } from '../../../source/kubernetes/yaml';
 import { apply } from '../../support/apply';
 import { MASTERS } from '../install/etcd-host';

@@ -1,8 +1,8 @@
 import { beforeAll, describe, expect, it } from 'vitest';
-import type { EtcdView } from '../../../source/cluster/etcd-view';
-import { readRecord } from '../../../source/cluster/record';
-import { examine } from '../../../source/commands/readd/diagnosis/examine';
-import { readdOut, readdRemove } from '../../../source/commands/readd/steps/remove-member';
+import type { EtcdView } from '../../../source/cluster/etcd/view';
+import { readRecord } from '../../../source/cluster/record/record';
+import { examine } from '../../../source/diagnosis/examine';
+import { readdOut, readdRemove } from '../../../source/steps/masters/remove-member';
 import { installed, type Installed } from './installed';
 import { ReaddHost } from './readd-host';
 

@@ -1,7 +1,7 @@
 import type { Command, HttpOutcome } from '../../../source/engine/host';
-import { keyOf } from '../../../source/kubernetes/master-files';
-import { mastersObjects } from '../../../source/kubernetes/master-objects';
-import { pathOf, type KubeObject } from '../../../source/kubernetes/objects';
+import { keyOf } from '../../../source/kubernetes/masters/files';
+import { mastersObjects } from '../../../source/kubernetes/masters/objects';
+import { pathOf, type KubeObject } from '../../../source/kubernetes/api/objects';
 import { fromYaml } from '../../../source/kubernetes/yaml';
 import { sha256 } from '../../../source/engine/digest';
 import { KEEPALIVED_CONFIGURATION } from '../../../source/hosts/paths';

@@ -1,6 +1,6 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import type { Step } from '../../../source/engine/step';
-import { examine } from '../../../source/commands/readd/diagnosis/examine';
+import { examine } from '../../../source/diagnosis/examine';
 import { recoveryWork } from '../../../source/commands/readd/recipe';
 import { apply, momentsOf, type Before } from '../../support/apply';
 import { MASTERS } from '../install/etcd-host';

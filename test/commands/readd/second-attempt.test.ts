@@ -1,6 +1,6 @@
 import { beforeAll, describe, expect, it } from 'vitest';
-import { readRecord } from '../../../source/cluster/record';
-import { examine } from '../../../source/commands/readd/diagnosis/examine';
+import { readRecord } from '../../../source/cluster/record/record';
+import { examine } from '../../../source/diagnosis/examine';
 import { recoveryWork } from '../../../source/commands/readd/recipe';
 import { KEEPALIVED_MANIFEST } from '../../../source/hosts/paths';
 import { apply, momentsOf, type Before } from '../../support/apply';

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import { etcdManifests } from '../../../source/kubernetes/etcd-manifests';
+import { etcdManifests } from '../../../source/kubernetes/etcd/manifests';
 import { fromYaml } from '../../../source/kubernetes/yaml';
-import type { Readd } from '../../../source/commands/readd/plan';
-import { readdStore } from '../../../source/commands/readd/steps/store';
+import type { Readd } from '../../../source/steps/masters/replacement';
+import { readdStore } from '../../../source/steps/masters/store';
 import { settings as settingsOf } from '../../inputs/load-settings';
 import { EtcdHost, MASTERS } from '../install/etcd-host';
 

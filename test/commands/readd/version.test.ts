@@ -1,8 +1,8 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { verdictCheck } from '../../../source/commands/readd/check';
-import { examine } from '../../../source/commands/readd/diagnosis/examine';
+import { examine } from '../../../source/diagnosis/examine';
 import { recoveryWork } from '../../../source/commands/readd/recipe';
-import { found } from '../install/checks/found';
+import { found } from '../../preflight/found';
 import { apply } from '../../support/apply';
 import { AlarmedHost } from './alarmed-host';
 import { installed, type Installed } from './installed';

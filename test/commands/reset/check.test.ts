@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import { readMembership } from '../../../source/cluster/membership';
+import { readMembership } from '../../../source/cluster/etcd/membership';
 import { departure, stillNeeded } from '../../../source/commands/reset/check';
 import { KEPT_KUBEADM_CONFIG, KUBEADM_CONFIG } from '../../../source/hosts/paths';
 import { answer } from '../../support/http-answer';
 import { ResetHost, restoredElsewhere } from './reset-host';
-import { found } from '../install/checks/found';
+import { found } from '../../preflight/found';
 
 const unasked = { unasked: true, acceptsLoss: false };
 const accepting = { unasked: true, acceptsLoss: true };

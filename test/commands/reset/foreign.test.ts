@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { kubeadmEtcd, kubeadmMaster, MANIFESTS } from '../../cluster/kubeadm-host';
+import { kubeadmEtcd, kubeadmMaster, MANIFESTS } from '../../cluster/record/kubeadm-host';
 import { KEPT, reset, type ResetHost } from './reset-host';
 
 const left = (host: ResetHost) =>

@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { expect, it, onTestFinished } from 'vitest';
-import { COPY_KUBERNETES, LINK_OR_COPY } from '../../../source/commands/reset/steps/keep';
+import { COPY_KUBERNETES, LINK_OR_COPY } from '../../../source/steps/teardown/keep';
 import { temporaryDirectory } from '../../support/temporary-directory';
 
 it('snapshots are kept without a second copy, also behind a link and after an interrupted attempt', () => {

@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { podNetwork } from '../../../source/commands/reset/steps/clear';
+import { podNetwork } from '../../../source/steps/teardown/clear';
 import { temporaryDirectory } from '../../support/temporary-directory';
 import { ResetHost } from './reset-host';
 

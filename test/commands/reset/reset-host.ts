@@ -1,13 +1,13 @@
-import { readMembership } from '../../../source/cluster/membership';
+import { readMembership } from '../../../source/cluster/etcd/membership';
 import { takeDown } from '../../../source/commands/reset';
-import { endKeeping, findKeeping, RESET } from '../../../source/commands/reset/kept';
+import { endKeeping, findKeeping, RESET } from '../../../source/steps/teardown/kept';
 import { stageSequence } from '../../../source/engine/schedule';
 import type { Step } from '../../../source/engine/step';
-import { settingsWith } from '../install/prepare/el7';
+import { settingsWith } from '../../steps/node/el7';
 import type { Command } from '../../../source/engine/host';
 import { OWN_TIMINGS } from '../../../source/inputs/timings';
 import { toYaml } from '../../../source/kubernetes/yaml';
-import { etcdPod } from '../../../source/kubernetes/etcd-manifests';
+import { etcdPod } from '../../../source/kubernetes/etcd/manifests';
 import { apply, type Before } from '../../support/apply';
 import type { Answer } from '../../support/fake-host';
 import { EtcdHost, MASTERS } from '../install/etcd-host';

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import { readMembership } from '../../../source/cluster/membership';
+import { readMembership } from '../../../source/cluster/etcd/membership';
 import { resetNotes } from '../../../source/commands/reset';
-import type { Keeping } from '../../../source/commands/reset/kept';
+import type { Keeping } from '../../../source/steps/teardown/kept';
 import { departure } from '../../../source/commands/reset/check';
-import { clearState } from '../../../source/commands/reset/steps/clear';
+import { clearState } from '../../../source/steps/teardown/clear';
 import {
   ADMIN_KUBECONFIG,
   ETCD_CLUSTER_ID,

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { resetRecipe } from '../../../source/commands/reset';
 import { settings } from '../../inputs/load-settings';
-import { given } from '../run/ports';
+import { given } from '../../run/ports';
 import { ResetHost } from './reset-host';
 
 it.each([

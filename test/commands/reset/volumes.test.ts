@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { nodeFiles } from '../../../source/commands/reset/steps/node-files';
+import { nodeFiles } from '../../../source/steps/teardown/node-files';
 import { temporaryDirectory } from '../../support/temporary-directory';
 import { ResetHost } from './reset-host';
 

@@ -1,12 +1,12 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { saveRecipe, scheduleRecipe } from '../../../source/commands/snapshot/recipe';
-import { readSchedule } from '../../../source/commands/snapshot/scheduled';
+import { readSchedule } from '../../../source/steps/etcd/schedule';
 import type { Finding } from '../../../source/engine/check';
 import type { Step } from '../../../source/engine/step';
 import type { Arguments, Recipe } from '../../../source/installer';
 import { NO_INPUTS } from '../../../source/inputs/load';
-import { recorded } from '../readd/diagnosis/recorded';
-import { given } from '../run/ports';
+import { recorded } from '../../diagnosis/recorded';
+import { given } from '../../run/ports';
 import { apply, PROGRAM, SERVICE, SnapshotHost, SNAPSHOTS, TIMER } from './snapshot-host';
 
 beforeAll(recorded);

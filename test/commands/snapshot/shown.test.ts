@@ -4,13 +4,13 @@ import {
   snapshotLines,
   statusLines,
   scheduleStatus,
-} from '../../../source/commands/snapshot/inventory';
-import { scheduleFiles } from '../../../source/commands/snapshot/scheduled';
-import { meantSnapshots, verifiedLine, verifySnapshot } from '../../../source/commands/snapshot/verify';
-import { snapshotScript } from '../../../source/commands/install/steps/etcd-snapshot';
+} from '../../../source/snapshots/inventory';
+import { scheduleFiles } from '../../../source/steps/etcd/schedule';
+import { meantSnapshots, verifiedLine, verifySnapshot } from '../../../source/snapshots/verify';
+import { snapshotScript } from '../../../source/steps/etcd/snapshot';
 import { SNAPSHOT_PROGRAM } from '../../../source/hosts/paths';
-import { apply } from '../install/prepare/el7';
-import { recorded, recordOf } from '../readd/diagnosis/recorded';
+import { apply } from '../../steps/node/el7';
+import { recorded, recordOf } from '../../diagnosis/recorded';
 import { SnapshotHost, SNAPSHOTS } from './snapshot-host';
 
 beforeAll(recorded);

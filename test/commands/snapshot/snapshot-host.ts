@@ -1,7 +1,7 @@
 import { changesOn } from '../../../source/changes';
 import type { Step } from '../../../source/engine/step';
 import { FakeHost, type Answer } from '../../support/fake-host';
-import { configurationOf } from '../readd/diagnosis/recorded';
+import { configurationOf } from '../../diagnosis/recorded';
 
 export const SNAPSHOTS = '/var/lib/kube-el7-install/snapshots';
 const UNITS = '/etc/systemd/system';

@@ -3,11 +3,11 @@ import { undoCheck, undoRecipe } from '../../../source/commands/undo/recipe';
 import { stamp } from '../../../source/engine/format';
 import { KEPT_KUBEADM_CONFIG, UNDO } from '../../../source/hosts/paths';
 import { FakeHost } from '../../support/fake-host';
-import { configurationOf } from '../readd/diagnosis/recorded';
+import { configurationOf } from '../../diagnosis/recorded';
 import { ResetHost } from '../reset/reset-host';
 import { settings as settingsOf } from '../../inputs/load-settings';
-import { given } from '../run/ports';
-import { found } from '../install/checks/found';
+import { given } from '../../run/ports';
+import { found } from '../../preflight/found';
 
 const NODES = 'https://10.0.0.1:6443/api/v1/nodes';
 

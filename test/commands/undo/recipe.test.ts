@@ -3,12 +3,12 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import type { Arguments, Recipe } from '../../../source/installer';
 import type { Event } from '../../../source/engine/event';
-import { runHeadless } from '../../../source/commands/run/headless';
-import { openInstaller, type Ports } from '../../../source/commands/run/installation';
+import { runHeadless } from '../../../source/run/headless';
+import { openInstaller, type Ports } from '../../../source/run/installation';
 import { undoRecipe } from '../../../source/commands/undo/recipe';
 import { UNDO } from '../../../source/hosts/paths';
 import { Undoable } from './undoable';
-import { given, portsOn, recipeOf } from '../run/ports';
+import { given, portsOn, recipeOf } from '../../run/ports';
 
 async function run(args: Arguments, recipe: Recipe, ports: Ports) {
   const { installer, problems } = await openInstaller(args, recipe, ports);

@@ -4,10 +4,10 @@ import { describe, expect, it } from 'vitest';
 import { nextToUndo, readUndoRuns } from '../../../source/changes/undo/read';
 import { step, type Step } from '../../../source/engine/step';
 import { KEPT_PROGRAM, UNDO } from '../../../source/hosts/paths';
-import { prepareSteps } from '../../../source/commands/install/prepare';
-import { keepProgram } from '../../../source/commands/install/steps/automatic-renewal';
-import { endTimer } from '../../../source/commands/install/steps/timer';
-import { LOGIN, settingsWith } from '../install/prepare/el7';
+import { prepareSteps } from '../../../source/steps/node';
+import { keepProgram } from '../../../source/steps/renewal/automatic-renewal';
+import { endTimer } from '../../../source/steps/shared/timer';
+import { LOGIN, settingsWith } from '../../steps/node/el7';
 import { applyRecorded, recordOn, Undoable, undoSteps } from './undoable';
 
 const SWAPPING = {

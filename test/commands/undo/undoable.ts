@@ -7,7 +7,7 @@ import { UNDO } from '../../../source/hosts/paths';
 import { undoStages } from '../../../source/commands/undo';
 import type { Answer, FakeHost } from '../../support/fake-host';
 import { offered } from '../../support/yum';
-import { El7, settingsWith } from '../install/prepare/el7';
+import { El7, settingsWith } from '../../steps/node/el7';
 
 /** Packages installed as dependencies. Another package may need one of them by the time of the undo. */
 const WITH_THEM = ['socat', 'conntrack-tools'];

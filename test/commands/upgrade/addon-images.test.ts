@@ -1,5 +1,5 @@
 import { beforeAll, expect, it } from 'vitest';
-import { recordOf } from '../../../source/cluster/record';
+import { recordOf } from '../../../source/cluster/record/record';
 import { askCluster } from '../../../source/commands/doctor/cluster';
 import { images } from '../../../source/commands/doctor/examinations/nodes';
 import { nodeSettings } from '../../../source/commands/migrate/migration';
@@ -11,8 +11,8 @@ import {
   KEPT_KUBEADM_CONFIG,
   TILLER_SERVER,
 } from '../../../source/hosts/paths';
-import { imageOf, type Deployment } from '../../../source/kubernetes/coredns';
-import { COREDNS, KUBEADM_CONFIG_MAP } from '../../../source/kubernetes/kubeadm-config';
+import { imageOf, type Deployment } from '../../../source/kubernetes/addons/coredns';
+import { COREDNS, KUBEADM_CONFIG_MAP } from '../../../source/kubernetes/kubeadm/kubeadm-config';
 import type { Loaded } from '../../../source/inputs/load';
 import type { Settings } from '../../../source/inputs/settings';
 import type { Arguments } from '../../../source/installer';
@@ -20,7 +20,7 @@ import { answer, there } from '../../registry/asking';
 import { apply } from '../../support/apply';
 import { MASTERS } from '../install/etcd-host';
 import type { Installed } from '../readd/installed';
-import { certified } from '../renew/certified';
+import { certified } from '../certs/certified';
 import { allStages, UpgradeHost } from './upgrade-host';
 
 const OWN = { flannel: 'r.example/coreos/flannel:v0.14.0', tiller: 'r.example/helm/tiller:v2.16.1' };

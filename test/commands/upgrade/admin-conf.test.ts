@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import { clientGroup } from '../../../source/kubernetes/kubeconfig';
+import { clientGroup } from '../../../source/kubernetes/kubeadm/kubeconfig';
 import { makeCertificate } from '../../../source/pki/make';
 import { apply } from '../../support/apply';
-import { certified } from '../renew/certified';
+import { certified } from '../certs/certified';
 import { steps, UpgradeHost } from './upgrade-host';
 
 it.each([

@@ -1,10 +1,10 @@
 import { beforeAll, expect, it } from 'vitest';
 import { backWork } from '../../../source/commands/upgrade/back';
-import { COREDNS, KUBEADM_CONFIG_MAP } from '../../../source/kubernetes/kubeadm-config';
+import { COREDNS, KUBEADM_CONFIG_MAP } from '../../../source/kubernetes/kubeadm/kubeadm-config';
 import { apply } from '../../support/apply';
 import { StalledHost } from '../install/stalled-host';
 import type { Installed } from '../readd/installed';
-import { certified } from '../renew/certified';
+import { certified } from '../certs/certified';
 import { backSteps, steps, UpgradeHost } from './upgrade-host';
 
 let installed: Installed;

@@ -1,10 +1,10 @@
 import { beforeAll, expect, it } from 'vitest';
-import { recordOf } from '../../../source/cluster/record';
+import { recordOf } from '../../../source/cluster/record/record';
 import { backWork } from '../../../source/commands/upgrade/back';
 import { UPGRADE_NOTE } from '../../../source/hosts/paths';
 import { apply } from '../../support/apply';
 import type { Installed } from '../readd/installed';
-import { certified } from '../renew/certified';
+import { certified } from '../certs/certified';
 import { backSteps, UpgradeHost } from './upgrade-host';
 
 let installed: Installed;

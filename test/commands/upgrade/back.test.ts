@@ -1,6 +1,6 @@
 import { beforeAll, expect, it } from 'vitest';
 import { nextToUndo, readUndoRuns } from '../../../source/changes/undo/read';
-import { attemptText } from '../../../source/commands/restore/attempt';
+import { attemptText } from '../../../source/snapshots/attempt';
 import { undoUpgrade } from '../../../source/commands/undo/recipe';
 import { backWork, upgradeBack } from '../../../source/commands/upgrade/back';
 import { readKept } from '../../../source/commands/upgrade/steps/backup';
@@ -15,12 +15,12 @@ import {
   SNAPSHOTS,
   UNDO,
 } from '../../../source/hosts/paths';
-import { COREDNS, KUBEADM_CONFIG_MAP, PROXY } from '../../../source/kubernetes/kubeadm-config';
-import { TAKEN_BACK_KEY } from '../../../source/kubernetes/master-secret';
+import { COREDNS, KUBEADM_CONFIG_MAP, PROXY } from '../../../source/kubernetes/kubeadm/kubeadm-config';
+import { TAKEN_BACK_KEY } from '../../../source/kubernetes/masters/secret';
 import { apply, momentsOf } from '../../support/apply';
 import { MASTERS } from '../install/etcd-host';
 import type { Installed } from '../readd/installed';
-import { certified } from '../renew/certified';
+import { certified } from '../certs/certified';
 import { backSteps, steps, UpgradeHost } from './upgrade-host';
 
 let installed: Installed;

@@ -1,12 +1,12 @@
 import { beforeAll, expect, it } from 'vitest';
-import { recordOf } from '../../../source/cluster/record';
+import { recordOf } from '../../../source/cluster/record/record';
 import { lostMasters } from '../../../source/commands/upgrade/check';
 import { upgradeAddons } from '../../../source/commands/upgrade/steps/kubeadm-upgrade';
 import { settingsAt } from '../../../source/commands/upgrade/upgrade';
 import { withOverrides, type HostReader } from '../../../source/engine/host';
 import { apply } from '../../support/apply';
 import type { Installed } from '../readd/installed';
-import { certified } from '../renew/certified';
+import { certified } from '../certs/certified';
 import { steps, UpgradeHost } from './upgrade-host';
 
 let installed: Installed;

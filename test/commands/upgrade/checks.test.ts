@@ -1,7 +1,7 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { installRecipe } from '../../../source/commands/install/recipe';
-import { openInstaller } from '../../../source/commands/run/installation';
-import { packages } from '../../../source/commands/install/checks/packages';
+import { openInstaller } from '../../../source/run/installation';
+import { packages } from '../../../source/preflight/packages';
 import { keptFlags, leftFix, removedApis } from '../../../source/commands/upgrade/check';
 import {
   lostPlugins,
@@ -11,13 +11,13 @@ import {
 } from '../../../source/commands/upgrade/site-changes';
 import { settingsAt } from '../../../source/commands/upgrade/upgrade';
 import { BUNDLE_REGISTRY, KEPT_KUBEADM_CONFIG } from '../../../source/hosts/paths';
-import { COREDNS, COREDNS_MAP, KUBEADM_CONFIG_MAP } from '../../../source/kubernetes/kubeadm-config';
+import { COREDNS, COREDNS_MAP, KUBEADM_CONFIG_MAP } from '../../../source/kubernetes/kubeadm/kubeadm-config';
 import { answer } from '../../support/http-answer';
 import type { Installed } from '../readd/installed';
-import { certified } from '../renew/certified';
+import { certified } from '../certs/certified';
 import { apply } from '../../support/apply';
-import { El7 } from '../install/prepare/el7';
-import { given, portsOn } from '../run/ports';
+import { El7 } from '../../steps/node/el7';
+import { given, portsOn } from '../../run/ports';
 import { steps, OWN_COREFILE, UpgradeHost } from './upgrade-host';
 
 let installed: Installed;

@@ -1,8 +1,8 @@
 import { beforeAll, expect, it } from 'vitest';
-import { withUpstream } from '../../../source/kubernetes/corefile';
+import { withUpstream } from '../../../source/kubernetes/addons/corefile';
 import { apply } from '../../support/apply';
 import type { Installed } from '../readd/installed';
-import { certified } from '../renew/certified';
+import { certified } from '../certs/certified';
 import { OWN_COREFILE, steps, UpgradeHost } from './upgrade-host';
 
 let installed: Installed;

@@ -1,17 +1,17 @@
 import { spawnSync } from 'node:child_process';
 import { beforeAll, expect, it } from 'vitest';
-import { recordOf } from '../../../source/cluster/record';
+import { recordOf } from '../../../source/cluster/record/record';
 import { upgradeRecipe } from '../../../source/commands/upgrade/recipe';
 import { settingsAt } from '../../../source/commands/upgrade/upgrade';
 import { ETCD_CLUSTER_MANIFEST, ETCDCTL, MANIFESTS } from '../../../source/hosts/paths';
 import type { Arguments } from '../../../source/installer';
-import { etcdManifests, runningText } from '../../../source/kubernetes/etcd-manifests';
-import { withImage } from '../../../source/kubernetes/etcd-version';
+import { etcdManifests, runningText } from '../../../source/kubernetes/etcd/manifests';
+import { withImage } from '../../../source/kubernetes/etcd/version';
 import { fromYaml } from '../../../source/kubernetes/yaml';
 import { apply } from '../../support/apply';
 import { MASTERS } from '../install/etcd-host';
 import type { Installed } from '../readd/installed';
-import { certified } from '../renew/certified';
+import { certified } from '../certs/certified';
 import { UpgradeHost } from './upgrade-host';
 import { IS_SYSTEM_RUN } from '../../support/system-run';
 

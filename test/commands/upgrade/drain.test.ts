@@ -1,18 +1,18 @@
 import { expect, it } from 'vitest';
 import { upgradeRecipe } from '../../../source/commands/upgrade/recipe';
-import { drainWorker, isSetAside, leaves, uncordon } from '../../../source/commands/upgrade/steps/drain';
+import { drainWorker, isSetAside, leaves, uncordon } from '../../../source/steps/node/drain';
 import type { Upgrade } from '../../../source/commands/upgrade/upgrade';
 import type { Change } from '../../../source/engine/change';
 import { isMet } from '../../../source/engine/condition';
 import { withOverrides } from '../../../source/engine/host';
 import type { Arguments } from '../../../source/installer';
-import type { Node } from '../../../source/kubernetes/api';
+import type { Node } from '../../../source/kubernetes/api/api';
 import { FakeHost } from '../../support/fake-host';
 import { answer } from '../../support/http-answer';
 import { MASTERS } from '../install/etcd-host';
-import { settingsWith } from '../install/prepare/el7';
+import { settingsWith } from '../../steps/node/el7';
 import { MigratingHost } from '../migrate/migrating-host';
-import { configurationOf } from '../readd/diagnosis/recorded';
+import { configurationOf } from '../../diagnosis/recorded';
 
 const [here] = MASTERS;
 const RECORD = '/etc/kubernetes/kube-el7-install/kubeadm-init.yaml';

@@ -1,6 +1,6 @@
 import { beforeAll, expect, it } from 'vitest';
-import { readRecord } from '../../../source/cluster/record';
-import { rotationWork } from '../../../source/commands/rotate/recipe';
+import { readRecord } from '../../../source/cluster/record/record';
+import { rotationWork } from '../../../source/commands/certs/rotate/recipe';
 import { upgradeRecipe } from '../../../source/commands/upgrade/recipe';
 import { settingsAt } from '../../../source/commands/upgrade/upgrade';
 import { CLUSTER_CA, CLUSTER_SIGNER, STATIC_PODS } from '../../../source/hosts/paths';
@@ -8,7 +8,7 @@ import type { Arguments } from '../../../source/installer';
 import { apply } from '../../support/apply';
 import { MASTERS } from '../install/etcd-host';
 import type { Installed } from '../readd/installed';
-import { certified } from '../renew/certified';
+import { certified } from '../certs/certified';
 import { ofUpgrade, UpgradeHost } from './upgrade-host';
 
 const MANAGER = `${STATIC_PODS}/kube-controller-manager.yaml`;

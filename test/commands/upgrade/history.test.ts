@@ -2,13 +2,13 @@ import { beforeAll, expect, it } from 'vitest';
 import { backWork, snapshotBefore, upgradeBack } from '../../../source/commands/upgrade/back';
 import { forgetBefore } from '../../../source/commands/upgrade/steps/backup';
 import { stamp } from '../../../source/engine/format';
-import { TRUST_ANNOTATION } from '../../../source/cluster/authorities';
+import { TRUST_ANNOTATION } from '../../../source/cluster/certificates/authorities';
 import { SNAPSHOTS } from '../../../source/hosts/paths';
-import { KUBEADM_CONFIG_MAP, PROXY } from '../../../source/kubernetes/kubeadm-config';
+import { KUBEADM_CONFIG_MAP, PROXY } from '../../../source/kubernetes/kubeadm/kubeadm-config';
 import { apply } from '../../support/apply';
 import { MASTERS } from '../install/etcd-host';
 import type { Installed } from '../readd/installed';
-import { certified } from '../renew/certified';
+import { certified } from '../certs/certified';
 import { backSteps, steps, UpgradeHost } from './upgrade-host';
 
 let installed: Installed;

@@ -3,7 +3,7 @@ import { KEPT_PROGRAM } from '../../../source/hosts/paths';
 import { product } from '../../../source/package-root';
 import { apply } from '../../support/apply';
 import type { Installed } from '../readd/installed';
-import { certified } from '../renew/certified';
+import { certified } from '../certs/certified';
 import { backSteps, steps, UpgradeHost } from './upgrade-host';
 
 const MADE = `${KEPT_PROGRAM}/made`;

@@ -2,8 +2,8 @@ import { expect, it } from 'vitest';
 import { upgradeRecipe } from '../../../source/commands/upgrade/recipe';
 import { settingsAt } from '../../../source/commands/upgrade/upgrade';
 import { FakeHost } from '../../support/fake-host';
-import { settingsWith } from '../install/prepare/el7';
-import { given } from '../run/ports';
+import { settingsWith } from '../../steps/node/el7';
+import { given } from '../../run/ports';
 
 const OFFLOAD = 'ethtool -K flannel.1 tx-checksum-ip-generic off';
 const RESTART = 'systemctl restart kubelet';

@@ -1,12 +1,12 @@
 import { beforeAll, expect, it } from 'vitest';
 import { sha256 } from '../../../source/engine/digest';
-import { withServer } from '../../../source/kubernetes/kubeconfig';
-import { keyOf } from '../../../source/kubernetes/master-files';
+import { withServer } from '../../../source/kubernetes/kubeadm/kubeconfig';
+import { keyOf } from '../../../source/kubernetes/masters/files';
 import { apply, momentsOf } from '../../support/apply';
 import { MASTERS } from '../install/etcd-host';
 import type { Installed } from '../readd/installed';
 import { madeHere, nextRun } from '../readd/next-run';
-import { certified } from '../renew/certified';
+import { certified } from '../certs/certified';
 import { backSteps, steps, UpgradeHost } from './upgrade-host';
 
 const PATHS = ['controller-manager', 'scheduler'].map(name => `/etc/kubernetes/${name}.conf`);

@@ -1,9 +1,9 @@
 import { beforeAll, expect, it } from 'vitest';
-import { KUBEADM_CONFIG_MAP, kubeadmPhases } from '../../../source/kubernetes/kubeadm-config';
+import { KUBEADM_CONFIG_MAP, kubeadmPhases } from '../../../source/kubernetes/kubeadm/kubeadm-config';
 import { settingsAt } from '../../../source/commands/upgrade/upgrade';
 import { apply } from '../../support/apply';
 import type { Installed } from '../readd/installed';
-import { certified } from '../renew/certified';
+import { certified } from '../certs/certified';
 import { steps, UpgradeHost } from './upgrade-host';
 
 let installed: Installed;

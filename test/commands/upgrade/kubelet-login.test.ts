@@ -1,13 +1,13 @@
 import { beforeAll, expect, it } from 'vitest';
-import { recordOf } from '../../../source/cluster/record';
+import { recordOf } from '../../../source/cluster/record/record';
 import { askCluster } from '../../../source/commands/doctor/cluster';
 import { images } from '../../../source/commands/doctor/examinations/nodes';
-import { kubeletLogin } from '../../../source/commands/install/checks/kubelet-login';
+import { kubeletLogin } from '../../../source/preflight/kubelet-login';
 import { upgradeRecipe } from '../../../source/commands/upgrade/recipe';
 import type { Arguments } from '../../../source/installer';
 import { answer, authorization, there } from '../../registry/asking';
 import type { Installed } from '../readd/installed';
-import { certified } from '../renew/certified';
+import { certified } from '../certs/certified';
 import { UpgradeHost } from './upgrade-host';
 
 const DIFFER = /\/var\/lib\/kubelet\/config\.json.*\/root\/\.docker\/config\.json/;

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { leaves } from '../../../source/commands/upgrade/steps/drain';
+import { leaves } from '../../../source/steps/node/drain';
 
 it.each([
   ['kube-controller-manager', false],

@@ -1,7 +1,7 @@
 import { beforeAll, expect, it } from 'vitest';
 import { apply } from '../../support/apply';
 import type { Installed } from '../readd/installed';
-import { certified } from '../renew/certified';
+import { certified } from '../certs/certified';
 import { steps, UpgradeHost } from './upgrade-host';
 
 const URL = 'https://elb.lab:6443/api/v1/namespaces/kube-system/configmaps';

@@ -1,13 +1,13 @@
 import { beforeAll, expect, it } from 'vitest';
-import { recordOf } from '../../../source/cluster/record';
+import { recordOf } from '../../../source/cluster/record/record';
 import { mastersHealthy } from '../../../source/commands/upgrade/check';
 import { upgradeRecipe } from '../../../source/commands/upgrade/recipe';
 import { settingsAt } from '../../../source/commands/upgrade/upgrade';
 import { apply } from '../../support/apply';
 import { FakeHost } from '../../support/fake-host';
 import type { Installed } from '../readd/installed';
-import { certified } from '../renew/certified';
-import { given } from '../run/ports';
+import { certified } from '../certs/certified';
+import { given } from '../../run/ports';
 import { steps, UpgradeHost } from './upgrade-host';
 
 let installed: Installed;

@@ -2,8 +2,8 @@ import { expect, it } from 'vitest';
 import { upgradeRecipe } from '../../../source/commands/upgrade/recipe';
 import { KUBELET_FLAGS } from '../../../source/hosts/paths';
 import { FakeHost } from '../../support/fake-host';
-import { settingsWith } from '../install/prepare/el7';
-import { given } from '../run/ports';
+import { settingsWith } from '../../steps/node/el7';
+import { given } from '../../run/ports';
 
 it.each([
   ['docker', '--network-plugin=cni', '/etc/docker/certs.d'],

@@ -2,14 +2,14 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { upgradeStages } from '../../../source/commands/upgrade';
-import { otherSettings } from '../../../source/commands/install/steps/created-with';
+import { otherSettings } from '../../../source/steps/control-plane/created-with';
 import { nodeCommand } from '../../../source/commands/upgrade/recipe';
 import { withFlannelLeft } from '../../../source/commands/upgrade/steps/move-flannel';
 import { upgradePause } from '../../../source/commands/upgrade/steps/node';
 import { upgradedConfiguration, settingsAt, upgradedRecord } from '../../../source/commands/upgrade/upgrade';
 import { BUNDLE_REGISTRY } from '../../../source/hosts/paths';
 import { IMAGE_NAMES, IMAGE_VARIABLES } from '../../../source/inputs/variables';
-import { kubeadmConfig } from '../../../source/kubernetes/kubeadm-config';
+import { kubeadmConfig } from '../../../source/kubernetes/kubeadm/kubeadm-config';
 import { factsFor, MINORS } from '../../../source/versions/table';
 import { useRuntime } from '../../../source/runtime';
 import { settings } from '../../inputs/load-settings';
@@ -17,7 +17,7 @@ import { FakeHost } from '../../support/fake-host';
 import { apply } from '../../support/apply';
 import { temporaryDirectory } from '../../support/temporary-directory';
 import { MASTERS } from '../install/etcd-host';
-import { El7, planOf } from '../install/prepare/el7';
+import { El7, planOf } from '../../steps/node/el7';
 
 const HOST = { hostname: 'master1', address: '10.0.0.1', cgroupDriver: 'systemd' };
 const PAIRS = MINORS.flatMap((minor, at) => {

@@ -1,10 +1,10 @@
 import { beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { recordOf } from '../../../source/cluster/record';
+import { recordOf } from '../../../source/cluster/record/record';
 import { lostMasters, mastersHealthy } from '../../../source/commands/upgrade/check';
 import type { Settings } from '../../../source/inputs/settings';
 import { apply } from '../../support/apply';
 import type { Installed } from '../readd/installed';
-import { certified } from '../renew/certified';
+import { certified } from '../certs/certified';
 import { allStages, steps, UpgradeHost } from './upgrade-host';
 
 let installed: Installed;

@@ -1,12 +1,12 @@
 import { beforeAll, expect, it } from 'vitest';
 import { nodeDisks, replacedProxy, singleDns } from '../../../source/commands/upgrade/cluster-checks';
 import { settingsAt } from '../../../source/commands/upgrade/upgrade';
-import { COREDNS, PROXY, PROXY_MAP } from '../../../source/kubernetes/kubeadm-config';
+import { COREDNS, PROXY, PROXY_MAP } from '../../../source/kubernetes/kubeadm/kubeadm-config';
 import { apply } from '../../support/apply';
 import { answer } from '../../support/http-answer';
 import { ETCD_PODS } from '../install/kubeadm-stand-in';
 import type { Installed } from '../readd/installed';
-import { certified } from '../renew/certified';
+import { certified } from '../certs/certified';
 import { OWN_COREFILE, steps, UpgradeHost } from './upgrade-host';
 
 let installed: Installed;

@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest';
-import { recordOf } from '../../../source/cluster/record';
+import { recordOf } from '../../../source/cluster/record/record';
 import { upgradeApply } from '../../../source/commands/upgrade/steps/kubeadm-upgrade';
 import { settingsAt } from '../../../source/commands/upgrade/upgrade';
 import { CONTROL_PLANE } from '../../../source/hosts/paths';
 import { apply } from '../../support/apply';
-import { certified } from '../renew/certified';
+import { certified } from '../certs/certified';
 import { UpgradeHost } from './upgrade-host';
 
 it.each([

@@ -1,5 +1,5 @@
 import { sha256 } from '../../../source/engine/digest';
-import { readRecord } from '../../../source/cluster/record';
+import { readRecord } from '../../../source/cluster/record/record';
 import { backWork } from '../../../source/commands/upgrade/back';
 import { lostMasters } from '../../../source/commands/upgrade/check';
 import { upgradeStages } from '../../../source/commands/upgrade/index';
@@ -13,16 +13,16 @@ import {
   kubeletConfigMap,
   PROXY,
   PROXY_MAP,
-} from '../../../source/kubernetes/kubeadm-config';
-import { pathOf, type KubeObject } from '../../../source/kubernetes/objects';
-import { keyOf } from '../../../source/kubernetes/master-files';
+} from '../../../source/kubernetes/kubeadm/kubeadm-config';
+import { pathOf, type KubeObject } from '../../../source/kubernetes/api/objects';
+import { keyOf } from '../../../source/kubernetes/masters/files';
 import type { Master } from '../../../source/inputs/master';
 import type { Settings } from '../../../source/inputs/settings';
 import { Secret } from '../../../source/engine/secret';
 import { fromYaml, toYaml } from '../../../source/kubernetes/yaml';
 import { factsFor } from '../../../source/versions/table';
 import type { Installed } from '../readd/installed';
-import { RenewHost } from '../renew/renew-host';
+import { RenewHost } from '../certs/renew-host';
 import { ADMIN_CONF, ETCD_CLUSTER_MANIFEST } from '../../../source/hosts/paths';
 import { MASTERS } from '../install/etcd-host';
 import { ETCD_PODS } from '../install/kubeadm-stand-in';

@@ -1,6 +1,6 @@
 import { beforeAll, describe, expect, it } from 'vitest';
-import { readRecord } from '../../../source/cluster/record';
-import { COREDNS, PROXY } from '../../../source/kubernetes/kubeadm-config';
+import { readRecord } from '../../../source/cluster/record/record';
+import { COREDNS, PROXY } from '../../../source/kubernetes/kubeadm/kubeadm-config';
 import { APISERVER_MANIFEST, ETCD_CLUSTER_MANIFEST, KUBELET_CONFIG } from '../../../source/hosts/paths';
 
 import { makeCertificate } from '../../../source/pki/make';
@@ -11,7 +11,7 @@ import { MASTERS } from '../install/etcd-host';
 import type { Installed } from '../readd/installed';
 import { madeHere, nextRun } from '../readd/next-run';
 import { LEASE } from '../readd/readd-host';
-import { certified } from '../renew/certified';
+import { certified } from '../certs/certified';
 import { allStages, OWN_COREFILE, steps, UpgradeHost } from './upgrade-host';
 
 let installed: Installed;

@@ -1,20 +1,20 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { kubeletAddress } from '../../../source/commands/install/prepare/kubelet';
-import { registryLogin, runtimeConfiguration } from '../../../source/commands/install/prepare/runtime';
-import { yumRepository } from '../../../source/commands/install/prepare/yum-repository';
-import { helmHome } from '../../../source/commands/install/steps/tiller';
+import { kubeletAddress } from '../../../source/steps/node/kubelet';
+import { registryLogin, runtimeConfiguration } from '../../../source/steps/node/runtime';
+import { yumRepository } from '../../../source/steps/node/yum-repository';
+import { helmHome } from '../../../source/steps/addons/tiller';
 import { printVariables } from '../../../source/commands/variables';
 import * as paths from '../../../source/hosts/paths';
 import type { Settings } from '../../../source/inputs/settings';
-import { etcdManifests } from '../../../source/kubernetes/etcd-manifests';
-import { keepalivedFiles } from '../../../source/kubernetes/keepalived';
-import { kubeadmConfig } from '../../../source/kubernetes/kubeadm-config';
+import { etcdManifests } from '../../../source/kubernetes/etcd/manifests';
+import { keepalivedFiles } from '../../../source/kubernetes/masters/keepalived';
+import { kubeadmConfig } from '../../../source/kubernetes/kubeadm/kubeadm-config';
 import { VAULT } from '../../../source/packages/sources';
 import { lookedUpHost, settings as settingsOf } from '../../inputs/load-settings';
 import { make } from '../../support/certificates';
 import { FakeHost } from '../../support/fake-host';
-import { El7, apply } from '../install/prepare/el7';
+import { El7, apply } from '../../steps/node/el7';
 
 const THREE = { vip: '10.0.0.100', masters: 'master1,master2,master3' };
 const MASTERS = [1, 2, 3].map(at => ({ hostname: `master${at}`, address: `10.0.0.${at}` }));

@@ -2,7 +2,7 @@ import { existsSync, readdirSync } from 'node:fs';
 import { chmod, copyFile, mkdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { writePackages } from '../../../source/commands/rpms';
+import { writePackages } from '../../../source/commands/supplies/rpms';
 import type { Program } from '../../../source/packages/rpm/specifications';
 import { imageRecipes, layerName, programsOf, renamedVersion, type ProgramLayer } from './images';
 import { readLayer, storeImage } from './image';

@@ -1,5 +1,5 @@
-import { LEASE_NAME } from '../../../source/commands/install/steps/lease-object';
-import { KUBE_SYSTEM } from '../../../source/kubernetes/names';
+import { LEASE_NAME } from '../../../source/steps/shared/lease-object';
+import { KUBE_SYSTEM } from '../../../source/kubernetes/api/names';
 import type { LabHost } from '../lab';
 import { home } from './support';
 

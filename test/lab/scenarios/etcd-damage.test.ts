@@ -1,6 +1,6 @@
 import { gunzipSync } from 'node:zlib';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import { LogReader, type LogState } from '../../../source/commands/restore/wal/log';
+import { LogReader, type LogState } from '../../../source/snapshots/wal/log';
 import { labRuntime } from '../installer';
 import { Lab, until } from '../lab';
 import type { LabHost } from '../lab';

@@ -1,10 +1,14 @@
-import { CERTIFICATE_PLACES, certificatesIn, pairOf } from '../../../source/cluster/certificates';
-import { renewedSpec } from '../../../source/commands/install/steps/reissue';
+import {
+  CERTIFICATE_PLACES,
+  certificatesIn,
+  pairOf,
+} from '../../../source/cluster/certificates/certificates';
+import { renewedSpec } from '../../../source/steps/shared/reissue';
 import { sha256 } from '../../../source/engine/digest';
 import { Secret } from '../../../source/engine/secret';
 import { CLUSTER_CA, KUBELET_CLIENT } from '../../../source/hosts/paths';
-import { withClientPair } from '../../../source/kubernetes/kubeconfig';
-import { masterSecret } from '../../../source/kubernetes/master-secret';
+import { withClientPair } from '../../../source/kubernetes/kubeadm/kubeconfig';
+import { masterSecret } from '../../../source/kubernetes/masters/secret';
 import { makeCertificate, type MadeCertificate } from '../../../source/pki/make';
 import type { LabHost } from '../lab';
 import { kubectl } from './support';

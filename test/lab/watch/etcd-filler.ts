@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { connect, type ClientHttp2Session } from 'node:http2';
-import { varint } from '../../../source/commands/restore/wal/codec';
+import { varint } from '../../../source/snapshots/wal/codec';
 import type { LabHost } from '../hosts/host';
 
 const PKI = '/etc/kubernetes/pki/etcd';

@@ -3,7 +3,7 @@
  * itself. What happens is written to the given file, because there is no terminal left to print on.
  */
 import { appendFileSync } from 'node:fs';
-import { closeLostTerminal } from '../../../source/commands/run/interruptions';
+import { closeLostTerminal } from '../../../source/run/interruptions';
 import { openScreens } from '../../../source/screens/index';
 import { FakeInstaller } from './fake-installer';
 

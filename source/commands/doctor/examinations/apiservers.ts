@@ -1,15 +1,20 @@
 import { yumCommand } from '../../../packages/yum';
-import { healthRefused, joinsRefused } from '../../../cluster/anonymous';
-import { newestOf, runningVersions, withOwn, type Running } from '../../../cluster/control-plane-version';
-import { withEvidence } from '../../../cluster/evidence';
+import { healthRefused, joinsRefused } from '../../../cluster/causes/anonymous';
+import {
+  newestOf,
+  runningVersions,
+  withOwn,
+  type Running,
+} from '../../../cluster/record/control-plane-version';
+import { withEvidence } from '../../../cluster/causes/evidence';
 import { masters } from '../../../cluster/observers/masters';
 import { flattened, type Nested } from '../../../engine/nested';
 import type { MasterStatus } from '../../../engine/event';
 import type { FailureReport } from '../../../engine/failure';
 import { commandLine } from '../../../engine/watch';
-import type { Node, Pod } from '../../../kubernetes/api';
-import { kubeletVersionOf, deletedNode } from '../../../kubernetes/master-node';
-import { faultIn } from '../../../kubernetes/etcd-version';
+import type { Node, Pod } from '../../../kubernetes/api/api';
+import { kubeletVersionOf, deletedNode } from '../../../kubernetes/masters/node';
+import { faultIn } from '../../../kubernetes/etcd/version';
 import { runtime } from '../../../runtime';
 import { compareVersions, factsFor, minorOf } from '../../../versions/table';
 import type { Code } from '../codes';

@@ -1,14 +1,14 @@
 import type { Nested } from '../../../engine/nested';
 import { posix } from 'node:path';
-import { PHASE_TEXTS, rotationPhase } from '../../../cluster/authorities';
+import { PHASE_TEXTS, rotationPhase } from '../../../cluster/certificates/authorities';
 import {
   allCertificates,
   renewalAdvice,
   type Certificates,
   type ListedCertificate,
-} from '../../../cluster/certificate-list';
-import { REPLACE_DAMAGED } from '../../../cluster/certificates';
-import { lastRenewal, type AutomaticRenewal } from '../../../cluster/renewals';
+} from '../../../cluster/certificates/certificate-list';
+import { REPLACE_DAMAGED } from '../../../cluster/certificates/certificates';
+import { lastRenewal, type AutomaticRenewal } from '../../../cluster/certificates/renewals';
 import { DAY_MS, listed } from '../../../engine/format';
 import { RENEWAL_TIMER, SUPER_ADMIN_CONF } from '../../../hosts/paths';
 import type { Code } from '../codes';

@@ -4,15 +4,15 @@ import type { HostReader } from '../../../engine/host';
 import type { Nested } from '../../../engine/nested';
 import { count, DAY_MS, listed } from '../../../engine/format';
 import { ETCD_MEMBER, SNAPSHOTS } from '../../../hosts/paths';
-import { nearlyFullText, parseMetrics, sizeText, type EtcdMetrics } from '../../../kubernetes/etcd-cluster';
-import { droppedEntries, type Entries } from '../../restore/wal/log';
+import { nearlyFullText, parseMetrics, sizeText, type EtcdMetrics } from '../../../kubernetes/etcd/cluster';
+import { droppedEntries, type Entries } from '../../../snapshots/wal/log';
 import {
   listSnapshots,
   scheduleStatus,
   type ListedSnapshot,
   type ScheduleStatus,
-} from '../../snapshot/inventory';
-import { SERVICE_UNIT, TIME_LIMIT_MINUTES } from '../../snapshot/scheduled';
+} from '../../../snapshots/inventory';
+import { SERVICE_UNIT, TIME_LIMIT_MINUTES } from '../../../steps/etcd/schedule';
 import { examination, orWell, problem, type Found, well } from '../examination';
 
 /**

@@ -2,8 +2,8 @@ import { listed } from '../../../engine/format';
 import type { HostReader } from '../../../engine/host';
 import { ask, readText, readUnit } from '../../../hosts/ask';
 import type { Settings } from '../../../inputs/settings';
-import { OTHER_FIREWALLS } from '../../install/checks/firewall';
-import { missingRules, readFirewall } from '../../install/prepare/firewalld';
+import { OTHER_FIREWALLS } from '../../../preflight/firewall';
+import { missingRules, readFirewall } from '../../../steps/node/firewalld';
 import { problem, well, type Examination, type Found } from '../examination';
 
 const FIREWALLD = 'firewalld.service';

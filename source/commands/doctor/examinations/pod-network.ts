@@ -1,14 +1,14 @@
 import { apiAccess } from '../../../cluster/access';
-import { testTunnels, usesVxlan, VXLAN_LINK } from '../../../cluster/tunnels';
+import { testTunnels, usesVxlan, VXLAN_LINK } from '../../../cluster/network/tunnels';
 import { count } from '../../../engine/format';
 import type { HostReader } from '../../../engine/host';
 import { CNI_NETWORKS } from '../../../hosts/paths';
 import { isIn } from '../../../inputs/own-address';
-import { askApi, items, type ApiAccess, type Node, type Pod } from '../../../kubernetes/api';
-import { FLANNEL_DAEMON } from '../../../kubernetes/flannel';
-import { isReady } from '../../../kubernetes/master-node';
-import { POD_NETWORKS } from '../../../kubernetes/pod-networks';
-import { containerStatusesOf } from '../../../kubernetes/pods-run';
+import { askApi, items, type ApiAccess, type Node, type Pod } from '../../../kubernetes/api/api';
+import { FLANNEL_DAEMON } from '../../../kubernetes/addons/flannel';
+import { isReady } from '../../../kubernetes/masters/node';
+import { POD_NETWORKS } from '../../../kubernetes/addons/pod-networks';
+import { containerStatusesOf } from '../../../kubernetes/api/pods-run';
 import { examination, orWell, problem } from '../examination';
 
 interface Reference {

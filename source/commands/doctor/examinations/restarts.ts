@@ -1,5 +1,5 @@
 import { DAY_MS } from '../../../engine/format';
-import type { Pod } from '../../../kubernetes/api';
+import type { Pod } from '../../../kubernetes/api/api';
 import { problem, type Found } from '../examination';
 import { ageText } from './database';
 

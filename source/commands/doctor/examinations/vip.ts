@@ -1,12 +1,12 @@
-import { apiserverHealthy, endpointHealthy } from '../../../cluster/etcd-health';
-import { keepalivedLog, stateIn } from '../../../cluster/keepalived-state';
-import { vipHolder } from '../../../cluster/membership';
+import { apiserverHealthy, endpointHealthy } from '../../../cluster/etcd/health';
+import { keepalivedLog, stateIn } from '../../../cluster/network/keepalived-state';
+import { vipHolder } from '../../../cluster/etcd/membership';
 import { unmetOf } from '../../../engine/condition';
 import { listed } from '../../../engine/format';
 import type { Nested } from '../../../engine/nested';
 import type { Vip } from '../../../inputs/settings';
-import type { Pod } from '../../../kubernetes/api';
-import { staticPodName } from '../../../kubernetes/names';
+import type { Pod } from '../../../kubernetes/api/api';
+import { staticPodName } from '../../../kubernetes/api/names';
 import { runtime } from '../../../runtime';
 import { PATIENT_MS } from '../cluster';
 import { examination, problem, well, type Found } from '../examination';

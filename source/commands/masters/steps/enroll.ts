@@ -1,20 +1,25 @@
-import { recordOf, type ClusterRecord } from '../../../cluster/record';
+import { recordOf, type ClusterRecord } from '../../../cluster/record/record';
 import { directory } from '../../../engine/change';
 import { difference } from '../../../changes/desired';
 import { apiAccess } from '../../../cluster/access';
-import { keepalivedIn, type Lineup } from '../../../cluster/lineup';
-import { askStored, readStored, storedFor } from '../../../cluster/stored';
+import { keepalivedIn, type Lineup } from '../../../cluster/record/lineup';
+import { askStored, readStored, storedFor } from '../../../cluster/record/stored';
 import type { HostReader } from '../../../engine/host';
 import { Secret } from '../../../engine/secret';
 import { step, type Step } from '../../../engine/step';
 import { readText } from '../../../hosts/ask';
 import { KEEPALIVED_CONFIGURATION, KEEPALIVED_MANIFEST, KUBERNETES, MASTERS } from '../../../hosts/paths';
 import type { Master } from '../../../inputs/master';
-import { keepalivedFiles } from '../../../kubernetes/keepalived';
-import { KEPT_TILLER, ownCopy } from '../../../kubernetes/master-files';
-import { certificatesFor, withSiteNames } from '../../install/steps/cluster-certificates';
-import { etcdFiles, textsOf } from '../../install/steps/master-files';
-import { compareSecret, masterEntries, storeEntries, wantedSecret } from '../../install/steps/master-secret';
+import { keepalivedFiles } from '../../../kubernetes/masters/keepalived';
+import { KEPT_TILLER, ownCopy } from '../../../kubernetes/masters/files';
+import { certificatesFor, withSiteNames } from '../../../steps/certificates/cluster-certificates';
+import { etcdFiles, textsOf } from '../../../steps/stored-files/master-files';
+import {
+  compareSecret,
+  masterEntries,
+  storeEntries,
+  wantedSecret,
+} from '../../../steps/stored-files/master-secret';
 
 /** Where every master has the files that it needs only if it has to repair others. */
 const KEPT = `${KUBERNETES}/kube-el7-install/`;

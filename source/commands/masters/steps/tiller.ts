@@ -1,17 +1,17 @@
 import { difference } from '../../../changes/desired';
 import { apiAccess } from '../../../cluster/access';
-import { TILLER } from '../../../cluster/addon-images';
-import { apiserverHealthyOn } from '../../../cluster/etcd-health';
+import { TILLER } from '../../../cluster/record/addon-images';
+import { apiserverHealthyOn } from '../../../cluster/etcd/health';
 import { until } from '../../../engine/change';
 import { step, type Step } from '../../../engine/step';
 import type { Master } from '../../../inputs/master';
 import type { Settings } from '../../../inputs/settings';
-import { askApi, patchObject } from '../../../kubernetes/api';
-import type { DaemonSet } from '../../../kubernetes/master-objects';
-import { isMarked, marked, nodesOf, type KubeObject } from '../../../kubernetes/objects';
-import { tillerAffinity, tillerObjects } from '../../../kubernetes/tiller';
+import { askApi, patchObject } from '../../../kubernetes/api/api';
+import type { DaemonSet } from '../../../kubernetes/masters/objects';
+import { isMarked, marked, nodesOf, type KubeObject } from '../../../kubernetes/api/objects';
+import { tillerAffinity, tillerObjects } from '../../../kubernetes/addons/tiller';
 import { toYaml } from '../../../kubernetes/yaml';
-import { manifestFile } from '../../install/steps/manifest-step';
+import { manifestFile } from '../../../steps/shared/manifest-step';
 
 /**
  * Lets tiller run on exactly the current masters, if an installation has bound it to the names of masters.

@@ -1,8 +1,8 @@
 import { difference, type Desired, rewriteStep } from '../../../changes/desired';
-import { endpointHealthy, silentEndpoint } from '../../../cluster/etcd-health';
-import { withVip } from '../../../cluster/lineup';
+import { endpointHealthy, silentEndpoint } from '../../../cluster/etcd/health';
+import { withVip } from '../../../cluster/record/lineup';
 import { isMet } from '../../../engine/condition';
-import { certificatesOn } from '../../../cluster/certificates';
+import { certificatesOn } from '../../../cluster/certificates/certificates';
 import { until, write, service } from '../../../engine/change';
 import { step, type Step } from '../../../engine/step';
 import { Failure } from '../../../engine/failure';
@@ -18,12 +18,12 @@ import {
 } from '../../../hosts/paths';
 import type { Master } from '../../../inputs/master';
 import type { Settings } from '../../../inputs/settings';
-import { apiEndpoint } from '../../../kubernetes/api-endpoint';
-import { withServer } from '../../../kubernetes/kubeconfig';
-import { withMark } from '../../../kubernetes/renewal-mark';
-import { apiserverCertificate, withSiteNames } from '../../install/steps/cluster-certificates';
-import { podRestarted } from '../../install/steps/master-condition';
-import { POD_TIMEOUT_MS } from '../../renew/steps/control-plane';
+import { apiEndpoint } from '../../../kubernetes/kubeadm/api-endpoint';
+import { withServer } from '../../../kubernetes/kubeadm/kubeconfig';
+import { withMark } from '../../../kubernetes/masters/renewal-mark';
+import { apiserverCertificate, withSiteNames } from '../../../steps/certificates/cluster-certificates';
+import { podRestarted } from '../../../steps/shared/master-condition';
+import { POD_TIMEOUT_MS } from '../../../steps/renewal/control-plane';
 
 /** Adds the VIP to the names in the certificate of a single master's apiserver. */
 export function vipCertificate(settings: Settings, here: Master): Step {

@@ -1,11 +1,11 @@
 import { requiringApi } from '../../../cluster/required-answers';
 import { run, type Change } from '../../../engine/change';
 import { step, type Step } from '../../../engine/step';
-import { KUBECTL_TIMEOUT_MS, WHILE_UNANSWERED, type Pod } from '../../../kubernetes/api';
-import { readPods, askNode, MIGRATES } from '../../../kubernetes/master-node';
-import { containerStatusesOf } from '../../../kubernetes/pods-run';
-import { ownKubectl } from '../../install/steps/join-other';
-import { evictions, hasOtherWorker, isStuck, leaves } from '../../upgrade/steps/drain';
+import { KUBECTL_TIMEOUT_MS, WHILE_UNANSWERED, type Pod } from '../../../kubernetes/api/api';
+import { readPods, askNode, MIGRATES } from '../../../kubernetes/masters/node';
+import { containerStatusesOf } from '../../../kubernetes/api/pods-run';
+import { ownKubectl } from '../../../steps/join/join-other';
+import { evictions, hasOtherWorker, isStuck, leaves } from '../../../steps/node/drain';
 import type { Migration } from '../migration';
 
 /**

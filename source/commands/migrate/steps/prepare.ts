@@ -1,18 +1,18 @@
-import { manifestNames } from '../../../cluster/static-pods';
+import { manifestNames } from '../../../cluster/record/static-pods';
 import { type Change, service, write } from '../../../engine/change';
 import type { HostReader } from '../../../engine/host';
 import type { Secret } from '../../../engine/secret';
 import { type Step, step } from '../../../engine/step';
 import { readText, readUnit } from '../../../hosts/ask';
 import { STATIC_PODS, dropInsOf } from '../../../hosts/paths';
-import type { Pod } from '../../../kubernetes/api';
-import { FLANNEL_DAEMON } from '../../../kubernetes/flannel';
-import { readPods } from '../../../kubernetes/master-node';
-import { MASTERS_DAEMON } from '../../../kubernetes/master-objects';
-import { containersOf } from '../../../kubernetes/pods-run';
+import type { Pod } from '../../../kubernetes/api/api';
+import { FLANNEL_DAEMON } from '../../../kubernetes/addons/flannel';
+import { readPods } from '../../../kubernetes/masters/node';
+import { MASTERS_DAEMON } from '../../../kubernetes/masters/objects';
+import { containersOf } from '../../../kubernetes/api/pods-run';
 import { neededImages } from '../../../registry/needed';
 import { runtime, formerRuntime } from '../../../runtime';
-import { pullStep } from '../../install/steps/pull-images';
+import { pullStep } from '../../../steps/node/pull-images';
 import type { Migration } from '../migration';
 
 /** Pulls the images without which the node does not become Ready, before anything stops. */

@@ -4,7 +4,7 @@ import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
 import { flushExisting } from '../../../hosts/flush';
 import { UNDO } from '../../../hosts/paths';
-import { removeTree } from '../../reset/kept';
+import { removeTree } from '../../../steps/teardown/kept';
 
 /** Deletes the directories that were created for the changes. A directory that contains other files stays. */
 export function directories(targets: readonly Target[], host: string | undefined): Step {

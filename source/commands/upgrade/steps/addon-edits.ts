@@ -1,14 +1,14 @@
 import { apiAccess } from '../../../cluster/access';
-import { apiserverHealthyOn } from '../../../cluster/etcd-health';
+import { apiserverHealthyOn } from '../../../cluster/etcd/health';
 import { requiringApi } from '../../../cluster/required-answers';
 import { directory, until, type Change } from '../../../engine/change';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
 import { BEFORE_UPGRADE } from '../../../hosts/paths';
-import { withEdits } from '../../../kubernetes/addon-edits';
-import { askApi, runKubectl } from '../../../kubernetes/api';
-import { COREDNS, PROXY } from '../../../kubernetes/kubeadm-config';
-import { pathOf, type KubeObject } from '../../../kubernetes/objects';
+import { withEdits } from '../../../kubernetes/addons/addon-edits';
+import { askApi, runKubectl } from '../../../kubernetes/api/api';
+import { COREDNS, PROXY } from '../../../kubernetes/kubeadm/kubeadm-config';
+import { pathOf, type KubeObject } from '../../../kubernetes/api/objects';
 import type { Upgrade } from '../upgrade';
 import { keep, KEPT_OBJECTS, keptObjects, objectsOf } from './backup';
 

@@ -1,9 +1,9 @@
 import { posix } from 'node:path';
 import * as v from 'valibot';
 import { apiAccess } from '../../../cluster/access';
-import { configuredVersion, manifestVersion } from '../../../cluster/control-plane-version';
-import { apiserverHealthy, apiserverHealthyOn } from '../../../cluster/etcd-health';
-import { withEvidence } from '../../../cluster/evidence';
+import { configuredVersion, manifestVersion } from '../../../cluster/record/control-plane-version';
+import { apiserverHealthy, apiserverHealthyOn } from '../../../cluster/etcd/health';
+import { withEvidence } from '../../../cluster/causes/evidence';
 import { requiringApi } from '../../../cluster/required-answers';
 import { isMet, unmet } from '../../../engine/condition';
 import { type Change, directory, write } from '../../../engine/change';
@@ -22,7 +22,7 @@ import {
   CONTROL_PLANE_MANIFESTS,
   UPGRADE_NOTE,
 } from '../../../hosts/paths';
-import { askApi } from '../../../kubernetes/api';
+import { askApi } from '../../../kubernetes/api/api';
 import {
   COREDNS,
   COREDNS_MAP,
@@ -30,13 +30,13 @@ import {
   kubeletConfigMap,
   PROXY,
   PROXY_MAP,
-} from '../../../kubernetes/kubeadm-config';
-import { type KubeObject, pathOf } from '../../../kubernetes/objects';
+} from '../../../kubernetes/kubeadm/kubeadm-config';
+import { type KubeObject, pathOf } from '../../../kubernetes/api/objects';
 import { compareVersions, latestVersion } from '../../../versions/table';
-import { saveBefore } from '../../install/steps/etcd-snapshot';
-import { handVipOver } from '../../install/steps/hand-vip-over';
-import { awaitAll } from '../../renew/steps/control-plane';
-import { removeTree } from '../../reset/kept';
+import { saveBefore } from '../../../steps/etcd/snapshot';
+import { handVipOver } from '../../../steps/vip/hand-vip-over';
+import { awaitAll } from '../../../steps/renewal/control-plane';
+import { removeTree } from '../../../steps/teardown/kept';
 import type { Upgrade } from '../upgrade';
 import { runsNew } from './master';
 

@@ -3,12 +3,12 @@ import type { Change } from '../../../engine/change';
 import { object, text } from '../../../engine/json';
 import { step, type Step } from '../../../engine/step';
 import { isNewerTag, tagOf } from '../../../inputs/images';
-import { askApi } from '../../../kubernetes/api';
-import { imageOf, changeCoredns, type Deployment } from '../../../kubernetes/coredns';
-import { converted, isKubeadms, withMarksOf } from '../../../kubernetes/corefile';
-import { COREDNS, COREDNS_MAP } from '../../../kubernetes/kubeadm-config';
-import { pathOf } from '../../../kubernetes/objects';
-import { readCorefile, replaceCorefile, type CorefileMap } from '../../install/steps/dns';
+import { askApi } from '../../../kubernetes/api/api';
+import { imageOf, changeCoredns, type Deployment } from '../../../kubernetes/addons/coredns';
+import { converted, isKubeadms, withMarksOf } from '../../../kubernetes/addons/corefile';
+import { COREDNS, COREDNS_MAP } from '../../../kubernetes/kubeadm/kubeadm-config';
+import { pathOf } from '../../../kubernetes/api/objects';
+import { readCorefile, replaceCorefile, type CorefileMap } from '../../../steps/addons/dns';
 import type { Upgrade } from '../upgrade';
 import { keptObjects } from './backup';
 

@@ -1,9 +1,9 @@
 import { rewriteStep } from '../../../changes/desired';
 import { apiAccess } from '../../../cluster/access';
-import { clusterConfiguration, writeClusterConfiguration } from '../../../cluster/configuration';
-import { configuredVersion, manifestVersion } from '../../../cluster/control-plane-version';
-import { apiserverHealthyOn } from '../../../cluster/etcd-health';
-import { withEvidence } from '../../../cluster/evidence';
+import { clusterConfiguration, writeClusterConfiguration } from '../../../cluster/record/configuration';
+import { configuredVersion, manifestVersion } from '../../../cluster/record/control-plane-version';
+import { apiserverHealthyOn } from '../../../cluster/etcd/health';
+import { withEvidence } from '../../../cluster/causes/evidence';
 import { requiringApi } from '../../../cluster/required-answers';
 import { directory, run, until, write, type Change } from '../../../engine/change';
 import type { HostReader } from '../../../engine/host';
@@ -22,20 +22,20 @@ import {
 import { tagOf } from '../../../inputs/images';
 import type { Settings } from '../../../inputs/settings';
 import { OWN_TIMINGS } from '../../../inputs/timings';
-import { askApi, askObject, WHILE_UNANSWERED } from '../../../kubernetes/api';
-import { imageIn } from '../../../kubernetes/etcd-version';
+import { askApi, askObject, WHILE_UNANSWERED } from '../../../kubernetes/api/api';
+import { imageIn } from '../../../kubernetes/etcd/version';
 import {
   COREDNS,
   kubeadmPhases,
   kubeletConfigMap,
   PROXY,
   PROXY_MAP,
-} from '../../../kubernetes/kubeadm-config';
-import { CONFIG_WITHOUT_TOKEN } from '../../../kubernetes/master-files';
+} from '../../../kubernetes/kubeadm/kubeadm-config';
+import { CONFIG_WITHOUT_TOKEN } from '../../../kubernetes/masters/files';
 import { toYaml } from '../../../kubernetes/yaml';
 import { configuredFlags } from '../configured-flags';
 import { configuredWith, upgradedConfiguration, upgradedRecord, type Upgrade } from '../upgrade';
-import { handVipOver } from '../../install/steps/hand-vip-over';
+import { handVipOver } from '../../../steps/vip/hand-vip-over';
 import { keepAddons } from './addon-edits';
 import { HIDE_DNS, stopsKubeadm } from './dns';
 import { runtime } from '../../../runtime';

@@ -1,6 +1,6 @@
 import { apiAccess } from '../../../cluster/access';
-import { withSums } from '../../../cluster/address-change';
-import { listOf, storedFor, storedText } from '../../../cluster/stored';
+import { withSums } from '../../../cluster/record/address-change';
+import { listOf, storedFor, storedText } from '../../../cluster/record/stored';
 import { directory, write, type Change } from '../../../engine/change';
 import { sha256 } from '../../../engine/digest';
 import type { HostReader } from '../../../engine/host';
@@ -9,13 +9,13 @@ import { step, type Step } from '../../../engine/step';
 import { readTexts } from '../../../hosts/ask';
 import { MASTERS } from '../../../hosts/paths';
 import type { Master } from '../../../inputs/master';
-import { apiEndpoint, localEndpoint } from '../../../kubernetes/api-endpoint';
-import { withServer } from '../../../kubernetes/kubeconfig';
-import { keyOf, LOCAL_KUBECONFIGS, ownCopy, ownDirectories } from '../../../kubernetes/master-files';
-import { askNode, hasFiles } from '../../../kubernetes/master-node';
-import { mastersCurrent } from '../../install/steps/masters-daemon';
-import { awaitTaken, storeChange } from '../../install/steps/store-masters';
-import { whyNotFromHere } from '../../renew/due';
+import { apiEndpoint, localEndpoint } from '../../../kubernetes/kubeadm/api-endpoint';
+import { withServer } from '../../../kubernetes/kubeadm/kubeconfig';
+import { keyOf, LOCAL_KUBECONFIGS, ownCopy, ownDirectories } from '../../../kubernetes/masters/files';
+import { askNode, hasFiles } from '../../../kubernetes/masters/node';
+import { mastersCurrent } from '../../../steps/stored-files/masters-daemon';
+import { awaitTaken, storeChange } from '../../../steps/stored-files/store-masters';
+import { whyNotFromHere } from '../../../steps/renewal/due';
 import type { Upgrade } from '../upgrade';
 
 /**

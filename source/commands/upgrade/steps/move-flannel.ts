@@ -4,8 +4,13 @@ import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
 import type { Master } from '../../../inputs/master';
 import type { Settings } from '../../../inputs/settings';
-import { askApi, runKubectl } from '../../../kubernetes/api';
-import { flannelPath, isNotMoved, FLANNEL_DAEMON, FLANNEL_SELECTOR } from '../../../kubernetes/flannel';
+import { askApi, runKubectl } from '../../../kubernetes/api/api';
+import {
+  flannelPath,
+  isNotMoved,
+  FLANNEL_DAEMON,
+  FLANNEL_SELECTOR,
+} from '../../../kubernetes/addons/flannel';
 import type { Upgrade } from '../upgrade';
 
 /** Deletes flannel's DaemonSet in the namespace of the version before: two on one node would both manage its interface. */

@@ -1,13 +1,13 @@
-import { newestOf, runningVersions } from '../../../cluster/control-plane-version';
-import { recordOf } from '../../../cluster/record';
+import { newestOf, runningVersions } from '../../../cluster/record/control-plane-version';
+import { recordOf } from '../../../cluster/record/record';
 import { write } from '../../../engine/change';
 import { check, fatal, warning, type Check } from '../../../engine/check';
 import { step, type Step } from '../../../engine/step';
 import { readText } from '../../../hosts/ask';
 import { STATIC_PODS } from '../../../hosts/paths';
 import type { Settings } from '../../../inputs/settings';
-import { noRotation } from '../../install/checks/rotation';
-import { signerOn, withSigner } from '../../renew/steps/control-plane';
+import { noRotation } from '../../../preflight/rotation';
+import { signerOn, withSigner } from '../../../steps/renewal/control-plane';
 import type { Upgrade } from '../upgrade';
 
 /** While the CAs are replaced, allows only the upgrade that `kubeadm upgrade` has begun: `certs rotate-ca` waits for that one. */

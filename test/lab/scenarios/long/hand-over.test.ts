@@ -1,7 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { dump, load } from 'js-yaml';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { stateIn } from '../../../../source/cluster/keepalived-state';
+import { stateIn } from '../../../../source/cluster/network/keepalived-state';
 import { APISERVER_MANIFEST, STATIC_PODS } from '../../../../source/hosts/paths';
 import { Lab, until, type LabHost } from '../../lab';
 import { administratorAccess } from '../../watch/api';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { RESTORE_ID } from '../../../../source/commands/restore/data';
+import { RESTORE_ID } from '../../../../source/snapshots/data';
 import { until } from '../../lab';
 import { patiently } from '../../patience';
 import { alarms } from '../alarms';

@@ -1,0 +1,188 @@
+import { posix } from 'node:path';
+import pMap from 'p-map';
+import type { HostReader } from '../../engine/host';
+import { hostnameOf } from '../../hosts/ask';
+import { CLUSTER_CA, KUBELET_CLIENT, TILLER_CA } from '../../hosts/paths';
+import { LEAF_MINUTES, MINUTE_MS } from '../../pki/holds';
+import { apiAccess } from '../access';
+import { rotationPhase, type Phase } from './authorities';
+import {
+  certificatesIn,
+  certificatesOn,
+  damagedOn,
+  readerOf,
+  certificateStatus,
+  type FoundCertificate,
+} from './certificates';
+import { readRecord } from '../record/record';
+import { automaticRenewals, type AutomaticRenewal } from './renewals';
+import { readStored } from '../record/stored';
+import { apiRequest, type ApiAccess, type Node } from '../../kubernetes/api/api';
+import { isReporting, askNodes, ofMasters } from '../../kubernetes/masters/node';
+
+export interface ListedCertificate {
+  readonly hosts: readonly string[];
+  readonly path: string;
+  readonly use: string;
+  readonly name: string;
+  readonly issuer: string;
+  readonly ca: boolean;
+  /** Whether it was signed by the CA on the same host. */
+  readonly matchesCa: boolean;
+  readonly expires: string;
+  readonly status: FoundCertificate['status'];
+}
+
+export interface Certificates {
+  /** The nearest expiry first. */
+  readonly certificates: readonly ListedCertificate[];
+  /** Hosts whose list is incomplete, because the API or their kubelet does not answer. */
+  readonly unknown: readonly string[];
+  /** This host's files whose certificate or key cannot be read, and keys of other certificates; absent if there are none. */
+  readonly damaged?: readonly string[];
+  /** How far the replacement of the CAs is, if one is under way. */
+  readonly rotation?: Phase;
+  /** Whether this host renews certificates automatically. */
+  readonly automatic: boolean;
+  /** The last automatic checks, one for each master. */
+  readonly renewals: readonly AutomaticRenewal[];
+}
+
+/** Lists the certificates of the cluster: this host's from its files, the other masters' from their stored files, and the kubelets' from a connection to each. */
+export async function allCertificates(host: HostReader, now: Date): Promise<Certificates> {
+  const [record, name, own, damaged] = await Promise.all([
+    readRecord(host),
+    hostnameOf(host),
+    certificatesOn(host, now),
+    damagedOn(host),
+  ]);
+  const others = await Promise.all(
+    (record?.settings.others ?? []).map(async ({ hostname }) => {
+      const stored = record && (await readStored(host, apiAccess(record.here), hostname));
+      return { hostname, found: stored && (await certificatesIn(readerOf(stored), now)) };
+    }),
+  );
+  const renewals = record === undefined ? [] : await automaticRenewals(host, record);
+  // Last: many kubelets that do not answer use up the time of `doctor`.
+  const access = record && apiAccess(record.here);
+  const nodes = (access && (await askNodes(host, access))) ?? [];
+  const mastersFirst = [...new Set([...ofMasters(nodes, record?.masters ?? []), ...nodes])];
+  const kubelets = access ? await kubeletCertificates(host, access, mastersFirst, now) : [];
+  const elsewhere = kubelets.filter(({ hostname }) => hostname !== name);
+  const all = [{ hostname: name, found: own }, ...others].flatMap(({ hostname, found = [] }) =>
+    found.map(one => ({ hostname, one })),
+  );
+  const rows = new Map<string, ListedCertificate>();
+  for (const { hostname, one } of all) {
+    const key = `${one.place.use} ${one.fingerprint}`;
+    const hosts = new Set([...(rows.get(key)?.hosts ?? []), hostname]);
+    rows.set(key, {
+      hosts: [...hosts],
+      path: one.place.path,
+      use: one.place.use,
+      name: one.facts.commonName,
+      issuer: one.issuer,
+      ca: one.facts.isCa,
+      matchesCa: one.ours,
+      expires: one.facts.expires.toISOString(),
+      status: one.status,
+    });
+  }
+  const ca = own.find(({ place }) => place.path === CLUSTER_CA.certPath)?.facts.commonName ?? '';
+  const minutes = record?.settings.certificateMinutes ?? LEAF_MINUTES;
+  const silent = [
+    ...others.filter(({ found }) => found === undefined),
+    ...elsewhere.filter(({ expires }) => expires === undefined),
+  ];
+  const rotation = await rotationPhase(host);
+  return {
+    ...(rotation === undefined ? {} : { rotation }),
+    ...(damaged.length === 0 ? {} : { damaged }),
+    certificates: [...rows.values(), ...elsewhere.flatMap(one => kubeletRow(one, ca, minutes, now))].sort(
+      (a, b) => (a.expires < b.expires ? -1 : 1),
+    ),
+    unknown: [...new Set(silent.map(({ hostname }) => hostname))].sort(),
+    automatic: record?.settings.renewsCertificates ?? false,
+    renewals,
+  };
+}
+
+/** `certs renew` does not reach the kubelets of other hosts. */
+export const KUBELET_NOT_RENEWED =
+  'A kubelet renews its own certificate, long before it expires. Look for a pending request (`kubectl get csr`), and see `journalctl -u kubelet` on that node. If it is a master, `kube-el7-install certs renew` there renews it, too.';
+
+/** What to do about certificates that have expired, or expire soon. Each advice is listed once. */
+export function renewalAdvice(due: readonly ListedCertificate[]): readonly string[] {
+  return [...new Set(due.map(fixOf))];
+}
+
+/** `certs renew` replaces neither CAs nor what another CA has signed. */
+function fixOf({ ca, matchesCa, use, path, status }: ListedCertificate): string {
+  if (path === TILLER_CA.certPath)
+    return `To replace tiller's CA, move ${posix.dirname(path)} away, and run the installer again.`;
+  if (ca && status === 'expired')
+    return 'For an expired CA, see "Manual rotation of CA certificates" in the Kubernetes documentation.';
+  if (ca) return 'Replace the CAs: `kube-el7-install certs rotate-ca`.';
+  if (!matchesCa) return `Another CA has signed that of ${use}: renew it there.`;
+  if (path === KUBELET_CLIENT) return KUBELET_NOT_RENEWED;
+  return 'Run `kube-el7-install certs renew`. It shows the plan first.';
+}
+
+/** The status of a kubelet's certificate, which is valid for so many minutes when it is new. */
+export function kubeletStatus(expires: Date, minutes: number, now: Date): FoundCertificate['status'] {
+  const notBefore = new Date(expires.getTime() - minutes * MINUTE_MS);
+  return certificateStatus({ notBefore, expires }, true, now);
+}
+
+function kubeletRow({ hostname, expires }: KubeletCertificate, issuer: string, minutes: number, now: Date) {
+  if (expires === undefined) return [];
+  return [
+    {
+      hosts: [hostname],
+      path: KUBELET_CLIENT,
+      use: 'kubelet',
+      name: `system:node:${hostname}`,
+      issuer,
+      ca: false,
+      matchesCa: true,
+      expires: expires.toISOString(),
+      status: kubeletStatus(expires, minutes, now),
+    },
+  ];
+}
+
+/** A node, and when its kubelet's client certificate expires; undefined if the kubelet does not report it. */
+interface KubeletCertificate {
+  readonly hostname: string;
+  readonly expires: Date | undefined;
+}
+
+/** Fewer than the connections to one server (hosts/connections.ts): the timeout of a request also runs while it waits for one. */
+const KUBELETS_AT_ONCE = 5;
+
+/** Reads the expiry dates from the kubelets of these nodes through the API, because a worker's files cannot be read from another host. */
+export function kubeletCertificates(
+  host: HostReader,
+  access: ApiAccess,
+  nodes: readonly Node[],
+  now: Date,
+): Promise<readonly KubeletCertificate[]> {
+  const ask = async ({ metadata: { name } }: Node): Promise<KubeletCertificate> => {
+    const answer = await host.request(apiRequest(access, `/api/v1/nodes/${name}/proxy/metrics`));
+    return { hostname: name, expires: 'body' in answer ? endIn(answer.body, now) : undefined };
+  };
+  // Each request to a lost host takes until its timeout, so those are last.
+  const inOrder = [...nodes.filter(isReporting), ...nodes.filter(node => !isReporting(node))];
+  return pMap(inOrder, ask, { concurrency: KUBELETS_AT_ONCE });
+}
+
+/** The certificate's remaining seconds; in older versions, its expiry time (kubernetes pkg/kubelet/certificate/kubelet.go). */
+const METRIC = /^kubelet_certificate_manager_client_(ttl|expiration)_seconds (-?\d\S*)$/m;
+
+function endIn(metrics: string, now: Date): Date | undefined {
+  const [, kind, value] = METRIC.exec(metrics) ?? [];
+  // The kubelet of 1.18 has that metric, but leaves it at 0.
+  if (value === undefined || (kind === 'expiration' && Number(value) === 0)) return undefined;
+  const end = new Date(Math.round(Number(value)) * 1000 + (kind === 'ttl' ? now.getTime() : 0));
+  return Number.isNaN(end.getTime()) ? undefined : end;
+}

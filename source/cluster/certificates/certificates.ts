@@ -1,0 +1,287 @@
+import type { X509Certificate } from 'node:crypto';
+import type { FailureReport } from '../../engine/failure';
+import type { HostReader } from '../../engine/host';
+import { readText, readTolerantOfHome } from '../../hosts/ask';
+import {
+  ADMIN_CONF,
+  ADMIN_KUBECONFIG,
+  ADMINISTRATOR,
+  APISERVER_CERTIFICATE,
+  CLUSTER_CA,
+  ETCD_CA,
+  ETCD_CLIENT,
+  ETCD_HEALTH_CHECK,
+  ETCD_PKI,
+  FRONT_PROXY_CA,
+  HELM_CLIENT,
+  KUBELET_CLIENT,
+  KUBELET_CONF,
+  KUBERNETES,
+  PKI,
+  SUPER_ADMIN_CONF,
+  TILLER_CA,
+  TILLER_SERVER,
+  type Pair,
+} from '../../hosts/paths';
+import { clientCertificate, trustedCas } from '../../kubernetes/kubeadm/kubeconfig';
+import { KEPT_TILLER } from '../../kubernetes/masters/files';
+import { lastPart, MINUTE_MS } from '../../pki/holds';
+import {
+  certificateFacts,
+  certificatesIn as certificatesOf,
+  isSignedBy,
+  keyFor,
+  parseCertificate,
+  parseKey,
+  type CertificateFacts,
+} from '../../pki/parse';
+import { successorOf } from './authorities';
+import type { StoredMaster } from '../record/stored';
+
+export interface CertificateLocation {
+  readonly path: string;
+  /** The purpose of the certificate, for display. */
+  readonly use: string;
+  /** The CA that signs it; absent for a CA. */
+  readonly ca?: Pair;
+  /**
+   * pair: the key is in a separate file; kubeconfig: the kubeconfig contains certificate and key;
+   * kubelet: both are in one file that the kubelet renews; copy: a copy of a certificate that is renewed elsewhere.
+   */
+  readonly form: 'pair' | 'kubeconfig' | 'kubelet' | 'copy';
+}
+
+const pair = (path: string, use: string, ca?: Pair): CertificateLocation => ({
+  path,
+  use,
+  form: 'pair',
+  ...(ca === undefined ? {} : { ca }),
+});
+const kubeconfig = (path: string, use: string): CertificateLocation => ({
+  path,
+  use,
+  ca: CLUSTER_CA,
+  form: 'kubeconfig',
+});
+
+/** All of them, etcd's first: nothing works without those. */
+export const CERTIFICATE_PLACES: readonly CertificateLocation[] = [
+  pair(ETCD_CA.certPath, "etcd's CA"),
+  pair(CLUSTER_CA.certPath, "the cluster's CA"),
+  pair(FRONT_PROXY_CA.certPath, 'the front proxy CA'),
+  pair(TILLER_CA.certPath, "tiller's CA"),
+  pair(`${ETCD_PKI}/server.crt`, 'etcd, to its clients', ETCD_CA),
+  pair(`${ETCD_PKI}/peer.crt`, 'etcd, among its members', ETCD_CA),
+  pair(ETCD_HEALTH_CHECK.certPath, "etcd's health checks", ETCD_CA),
+  pair(ETCD_CLIENT.certPath, 'apiserver, to etcd', ETCD_CA),
+  pair(APISERVER_CERTIFICATE, 'apiserver', CLUSTER_CA),
+  pair(`${PKI}/apiserver-kubelet-client.crt`, 'apiserver, to kubelets', CLUSTER_CA),
+  pair(`${PKI}/front-proxy-client.crt`, 'apiserver, as a proxy', FRONT_PROXY_CA),
+  pair(ADMINISTRATOR.certPath, 'administrator', CLUSTER_CA),
+  kubeconfig(`${KUBERNETES}/controller-manager.conf`, 'controller manager'),
+  kubeconfig(`${KUBERNETES}/scheduler.conf`, 'scheduler'),
+  kubeconfig(ADMIN_CONF, 'admin.conf'),
+  kubeconfig(SUPER_ADMIN_CONF, 'super-admin.conf'),
+  kubeconfig(ADMIN_KUBECONFIG, "root's kubeconfig"),
+  kubeconfig(KUBELET_CONF, 'kubelet'),
+  { path: KUBELET_CLIENT, use: 'kubelet', ca: CLUSTER_CA, form: 'kubelet' },
+  pair(TILLER_SERVER.certPath, 'tiller', TILLER_CA),
+  pair(HELM_CLIENT.certPath, 'helm', TILLER_CA),
+  { path: `${KEPT_TILLER}/tiller.crt`, use: 'tiller', ca: pairOf(`${KEPT_TILLER}/ca.crt`), form: 'copy' },
+];
+
+/** The certificate and key paths for a certificate path. Helm's files have other extensions. */
+export function pairOf(certPath: string): Pair {
+  const keyPath =
+    certPath === HELM_CLIENT.certPath ? HELM_CLIENT.keyPath : certPath.replace(/\.crt$/, '.key');
+  return { certPath, keyPath };
+}
+
+/** expiring: less than a month is left, or less than a third of a shorter lifetime. not-valid-yet: this host's clock or the issuer's clock is wrong. */
+export type CertificateStatus = 'valid' | 'expiring' | 'expired' | 'not-valid-yet';
+
+export interface FoundCertificate {
+  readonly place: CertificateLocation;
+  readonly facts: CertificateFacts;
+  readonly issuer: string;
+  /** Whether a CA in the master's CA file signed it; true for a CA. */
+  readonly ours: boolean;
+  /** It is kubeadm's super-admin.conf, from the CA that was replaced. The cluster does not store it, so a rotation on another master misses it. */
+  readonly leftBehind?: boolean;
+  /** During a CA rotation: its issuer is not the current signer, or its kubeconfig trusts other CAs than those in the CA file. */
+  readonly outdated: boolean;
+  /** It is valid at least as long as its CA, so a renewal cannot extend it. */
+  readonly endsWithCa: boolean;
+  readonly status: CertificateStatus;
+  /** For a CA, the fingerprints of all certificates in its file. */
+  readonly fingerprint: string;
+}
+
+type Read = (path: string) => Promise<Buffer | undefined>;
+
+/** All certificates that `read` finds, in a host's files or in a master's stored files. They are checked against the CAs that `readCa` finds. */
+export async function certificatesIn(
+  read: Read,
+  now: Date,
+  readCa = read,
+): Promise<readonly FoundCertificate[]> {
+  const found = await Promise.all(CERTIFICATE_PLACES.map(place => foundAt(place, read, now, readCa)));
+  return found.flatMap(one => one ?? []);
+}
+
+/** The same for the files of a host. */
+export function certificatesOn(host: HostReader, now: Date): Promise<readonly FoundCertificate[]> {
+  return certificatesIn(path => readTolerantOfHome(host, path), now);
+}
+
+/** The files of this host that exist, but whose certificate or key cannot be read, as after a power cut, and keys of other certificates. */
+export async function damagedOn(host: HostReader): Promise<readonly string[]> {
+  const unless = async (path: string, parses: (content: Buffer) => unknown) => {
+    const content = await readTolerantOfHome(host, path);
+    return content === undefined || parses(content) ? [] : [path];
+  };
+  const found = CERTIFICATE_PLACES.map(async ({ path, form }) => {
+    if (form !== 'pair') return unless(path, form === 'kubeconfig' ? isKubeconfig : parseCertificate);
+    const content = await readTolerantOfHome(host, path);
+    const certificate = content && parseCertificate(content);
+    const key = await unless(pairOf(path).keyPath, found => isKeyOf(certificate, found.toString()));
+    return content === undefined || certificate ? key : [path, ...key];
+  });
+  return (await Promise.all(found)).flat();
+}
+
+/** It need not have a certificate of its own: it may name a file, or have a token. */
+function isKubeconfig(content: Buffer): boolean {
+  const pem = clientCertificate(content.toString());
+  return pem === undefined ? /[^\s\0]/.test(content.toString()) : parseCertificate(pem) !== undefined;
+}
+
+/** A site may keep a CA's key with a passphrase. Without a certificate, any key will do. */
+function isKeyOf(certificate: X509Certificate | undefined, pem: string): boolean {
+  return pem.includes('ENCRYPTED') || (certificate ? keyFor(certificate, pem) : parseKey(pem)) !== undefined;
+}
+
+/** Whether a certificate and its key exist, can be read, and belong together. */
+export async function isKeyPair(host: HostReader, { certPath, keyPath }: Pair): Promise<boolean> {
+  const certificate = parseCertificate(await readText(host, certPath));
+  return certificate !== undefined && keyFor(certificate, await readText(host, keyPath)) !== undefined;
+}
+
+export const REPLACE_DAMAGED =
+  "`kube-el7-install certs renew` replaces those that etcd's CA has signed. It also replaces the key of an intact certificate that the cluster has issued. Copy others from a backup.";
+
+/** Whether this host has what it needs to ask etcd's members. If not, their silence means nothing. */
+export async function canAskEtcd(host: HostReader, now: Date): Promise<boolean> {
+  return (await etcdCertificateFault(host, now, { prefix: ETCD_HEALTH_CHECK.certPath })) === undefined;
+}
+
+/**
+ * Why etcd on this host cannot be reached, whether it runs or not; undefined if its certificates can be used.
+ * `renews` skips the lost and expired ones that a restore replaces.
+ */
+export async function etcdCertificateFault(
+  host: HostReader,
+  now: Date,
+  { prefix = ETCD_PKI, renews = false }: { readonly prefix?: string; readonly renews?: boolean } = {},
+): Promise<FailureReport | undefined> {
+  const fault = (what: string, hint: string): FailureReport => ({
+    code: 'etcd-certificate',
+    message: `This host cannot tell whether etcd works, because ${what}.`,
+    hint: `${hint} Then check again: etcd's data may need no repair.`,
+  });
+  const found = await certificatesOn(host, now);
+  if (!found.some(({ place }) => place.path === ETCD_CA.certPath))
+    return fault(`${ETCD_CA.certPath} is missing or damaged`, 'Copy it from another master or a backup.');
+  const canSign = await isKeyPair(host, ETCD_CA);
+  for (const place of CERTIFICATE_PLACES.filter(({ path, ca }) => ca && path.startsWith(prefix))) {
+    const isLost = !(await isKeyPair(host, pairOf(place.path)));
+    const { status = 'valid', ours, endsWithCa } = found.find(one => one.place === place) ?? {};
+    if (renews && canSign && (isLost || (status === 'expired' && ours && !endsWithCa))) continue;
+    if (isLost)
+      return fault(
+        `${place.path} or its key is missing or damaged`,
+        `${canSign ? '' : COPY_KEY}Run \`${RENEW}\`. ${FILES_FIRST}`,
+      );
+    if (ours === false && place.path === ETCD_HEALTH_CHECK.certPath)
+      return fault(
+        `${place.path} is not signed by ${ETCD_CA.certPath}`,
+        `Copy the one that was replaced, with its key, from another master or a backup. If that is not the CA, you can instead move it and its key away, and run \`${RENEW}\`. ${FILES_FIRST}`,
+      );
+    if (isInvalid({ status }))
+      return fault(
+        `${place.path} ${status === 'expired' ? 'has expired' : 'is not valid yet'}`,
+        `Check the clock. If it is correct, run \`${RENEW} --all\`. ${FILES_FIRST}`,
+      );
+  }
+  return undefined;
+}
+
+const RENEW = 'kube-el7-install certs renew';
+const COPY_KEY = `Copy ${ETCD_CA.keyPath} from another master or a backup. `;
+const FILES_FIRST = "It writes this host's files first, so you can stop it if it waits for etcd.";
+
+/** Reads a master's files as the cluster keeps them. */
+export function readerOf({ files, values }: StoredMaster): Read {
+  return path => Promise.resolve(values.get(files.find(file => file.path === path)?.key ?? ''));
+}
+
+async function foundAt(place: CertificateLocation, read: Read, now: Date, readCa: Read) {
+  const content = await read(place.path);
+  const pem = content && (place.form === 'kubeconfig' ? clientCertificate(content.toString()) : content);
+  const certificate = pem && parseCertificate(pem);
+  if (certificate === undefined) return undefined;
+  const authority = place.ca && (await readCa(place.ca.certPath));
+  const issuers = certificatesOf(authority?.toString() ?? '');
+  const issuer = issuers.find(one => isSignedBy(certificate, one));
+  const last = issuer ?? issuers[0];
+  const trusted = place.form === 'kubeconfig' ? trustedCas(content?.toString() ?? '') : undefined;
+  const facts = certificateFacts(certificate);
+  const signer = /^CN=(.*)$/m.exec(certificate.issuer)?.[1] ?? certificate.issuer;
+  return {
+    place,
+    facts,
+    fingerprint:
+      place.ca === undefined
+        ? fingerprints(certificatesOf(pem?.toString() ?? ''))
+        : certificate.fingerprint256,
+    issuer: signer,
+    ours: place.ca === undefined || issuer !== undefined,
+    leftBehind:
+      place.path === SUPER_ADMIN_CONF &&
+      facts.commonName === 'kubernetes-super-admin' &&
+      issuer === undefined &&
+      issuers.some(one => certificateFacts(one).commonName === successorOf(signer)),
+    outdated:
+      issuer !== issuers[0] ||
+      (trusted !== undefined && fingerprints(certificatesOf(trusted)) !== fingerprints(issuers)),
+    endsWithCa: last !== undefined && certificateFacts(last).expires <= facts.expires,
+    status: certificateStatus(facts, place.form === 'kubelet', now),
+  };
+}
+
+function fingerprints(certificates: readonly X509Certificate[]): string {
+  return certificates.map(({ fingerprint256 }) => fingerprint256).join(' ');
+}
+
+/** A kubelet renews its certificate after 70 to 90 % of the lifetime (client-go, util/certificate). If less is left, that renewal is failing. */
+export function certificateStatus(
+  { notBefore, expires }: Pick<CertificateFacts, 'notBefore' | 'expires'>,
+  byKubelet: boolean,
+  now: Date,
+): CertificateStatus {
+  const left = expires.getTime() - now.getTime();
+  const lifetime = expires.getTime() - notBefore.getTime();
+  if (left <= 0) return 'expired';
+  if (left > lifetime + 60 * MINUTE_MS) return 'not-valid-yet';
+  return left < (byKubelet ? Math.min(lifetime / 10, lastPart(lifetime)) : lastPart(lifetime))
+    ? 'expiring'
+    : 'valid';
+}
+
+/** Whether connections that need a certificate fail now. */
+export function isInvalid({ status }: { readonly status: CertificateStatus }): boolean {
+  return status === 'expired' || status === 'not-valid-yet';
+}
+
+export const NOT_VALID_YET =
+  'Some certificates are not valid yet. Check the clock. If it is correct, run: `kube-el7-install certs renew --all`';

@@ -1,0 +1,93 @@
+import { listed } from '../../engine/format';
+import { namesOf } from '../../inputs/master';
+import { quorumOf } from '../../kubernetes/etcd/cluster';
+import { UNKNOWN_CA } from './answers';
+import { memberAt, type Membership } from './membership';
+
+/** The effect of removing a host on etcd. */
+export type Departure =
+  /** No effect: the host has no etcd, or is not a member any more. */
+  | { readonly kind: 'free' }
+  /** It is the last member: the cluster ends with it. */
+  | { readonly kind: 'last' }
+  /** There are other members, but none can be reached. */
+  | { readonly kind: 'unknown' }
+  /** An alarm is raised, so members cannot be changed. */
+  | { readonly kind: 'alarm' }
+  | { readonly kind: 'leaves' | 'costs-quorum'; readonly figures: Figures };
+
+/** The quorum before and after the removal. */
+export interface Figures {
+  readonly voters: number;
+  readonly healthy: number;
+  readonly votersAfter: number;
+  readonly healthyAfter: number;
+  /** The names of the unhealthy remaining members. */
+  readonly ill: readonly string[];
+}
+
+/** Whether a host can be removed: the remaining members must have a quorum, and etcd must have one now to remove it. */
+export function departureOf(membership: Membership): Departure {
+  const { role, members, mine, others } = membership;
+  if (role.kind !== 'master' && role.kind !== 'incomplete') return { kind: 'free' };
+  if (role.maker !== 'ours') return ofAnother(membership);
+  const { kind, data, etcd, asks } = role;
+  if (others.length === 0)
+    // Its data may be on a disk that is not mounted now.
+    return kind === 'master' && (data ?? etcd) !== undefined ? { kind: 'last' } : { kind: 'free' };
+  if (members === undefined) {
+    // Before the first master has an apiserver, no other host can have joined.
+    const first = etcd?.named.includes(',') !== true && asks.length === 0;
+    return kind === 'incomplete' && first ? { kind: 'free' } : { kind: 'unknown' };
+  }
+  return mine === undefined ? { kind: 'free' } : counted(membership);
+}
+
+/** Clusters of other tools have no record of their masters here, so missing answers mean that they are unknown. */
+function ofAnother(membership: Membership): Departure {
+  const { role, members, mine, others } = membership;
+  if (role.etcd === undefined) return { kind: role.data === undefined ? 'free' : 'unknown' };
+  if (members === undefined || mine === undefined) return { kind: 'unknown' };
+  return others.length === 0 ? { kind: 'last' } : counted(membership);
+}
+
+function counted({ own, mine, others, members = [], answers, alarms }: Membership): Departure {
+  if (alarms.length > 0) return { kind: 'alarm' };
+  const voters = members.filter(member => !member.learner);
+  const healthyOnes = others.filter(({ address }) => answers.get(address)?.healthy === true);
+  const remaining = others.filter(one => memberAt(members, one)?.learner === false);
+  const healthyAfter = remaining.filter(one => healthyOnes.includes(one)).length;
+  const ownHealthy = mine?.learner === false && answers.get(own.address)?.healthy === true;
+  const figures: Figures = {
+    voters: voters.length,
+    healthy: healthyAfter + (ownHealthy ? 1 : 0),
+    votersAfter: remaining.length,
+    healthyAfter,
+    ill: remaining.filter(one => !healthyOnes.includes(one)).map(({ hostname }) => hostname),
+  };
+  const possible =
+    figures.healthyAfter >= quorumOf(figures.votersAfter) && figures.healthy >= quorumOf(figures.voters);
+  return { kind: possible ? 'leaves' : 'costs-quorum', figures };
+}
+
+/** "now 3 of 3 voters are healthy, quorum 2; after it 2 of 2, quorum 2" */
+export function figuresText({ voters, healthy, votersAfter, healthyAfter }: Figures): string {
+  return `now ${healthy} of ${voters} voters are healthy, quorum ${quorumOf(voters)}; without this host ${healthyAfter} of ${votersAfter}, quorum ${quorumOf(votersAfter)}`;
+}
+
+/**
+ * Why an operator may give up this member although that costs the quorum: there is none to protect, or another cluster
+ * has taken over. Undefined while enough members run, even if they are just electing a leader.
+ */
+export function whyExpendable(
+  { others, answers, rivals, running }: Membership,
+  figures: Figures,
+): string | undefined {
+  if (rivals.length > 0)
+    return `etcd on ${listed(rivals)} belongs to another cluster, as after a restore there`;
+  if (figures.healthy > 0 || running >= quorumOf(figures.voters)) return undefined;
+  const untrusted = others.filter(({ address }) => UNKNOWN_CA.test(answers.get(address)?.reason ?? ''));
+  return untrusted.length > 0
+    ? `etcd on ${namesOf(untrusted)} has another CA`
+    : `only ${running} of etcd's ${figures.voters} voters can be reached`;
+}

@@ -1,0 +1,119 @@
+import { isIPv4 } from 'node:net';
+import type { Change } from '../../engine/change';
+import type { HostReader } from '../../engine/host';
+import { isObject, texts } from '../../engine/json';
+import { hostnameOf, readText } from '../../hosts/ask';
+import { KEPT_KUBEADM_CONFIG, KUBEADM_CONFIG } from '../../hosts/paths';
+import type { Master } from '../../inputs/master';
+import { askApi, dataIn, patchObject } from '../../kubernetes/api/api';
+import { laterFields } from '../../kubernetes/kubeadm/kubeadm-alpha';
+import { KUBEADM_CONFIG_MAP } from '../../kubernetes/kubeadm/kubeadm-config';
+import { fromYaml } from '../../kubernetes/yaml';
+import { apiAccess } from '../access';
+import type { Role } from './role';
+
+/** The used parts of kubeadm's configuration; the field names are kubeadm's. */
+export interface Configuration {
+  readonly nodeRegistration?: { readonly kubeletExtraArgs?: Readonly<Record<string, string>> };
+  readonly kubernetesVersion?: string;
+  readonly imageRepository?: string;
+  readonly controlPlaneEndpoint?: string;
+  readonly networking?: Readonly<Record<'dnsDomain' | 'podSubnet' | 'serviceSubnet', unknown>> | null;
+  readonly apiServer?: {
+    readonly certSANs?: readonly string[];
+    readonly timeoutForControlPlane?: unknown;
+    readonly extraArgs?: Readonly<Record<string, unknown>>;
+  };
+  readonly controllerManager?: { readonly extraArgs?: Readonly<Record<string, unknown>> };
+  readonly dns?: { readonly imageRepository?: string; readonly imageTag?: string };
+  readonly clusterDNS?: readonly string[];
+  readonly systemReserved?: Readonly<Record<string, string>>;
+}
+
+/**
+ * Reads kubeadm's configuration on this host; undefined if it does not exist or cannot be read.
+ * The copy that all masters have is preferred, because it is updated when a master moves.
+ */
+export async function readConfiguration(host: HostReader): Promise<Configuration | undefined> {
+  return configurationIn(
+    (await readText(host, KEPT_KUBEADM_CONFIG)) || (await readText(host, KUBEADM_CONFIG)),
+  );
+}
+
+/** kubeadm's configuration in a file; undefined if it is empty or damaged. */
+export function configurationIn(text: string): Configuration | undefined {
+  const documents = (fromYaml(text) ?? []).filter(isObject);
+  if (documents.length === 0) return undefined;
+  return Object.fromEntries(documents.flatMap(document => Object.entries(laterFields(document))));
+}
+
+/** The cluster that an installation started on this host. */
+export interface BootstrapState {
+  /** Whether kubeadm has created it: from then on its settings are fixed. */
+  readonly finished: boolean;
+  /** Its VIP. */
+  readonly endpoint: string | undefined;
+  /** Its masters; [] if they cannot be read. */
+  readonly members: readonly Master[];
+}
+
+/** The cluster that was started on this host, or whose first master this host has become; undefined if there is none. */
+export async function readBootstrapState(
+  host: HostReader,
+  { began, finished, maker }: Role,
+): Promise<BootstrapState | undefined> {
+  if (maker !== 'ours') return undefined;
+  const configuration = await readConfiguration(host);
+  const members = configuration === undefined ? [] : recordedMasters(configuration);
+  const isSuccessor =
+    (await host.stat(KEPT_KUBEADM_CONFIG)) !== undefined && members[0]?.hostname === (await hostnameOf(host));
+  if (!began && !isSuccessor) return undefined;
+  return {
+    finished: finished || isSuccessor,
+    endpoint: word(configuration?.controlPlaneEndpoint)?.replace(/:\d+$/, ''),
+    members,
+  };
+}
+
+/**
+ * The initial masters of a cluster, in order, from the names in the apiserver's certificate (certSans in kubernetes/api-endpoint.ts).
+ * Each master's name is followed by its address. The VIP and this host's loopback address come last.
+ */
+export function recordedMasters({ apiServer, controlPlaneEndpoint }: Configuration): readonly Master[] {
+  const names = texts(apiServer?.certSANs);
+  const endpoint = word(controlPlaneEndpoint)?.replace(/:\d+$/, '');
+  return names.flatMap((address, at) => {
+    const name = names[at - 1];
+    if (name === undefined || isIPv4(name) || !isIPv4(address)) return [];
+    // Node names are always in lower case.
+    return name === endpoint || name === 'localhost' ? [] : [{ hostname: name.toLowerCase(), address }];
+  });
+}
+
+/** Leaves out removed masters, which etcd's manifest still names. Only the record that all masters have is kept up to date. */
+export async function stillRecorded(host: HostReader, { kind }: Role, named: readonly Master[]) {
+  const recorded = recordedMasters(configurationIn(await readText(host, KEPT_KUBEADM_CONFIG)) ?? {});
+  if (kind !== 'master' || recorded.length === 0) return named;
+  return named.filter(({ address }) => recorded.some(one => one.address === address));
+}
+
+/** The key of kubeadm's configuration in its ConfigMap; the second one is that of kubeadm 1.11. */
+export const CONFIGURATION_KEYS = ['ClusterConfiguration', 'MasterConfiguration'] as const;
+
+/** kubeadm's configuration from its ConfigMap; undefined if it cannot be read. */
+export async function clusterConfiguration(host: HostReader, master: Master): Promise<string | undefined> {
+  const data = dataIn(await askApi(host, apiAccess(master), KUBEADM_CONFIG_MAP));
+  return CONFIGURATION_KEYS.map(key => data?.[key]).find(text => text !== undefined);
+}
+
+/** Writes it to the ConfigMap. */
+export function writeClusterConfiguration(title: string, configuration: string): Change {
+  const key =
+    CONFIGURATION_KEYS.find(kind => configuration.includes(`kind: ${kind}`)) ?? CONFIGURATION_KEYS[0];
+  return patchObject(title, KUBEADM_CONFIG_MAP, { data: { [key]: configuration } });
+}
+
+/** A text, even if a damaged file has another type here. */
+export function word(value: unknown): string | undefined {
+  return typeof value === 'string' ? value : undefined;
+}

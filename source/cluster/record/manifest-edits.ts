@@ -1,0 +1,129 @@
+import { check, ok, type Check, type fatal } from '../../engine/check';
+import type { HostReader } from '../../engine/host';
+import { object, objects, text, texts } from '../../engine/json';
+import { readText, readTexts } from '../../hosts/ask';
+import {
+  ETCD_CLUSTER_MANIFEST,
+  ETCD_INIT_MANIFEST,
+  CONTROL_PLANE_MANIFESTS,
+  STATIC_PODS,
+} from '../../hosts/paths';
+import type { Master } from '../../inputs/master';
+import { keyOf } from '../../kubernetes/masters/files';
+import { fromYaml } from '../../kubernetes/yaml';
+import { manifestVersion } from './control-plane-version';
+import { flagsOf, manifestNames, TLS_METRICS } from './static-pods';
+import { storedText, type StoredMaster } from './stored';
+import { inlineShell } from '../../engine/shell';
+
+/**
+ * Copies of a manifest that somebody has left next to it, such as kube-apiserver.yaml.bak. The kubelet reads every file whose name does not begin
+ * with a dot (pkg/kubelet/config/file.go), and then runs either of the two pods.
+ */
+export async function manifestCopies(host: HostReader): Promise<readonly string[]> {
+  const names = await manifestNames(host);
+  const manifests = await Promise.all(names.map(name => readText(host, `${STATIC_PODS}/${name}`)));
+  const pods = manifests
+    .map(podIn)
+    .map(pod => (pod['kind'] === 'Pod' ? text(object(pod['metadata'])['name']) : undefined));
+  return names.filter((name, at) => {
+    const pod = pods[at];
+    return pod !== undefined && name !== `${pod}.yaml` && names.some(one => one === `${pod}.yaml`);
+  });
+}
+
+/** Manifests with the proxy of the shell in which somebody has run kubeadm: it copies these variables (cmd/kubeadm/app/util/env.go, GetProxyEnvVars). */
+export async function manifestsWithProxy(host: HostReader): Promise<readonly string[]> {
+  const manifests = await readTexts(host, CONTROL_PLANE_MANIFESTS);
+  return CONTROL_PLANE_MANIFESTS.filter((_, at) =>
+    /^ *- name: (?:https?|all)_proxy$/im.test(manifests[at] ?? ''),
+  );
+}
+
+/** Describes the effect of manifest copies, and how to fix it. */
+export function aboutCopies(names: readonly string[]): { readonly what: string; readonly fix: string } {
+  const paths = names.map(name => `${STATIC_PODS}/${name}`);
+  return {
+    what: `${paths.join(' ')}: the kubelet reads every file there, so it may run this copy instead of the manifest`,
+    fix: `Move it away: ${inlineShell`mv ${paths} /root/`}`,
+  };
+}
+
+/** An edit on this host that runs cannot work with. */
+export interface ManifestFault {
+  readonly message: string;
+  readonly hint: string;
+}
+
+/** Guides for Prometheus advise http://0.0.0.0:2381. A healthy member then looks lost. */
+export async function metricsFault(host: HostReader): Promise<ManifestFault | undefined> {
+  const manifests = [ETCD_CLUSTER_MANIFEST, ETCD_INIT_MANIFEST];
+  for (const path of manifests) {
+    const flags = flagsIn(await readText(host, path));
+    const urls = flags.get('listen-metrics-urls');
+    if (urls === undefined || TLS_METRICS.test(urls)) continue;
+    const address = /\/\/([^:]+)/.exec(flags.get('initial-advertise-peer-urls') ?? '')?.[1] ?? '0.0.0.0';
+    return {
+      message: `etcd may be healthy, but that cannot be checked: --listen-metrics-urls in ${path} has no HTTPS address on port 2381.`,
+      hint: `Set it to http://127.0.0.1:2381,https://${address}:2381. For Prometheus, add http://${address}:2382. etcd restarts, so change one master at a time, each with its own address.`,
+    };
+  }
+  return undefined;
+}
+
+/** That, or a copy, which would keep running when a run stops or changes a static pod. */
+export async function manifestFault(host: HostReader): Promise<ManifestFault | undefined> {
+  const copies = await manifestCopies(host);
+  const { what, fix } = aboutCopies(copies);
+  return copies.length > 0 ? { message: `${what}.`, hint: fix } : metricsFault(host);
+}
+
+export function staticPods(problem: typeof fatal): Check {
+  return check('static-pods', 'Static pods', async host => {
+    const fault = await manifestFault(host);
+    return fault === undefined ? ok('no edit here is in the way') : problem(fault.message, fault.hint);
+  });
+}
+
+/** Empty if the text is not YAML. */
+function podIn(manifest: string) {
+  return object(fromYaml(manifest)?.[0]);
+}
+
+/** The flags in a static pod's manifest, in any layout: their names without dashes, and their values. A name may repeat. */
+export function allFlagsIn(manifest: string): readonly (readonly [name: string, value: string])[] {
+  const containers = objects(object(podIn(manifest)['spec'])['containers']);
+  return containers.flatMap(({ command, args }) => flagsOf([command, args].flatMap(texts)));
+}
+
+/** The same by name; the last value counts. */
+export function flagsIn(manifest: string): ReadonlyMap<string, string> {
+  return new Map(allFlagsIn(manifest));
+}
+
+/** Each master has its own. */
+const OWN_FLAGS = ['advertise-address', 'etcd-servers'];
+
+/**
+ * The flags of this host's control plane that a master's stored manifests lack, or have with another value: "--oidc-client-id".
+ * Only their names, because values may be secret. Manifests of another version are not compared.
+ */
+export async function unstoredFlags(
+  host: HostReader,
+  here: Master,
+  stored: StoredMaster,
+): Promise<readonly string[]> {
+  const found = CONTROL_PLANE_MANIFESTS.map(async path => {
+    const [own, theirs] = [await readText(host, path), storedText(stored, keyOf(path))];
+    if (manifestVersion(own) !== manifestVersion(theirs)) return [];
+    const known = flagsIn(theirs);
+    return [...flagsIn(own)]
+      .filter(([name]) => !OWN_FLAGS.includes(name))
+      .filter(
+        ([name, value]) =>
+          ![value, value.replace(here.address, stored.address)].some(one => one === known.get(name)),
+      )
+      .map(([name]) => `--${name}`);
+  });
+  return [...new Set((await Promise.all(found)).flat())];
+}

@@ -1,0 +1,294 @@
+import { readConfiguration, recordedMasters, word, type Configuration } from './configuration';
+import { apiAccess } from '../access';
+import { readRole, otherText } from './role';
+import type { HostReader } from '../../engine/host';
+import {
+  etcdQuotaIn,
+  etcdTimingsIn,
+  leaseIn,
+  secondsIn,
+  signingMinutesIn,
+} from '../../kubernetes/kubeadm/timings';
+import type { VersionFacts } from '../../versions/facts';
+import { factsFor } from '../../versions/table';
+import {
+  APISERVER_MANIFEST,
+  ETCD_CLUSTER_MANIFEST,
+  ETCD_INIT_MANIFEST,
+  KEEPALIVED_CONFIGURATION,
+  KEEPALIVED_MANIFEST,
+  KEPT_KUBEADM_CONFIG,
+  MANIFESTS,
+  RENEWAL_TIMER,
+  STATIC_PODS,
+  TILLER_SERVER,
+} from '../../hosts/paths';
+import type { Fault } from '../../inputs/fields';
+import { defaultName } from '../../inputs/images';
+import { runtimeHere } from '../../inputs/container-runtime';
+import type { Loaded } from '../../inputs/load';
+import { mastersText, type Master } from '../../inputs/master';
+import { OWN_TIMINGS } from '../../inputs/timings';
+import type { ImageName, Settings, Vip } from '../../inputs/settings';
+import { advertisementMs } from '../../inputs/vip';
+import { hostnameOf, readText } from '../../hosts/ask';
+import { lacksAddress } from '../../hosts/ip';
+import { askObject } from '../../kubernetes/api/api';
+import { imageIn } from '../../kubernetes/etcd/version';
+import { settingsOnly } from '../../kubernetes/masters/keepalived';
+import { MASTERS_CONTAINER, MASTERS_DAEMON_PATH, type DaemonSet } from '../../kubernetes/masters/objects';
+import { texts } from '../../engine/json';
+import { Failure, type FailureReport } from '../../engine/failure';
+import { imageBelow } from '../../inputs/public-images';
+import { inlineShell } from '../../engine/shell';
+
+/** The record of a cluster on each of its masters: enough to repair it without the variables file and without its API. */
+export interface ClusterRecord {
+  /** The settings that a repair needs. `others` are all other masters. */
+  readonly settings: Settings;
+  /** This host, with its recorded address. */
+  readonly here: Master;
+  /** All recorded masters, in their original order. */
+  readonly masters: readonly Master[];
+  /** This is the only master, but there were others. */
+  readonly reduced?: true;
+}
+
+/** Whether the cluster stores its masters' files, and has the DaemonSet for them. The last of several masters keeps both. */
+export function storesFiles({ masters, reduced }: Pick<ClusterRecord, 'masters' | 'reduced'>): boolean {
+  return masters.length > 1 || reduced === true;
+}
+
+/** Reads the record on a master; undefined if this host is not a master of this installer, or the record cannot be read. */
+export async function readRecord(host: HostReader): Promise<ClusterRecord | undefined> {
+  const { maker } = await readRole(host);
+  const configuration = maker === 'ours' ? await readConfiguration(host) : undefined;
+  if (configuration === undefined) return undefined;
+  const masters = recordedMasters(configuration);
+  const name = await hostnameOf(host);
+  const here = masters.find(({ hostname }) => hostname === name);
+  const version = word(configuration.kubernetesVersion)?.replace(/^v/, '') ?? '';
+  const facts = factsFor(version);
+  if (here === undefined || facts === undefined) return undefined;
+  const [keepalived, etcd, tiller, renewal] = await Promise.all([
+    manifestOf(host, KEEPALIVED_MANIFEST),
+    manifestOf(host, ETCD_CLUSTER_MANIFEST, ETCD_INIT_MANIFEST),
+    host.stat(TILLER_SERVER.certPath),
+    host.stat(RENEWAL_TIMER),
+  ]);
+  const vip = await vipOf(host, configuration, keepalived);
+  const { networking, apiServer, controllerManager } = configuration;
+  const images = await imagesOf(host, configuration, { here, version, facts, keepalived, etcd });
+  const repository = word(configuration.imageRepository) ?? '';
+  return {
+    here,
+    masters,
+    ...(masters.length === 1 && (await host.stat(KEPT_KUBEADM_CONFIG)) !== undefined && { reduced: true }),
+    settings: {
+      kubeVersion: version,
+      facts,
+      runtime: await runtimeHere(host),
+      registry: { address: repository, plainHttp: false },
+      images,
+      imageRepository: repository,
+      clusterDomain: word(networking?.dnsDomain) ?? 'cluster.local',
+      clusterDns: texts(configuration.clusterDNS)[0] ?? '',
+      podSubnet: word(networking?.podSubnet) ?? '',
+      serviceSubnet: word(networking?.serviceSubnet) ?? '',
+      systemReserved: Object.entries(configuration.systemReserved ?? {})
+        .map(pair => pair.join('='))
+        .join(','),
+      helmRepository: '',
+      tiller: tiller !== undefined,
+      etcdQuotaBytes: etcdQuotaIn(etcd),
+      timings: {
+        etcd: etcdTimingsIn(etcd),
+        leaseSeconds: leaseIn(controllerManager?.extraArgs),
+        controlPlaneSeconds: secondsIn(apiServer?.timeoutForControlPlane) ?? OWN_TIMINGS.controlPlaneSeconds,
+      },
+      certificateMinutes: signingMinutesIn(controllerManager?.extraArgs),
+      renewsCertificates: renewal !== undefined,
+      hardened: apiServer?.extraArgs?.['encryption-provider-config'] !== undefined,
+      others: masters.filter(one => one !== here),
+      ...(vip === undefined ? {} : { vip }),
+      platform: { name: 'other', from: "the cluster's record" },
+      values: [
+        { name: 'KUBE_VERSION', value: version, source: "the cluster's record" },
+        ...(vip === undefined
+          ? []
+          : [{ name: '--vip', value: vip.endpoint, source: "the cluster's record" }]),
+        { name: '--masters', value: mastersText(masters), source: "the cluster's record" },
+      ],
+    },
+  };
+}
+
+/** The image names of the cluster. */
+async function imagesOf(
+  host: HostReader,
+  configuration: Configuration,
+  known: {
+    readonly here: Master;
+    readonly version: string;
+    readonly facts: VersionFacts;
+    /** The manifests of this master. */
+    readonly keepalived: string;
+    readonly etcd: string;
+  },
+): Promise<Record<ImageName, string>> {
+  const { here, version, facts, keepalived, etcd } = known;
+  const repository = word(configuration.imageRepository) ?? '';
+  // Only the master where the cluster was created has that manifest.
+  const network = await readText(host, `${MANIFESTS}/flannel.yaml`);
+  const applied = (container: string): string | undefined =>
+    new RegExp(`- name: ${container}\\n +image: (\\S+)`).exec(network)?.[1];
+  const own = (name: ImageName): string => imageBelow(repository, name, defaultName(name, version, facts));
+  return {
+    'kube-apiserver': own('kube-apiserver'),
+    'kube-controller-manager': own('kube-controller-manager'),
+    'kube-scheduler': own('kube-scheduler'),
+    'kube-proxy': own('kube-proxy'),
+    pause: configuration.nodeRegistration?.kubeletExtraArgs?.['pod-infra-container-image'] ?? own('pause'),
+    coredns: `${configuration.dns?.imageRepository ?? repository}/coredns:${configuration.dns?.imageTag ?? facts.tags.coredns}`,
+    etcd: imageIn(etcd) ?? own('etcd'),
+    flannel: (await scriptImage(host, here, facts)) ?? applied('kube-flannel') ?? own('flannel'),
+    'flannel-cni-plugin': applied('install-cni-plugin') ?? own('flannel-cni-plugin'),
+    tiller: own('tiller'),
+    keepalived: imageIn(keepalived) ?? own('keepalived'),
+  };
+}
+
+/** The cluster's record on this host. Fails if the host is not a master of a cluster that this installer created. */
+export async function recordOf(host: HostReader): Promise<ClusterRecord> {
+  const record = await readRecord(host);
+  if (record !== undefined) return record;
+  const role = await readRole(host);
+  const hint = 'Run the same command on a master of a cluster that this installer created.';
+  if (role.maker === 'other') throw noMaster(`This host is ${otherText(role)}.`, hint);
+  const renamed = await renamedText(host);
+  if (renamed !== undefined) throw noMaster(`This host ${renamed.wrong}.`, renamed.right);
+  if (role.kind === 'master') {
+    throw noMaster(
+      'This host is a master, and what the cluster has recorded on it cannot be read.',
+      'Run the same command on another master: it shows which files are missing here. If there is no other master, run `kube-el7-install` here, with the variables of the installation: it writes them again.',
+    );
+  }
+  const words = {
+    incomplete: 'The installation on this host is not complete.',
+    worker: 'This host is a worker, not a master.',
+    prepared: 'This host is prepared, and is not part of a cluster yet.',
+    nothing: 'This host is not part of a cluster.',
+  };
+  throw noMaster(
+    words[role.kind],
+    role.kind === 'incomplete' ? 'Run `kube-el7-install` again: it continues.' : hint,
+  );
+}
+
+/** What is wrong if a master has another hostname than the cluster has recorded: a domain was added, for example. */
+async function renamedText(host: HostReader): Promise<Fault | undefined> {
+  const [configuration, name, manifest] = await Promise.all([
+    readConfiguration(host),
+    hostnameOf(host),
+    readText(host, APISERVER_MANIFEST),
+  ]);
+  const own = /^[^#\n]*--advertise-address=([\d.]+)/m.exec(manifest)?.[1];
+  const masters = configuration === undefined ? [] : recordedMasters(configuration);
+  const before = masters.find(({ address }) => address === own)?.hostname;
+  if (before === undefined || before === name) return undefined;
+  return {
+    wrong: `has the hostname ${name}, and the cluster knows it as ${before}`,
+    right: `Restore the name, because a node cannot be renamed: ${inlineShell`hostnamectl set-hostname ${before}`}. Then run the same command again.`,
+  };
+}
+
+/**
+ * A master is recognized by its hostname, and reached at its recorded address: from a clone, that is the original.
+ * templates/renew-certificates.sh recognizes the message.
+ */
+export async function missingAddress(
+  host: HostReader,
+  { here, masters }: Pick<ClusterRecord, 'here' | 'masters'>,
+): Promise<FailureReport | undefined> {
+  if (!(await lacksAddress(host, here.address))) return undefined;
+  const otherwise =
+    masters.length === 1
+      ? 'A single master cannot change its address.'
+      : `If this host is replacing ${here.hostname}, finish \`kube-el7-install readd-member\` on another master. To keep a new address, ${masters.length === 2 ? 'first restore the old one, which etcd needs for its quorum. Then ' : ''}run \`kube-el7-install reset\` here, join again, and run \`readd-member\` there.`;
+  return {
+    code: 'no-address',
+    message: `This host does not have its address ${here.address}, which the cluster has recorded for ${here.hostname}.`,
+    hint: `If this host is a copy of ${here.hostname}, the command would change the original cluster. If it is the original, check \`ip address\`, and restore the address: the cluster may need no repair. ${otherwise}`,
+  };
+}
+
+function noMaster(message: string, hint: string): Failure {
+  return new Failure({ code: 'no-master', message, hint });
+}
+
+/** The image of the programs on the masters, if it is flannel's: unlike kube-proxy's, its name is not in kubeadm's configuration. */
+async function scriptImage(host: HostReader, here: Master, facts: VersionFacts): Promise<string | undefined> {
+  if (facts.scriptImage !== 'flannel') return undefined;
+  const daemon = await askObject<DaemonSet>(host, apiAccess(here), MASTERS_DAEMON_PATH);
+  return daemon?.spec?.template?.spec?.containers?.find(({ name }) => name === MASTERS_CONTAINER)?.image;
+}
+
+/** The cluster's name: its endpoint, or the name of the only master. */
+export function clusterName({ settings, here }: ClusterRecord): string {
+  return settings.vip?.endpoint ?? here.hostname;
+}
+
+/** The first of these static pods that exists. Also finds a hidden one: while the VIP is handed over, etcd's pod is replaced, or etcd is restored. */
+async function manifestOf(host: HostReader, ...paths: readonly string[]): Promise<string> {
+  const hidden = (path: string): string => `${STATIC_PODS}/.${path.slice(STATIC_PODS.length + 1)}`;
+  // Read the visible path twice, because the manifest may be moved back between the first two reads.
+  for (const place of paths.flatMap(path => [path, hidden(path), path])) {
+    const text = await readText(host, place);
+    if (imageIn(text) !== undefined) return text;
+  }
+  return '';
+}
+
+async function vipOf(
+  host: HostReader,
+  { controlPlaneEndpoint }: Configuration,
+  manifest: string,
+): Promise<Vip | undefined> {
+  const endpoint = word(controlPlaneEndpoint)?.replace(/:\d+$/, '');
+  if (endpoint === undefined) return undefined;
+  const text = settingsOnly(await readText(host, KEEPALIVED_CONFIGURATION));
+  const number = (word: string): number | undefined => {
+    const found = new RegExp(`^\\s*${word} (\\d+(?:\\.\\d+)?)$`, 'm').exec(text)?.[1];
+    return found === undefined ? undefined : Number(found);
+  };
+  const address = /^\s+(\d+\.\d+\.\d+\.\d+)\/32 dev /m.exec(text)?.[1];
+  const vip: Vip = {
+    endpoint,
+    addresses: address === undefined ? [] : [address],
+    carrier: manifest === '' && address === undefined ? 'load-balancer' : 'keepalived',
+    routerId: number('virtual_router_id') ?? 0,
+    vrrpVersion: number('vrrp_version') === 2 ? 2 : 3,
+  };
+  const intervalMs = Math.round(1000 * (number('advert_int') ?? 0));
+  return [0, advertisementMs(vip)].includes(intervalMs) ? vip : { ...vip, intervalMs };
+}
+
+/** The cluster's recorded settings. The operands must be names of its masters. */
+export async function recordedSettings(
+  host: HostReader,
+  args: { readonly command: string; readonly words?: readonly string[] | undefined },
+): Promise<Loaded> {
+  const record = await recordOf(host);
+  const known = record.masters.map(({ hostname }) => hostname);
+  const unknown = (args.words ?? []).filter(name => !known.includes(name.toLowerCase()));
+  if (unknown.length === 0) return { settings: record.settings };
+  return {
+    problems: unknown.map(value => ({
+      field: 'master',
+      value: value.slice(0, 60),
+      where: 'command line',
+      wrong: 'is not a master of this cluster',
+      right: `one or more of ${known.join(', ')}${args.command === 'readd-member' ? ', or none to check all' : ''}`,
+    })),
+  };
+}

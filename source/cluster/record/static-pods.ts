@@ -1,0 +1,264 @@
+import { posix } from 'node:path';
+import type { HostReader } from '../../engine/host';
+import { object, objects, text, texts } from '../../engine/json';
+import { readText } from '../../hosts/ask';
+import {
+  ETCD_INIT_HIDDEN,
+  KUBELET_CONFIG,
+  STATIC_PODS,
+  ETCD_DATA,
+  pairAt,
+  type Pair,
+} from '../../hosts/paths';
+import { OUR_ETCD, type EtcdAccess } from '../access';
+
+/** One container of a static pod, with what identifies its program. */
+export interface StaticContainer {
+  /** The path of the manifest. */
+  readonly path: string;
+  readonly image: string;
+  /** Its flags without the dashes; etcd's variables are under the names of their flags. */
+  readonly flags: ReadonlyMap<string, string>;
+  /** The host path of a path in the container. */
+  readonly onHost: (path: string) => string;
+}
+
+/** The static pods of this host's kubelet. */
+export interface StaticPods {
+  /** The directory of the static pods. */
+  readonly directory: string;
+  readonly etcd: readonly StaticContainer[];
+  readonly apiserver: readonly StaticContainer[];
+  /** The pod network in the flags of the controller manager. */
+  readonly podSubnet?: string;
+  /** Manifests with a name of etcd or the apiserver that cannot be read. */
+  readonly damaged: readonly string[];
+}
+
+/** The maximum size; a manifest has some kilobytes. */
+const LARGEST = 1024 * 1024;
+/** etcd, as in Kubernetes' images, and kops' wrapper. */
+const ETCD = /^etcd(-amd64|-manager)?$/;
+/** Also as the first argument of hyperkube. */
+const APISERVER = /^(kube-)?apiserver(-amd64)?$/;
+
+/** The kubelet reads every file whose name does not start with a dot, with any extension, but no directories (kubernetes pkg/kubelet/config/file.go). */
+export async function manifestNames(host: HostReader): Promise<readonly string[]> {
+  const names = ((await host.list(STATIC_PODS)) ?? []).filter(name => !name.startsWith('.'));
+  const found = await Promise.all(
+    names.map(async name => ({ name, kind: (await host.stat(`${STATIC_PODS}/${name}`))?.kind })),
+  );
+  return found.filter(({ kind }) => kind === 'file' || kind === 'link').map(({ name }) => name);
+}
+
+/**
+ * Reads the manifests that the kubelet uses: every file whose name does not start with a dot, with any extension
+ * (kubernetes pkg/kubelet/config/file.go, extractFromDir). Also reads those that the installer hides temporarily.
+ */
+export async function readStaticPods(host: HostReader): Promise<StaticPods> {
+  const configured = /^staticPodPath: *["']?([^"'\s]+)/m.exec(await readText(host, KUBELET_CONFIG))?.[1];
+  const directory = configured?.replace(/\/+$/, '') ?? STATIC_PODS;
+  const folders = [...new Set([STATIC_PODS, directory])];
+  const listed = await Promise.all(
+    folders.map(async folder => ((await host.list(folder)) ?? []).map(name => `${folder}/${name}`)),
+  );
+  const paths = listed.flat().filter(path => path === ETCD_INIT_HIDDEN || !/\/\.[^/]*$/.test(path));
+  const read = await Promise.all(paths.map(path => containersOf(host, path)));
+  const all = read.flatMap(({ containers }) => containers);
+  const podSubnet = all.map(({ container }) => container.flags.get('cluster-cidr')).find(Boolean);
+  return {
+    directory,
+    etcd: all.filter(({ program }) => program === 'etcd').map(({ container }) => container),
+    apiserver: all.filter(({ program }) => program === 'apiserver').map(({ container }) => container),
+    ...(podSubnet === undefined ? {} : { podSubnet }),
+    damaged: read.flatMap(({ damaged }) => damaged ?? []),
+  };
+}
+
+interface Read {
+  readonly containers: readonly {
+    readonly program: 'etcd' | 'apiserver' | undefined;
+    readonly container: StaticContainer;
+  }[];
+  readonly damaged?: string;
+}
+
+async function containersOf(host: HostReader, path: string): Promise<Read> {
+  const found = await host.stat(path);
+  if (found === undefined || found.kind === 'directory' || found.kind === 'other' || found.size > LARGEST)
+    return { containers: [] };
+  const text = await readText(host, path);
+  // Load the parser only if there is a manifest, because the first screen of a new host waits for this.
+  const { fromYaml } = await import('../../kubernetes/yaml');
+  const containers = (fromYaml(text) ?? []).flatMap(document => inPod(path, document));
+  return containers.length === 0 && /etcd|apiserver/.test(path.slice(path.lastIndexOf('/')))
+    ? { containers, damaged: path }
+    : { containers };
+}
+
+function inPod(path: string, document: unknown): Read['containers'] {
+  const { containers, volumes } = object(object(document)['spec']);
+  const folders = objects(volumes).flatMap(({ name, hostPath }) => {
+    const from = object(hostPath)['path'];
+    return typeof from === 'string' ? [{ name, from }] : [];
+  });
+  return objects(containers).map(({ command, args, env, volumeMounts, image: named }) => {
+    const words = [command, args].flatMap(texts).flatMap(text => text.trim().split(/\s+/));
+    const image = text(named);
+    const mounts = objects(volumeMounts).flatMap(({ name, mountPath }) => {
+      const from = folders.find(folder => folder.name === name)?.from;
+      return from === undefined || typeof mountPath !== 'string' ? [] : [[mountPath, from] as const];
+    });
+    const container: StaticContainer = {
+      path,
+      image,
+      flags: new Map([...variables(env), ...flagsOf(words)]),
+      onHost: inside => hostPath(inside, mounts),
+    };
+    return { program: programOf(words, image), container };
+  });
+}
+
+function programOf(words: readonly string[], image: string): 'etcd' | 'apiserver' | undefined {
+  const named = words.filter(word => !word.startsWith('-')).map(word => posix.basename(word));
+  // Without a command, the image's name identifies the program.
+  const names =
+    words.length === 0 || named.length === 0 ? [posix.basename(image).replace(/[:@].*$/, '')] : named;
+  if (names.some(name => ETCD.test(name))) return 'etcd';
+  return names.some(name => APISERVER.test(name)) ? 'apiserver' : undefined;
+}
+
+/** Parses "--name=value" and "--name value", also with one dash. A shell's "-c" is no flag. */
+export function flagsOf(words: readonly string[]): readonly (readonly [string, string])[] {
+  return words.flatMap((word, at) => {
+    const [, name, value] = /^(?:--|-(?=\w\w))([a-z][\w-]*)(?:=(.*))?$/.exec(word) ?? [];
+    if (name === undefined) return [];
+    const next = words[at + 1];
+    return [[name, unquoted(value ?? (next === undefined || next.startsWith('-') ? 'true' : next))] as const];
+  });
+}
+
+/** etcd accepts each flag also as a variable: ETCD_DATA_DIR (etcd pkg/flags, FlagToEnv). */
+function variables(env: unknown): readonly (readonly [string, string])[] {
+  return objects(env).flatMap(({ name, value }) =>
+    typeof name === 'string' && typeof value === 'string' && name.startsWith('ETCD_')
+      ? [[name.slice('ETCD_'.length).toLowerCase().replace(/_/g, '-'), value] as const]
+      : [],
+  );
+}
+
+function hostPath(inside: string, mounts: readonly (readonly [string, string])[]): string {
+  const [first] = mounts
+    .filter(([at]) => inside === at || inside.startsWith(`${at.replace(/\/$/, '')}/`))
+    .sort(([one], [other]) => other.length - one.length);
+  if (first === undefined) return inside;
+  const [at, from] = first;
+  return `${from.replace(/\/$/, '')}${inside.slice(at.replace(/\/$/, '').length)}`;
+}
+
+function unquoted(text: string): string {
+  return text.replace(/^(["'])(.*)\1$/, '$2');
+}
+
+/** An etcd that the kubelet runs as a static pod. */
+export interface StaticEtcd {
+  readonly manifest: string;
+  readonly image: string;
+  /** The host path; undefined if its flags do not show it. */
+  readonly dataDirectory: string | undefined;
+  readonly name: string;
+  /** Its peer address. */
+  readonly address: string | undefined;
+  /** How to connect to it and the other members; undefined if its flags do not show it. */
+  readonly access: EtcdAccess | undefined;
+  /** A client certificate that is preferred, if it exists. */
+  readonly clientPair?: Pair;
+  /** All values in its flags that may name other members. */
+  readonly named: string;
+}
+
+/** The names of this installer's manifests, and of their copies. Other tools may use the same names, so the content is checked too. */
+const OUR_NAME = /\/\.?etcd-(?:init|cluster)\.[^/]*$/;
+
+/** Whether a manifest has a name that this installer uses. */
+export function hasOurName({ path }: Pick<StaticContainer, 'path'>): boolean {
+  return OUR_NAME.test(path);
+}
+
+/** In --listen-metrics-urls: the address at which the installer reads a member's health. */
+export const TLS_METRICS = /https:\/\/[^,]+:2381\b/;
+
+/** Whether an etcd manifest was written by this installer: only those serve health and metrics also at the member's address over TLS (kubernetes/etcd-pod.ts). */
+export function isOurEtcd(container: StaticContainer): boolean {
+  const { flags } = container;
+  const metrics = flags.get('listen-metrics-urls') ?? '';
+  return hasOurName(container) && TLS_METRICS.test(metrics) && flags.get('data-dir') === ETCD_DATA;
+}
+
+/** Without a flag, as from kubeadm up to 1.10 (etcd embed/config.go, DefaultInitialAdvertisePeerURLs). */
+const DEFAULT_PEERS = 'http://localhost:2380';
+
+/** Describes the etcd in a manifest. The connection to `ours` is fixed, even if its flags were changed. */
+export function staticEtcd(container: StaticContainer, ours: boolean): StaticEtcd {
+  const { path, image, flags, onHost } = container;
+  const directory = flags.get('data-dir');
+  const peer =
+    firstUrl(flags.get('initial-advertise-peer-urls')) ??
+    firstUrl(flags.get('listen-peer-urls')) ??
+    new URL(DEFAULT_PEERS);
+  return {
+    manifest: path,
+    image,
+    // The same directory may be written in several ways: /var/lib/etcd/
+    dataDirectory: ours ? ETCD_DATA : directory === undefined ? undefined : posix.resolve(onHost(directory)),
+    name: flags.get('name') ?? 'default',
+    address: peer.hostname,
+    ...(ours ? { access: OUR_ETCD } : accessOf(container, peer)),
+    named: flags.get('initial-cluster') ?? '',
+  };
+}
+
+/**
+ * kubeadm creates a client certificate for health checks next to the server's. If it is missing, the server's certificate is used,
+ * because kubeadm creates that for both purposes (kubernetes cmd/kubeadm/app/phases/certs/certlist.go).
+ */
+function accessOf({ flags, onHost }: StaticContainer, peer: URL): Pick<StaticEtcd, 'access' | 'clientPair'> {
+  const client = firstUrl(flags.get('advertise-client-urls')) ?? firstUrl(flags.get('listen-client-urls'));
+  if (client === undefined) return { access: undefined };
+  const common = {
+    ports: { clients: portOf(client), peers: portOf(peer), metrics: portOf(client) },
+    ...(peer.protocol === client.protocol ? {} : { peerScheme: schemeOf(peer) }),
+    ...(peer.hostname === client.hostname
+      ? {}
+      : { clientHosts: new Map([[peer.hostname, client.hostname]]) }),
+  };
+  if (schemeOf(client) === 'http') return { access: { scheme: 'http', ...common } };
+  const [ca, cert, key] = ['trusted-ca-file', 'cert-file', 'key-file'].map(name => flags.get(name));
+  if (ca === undefined || cert === undefined || key === undefined) return { access: undefined };
+  const pair = { certPath: onHost(cert), keyPath: onHost(key) };
+  const health = `${pair.certPath.slice(0, pair.certPath.lastIndexOf('/'))}/healthcheck-client`;
+  return {
+    access: { scheme: 'https', ...common, caFile: onHost(ca), pair },
+    clientPair: pairAt(health),
+  };
+}
+
+function schemeOf({ protocol }: URL): EtcdAccess['scheme'] {
+  return protocol === 'http:' ? 'http' : 'https';
+}
+
+function portOf({ port, protocol }: URL): number {
+  return port === '' ? (protocol === 'https:' ? 443 : 80) : Number(port);
+}
+
+function firstUrl(list: string | undefined): URL | undefined {
+  for (const text of list?.split(',') ?? []) {
+    try {
+      const url = new URL(text.trim());
+      if (!['0.0.0.0', '[::]'].includes(url.hostname)) return url;
+    } catch {
+      // Ignore values that are not URLs.
+    }
+  }
+  return undefined;
+}

@@ -1,0 +1,147 @@
+import { PHASE_TEXTS } from '../../cluster/certificates/authorities';
+import {
+  allCertificates,
+  renewalAdvice,
+  type Certificates,
+  type ListedCertificate,
+} from '../../cluster/certificates/certificate-list';
+import { NOT_VALID_YET, REPLACE_DAMAGED } from '../../cluster/certificates/certificates';
+import { lastRenewal } from '../../cluster/certificates/renewals';
+import { EXIT } from '../../engine/exit-codes';
+import { Failure } from '../../engine/failure';
+import { LocalHost } from '../../hosts/local';
+import type { Arguments } from '../../installer';
+import { MINUTE_MS } from '../../pki/holds';
+import { COLUMNS, table, wrapped } from '../../renderers/texts';
+import { printResult, type ProcessContext, requireRoot } from '../../run/process-context';
+
+/** Prints all certificates that this host can list. Returns 1 if one is damaged, has expired or expires soon. */
+export async function certs(args: Arguments, context: ProcessContext): Promise<number> {
+  requireRoot(context, 'Only root can read all certificates: some are in files that also contain a key.');
+  const now = new Date();
+  const found = await allCertificates(new LocalHost(), now);
+  if (found.certificates.length === 0) {
+    throw new Failure({
+      code: 'no-cluster',
+      message: 'This host has no certificates of a cluster.',
+      hint: 'Run the same command on a master.',
+    });
+  }
+  printResult(args, context, found, certificateLines(found, now));
+  const isValid = found.damaged === undefined && found.certificates.every(({ status }) => status === 'valid');
+  return isValid ? EXIT.done : EXIT.failed;
+}
+
+const INVALID: Readonly<Partial<Record<string, string>>> = { expired: 'EXPIRED', 'not-valid-yet': 'NOT YET' };
+const LONGEST = { use: 24, issuer: 16 } as const;
+
+/** The list as text, in 80 columns. */
+export function certificateLines(all: Certificates, now: Date): readonly string[] {
+  const { certificates, unknown, rotation, damaged } = all;
+  const masters = [...new Set(certificates.flatMap(({ use, hosts }) => (use === 'kubelet' ? [] : hosts)))];
+  const short = withoutDomain(certificates.flatMap(({ hosts }) => hosts));
+  const cells = certificates.map(row => [
+    row.expires.slice(0, 10),
+    INVALID[row.status] ?? leftText(Date.parse(row.expires) - now.getTime()),
+    begin(row.use, LONGEST.use),
+    begin(row.issuer, LONGEST.issuer),
+    row.use !== 'kubelet' && row.hosts.length === masters.length && masters.length > 1
+      ? 'all masters'
+      : row.hosts.map(short).join(', '),
+  ]);
+  const titles = ['EXPIRES', 'LEFT', 'USE', 'SIGNED BY', 'ON'];
+  const before = Math.max(
+    ...table([titles, ...cells].map(row => [...row.slice(0, 4), '|'])).map(one => one.length),
+  );
+  const room = COLUMNS - before + 1;
+  const due = certificates.filter(({ status }) => status !== 'valid');
+  const foreign = certificates.filter(({ matchesCa }) => !matchesCa);
+  return [
+    ...table([titles, ...cells.map(row => [...row.slice(0, 4), end(row[4] ?? '', room)])]),
+    ...nameLines(certificates),
+    ...(due.length === 0 ? [] : ['', ...dueLines(due, certificates.length)]),
+    ...(damaged === undefined ? [] : damagedLines(damaged)),
+    ...foreign.map(({ path, issuer }) => `${path} was signed by ${issuer}, not by the CA on that host.`),
+    ...(unknown.length === 0 ? [] : wrappedUnknown(unknown)),
+    ...(rotation === undefined
+      ? []
+      : ['', PHASE_TEXTS[rotation], 'To continue: `kube-el7-install certs rotate-ca`']),
+    ...['', ...renewalLines(all)],
+  ];
+}
+
+/** The names that `certs renew` takes: the use if that is one word, otherwise the path. It renews no CA or kubelet by name. */
+function nameLines(certificates: readonly ListedCertificate[]): readonly string[] {
+  const names = new Map(
+    certificates
+      .filter(({ ca, matchesCa, use }) => !ca && matchesCa && use !== 'kubelet')
+      .map(({ use, path }) => [use, /^[\w.-]+$/.test(use) ? use : path] as const),
+  );
+  const rows = [...names].sort(([one], [other]) => (one < other ? -1 : 1));
+  return rows.length === 0 ? [] : ['', ...table([['USE', 'CERTS RENEW TAKES'], ...rows])];
+}
+
+/** Removes the domain from hostnames if all have the same one, because there is little room. */
+function withoutDomain(names: readonly string[]): (name: string) => string {
+  const [domain = '', ...more] = new Set(names.map(name => name.replace(/^[^.]+/, '')));
+  return name => (more.length > 0 || domain === '' ? name : name.slice(0, -domain.length));
+}
+
+function renewalLines({ automatic, renewals }: Certificates): readonly string[] {
+  const failed = renewals.filter(({ succeeded }) => !succeeded);
+  const renewed = lastRenewal(renewals);
+  return [
+    ...(automatic || renewals.length > 0
+      ? [
+          'The masters renew due certificates automatically.',
+          `Last automatic renewal: ${renewed ?? 'none yet'}`,
+        ]
+      : ['They are not renewed automatically (CERTIFICATE_RENEWAL).']),
+    ...failed.flatMap(({ hostname, checked, output }) => [
+      `The last attempt on ${hostname} failed (${checked}):`,
+      ...output.map(line => `  ${line}`),
+    ]),
+  ];
+}
+
+function damagedLines(paths: readonly string[]): readonly string[] {
+  return [
+    '',
+    'These files are damaged, or are keys of other certificates:',
+    ...paths.map(path => `  ${path}`),
+    ...REPLACE_DAMAGED.split(/(?<=\.) /),
+  ];
+}
+
+function wrappedUnknown(unknown: readonly string[]): readonly string[] {
+  return ['', 'The list is incomplete for these hosts:', ...unknown.map(name => `  ${name}`), WHY_UNKNOWN];
+}
+
+const WHY_UNKNOWN =
+  'Their kubelets do not answer or report no date, or the API on this host does not answer.';
+
+function dueLines(due: readonly ListedCertificate[], all: number): readonly string[] {
+  if (due.some(({ status }) => status === 'not-valid-yet')) return NOT_VALID_YET.split(/(?<=clock\.) /);
+  const ended = due.filter(({ status }) => status === 'expired').length;
+  return [
+    `${due.length} of ${all} expire soon${ended === 0 ? '' : ` or have expired (${ended})`}.`,
+    ...renewalAdvice(due).flatMap(advice => wrapped(advice, COLUMNS)),
+  ];
+}
+
+/** "364 days", "5 h", "14 min" */
+function leftText(ms: number): string {
+  if (ms >= 48 * 60 * MINUTE_MS) return `${Math.floor(ms / (24 * 60 * MINUTE_MS))} days`;
+  return ms >= 120 * MINUTE_MS
+    ? `${Math.floor(ms / (60 * MINUTE_MS))} h`
+    : `${Math.ceil(ms / MINUTE_MS)} min`;
+}
+
+function begin(text: string, most: number): string {
+  return text.length <= most ? text : `${text.slice(0, most - 1)}…`;
+}
+
+/** Long names of hosts differ at their end. */
+function end(text: string, most: number): string {
+  return text.length <= most ? text : `…${text.slice(text.length - most + 1)}`;
+}

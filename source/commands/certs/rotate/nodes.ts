@@ -1,0 +1,65 @@
+import { apiAccess } from '../../../cluster/access';
+import { notUpgraded } from '../../../cluster/record/control-plane-version';
+import type { ClusterRecord } from '../../../cluster/record/record';
+import { requiringApi } from '../../../cluster/required-answers';
+import type { FailureReport } from '../../../engine/failure';
+import { listed } from '../../../engine/format';
+import type { HostReader } from '../../../engine/host';
+import { askNodes, isReady } from '../../../kubernetes/masters/node';
+import { editedFix, whyNotFromHere } from '../../../steps/renewal/due';
+
+/** All nodes, if each of them can be given other CAs now. */
+export async function reachedNodes(host: HostReader, { here, masters, settings }: ClusterRecord) {
+  const nodes = await askNodes(host, apiAccess(here));
+  if (nodes === undefined) return SILENT;
+  const away = nodes.filter(node => !isReady(node)).map(({ metadata }) => metadata.name);
+  if (away.length > 0) return nodesAway(away);
+  const windows = nodes.filter(({ status }) => status.nodeInfo?.operatingSystem === 'windows');
+  if (windows.length > 0) return notLinux(windows.map(({ metadata }) => metadata.name));
+  for (const other of settings.others) {
+    const reason = await whyNotFromHere(host, { here }, other, requiringApi(host, { unlessDown: true }));
+    if (reason !== undefined) return masterAway(other.hostname, reason);
+  }
+  const old = await notUpgraded(host, { here, masters });
+  if (old === undefined) return nodes;
+  return {
+    code: 'rotation-waits',
+    message: `The upgrade to v${old.version} has not finished on ${listed(old.hostnames)}.`,
+    hint: `Nothing was changed. Run \`kube-el7-install upgrade ${old.version}\` first.`,
+  };
+}
+
+const SILENT: FailureReport = {
+  code: 'cluster-silent',
+  message: 'The apiserver on this host does not answer, and CAs are replaced only while everything works.',
+  hint: 'Nothing was changed. See `kube-el7-install doctor`.',
+};
+
+const BETWEEN_RUNS =
+  'You cannot run the installer during a CA rotation. If one has begun, only move the files away, and repeat the edit after its third run.';
+
+function masterAway(hostname: string, reason: string): FailureReport {
+  const edited = editedFix(reason, BETWEEN_RUNS);
+  const repair = `Repair ${hostname}, replace it (kube-el7-install readd-member), or remove it (kube-el7-install masters remove ${hostname}).`;
+  return {
+    code: 'rotation-waits',
+    message: `${hostname} cannot receive the new CAs: ${reason}.`,
+    hint: `Nothing was changed. ${edited ?? repair} Then run the same command again.`,
+  };
+}
+
+function nodesAway(names: readonly string[]): FailureReport {
+  return {
+    code: 'rotation-waits',
+    message: `${listed(names)}: not Ready. Each node must receive the CAs, or it loses access to the cluster.`,
+    hint: 'Nothing was changed. Start these nodes, or delete them (kubectl delete node) and join them again later. Remove a lost master with kube-el7-install masters remove instead. Then run the same command again.',
+  };
+}
+
+function notLinux(names: readonly string[]): FailureReport {
+  return {
+    code: 'rotation-waits',
+    message: `${listed(names)}: the Job that gives a kubelet the CAs does not run on Windows.`,
+    hint: 'Nothing was changed. Drain and delete these nodes (kubectl delete node), and join them again after the third run.',
+  };
+}

@@ -1,0 +1,162 @@
+import { apiAccess } from '../../../../cluster/access';
+import { trustMark, TRUST_ANNOTATION } from '../../../../cluster/certificates/authorities';
+import { pairOf } from '../../../../cluster/certificates/certificates';
+import { podLines } from '../../../../cluster/causes/evidence';
+import {
+  discard,
+  until,
+  type CertificateSpec,
+  type Change,
+  type Filling,
+  type Template,
+  write,
+} from '../../../../engine/change';
+import { step, type Step } from '../../../../engine/step';
+import { CLUSTER_CA, CLUSTER_SIGNER, KUBELET_CLIENT, MANIFESTS, RENEWAL } from '../../../../hosts/paths';
+import { listCondition, runKubectl, type Metadata, type Node } from '../../../../kubernetes/api/api';
+import { masterJob } from '../../../../kubernetes/masters/job';
+import { askNodes, isReady } from '../../../../kubernetes/masters/node';
+import { KUBE_SYSTEM, jobName } from '../../../../kubernetes/api/names';
+import { templateText, toYaml } from '../../../../kubernetes/yaml';
+import { clientSpec } from '../../../../steps/certificates/etcd-certificates';
+import { create } from '../../../../steps/shared/manifest-step';
+import { POD_TIMEOUT_MS } from '../../../../steps/renewal/control-plane';
+import type { Rotation } from '../rotation';
+
+const FILE = 'trust-ca';
+const nameOf = (hostname: string): string => jobName(FILE, hostname);
+
+/** Whether a kubelet has the CAs of that file. */
+function hasTrust({ metadata }: Node, ca: Buffer): boolean {
+  return metadata.annotations?.[TRUST_ANNOTATION] === trustMark(ca);
+}
+
+/**
+ * Runs a Job on each node that gives the kubelet the CAs and, once the new CA signs, a new certificate.
+ * A kubelet reads its kubeconfig only at startup, so the Job succeeds when the restarted kubelet has reported to the API.
+ */
+export function rotateKubelets(rotation: Rotation, which: 'own' | 'others'): Step {
+  const { here, phase } = rotation;
+  const path = `${MANIFESTS}/${FILE}.yaml`;
+  return step({
+    id: `rotate-kubelets-${which}`,
+    title:
+      which === 'own' ? `Restart the kubelet on ${here.hostname} with the CAs` : 'Restart all other kubelets',
+    probe: async host => {
+      const [ca, nodes = rotation.nodes] = await Promise.all([
+        host.read(CLUSTER_CA.certPath),
+        askNodes(host, apiAccess(here)),
+      ]);
+      const due = nodes
+        .filter(node => isReady(node) && ca !== undefined && !hasTrust(node, ca))
+        .map(({ metadata }) => metadata.name)
+        .filter(name => (name === here.hostname) === (which === 'own'));
+      return { due, ca: ca ?? Buffer.of(), left: (await host.stat(path)) !== undefined };
+    },
+    plan: ({ due, ca, left }) => {
+      // An interrupted run may have left its Jobs, and Secrets with the kubelets' keys.
+      if (due.length === 0) return left ? [deleteAll(path), discard(path)] : [];
+      const certificates = phase === 'sign' ? due.map(name => certificateOf(name, rotation)) : [];
+      return [
+        certificates.map((certificate): Change => ({ kind: 'certificate', certificate })),
+        write(path, manifestOf(rotation, due, ca, certificates), 0o600),
+        // Deletes what an interrupted run has left.
+        deleteAll(path),
+        create(FILE),
+        until(succeeded(rotation, due), POD_TIMEOUT_MS),
+        runKubectl(
+          'Record which CAs these nodes trust',
+          ['annotate', 'nodes', ...due, '--overwrite', `${TRUST_ANNOTATION}=${trustMark(ca)}`],
+          { undo: [] },
+        ),
+        deleteAll(path),
+        [path, ...certificates.flatMap(({ certPath, keyPath }) => [certPath, keyPath])].map(discard),
+      ];
+    },
+    diagnose: async (host, failure) => {
+      const [last = ''] = (failure.seen ?? []).slice(-1);
+      const names = rotation.nodes.map(({ metadata }) => metadata.name).filter(name => last.includes(name));
+      const lines = await Promise.all(names.slice(0, 3).map(name => podLines(host, `job/${nameOf(name)}`)));
+      return { ...failure, seen: [...(failure.seen ?? []), ...lines.flat()] };
+    },
+  });
+}
+
+/** A kubelet certificate like those that kube-controller-manager signs. The kubelet later rotates it, with a new key. */
+function certificateOf(hostname: string, { choice }: Rotation): CertificateSpec {
+  const pair = pairOf(`${RENEWAL}/kubelet-${hostname}.crt`);
+  const client = clientSpec(pair, `system:node:${hostname}`, CLUSTER_CA, choice.minutes);
+  return { ...client, organization: 'system:nodes' };
+}
+
+function manifestOf(
+  { settings: { images, facts }, mark, phase }: Rotation,
+  due: readonly string[],
+  ca: Buffer,
+  certificates: readonly CertificateSpec[],
+): Template {
+  const files: Record<string, Filling> = {};
+  const documents = due.flatMap((hostname, at) => {
+    const name = nameOf(hostname);
+    const certificate = certificates[at];
+    const env = {
+      NODE: hostname,
+      CA: ca.toString('base64'),
+      NAME: `kubelet-client-renewed-${mark}.pem`,
+      LEFT: phase === 'end' ? CLUSTER_SIGNER : '',
+    };
+    const job = masterJob(
+      { hostname },
+      {
+        name,
+        container: 'trust',
+        image: images[facts.scriptImage],
+        script: templateText('trust-ca.sh'),
+        env: Object.entries(env).map(([one, value]) => ({ name: one, value })),
+        mounts: {
+          '/etc/kubernetes': 'Directory',
+          [KUBELET_CLIENT.replace(/\/[^/]*$/, '')]: 'Directory',
+          '/usr/bin/kubectl': 'File',
+        },
+        privileged: true,
+        ...(certificate === undefined ? {} : { secret: name }),
+      },
+    );
+    if (certificate === undefined) return [job];
+    files[`pair-${at}`] = {
+      nested: {
+        template: '{{certificate}}{{key}}',
+        files: {
+          certificate: { path: certificate.certPath, encoding: 'text', secret: false },
+          key: { path: certificate.keyPath, encoding: 'text', secret: true },
+        },
+      },
+      encoding: 'base64',
+    };
+    const metadata = { name, namespace: KUBE_SYSTEM };
+    return [{ apiVersion: 'v1', kind: 'Secret', metadata, data: { 'client.pem': `{{pair-${at}}}` } }, job];
+  });
+  return { template: toYaml(...documents), files };
+}
+
+function deleteAll(path: string): Change {
+  const words = ['delete', '--ignore-not-found', '--filename', path];
+  const more = { timeoutMs: POD_TIMEOUT_MS, undo: [] };
+  return runKubectl('Delete the Jobs and their copies of the certificates', words, more);
+}
+
+interface Job {
+  readonly metadata: Metadata;
+  readonly status?: { readonly succeeded?: number };
+}
+
+function succeeded({ here }: Rotation, due: readonly string[]) {
+  const path = `/apis/batch/v1/namespaces/${KUBE_SYSTEM}/jobs`;
+  return listCondition('the kubelets have restarted with the CAs', apiAccess(here), { path }, jobs => {
+    const done = (jobs as readonly Job[])
+      .filter(({ status }) => (status?.succeeded ?? 0) > 0)
+      .map(({ metadata }) => metadata.name);
+    const left = due.filter(hostname => !done.includes(nameOf(hostname)));
+    return left.length === 0 ? undefined : `not yet on ${left.join(', ')}`;
+  });
+}

@@ -1,0 +1,104 @@
+import { joinsRefused } from '../../cluster/causes/anonymous';
+import { readRecord } from '../../cluster/record/record';
+import type { Event } from '../../engine/event';
+import { EXIT } from '../../engine/exit-codes';
+import { Failure } from '../../engine/failure';
+import type { HostReader } from '../../engine/host';
+import { readOptionalText } from '../../hosts/ask';
+import type { Arguments, Installer } from '../../installer';
+import type { Problem } from '../../inputs/settings';
+import { LocalHost } from '../../hosts/local';
+import { JOIN_WORKER } from '../../hosts/paths';
+import { acceptsToken } from '../../steps/join/join';
+import { validSettings } from '../../run/headless';
+import { openInstaller } from '../../run/installation';
+import { portsOf, type ProcessContext } from '../../run/process-context';
+import { either } from '../../run/interruptions';
+import { recipeOf, type Commands } from '../command';
+
+/**
+ * Prints the command that joins a worker, after creating a new token if the old one has expired.
+ * This is the only place that shows a token, because the operator asks for it.
+ */
+export async function printJoinCommand(options: {
+  readonly installer: Installer;
+  /** The problems with the files that the settings come from. */
+  readonly problems: readonly Problem[];
+  readonly host: HostReader;
+  readonly signal: AbortSignal;
+  readonly print: (text: string) => void;
+  readonly complain: (text: string) => void;
+}): Promise<number> {
+  const { installer, host, signal } = options;
+  const settings = validSettings(await installer.settings({}), options.problems, options.complain);
+  if (settings === undefined) return EXIT.invalid;
+  if ((await host.read('/etc/kubernetes/admin.conf')) === undefined) {
+    throw new Failure({
+      code: 'no-cluster',
+      message: `There is no cluster on ${host.name} yet (no /etc/kubernetes/admin.conf), so there is nothing to join.`,
+      hint: 'Run this on the master, after the installation has succeeded.',
+    });
+  }
+  const record = await readRecord(host);
+  const refused = record && (await joinsRefused(host, record.here));
+  if (refused !== undefined) options.complain(`${refused.message} ${refused.fix}\n`);
+  // A run would replace the last one in `status`, and its journal would push out an older one.
+  const { steps } = await installer.plan(settings);
+  const current = (await readOptionalText(host, JOIN_WORKER))?.trim() ?? '';
+  if (current !== '' && steps.every(({ changes }) => changes.length === 0)) {
+    options.print(`${current}\n`);
+    return EXIT.done;
+  }
+  let last: Event | undefined;
+  const outcome = await installer
+    .run(settings, {
+      listener: event => {
+        last = event;
+      },
+      ask: question => Promise.resolve(question.otherwise),
+      signal,
+    })
+    .catch(busy);
+  if (outcome === 'interrupted' || outcome === 'left') return EXIT.interrupted;
+  const command = (await readOptionalText(host, JOIN_WORKER))?.trim();
+  if (typeof outcome !== 'string') {
+    if (command === undefined || command === '' || (await hasExpired(host, command))) throw outcome;
+    options.complain(`The installer is running on this host; the join command is in ${JOIN_WORKER}.\n`);
+  } else if (outcome === 'failed' || command === undefined || command === '') {
+    const failure = last?.type === 'run-finished' ? last.failure : undefined;
+    throw new Failure(
+      failure ?? {
+        code: 'no-join-command',
+        message: `The join command is not in ${JOIN_WORKER}.`,
+        hint: 'Run the installer again; it writes the file when it finishes.',
+      },
+    );
+  }
+  options.print(`${command}\n`);
+  return EXIT.done;
+}
+
+/** The same on this host. */
+export async function joinCommand(
+  args: Arguments,
+  context: ProcessContext,
+  commands: Commands,
+): Promise<number> {
+  const { signal, hangUp, print, complain } = context;
+  const opened = await openInstaller(args, await recipeOf(commands, args.command), portsOf(context));
+  const stop = either(signal, hangUp);
+  return printJoinCommand({ ...opened, host: new LocalHost(), signal: stop, print, complain });
+}
+
+/** While an installation waits for nodes to join, it holds the lock, so print the command that it has written. */
+function busy(error: unknown): Failure {
+  if (error instanceof Failure && error.report.code === 'locked') return error;
+  throw error;
+}
+
+/** The lock may be held by any other run, such as a second join-command that has not written its new token yet. */
+async function hasExpired(host: HostReader, command: string): Promise<boolean> {
+  const record = await readRecord(host);
+  const id = /--token (\w+)/.exec(command)?.[1];
+  return record !== undefined && (await acceptsToken(host, record.here, id)) === false;
+}

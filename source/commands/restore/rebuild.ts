@@ -1,0 +1,150 @@
+import { readRecord, type ClusterRecord } from '../../cluster/record/record';
+import type { StoredMaster } from '../../cluster/record/stored';
+import { Failure } from '../../engine/failure';
+import type { HostReader } from '../../engine/host';
+import { stageSequence } from '../../engine/schedule';
+import { hostnameOf, kubeletVersion } from '../../hosts/ask';
+import { loadSettings, type Loaded } from '../../inputs/load';
+import { mastersText } from '../../inputs/master';
+import { assignedTo } from '../../inputs/own-address';
+import type { Problem, Settings } from '../../inputs/settings';
+import type { Arguments, Recipe, Work } from '../../installer';
+import { useRuntime } from '../../runtime';
+import { root } from '../../preflight/root';
+import { system } from '../../preflight/system';
+import { restoreWork } from '../readd/recipe';
+import { findSources } from '../../snapshots/sources';
+import { masterNamed, mastersIn } from '../../snapshots/snapshot-masters';
+import { filesOf, withFiles, writeFiles, type LostFile } from './lost-files';
+
+/** Creates one of the masters of a cluster that has lost all of them, on a new host, from nothing but a snapshot. */
+export const rebuildRecipe: Recipe & Required<Pick<Recipe, 'settings'>> = {
+  command: 'snapshot restore',
+  settings: async (host, args, inputs) => {
+    const version = await kubeletVersion(host);
+    const answers = version === undefined ? inputs.answers : { ...inputs.answers, KUBE_VERSION: version };
+    const site = await loadSettings({ ...inputs, answers }, host);
+    if ('problems' in site) return site;
+    useRuntime(site.settings.runtime);
+    return settingsOf(await lostMaster(host, site.settings, args), site.settings);
+  },
+  checks: () => [root, system],
+  work: (settings, host, args) => rebuildWork(settings, host, args),
+};
+
+/** What the snapshot says of this host. */
+interface LostMaster {
+  readonly record: ClusterRecord;
+  readonly files: readonly LostFile[];
+}
+
+type Found = LostMaster | { readonly problems: readonly Problem[] };
+
+/** The cluster's record does not say how its registry is reached, nor whether its certificates are renewed automatically. */
+function settingsOf(found: Found, { registry, renewsCertificates }: Settings): Loaded {
+  if ('problems' in found) return found;
+  const { settings } = found.record;
+  const { address } = settings.registry;
+  return { settings: { ...settings, renewsCertificates, registry: { ...registry, address } } };
+}
+
+async function rebuildWork(settings: Settings, host: HostReader, args: Arguments): Promise<Work> {
+  const found = await lostMaster(host, settings, args);
+  if ('problems' in found) throw changed(found.problems);
+  const { record, files } = found;
+  const { here } = record;
+  const then = withFiles(host, files);
+  const { sources } = await findSources(then, record, args.snapshot);
+  const summary = `${here.hostname} is created again from the snapshot, with its certificates and settings. If the cluster was upgraded from ${record.settings.kubeVersion} or got new CAs after it, use a later snapshot: the nodes would be too new, or could not connect.`;
+  const flags = { ...args, acceptDataLoss: true } as const;
+  const work = await restoreWork(then, record, { summary, sources }, flags, {
+    renews: settings.renewsCertificates,
+  });
+  const first = {
+    id: 'lost-master',
+    title: `Create ${here.hostname} again`,
+    steps: [writeFiles(here.hostname, files)],
+  };
+  return { ...work, stages: stageSequence(first, ...work.stages) };
+}
+
+function changed([problem]: readonly Problem[]): Failure {
+  const { field = '', wrong = '', right = '' } = problem ?? {};
+  return new Failure({
+    code: 'host-changed',
+    message: `This host has changed since the checks: ${field} ${wrong}.`,
+    hint: `Nothing was changed. It has to be ${right}.`,
+  });
+}
+
+async function lostMaster(host: HostReader, settings: Settings, args: Arguments): Promise<Found> {
+  const { snapshot = '', yes, planOnly, acceptDataLoss } = args;
+  if ((await host.stat(snapshot))?.kind !== 'file')
+    return problem('SNAPSHOT', snapshot, 'is not a file on this host', 'the path of a copied snapshot');
+  // etcd opens the snapshot in a container, which an unprepared host cannot run.
+  const version = await kubeletVersion(host);
+  if (version === undefined) return problem('this host', host.name, 'is not prepared', PREPARED);
+  const masters = await mastersIn(host, settings, snapshot);
+  if ('unusable' in masters)
+    return problem('SNAPSHOT', snapshot, `cannot be used: ${masters.unusable}`, UNUSABLE);
+  const own = await ownAmong(host, masters);
+  if ('problems' in own) return own;
+  const files = filesOf(own);
+  const record = await readRecord(withFiles(host, files));
+  if (record === undefined)
+    return problem('SNAPSHOT', snapshot, 'has no record of a finished cluster', UNUSABLE);
+  const { kubeVersion } = record.settings;
+  const problems: readonly Problem[] = [
+    ...(await differing(host, files)),
+    ...(version === kubeVersion
+      ? []
+      : one('kubelet', `v${version}`, 'is not the version of the cluster', prepared(kubeVersion))),
+    ...(yes && planOnly !== true && acceptDataLoss !== true
+      ? one('--accept-data-loss', 'not given', LOSS, '--yes --accept-data-loss')
+      : []),
+  ];
+  return problems.length > 0 ? { problems } : { record, files };
+}
+
+const PREPARED =
+  'a prepared one: first run `kube-el7-install prepare`, and choose the Kubernetes version of the cluster';
+const UNUSABLE =
+  'another snapshot; or, if you have copies of /etc/kubernetes and /var/lib/kube-el7-install of a master, put them here and run this again';
+const LOSS = 'is needed, because everything that was stored after the snapshot is lost';
+const prepared = (version: string): string =>
+  `v${version}: run \`kube-el7-install prepare --kube-version ${version}\``;
+
+function one(field: string, value: string, wrong: string, right: string): readonly Problem[] {
+  return [{ field, value, where: 'here', wrong, right }];
+}
+
+function problem(...words: Parameters<typeof one>): { readonly problems: readonly Problem[] } {
+  return { problems: one(...words) };
+}
+
+/** The master whose name and address this host has. */
+async function ownAmong(host: HostReader, masters: readonly StoredMaster[]) {
+  const known = mastersText(masters);
+  const [name, assigned] = await Promise.all([hostnameOf(host), assignedTo(host, [])]);
+  const own = masterNamed(masters, name);
+  if (own === undefined)
+    return problem('hostname', name, 'is not that of a master in the snapshot', `one of ${known}`);
+  return assigned.some(({ address }) => address === own.address)
+    ? own
+    : problem('address', assigned.map(({ address }) => address).join(', '), NOT_ITS, own.address);
+}
+
+const NOT_ITS = "is not the one that this master's certificates are for";
+
+/** Files that somebody has put here are not replaced. */
+async function differing(host: HostReader, files: readonly LostFile[]): Promise<readonly Problem[]> {
+  const found = await Promise.all(
+    files.map(async ({ path, text }) => {
+      const there = await host.read(path);
+      return there !== undefined && there.toString('utf8') !== text ? [path] : [];
+    }),
+  );
+  return found
+    .flat()
+    .flatMap(path => one(path, 'a file', 'already exists, with different content', 'a new host'));
+}

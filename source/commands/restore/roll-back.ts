@@ -1,0 +1,299 @@
+import { apiAccess } from '../../cluster/access';
+import { runningVersions, type Running } from '../../cluster/record/control-plane-version';
+import type { RestoreSource } from '../../cluster/diagnosis';
+import { memberStatus } from '../../cluster/etcd/answers';
+import { manifestFault } from '../../cluster/record/manifest-edits';
+import { etcdMembers } from '../../cluster/observers/etcd-members';
+import { recordedSettings, recordOf, type ClusterRecord } from '../../cluster/record/record';
+import { readStored } from '../../cluster/record/stored';
+import { check, fatal, ok, refusing, warning, type Check } from '../../engine/check';
+import type { FailureReport } from '../../engine/failure';
+import { stamp } from '../../engine/format';
+import type { HostReader } from '../../engine/host';
+import { parseObject } from '../../engine/json';
+import { sequence } from '../../engine/schedule';
+import type { Step } from '../../engine/step';
+import { readText } from '../../hosts/ask';
+import { ETCD_INIT_HIDDEN, UPGRADE_NOTE } from '../../hosts/paths';
+import { namesOf } from '../../inputs/master';
+import type { Arguments, Recipe, Work } from '../../installer';
+import { WAITING_KIND } from '../../kubernetes/etcd/manifests';
+import { TAKEN_BACK_KEY } from '../../kubernetes/masters/secret';
+import { latestVersion } from '../../versions/table';
+import { noRoomForSnapshot } from '../../cluster/disk-space';
+import { otherRun } from '../../preflight/other-run';
+import { noRotation } from '../../preflight/rotation';
+import { isFresh } from '../../steps/etcd/snapshot';
+import { endLease, takeLease } from '../../steps/shared/lease';
+import { ownEtcd } from '../../steps/etcd/own-etcd';
+import { lacksKubelet, removalOf, type Planned } from '../../steps/masters/removal';
+import { leaveEtcd } from '../../steps/masters/leave';
+import { survey } from '../../diagnosis/survey';
+import { readdOut } from '../../steps/masters/remove-member';
+import { summaryOf } from '../readd/recipe';
+import { restoreStages } from '../../steps/restore';
+import {
+  attemptFor,
+  continuedBy,
+  isInPlace,
+  progressOf,
+  unfinishedAttempt,
+  type Attempt,
+} from '../../snapshots/attempt';
+import { controlPlaneOn, snapshot, timeOf } from '../../snapshots/data';
+import { laterNodes, laterNodesNotes } from '../../steps/restore/later-nodes';
+import { fitOf } from './fit';
+import { snapshotSource } from '../../snapshots/sources';
+import { awaitApiservers, lackOfRoom } from '../../steps/restore/keep';
+import { restoreNotes } from '../../steps/restore/start';
+
+/** `snapshot restore --roll-back-data`: takes a cluster that has its quorum back to a snapshot. */
+export const rollBackRecipe: Recipe & Required<Pick<Recipe, 'settings'>> = {
+  command: 'snapshot restore',
+  settings: recordedSettings,
+  checks: (_, __, args) => [otherRun, noRotation, rollBackCheck(args, () => ({ path: args.snapshot ?? '' }))],
+  work: (_, host, args) => rollBackWork(host, { path: args.snapshot ?? '' }),
+};
+
+/** The snapshot to go back to. */
+export interface Target {
+  readonly path: string;
+  /** With `undo`: the version of the upgrade that the same run reverts first. */
+  readonly reverted?: string;
+}
+
+interface RollBack {
+  readonly record: ClusterRecord;
+  readonly source: RestoreSource;
+  readonly attempt: Attempt;
+  /** The steps that remove all other members; empty if this host's member has already been stopped. */
+  readonly shrink: readonly Step[];
+}
+
+/**
+ * Shows the loss and the effect on the quorum. Refuses a snapshot that does not fit the cluster.
+ * `targetOf` may find none, if another check says why.
+ */
+export function rollBackCheck(
+  { yes, planOnly, acceptDataLoss }: Arguments,
+  targetOf: (host: HostReader) => Target | undefined | Promise<Target | undefined>,
+): Check {
+  return check('roll-back', "etcd's data", async host => {
+    const target = await targetOf(host);
+    if (target === undefined) return [];
+    const edit = await manifestFault(host);
+    if (edit !== undefined) return fatal(edit.message, edit.hint);
+    const { path } = target;
+    const planned = await planRollBack(host, target);
+    if ('refusal' in planned) return refusing(planned.refusal);
+    const { record, source, notes } = planned;
+    const loss = `etcd goes back to ${path}. ${source.loss}`;
+    return [
+      (await hasStopped(host))
+        ? []
+        : [await fitOf(host, record, path), await laterNodes(host, record, source)],
+      notes.map(ok),
+      yes && planOnly !== true && acceptDataLoss !== true
+        ? fatal(loss, 'If that is intended, add --accept-data-loss.')
+        : warning(
+            loss,
+            'No action is needed if that is intended. The present data is moved aside, not deleted.',
+          ),
+    ];
+  });
+}
+
+/**
+ * Removes all other members from etcd, one at a time, and then restores the snapshot as after a lost quorum. Removed members
+ * never form a quorum again, so the other hosts can stay on. `readd-member` adds them afterwards.
+ */
+export async function rollBackWork(host: HostReader, target: Target): Promise<Work> {
+  const planned = await planRollBack(host, target);
+  if ('refusal' in planned) {
+    const { message, hint = '' } = planned.refusal;
+    return { stages: [], refused: planned.refusal, notes: [`${message} ${hint}`] };
+  }
+  const { record, source, attempt, shrink, notes } = planned;
+  const { settings, here } = record;
+  const taken = takeLease(record, commandOf(target)).map(one => ({ ...one, id: 'roll-back-lease' }));
+  // The lease is stored in the data that is replaced, so it is released first.
+  const beforeStop = shrink.length === 0 ? [] : sequence(taken, shrink, endLease(record));
+  const next =
+    settings.others.length === 0
+      ? []
+      : [
+          `Afterwards, only ${here.hostname} serves the API. Run \`kube-el7-install readd-member\` here: it adds ${namesOf(settings.others)} to etcd again.`,
+        ];
+  const after = [source.loss, ...restoreNotes(attempt), ...next, ...laterNodesNotes(source)];
+  return {
+    stages: restoreStages(record, source, { attempt, beforeStop }),
+    observers: [etcdMembers([here, ...settings.others])],
+    summarize: () => summaryOf(host, settings, here, after),
+    notes: [...after, PAUSE, ...notes],
+  };
+}
+
+const PAUSE = 'The API does not answer for one or two minutes. Pods that are in the snapshot keep running.';
+
+/** Whether an interrupted restore has already begun to stop etcd and the control plane here. */
+async function hasStopped(host: HostReader): Promise<boolean> {
+  const unfinished = await unfinishedAttempt(host);
+  if (unfinished === undefined) return false;
+  if ((await controlPlaneOn(host)).some(({ text }) => text?.includes(`kind: ${WAITING_KIND}`))) return true;
+  return (
+    (await host.stat(ETCD_INIT_HIDDEN)) !== undefined || (await progressOf(host, unfinished)) !== 'untouched'
+  );
+}
+
+function commandOf({ reverted }: Target): NonNullable<Attempt['rollsBack']> {
+  return reverted === undefined ? 'snapshot restore' : 'undo';
+}
+
+async function planRollBack(host: HostReader, target: Target): Promise<Planned<RollBack>> {
+  const { path, reverted } = target;
+  const [record, unfinished, stopped, upgrade] = await Promise.all([
+    recordOf(host),
+    unfinishedAttempt(host),
+    hasStopped(host),
+    readText(host, UPGRADE_NOTE).then(parseObject),
+  ]);
+  if (unfinished !== undefined && (unfinished.source !== path || unfinished.rollsBack !== commandOf(target)))
+    return { refusal: anotherRestore(unfinished) };
+  // The note stays here if another master has finished the upgrade.
+  if (upgrade?.['from'] === record.settings.kubeVersion && reverted === undefined)
+    return { refusal: upgrading(String(upgrade['to'])) };
+  const running = stopped || reverted !== undefined ? [] : await runningVersions(host, record.masters);
+  const other = running.find(({ version }) => version !== record.settings.kubeVersion);
+  if (other !== undefined) return { refusal: upgradingElsewhere(other, record) };
+  const source = await sourceFor(host, record, path, stopped ? unfinished : undefined);
+  if ('code' in source) return { refusal: source };
+  if (stopped && unfinished !== undefined)
+    return { record, source, attempt: unfinished, shrink: [], notes: [] };
+  const now = new Date();
+  const isRecent = unfinished !== undefined && isFresh(unfinished.id, now, FRESH_MS);
+  // Before the restore is recorded: afterwards, it has to be continued or given up.
+  const lack = isRecent
+    ? undefined
+    : ((await noRoomForSnapshot(host)) ?? (await lackOfRoom(host, record, path)));
+  if (lack !== undefined && unfinished === undefined) return { refusal: lack };
+  const takenBack = latestVersion(reverted, unfinished?.takenBack, await storedTakenBack(host, record));
+  const begun = await attemptFor(host, source, source.known, now);
+  const attempt: Attempt =
+    isRecent || lack !== undefined
+      ? begun
+      : {
+          ...begun,
+          // etcd has kept running since an earlier attempt. With a new ID, its data is saved again.
+          id: stamp(now),
+          known: Math.max(begun.known, source.known),
+          rollsBack: commandOf(target),
+          ...(takenBack === undefined ? {} : { takenBack }),
+        };
+  const planned = await planShrink(host, record);
+  if ('refusal' in planned) return planned;
+  return {
+    record,
+    source,
+    attempt,
+    ...planned,
+    notes: [...planned.notes, ...(lack === undefined ? [] : [NOT_SAVED])],
+  };
+}
+
+/** How long the snapshot that an attempt has saved counts as the present data. */
+const FRESH_MS = 10 * 60_000;
+
+const NOT_SAVED =
+  'There is not enough disk space for another snapshot of the current data. The data is kept in /var/lib/etcd/member.before-restore-TIME.';
+
+/**
+ * The verified snapshot, with etcd's present revision.
+ * `stopped` is an attempt that has stopped etcd: once it has replaced the data, it needs no snapshot.
+ */
+async function sourceFor(
+  host: HostReader,
+  record: ClusterRecord,
+  path: string,
+  stopped: Attempt | undefined,
+): Promise<(RestoreSource & { readonly known: number }) | FailureReport> {
+  const found =
+    stopped !== undefined && (await isInPlace(host, stopped.id))
+      ? { path, revision: stopped.revision, time: await timeOf(host, path), bytes: 0 }
+      : await snapshot(host, record, path);
+  if ('rejected' in found) return unusable(path, found.rejected);
+  if (found.foreign === true) return unusable(path, 'it is from another cluster');
+  const known = stopped?.known ?? (await memberStatus(host, record.settings, record.here))?.revision;
+  return known === undefined ? SILENT : { ...snapshotSource(found, { revision: known }), known };
+}
+
+async function storedTakenBack(host: HostReader, { here }: ClusterRecord): Promise<string | undefined> {
+  const stored = await readStored(host, apiAccess(here), here.hostname);
+  return stored?.values.get(TAKEN_BACK_KEY)?.toString('utf8');
+}
+
+async function planShrink(
+  host: HostReader,
+  record: ClusterRecord,
+): Promise<Planned<Pick<RollBack, 'shrink'>>> {
+  const { others } = record.settings;
+  if (others.length === 0) return { shrink: [], notes: [] };
+  const examined = await survey(host, record);
+  const names = others.map(({ hostname }) => hostname);
+  const removal = removalOf(record, names, examined);
+  if ('refusal' in removal) return removal;
+  const healthy = examined.members.flatMap(one => (one.healthy ? one.name : []));
+  const stuck = others.find(one => healthy.includes(one.hostname) && lacksKubelet(one, examined));
+  if (stuck !== undefined) {
+    const message = `The kubelet on ${stuck.hostname} does not report, so it would not stop the apiserver there.`;
+    const hint = 'Start that kubelet, or switch the host off. Then run this again.';
+    return { refusal: { code: 'recovery-refused', message, hint } };
+  }
+  // A master that is off gets its instruction from the restored cluster.
+  const leaving = removal.order.masters.flatMap(master => [
+    leaveEtcd(removal, master),
+    ...(examined.heard.includes(master.hostname) || removal.alive.includes(master)
+      ? [readdOut(removal.readd, { master, recorded: master })]
+      : []),
+  ]);
+  // An apiserver that uses this host's member, too, would never stop.
+  const shrink = sequence(ownEtcd(record.settings, record.here), ...leaving, awaitApiservers(record));
+  return { shrink, notes: removal.notes };
+}
+
+function unusable(path: string, reason: string): FailureReport {
+  return {
+    code: 'no-snapshot',
+    message: `${path} cannot be used: ${reason}.`,
+    hint: 'Choose another one: `kube-el7-install snapshot list` shows those on this host.',
+  };
+}
+
+function anotherRestore(unfinished: Attempt): FailureReport {
+  return {
+    code: 'recovery-refused',
+    message: `A restore from ${unfinished.source} was started here, and is not finished.`,
+    hint: `Continue it first: \`${continuedBy(unfinished)}\`.`,
+  };
+}
+
+function upgrading(to: string): FailureReport {
+  return {
+    code: 'recovery-refused',
+    message: 'An upgrade was started here, and is not finished: the masters may run different versions.',
+    hint: `Complete it with \`kube-el7-install upgrade ${to}\`, or revert it together with etcd's data: \`kube-el7-install undo --roll-back-data\`.`,
+  };
+}
+
+function upgradingElsewhere({ version, where }: Running, { settings }: ClusterRecord): FailureReport {
+  return {
+    code: 'recovery-refused',
+    message: `An upgrade is not finished: this host has recorded Kubernetes ${settings.kubeVersion}, but ${version} is running (${where}).`,
+    hint: `Complete it with \`kube-el7-install upgrade ${latestVersion(version, settings.kubeVersion) ?? version}\`. Or run \`kube-el7-install undo --roll-back-data\` on the master where it was started.`,
+  };
+}
+
+const SILENT: FailureReport = {
+  code: 'recovery-refused',
+  message: 'etcd on this host does not answer, so its data cannot be saved before it is rolled back.',
+  hint: 'See `kube-el7-install doctor`. If the quorum is lost, run `kube-el7-install snapshot restore` without --roll-back-data.',
+};

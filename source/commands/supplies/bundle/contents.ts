@@ -1,0 +1,134 @@
+import { sign, verify, type KeyObject } from 'node:crypto';
+import type { HostReader } from '../../../engine/host';
+import { list, object, text } from '../../../engine/json';
+import { shell } from '../../../engine/shell';
+import { lines } from '../../../hosts/ask';
+import { BUNDLE, BUNDLE_REGISTRY } from '../../../hosts/paths';
+import { readNamed } from '../../../inputs/named-file';
+import type { VariableName } from '../../../inputs/variables';
+import { privateKeyIn, publicKeyIn } from '../../../pki/containers';
+import { openArchive, type Archive } from '../images/archive-reader';
+import { fromSystem } from '../images/copies';
+import type { Problem } from '../rpms/binaries';
+
+/**
+ * What a bundle has besides its images: an RPM repository,
+ * the program with its Node.js, a bill of materials, and the digest of each file.
+ */
+export const RPMS = 'rpms';
+export const PROGRAM_DIRECTORY = 'kube-el7-install';
+export const BILL = 'sbom.json';
+export const SUMS = 'SHA256SUMS';
+/** The signature of that list, if there is one. */
+export const SIGNATURE = `${SUMS}.sig`;
+
+/** The digests of a bundle's files, by their names. */
+export function sumsOf(text: string): ReadonlyMap<string, string> {
+  return new Map(lines(text).map(line => [line.slice(66), line.slice(0, 64)]));
+}
+
+/** Files that are missing from the list of digests. */
+export function unlisted({ files }: Archive, sums: ReadonlyMap<string, string>): readonly string[] {
+  return files.filter(name => !sums.has(name) && name !== SUMS && name !== SIGNATURE);
+}
+
+/** The components in a bill of materials. */
+export function componentsOf(bill: Readonly<Record<string, unknown>>) {
+  return list(bill['components']).map(object);
+}
+
+/** The version of Kubernetes in a bill of materials; empty if it has none. */
+export function kubernetesIn(bill: Readonly<Record<string, unknown>>): string {
+  const kubelet = componentsOf(bill).find(({ name }) => name === 'kubelet');
+  return text(kubelet?.['version']).replace(/-.*$/, '');
+}
+
+/** The settings of a cluster that is installed from a bundle. Those without a value must not be set. */
+export const SERVED: Readonly<Partial<Record<VariableName, string>>> = {
+  DOCKER_REGISTRY: BUNDLE_REGISTRY,
+  DOCKER_REGISTRY_PLAIN_HTTP: 'yes',
+  DOCKER_REGISTRY_CA: '',
+  DOCKER_REGISTRY_USER: '',
+  DOCKER_REGISTRY_PASSWORD_FILE: '',
+  PACKAGE_SOURCES: '',
+  YUM_REPOSITORY: `file://${BUNDLE}/${RPMS}`,
+  YUM_REPOSITORY_GPGKEY: '',
+  YUM_REPOSITORY_UNSIGNED: '',
+};
+
+/** Opens a bundle, reads from it, and closes it. */
+export async function inArchive<Found>(
+  file: string,
+  read: (archive: Archive) => Promise<Found>,
+): Promise<Found> {
+  const archive = await openArchive(file).catch(fromSystem);
+  return read(archive).finally(() => archive.close());
+}
+
+const MADE_BY =
+  'Use a key created with openssl: `openssl genpkey -algorithm RSA -pkeyopt rsa_keygen_bits:3072`';
+
+/** Ed25519 and Ed448 have their own digest; `openssl dgst -sha256 -verify` checks all others. */
+function digestFor({ asymmetricKeyType: type }: KeyObject): 'sha256' | null {
+  return type?.startsWith('ed') === true ? null : 'sha256';
+}
+
+/** Returns a function that signs a text with the private key in a file, or the problem with the key. */
+export async function signerWith(
+  host: HostReader,
+  path: string,
+): Promise<((text: string) => Buffer) | Problem> {
+  const file = await readNamed(host, path);
+  if (file === undefined || 'wrong' in file)
+    return { message: `${path} ${file?.wrong ?? 'does not exist'}.`, fix: MADE_BY };
+  if (file.stat?.kind === 'file' && (file.stat.mode & 0o077) !== 0) {
+    return { message: `${path} can be read by other users.`, fix: shell`chmod 600 ${path}` };
+  }
+  if (/ENCRYPTED/.test(file.text)) {
+    const fix = `Decrypt it for as long as you need it: ${shell`(umask 077; openssl pkey -in ${path} -out ${path}.plain)`}`;
+    return { message: `${path} is encrypted.`, fix };
+  }
+  const key = privateKeyIn(file.bytes);
+  const useless = { message: `${path} is not a private key that can sign.`, fix: MADE_BY };
+  if (key === undefined) return useless;
+  try {
+    const signer = (text: string): Buffer => sign(digestFor(key), Buffer.from(text), key);
+    signer('');
+    return signer;
+  } catch {
+    return useless;
+  }
+}
+
+/** Whether the owner of a public key has signed a text; undefined if it is no such key. */
+function isSigned(text: string, signature: Buffer, key: KeyObject | undefined): boolean | undefined {
+  try {
+    return key && verify(digestFor(key), Buffer.from(text), key, signature);
+  } catch {
+    return undefined;
+  }
+}
+
+/** Why `sums`, the list of digests in a bundle, is not what the owner of a key has signed; undefined if it is. */
+export async function signatureFault(
+  archive: Archive,
+  sums: string,
+  host: HostReader,
+  path: string,
+): Promise<Problem | undefined> {
+  const file = await readNamed(host, path);
+  const key = file !== undefined && 'bytes' in file ? publicKeyIn(file.bytes) : undefined;
+  const hasSignature = archive.files.includes(SIGNATURE);
+  const signature = hasSignature ? await archive.read(SIGNATURE, 'latin1') : '';
+  const isRight = isSigned(sums, Buffer.from(signature, 'latin1'), key);
+  if (isRight === true) return undefined;
+  if (isRight === undefined) {
+    const fix = 'Create one from the private key: `openssl pkey -in KEY -pubout`';
+    const wrong =
+      file === undefined ? 'does not exist' : 'wrong' in file ? file.wrong : 'is not a public key';
+    return { message: `${path} ${wrong}.`, fix };
+  }
+  if (!hasSignature) return { message: 'The bundle is not signed.', fix: 'Create it with --sign KEY.' };
+  const fix = `If ${path} is the right key, do not use this bundle: it was changed, or somebody else created it.`;
+  return { message: `The signature of the bundle does not match the key in ${path}.`, fix };
+}

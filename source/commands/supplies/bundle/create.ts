@@ -1,0 +1,185 @@
+import { existsSync } from 'node:fs';
+import { rm, rmdir } from 'node:fs/promises';
+import { join, resolve } from 'node:path';
+import type { HostReader } from '../../../engine/host';
+import { LocalHost } from '../../../hosts/local';
+import { BUNDLE_REGISTRY } from '../../../hosts/paths';
+import { isFault, parseImage } from '../../../inputs/images';
+import type { RawInputs } from '../../../inputs/load';
+import type { Settings } from '../../../inputs/settings';
+import { withValues } from '../../../inputs/variables-file';
+import type { Arguments } from '../../../installer';
+import { digestOf } from '../../../registry/manifest';
+import { neededImages } from '../../../registry/needed';
+import { fileIn, withoutVip, withSettings } from '../images';
+import { fromSystem, saveImages, type Besides } from '../images/copies';
+import type { Source } from '../images/copy';
+import { ownDirectory } from '../images/own-files';
+import { writePackages } from '../rpms';
+import { filesBelow, findPrograms, type Problem } from '../rpms/binaries';
+import type { PackageInputs } from '../../../packages/rpm/specifications';
+import { indexer, indexPackages, type Package } from '../rpms/repository';
+import { either } from '../../../run/interruptions';
+import type { ProcessContext } from '../../../run/process-context';
+import { BILL, PROGRAM_DIRECTORY, RPMS, SERVED, SIGNATURE, SUMS, signerWith } from './contents';
+import { downloadPackages } from './packages';
+
+/** The contents of the release archive. Files that an operator adds to its folder are left out. */
+const RELEASE = [
+  ...['kube-el7-install', 'dist', 'runtime', 'templates', 'docs', 'variables.external'],
+  ...['README.md', 'CHANGELOG.md', 'LICENSE', 'THIRD-PARTY-LICENSES'],
+];
+const EXECUTABLE = ['kube-el7-install', 'runtime/bin/node'];
+
+/** Writes one file with all that an installation needs: an archive of images, and beside them packages and this program. */
+export function create(
+  args: Arguments,
+  context: ProcessContext,
+  yumHost: HostReader = new LocalHost({ signal: either(context.signal, context.hangUp) }),
+): Promise<number> {
+  const answers = { ...args.answers, DOCKER_REGISTRY: BUNDLE_REGISTRY };
+  return withSettings({ ...args, answers }, context, async (settings, host, inputs) => {
+    const path = fileIn(args, context);
+    // It is deleted, so it needs a name that no directory of the operator has.
+    const parts = `${path}.kube-el7-install-work`;
+    await ownDirectory(parts).catch(fromSystem);
+    const at = (name: string): string => resolve(context.workingDirectory, name);
+    const [work, made] = [`${parts}/unpacked`, `${parts}/made`];
+    let found: PackageInputs | undefined;
+    let signer: ((text: string) => Buffer) | undefined;
+    const besides: Besides = {
+      lacks: async report => {
+        const problems = [...outside(settings), ...(await lacking(yumHost, context))];
+        if (args.binaries !== undefined) {
+          const programs = await findPrograms(yumHost, at(args.binaries), work, settings.kubeVersion);
+          if ('programs' in programs) found = programs;
+          else problems.push(...programs);
+        }
+        if (args.sign !== undefined) {
+          const key = await signerWith(host, at(args.sign));
+          if (typeof key === 'function') signer = key;
+          else problems.push(key);
+        }
+        for (const problem of problems) report.problem(problem);
+        return problems.length > 0;
+      },
+      collect: async (sources, report) => {
+        await rm(made, { recursive: true, force: true });
+        if (found !== undefined) {
+          await writePackages(found, made, report);
+          await indexPackages(yumHost, made);
+        }
+        report.line('Downloading the packages with their dependencies.');
+        const rpms = await downloadPackages(yumHost, settings, parts, found && made);
+        const { packages, metadata } = await indexPackages(yumHost, `${parts}/rpms`);
+        const [name = '', version = ''] = context.product.split(' ');
+        const program = { type: 'application', name, version };
+        const bill = billOfMaterials(program, process.version.slice(1), sources, packages);
+        return async writer => {
+          for (const file of rpms) await writer.copy(`${RPMS}/${file}`, `${parts}/rpms/${file}`);
+          for (const [file, content] of metadata) await writer.content(`${RPMS}/repodata/${file}`, content);
+          for (const file of await filesBelow(context.packageRoot, RELEASE)) {
+            const mode = EXECUTABLE.includes(file) ? 0o755 : 0o644;
+            await writer.copy(`${PROGRAM_DIRECTORY}/${file}`, join(context.packageRoot, file), mode);
+          }
+          const variables = variablesOf(inputs, { KUBE_VERSION: settings.kubeVersion, ...SERVED });
+          await writer.content(`${PROGRAM_DIRECTORY}/variables`, variables);
+          await writer.content(BILL, bill);
+          const sums = writer.sums();
+          await writer.content(SUMS, sums);
+          if (signer !== undefined) await writer.content(SIGNATURE, signer(sums));
+          report.line(`saved     ${packages.length} packages, and ${context.product}`);
+          for (const line of withoutVip(settings)) report.line(line);
+          await rm(parts, { recursive: true, force: true });
+        };
+      },
+    };
+    return saveImages({ args, context, settings, host }, path, besides).finally(async () => {
+      await rm(work, { recursive: true, force: true });
+      // What yum has downloaded stays for the next run.
+      await rmdir(parts).catch(() => undefined);
+    });
+  });
+}
+
+/** Images that the hosts would look for elsewhere. */
+function outside(settings: Settings): readonly Problem[] {
+  const images = neededImages(settings).filter(image => !image.startsWith(`${BUNDLE_REGISTRY}/`));
+  const fix =
+    'Name it $DOCKER_REGISTRY/... in the variables file. Use --from for the registry that has it now.';
+  return images.map(image => ({ message: `${image}: hosts with a bundle cannot pull it from there.`, fix }));
+}
+
+/** Why this machine cannot make a bundle. */
+async function lacking(host: HostReader, { root, packageRoot, product }: ProcessContext) {
+  const problems: Problem[] = [];
+  if (!root) problems.push({ message: 'yum downloads packages only for root.', fix: 'Run this as root.' });
+  if ((await host.query({ file: 'yum', args: ['--version'] })).code !== 0) {
+    const fix = 'Run this on an EL7 host whose repositories have the packages.';
+    problems.push({ message: 'yum is not installed here.', fix });
+  }
+  if ((await indexer(host)) === undefined) {
+    const fix = 'Install it: `yum install createrepo`';
+    problems.push({
+      message: 'createrepo is not installed here. It is needed to create the yum repository.',
+      fix,
+    });
+  }
+  if (!EXECUTABLE.every(file => existsSync(join(packageRoot, file)))) {
+    const fix = `Unpack ${product.replace(' ', '-')}-linux-x64.tar.gz here, and run the program in it.`;
+    problems.push({ message: 'This program has no Node.js of its own, which EL7 needs.', fix });
+  }
+  return problems;
+}
+
+/** The variables file that was used, with other values for some variables. */
+export function variablesOf({ file }: RawInputs, values: Readonly<Record<string, string>>): string {
+  return withValues(file?.text ?? '', values);
+}
+
+interface Component {
+  readonly type: string;
+  readonly name: string;
+  readonly version: string;
+}
+
+/** A bill of materials (CycloneDX 1.4, JSON), without a time or a serial number: the same content has the same one. */
+export function billOfMaterials(
+  program: Component,
+  node: string,
+  images: readonly Source[],
+  packages: readonly Package[],
+): string {
+  const components = [
+    { type: 'framework', name: 'node', version: node, purl: `pkg:generic/node@${node}` },
+    ...images.map(imageComponent),
+    ...packages.map(packageComponent),
+  ];
+  const kind = { bomFormat: 'CycloneDX', specVersion: '1.4', version: 1 };
+  return `${JSON.stringify({ ...kind, metadata: { component: program }, components }, undefined, 1)}\n`;
+}
+
+function imageComponent({ image, content }: Source) {
+  const parsed = parseImage(image);
+  const { path, tag } = isFault(parsed) ? { path: image, tag: '' } : parsed;
+  const digest = digestOf(content.text);
+  const name = path.replace(/^.*\//, '');
+  return {
+    type: 'container',
+    name,
+    version: tag,
+    hashes: [{ alg: 'SHA-256', content: digest.replace('sha256:', '') }],
+    purl: `pkg:oci/${name}@${encodeURIComponent(digest)}?tag=${encodeURIComponent(tag)}`,
+  };
+}
+
+function packageComponent({ name, version, architecture, license, sha256 }: Package) {
+  return {
+    type: 'library',
+    name,
+    version,
+    hashes: [{ alg: 'SHA-256', content: sha256 }],
+    licenses: [{ license: { name: license } }],
+    purl: `pkg:rpm/${encodeURIComponent(name)}@${encodeURIComponent(version)}?arch=${architecture}`,
+  };
+}

@@ -1,0 +1,213 @@
+import { EXIT } from '../../../engine/exit-codes';
+import { Failure, fileReason } from '../../../engine/failure';
+import type { HostReader } from '../../../engine/host';
+import { registryName, tagOf } from '../../../inputs/images';
+import type { Settings } from '../../../inputs/settings';
+import type { Arguments } from '../../../installer';
+import { blobsOf } from '../../../registry/content';
+import { usedImages } from '../../../registry/needed';
+import type { MissingImage } from '../../../registry/presence';
+import { Refusal } from '../../../registry/refusal';
+import { findingsOf } from '../../../preflight/images';
+import { interrupted } from '../../../run/interruptions';
+import type { ProcessContext } from '../../../run/process-context';
+import { openArchive, type Archive } from './archive-reader';
+import { ArchiveWriter, dockerIndexOf, indexOf, manifestPath } from './archive-writer';
+import { push, readable, type Source } from './copy';
+import { originOf, referenceOf, Registries, sourceOf } from './registries';
+import { Report } from './progress';
+
+interface Copying {
+  readonly args: Arguments;
+  readonly context: ProcessContext;
+  readonly settings: Settings;
+  readonly host: HostReader;
+}
+
+/** Copies every image to DOCKER_REGISTRY. */
+export function copyImages(copying: Copying): Promise<number> {
+  return reported(copying, async report => {
+    const registries = registriesOf(copying);
+    await pushAll(copying.settings, await sourcesOf(copying, registries, report), registries, report);
+  });
+}
+
+/** What an archive has besides images. */
+export interface Besides {
+  /** Returns whether this machine lacks a prerequisite, and reports it. */
+  lacks(report: Report): Promise<boolean>;
+  collect(sources: readonly Source[], report: Report): Promise<(writer: ArchiveWriter) => Promise<void>>;
+}
+
+/** Copies every image to an archive. It continues an archive that is incomplete. */
+export function saveImages(copying: Copying, path: string, besides?: Besides): Promise<number> {
+  return reported(copying, async report => {
+    const sources = await sourcesOf(copying, registriesOf(copying), report);
+    const lacks = (await besides?.lacks(report)) === true;
+    if (sources.length === 0 || lacks) return;
+    const addBesides = await besides?.collect(sources, report);
+    const writer = await ArchiveWriter.open(path);
+    try {
+      for (const source of sources) {
+        await tried(source.image, report, () => saveImage(source, writer, report));
+        if (report.failed) return;
+      }
+      await writer.content('oci-layout', '{"imageLayoutVersion":"1.0.0"}');
+      await writer.content('index.json', indexOf(sources));
+      await writer.content('manifest.json', dockerIndexOf(sources));
+      await addBesides?.(writer);
+      report.file(path, await writer.finish());
+    } finally {
+      await writer.close();
+    }
+  });
+}
+
+async function saveImage({ image, content }: Source, writer: ArchiveWriter, report: Report): Promise<void> {
+  const blobs = blobsOf(content.text);
+  const passed = (bytes: number): void => report.passed(bytes);
+  report.begin(blobs);
+  for (const blob of blobs) await writer.part(blob, from => content.read(blob, from), passed);
+  await writer.content(manifestPath(content), content.text);
+  report.done(image, 'saved');
+}
+
+/** Reports why one image cannot be copied; returns whether the next one may be tried. */
+async function tried(image: string, report: Report, copy: () => Promise<void>): Promise<boolean> {
+  try {
+    await copy();
+    return true;
+  } catch (error) {
+    if (!(error instanceof Refusal)) throw error;
+    const { reason, fix, whole } = error.problem;
+    report.problem({ message: `${image}: ${reason}`, fix });
+    return !whole;
+  }
+}
+
+/** Copies every image of an archive to DOCKER_REGISTRY. */
+export function loadImages(copying: Copying, path: string): Promise<number> {
+  return reported(copying, async report => {
+    const archive = await openArchive(path);
+    try {
+      await pushAll(
+        copying.settings,
+        archived(copying.settings, archive, path),
+        registriesOf(copying),
+        report,
+      );
+    } finally {
+      await archive.close();
+    }
+  });
+}
+
+/** Runs a copy until it finishes or is interrupted. After an interruption, the process exits and the next run resumes the copy. */
+export async function reported(
+  { args, context }: Pick<Copying, 'args' | 'context'>,
+  copy: (report: Report) => Promise<void>,
+): Promise<number> {
+  const report = new Report(args.output, context.print);
+  const stopped = interrupted(context.signal, context.hangUp);
+  const outcome = await Promise.race([copy(report).catch(fromSystem), stopped]);
+  if (outcome === 'interrupted') {
+    context.complain('Interrupted. Run the same command again: it continues.\n');
+    return EXIT.interrupted;
+  }
+  report.end();
+  return report.failed ? EXIT.failed : EXIT.done;
+}
+
+/** What the system refuses: a full disk, a missing directory, no permission. */
+export function fromSystem(error: unknown): never {
+  const { syscall, code = '', path = 'The file' } = error as NodeJS.ErrnoException;
+  if (syscall === undefined) throw error;
+  throw new Failure({
+    code: 'images-file',
+    message: `${path} cannot be used: ${fileReason(code)}.`,
+    hint:
+      code === 'ENOENT'
+        ? 'Check the path, and that its directory exists.'
+        : 'Fix that, then run the same command again: it continues.',
+  });
+}
+
+function registriesOf({ args, context, settings, host }: Copying): Registries {
+  return new Registries(host, settings, originOf(args.from), context.environment);
+}
+
+/** Finds all images at their origin. If any is missing, reports all problems and returns no images. */
+async function sourcesOf({ args, settings }: Copying, registries: Registries, report: Report) {
+  const missing: MissingImage[] = [];
+  const found = await Promise.all(
+    usedImages(settings).map(async (used): Promise<readonly Source[]> => {
+      const reference = sourceOf(used, settings, originOf(args.from));
+      const { registry, path, tag } = reference;
+      const content = await readable(reference, registries);
+      if (!('whole' in content)) return [{ role: used.role, image: used.image, content }];
+      const own = registry === registryName(settings.registry);
+      const elsewhere = own ? {} : elsewhereProblem(registry, content);
+      missing.push({ ...content, ...elsewhere, image: `${registry}/${path}:${tag}`, registry });
+      return [];
+    }),
+  );
+  for (const finding of findingsOf(missing)) report.problem(finding);
+  return missing.length === 0 ? found.flat() : [];
+}
+
+/** A problem with a registry that the variables do not describe. */
+function elsewhereProblem(registry: string, { whole, reason }: Pick<MissingImage, 'whole' | 'reason'>) {
+  if (reason.startsWith(PLAIN)) {
+    return { reason: PLAIN, fix: `To accept unencrypted images, use --from http://${registry}` };
+  }
+  const fix = whole
+    ? `Check that this machine reaches ${registry}, through HTTPS_PROXY if the site has a proxy, or name another registry with --from.`
+    : 'Name a registry that has it with --from.';
+  return { reason, fix };
+}
+
+const PLAIN = 'it answers over plain HTTP';
+
+/** The images of an archive with the names that they have in these settings. */
+function archived(settings: Settings, { images }: Archive, path: string): readonly Source[] {
+  const wanted = usedImages(settings);
+  const other = wanted.flatMap(({ role, image }) => {
+    const there = images.find(one => one.role === role);
+    return there !== undefined && tagOf(there.name) === tagOf(image)
+      ? []
+      : [`${image} (${there === undefined ? 'no such image' : `it has ${tagOf(there.name)}`})`];
+  });
+  if (other.length > 0) {
+    throw new Failure({
+      code: 'other-images',
+      message: `${path} was written with other settings. It lacks: ${other.join(', ')}.`,
+      hint: 'Give the same variables file and flags here as with `kube-el7-install images save`, or write the file again.',
+    });
+  }
+  return wanted.flatMap(({ role, image }) => {
+    const content = images.find(one => one.role === role);
+    return content === undefined ? [] : [{ role, image, content }];
+  });
+}
+
+/** Pushes one image after the other. A problem with one does not keep the others from being copied, unless it concerns the registry. */
+async function pushAll(
+  { registry }: Settings,
+  sources: readonly Source[],
+  registries: Registries,
+  report: Report,
+): Promise<void> {
+  for (const { image, content } of sources) {
+    const to = referenceOf(image);
+    if (to.registry !== registryName(registry)) {
+      report.done(image, 'elsewhere');
+      continue;
+    }
+    const goesOn = await tried(image, report, async () => {
+      report.begin(blobsOf(content.text));
+      const passed = (bytes: number): void => report.passed(bytes);
+      report.done(image, await push(content, to, registries, passed));
+    });
+    if (!goesOn) return;
+  }
+}

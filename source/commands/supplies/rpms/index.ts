@@ -1,0 +1,81 @@
+import { mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
+import { join, resolve } from 'node:path';
+import { EXIT } from '../../../engine/exit-codes';
+import type { HostReader } from '../../../engine/host';
+import { ask } from '../../../hosts/ask';
+import { LocalHost } from '../../../hosts/local';
+import { supportedVersion } from '../../../inputs/load';
+import { shownProblem } from '../../../inputs/variables-file';
+import type { Arguments } from '../../../installer';
+import { problemsText } from '../../../renderers/texts';
+import { reported } from '../images/copies';
+import { ownDirectory } from '../images/own-files';
+import type { Report } from '../images/progress';
+import { either } from '../../../run/interruptions';
+import type { ProcessContext } from '../../../run/process-context';
+import { findPrograms, type Problem } from './binaries';
+import { packagesOf, type PackageInputs } from '../../../packages/rpm/specifications';
+import { fileNameOf, rpmOf } from '../../../packages/rpm/format';
+import { indexer, indexerFlags, INDEXING_MS } from './repository';
+import { shell } from '../../../engine/shell';
+
+/** Builds the Kubernetes packages and adds them to a yum repository, which may contain other packages. */
+export function build(args: Arguments, context: ProcessContext): Promise<number> {
+  const value = args.answers.KUBE_VERSION;
+  const fault = value === undefined ? undefined : supportedVersion(value);
+  if (value !== undefined && fault !== undefined) {
+    context.complain(
+      problemsText([shownProblem({ field: '--kube-version', value, where: 'flag', ...fault })]),
+    );
+    return Promise.resolve(EXIT.invalid);
+  }
+  return reported({ args, context }, async report => {
+    const host = new LocalHost({ signal: either(context.signal, context.hangUp) });
+    const [from = '', to = ''] = (args.words ?? []).map(path => resolve(context.workingDirectory, path));
+    // It is deleted, so it needs a name that no directory of the operator has.
+    const work = `${to}.kube-el7-install-work`;
+    await ownDirectory(work);
+    const found = await findPrograms(host, from, `${work}/unpacked`, value);
+    if ('programs' in found) await writePackages(found, to, report);
+    await rm(work, { recursive: true, force: true });
+    for (const problem of 'programs' in found ? await index(host, to) : found) report.problem(problem);
+  });
+}
+
+/** Writes the packages to a folder. Keeps an existing file with the same name: it may be signed, or installed on hosts. */
+export async function writePackages(
+  found: PackageInputs,
+  folder: string,
+  report: Pick<Report, 'package'>,
+): Promise<void> {
+  await mkdir(folder, { recursive: true });
+  for (const rpm of packagesOf(found)) {
+    const file = fileNameOf(rpm);
+    const path = join(folder, file);
+    const content = await rpmOf(rpm);
+    const there = await readFile(path).catch(() => undefined);
+    if (there === undefined) {
+      await writeFile(`${path}.partial`, content);
+      await rename(`${path}.partial`, path);
+    }
+    report.package(file, there?.equals(content) === false ? 'kept' : 'saved');
+  }
+}
+
+/** Adds the packages of a folder to its metadata for yum. */
+async function index(host: HostReader, folder: string): Promise<readonly Problem[]> {
+  const program = await indexer(host);
+  if (program === undefined) {
+    const fix = `Where createrepo is installed, run: ${shell`createrepo --update ${folder}`}`;
+    return [{ message: 'createrepo is not installed here, so yum does not see the packages yet.', fix }];
+  }
+  const { code, stderr } = await ask(
+    host,
+    program,
+    [...indexerFlags(program), '--update', folder],
+    INDEXING_MS,
+  );
+  return code === 0
+    ? []
+    : [{ message: `${program} failed: ${stderr.trim()}`, fix: 'Fix that, and run it again.' }];
+}

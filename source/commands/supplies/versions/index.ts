@@ -1,0 +1,85 @@
+import { EXIT } from '../../../engine/exit-codes';
+import type { HostReader } from '../../../engine/host';
+import { LocalHost } from '../../../hosts/local';
+import { loadSettings, type RawInputs } from '../../../inputs/load';
+import type { Settings } from '../../../inputs/settings';
+import type { Arguments } from '../../../installer';
+import { neededImages } from '../../../registry/needed';
+import { imagesMissing } from '../../../registry/presence';
+import { COLUMNS, table, wrapped } from '../../../renderers/texts';
+import { outlookOf, type Outlook } from '../../../versions/outlook';
+import { versionsAtSite } from '../../../preflight/offer';
+import { printResult, type ProcessContext, siteSettings } from '../../../run/process-context';
+import { withAnswers } from '../../../run/raw-inputs';
+
+/** A version of the kubelet in the yum repositories. */
+interface OfferedVersion extends Outlook {
+  readonly version: string;
+  /** Images that cannot be pulled. */
+  readonly missing: readonly string[];
+  /** Why the settings do not fit it: they name images of another version. */
+  readonly problem?: string;
+}
+
+/** Lists the versions that this site can install. Returns 1 if there is none. */
+export async function versions(args: Arguments, context: ProcessContext): Promise<number> {
+  const host = new LocalHost();
+  const site = await siteSettings(args, context, host);
+  if (site === undefined) return EXIT.invalid;
+  const all = await offeredVersions(host, site);
+  printResult(args, context, { versions: all }, versionLines(all));
+  return all.some(isComplete) ? EXIT.done : EXIT.failed;
+}
+
+/** Every version that yum offers, newest first, with its images in the registry. */
+export async function offeredVersions(
+  host: HostReader,
+  { settings, inputs }: { readonly settings: Settings; readonly inputs: RawInputs },
+): Promise<readonly OfferedVersion[]> {
+  const offered = await Promise.all(
+    (await versionsAtSite(host, settings, { fresh: true })).map(async version => {
+      const loaded = await loadSettings(withAnswers(inputs, { KUBE_VERSION: version }), host);
+      if ('settings' in loaded) return { version, images: neededImages(loaded.settings) };
+      const problem = loaded.problems
+        .map(({ field, value, wrong }) => `${field} "${value}" ${wrong}`)
+        .join('; ');
+      return { version, images: [], problem };
+    }),
+  );
+  const images = offered.flatMap(one => one.images);
+  const missing = new Set((await imagesMissing(host, settings.registry, images)).map(({ image }) => image));
+  return offered.flatMap(({ images: needed, ...one }) => {
+    const outlook = outlookOf(one.version);
+    return outlook === undefined
+      ? []
+      : [{ ...one, missing: needed.filter(image => missing.has(image)), ...outlook }];
+  });
+}
+
+function isComplete({ missing, problem }: OfferedVersion): boolean {
+  return missing.length === 0 && problem === undefined;
+}
+
+export function versionLines(all: readonly OfferedVersion[]): readonly string[] {
+  if (all.length === 0) {
+    return [
+      'yum offers no kubelet that can be installed. Check YUM_REPOSITORY, or the repositories of this host.',
+    ];
+  }
+  const rows = all.map(one => [
+    one.version,
+    isComplete(one) ? 'all' : one.problem === undefined ? `${one.missing.length} missing` : 'see below',
+    ...[one.runtime, one.etcd, one.coredns, one.helm === 2 ? 'yes' : 'no'],
+    one.supportEnded,
+    one.tested === 'by hand' ? 'run once' : one.tested,
+  ]);
+  const notes = all.flatMap(({ version, missing, problem, trouble }) => [
+    ...(trouble === undefined ? [] : [`${version}: ${trouble.why}. Use ${trouble.next} or later.`]),
+    ...(problem === undefined ? [] : [`${version}: ${problem}.`]),
+    ...(missing.length === 0 ? [] : [`${version} lacks ${missing.join(', ')}.`]),
+  ]);
+  return [
+    ...table([['VERSION', 'IMAGES', 'RUNTIME', 'ETCD', 'COREDNS', 'TILLER', 'EOL', 'TESTED'], ...rows]),
+    ...notes.flatMap(note => ['', ...wrapped(note, COLUMNS)]),
+  ];
+}

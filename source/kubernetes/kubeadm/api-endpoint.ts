@@ -1,0 +1,36 @@
+import type { Master } from '../../inputs/master';
+import type { Settings } from '../../inputs/settings';
+
+const PORT = 6443;
+
+/** The cluster's masters in their order: this host first, then the others. */
+export function allMasters(settings: Settings, master: Master): readonly Master[] {
+  return [master, ...settings.others];
+}
+
+/** The host and port that clients and nodes use: the VIP if there is one, otherwise the only master. */
+export function endpointHost(settings: Settings, master: Master): string {
+  return `${settings.vip?.endpoint ?? master.address}:${PORT}`;
+}
+
+/** The same as a URL for kubeconfigs: "https://10.0.0.100:6443". */
+export function apiEndpoint(settings: Settings, master: Master): string {
+  return `https://${endpointHost(settings, master)}`;
+}
+
+/** The address of a single apiserver, which the master's own controllers use in some versions. */
+export function localEndpoint(master: Master): string {
+  return `https://${master.address}:${PORT}`;
+}
+
+/**
+ * The extra names in every apiserver's certificate; a load balancer's addresses may change, and are left out.
+ * Each master's name comes before its address, because recordedMasters (cluster/configuration.ts) reads them back.
+ */
+export function certSans(settings: Settings, master: Master): readonly string[] {
+  const { vip } = settings;
+  const addresses = vip?.carrier === 'keepalived' ? vip.addresses : [];
+  const virtual = vip === undefined ? [] : [vip.endpoint, ...addresses];
+  const masters = allMasters(settings, master).flatMap(({ hostname, address }) => [hostname, address]);
+  return [...new Set([...masters, ...virtual, 'localhost', '127.0.0.1'])];
+}

@@ -1,0 +1,158 @@
+import { posix } from 'node:path';
+import { directory } from '../../engine/change';
+import {
+  ADMINISTRATOR,
+  APISERVER_MANIFEST,
+  AUDIT_POLICY,
+  CLUSTER_CA,
+  ENCRYPTION_CONFIG,
+  ETCD_CA,
+  ETCD_CLIENT,
+  ETCD_HEALTH_CHECK,
+  ETCD_PKI,
+  FRONT_PROXY_CA,
+  KUBEADM_CONFIG,
+  KUBERNETES,
+  MASTERS,
+  PKI,
+  STATIC_PODS,
+  TILLER_CA,
+  TILLER_SERVER,
+  pairAt,
+  type Pair,
+} from '../../hosts/paths';
+import type { Master } from '../../inputs/master';
+import type { Settings } from '../../inputs/settings';
+import { keepalivedFiles } from './keepalived';
+import type { Desired } from '../../changes/desired';
+
+/** The directory of files that a master needs only if the first master is lost. */
+const KEPT = `${KUBERNETES}/kube-el7-install`;
+/** The checksums and paths of the files that the DaemonSet has written on a master, and may replace (make-master.sh). */
+export const WRITTEN_FILES = `${KEPT}/written`;
+/** The directory with a master's copies of tiller's certificates and keys. */
+export const KEPT_TILLER = `${KEPT}/tiller`;
+/** kubeadm's configuration without the token. */
+export const CONFIG_WITHOUT_TOKEN = `${MASTERS}/${posix.basename(KUBEADM_CONFIG)}`;
+
+/** A file of a master: its path there, and the path of its content on this host. */
+export interface MasterFile {
+  readonly path: string;
+  readonly source: string;
+  readonly mode: number;
+  readonly secret: boolean;
+}
+
+/** The files that are stored before the masters are created, and the additional ones at the end of an installation. */
+export type FileSet = 'begin' | 'end';
+
+/** The directory on this host with another master's own files; it corresponds to /etc/kubernetes there. */
+export function ownCopy(other: Master, path: string): string {
+  return `${MASTERS}/${other.hostname}${path.slice(KUBERNETES.length)}`;
+}
+
+/** The directories on this host for another master's own files, in MASTERS. */
+export function ownDirectories(other: Master): readonly Desired[] {
+  const paths = [`${MASTERS}/${other.hostname}`, ownCopy(other, PKI), ownCopy(other, ETCD_PKI)];
+  return paths.map(path => directory(path, 0o700));
+}
+
+/** The directory on this host with a master's inactive etcd manifests. */
+export function etcdCopy(master: Master, pod: 'etcd-init' | 'etcd-cluster'): string {
+  return `${MASTERS}/${master.hostname}/${pod}.yaml`;
+}
+
+/** The kubeconfigs that use the master's own apiserver. In clusters from before Kubernetes 1.19.1, they may use the VIP until an upgrade. */
+export const LOCAL_KUBECONFIGS = ['controller-manager', 'scheduler'].map(
+  name => `${KUBERNETES}/${name}.conf`,
+);
+
+/** kubeadm's files with the first master's name and address, which differ on every other master. */
+export const OWN_TEXTS: readonly string[] = [
+  ...LOCAL_KUBECONFIGS,
+  ...['kube-controller-manager', 'kube-scheduler', 'kube-apiserver'].map(
+    name => `${STATIC_PODS}/${name}.yaml`,
+  ),
+];
+
+/** The files of a master, in the order in which they are written there: manifests after the files that they use, the apiserver's last. */
+export function masterFilesOf(
+  settings: Settings,
+  all: readonly Master[],
+  index: number,
+  part: FileSet,
+): readonly MasterFile[] {
+  const master = all[index];
+  if (master === undefined) throw new Error(`there is no master with index ${index}`);
+  const own = (path: string, mode: number, secret: boolean): MasterFile => ({
+    path,
+    mode,
+    secret,
+    source: index === 0 ? path : ownCopy(master, path),
+  });
+  const shared = (path: string, mode: number, secret: boolean): MasterFile => ({
+    path,
+    mode,
+    secret,
+    source: path,
+  });
+  const pairOf = (kind: typeof own, { certPath, keyPath }: Pair): readonly MasterFile[] => [
+    kind(certPath, settings.hardened ? 0o600 : 0o644, false),
+    kind(keyPath, 0o600, true),
+  ];
+  const kubeconfig = (path: string): MasterFile =>
+    (OWN_TEXTS.includes(path) ? own : shared)(path, 0o600, true);
+  return [
+    ...SHARED_PAIRS.flatMap(one => pairOf(shared, one)),
+    ...[`${PKI}/sa.pub`].map(path => shared(path, 0o644, false)),
+    ...[`${PKI}/sa.key`, ...(settings.hardened ? [ENCRYPTION_CONFIG] : [])].map(path =>
+      shared(path, 0o600, true),
+    ),
+    ...(settings.hardened ? [shared(AUDIT_POLICY, 0o600, false)] : []),
+    ...OWN_PAIRS.flatMap(one => pairOf(own, one)),
+    ...[`${KUBERNETES}/admin.conf`, ...LOCAL_KUBECONFIGS].map(kubeconfig),
+    ...(part === 'end' ? keptFiles(settings) : []),
+    ...keepalivedFiles(settings, all, index).map(({ path, mode }) => own(path, mode, true)),
+    ...OWN_TEXTS.filter(path => path.startsWith(STATIC_PODS)).map(path => own(path, 0o600, false)),
+  ];
+}
+
+function keptFiles(settings: Settings): readonly MasterFile[] {
+  const kept = (source: string, folder: string, mode: number): MasterFile => ({
+    source,
+    mode,
+    path: `${KEPT}/${folder}${posix.basename(source)}`,
+    secret: mode === 0o600,
+  });
+  const tiller = settings.tiller ? [TILLER_CA, TILLER_SERVER] : [];
+  return [
+    ...tiller.flatMap(one => [kept(one.certPath, 'tiller/', 0o644), kept(one.keyPath, 'tiller/', 0o600)]),
+    kept(CONFIG_WITHOUT_TOKEN, '', 0o600),
+  ];
+}
+
+/** The files that all masters have in common. */
+const SHARED_PAIRS: readonly Pair[] = [
+  CLUSTER_CA,
+  FRONT_PROXY_CA,
+  ETCD_CA,
+  ...['apiserver-kubelet-client', 'front-proxy-client'].map(name => pairAt(`${PKI}/${name}`)),
+  ETCD_CLIENT,
+  ADMINISTRATOR,
+  ETCD_HEALTH_CHECK,
+];
+
+/** The certificates with the master's own name. */
+export const OWN_PAIRS: readonly Pair[] = [
+  pairAt(`${PKI}/apiserver`),
+  pairAt(`${ETCD_PKI}/server`),
+  pairAt(`${ETCD_PKI}/peer`),
+];
+
+/** The key of a file in a master's Secret: its path below /etc/kubernetes with dots, because keys cannot contain slashes. */
+export function keyOf(path: string): string {
+  return path.slice(KUBERNETES.length + 1).replace(/\//g, '.');
+}
+
+/** The key of the apiserver's manifest. */
+export const APISERVER_KEY = keyOf(APISERVER_MANIFEST);

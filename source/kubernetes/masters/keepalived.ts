@@ -1,0 +1,202 @@
+import { sha256 } from '../../engine/digest';
+import type { Desired } from '../../changes/desired';
+import { type Template, type Content, type Probe, write } from '../../engine/change';
+import type { Command } from '../../engine/host';
+import {
+  CLUSTER_CA,
+  KEEPALIVED,
+  KEEPALIVED_CONFIGURATION,
+  KEEPALIVED_MANIFEST,
+  KEEPALIVED_PASSWORD,
+} from '../../hosts/paths';
+import type { Master } from '../../inputs/master';
+import type { Settings, Vip } from '../../inputs/settings';
+import { advertisementMs } from '../../inputs/vip';
+import { type ApiAccess, kubectl } from '../api/api';
+import { cpuOf } from '../cpu-requests';
+import { staticPodName } from '../api/names';
+import { ROOT } from '../api/objects';
+import { podsRun } from '../api/pods-run';
+import { nodeCritical } from '../api/served';
+import { fillTemplate, toYaml } from '../yaml';
+
+/** A desired file. */
+export type KeepalivedFile = Extract<Desired, { kind: 'write' }>;
+
+const START = `${KEEPALIVED}/start.sh`;
+const CHECK = `${KEEPALIVED}/check-apiserver.sh`;
+/** The two scripts, in the order of the hash. */
+export const KEEPALIVED_SCRIPTS = [START, CHECK] as const;
+/** The annotation with the hash. */
+export const KEEPALIVED_HASH = 'kube-el7-install/configuration';
+const PASSWORD = 'password';
+/** The path of the configuration after start.sh has completed it: a volume in memory. */
+const COMPLETED = '/run/kube-el7-install';
+
+/**
+ * The files of keepalived on one master, `all[index]`: its configuration, its two scripts and, last, its manifest; the paths are those on that master.
+ * None if a load balancer provides the VIP. The contents are filled from files on this host.
+ */
+export function keepalivedFiles(
+  settings: Settings,
+  all: readonly Master[],
+  index: number,
+): readonly KeepalivedFile[] {
+  const { vip } = settings;
+  const master = all[index];
+  if (vip?.carrier !== 'keepalived' || master === undefined) return [];
+  const configuration = configurationOf(vip, all, index, master);
+  const start = fillTemplate('keepalived-start.sh', {});
+  const check = fillTemplate('keepalived-check.sh', {
+    healthzNeedsQuorum: settings.facts.healthzNeedsQuorum ? 'yes' : 'no',
+  });
+  const hash = configurationHash(configuration, [start, check]);
+  return [
+    write(KEEPALIVED_CONFIGURATION, withPassword(configuration, vip), 0o600),
+    write(START, start, 0o700),
+    write(CHECK, check, 0o700),
+    write(KEEPALIVED_MANIFEST, manifest(podOf(settings, address(vip), master, hash)), 0o600),
+  ];
+}
+
+/** VRRPv2's password in a configuration; empty if it has none. */
+export function passwordIn(configuration: string): string {
+  return /\bauth_pass (\S+)/.exec(settingsOnly(configuration))?.[1] ?? '';
+}
+
+/** A configuration without its comments, which begin with # or ! (keepalived.conf(5)), and with single blanks between its words. */
+export function settingsOnly(configuration: string): string {
+  return configuration
+    .replace(/(^|[ \t])[#!].*$/gm, '')
+    .replace(/[ \t]+/g, ' ')
+    .replace(/ $/gm, '');
+}
+
+/** The lines that depend on the other masters; `fixed` in keepalived-start.sh has the same. */
+const OF_OTHERS = /^ *(?:unicast_peer \{[^}]*\}|[a-z]*cast_src_ip .*|priority .*|script .*)\n/gm;
+
+/** Whether this start.sh has the action `reload`. With that of an earlier version, a changed list of masters needs a new pod. */
+export function reloads(start: string): boolean {
+  return /^ *loaded \| reload\)$/m.test(start);
+}
+
+/**
+ * The hash in the manifest, whose change restarts the pod; `scripts` are those of KEEPALIVED_SCRIPTS. Without what keepalived reloads,
+ * and without the password, which anyone who can read a pod could otherwise guess from the hash.
+ */
+export function configurationHash(configuration: string, scripts: readonly string[]): string {
+  const text = configuration.replace(/^(\s*auth_pass ).*$/m, `$1{{${PASSWORD}}}`);
+  return sha256([reloads(scripts[0] ?? '') ? text.replace(OF_OTHERS, '') : text, ...scripts].join('\0'));
+}
+
+/** That hash in a manifest; undefined if it has none. */
+export function hashIn(manifest: string): string | undefined {
+  return new RegExp(`${KEEPALIVED_HASH}: ["']?([0-9a-f]{64})`).exec(manifest)?.[1];
+}
+
+/** The command that lets keepalived on a master reload its template, or succeeds if it has. */
+export function keepalivedCommand(hostname: string, action: 'reload' | 'loaded'): Command {
+  const pod = staticPodName('keepalived', hostname);
+  return kubectl('exec', '--namespace', 'kube-system', pod, '--', '/bin/sh', START, action);
+}
+
+/** The only address of the VIP: settings with several require a load balancer. */
+function address({ addresses: [first], endpoint }: Vip): string {
+  return first ?? endpoint;
+}
+
+/**
+ * A dead owner is noticed within three intervals, plus (256-priority)/256 of one (RFC 5798, 6.1).
+ * High priorities keep that last part small, and steps of twenty prevent two masters from taking over at the same moment.
+ */
+function configurationOf(vip: Vip, all: readonly Master[], index: number, master: Master): string {
+  const others = all.filter(other => other !== master).map(other => other.address);
+  const signed = vip.vrrpVersion === 2;
+  return fillTemplate('keepalived.conf.template', {
+    hostname: master.hostname,
+    version: String(vip.vrrpVersion),
+    check: [CHECK, ...others].join(' '),
+    routerId: String(vip.routerId),
+    priority: String(Math.max(250 - 20 * index, 1)),
+    interval: String(advertisementMs(vip) / 1000),
+    authentication: signed
+      ? block('authentication', ['auth_type PASS', `auth_pass {{${PASSWORD}}}`])
+      : '# VRRPv3 knows no authentication (RFC 5798, 9).',
+    neighbours:
+      others.length === 0
+        ? `mcast_src_ip ${master.address}`
+        : `unicast_src_ip ${master.address}\n    ${block('unicast_peer', others)}`,
+    vip: address(vip),
+  });
+}
+
+function withPassword(configuration: string, vip: Vip): Content {
+  if (vip.vrrpVersion === 3) return configuration;
+  const file = { path: KEEPALIVED_PASSWORD, encoding: 'text', secret: true } as const;
+  return { template: configuration, files: { [PASSWORD]: file } };
+}
+
+function block(name: string, lines: readonly string[]): string {
+  return [`${name} {`, ...lines.map(line => `        ${line}`), '    }'].join('\n');
+}
+
+/** The manifest also contains the CA's hash: a pod reads the CA at its start, and a new CA must restart it. */
+function manifest(pod: object): Template {
+  return {
+    template: toYaml(pod),
+    files: { ca: { path: CLUSTER_CA.certPath, encoding: 'sha256', secret: false } },
+  };
+}
+
+/** The same manifest with the hash of other CAs. */
+export function withCa(text: string, sum: string): string {
+  return text.replace(/(kube-el7-install\/ca: ["']?)[0-9a-f]{64}/, `$1${sum}`);
+}
+
+function podOf({ images, facts }: Settings, vip: string, master: Master, hash: string): object {
+  const configuration = `${COMPLETED}/keepalived.conf`;
+  return {
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: {
+      name: 'keepalived',
+      namespace: 'kube-system',
+      labels: { component: 'keepalived', tier: 'control-plane' },
+      // The kubelet restarts the pod when its manifest changes, and so also when the hash does.
+      annotations: { [KEEPALIVED_HASH]: hash, 'kube-el7-install/ca': '{{ca}}' },
+    },
+    spec: {
+      hostNetwork: true,
+      ...nodeCritical(facts),
+      containers: [
+        {
+          name: 'keepalived',
+          image: images.keepalived,
+          imagePullPolicy: 'IfNotPresent',
+          command: ['/bin/sh', START, vip, master.address, KEEPALIVED_CONFIGURATION, configuration],
+          // It uses little CPU time; this request lets it send advertisements in time on a busy host.
+          resources: { requests: { cpu: cpuOf('keepalived'), memory: '20Mi' } },
+          securityContext: { ...ROOT, capabilities: { add: ['NET_ADMIN', 'NET_BROADCAST', 'NET_RAW'] } },
+          volumeMounts: [
+            { name: 'configuration', mountPath: KEEPALIVED, readOnly: true },
+            { name: 'ca', mountPath: CLUSTER_CA.certPath, readOnly: true },
+            { name: 'completed', mountPath: COMPLETED },
+          ],
+        },
+      ],
+      volumes: [
+        { name: 'configuration', hostPath: { path: KEEPALIVED, type: 'Directory' } },
+        { name: 'ca', hostPath: { path: CLUSTER_CA.certPath, type: 'File' } },
+        { name: 'completed', emptyDir: { medium: 'Memory' } },
+      ],
+    },
+  };
+}
+
+/** The condition that its pod runs on one master; an outdated status in the API does not count. */
+export function keepalivedRuns(access: ApiAccess, hostname: string): Probe {
+  const selection = { namespace: 'kube-system', labels: 'component=keepalived', node: hostname };
+  return podsRun(`keepalived runs on ${hostname}`, access, selection, [
+    { kind: 'static pod', name: `keepalived-${hostname}` },
+  ]);
+}

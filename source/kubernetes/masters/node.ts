@@ -1,0 +1,198 @@
+import { isIPv4 } from 'node:net';
+import * as v from 'valibot';
+import type { Probe } from '../../engine/change';
+import { Failure } from '../../engine/failure';
+import type { HostReader } from '../../engine/host';
+import { isObject, parsed } from '../../engine/json';
+import { completed, text, texts, bool, type Infer } from '../../engine/schema';
+import { FLANNEL_SUBNET } from '../../hosts/paths';
+import {
+  LONG_LIST,
+  type Pod,
+  askApi,
+  askObject,
+  isTrue,
+  items,
+  listCondition,
+  type ApiAccess,
+  type Node,
+} from '../api/api';
+import { MASTER_ANNOTATION } from './secret';
+import { nodeListing, NODES } from '../api/names';
+
+/** The report of the DaemonSet kube-el7-install-masters, in an annotation of its node. Anyone who can change a node can change it, so its fields are validated. */
+const masterReported = v.object({
+  /** The SHA-256 of the applied list of files. */
+  digest: v.optional(text, ''),
+  complete: v.optional(bool, false),
+  missing: v.optional(texts, []),
+  /** Files that someone else changed; they are left unchanged. */
+  changed: v.optional(texts, []),
+  /** "wait", "start A", "vote A", "cluster", or the reason why not. */
+  etcd: v.optional(text, ''),
+  /** Its taint has persisted; if it is removed later, that is intended. */
+  tainted: v.optional(bool, false),
+  refused: v.exactOptional(text),
+  did: v.optional(text, ''),
+  at: v.optional(text, ''),
+});
+
+export type MasterReport = Infer<typeof masterReported>;
+
+/** The report of a node; undefined if it has no valid one. */
+export function masterReport(node: Node): MasterReport | undefined {
+  const report = parsed(node.metadata.annotations?.[MASTER_ANNOTATION] ?? '');
+  return isObject(report) ? completed(masterReported, report) : undefined;
+}
+
+/** Why a node does not become a master without a repair, as it reports; for example, a new host has none of etcd's data. */
+export function refusalOf(node: Node): string | undefined {
+  const report = masterReport(node);
+  return report?.refused ?? (report?.etcd.startsWith('refused') === true ? report.etcd : undefined);
+}
+
+/** Whether a master has reported that it has exactly the stored files in that list. */
+export function hasFiles(node: Node | undefined, digest: string | undefined): boolean {
+  const report = node && masterReport(node);
+  return report?.complete === true && report.digest === digest;
+}
+
+/**
+ * On a node that is being moved to another container runtime, which runs no pods from elsewhere meanwhile: "drained", or "cordoned"
+ * if an operator had cordoned it before.
+ */
+export const MIGRATES = 'kube-el7-install/runtime-migration';
+
+/** The nodes of these masters. A worker's kubelet can give its own node any annotation, so only these count. */
+export function ofMasters(
+  nodes: readonly Node[],
+  masters: readonly { readonly hostname: string }[],
+): readonly Node[] {
+  return nodes.filter(({ metadata }) => masters.some(({ hostname }) => hostname === metadata.name));
+}
+
+/** The nodes of the cluster; undefined if its API does not answer. */
+export async function askNodes(host: HostReader, access: ApiAccess): Promise<readonly Node[] | undefined> {
+  return items(await askApi(host, access, NODES)) as readonly Node[] | undefined;
+}
+
+/** One of them; undefined if there is none with that name, or no answer. */
+export function askNode(host: HostReader, access: ApiAccess, name: string): Promise<Node | undefined> {
+  return askObject(host, access, `/api/v1/nodes/${name}`);
+}
+
+/** The address of a node: the recorded one if the node has it (kubernetes pkg/kubelet/nodestatus/setters.go, NodeAddress), otherwise its first IPv4 address. */
+export function internalAddress(node: Node, known: string): string | undefined {
+  const all = (node.status.addresses ?? []).filter(({ type }) => type === 'InternalIP');
+  // The apiserver accepts any text here, and it may end up in a command.
+  const addresses = all.map(({ address }) => address);
+  return addresses.includes(known) ? known : addresses.find(address => isIPv4(address));
+}
+
+/** Whether a node's kubelet reports. If it stops, the cluster shows the last state for 40 s, then Unknown (kube-controller-manager --node-monitor-grace-period). */
+export function isReporting({ status: { conditions = [] } }: Node): boolean {
+  return conditions.some(({ type, status }) => type === 'Ready' && status !== 'Unknown');
+}
+
+/** Whether a node is Ready. */
+export function isReady(node: Node): boolean {
+  return isTrue(node.status.conditions, 'Ready');
+}
+
+/** Removes the pod network of a deleted node from its host. Created again, the node gets another one, with which no pod starts on the old bridge. */
+export const FORGET_NETWORK = `rm -f ${FLANNEL_SUBNET}; ip link delete cni0`;
+
+/** A master that works without a node: somebody has deleted it. Its kubelet registers it only when it starts (kubernetes pkg/kubelet/kubelet_node_status.go). */
+export function deletedNode(hostname: string): { readonly message: string; readonly fix: string } {
+  return {
+    message: `The control plane of ${hostname} runs, but its node was deleted from the cluster.`,
+    fix: `On ${hostname}, run \`${FORGET_NETWORK}; systemctl restart kubelet\`: the kubelet creates the node again. Do that only when \`kubectl get pods --all-namespaces -o wide\` shows no pod of flannel there.`,
+  };
+}
+
+/** Longer than most hosts take to boot. */
+const SILENT_MS = 5 * 60_000;
+/** After all hosts were off, the API answers before the kubelets report. */
+const WATCHED_MS = 60_000;
+
+/**
+ * Returns, for one wait, a function that says why nothing changes on a node: its kubelet has stopped reporting. It throws once that has lasted for too
+ * long, also during this wait.
+ */
+export function watchSilence(): (node: Node) => string | undefined {
+  let seen: number | undefined;
+  return ({ metadata: { name }, status }) => {
+    const ready = readyCondition({ status });
+    if (ready?.status !== 'Unknown') {
+      seen = undefined;
+      return undefined;
+    }
+    const { lastTransitionTime: since = '' } = ready;
+    const text = `${name} has joined, but has not reported to the cluster since ${since}: it is switched off, or cannot reach the API`;
+    const now = Date.now();
+    seen ??= now;
+    if (!(now - Date.parse(since) > SILENT_MS && now - seen > WATCHED_MS)) return text;
+    throw new Failure({
+      code: 'master-silent',
+      message: `${text}.`,
+      hint: `Start ${name}, and try again: the run continues. If the host is lost for good, set up a new one with the same name and address, and join it (kube-el7-install join-command).`,
+    });
+  };
+}
+
+/** The condition that a node's kubelet reports. */
+export function nodeReports(access: ApiAccess, hostname: string): Probe {
+  return nodeShows(`${hostname} reports to the cluster`, access, hostname, watchSilence());
+}
+
+/** A condition on a node; `lacks` says what it does not show yet. */
+export function nodeShows(
+  title: string,
+  access: ApiAccess,
+  hostname: string,
+  lacks: (node: Node) => string | undefined,
+): Probe {
+  const list = nodeListing(hostname);
+  const silence = watchSilence();
+  return listCondition(title, access, list, nodes => {
+    const node = (nodes as readonly Node[]).find(({ metadata }) => metadata.name === hostname);
+    if (node === undefined) return 'there is no such node yet';
+    const lack = lacks(node);
+    return lack === undefined ? undefined : (silence(node) ?? lack);
+  });
+}
+
+/** The condition that a node is Ready. */
+export function nodeReady(access: ApiAccess, hostname: string): Probe {
+  return nodeShows(`node ${hostname} is Ready`, access, hostname, node => {
+    if (isReady(node)) return undefined;
+    const { message } = readyCondition(node) ?? {};
+    return message ?? 'it has not reported it yet';
+  });
+}
+
+/** A node's condition Ready, whatever its status. */
+export function readyCondition({ status }: Pick<Node, 'status'>) {
+  return status.conditions?.find(({ type }) => type === 'Ready');
+}
+
+/** "1.20.2"; empty if the node reports none. */
+export function kubeletVersionOf({ status }: Node): string {
+  return /^v(\d+\.\d+\.\d+)/.exec(status.nodeInfo?.kubeletVersion ?? '')?.[1] ?? '';
+}
+
+/** A node that is not Ready keeps the runtime of its last report. */
+export function reportsContainerd({ status }: Node): boolean {
+  return status.nodeInfo?.containerRuntimeVersion?.startsWith('containerd:') === true;
+}
+
+/** The pods of a node; none without an answer. Unless `cached`, the apiserver reads all pods of the cluster from etcd for that. */
+export async function readPods(
+  host: HostReader,
+  access: ApiAccess,
+  hostname: string,
+  { cached = false } = {},
+): Promise<readonly Pod[]> {
+  const path = `/api/v1/pods?fieldSelector=spec.nodeName%3D${hostname}${cached ? '&resourceVersion=0' : ''}`;
+  return (items(await askApi(host, access, path, LONG_LIST)) ?? []) as readonly Pod[];
+}

@@ -1,0 +1,151 @@
+import type { Master } from '../../inputs/master';
+import { sha256 } from '../../engine/digest';
+import type { Settings } from '../../inputs/settings';
+import { CRI_SOCKETS } from '../../runtime';
+import { allMasters } from '../kubeadm/api-endpoint';
+import { cpuOf } from '../cpu-requests';
+import { masterSecret } from './secret';
+import { KUBE_SYSTEM } from '../api/names';
+import { accountObjects, DIRECT, onlyOn, ROOT, type KubeObject } from '../api/objects';
+import { templateText } from '../yaml';
+
+const NAME = 'kube-el7-install-masters';
+
+/** The name of the DaemonSet that creates and repairs masters. */
+export const MASTERS_DAEMON = NAME;
+export const MASTERS_DAEMON_PATH = `/apis/apps/v1/namespaces/${KUBE_SYSTEM}/daemonsets/${NAME}`;
+/** Its container. */
+export const MASTERS_CONTAINER = 'make-master';
+const SCRIPTS = '/kube-el7-install';
+/** Its script: a template, and its key in the ConfigMap. */
+export const MASTERS_SCRIPT = 'make-master.sh';
+const WORK = '/run/kube-el7-install';
+const LABELS = { app: NAME };
+
+/** The labels of its pods. */
+export const MASTERS_SELECTOR = `app=${NAME}`;
+
+/** The DaemonSet kube-el7-install-masters, which creates and repairs masters, and the only account that can read their Secrets. */
+export function mastersObjects(settings: Settings, master: Master): readonly KubeObject[] {
+  const all = allMasters(settings, master);
+  const names = all.map(({ hostname }) => hostname);
+  const scripts = { [MASTERS_SCRIPT]: templateText(MASTERS_SCRIPT) };
+  return [
+    ...accountObjects(
+      { name: NAME, namespace: KUBE_SYSTEM, labels: LABELS },
+      [
+        // Only by name: no other Secret of the namespace, and no list.
+        {
+          apiGroups: [''],
+          resources: ['secrets'],
+          verbs: ['get', 'watch', 'list'],
+          resourceNames: names.map(masterSecret),
+        },
+      ],
+      [{ apiGroups: [''], resources: ['nodes'], verbs: ['get', 'patch'], resourceNames: names }],
+    ),
+    { apiVersion: 'v1', kind: 'ConfigMap', metadata: namespaced, data: scripts },
+    daemonSet(settings, all, JSON.stringify(scripts)),
+  ];
+}
+
+export type Containers = readonly { readonly name: string; readonly image?: string }[];
+
+/** The parts of a DaemonSet in the cluster that are used. */
+export interface DaemonSet {
+  readonly spec?: {
+    readonly template?: {
+      readonly spec?: {
+        readonly initContainers?: Containers;
+        readonly containers?: Containers;
+        readonly affinity?: unknown;
+      };
+    };
+  };
+}
+
+const namespaced = { name: NAME, labels: LABELS, namespace: KUBE_SYSTEM };
+
+function daemonSet(settings: Settings, all: readonly Master[], scripts: string): KubeObject {
+  return {
+    apiVersion: 'apps/v1',
+    kind: 'DaemonSet',
+    metadata: namespaced,
+    spec: {
+      selector: { matchLabels: LABELS },
+      updateStrategy: { type: 'RollingUpdate', rollingUpdate: { maxUnavailable: '100%' } },
+      template: {
+        metadata: {
+          labels: LABELS,
+          // A changed script restarts the pods.
+          annotations: { 'kube-el7-install/script': sha256(scripts) },
+        },
+        spec: {
+          hostNetwork: true,
+          // The host's own DNS, not the cluster's: the endpoint may be a name that only the host resolves.
+          dnsPolicy: 'Default',
+          serviceAccountName: NAME,
+          automountServiceAccountToken: true,
+          priorityClassName: 'system-node-critical',
+          terminationGracePeriodSeconds: 5,
+          // In any state of the node, because it may have to be repaired.
+          tolerations: [{ operator: 'Exists' }],
+          affinity: onlyOn(all.map(({ hostname }) => hostname)),
+          // Only to pull etcd's image before it is needed.
+          initContainers: [
+            {
+              name: 'etcd-image',
+              image: settings.images.etcd,
+              imagePullPolicy: 'IfNotPresent',
+              command: ['etcd', '--version'],
+            },
+          ],
+          containers: [container(settings, all)],
+          volumes,
+        },
+      },
+    },
+  };
+}
+
+function container(settings: Settings, all: readonly Master[]): object {
+  const { vip, facts, images } = settings;
+  const own = (name: string, fieldPath: string): object => ({ name, valueFrom: { fieldRef: { fieldPath } } });
+  const set = (name: string, value: string): object => ({ name, value });
+  const address = vip?.carrier === 'keepalived' ? vip.addresses[0] : vip?.endpoint;
+  return {
+    name: MASTERS_CONTAINER,
+    image: images[facts.scriptImage],
+    imagePullPolicy: 'IfNotPresent',
+    command: ['/bin/sh', `${SCRIPTS}/${MASTERS_SCRIPT}`],
+    env: [
+      DIRECT,
+      own('NODE', 'spec.nodeName'),
+      own('HOST_IP', 'status.hostIP'),
+      // Not the Service's address, which works only after kube-proxy and the network have started.
+      set('ENDPOINT', `https://${address ?? all[0]?.address ?? ''}:6443`),
+      set('LABELS', facts.masterLabels.join(' ')),
+      set('TAINTS', facts.masterTaints.join(' ')),
+      set('CRI_SOCKETS', CRI_SOCKETS),
+    ],
+    resources: { requests: { cpu: cpuOf('masters'), memory: '30Mi' } },
+    // Not allowPrivilegeEscalation: EL7's docker does not start such containers while it labels them for SELinux, as on a host that was not prepared (kubeadm#998).
+    securityContext: { ...ROOT, readOnlyRootFilesystem: true },
+    volumeMounts: [
+      { name: 'script', mountPath: SCRIPTS, readOnly: true },
+      { name: 'work', mountPath: WORK },
+      { name: 'kubectl', mountPath: '/usr/bin/kubectl', readOnly: true },
+      { name: 'kubernetes', mountPath: '/etc/kubernetes' },
+      { name: 'etcd', mountPath: '/var/lib/etcd' },
+    ],
+  };
+}
+
+const volumes = [
+  { name: 'script', configMap: { name: NAME } },
+  // It contains keys temporarily, so it is in memory.
+  { name: 'work', emptyDir: { medium: 'Memory' } },
+  { name: 'kubectl', hostPath: { path: '/usr/bin/kubectl', type: 'File' } },
+  { name: 'kubernetes', hostPath: { path: '/etc/kubernetes', type: 'DirectoryOrCreate' } },
+  { name: 'etcd', hostPath: { path: '/var/lib/etcd', type: 'DirectoryOrCreate' } },
+];

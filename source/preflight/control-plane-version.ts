@@ -1,0 +1,44 @@
+import { newestOf, runningVersions, versionRefusal } from '../cluster/record/control-plane-version';
+import { check, fatal, ok, warning, type Check, type Findings, refusing } from '../engine/check';
+import { allMasters } from '../kubernetes/kubeadm/api-endpoint';
+import { isFinished } from '../hosts/ask';
+import { INSTEAD_OF } from '../inputs/images';
+import { findMaster } from '../inputs/own-address';
+import type { Settings } from '../inputs/settings';
+import { troubleOf } from '../versions/outlook';
+
+/** KUBE_VERSION must be the version of a finished cluster: the installer neither downgrades nor upgrades. */
+export function controlPlaneVersion(settings: Settings): Check {
+  return check('control-plane-version', 'Control plane version', async host => {
+    if (!(await isFinished(host))) {
+      const trouble = troubleOf(settings.kubeVersion);
+      if (trouble === undefined) return ok('none runs yet');
+      const { why, works, next } = trouble;
+      const what = `Kubernetes ${settings.kubeVersion} ${works ? 'has a bug' : 'does not work'}: ${why}`;
+      return (works ? warning : fatal)(what, `Set KUBE_VERSION=${next}, or a later release.`);
+    }
+    const running = await runningVersions(host, allMasters(settings, await findMaster(host)));
+    const refusal = versionRefusal(settings.kubeVersion, running);
+    if (refusal !== undefined) return refusing(refusal);
+    const newest = newestOf(running);
+    return [ok(newest === undefined ? 'not known' : `v${newest.version}`), olderImages(settings)];
+  });
+}
+
+/** The images in the variables that an upgrade has replaced since. */
+function olderImages({ values }: Settings): Findings {
+  return values.map(({ name, value, source }) => {
+    const [, line] = source.split(INSTEAD_OF);
+    // The installer leaves the image of a running CoreDNS as it is.
+    const back =
+      name === 'COREDNS_IMAGE'
+        ? ` To use the older one: \`kubectl set image --namespace=kube-system deployment/coredns coredns=${value}\``
+        : '';
+    return line === undefined
+      ? []
+      : warning(
+          `${name} is older than the cluster's current image, which is kept: ${value}`,
+          `Remove ${name} from the variables (${line}).${back}`,
+        );
+  });
+}

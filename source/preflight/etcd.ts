@@ -1,0 +1,86 @@
+import { posix } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
+import { dataFault, hasFinished } from '../cluster/etcd/data';
+import { confirmedLinks, linksReport } from '../cluster/etcd/links';
+import { alarmReport, etcdView } from '../cluster/etcd/view';
+import { metricsFault } from '../cluster/record/manifest-edits';
+import { readRecord } from '../cluster/record/record';
+import { fatal, check, ok, warning, type Check, type Findings, orOk, refusing } from '../engine/check';
+import type { HostReader } from '../engine/host';
+import { readText } from '../hosts/ask';
+import { ETCD_CLUSTER_MANIFEST, ETCD_INIT_MANIFEST } from '../hosts/paths';
+import { masterHere } from '../inputs/own-address';
+import type { Settings } from '../inputs/settings';
+import { allMasters } from '../kubernetes/kubeadm/api-endpoint';
+import { nearlyFullText } from '../kubernetes/etcd/cluster';
+import { nearlyFullFix } from '../cluster/access';
+import { faultIn, imageIn, type EtcdFault } from '../kubernetes/etcd/version';
+
+/** Checks the etcd to install, and the one that runs here: known bugs, alarms, and its quota. */
+export function etcd(settings: Settings): Check {
+  return check('etcd', 'etcd', async host => {
+    const found = [await faults(host, settings), await state(host, settings)];
+    return orOk(found, `${posix.basename(settings.images.etcd)}: no known bug`);
+  });
+}
+
+/** For commands that restart members: the others must reach each other meanwhile. */
+export const etcdLinks = check('etcd-links', 'etcd connections', async host => {
+  const { masters = [] } = (await readRecord(host)) ?? {};
+  const look = async () => linksReport(confirmedLinks(await etcdView(host, masters), masters));
+  // A member that has just started connects to one after the other.
+  const report = masters.length < 3 ? undefined : (await look()) && (await delay(1000).then(look));
+  return report === undefined ? ok('no broken connection is reported') : refusing(report);
+});
+
+async function faults(host: HostReader, settings: Settings): Promise<Findings> {
+  const fault = faultIn(settings.images.etcd);
+  const running = await runningImage(host);
+  const runs = running === undefined ? undefined : faultIn(running);
+  return [
+    fault === undefined
+      ? []
+      : warning(
+          faultText(settings.images.etcd, fault),
+          `Remove ETCD_IMAGE, or set it to an image of etcd ${fault.fixedIn} or later, which the registry must have.`,
+        ),
+    running === undefined || runs === undefined || running === settings.images.etcd
+      ? []
+      : warning(
+          `etcd runs here with ${faultText(running, runs)}`,
+          `Change the image in ${ETCD_CLUSTER_MANIFEST} to ${settings.images.etcd}, one master at a time. Wait until etcd is healthy before you change the next. A single master's etcd is changed by this run.`,
+        ),
+  ];
+}
+
+function faultText(image: string, { versions, what }: EtcdFault): string {
+  return `${posix.basename(image)}: in etcd ${versions} ${what}`;
+}
+
+async function runningImage(host: HostReader): Promise<string | undefined> {
+  for (const path of [ETCD_CLUSTER_MANIFEST, ETCD_INIT_MANIFEST]) {
+    const image = imageIn(await readText(host, path));
+    if (image !== undefined) return image;
+  }
+  return undefined;
+}
+
+/** Nothing if etcd was not started here. */
+async function state(host: HostReader, settings: Settings): Promise<Findings> {
+  if ((await runningImage(host)) === undefined && !(await hasFinished(host))) return [];
+  const own = await masterHere(host, settings);
+  const fault = await dataFault(host, own, settings.others);
+  if (fault !== undefined) return refusing(fault);
+  // A run writes the manifest of a single master again.
+  const edit = settings.others.length === 0 ? undefined : await metricsFault(host);
+  if (edit !== undefined) return fatal(edit.message, edit.hint);
+  const all = allMasters(settings, own);
+  const view = await etcdView(host, all);
+  const nearly = nearlyFullText(view.answers);
+  return [
+    view.alarms.length === 0 ? [] : refusing(alarmReport(view, all)),
+    view.alarms.length > 0 || nearly === ''
+      ? []
+      : warning(`etcd's quota is almost used up: ${nearly}`, nearlyFullFix(own)),
+  ];
+}

@@ -1,0 +1,104 @@
+import type { Purpose, Check } from '../engine/check';
+import type { HostReader } from '../engine/host';
+import { BUNDLE_REGISTRY } from '../hosts/paths';
+import { runtime } from '../runtime';
+import type { Settings } from '../inputs/settings';
+import { PLATFORM_FLAG } from '../inputs/vip';
+import { bundle } from './bundle';
+import { clusterSettings } from './cluster-settings';
+import { controlPlaneVersion } from './control-plane-version';
+import { cpu } from './cpu';
+import { diskLatency } from './disk-latency';
+import { diskSpace } from '../cluster/disk-space';
+import { edits } from './edits';
+import { etcd } from './etcd';
+import { firewall } from './firewall';
+import { home } from './home';
+import { hostname } from './hostname';
+import { images } from './images';
+import { kernelFor } from './kernel';
+import { kubelet } from './kubelet';
+import { leftovers } from './leftovers';
+import { lostObjects } from './lost-objects';
+import { managedFiles } from './managed-files';
+import { masters } from './masters';
+import { memory } from './memory';
+import { mounts } from './mounts';
+import { networks } from './networks';
+import { packages } from './packages';
+import { MASTER, ports } from './ports';
+import { registryReached } from './registry-reached';
+import { resolver } from './resolver';
+import { root } from './root';
+import { noRotation } from './rotation';
+import { sameRuntime } from './same-runtime';
+import { selinux } from './selinux';
+import { ssh } from './ssh';
+import { swap } from './swap';
+import { system } from './system';
+import { time } from './time';
+import { vip } from './vip';
+import { xfs } from './xfs';
+
+/** All preflight checks, in the order of the report. If the installer can solve a problem itself, it is a warning; otherwise it is fatal. */
+export function checks(settings: Settings, purpose: Purpose = 'install'): readonly Check[] {
+  return [
+    root,
+    system,
+    kernelFor(settings.facts, purpose),
+    cpu(purpose),
+    memory(purpose),
+    swap,
+    selinux,
+    firewall(settings),
+    hostname(settings, purpose),
+    networks(settings),
+    resolver(settings, purpose),
+    ports(purpose),
+    ...(purpose === 'install' ? topology(settings) : []),
+    time(settings.registry),
+    runtime.check(settings),
+    kubelet(settings, purpose),
+    managedFiles(settings),
+    mounts,
+    xfs,
+    diskSpace(purpose),
+    ...(purpose === 'install' ? [diskLatency(settings.timings.etcd), home(settings)] : []),
+    leftovers(settings, purpose),
+    ...(purpose === 'install'
+      ? [
+          controlPlaneVersion(settings),
+          clusterSettings(settings),
+          noRotation,
+          lostObjects(settings),
+          edits(settings),
+        ]
+      : []),
+    packages(settings),
+    images(settings),
+    ...(purpose === 'install' ? [etcd(settings)] : []),
+  ];
+}
+
+/** The checks on the other masters over ssh. The registry's images are the same for all hosts. */
+export function checksOver(settings: Settings, reached: ReadonlyMap<string, HostReader>): readonly Check[] {
+  const there = [
+    sameRuntime,
+    ...checks(settings, 'prepare').filter(({ id }) => id !== 'images' && id !== 'ports'),
+    ports('prepare', undefined, MASTER),
+    settings.registry.address === BUNDLE_REGISTRY ? bundle : registryReached(settings.registry),
+  ];
+  return settings.others.flatMap(other => {
+    const host = reached.get(other.hostname);
+    return host === undefined ? [] : [ssh(host, other, there)];
+  });
+}
+
+/** The checks that concern other hosts. */
+function topology(settings: Settings): readonly Check[] {
+  const isGuessed = settings.platform.from !== PLATFORM_FLAG;
+  return [
+    masters(settings),
+    ...(settings.vip === undefined ? [] : [vip(settings.vip, undefined, isGuessed)]),
+  ];
+}

@@ -1,0 +1,299 @@
+import { join } from 'node:path';
+import { changesOn } from '../changes';
+import { UndoFiles, UndoRecord } from '../changes/undo/undo-record';
+import { askingTwice } from '../cluster/required-answers';
+import { plan, run, type Hosts, type RunOptions } from '../engine/engine';
+import { EventStream, type RunPosition } from '../engine/events';
+import { Failure, type FailureReport } from '../engine/failure';
+import type { Host, HostReader } from '../engine/host';
+import { Redactor } from '../engine/redact';
+import { openRun, type RunFiles } from '../engine/run-files';
+import { outlines, stepIds } from '../engine/schedule';
+import { isFinished } from '../hosts/ask';
+import { PATIENCE_MS, type SettleOptions } from '../hosts/orphans';
+import { loadSettings, type RawInputs } from '../inputs/load';
+import { resolve } from '../inputs/resolve';
+import type { Settings } from '../inputs/settings';
+import type { Answers, Arguments, Installer, Opened, Recipe } from '../installer';
+import { useRuntime } from '../runtime';
+import { registryStatus } from '../registry/presence';
+import { DEFAULT_KUBE_VERSION } from '../versions/table';
+import { type OtherHosts, preflight, tolerant, removeUnfinished, waitingOnce } from './preflight';
+import { type InputContext, gather, withAnswers } from './raw-inputs';
+
+/** All external dependencies of an installation. */
+export interface Ports extends InputContext {
+  /** The host; the programs that it starts are marked with the run, if there is one. */
+  host(run?: string): Host;
+  /** The other hosts that are reached from this one; their programs are marked, too. */
+  others(settings: Settings, here: HostReader, run?: string): Promise<OtherHosts>;
+  /** Waits for the programs of a killed run, once the lock is held. */
+  settleLeftovers(options: SettleOptions): Promise<unknown>;
+  readonly directories: { readonly stateDirectory: string; readonly logDirectory: string };
+  readonly product: string;
+  readonly root: boolean;
+}
+
+function redactorFor(settings: Settings): Redactor {
+  const redactor = new Redactor();
+  const { login } = settings.registry;
+  if (login !== undefined) {
+    redactor.add(login.password);
+    redactor.add(
+      login.password.derive(value => Buffer.from(`${login.username}:${value}`).toString('base64')),
+    );
+  }
+  if (settings.token !== undefined) redactor.add(settings.token);
+  if (settings.ssh?.password !== undefined) redactor.add(settings.ssh.password);
+  return redactor;
+}
+
+/** The event stream of one run: its preflight check opens it, here or in another process, and the run continues it. */
+class Streams {
+  #from: RunPosition | undefined;
+  #open:
+    { readonly stream: EventStream; readonly redactor: Redactor; readonly settings: Settings } | undefined;
+
+  constructor(from?: RunPosition) {
+    this.#from = from;
+  }
+
+  for(settings: Settings): { readonly stream: EventStream; readonly redactor: Redactor } {
+    if (this.#open?.settings !== settings) {
+      const redactor = redactorFor(settings);
+      this.#open = { stream: new EventStream({ redactor, ...this.#from }), redactor, settings };
+      this.#from = undefined;
+    }
+    return this.#open;
+  }
+
+  close(): void {
+    this.#open = undefined;
+  }
+}
+
+/** The real installer: settings, then checks, then stages in the engine. `from` is a run that was started in another process. */
+export async function openInstaller(
+  args: Arguments,
+  recipe: Recipe,
+  ports: Ports,
+  from?: RunPosition,
+): Promise<Opened> {
+  const host = ports.host();
+  const { inputs, problems } = await gather(host, args, ports);
+  const { values, problems: fileProblems } = resolve(inputs);
+  const streams = new Streams(from);
+  const defaults: Required<Answers> = {
+    KUBE_VERSION: values.get('KUBE_VERSION')?.value ?? DEFAULT_KUBE_VERSION,
+    DOCKER_REGISTRY: values.get('DOCKER_REGISTRY')?.value ?? '',
+    vip: inputs.topology.vip,
+    masters: inputs.topology.masters,
+    join: args.ssh === undefined ? 'command' : 'ssh',
+  };
+  const needs = recipe.registry === undefined ? {} : { registry: recipe.registry };
+  const patient = askingTwice(host);
+  // Such a command prints one diagnosis and one plan, and ends. The screens ask again and again.
+  const planned = args.planOnly && args.output !== 'screens' ? waitingOnce(host) : patient;
+  const installer: Installer = {
+    defaults,
+    async settings(answers) {
+      const loaded = await (recipe.settings?.(patient, args, inputs) ??
+        loadSettings({ ...withAnswers(inputs, answers), ...needs, ...(await clusterOn(host)) }, host));
+      if ('settings' in loaded) useRuntime(loaded.settings.runtime);
+      return loaded;
+    },
+    saveAnswers: async (answers, replace) =>
+      (await import('./save-answers')).saveAnswers(
+        withAnswers(inputs, answers),
+        ports.workingDirectory,
+        replace,
+      ),
+    examine: async onProgress =>
+      (await import('../diagnosis/examine')).examine(
+        // The screens must not wait longer for a master that is off, and their next diagnosis follows at once.
+        args.output === 'screens' ? host : planned,
+        args.snapshot,
+        args.command === 'readd-member' ? args.words : undefined,
+        { onProgress },
+      ),
+    async versionsOnOffer() {
+      const { versionsAtSite } = await import('../preflight/offer');
+      // The questions have not been answered yet.
+      const loaded = await loadSettings(
+        { ...withAnswers(inputs, { vip: '', masters: '' }), registry: 'optional' },
+        host,
+      );
+      return versionsAtSite(host, 'settings' in loaded ? loaded.settings : undefined);
+    },
+    registryStatus: settings => registryStatus(host, settings),
+    async preflight(settings, listener) {
+      const { stream } = streams.for(settings);
+      const remove = stream.add(listener);
+      const others = await ports.others(settings, host);
+      try {
+        const checks = await recipe.checks(settings, others.hosts, args);
+        // It loads the YAML parser, which the first frame does not need.
+        const { contextChecks } = await import('../cluster/certificates/admin-context');
+        return await preflight(
+          [...checks, ...(await contextChecks(host, recipe.command, settings.others))],
+          patient,
+          stream,
+        );
+      } finally {
+        await others.close();
+        remove();
+      }
+    },
+    async plan(settings) {
+      const reader = tolerant(planned);
+      const { stages, refused, ...work } = await recipe.work(settings, reader.host, args);
+      const notes = work.notes ?? (refused ? [`${refused.message} ${refused.hint ?? ''}`.trim()] : []);
+      const others = await ports.others(settings, host);
+      const steps = await plan(stages, {
+        host: waitingOnce(reader.host),
+        changes: changesOn(host),
+        hosts: changeable(others),
+        redactor: redactorFor(settings),
+      }).finally(() => others.close());
+      const all = [...notes, ...(ports.root ? [] : [notRoot([...reader.unreadable])])];
+      const why = refused && { refused: refused.code };
+      return { values: settings.values, stages: outlines(stages), steps, notes: all, ...why };
+    },
+    async run(settings, { listener, ask, signal, confirmed }) {
+      if (!ports.root) {
+        throw new Failure({
+          code: 'not-root',
+          message: 'Only root can do this: it changes packages, services and system files.',
+          hint: 'Run the same command as root, or with sudo.',
+        });
+      }
+      const open = streams.for(settings);
+      const remove = open.stream.add(listener);
+      try {
+        const files = await openRun(open.stream, ports.directories);
+        return await perform({
+          args,
+          recipe,
+          ports,
+          settings,
+          ...open,
+          files,
+          ask,
+          signal,
+          confirmed,
+        }).finally(() => files.close());
+      } finally {
+        remove();
+        streams.close();
+      }
+    },
+  };
+  // Commands with their own settings ignore invalid files, unless one is named that cannot be read.
+  const own = recipe.settings !== undefined;
+  const named = args.variablesFile === undefined ? [] : problems;
+  return { installer, problems: own ? named : [...problems, ...fileProblems] };
+}
+
+/** The settings of the cluster that this host is a master of; none for a user who may not read them. */
+async function clusterOn(all: HostReader): Promise<Pick<RawInputs, 'cluster'>> {
+  const { host } = tolerant(all);
+  if (!(await isFinished(host))) return {};
+  const { readRecord } = await import('../cluster/record/record');
+  const record = await readRecord(host);
+  return record === undefined ? {} : { cluster: record.settings };
+}
+
+/** A run whose journal is open. */
+interface OpenRun extends Pick<RunOptions, 'stream' | 'redactor' | 'ask' | 'signal'> {
+  readonly args: Arguments;
+  readonly recipe: Recipe;
+  readonly ports: Ports;
+  readonly settings: Settings;
+  readonly files: RunFiles;
+  readonly confirmed: readonly string[] | undefined;
+}
+
+/** A plan can stay on the screen for hours. Meanwhile a master can fail, or another operator can finish the same run. */
+const OTHER_PLAN: FailureReport = {
+  code: 'values-changed',
+  message:
+    'The cluster has changed since the plan was shown, and the run would now do something else. Nothing was changed.',
+  hint: 'Run the same command again, and check the new plan.',
+};
+
+/** Waits for what an interrupted run has left, then performs the stages on all hosts. */
+async function perform(open: OpenRun): ReturnType<typeof run> {
+  const { args, recipe, ports, settings, stream, redactor, files, ask, signal, confirmed } = open;
+  await settle(ports, stream, signal);
+  const host = ports.host(stream.run);
+  const reader = askingTwice(host);
+  const { stages, observers, summarize, refused } = await recipe.work(settings, reader, args);
+  if (refused !== undefined) throw new Failure(refused);
+  if (confirmed !== undefined && confirmed.join() !== stepIds(stages).join()) throw new Failure(OTHER_PLAN);
+  const others = await ports.others(settings, reader, stream.run);
+  await removeUnfinished(files.journal.unfinished, { here: host, others: others.hosts }, line => {
+    files.note(INTERRUPTED, line);
+  });
+  const undo = undoRecord(recipe, settings, stream.run, ports);
+  const existed = await isFinished(host);
+  return run(stages, {
+    host: reader,
+    changes: changesOn(host, undo),
+    hosts: changeable(others, undo.record),
+    stream,
+    files,
+    redactor,
+    ask,
+    signal,
+    start: { product: ports.product, command: recipe.command, values: settings.values },
+    explainWait: async () =>
+      (await import('../cluster/causes/refused-pods')).policyRefusal(host, settings, { existed }),
+    explainTimeout: async failure =>
+      (await import('../cluster/causes/refused-pods')).withRefusals(host, settings, failure),
+    ...(observers === undefined ? {} : { observers }),
+    ...(summarize === undefined ? {} : { summarize }),
+  }).finally(() => Promise.all([others.close(), undo.files.close()]));
+}
+
+/** The other hosts in the form that the engine needs. */
+function changeable({ hosts }: OtherHosts, record?: UndoRecord): Hosts {
+  return new Map(
+    [...hosts].map(([place, host]) => [
+      place,
+      { host, changes: changesOn(host, record === undefined ? {} : { record, place }) },
+    ]),
+  );
+}
+
+/** Where this run records how to revert its changes; an undo itself is not recorded, and neither is a saved snapshot. */
+function undoRecord({ command }: Recipe, { others }: Settings, run: string, { directories }: Ports) {
+  const files = new UndoFiles(join(directories.stateDirectory, 'undo'), run);
+  if (command === 'undo' || command === 'snapshot save') return { files };
+  const header = { v: 1, run, command, time: new Date().toISOString(), others } as const;
+  return { record: new UndoRecord(files, header), files };
+}
+
+function notRoot(unreadable: readonly string[]): string {
+  const seen =
+    unreadable.length === 0
+      ? 'all files were readable'
+      : `these files could not be read, and the plan assumes that they do not exist: ${unreadable.join(', ')}`;
+  return `This plan was not made by root: ${seen}. Commands that need root may have returned incomplete results.`;
+}
+
+/** The step id under which events about the previous run are reported. */
+const INTERRUPTED = 'interrupted-run';
+
+/** Waits until the programs of a killed run have finished, before anything is checked, and reports that. */
+async function settle(ports: Ports, stream: EventStream, signal: AbortSignal): Promise<void> {
+  const step = INTERRUPTED;
+  let announced: { readonly title: string; readonly since: number } | undefined;
+  const onWait: SettleOptions['onWait'] = programs => {
+    const names = programs.map(({ command }) => command.slice(0, 60)).join(', ');
+    announced = { title: `the programs of an interrupted run have finished: ${names}`, since: Date.now() };
+    stream.emit({ type: 'wait-started', step, title: announced.title, timeoutMs: PATIENCE_MS });
+  };
+  await ports.settleLeftovers({ onWait, signal });
+  if (announced === undefined) return;
+  stream.emit({ type: 'wait-finished', step, title: announced.title, ms: Date.now() - announced.since });
+}

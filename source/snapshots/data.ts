@@ -1,0 +1,285 @@
+import { etcdRequest } from '../cluster/access';
+import { memberStatus } from '../cluster/etcd/answers';
+import { etcdctlFor, parseVerdict, transferLimitMs } from '../cluster/etcd/etcdctl';
+import type { ClusterRecord } from '../cluster/record/record';
+import { okBody, type HostReader, type QueryOptions } from '../engine/host';
+import { readOptionalText, readText } from '../hosts/ask';
+import {
+  ETCD_MEMBER,
+  CLUSTER_CA,
+  ETCD_CLUSTER_MANIFEST,
+  ETCD_INIT_HIDDEN,
+  ETCD_INIT_MANIFEST,
+  SNAPSHOTS,
+  CONTROL_PLANE_MANIFESTS,
+} from '../hosts/paths';
+import {
+  isPodManifest,
+  POD_KIND,
+  WAITING_KIND,
+  withLocalEtcd,
+  usesRemoteEtcd,
+} from '../kubernetes/etcd/manifests';
+import { memberDirectory, COPIED_SNAPSHOTS } from './attempt';
+import { opened } from './opened';
+import { droppedEntries, type Entries, logIn } from './wal/log';
+import { run, type Change } from '../engine/change';
+
+/** This host's own etcd data, as reported by etcd after it opened a copy; or why it cannot be used, with what is known anyway. */
+export type OwnData =
+  | {
+      readonly revision: number;
+      /** The time of the latest write; if the log does not show it, the log's modification time, which is not earlier. */
+      readonly time: string;
+      readonly bytes: number;
+      /** Committed entries that are missing at the end of its log, from and up to. */
+      readonly unread?: Entries;
+    }
+  | { readonly unusable: string; readonly revision?: number; readonly untested?: true };
+
+/**
+ * Reads the member's files, and opens a copy of them with etcd.
+ * A running member is queried too: its revision counts as seen by clients.
+ */
+export async function ownData(host: HostReader, record: ClusterRecord): Promise<OwnData> {
+  const directory = await memberDirectory(host);
+  const database = `${directory}/snap/db`;
+  const [log, file, running] = await Promise.all([
+    logIn(host, directory, record),
+    host.stat(database),
+    directory === ETCD_MEMBER ? currentRevision(host, record) : undefined,
+  ]);
+  const unusable = async (reason: string): Promise<OwnData> => {
+    const revision = running ?? (file === undefined ? undefined : await revisionOf(host, record, database));
+    // An etcd that finds no data creates an empty database before it exits.
+    return { unusable: reason, ...(revision === undefined || revision === 0 ? {} : { revision }) };
+  };
+  if (file === undefined) return unusable(`${database} does not exist`);
+  if ('damage' in log) return unusable(`its log in ${directory}/wal is damaged or missing: ${log.damage}`);
+  const found = await opened(host, record, directory, log);
+  if ('unusable' in found) return { ...found, ...(await unusable(found.unusable)) };
+  const { time: seconds, ignored } = log.state;
+  const time = seconds === undefined ? await modified(host, log.path) : isoTime(seconds);
+  // With several masters, the other members have resent dropped entries.
+  const unread = ignored ?? (record.masters.length > 1 ? undefined : await droppedEntries(host, directory));
+  return {
+    revision: found.revision,
+    time,
+    bytes: file.size,
+    ...(unread === undefined ? {} : { unread }),
+  };
+}
+
+/** The latest revision in a closed database, if it can be read. */
+export async function revisionOf(host: HostReader, record: ClusterRecord, database: string) {
+  const etcdctl = await etcdctlFor(host, record);
+  const directory = database.slice(0, database.lastIndexOf('/'));
+  // No longer than its size needs: etcdctl waits for as long as an etcd has the file open.
+  const timeoutMs = transferLimitMs((await host.stat(database))?.size ?? 0);
+  const looked = await host.query(etcdctl(directory, 'snapshot', 'status', database, '--write-out=json'), {
+    timeoutMs,
+    cachedFor: database,
+  });
+  return looked.code === 0 ? parseVerdict(looked.stdout)?.revision : undefined;
+}
+
+/** The latest revision of the running member. Without a quorum, it opens no client port after a restart, but still serves its metrics. */
+async function currentRevision(host: HostReader, record: ClusterRecord): Promise<number | undefined> {
+  const { here } = record;
+  const text = okBody(await host.request(etcdRequest(here.address, '/metrics'))) ?? '';
+  const found = /^etcd_debugging_mvcc_current_revision (\S+)$/m.exec(text)?.[1];
+  return found === undefined ? (await memberStatus(host, record.settings, here))?.revision : Number(found);
+}
+
+/**
+ * The two possible names of etcd's manifest, and its name while hidden.
+ * While the hidden file exists, the DaemonSet kube-el7-install-masters does not change etcd (make-master.sh).
+ */
+export const ETCD_MANIFESTS = [ETCD_CLUSTER_MANIFEST, ETCD_INIT_MANIFEST] as const;
+
+/** A manifest as the kubelet sees it: a running pod, an ignored file, or nothing. */
+export type Kind = 'pod' | 'waiting' | 'none';
+
+export function kindOf(text: string | undefined): Kind {
+  if (text === undefined || text.trim() === '') return 'none';
+  return isPodManifest(text) ? 'pod' : 'waiting';
+}
+
+/**
+ * The same pod in a form that the kubelet ignores:
+ * the DaemonSet kube-el7-install-masters does not touch a changed file, but restores a missing one.
+ */
+export function waitingText(text: string): string {
+  return text.replace(POD_KIND, `kind: ${WAITING_KIND}`);
+}
+
+/**
+ * In a cluster of an earlier version, the apiserver manifest may list lost members. It then gets a new first line that makes it unique:
+ * the DaemonSet kube-el7-install-masters overwrites files that it has written before with the restored cluster's content.
+ */
+export function restoredManifest(text: string, attempt: string): string {
+  if (!usesRemoteEtcd(text)) return text;
+  const rest = text.replace(/^# Restored by kube-el7-install.*\n/, '');
+  return `# Restored by kube-el7-install, ${attempt}: no other master's etcd is asked.\n${withLocalEtcd(rest)}`;
+}
+
+/** The control plane's manifests on this host. */
+export function controlPlaneOn(
+  host: HostReader,
+): Promise<readonly { readonly path: string; readonly text: string | undefined }[]> {
+  return Promise.all(
+    CONTROL_PLANE_MANIFESTS.map(async path => ({ path, text: await readOptionalText(host, path) })),
+  );
+}
+
+/** Gives the kubelet a hidden etcd manifest back. */
+export function unhide(hidden: string): Change {
+  // The path to which a hidden etcd manifest belongs: its pod has the same name as the file.
+  const path = /^\s+name: etcd-init$/m.test(hidden) ? ETCD_INIT_MANIFEST : ETCD_CLUSTER_MANIFEST;
+  return run(`Return ${path} to the kubelet`, ['mv', '-f', '-T', ETCD_INIT_HIDDEN, path], 30_000);
+}
+
+/** The least time for the verification of a snapshot, which reads it up to four times. */
+const VERIFY_MS = 10 * 60_000;
+
+/** The restore screen looks for sources every five seconds, and a run three times. Each file is read only the first time. */
+function wholeFile(path: string, bytes: number): Required<Pick<QueryOptions, 'timeoutMs' | 'cachedFor'>> {
+  return { timeoutMs: Math.max(VERIFY_MS, transferLimitMs(4 * bytes)), cachedFor: path };
+}
+
+export type Snapshot =
+  | {
+      readonly path: string;
+      readonly revision: number;
+      readonly time: string;
+      readonly bytes: number;
+      /** A copy of etcd's database file, which has no checksum. */
+      readonly unsigned?: true;
+      /** It does not contain this cluster's CA. */
+      readonly foreign?: true;
+    }
+  | { readonly path: string; readonly rejected: string };
+
+/** The paths of all snapshots on this host, verified or not. */
+export async function snapshotPaths(host: HostReader): Promise<readonly string[]> {
+  const below = async (directory: string): Promise<readonly string[]> =>
+    ((await host.list(directory)) ?? []).map(name => `${directory}/${name}`);
+  const all = await Promise.all([SNAPSHOTS, COPIED_SNAPSHOTS].map(below));
+  return all.flat().filter(path => path.endsWith('.db'));
+}
+
+/** The file with the hash and the revision that a snapshot had when it was saved. */
+export function verdictPath(snapshot: string): string {
+  return snapshot.replace(/\.db$/, '.json');
+}
+
+/**
+ * Whether a file of this size is a database without the checksum of a snapshot:
+ * it has whole pages (etcd clientv3/snapshot, hasChecksum).
+ */
+export function isUnsigned(bytes: number): boolean {
+  return bytes > 0 && bytes % 4096 === 0;
+}
+
+/**
+ * Verifies one snapshot: it ends with the SHA-256 of its content, which must have the recorded hash and revision. Of a copy of the
+ * database, etcd itself checks the pages.
+ */
+export async function snapshot(host: HostReader, record: ClusterRecord, path: string): Promise<Snapshot> {
+  const rejected = (reason: string): Snapshot => ({ path, rejected: reason });
+  const found = await host.stat(path);
+  if (found === undefined) return rejected('it does not exist');
+  if (found.kind !== 'file') return rejected('it is a directory or a link: name the file itself');
+  const etcdctl = await etcdctlFor(host, record);
+  const directory = path.slice(0, path.lastIndexOf('/'));
+  const ca = (await readText(host, CLUSTER_CA.certPath)).replace(/\r/g, '').match(OF_CERTIFICATE) ?? [];
+  const reading = wholeFile(path, found.size);
+  const sums = await host.query(
+    { file: 'sh', args: ['-c', SUMS, 'sh', ca.join('\n'), `${ETCD_MEMBER}/snap/db`, path] },
+    reading,
+  );
+  if (sums.code === 124)
+    return rejected(
+      `it could not be read within ${Math.round(reading.timeoutMs / 60_000)} min: copy it to a faster disk`,
+    );
+  const [sum, kept, magic = '', origin] = sums.stdout.trim().split('\n');
+  if (/^(?:1f8b|504b|fd37|425a|28b5|0422|894c)/.test(magic))
+    return rejected('it is compressed: unpack it first');
+  const isWhole = sums.code === 0 && /^[0-9a-f]{64}$/.test(sum ?? '') && sum === kept;
+  if (!isWhole && !isUnsigned(found.size))
+    return rejected('it is damaged or truncated: the checksum at its end does not match its content');
+  const status = await host.query(
+    etcdctl(directory, 'snapshot', 'status', path, '--write-out=json'),
+    reading,
+  );
+  const verdict = status.code === 0 ? parseVerdict(status.stdout) : undefined;
+  if (verdict === undefined)
+    return rejected(`it cannot be read: ${status.stderr.trim().split('\n').at(-1)?.slice(0, 200) ?? ''}`);
+  // Other programs have databases of the same format.
+  if (!isWhole && verdict.revision === 0) return rejected("it is not a copy of etcd's database");
+  const noted = parseVerdict(await readText(host, verdictPath(path)));
+  if (noted !== undefined && (noted.hash !== verdict.hash || noted.revision !== verdict.revision))
+    return rejected('its hash or revision differs from what was recorded when it was taken');
+  const { revision } = verdict;
+  const time = await timeOf(host, path);
+  return {
+    ...{ path, revision, time, bytes: found.size },
+    ...(isWhole ? {} : { unsigned: true }),
+    ...(origin === 'foreign' ? { foreign: true } : {}),
+  };
+}
+
+/**
+ * The last whole line of each certificate, a part of its signature.
+ * The apiserver stores its CA as text in the ConfigMap extension-apiserver-authentication.
+ */
+const OF_CERTIFICATE = /^[\w+/]{64}$(?=\n[\w+/=]{1,64}\n-----END)/gm;
+
+/**
+ * Prints the SHA-256 without the last 32 bytes, those bytes, the first two (compression), and whether the cluster is another.
+ * If the CA differs, the UID of kube-system decides; it follows the name after eight bytes (apimachinery, ObjectMeta).
+ */
+const SUMS = [
+  'set -e',
+  'head --bytes=-32 "$3" | sha256sum | cut -d " " -f 1',
+  'tail --bytes=32 "$3" | od -An -v -tx1 | tr -d " \\n"',
+  'echo',
+  'od -An -tx1 -N2 "$3" | tr -d " "',
+  'export LC_ALL=C',
+  'has() { grep -a -q -F -e "$1" "$2"; }',
+  `uid() { grep -a -o -m 1 'kube-system.\\{8\\}[0-9a-f-]\\{36\\}' "$1" | tail --bytes=37; }`,
+  '[ -z "$1" ] || has "$1" "$3" || { has "$1" "$2" && id=$(uid "$2") && [ -n "$id" ] && has "$id" "$3"; } || echo foreign',
+].join('\n');
+
+/** The time of the snapshot: from its name, or else the file's modification time. */
+export async function timeOf(host: HostReader, path: string): Promise<string> {
+  const name = path.slice(path.lastIndexOf('/') + 1);
+  const [, day, time] = /^(\d{8})T(\d{6})Z/.exec(name) ?? [];
+  if (day === undefined || time === undefined) return modified(host, path);
+  const parts = [day.slice(0, 4), day.slice(4, 6), day.slice(6)].join('-');
+  return `${parts}T${[time.slice(0, 2), time.slice(2, 4), time.slice(4)].join(':')}Z`;
+}
+
+async function modified(host: HostReader, path: string): Promise<string> {
+  const { stdout } = await host.query({ file: 'stat', args: ['--format=%Y', '--', path] });
+  return isoTime(Number(stdout.trim()));
+}
+
+/** Formats seconds since 1970. */
+function isoTime(seconds: number): string {
+  return `${new Date(seconds * 1000).toISOString().slice(0, 19)}Z`;
+}
+
+/** The annotation on the namespace kube-system with the restore from which the cluster's data comes: "ID from SOURCE, …". */
+export const RESTORED_ANNOTATION = 'kube-el7-install/restored';
+
+/** Its beginning in etcd's data, for grep. In protobuf, two or three bytes are between a key and its value. */
+export const RESTORE_ID = `${RESTORED_ANNOTATION}.\\{2,3\\}[0-9]\\{8\\}T[0-9]\\{6\\}Z`;
+
+/** The id of the latest restore that a database or snapshot knows of; empty if there was none. */
+export async function lastRestoreIn(host: HostReader, path: string): Promise<string> {
+  const args = ['-a', '-o', '-e', RESTORE_ID, '--', path];
+  const { size = 0 } = (await host.stat(path)) ?? {};
+  const { stdout } = await host.query({ file: 'grep', args, env: { LC_ALL: 'C' } }, wholeFile(path, size));
+  return (stdout.match(/\d{8}T\d{6}Z$/gm) ?? []).sort().at(-1) ?? '';
+}

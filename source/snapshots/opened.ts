@@ -1,0 +1,232 @@
+import { apiAccess, etcdRequest, membersRequest } from '../cluster/access';
+import { saysHealthy } from '../cluster/etcd/answers';
+import { recordedClusterId } from '../cluster/etcd/data';
+import { etcdLogCause } from '../cluster/causes/etcd-log';
+import type { ClusterRecord } from '../cluster/record/record';
+import { run, type Change } from '../engine/change';
+import { Failure } from '../engine/failure';
+import type { Command, HostReader } from '../engine/host';
+import { list, object, parseObject, text } from '../engine/json';
+import { ETCD_DATA } from '../hosts/paths';
+import type { Master } from '../inputs/master';
+import { askApi } from '../kubernetes/api/api';
+import { SYSTEM_NAMESPACE } from '../kubernetes/api/names';
+import { templateText } from '../kubernetes/yaml';
+import { runtime } from '../runtime';
+import { type FoundLog, commitAll, printable } from './wal/log';
+
+/** Where a copy is opened; deleted afterwards. */
+const PLACE = `${ETCD_DATA}/kube-el7-install-opened`;
+/** For copying and reading some gigabytes. */
+const OPEN_MS = 20 * 60_000;
+/** The script's own timeout is shorter, so that it can clean up. */
+const WITHIN_S = 15 * 60;
+
+/** The revision of etcd's data after etcd has opened it, or why it cannot open it. `untested`: the attempt failed, not etcd. */
+export type Opened = { readonly revision: number } | { readonly unusable: string; readonly untested?: true };
+
+/** The exit codes of open-copy.sh for other problems than etcd's refusal. */
+const NO_ROOM = 9;
+const NO_ANSWER = 8;
+const ENDED = 7;
+
+/**
+ * Opens a copy of a data directory with etcd, with its whole log as committed, in isolation: only data that etcd can open is offered.
+ * The original is only read. The result is cached: `key` identifies the data.
+ */
+export async function opened(
+  host: HostReader,
+  cluster: ClusterRecord,
+  directory: string,
+  { path, state }: FoundLog,
+): Promise<Opened> {
+  const key = await stateOf(host, directory, path, state.last);
+  const before = known.get(host);
+  if (key !== undefined && before?.key === key) return before.outcome;
+  const log = path.slice(directory.length + 1);
+  const record = state.last > state.committed || state.torn === true ? printable(commitAll(state)) : '';
+  const { code, outcome } = await open(host, cluster, directory, [log, String(state.end), record]);
+  return code === 0 || code === ENDED ? remember(host, key, outcome) : outcome;
+}
+
+/** The same for a snapshot: etcd restores it first, to the same place. */
+export async function openedSnapshot(
+  host: HostReader,
+  cluster: Pick<ClusterRecord, 'settings' | 'here'>,
+  path: string,
+): Promise<Opened> {
+  return (await open(host, cluster, path, ['', '0', ''])).outcome;
+}
+
+/** The values in a snapshot whose keys begin like that, by key; or why etcd cannot open it. They are secret. With `bytes`, only their first bytes. */
+export async function valuesIn(
+  host: HostReader,
+  cluster: Pick<ClusterRecord, 'settings' | 'here'>,
+  path: string,
+  keys: string,
+  bytes?: number,
+): Promise<ReadonlyMap<string, Buffer> | { readonly unusable: string }> {
+  const base64Length = bytes === undefined ? [] : [String(4 * Math.ceil(bytes / 3))];
+  const { outcome, printed } = await open(host, cluster, path, ['', '0', ''], [keys, ...base64Length]);
+  if ('unusable' in outcome) return outcome;
+  const answer = parseObject(printed);
+  if (answer === undefined) return { unusable: 'etcd has opened it, but its keys could not be read' };
+  const decoded = (value: unknown): Buffer => Buffer.from(text(value), 'base64');
+  const pairs = list(answer['kvs']).map(object);
+  return new Map(pairs.map(({ key, value }) => [decoded(key).toString('utf8'), decoded(value)]));
+}
+
+/** `log`: its newest file, where it ends, and what is added there. `keys`: the last arguments of open-copy.sh. */
+async function open(
+  host: HostReader,
+  { settings, here }: Pick<ClusterRecord, 'settings' | 'here'>,
+  data: string,
+  log: readonly string[],
+  keys: readonly string[] = [''],
+): Promise<{ readonly code: number; readonly outcome: Opened; readonly printed: string }> {
+  const image = runtime.images.reference(settings.images.etcd);
+  const words = [data, PLACE, image, here.hostname, ...log, String(WITHIN_S), ...keys];
+  const { code, stdout, stderr } = await host.query(withStartAlone(templateText('open-copy.sh'), words), {
+    timeoutMs: OPEN_MS,
+    stoppable: true,
+  });
+  const revision = Number(/"revision":(\d+)/.exec(stdout)?.[1]);
+  const isOpen = code === 0 && Number.isSafeInteger(revision);
+  const untested = code === ENDED ? {} : ({ untested: true } as const);
+  const outcome = isOpen ? { revision } : { unusable: refusal(code, stdout, stderr), ...untested };
+  return { code, outcome, printed: stdout.trimEnd().split('\n').at(-1) ?? '' };
+}
+
+/** Runs a script that has the function of start-alone.sh. */
+export function withStartAlone(script: string, words: readonly string[]): Command {
+  const functions = runtime.containers.functions + templateText('start-alone.sh');
+  return { file: 'sh', args: ['-c', functions + script, 'sh', ...words] };
+}
+
+/** The container in which a restore opens its copy. */
+export const CONTAINER = 'kube-el7-install-restore';
+
+/** Removes the container that an interrupted run has left, if there is one. */
+export async function leftContainer(host: HostReader): Promise<readonly Change[]> {
+  const isLeft = await runtime.containers.named(host, CONTAINER);
+  return isLeft
+    ? [run(`Remove the container ${CONTAINER}`, runtime.containers.remove(CONTAINER), 10 * 60_000)]
+    : [];
+}
+
+interface Known {
+  readonly key: string;
+  readonly outcome: Opened;
+}
+
+const known = new WeakMap<HostReader, Known>();
+
+function remember(host: HostReader, key: string | undefined, outcome: Opened): Opened {
+  if (key !== undefined) known.set(host, { key, outcome });
+  return outcome;
+}
+
+/** Identifies the data: by its files' sizes and times, and the log's last entry (a member without a quorum keeps writing its votes). */
+async function stateOf(host: HostReader, directory: string, log: string, last: bigint) {
+  const found = await host.query({
+    file: 'stat',
+    args: ['--format=%n %s %i %Y', '--', `${directory}/snap/db`, `${directory}/snap`, `${directory}/wal`],
+  });
+  return found.code === 0 ? `${found.stdout} ${log} ${last}` : undefined;
+}
+
+function refusal(code: number, stdout: string, stderr: string): string {
+  const logCause = etcdLogCause(stdout);
+  if (code === NO_ROOM) {
+    const [need = '?', free = '?'] = stdout.trim().split(' ');
+    return `there is too little space to test whether it can be opened: that needs ${need} MiB on the file system of ${ETCD_DATA}, which has ${free} MiB free`;
+  }
+  if (code === ENDED)
+    return logCause === undefined
+      ? 'etcd does not start with a copy of it'
+      : `etcd does not start with a copy of it: ${logCause.what} (${logCause.line})`;
+  if (code === NO_ANSWER || code === 124)
+    return `etcd did not start with a copy of it within ${Math.round(WITHIN_S / 60)} min`;
+  const lines = stderr.split('\n').filter(line => line.trim() !== '');
+  const why = lines.find(line => runtime.complaint.test(line)) ?? lines.at(-1);
+  return `it is not known whether etcd can open it: ${why?.slice(0, 200).replace(/\.$/, '') ?? `${runtime.name} gave no output`}`;
+}
+
+/** Evidence that the supposedly lost cluster still runs. */
+export interface LivePeers {
+  /** Other masters whose peer port answers. */
+  readonly answering: readonly string[];
+  /** Those of them that run another cluster than this host's, for example because it was restored there. */
+  readonly elsewhere?: readonly string[];
+  /** Another master whose apiserver reads from etcd, whose ports a firewall may block. */
+  readonly serving?: string | undefined;
+  /** This host's own etcd has a leader and a quorum. */
+  readonly healthy: boolean;
+}
+
+/** Network errors if there is no host. Any other error, for example a refused certificate, comes from a running program. */
+const NOBODY = /ECONNREFUSED|EHOSTUNREACH|ENETUNREACH|EHOSTDOWN|ETIMEDOUT|ECONNRESET|no answer/;
+
+/** Checks every other master's peer port and apiserver, and this host's own etcd. */
+export async function findLivePeers(host: HostReader, { here, masters }: ClusterRecord): Promise<LivePeers> {
+  const others = masters.filter(({ hostname }) => hostname !== here.hostname);
+  const [answers, serving, health, own] = await Promise.all([
+    Promise.all(
+      others.map(async ({ hostname, address }) => {
+        const answer = await host.request(membersRequest(address));
+        if ('error' in answer) return NOBODY.test(answer.error) ? [] : [{ hostname, id: undefined }];
+        return [{ hostname, id: answer.headers['x-etcd-cluster-id'] }];
+      }),
+    ),
+    servingAmong(host, others),
+    host.request(etcdRequest(here.address, '/health')),
+    recordedClusterId(host),
+  ]);
+  const there = answers.flat();
+  const elsewhere = there.filter(({ id }) => own !== '' && id !== undefined && id !== own);
+  const healthy = saysHealthy(health);
+  const names = (of: typeof there): readonly string[] => of.map(({ hostname }) => hostname);
+  return { answering: names(there), elsewhere: names(elsewhere), serving, healthy };
+}
+
+/** The first of these masters whose apiserver reads an object. That needs a quorum, whatever /healthz checks in that version. */
+export async function servingAmong(
+  host: HostReader,
+  masters: readonly Master[],
+): Promise<string | undefined> {
+  const answers = await Promise.all(
+    masters.map(one => askApi(host, apiAccess(one), SYSTEM_NAMESPACE, { timeoutMs: 3000 })),
+  );
+  return masters.find((_, at) => answers[at]?.kind === 'found')?.hostname;
+}
+
+/** If the first cluster still runs, a restore would create a second one. */
+export function refuseLivePeers(
+  { answering, serving, healthy }: LivePeers,
+  { here }: ClusterRecord,
+  started: boolean,
+): void {
+  if (healthy) {
+    throw new Failure({
+      code: 'quorum-not-lost',
+      message: `etcd on ${here.hostname} is healthy and has a quorum, so there is nothing to restore.`,
+      hint: 'To replace lost masters while the others keep running, use `kube-el7-install readd-member`.',
+    });
+  }
+  if (answering.length === 0) {
+    if (serving === undefined) return;
+    throw new Failure({
+      code: 'quorum-not-lost',
+      message: `etcd has its quorum: the apiserver on ${serving} reads from it. A restore would create a second cluster.`,
+      hint: `Nothing has been replaced. Allow TCP 2379-2381 between the masters. Then run \`kube-el7-install readd-member\` ${started ? 'here, which aborts the restore' : `on ${serving}`}.`,
+    });
+  }
+  const names = answering.join(' and ');
+  throw new Failure({
+    code: 'quorum-not-lost',
+    message: `etcd's peer port answers on ${names}, so the quorum may come back by itself. A restore would create a second cluster.`,
+    hint: started
+      ? 'Nothing has been replaced yet: abort the restore with `kube-el7-install readd-member` here. The manifests are enabled again, and etcd here continues with the others.'
+      : `Check etcd's log there, and start it if possible: then nothing is lost. Only if its data there cannot be saved, stop etcd on ${names} for good, and run this again.`,
+  });
+}

@@ -1,0 +1,96 @@
+import { storesFiles, type ClusterRecord } from '../cluster/record/record';
+import { storedFrom, type StoredMaster } from '../cluster/record/stored';
+import { listed } from '../engine/format';
+import type { HostReader } from '../engine/host';
+import type { Settings } from '../inputs/settings';
+import { masterSecret } from '../kubernetes/masters/secret';
+import { KUBE_SYSTEM } from '../kubernetes/api/names';
+import { unfinishedAttempt } from './attempt';
+import { valuesIn } from './opened';
+import { fieldAt } from './wal/codec';
+
+/** Where the apiserver keeps Secrets in etcd (--etcd-prefix). */
+const SECRETS = `/registry/secrets/${KUBE_SYSTEM}/${masterSecret('')}`;
+/** An encrypted value begins like that (k8s.io/apiserver, storage/value/encrypt). */
+const ENCRYPTED = 'k8s:enc:';
+/** A value in protobuf begins like that (k8s.io/apimachinery, runtime/serializer/protobuf). */
+const PROTOBUF = 'k8s\0';
+
+/** The masters whose files a snapshot contains; or why it cannot be read, or has none. */
+export async function mastersIn(
+  host: HostReader,
+  settings: Settings,
+  snapshot: string,
+): Promise<readonly StoredMaster[] | { readonly unusable: string }> {
+  const here = { hostname: 'restored', address: '127.0.0.1' };
+  const values = await valuesIn(host, { settings, here }, snapshot, SECRETS);
+  if ('unusable' in values) return values;
+  if ([...values.values()].some(value => value.subarray(0, ENCRYPTED.length).toString() === ENCRYPTED))
+    return { unusable: "its Secrets are encrypted, with a key that is only in the masters' files" };
+  const masters = [...values].map(([key, value]) => storedFrom(secretData(value), key.slice(SECRETS.length)));
+  return masters.length > 0
+    ? masters
+    : {
+        unusable:
+          "it contains no master's files: the cluster had only one master, or was not fully installed",
+      };
+}
+
+/** The masters in a snapshot that is about to be restored, and what the operator must know about them. Only the notes once the restore has begun. */
+export async function savedMasters(
+  host: HostReader,
+  record: ClusterRecord,
+  snapshot: string,
+): Promise<{ readonly masters?: readonly StoredMaster[]; readonly notes?: readonly string[] }> {
+  const unfinished = await unfinishedAttempt(host);
+  if (unfinished?.source === snapshot) return { notes: unfinished.masterNotes ?? [] };
+  // A hardened cluster encrypts the stored files.
+  if (!storesFiles(record) || record.settings.hardened) return {};
+  const masters = await mastersIn(host, record.settings, snapshot);
+  return 'unusable' in masters
+    ? {
+        notes: [
+          `The snapshot's masters and addresses were not compared with the present ones: ${masters.unusable}.`,
+        ],
+      }
+    : { masters, notes: removedNotes(record, masters) };
+}
+
+/** What to do about the masters that were removed after a snapshot: its restore brings their nodes and records back. */
+function removedNotes({ masters }: ClusterRecord, saved: readonly StoredMaster[]): readonly string[] {
+  const current = new Set(masters.map(({ hostname }) => hostname));
+  const names = saved.map(({ hostname }) => hostname).filter(name => !current.has(name));
+  if (names.length === 0) return [];
+  return [
+    `The snapshot is from before the removal of ${listed(names)}. After the restore, run \`kube-el7-install masters remove ${names.join(' ')}\` again.`,
+  ];
+}
+
+/** One of those masters. A Secret's name has room for any name of a node: 63 characters at most. */
+export function masterNamed(masters: readonly StoredMaster[], name: string): StoredMaster | undefined {
+  return masters.find(({ hostname }) => hostname === name);
+}
+
+/** The `data` of a Secret as the apiserver stores it: runtime.Unknown.raw, which is a Secret, whose second field is a map. */
+export function secretData(value: Buffer): ReadonlyMap<string, Buffer> {
+  const [raw = Buffer.alloc(0)] = parts(value.subarray(PROTOBUF.length), 2);
+  return new Map(
+    parts(raw, 2).map(entry => {
+      const [key] = parts(entry, 1);
+      const [content] = parts(entry, 2);
+      return [key?.toString('utf8') ?? '', content ?? Buffer.alloc(0)];
+    }),
+  );
+}
+
+/** The contents of a field of a protobuf message, in their order. */
+function parts(message: Buffer, number: number): readonly Buffer[] {
+  const found: Buffer[] = [];
+  for (let at = 0; at < message.length;) {
+    const field = fieldAt(message, at);
+    if (typeof field === 'string') break;
+    if (field.number === number) found.push(message.subarray(field.from, field.next));
+    at = field.next;
+  }
+  return found;
+}

@@ -1,0 +1,202 @@
+import {
+  remove,
+  run,
+  until,
+  type Change,
+  type Condition,
+  directory,
+  service,
+  write,
+} from '../../engine/change';
+import { Failure } from '../../engine/failure';
+import type { Command, HostReader } from '../../engine/host';
+import { after } from '../../engine/schedule';
+import { Secret } from '../../engine/secret';
+import { type Step, step } from '../../engine/step';
+import { present, readText } from '../../hosts/ask';
+import {
+  BOOTSTRAP_CONF,
+  KUBECTL_CACHE,
+  CLUSTER_CA,
+  FIRST_JOIN_WORKER,
+  KUBELET_CONF,
+  STATE,
+} from '../../hosts/paths';
+import type { Master } from '../../inputs/master';
+import type { Settings } from '../../inputs/settings';
+import { FLANNEL_SELECTOR } from '../../kubernetes/addons/flannel';
+import { CRI_ANNOTATION } from '../../kubernetes/kubeadm/kubeadm-config';
+import { joinConfiguration, parseJoinCommand, type JoinCommand } from '../../kubernetes/kubeadm/kubeadm-join';
+import { FORGET_NETWORK } from '../../kubernetes/masters/node';
+import { runtime } from '../../runtime';
+import { prepareSteps } from '../node';
+import { pullNodeImages } from '../node/pull-images';
+
+/** The id of a step on another master. */
+export function idOn(id: string, other: Master): string {
+  return `${id}@${other.hostname}`;
+}
+
+/** What `prepare` does, and the images of a master, on another master, over ssh; it does not depend on this host's steps. */
+export function prepareOther(settings: Settings, other: Master): readonly Step[] {
+  const prepared = prepareSteps(settings);
+  return onOther([...prepared, after(prepared, pullNodeImages(settings, 'master'))], other);
+}
+
+/** The same steps on another master, over ssh. */
+export function onOther(steps: readonly Step[], other: Master): readonly Step[] {
+  return steps.map(step => ({
+    ...step,
+    id: idOn(step.id, other),
+    title: `${step.title} on ${other.hostname}`,
+    after: step.after.map(id => idOn(id, other)),
+    host: other.hostname,
+  }));
+}
+
+const CONFIG = `${STATE}/kubeadm-join.yaml`;
+
+/** kubeadm waits five minutes for the kubelet, and before that for the apiserver's answer. */
+const JOIN_MS = 12 * 60_000;
+const REGISTER_MS = 10 * 60_000;
+
+interface Observed {
+  /** Undefined until the join command exists on the first master. */
+  readonly command: JoinCommand | undefined;
+  /** The cluster in the kubelet's kubeconfig; undefined if there is no complete one. */
+  readonly server: string | undefined;
+  /** The node in the cluster; 'silent' if the cluster does not answer. */
+  readonly node: 'joined' | 'unfinished' | 'absent' | 'silent';
+  /** The remaining files of an interrupted join, and of its configuration. */
+  readonly left: readonly string[];
+}
+
+/**
+ * Runs `kubeadm join` on another master over ssh; the token is in a file there only meanwhile.
+ * An interrupted join is continued, or its files are deleted and it runs again. Nothing is reset.
+ */
+export function joinOther(settings: Settings, other: Master): Step {
+  return step({
+    id: idOn('join', other),
+    title: `Join ${other.hostname} to the cluster`,
+    host: other.hostname,
+    probe: host => probe(host, other),
+    plan: observed => plan(settings, other, observed),
+  });
+}
+
+function plan(settings: Settings, other: Master, observed: Observed): readonly Change[] {
+  const { command, server, node, left } = observed;
+  const removed = (...paths: readonly string[]) => paths.filter(path => left.includes(path)).map(remove);
+  if (server === undefined) {
+    return [
+      // Files of an interrupted join: kubeadm would use the old CA, and the kubelet the old token.
+      ...removed(BOOTSTRAP_CONF, CLUSTER_CA.certPath, KUBELET_CONF),
+      directory(STATE, 0o700),
+      write(CONFIG, configuration(settings, other, command), 0o600),
+      join(),
+      until(registered(other), REGISTER_MS),
+      // Up to 1.15, kubeadm leaves the token (kubernetes#80676).
+      ...[CONFIG, BOOTSTRAP_CONF].map(remove),
+    ];
+  }
+  if (command !== undefined && server !== command.endpoint) {
+    throw new Failure({
+      code: 'other-cluster',
+      message: `${other.hostname} is a node of another cluster: its ${KUBELET_CONF} has the server ${server}, but this cluster is ${command.endpoint}.`,
+      hint: `If that cluster does not need it, run kube-el7-install reset on ${other.hostname}, then retry.`,
+    });
+  }
+  const cleared = removed(CONFIG, BOOTSTRAP_CONF);
+  // Without an answer from the apiserver, the node's state is unknown, and the kubelet keeps retrying.
+  if (node === 'joined' || node === 'silent') return cleared;
+  return [
+    ...cleared,
+    ...(node === 'absent' ? [...reregister(other), until(registered(other), REGISTER_MS)] : []),
+    finish(other),
+  ];
+}
+
+/** Makes the kubelet create its node again, which somebody has deleted: it does so only when it starts. */
+export function reregister({ hostname }: Master): readonly Change[] {
+  const forget = ['sh', '-c', `${FORGET_NETWORK} || true`];
+  const pods = `/api/v1/pods?labelSelector=${FLANNEL_SELECTOR}&fieldSelector=spec.nodeName=${hostname}`;
+  const gone: Condition = {
+    kind: 'command',
+    title: `flannel's pod of the deleted node ${hostname} is gone`,
+    command: ownKubectl('get', '--raw', pods),
+    matches: '"items":\\s*\\[\\]',
+    unmet: 'kube-controller-manager deletes it about a minute after the node',
+  };
+  return [
+    // Otherwise the new node keeps its pods (pkg/controller/podgc), and flannel sets up the network only when it starts.
+    until(gone, REGISTER_MS),
+    run("Remove the deleted node's pod network", forget, 30_000, { undo: [] }),
+    service('restart', 'kubelet.service'),
+  ];
+}
+
+function configuration(settings: Settings, other: Master, command: JoinCommand | undefined): Secret {
+  return command === undefined ? new Secret('') : joinConfiguration(settings, other, command);
+}
+
+/** Directories and ports that are expected to be in use on a node with stored files or an interrupted join. */
+function join(): Change {
+  const passed = ['DirAvailable--etc-kubernetes-manifests', 'Port-10250'];
+  return run(
+    'kubeadm join',
+    ['kubeadm', 'join', `--config=${CONFIG}`, `--ignore-preflight-errors=${passed.join(',')}`],
+    JOIN_MS,
+    { undo: [{ kind: 'cluster' }] },
+  );
+}
+
+/** kubeadm sets this annotation last: its upgrades need it. */
+function finish(other: Master): Change {
+  return run(
+    `Record the container runtime on ${other.hostname}'s node`,
+    ownKubectl(
+      ...['annotate', 'node', other.hostname, '--overwrite', `${CRI_ANNOTATION}=${runtime.criSocket}`],
+    ),
+    60_000,
+    { undo: [] },
+  );
+}
+
+function registered(other: Master): Condition {
+  return {
+    kind: 'command',
+    title: `${other.hostname} is in the cluster`,
+    command: ownKubectl('get', 'node', other.hostname, '--output=name'),
+  };
+}
+
+/** kubectl with the node's own identity, which may read and change its own node. */
+export function ownKubectl(...args: readonly string[]): Command {
+  const flags = ['--kubeconfig', KUBELET_CONF, '--cache-dir', KUBECTL_CACHE];
+  return { file: 'kubectl', args: [...flags, ...args] };
+}
+
+async function probe(host: HostReader, other: Master): Promise<Observed> {
+  const [command, conf, left] = await Promise.all([
+    host.read(FIRST_JOIN_WORKER),
+    readText(host, KUBELET_CONF),
+    present(host, [CONFIG, BOOTSTRAP_CONF, CLUSTER_CA.certPath, KUBELET_CONF]),
+  ]);
+  const server = /^\s*server:\s*(\S+)\s*$/m.exec(conf)?.[1];
+  return {
+    command: command && parseJoinCommand(command.toString('utf8')),
+    server,
+    node: server === undefined ? 'absent' : await nodeOf(host, other),
+    left,
+  };
+}
+
+async function nodeOf(host: HostReader, other: Master): Promise<Observed['node']> {
+  const annotation = CRI_ANNOTATION.replaceAll('.', '\\.');
+  const { code, stdout, stderr } = await host.query(
+    ownKubectl('get', 'node', other.hostname, `--output=jsonpath={.metadata.annotations.${annotation}}`),
+  );
+  if (code === 0) return stdout.trim() === '' ? 'unfinished' : 'joined';
+  return /\(NotFound\)/.test(stderr) ? 'absent' : 'silent';
+}

@@ -1,0 +1,181 @@
+import { apiAccess } from '../../cluster/access';
+import { apiserverHealthy } from '../../cluster/etcd/health';
+import { unmetOf } from '../../engine/condition';
+import { Failure, type FailureReport } from '../../engine/failure';
+import type { HostReader } from '../../engine/host';
+import { after, sequence } from '../../engine/schedule';
+import { type Stage, type Step, step } from '../../engine/step';
+import type { Master } from '../../inputs/master';
+import type { Settings } from '../../inputs/settings';
+import type { Node } from '../../kubernetes/api/api';
+import { hasLearners } from '../../kubernetes/etcd/manifests';
+import { askNodes, deletedNode, isReady, hasFiles } from '../../kubernetes/masters/node';
+import { masterSecret } from '../../kubernetes/masters/secret';
+import { KUBE_SYSTEM } from '../../kubernetes/api/names';
+import { roleLabels } from '../../versions/table';
+import { clusterStatus } from '../stored-files/cluster-status';
+import { memberAdditionSteps } from '../etcd/add';
+import { swapSteps } from '../etcd/swap';
+import { joinOther, prepareOther } from './join-other';
+import { awaitJoinPhase, type JoinPhase, masterEvidence, unexpectedNode } from '../shared/master-condition';
+import { storedDigest } from '../stored-files/master-secret';
+
+/** The stages on the other masters over ssh, one for each; only with --ssh. */
+export function prepareOtherStages(settings: Settings, joinCommand: Step): readonly Stage[] {
+  if (settings.ssh === undefined) return [];
+  return settings.others.map(other => {
+    const steps = prepareOther(settings, other);
+    return {
+      id: `prepare-${other.hostname}`,
+      title: `Prepare and join ${other.hostname}`,
+      steps: [...steps, after([...steps, joinCommand], joinOther(settings, other))],
+    };
+  });
+}
+
+/** What the other masters wait for: their files in the cluster, the join command, etcdctl, and the pod network. */
+interface Before {
+  readonly stored: readonly Step[];
+  readonly joinCommand: Step;
+  readonly etcdctl: Step;
+  readonly flannel: Step;
+}
+
+/** The steps that create the other masters and their etcd members; each list is empty if there are none. */
+interface OtherMasters {
+  readonly joins: readonly Step[];
+  readonly ready: readonly Step[];
+  readonly status: readonly Step[];
+  readonly grow: readonly Step[];
+  readonly swaps: readonly Step[];
+  /** The step that deletes the Jobs of the etcd replacement. */
+  readonly swapsEnd: readonly Step[];
+}
+
+export function otherMasters(settings: Settings, master: Master, before: Before): OtherMasters {
+  const { stored, joinCommand, etcdctl, flannel } = before;
+  const each = settings.others.map(other => {
+    // A learner does not count for the quorum. Added before the files of its master are there, it starts together with them.
+    const part = hasLearners(settings) ? 'joined' : 'made';
+    const join = after([stored, joinCommand], otherMaster(settings, master, other, part));
+    const grow = after([join], memberAdditionSteps(settings, master, other));
+    // An apiserver starts when its member can vote, while the next member is added.
+    const ready = after([grow.slice(-1), flannel], otherMaster(settings, master, other, 'ready'));
+    return { join, grow, ready };
+  });
+  const ready = each.map(one => one.ready);
+  const isAlone = each.length === 0;
+  const status = settings.facts.clusterStatus && !isAlone ? [clusterStatus(settings, master)] : [];
+  const swaps = isAlone ? [] : after(ready, swapSteps(settings, master));
+  return {
+    joins: each.map(({ join }) => join),
+    ready,
+    status: after(ready, status),
+    // One member at a time, each as soon as its files exist.
+    grow: after([etcdctl], sequence(...each.map(({ grow }) => grow))),
+    swaps: swaps.slice(0, -1),
+    swapsEnd: swaps.slice(-1),
+  };
+}
+
+interface Observed {
+  /** undefined if the apiserver does not answer. */
+  readonly nodes: readonly Node[] | undefined;
+  /** The digest of the list of files in its Secret; read only for a part that waits for the files. */
+  readonly digest: string | undefined;
+  readonly healthy: boolean;
+}
+
+/** What to wait for: until the other host has joined, until it has all files of a master, or until it is a Ready master. */
+interface Part {
+  readonly id: string;
+  readonly title: (hostname: string) => string;
+  readonly phases: readonly JoinPhase[];
+}
+
+const joining = { id: 'join', title: (hostname: string) => `Wait for ${hostname} to join` };
+
+const PARTS = {
+  joined: { ...joining, phases: ['joined'] },
+  made: { ...joining, phases: ['joined', 'made'] },
+  ready: {
+    id: 'master',
+    title: hostname => `Wait for the control plane on ${hostname}`,
+    phases: ['joined', 'made', 'ready'],
+  },
+} as const satisfies Record<string, Part>;
+
+/** Waits until another host has joined and has become a master; the DaemonSet there does the work. The etcd member is added before the apiserver there answers. */
+export function otherMaster(
+  settings: Settings,
+  master: Master,
+  other: Master,
+  part: keyof typeof PARTS,
+): Step {
+  const { id, title, phases }: Part = PARTS[part];
+  return step({
+    id: `${id}-${other.hostname}`,
+    title: title(other.hostname),
+    probe: async host => {
+      const asked = askNodes(host, apiAccess(master));
+      const [nodes, digest, healthy] = await Promise.all([
+        asked,
+        phases.includes('made') ? storedDigest(host, master, other) : undefined,
+        // A starting apiserver answers slowly, so only the part 'ready' uses a long timeout.
+        part === 'ready'
+          ? isServing(host, other, 30_000)
+          : asked.then(all => nodeOf(all, other) === undefined && isServing(host, other)),
+      ]);
+      return { nodes, digest, healthy };
+    },
+    plan: observed => {
+      const missing = missingPhases(observed, settings, other);
+      return phases
+        .filter(phase => missing.includes(phase))
+        .map(phase => awaitJoinPhase(phase, master, other, observed));
+    },
+    diagnose: (host, failure) => diagnose(host, failure, master, other),
+  });
+}
+
+async function isServing(host: HostReader, other: Master, timeoutMs = 3000): Promise<boolean> {
+  return (await unmetOf(host, apiserverHealthy('', other), timeoutMs)) === undefined;
+}
+
+function nodeOf(nodes: readonly Node[] = [], { hostname }: Master): Node | undefined {
+  return nodes.find(({ metadata }) => metadata.name === hostname);
+}
+
+function missingPhases(observed: Observed, settings: Settings, other: Master): readonly JoinPhase[] {
+  const { nodes = [], digest, healthy } = observed;
+  const misfit = unexpectedNode(nodes, other);
+  if (misfit !== undefined) throw new Failure(misfit);
+  const node = nodeOf(nodes, other);
+  // The taint is set before the labels, once; if it is removed later, that is intended.
+  const labelled = roleLabels(settings.facts).every(label => node?.metadata.labels?.[label] !== undefined);
+  const made = hasFiles(node, digest) && labelled;
+  const reached: Readonly<Record<JoinPhase, boolean>> = {
+    joined: node !== undefined,
+    made,
+    ready: healthy && node !== undefined && isReady(node),
+  };
+  return PARTS.ready.phases.filter(phase => !reached[phase]);
+}
+
+async function diagnose(host: HostReader, failure: FailureReport, master: Master, other: Master) {
+  const nodes = await askNodes(host, apiAccess(master));
+  if (nodes === undefined) return failure;
+  const misfit = unexpectedNode(nodes, other);
+  if (misfit !== undefined) return misfit;
+  const node = nodeOf(nodes, other);
+  if (node !== undefined) return masterEvidence(host, failure, node);
+  if (await isServing(host, other)) {
+    const { message, fix } = deletedNode(other.hostname);
+    return { ...failure, message, hint: `${fix} Then retry.` };
+  }
+  return {
+    ...failure,
+    message: `${other.hostname} (${other.address}) has not joined the cluster.`,
+    hint: `Run \`kube-el7-install prepare\` there if you have not, then the command that \`kube-el7-install join-command\` prints here, and retry. It must reach the cluster's endpoint on port 6443. Its files are in the Secret ${masterSecret(other.hostname)} in ${KUBE_SYSTEM}.`,
+  };
+}

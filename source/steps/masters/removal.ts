@@ -1,0 +1,256 @@
+import type { Running } from '../../cluster/record/control-plane-version';
+import { isMemberHealthy, memberText } from '../../cluster/diagnosis';
+import { linksReport } from '../../cluster/etcd/links';
+import { alarmReport, type EtcdView } from '../../cluster/etcd/view';
+import type { ClusterRecord } from '../../cluster/record/record';
+import type { FailureReport } from '../../engine/failure';
+import { namesOf, type Master } from '../../inputs/master';
+import { quorumNotes } from '../../inputs/masters';
+import { memberOf, quorumOf } from '../../kubernetes/etcd/cluster';
+import { compareVersions } from '../../versions/table';
+import { contested, unlisted } from '../../diagnosis/verdict';
+import type { Examined } from '../../diagnosis/survey';
+import type { Readd } from './replacement';
+
+/** What is done, with the effect on the quorum; or why it is not done. */
+export type Planned<Kind> =
+  { readonly refusal: FailureReport } | (Kind & { readonly notes: readonly string[] });
+
+export interface Addition {
+  readonly readd: Readd;
+}
+
+export interface Removal {
+  readonly readd: Readd;
+  /** The record before the removal. */
+  readonly record: ClusterRecord;
+  /** The masters in the order of removal. `voters` has the number of voters before each voter's removal, by hostname. */
+  readonly order: { readonly masters: readonly Master[]; readonly voters: ReadonlyMap<string, number> };
+  /** Those whose etcd still runs. A host that has just died counts as running for the cluster, but not here. */
+  readonly alive: readonly Master[];
+}
+
+/** The record with other masters; this host stays one of them. */
+export function recordWith(record: ClusterRecord, masters: readonly Master[]): ClusterRecord {
+  const others = masters.filter(({ hostname }) => hostname !== record.here.hostname);
+  return { ...record, masters, settings: { ...record.settings, others } };
+}
+
+/**
+ * Plans the addition of masters, or continues an interrupted one. Pure.
+ * `examined` has the members of all masters, including the new ones.
+ */
+export function additionOf(
+  record: ClusterRecord,
+  added: readonly Master[],
+  examined: Examined,
+): Planned<Addition> {
+  const isAdded = ({ hostname }: Master): boolean => added.some(one => one.hostname === hostname);
+  const after = recordWith(record, [
+    ...record.masters,
+    ...added.filter(({ hostname }) => record.masters.every(one => one.hostname !== hostname)),
+  ]);
+  const memberFor = ({ hostname }: Master) => examined.members.find(({ name }) => name === hostname);
+  const isIll = (one: Master): boolean => !isMemberHealthy(memberFor(one) ?? { condition: 'absent' });
+  const ill = after.masters.filter(one => !isAdded(one) && isIll(one));
+  const lost = after.masters.filter(one => isAdded(one) && memberFor(one)?.outgoing !== undefined);
+  const refusal = refusalOf(examined, after.masters);
+  if (refusal !== undefined) return { refusal };
+  if (ill.length + lost.length > 0) return { refusal: repairFirst([...ill, ...lost], examined) };
+  const due = after.masters.filter(one => isAdded(one) && isIll(one));
+  const split = due.length > 0 ? linksReport(examined.brokenLinks ?? []) : undefined;
+  if (split !== undefined) return { refusal: split };
+  const here = record.here;
+  const steady = after.masters.filter(one => !due.includes(one) && one.hostname !== here.hostname);
+  const lineup = {
+    settings: after.settings,
+    before: record.masters.filter(one => !due.includes(one)),
+    after: after.masters,
+  };
+  const readd: Readd = {
+    here,
+    settings: after.settings,
+    steady: [here, ...steady],
+    away: [],
+    untouched: [],
+    alarms: [],
+    addressChanges: new Map(),
+    lineup,
+    snapshot: `before-adding-${nameList(due)}`,
+    due: due.map(master => ({ master, recorded: master })),
+  };
+  const count = after.masters.length;
+  return {
+    readd,
+    notes: [toleranceText(examined, { voters: count, healthy: count }), ...quorumNotes(count)],
+  };
+}
+
+/** Why no master is added after `kubeadm upgrade`, or during an upgrade: it would get the recorded version. */
+export function outdatedRecord(
+  { settings: { kubeVersion } }: ClusterRecord,
+  newest: Running | undefined,
+): FailureReport | undefined {
+  if (newest === undefined || compareVersions(newest.version, kubeVersion) <= 0) return undefined;
+  return {
+    code: 'older-than-running',
+    message: `The control plane runs v${newest.version} (${newest.where}), but a new master would get the recorded version, ${kubeVersion}.`,
+    hint: `Run \`kube-el7-install upgrade ${newest.version}\` first: it completes the upgrade, and records it.`,
+  };
+}
+
+/** Why no master is added or removed, whichever it is. */
+function refusalOf(examined: Examined, masters: readonly Master[]): FailureReport | undefined {
+  const other = contested(examined);
+  if (other !== undefined) return { code: 'etcd-other-data', message: other.summary, hint: other.hint ?? '' };
+  if (examined.unlisted) {
+    const { summary, hint = '' } = unlisted(examined);
+    return { code: 'etcd-unlisted', message: summary, hint };
+  }
+  return examined.alarms.length === 0 ? undefined : alarmReport({ alarms: examined.alarms }, masters);
+}
+
+function repairFirst(ill: readonly Master[], { members }: Examined): FailureReport {
+  const found = members.filter(({ name }) => ill.some(({ hostname }) => hostname === name));
+  const names = found.map(({ name }) => name).join(' ');
+  return {
+    code: 'masters-unhealthy',
+    message: `No master can be added while another one is unhealthy: ${found.map(one => `${one.name} ${memberText(one)}`).join('; ')}.`,
+    hint: `Repair it (\`kube-el7-install readd-member\`), or remove it if it is gone for good: \`kube-el7-install masters remove ${names}\`.`,
+  };
+}
+
+/** In the name of the snapshot before a removal, followed by the masters' names. */
+export const BEFORE_REMOVING = 'before-removing-';
+
+/** Plans the removal of masters, dead ones first. Refuses if etcd would lose its quorum at any point. Pure. */
+export function removalOf(
+  record: ClusterRecord,
+  names: readonly string[],
+  examined: Examined,
+): Planned<Removal> {
+  const { here } = record;
+  const refused = refusalOf(examined, record.masters);
+  if (refused !== undefined) return { refusal: refused };
+  const memberFor = ({ hostname }: Master) => examined.members.find(({ name }) => name === hostname);
+  const leaves = record.masters.filter(({ hostname }) => names.includes(hostname));
+  const isHealthy = (one: Master): boolean => memberFor(one)?.healthy === true;
+  const masters = [...leaves.filter(one => !isHealthy(one)), ...leaves.filter(isHealthy)];
+  const votes = (one: Master): boolean => ['leader', 'voter'].includes(memberFor(one)?.role ?? '');
+  const staying = examined.brokenLinks?.filter(
+    ({ ends, confirmed }) => confirmed && !ends.some(one => names.includes(one.hostname)),
+  );
+  const split = leaves.some(isHealthy) ? linksReport(staying ?? []) : undefined;
+  if (split !== undefined) return { refusal: split };
+  const before = new Map<string, number>();
+  let { voters, healthy } = examined;
+  for (const one of masters.filter(votes)) {
+    const refusal = tooFew(one, { voters, healthy, alive: isHealthy(one) });
+    if (refusal !== undefined) return { refusal };
+    before.set(one.hostname, voters);
+    voters -= 1;
+    if (isHealthy(one)) healthy -= 1;
+  }
+  const after = recordWith(
+    record,
+    record.masters.filter(one => !masters.includes(one)),
+  );
+  const rest = after.masters.filter(one => one.hostname !== here.hostname);
+  const steady = [here, ...rest.filter(isHealthy)];
+  const away = rest.filter(one => !isHealthy(one));
+  const readd: Readd = {
+    here,
+    settings: after.settings,
+    steady,
+    away,
+    due: [],
+    alarms: [],
+    addressChanges: new Map(),
+    untouched: away.flatMap(one => memberFor(one)?.id ?? []),
+    lineup: { settings: after.settings, before: record.masters, after: after.masters },
+    snapshot: `${BEFORE_REMOVING}${nameList(masters)}`,
+  };
+  return {
+    readd,
+    record,
+    order: { masters, voters: before },
+    alive: masters.filter(one => isHealthy(one) && !lacksKubelet(one, examined)),
+    notes: [toleranceText(examined, { voters, healthy }), ...quorumNotes(voters)],
+  };
+}
+
+/** Whether the API says that a master's kubelet is silent. No Job runs there then; its etcd exits by itself once it is removed. */
+export function lacksKubelet({ hostname }: Master, { heard }: Examined): boolean {
+  return heard.length > 0 && !heard.includes(hostname);
+}
+
+/** What the operator must do about the removed masters: those that are `alive`, and the others. Pure. */
+export function removedNotes(removed: readonly Master[], alive: readonly Master[]): readonly string[] {
+  const dead = removed.filter(one => !alive.includes(one));
+  return [
+    ...(alive.length === 0
+      ? []
+      : [
+          `Afterwards, run \`kube-el7-install reset\` on ${namesOf(alive)}: parts of the control plane still run there.`,
+        ]),
+    ...(dead.length === 0
+      ? []
+      : [
+          `${namesOf(dead)} must not come back with the old disk: the kubelet there would register again. If such a host still runs, run \`kube-el7-install reset\` on it.`,
+        ]),
+  ];
+}
+
+/**
+ * Why a voter cannot be removed now; undefined if it can.
+ * etcd needs its quorum for the removal itself, and the others need one afterwards.
+ */
+function tooFew(
+  { hostname }: Master,
+  { voters, healthy, alive }: Voters & { readonly alive: boolean },
+): FailureReport | undefined {
+  const left = alive ? healthy - 1 : healthy;
+  if (healthy < quorumOf(voters)) {
+    return {
+      code: 'quorum-at-risk',
+      message: `${hostname} cannot be removed: ${healthy} of ${voters} voters are healthy, and the quorum is ${quorumOf(voters)}, so etcd accepts no changes.`,
+      hint: 'Start another master again. If too many are lost for good, restore the cluster: see `kube-el7-install readd-member --plan`.',
+    };
+  }
+  if (left >= quorumOf(voters - 1)) return undefined;
+  return {
+    code: 'quorum-at-risk',
+    message: `${hostname} is not removed: ${left} of ${voters - 1} remaining voters would be healthy, and the quorum is ${quorumOf(voters - 1)}, so etcd would accept no more writes.`,
+    hint: 'This is possible as soon as another member is healthy again. See `kube-el7-install doctor`, then run this again.',
+  };
+}
+
+/** The same for the current state of etcd. */
+export function tooFewWithout(
+  { started, members = [], answers }: EtcdView,
+  all: readonly Master[],
+  master: Master,
+): FailureReport | undefined {
+  const voters = members.filter(({ learner }) => !learner);
+  const isHealthy = (one: Master): boolean => answers.get(one.hostname)?.healthy === true;
+  if (!started || memberOf(voters, master) === undefined) return undefined;
+  const healthy = all.filter(one => memberOf(voters, one) !== undefined && isHealthy(one)).length;
+  return tooFew(master, { voters: voters.length, healthy, alive: isHealthy(master) });
+}
+
+interface Voters {
+  readonly voters: number;
+  readonly healthy: number;
+}
+
+function toleranceText(before: Voters, after: Voters): string {
+  const text = ({ voters, healthy }: Voters): string => {
+    const quorum = quorumOf(voters);
+    return `${healthy} of ${voters} voters are healthy, the quorum is ${quorum}, and ${Math.max(0, healthy - quorum)} may fail`;
+  };
+  return `etcd now: ${text(before)}. Afterwards: ${text(after)}.`;
+}
+
+function nameList(masters: readonly Master[]): string {
+  return masters.map(({ hostname }) => hostname).join('-');
+}

@@ -1,0 +1,153 @@
+import { apiAccess } from '../../cluster/access';
+import { askMember } from '../../cluster/etcd/answers';
+import { awaitVoters, awaitVotersBehindAlarm, withQuorum } from '../../cluster/etcd/health';
+import { confirmedLinks, linksReport } from '../../cluster/etcd/links';
+import { etcdView, type EtcdView } from '../../cluster/etcd/view';
+import { until } from '../../engine/change';
+import { Failure, type FailureReport } from '../../engine/failure';
+import type { HostReader } from '../../engine/host';
+import { step, type Step } from '../../engine/step';
+import type { Master } from '../../inputs/master';
+import { apiRequest } from '../../kubernetes/api/api';
+import { memberOf, peerAddress, quorumOf, quorumText, spare } from '../../kubernetes/etcd/cluster';
+import { askNode, masterReport } from '../../kubernetes/masters/node';
+import { attemptOf, giveTurn } from '../../kubernetes/masters/secret';
+import { evidenceOn } from '../shared/master-condition';
+import { awaitMembers, awaitTurn, turnOf, removeMember } from '../etcd/member-addition';
+import { isCorrupt, type Replacement, type Readd } from './replacement';
+
+const OUT_TIMEOUT_MS = 5 * 60_000;
+
+/** The reports of a host on which no etcd runs: it was stopped, or the host never got the files of a master. */
+const ENDED = /^(?:out|refused: another address)/;
+
+/** Stops an etcd that still runs on a master that is replaced, and deletes its manifests: a removed member must not come back. */
+export function readdOut(readd: Readd, due: Replacement): Step {
+  const { here } = readd;
+  const { hostname } = due.master;
+  const path = `/api/v1/nodes/${hostname}`;
+  return step({
+    id: `readd-out-${hostname}`,
+    title: `Stop etcd on ${hostname}`,
+    probe: async host => {
+      const [turn, node] = await Promise.all([
+        turnOf(host, here, due.master),
+        askNode(host, apiAccess(here), hostname),
+      ]);
+      const report = node && masterReport(node);
+      if (turn?.kind === 'out' && ENDED.test(report?.etcd ?? '')) return undefined;
+      return { view: await viewWithOld(host, readd, due), turn };
+    },
+    plan: running => {
+      if (running === undefined) return [];
+      const { view, turn } = running;
+      const there = view.members?.some(({ id }) => id === due.outgoing) ?? true;
+      if (there) refuseWell(due, view);
+      const readded =
+        memberOf(view.members?.filter(({ id }) => id !== due.outgoing) ?? [], due.master) !== undefined;
+      if (readded && turn === undefined) return awaitTurn(here, due.master);
+      // An interrupted run has already added it again, so continue from there.
+      if ((!there || due.outgoing === undefined) && attemptOf(turn) !== undefined) return [];
+      if (!there && readded && turn?.kind === 'cluster') return [];
+      const voters = view.members?.filter(({ learner }) => !learner).length ?? 0;
+      const alive = view.answers.get(hostname)?.healthy === true;
+      // A stopped member still counts as a voter, and removing it needs a quorum.
+      if (view.started && there && alive && wellBeside(readd, view) < quorumOf(voters))
+        throw new Failure(tooFew(due, wellBeside(readd, view), voters));
+      const split = there && alive ? linksReport(confirmedLinks(view, readd.steady)) : undefined;
+      if (split !== undefined) throw new Failure(split);
+      return [
+        turn?.kind === 'out' ? [] : giveTurn(hostname, { kind: 'out' }),
+        until(
+          {
+            kind: 'request',
+            title: `no etcd runs on ${hostname}`,
+            request: apiRequest(apiAccess(here), path),
+            status: 200,
+            matches: `\\\\"etcd\\\\":\\\\"(?:out|refused: another address)`,
+            unmet: `${hostname} has not reported it yet`,
+          },
+          OUT_TIMEOUT_MS,
+        ),
+      ];
+    },
+    diagnose: (host, failure) => evidenceOn(host, failure, here, hostname),
+  });
+}
+
+/**
+ * Removes a member from etcd, if the remaining ones have a quorum, and verifies that. Under CORRUPT, this comes
+ * first: its host can be told to stop it only after etcd accepts writes again, and a removed member stops by itself.
+ */
+export function readdRemove(readd: Readd, due: Replacement): Step {
+  const { here, steady } = readd;
+  const { hostname } = due.master;
+  const { outgoing = '' } = due;
+  return step({
+    id: `readd-remove-${hostname}`,
+    title: `Remove the old member of ${hostname} from etcd`,
+    probe: host => viewWithOld(host, readd, due),
+    plan: view => {
+      const { members } = view;
+      if (members === undefined) return awaitMembers({ all: [here] });
+      const member = members.find(({ id }) => id === outgoing);
+      if (member === undefined) return [];
+      refuseWell(due, view);
+      const voters = members.filter(({ learner }) => !learner).length;
+      const left = member.learner ? voters : voters - 1;
+      const well = wellBeside(readd, view);
+      // Before the run starts, the state at this point is unknown, so the plan shows the expected changes.
+      if (view.started && well < quorumOf(left)) throw new Failure(tooFew(due, well, left));
+      return [
+        isCorrupt(readd) ? awaitVotersBehindAlarm(steady) : awaitVoters(steady),
+        removeMember(
+          `Remove ${hostname}'s old member ${outgoing} from etcd (quorum ${quorumText(voters)} becomes ${quorumText(left)}, may lose ${spare(left)})`,
+          here,
+          outgoing,
+        ),
+      ];
+    },
+    diagnose: (host, failure) => withQuorum(host, failure, steady),
+  });
+}
+
+/** The state of etcd. The old address is asked only while its member is listed: each request to a lost host takes up to five seconds. */
+async function viewWithOld(host: HostReader, { steady, away }: Readd, due: Replacement): Promise<EtcdView> {
+  const view = await etcdView(host, [...steady, ...away]);
+  const isListed = view.members?.some(({ id }) => id === due.outgoing) ?? true;
+  if (!isListed) return view;
+  const old = await askMember(host, outgoingAt(due, view));
+  // The quorum is counted from fresh answers.
+  const fresh = await etcdView(host, [...steady, ...away]);
+  return { ...fresh, answers: new Map([...fresh.answers, [due.recorded.hostname, old]]) };
+}
+
+/** The number of healthy members without those that are replaced. */
+function wellBeside({ steady, away }: Readd, { answers }: EtcdView): number {
+  return [...steady, ...away].filter(({ hostname }) => answers.get(hostname)?.healthy === true).length;
+}
+
+/** The master with the address of its old member: the recorded one, or that of an abandoned replacement. */
+function outgoingAt({ recorded, outgoing }: Replacement, { members = [] }: EtcdView): Master {
+  const [url = ''] = members.find(({ id }) => id === outgoing)?.peerUrls ?? [];
+  return { ...recorded, address: peerAddress(url) ?? recorded.address };
+}
+
+/** If a host only reports another address, its member is still valid at its own. */
+function refuseWell(due: Replacement, view: EtcdView): void {
+  const { hostname, address } = outgoingAt(due, view);
+  if (due.master.address === address || view.answers.get(hostname)?.healthy !== true) return;
+  throw new Failure({
+    code: 'member-well',
+    message: `${hostname} is not removed from etcd: it is healthy at ${address}, and only its node reports ${due.master.address}.`,
+    hint: `If a second host has that name, switch it off. Otherwise, make the kubelet report the member's address (--node-ip=${address} in /etc/sysconfig/kubelet). Then check again: \`kube-el7-install readd-member --plan\`.`,
+  });
+}
+
+function tooFew(due: Replacement, well: number, left: number): FailureReport {
+  return {
+    code: 'quorum-at-risk',
+    message: `${due.master.hostname}'s old member is not removed from etcd: ${well} of ${left} remaining voters would be healthy, and the quorum is ${quorumOf(left)}, so etcd would accept no more writes.`,
+    hint: 'This is possible as soon as another member is healthy again. See `kube-el7-install readd-member --plan`, then run this again.',
+  };
+}

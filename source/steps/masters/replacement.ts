@@ -1,0 +1,126 @@
+import type { MasterChanges } from '../../cluster/record/address-change';
+import type { Diagnosis, ExaminedMember } from '../../cluster/diagnosis';
+import type { ClusterRecord } from '../../cluster/record/record';
+import type { Master } from '../../inputs/master';
+import type { Settings } from '../../inputs/settings';
+import type { EtcdAlarm } from '../../kubernetes/etcd/cluster';
+import type { MemberAddition } from '../etcd/member-addition';
+
+/** One master that is replaced. */
+export interface Replacement {
+  /** With its current address. */
+  readonly master: Master;
+  /** With its recorded address. */
+  readonly recorded: Master;
+  /** The ID of its old etcd member, which has to be removed; absent if there is none any more. */
+  readonly outgoing?: string;
+}
+
+/** The data that all steps of the replacement share. */
+export interface Readd extends MasterChanges {
+  /** The cluster's record, with the masters' current addresses. */
+  readonly settings: Settings;
+  /** The master on which this runs. */
+  readonly here: Master;
+  /** The healthy masters, which are not changed, this one first. */
+  readonly steady: readonly Master[];
+  /** The name of the master that has the VIP, if it is one of them. */
+  readonly holder?: string;
+  /** Masters that are unhealthy but not replaced: nothing waits for them. */
+  readonly away: readonly Master[];
+  /** The IDs of their members, if any. */
+  readonly untouched: readonly string[];
+  readonly due: readonly Replacement[];
+  /** etcd's alarms, which are cleared before a member is added. */
+  readonly alarms: readonly EtcdAlarm[];
+  /** The suffix of the snapshot's name, if no master is replaced: "before-adding-master2". */
+  readonly snapshot?: string;
+}
+
+/** Whether the members' data differs: then etcd accepts no writes until the differing members are removed. */
+export function isCorrupt({ alarms }: Pick<Readd, 'alarms'>): boolean {
+  return alarms.some(({ kind }) => kind === 'CORRUPT');
+}
+
+/**
+ * The healthy masters in the order in which they are updated. The one with the VIP is the last, so that it moves only
+ * once if keepalived has to restart: each time, the kubelet that loses it pauses for up to 45 s (docs/design.md).
+ */
+export function inTurn({ steady, holder }: Pick<Readd, 'steady' | 'holder'>): readonly Master[] {
+  const has = ({ hostname }: Master): boolean => hostname === holder;
+  return [...steady.filter(one => !has(one)), ...steady.filter(has)];
+}
+
+/** How one of them becomes an etcd member again: after the healthy ones, and those that were replaced before it. */
+export function additionFor(readd: Readd, one: Replacement, learners: boolean): MemberAddition {
+  const { here, steady, due, away } = readd;
+  const before = [...steady, ...due.slice(0, due.indexOf(one)).map(({ master }) => master)];
+  return {
+    master: here,
+    other: one.master,
+    all: [...steady, ...due.map(({ master }) => master), ...away],
+    before,
+    learners,
+    recordsClusterId: true,
+    leaving: expectedOf(readd),
+    clearing: readd.alarms.length > 0,
+    silent: readd.untouched.length,
+    ...(one.outgoing === undefined ? {} : { outgoing: one.outgoing }),
+  };
+}
+
+/**
+ * The IDs of members that are expected although they belong to no healthy master:
+ * those that are removed, and those that are not changed.
+ */
+export function expectedOf({ due, untouched }: Readd): readonly string[] {
+  return [...due.flatMap(({ outgoing }) => outgoing ?? []), ...untouched];
+}
+
+/** The input of the steps, from the diagnosis. Pure. */
+export function readdOf(record: ClusterRecord, diagnosis: Diagnosis): Readd {
+  const names = diagnosis.readd;
+  const found = (name: string): ExaminedMember | undefined =>
+    diagnosis.members.find(member => member.name === name);
+  const now = (master: Master): Master => {
+    const address = found(master.hostname)?.newAddress;
+    return address === undefined || !names.includes(master.hostname) ? master : { ...master, address };
+  };
+  const masters = record.masters.map(now);
+  const isHere = ({ hostname }: Master): boolean => hostname === record.here.hostname;
+  const well = masters.filter(
+    one =>
+      !names.includes(one.hostname) &&
+      (isHere(one) ||
+        ['well', 'full', 'clock-off', 'node-address'].includes(found(one.hostname)?.condition ?? '')),
+  );
+  const steady = [...well.filter(isHere), ...well.filter(one => !isHere(one))];
+  const away = masters.filter(one => !names.includes(one.hostname) && !steady.includes(one));
+  return {
+    alarms: diagnosis.alarms ?? [],
+    settings: { ...record.settings, others: masters.filter(one => !isHere(one)) },
+    here: record.here,
+    steady,
+    away,
+    untouched: away.flatMap(({ hostname }) => found(hostname)?.id ?? []),
+    due: record.masters
+      .filter(({ hostname }) => names.includes(hostname))
+      .map(recorded => {
+        const outgoing = found(recorded.hostname)?.outgoing;
+        return { recorded, master: now(recorded), ...(outgoing === undefined ? {} : { outgoing }) };
+      }),
+    addressChanges: new Map(
+      masters
+        .filter(({ hostname }) => names.includes(hostname))
+        .flatMap(({ hostname, address }) => {
+          const recorded = record.masters.find(one => one.hostname === hostname)?.address ?? address;
+          const tried = (found(hostname)?.triedAddresses ?? []).filter(
+            before => !record.masters.some(one => one.address === before),
+          );
+          return [recorded, ...tried]
+            .filter(before => !masters.some(one => one.address === before))
+            .map(before => [before, address] as const);
+        }),
+    ),
+  };
+}

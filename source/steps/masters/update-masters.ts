@@ -1,0 +1,205 @@
+import { apiAccess } from '../../cluster/access';
+import { withMasterChanges } from '../../cluster/record/address-change';
+import { endpointHealthy } from '../../cluster/etcd/health';
+import {
+  storedText,
+  listOf,
+  storedFor,
+  unlistedKeepalived,
+  withRecord,
+  type StoredMaster,
+} from '../../cluster/record/stored';
+import { isMet } from '../../engine/condition';
+import { until, type Change, type Condition, run, write } from '../../engine/change';
+import type { HostReader } from '../../engine/host';
+import { Secret } from '../../engine/secret';
+import { step, type Step } from '../../engine/step';
+import { readOptionalText } from '../../hosts/ask';
+import { KEEPALIVED_MANIFEST, KEPT_KUBEADM_CONFIG } from '../../hosts/paths';
+import type { Master } from '../../inputs/master';
+import {
+  hashIn,
+  KEEPALIVED_HASH,
+  KEEPALIVED_SCRIPTS,
+  keepalivedCommand,
+  reloads,
+} from '../../kubernetes/masters/keepalived';
+import { KUBECTL_TIMEOUT_MS, WHILE_UNANSWERED } from '../../kubernetes/api/api';
+import { keyOf } from '../../kubernetes/masters/files';
+import { askNode, hasFiles } from '../../kubernetes/masters/node';
+import { evidenceOn, podShows } from '../shared/master-condition';
+import {
+  awaitTaken,
+  isStored,
+  addressChangeOf,
+  storeChange,
+  type StoredChange,
+  giveFiles,
+} from '../stored-files/store-masters';
+import type { Readd } from './replacement';
+
+/** The kubelet stops the old pod first, which takes time, and retries a new one that was too early ten seconds later. */
+const POD_TIMEOUT_MS = 10 * 60_000;
+const ASK_TIMEOUT_MS = 30_000;
+
+/** An admission plugin such as DenyEscalatingExec, or a webhook that denies the request or was on the lost host. */
+const EXEC_DENIED = /\(Forbidden\)|admission webhook|failed calling webhook/;
+const POD_UNREACHABLE =
+  'Error from server(?! \\(Forbidden)|unable to upgrade connection|container not found|not started yet';
+
+/**
+ * What is updated on a master together: certificates and keepalived's files,
+ * which contain the others' addresses; the record separately.
+ */
+const PARTS = {
+  addresses: {
+    id: 'tell',
+    title: (name: string) => `Update the addresses on ${name}`,
+    chosen: (path: string) => path !== KEPT_KUBEADM_CONFIG,
+  },
+  record: {
+    id: 'record',
+    title: (name: string) => `Update the record on ${name}`,
+    chosen: (path: string) => path === KEPT_KUBEADM_CONFIG,
+  },
+} as const;
+
+/** Updates the other masters' addresses on one master through its stored files, and waits until keepalived there has them. */
+export function readdUpdate(readd: Readd, master: Master, part: keyof typeof PARTS): Step {
+  const { here, settings, away } = readd;
+  const { hostname } = master;
+  const { id, title, chosen } = PARTS[part];
+  const endpoint = endpointHealthy(settings, here);
+  return step({
+    id: `readd-${id}-${hostname}`,
+    title: title(hostname),
+    probe: async host => {
+      const [found, node] = await Promise.all([
+        storedFor(host, apiAccess(here), hostname),
+        askNode(host, apiAccess(here), hostname),
+      ]);
+      const stored = found && part === 'record' ? await withRecord(host, found) : found;
+      const change = stored && (await addressChangeOf(host, stored, master, readd, chosen));
+      const keepalived =
+        part === 'addresses' && !away.includes(master)
+          ? await keepalivedOn(host, readd, master, stored, change)
+          : undefined;
+      const taken = stored !== undefined && hasFiles(node, listOf(stored.files).digest);
+      const own = part === 'record' && master === here ? await ownRecord(host, readd) : undefined;
+      return {
+        stored,
+        change,
+        // The master has reported that it has all its stored files.
+        taken: taken || away.includes(master),
+        keepalived,
+        own,
+      };
+    },
+    plan: ({ stored, change, taken, keepalived, own }) => {
+      if (stored === undefined || change === undefined) return [];
+      const due = isStored(stored, change) ? [] : [storeChange(here, master, change)];
+      const isNew = due.length > 0 || !taken;
+      const loading = keepalived === undefined ? [] : loadChanges(master, keepalived, isNew);
+      if (!isNew && loading.length === 0 && own === undefined) return [];
+      return [
+        due,
+        own === undefined ? [] : write(KEPT_KUBEADM_CONFIG, new Secret(own), 0o600),
+        away.includes(master) ? [] : awaitTaken(master, listOf(change.list).digest, here),
+        loading,
+        endpoint === undefined || loading.length === 0 ? [] : until(endpoint, POD_TIMEOUT_MS),
+      ];
+    },
+    diagnose: (host, failure) => evidenceOn(host, failure, here, hostname),
+  });
+}
+
+/**
+ * The record is updated after all other masters, because the next run starts from it. The DaemonSet kube-el7-install-masters
+ * changes only files that it has written, which excludes the record after a restore from before the record existed.
+ */
+async function ownRecord(host: HostReader, readd: Readd): Promise<string | undefined> {
+  const text = await readOptionalText(host, KEPT_KUBEADM_CONFIG);
+  if (text === undefined) return undefined;
+  const changed = withMasterChanges(text, readd);
+  return changed === text ? undefined : changed;
+}
+
+/** keepalived on one master, compared with the files that it is to have. */
+interface Keepalived {
+  /** The condition that its pod runs with the manifest. */
+  readonly pod: Condition;
+  readonly runs: boolean;
+  /** Whether it has loaded its template; `denied` if the cluster allows no command in its pod. Absent if it needs a new pod for that. */
+  readonly template?: 'loaded' | 'stale' | 'denied';
+}
+
+/** Undefined if keepalived does not manage the VIP. */
+async function keepalivedOn(
+  host: HostReader,
+  { here, settings }: Readd,
+  { hostname }: Master,
+  stored: StoredMaster | undefined,
+  change: StoredChange | undefined,
+): Promise<Keepalived | undefined> {
+  const key = keyOf(KEEPALIVED_MANIFEST);
+  const copy = change?.files.find(file => file.key === key)?.source;
+  const manifest =
+    (copy === undefined ? stored?.values.get(key) : await host.read(copy))?.toString('utf8') ?? '';
+  const hash = hashIn(manifest);
+  if (settings.vip?.carrier !== 'keepalived' || hash === undefined) return undefined;
+  const stays = reloads(storedText(stored, keyOf(KEEPALIVED_SCRIPTS[0])));
+  const title = stays
+    ? `keepalived runs on ${hostname}`
+    : `keepalived on ${hostname} runs with its new configuration`;
+  const pod = podShows(here, `keepalived-${hostname}`, title, hash);
+  const [runs, asked] = await Promise.all([
+    isMet(host, pod),
+    stays ? host.query(keepalivedCommand(hostname, 'loaded'), { timeoutMs: ASK_TIMEOUT_MS }) : undefined,
+  ]);
+  if (asked === undefined) return { pod, runs };
+  if (asked.code === 0) return { pod, runs, template: 'loaded' };
+  return { pod, runs, template: EXEC_DENIED.test(asked.stderr) ? 'denied' : 'stale' };
+}
+
+/** `isNew`: the master gets other files first. */
+function loadChanges(master: Master, { pod, runs, template }: Keepalived, isNew: boolean): readonly Change[] {
+  const started = isNew || !runs ? [until(pod, POD_TIMEOUT_MS)] : [];
+  if (template === 'denied') return isNew ? [...started, leaveToCheck(master)] : started;
+  return template === 'stale' || (template === 'loaded' && isNew) ? [...started, reload(master)] : started;
+}
+
+/** keepalived's check would do the same within five seconds. Repeated while the pod cannot be reached, for example because it restarts. */
+function reload({ hostname }: Master): Change {
+  const retry = {
+    while: `${WHILE_UNANSWERED.while}|${POD_UNREACHABLE}`,
+    meaning: 'its pod cannot be reached',
+    withinMs: POD_TIMEOUT_MS,
+  };
+  const title = `Reload keepalived on ${hostname} with the new list of masters`;
+  return run(title, keepalivedCommand(hostname, 'reload'), KUBECTL_TIMEOUT_MS, { retry });
+}
+
+/** The result cannot be verified, so this waits for three runs of the check. */
+function leaveToCheck({ hostname }: Master): Change {
+  const title = `Wait 15 s (kubectl exec is denied) for keepalived on ${hostname} to reload by itself`;
+  return run(title, ['sleep', '15'], KUBECTL_TIMEOUT_MS);
+}
+
+/** Starts keepalived on a replaced master, last of all: the others know its address by now. */
+export function readdKeepalived(readd: Readd, master: Master): Step {
+  const { here } = readd;
+  return step({
+    id: `readd-keepalived-${master.hostname}`,
+    title: `Start keepalived on ${master.hostname}`,
+    probe: host => storedFor(host, apiAccess(here), master.hostname),
+    plan: stored => {
+      const entry = stored && unlistedKeepalived(stored);
+      if (stored === undefined || entry === undefined) return [];
+      const change = { files: [], texts: {}, list: [...stored.files, entry] };
+      const title = `keepalived runs on ${master.hostname}`;
+      const condition = podShows(here, `keepalived-${master.hostname}`, title, KEEPALIVED_HASH);
+      return [giveFiles(here, master, change), until(condition, POD_TIMEOUT_MS)];
+    },
+    diagnose: (host, failure) => evidenceOn(host, failure, here, master.hostname),
+  });
+}

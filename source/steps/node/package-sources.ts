@@ -1,0 +1,153 @@
+import { desiredStep } from '../../changes/desired';
+import { discard, write, type Change, type ChangeContext } from '../../engine/change';
+import type { HostReader } from '../../engine/host';
+import { step, type Step } from '../../engine/step';
+import { readText } from '../../hosts/ask';
+import { LocalHost } from '../../hosts/local';
+import { BUILT_PACKAGES, REPOSITORY_FILE } from '../../hosts/paths';
+import type { Settings } from '../../inputs/settings';
+import { buildRepository, repositoryFiles } from '../../packages/official-binaries';
+import {
+  CONTAINERD,
+  deadRepositoryFlags,
+  hasDeadMirrors,
+  HEADING,
+  KUBERNETES_PACKAGES,
+  kubernetesSource,
+  VAULT,
+  type Source,
+} from '../../packages/sources';
+import { onlyBundle } from '../../packages/yum';
+import { readYumConfiguration } from '../../packages/yum-configuration';
+import { resolve } from '../../preflight/transaction';
+import { unavailable } from './yum-errors';
+import { neededPackages, nameOf } from './packages';
+import { unwrittenRepository } from './yum-repository';
+
+/** The repositories that a run will add to a host before it installs packages. */
+export interface Pending {
+  readonly sources: readonly Source[];
+  /** What takes the place of the site's .repo file while yum is asked about them; undefined if nothing is added. */
+  readonly text: string | undefined;
+}
+
+/** Whether the settings allow public sources. A bundle has everything. */
+export function usesPublicSources({ packageSources, yumRepository }: Settings): boolean {
+  return packageSources === 'public' && onlyBundle(yumRepository).length === 0;
+}
+
+/** The site's repository, and the public sources of those `packages` that neither it nor the host's own repositories have. */
+export async function pendingRepositories(
+  host: HostReader,
+  settings: Settings,
+  packages: readonly string[],
+): Promise<Pending> {
+  const site = await unwrittenRepository(host, settings);
+  if (!usesPublicSources(settings) || packages.length === 0) return { sources: [], text: site };
+  const written = await readText(host, REPOSITORY_FILE);
+  const pending = async (wanted: readonly Source[]): Promise<Pending> => {
+    const there = await Promise.all(wanted.map(source => isThere(host, source)));
+    const sources = wanted.filter((_, at) => there[at] !== true);
+    // yum is not asked about binaries: their repository is yet to be made.
+    const texts = sources.map(({ text, binaries }) => (binaries === undefined ? text : HEADING));
+    return { sources, text: sources.length === 0 ? site : [site ?? written, ...texts].join('\n') };
+  };
+  const configuration = await readYumConfiguration(host, site);
+  // RHEL and the other clones keep their own repositories.
+  const isCentos = /^ID="?centos"?$/m.test(await readText(host, '/etc/os-release'));
+  const hasNoMirrors = isCentos && hasDeadMirrors(configuration);
+  const asked = [...packages, ...(packages.includes(CONTAINERD_IO) ? [CONTAINERD_NEEDS] : [])];
+  const { output } = await resolve(host, 'install', asked, {
+    repositoryText: (await pending(hasNoMirrors ? [VAULT] : [])).text,
+    flags: deadRepositoryFlags(configuration),
+  });
+  const lacking = (/no enabled repo/i.test(output) ? asked : unavailable(output)).map(nameOf);
+  const ofDistribution = lacking.filter(
+    name =>
+      !KUBERNETES_PACKAGES.includes(name) &&
+      name !== CONTAINERD_IO &&
+      (name !== CONTAINERD_NEEDS || lacking.includes(CONTAINERD_IO)),
+  );
+  return pending([
+    ...(hasNoMirrors || (isCentos && ofDistribution.length > 0) ? [VAULT] : []),
+    ...(lacking.includes(CONTAINERD_IO) ? [CONTAINERD] : []),
+    ...(lacking.some(name => KUBERNETES_PACKAGES.includes(name))
+      ? [kubernetesSource(settings.kubeVersion)]
+      : []),
+  ]);
+}
+
+const CONTAINERD_IO = 'containerd.io';
+/** Docker's containerd.io requires it, and EL7's extras have it. */
+const CONTAINERD_NEEDS = 'container-selinux';
+
+/** An operator may have edited the file, for example to name a mirror: it is not written again. */
+async function isThere(host: HostReader, { path, binaries }: Source): Promise<boolean> {
+  const paths = [
+    path,
+    ...(binaries === undefined ? [] : [`${BUILT_PACKAGES}/${binaries}/repodata/repomd.xml`]),
+  ];
+  return (await Promise.all(paths.map(one => host.stat(one)))).every(stat => stat !== undefined);
+}
+
+/** Makes the files of a version's repository, by name. */
+type Builder = (kubeVersion: string, context: ChangeContext) => Promise<ReadonlyMap<string, Buffer>>;
+
+/** Builds on the installer's host, once for all hosts of a run: the others have no Node.js. */
+function sharedBuilder(): Builder {
+  const builds = new Map<string, ReturnType<Builder>>();
+  return (version, { output, signal }) => {
+    const line = (text: string): void => output('stdout', text);
+    const build = builds.get(version) ?? buildRepository(new LocalHost(), version, { line, signal });
+    builds.set(version, build);
+    build.catch(() => builds.delete(version));
+    return build;
+  };
+}
+
+const buildOnce = sharedBuilder();
+
+/** Adds a public source for each package that the host's repositories lack; no step unless the settings allow that. */
+export function packageSources(
+  settings: Settings,
+  { withRuntime = true, builder = buildOnce } = {},
+): readonly Step[] {
+  if (!usesPublicSources(settings)) return [];
+  return [
+    step({
+      id: 'package-sources',
+      title: 'Add sources of missing packages',
+      probe: async host =>
+        pendingRepositories(host, settings, await neededPackages(host, settings, withRuntime)),
+      plan: ({ sources }) =>
+        sources.map(({ path, text, binaries }) => [
+          binaries === undefined ? [] : builtFiles(binaries, builder),
+          write(path, text, 0o644),
+        ]),
+    }),
+  ];
+}
+
+function builtFiles(version: string, builder: Builder): readonly Change[] {
+  return repositoryFiles(version).map(({ name, from }) => {
+    const build = async (context: ChangeContext): Promise<Buffer> => {
+      const content = (await builder(version, context)).get(name);
+      if (content === undefined) throw new Error(`the repository of ${version} has no ${name}`);
+      return content;
+    };
+    return write(`${BUILT_PACKAGES}/${version}/${name}`, { from, build }, 0o644);
+  });
+}
+
+/** Removes the source that an upgrade to `attempted` has added, when that upgrade is reverted to the version of the settings. */
+export function removeSource(settings: Settings, attempted: string): readonly Step[] {
+  const { path, binaries } = kubernetesSource(attempted);
+  if (!usesPublicSources(settings) || path === kubernetesSource(settings.kubeVersion).path) return [];
+  const built = binaries === undefined ? [] : repositoryFiles(binaries);
+  return [
+    desiredStep({ id: 'remove-package-source', title: `Remove the source of ${attempted}` }, [
+      discard(path),
+      ...built.map(({ name }) => discard(`${BUILT_PACKAGES}/${attempted}/${name}`)),
+    ]),
+  ];
+}

@@ -1,0 +1,192 @@
+import { packageDamage, repairPackages, UNSYNCED_PACKAGES } from '../../changes/unsynced';
+import { onlyBundle, repositoryFlags, YUM_MS, yumCommand } from '../../packages/yum';
+import { run, type Change } from '../../engine/change';
+import type { HostReader } from '../../engine/host';
+import { step, type Step } from '../../engine/step';
+import { askOrFail, lines, present, readText } from '../../hosts/ask';
+import { FLANNEL_PLUGIN, UNIT_FOLDERS, UNVERIFIED_YUM_CACHE } from '../../hosts/paths';
+import type { Settings } from '../../inputs/settings';
+import { runtime } from '../../runtime';
+import { compareVersions, packageVersion } from '../../versions/table';
+import { withFix } from './yum-errors';
+
+export const KUBE_PACKAGES = ['kubelet', 'kubeadm', 'kubectl'] as const;
+/** The last kubernetes-cni package that has flannel's program. */
+const LAST_WITH_FLANNEL = '0.8.7';
+const CAPABILITIES = ['kernel', 'iptables', 'bind-utils'] as const;
+
+/**
+ * Programs and their packages. openssl, part of EL7's minimal installation, checks certificates. kubeadm's preflight checks, the kubelet and
+ * port-forward use the others, but later builds of the Kubernetes packages no longer depend on them (kubernetes/kubernetes#135306).
+ */
+const PROGRAMS = [
+  ['/usr/bin/openssl', 'openssl'],
+  ['/usr/sbin/conntrack', 'conntrack-tools'],
+  ['/usr/bin/socat', 'socat'],
+  ['/usr/sbin/ebtables', 'ebtables'],
+  ['/usr/sbin/ethtool', 'ethtool'],
+] as const;
+
+/** Which of the wanted packages are installed, with their versions. */
+export interface Installed {
+  /** The versions of the installed packages, by name. */
+  readonly versions: ReadonlyMap<string, string>;
+  /** The packages of missing programs. */
+  readonly unprovided: readonly string[];
+  /** Whether the container runtime exists without one of its known packages. */
+  readonly otherRuntime: boolean;
+  /** Whether the CNI plugin `flannel` exists, from any package. */
+  readonly flannelProgram: boolean;
+}
+
+/** Package specifications for yum, by action. */
+interface Wanted {
+  readonly install: readonly string[];
+  /** Installed in a newer version: yum replaces those only with its downgrade command. */
+  readonly downgrade: readonly string[];
+}
+
+/** Queries rpm, without using a repository. */
+export async function readInstalled(host: HostReader): Promise<Installed> {
+  const names = [...KUBE_PACKAGES, 'kubernetes-cni', ...runtime.packages];
+  const { stdout } = await askOrFail(host, 'rpm', ['-q', '--qf', '%{NAME} %{VERSION}\\n', ...names]);
+  const unprovided: string[] = [];
+  for (const capability of CAPABILITIES) {
+    const { code } = await askOrFail(host, 'rpm', ['-q', '--whatprovides', capability]);
+    if (code !== 0) unprovided.push(capability);
+  }
+  for (const [path, name] of [...PROGRAMS, ...runtime.companions]) {
+    if ((await host.stat(path)) !== undefined) continue;
+    if ((await askOrFail(host, 'rpm', ['-q', name])).code !== 0) unprovided.push(name);
+  }
+  return {
+    versions: new Map(
+      lines(stdout)
+        .map(line => line.split(' '))
+        .flatMap(([name = '', version = '', ...rest]) =>
+          rest.length === 0 && version !== '' ? [[name, version] as const] : [],
+        )
+        // An interrupted yum leaves both versions of a package: the newer one counts.
+        .sort(([, one], [, other]) => compareVersions(one, other)),
+    ),
+    unprovided,
+    otherRuntime: await hasRuntimeProgram(host),
+    flannelProgram: (await host.stat(FLANNEL_PLUGIN)) !== undefined,
+  };
+}
+
+/**
+ * Whether the runtime's unit and its program exist, whatever installed them: docker's static binaries, or a package with another name.
+ * Installing EL7's package as well would replace them under running containers.
+ */
+async function hasRuntimeProgram(host: HostReader): Promise<boolean> {
+  const units = await Promise.all(UNIT_FOLDERS.map(folder => readText(host, `${folder}/${runtime.unit}`)));
+  const programs = units.flatMap(text => /^ExecStart=[-@]*(\/\S+)/m.exec(text)?.[1] ?? []);
+  return (await present(host, programs)).length > 0;
+}
+
+/** The yum actions that install all wanted packages in their versions. */
+export function wantedPackages(settings: Settings, installed: Installed): Wanted {
+  const install: string[] = [...installed.unprovided];
+  const downgrade: string[] = [];
+  if (!installed.otherRuntime && !runtime.packages.some(name => installed.versions.has(name)))
+    install.push(runtime.package);
+  const pinned: (readonly [string, string])[] = KUBE_PACKAGES.map(name => [
+    name,
+    packageVersion(name, settings.kubeVersion),
+  ]);
+  const { flannel, cniPackage } = settings.facts;
+  if (!flannel.cniPluginImage && !installed.flannelProgram) pinned.push(['kubernetes-cni', cniPackage]);
+  for (const [name, version] of pinned) {
+    const present = installed.versions.get(name);
+    if (present !== undefined && fits(present, version)) continue;
+    (present !== undefined && compareVersions(present, version) > 0 ? downgrade : install).push(
+      `${name}-${version}`,
+    );
+  }
+  const cni = installed.versions.get('kubernetes-cni');
+  if (!flannel.cniPluginImage && installed.flannelProgram && cni !== undefined) {
+    // Another kubelet may not accept the installed one. yum would take the latest, without flannel's program, and downgrades no dependency.
+    const [action, mayNotFit] = cniPackage.endsWith('*')
+      ? [install, compareVersions(cni, LAST_WITH_FLANNEL) < 0]
+      : [downgrade, compareVersions(cni, cniPackage) > 0];
+    if (mayNotFit && action.includes(`kubelet-${settings.kubeVersion}`))
+      action.push(`kubernetes-cni-${cniPackage}`);
+  }
+  return { install, downgrade };
+}
+
+/** Whether a package is the container runtime, or only needed beside it. */
+export function isOfRuntime(name: string): boolean {
+  return name === runtime.package || runtime.companions.some(([, companion]) => companion === name);
+}
+
+/** The packages that a host has yet to get from a repository. */
+export async function neededPackages(
+  host: HostReader,
+  settings: Settings,
+  withRuntime = true,
+): Promise<readonly string[]> {
+  const { install, downgrade } = wantedPackages(settings, await readInstalled(host));
+  return [...install, ...downgrade].filter(name => withRuntime || !isOfRuntime(name));
+}
+
+/** "kubernetes-cni" of "kubernetes-cni-0.*". */
+export function nameOf(specification: string): string {
+  return specification.replace(/-\d[\d.]*\*?$/, '');
+}
+
+/** Whether a version is the wanted one, or fits the pattern "0.*". */
+export function fits(version: string, wanted: string): boolean {
+  return wanted.endsWith('*') ? version.startsWith(wanted.slice(0, -1)) : version === wanted;
+}
+
+/** Everything that an installation may install, on any host. All have a kernel. */
+export function possiblePackages(settings: Settings): readonly string[] {
+  const programs = [...PROGRAMS, ...runtime.companions].map(([, name]) => name);
+  const unprovided = [...CAPABILITIES.filter(name => name !== 'kernel'), ...programs];
+  const nothing = { versions: new Map<string, string>(), otherRuntime: false, flannelProgram: false };
+  return wantedPackages(settings, { ...nothing, unprovided }).install;
+}
+
+/** Installs the packages of a node, with the kubelet and its companions in the wanted version. Other installed packages are not updated: that is up to the site. */
+export function packages(settings: Settings): Step {
+  return step({
+    id: 'packages',
+    title: 'Install packages',
+    probe: async host => ({
+      installed: await readInstalled(host),
+      damage: await packageDamage(host),
+      cached: (await host.stat(UNVERIFIED_YUM_CACHE)) !== undefined,
+      flags: await repositoryFlags(host),
+    }),
+    plan: ({ installed, damage, cached, flags }) => {
+      const { install, downgrade } = wantedPackages(settings, installed);
+      // When the whole run is planned, a bundle's .repo file is not written yet.
+      const bundle = onlyBundle(settings.yumRepository);
+      const only = bundle.length > 0 ? bundle : flags;
+      const changes = [...repairPackages(damage, only)];
+      if (install.length > 0) changes.push({ kind: 'install', packages: install });
+      if (downgrade.length > 0) changes.push(takeBack(downgrade, only));
+      if (cached) changes.push(removeCache);
+      return changes;
+    },
+    diagnose: (_, failure) => Promise.resolve(withFix(failure)),
+  });
+}
+
+const removeCache = run(
+  'Remove the repository metadata that the checks downloaded',
+  ['rm', '--recursive', '--force', '--one-file-system', '--', UNVERIFIED_YUM_CACHE],
+  60_000,
+  { undo: [] },
+);
+
+/** Downgrades packages. `only` has the arguments that select the repositories. */
+export function takeBack(names: readonly string[], only: readonly string[]): Change {
+  const command = yumCommand('downgrade', names, only);
+  return run(`yum ${command.args.join(' ')}`, command, YUM_MS, {
+    unsynced: UNSYNCED_PACKAGES,
+    undo: [{ kind: 'packages', packages: names }],
+  });
+}

@@ -1,0 +1,192 @@
+import { etcdRequest } from '../../cluster/access';
+import { authoritiesOn } from '../../cluster/certificates/authorities';
+import { certificatesOn, type FoundCertificate } from '../../cluster/certificates/certificates';
+import { apiserverHealthy } from '../../cluster/etcd/health';
+import { withEvidence } from '../../cluster/causes/evidence';
+import { isMet, unmet } from '../../engine/condition';
+import { answered, discard, until, type Probe, type PlannedChanges, write } from '../../engine/change';
+import type { HostReader } from '../../engine/host';
+import { step, type Step } from '../../engine/step';
+import { present, readText } from '../../hosts/ask';
+import {
+  APISERVER_CERTIFICATE,
+  CLUSTER_CA,
+  CLUSTER_SIGNER,
+  CONTROL_PLANE,
+  ETCD_PKI,
+  RENEWAL,
+  STATIC_PODS,
+} from '../../hosts/paths';
+import type { Master } from '../../inputs/master';
+import { withMark } from '../../kubernetes/masters/renewal-mark';
+import { lostCertificates } from '../shared/reissue';
+import { handVipOver } from '../vip/hand-vip-over';
+import { podRestarted, podShows } from '../shared/master-condition';
+import { isDue, type Renewal, whySkipped } from './due';
+import { RENEWAL_STARTED, ROTATING } from './own';
+
+/** On slow hosts, a pod takes minutes to stop and start. */
+export const POD_TIMEOUT_MS = 10 * 60_000;
+
+interface Pod {
+  readonly path: string;
+  readonly next: string;
+  readonly marked: boolean;
+  /** The conditions that the pod meets after its restart. */
+  readonly conditions: readonly Probe[];
+  readonly met: boolean;
+}
+
+/**
+ * Restarts this host's control plane. etcd rereads its certificates at each handshake (3.3 to 3.5, pkg/transport/listener.go, baseConfig).
+ * The apiserver rereads only some, from 1.17 on; the controller manager and the scheduler read their kubeconfig once.
+ */
+export function renewControlPlane(renewal: Renewal): Step {
+  const { here, mark } = renewal;
+  return step({
+    id: 'renew-control-plane',
+    title: `Restart the control plane on ${here.hostname} with its new certificates`,
+    probe: async host => {
+      const found = await certificatesOn(host, new Date());
+      // Certificates that are still due count too, so that the plan shows the restarts.
+      const started =
+        (await host.stat(RENEWAL_STARTED)) !== undefined ||
+        found.some(one => isDue(one, renewal.choice)) ||
+        (await lostCertificates(host, renewal)).length > 0;
+      const shown = shownBy(found);
+      const signer = await signerOn(host);
+      const answers = renewal.blocked ? false : await isMet(host, apiserverHealthy('', here));
+      const pods = await Promise.all(
+        CONTROL_PLANE.map(async (name): Promise<Pod> => {
+          const path = `${STATIC_PODS}/${name}.yaml`;
+          const text = await readText(host, path);
+          const conditions = conditionsOf(renewal, here, name, shown);
+          const met = !started || (await unmet(host, conditions)).length === 0;
+          // `kubeadm upgrade` resets the signer, also between the runs of rotate-ca.
+          const signed = withSigner(text, signer);
+          const next = restartedBy(renewal, mark, signed);
+          return { path, next, marked: (started ? next : signed) === text, conditions, met };
+        }),
+      );
+      return { pods, answers };
+    },
+    plan: ({ pods, answers }) => [
+      answers && pods.some(({ marked }) => !marked) ? handVipOver(renewal, here) : [],
+      pods.map(({ path, next, marked, conditions, met }) => [
+        marked ? [] : write(path, next, 0o600),
+        marked && met ? [] : awaitAll(conditions),
+      ]),
+    ],
+    diagnose: (host, failure) => withEvidence(host, failure, [...CONTROL_PLANE]),
+  });
+}
+
+/** Changes a manifest so that the kubelet restarts its pod, and kube-controller-manager signs with the current signing CA. */
+export function restartedBy({ choice: { rotation } }: Renewal, mark: string, manifest: string): string {
+  const marked = withMark(manifest, mark);
+  if (rotation === undefined) return marked;
+  return marked.replace(SIGNER_FLAG, (_, flag: string) => flag + rotation.signer);
+}
+
+const SIGNER_FLAG = /^([^#\n]*--cluster-signing-cert-file=)([^\s"',\]]*)/m;
+
+/**
+ * kube-controller-manager does not start with two certificates in that file.
+ * A renewal may restart it after an interrupted run of rotate-ca.
+ */
+export async function signerOn(host: HostReader): Promise<string> {
+  const cluster = (await authoritiesOn(host)).find(({ pair }) => pair === CLUSTER_CA);
+  return cluster?.phase === 'trust' || cluster?.phase === 'sign' ? CLUSTER_SIGNER : CLUSTER_CA.certPath;
+}
+
+/** An operator's own signer stays. */
+export function withSigner(manifest: string, signer: string): string {
+  return manifest.replace(SIGNER_FLAG, (line, flag: string, path: string) =>
+    [CLUSTER_SIGNER, CLUSTER_CA.certPath].includes(path) ? flag + signer : line,
+  );
+}
+
+export function awaitAll(of: readonly Probe[], timeoutMs = POD_TIMEOUT_MS): PlannedChanges {
+  const [only] = of;
+  if (only === undefined) return [];
+  const condition = of.length === 1 ? only : ({ kind: 'all', title: only.title, of } as const);
+  return until(condition, timeoutMs);
+}
+
+/** The certificates that the servers must present now, by path. */
+type Shown = ReadonlyMap<string, string>;
+
+export function shownBy(found: readonly FoundCertificate[]): Shown {
+  return new Map(found.map(({ place, fingerprint }) => [place.path, fingerprint]));
+}
+
+/**
+ * The conditions that prove that a pod has its new certificates:
+ * it started with the new mark, and for the apiserver and etcd, a TLS handshake confirms it.
+ */
+export function conditionsOf(
+  { here, mark, blocked }: Renewal,
+  master: Master,
+  pod: (typeof CONTROL_PLANE)[number],
+  shown: Shown,
+): readonly Probe[] {
+  // Up to 1.20, kubelets report that a static pod is Ready up to 90 s late: renewEnd checks that, once for all.
+  const started = podRestarted(
+    here,
+    `${pod}-${master.hostname}`,
+    `${pod} on ${master.hostname} has restarted`,
+    mark,
+  );
+  if (pod !== 'kube-apiserver') return blocked ? [] : [started];
+  // Uses the same certificate as the client port, where a new process answers only with a quorum (embed/serve.go, ReadyNotify).
+  const metrics = etcdRequest(master.address, '/metrics');
+  const etcd = handshake(
+    answered(`etcd on ${master.hostname} uses its new certificate`, metrics),
+    shown.get(`${ETCD_PKI}/server.crt`),
+  );
+  const title = `the apiserver on ${master.hostname} is healthy, with its new certificate`;
+  const apiserver = handshake(apiserverHealthy(title, master), shown.get(APISERVER_CERTIFICATE));
+  return blocked ? [etcd] : [etcd, apiserver, started];
+}
+
+function handshake(question: Probe, shows: string | undefined): Probe {
+  if (question.kind !== 'request' || shows === undefined) return question;
+  return { ...question, request: { ...question.request, shows } };
+}
+
+/** Checks that all restarted pods are Ready, and completes the renewal. */
+export function renewEnd(renewal: Renewal): Step {
+  const { here, settings, blocked, choice } = renewal;
+  const marks = choice.rotation === undefined ? [RENEWAL_STARTED] : [RENEWAL_STARTED, ROTATING];
+  return step({
+    id: 'renew-end',
+    title: 'Check the control plane on all masters',
+    probe: async host => {
+      const started = (await present(host, marks)).length > 0;
+      // An interrupted run may not have removed the pairs that it copied into other files.
+      const left = ((await host.list(RENEWAL)) ?? []).filter(name => /\.(crt|key)$/.test(name));
+      if (!started || blocked) return { started, left, renewed: [] };
+      const others = await Promise.all(
+        settings.others.map(async other =>
+          (await whySkipped(host, renewal, other)) === undefined ? [other] : [],
+        ),
+      );
+      return { started, left, renewed: [here, ...others.flat()] };
+    },
+    plan: ({ started, left, renewed }) =>
+      started
+        ? [
+            renewed.map(one => awaitReady(renewal, one)),
+            [...left.map(name => `${RENEWAL}/${name}`), ...marks].map(discard),
+          ]
+        : [],
+    diagnose: (host, failure) => withEvidence(host, failure, [...CONTROL_PLANE]),
+  });
+}
+
+/** A hand-over of the VIP restarts keepalived too. */
+function awaitReady({ here, settings }: Renewal, { hostname }: Master): PlannedChanges {
+  const pods = [...CONTROL_PLANE, ...(settings.vip?.carrier === 'keepalived' ? ['keepalived'] : [])];
+  const of = pods.map(pod => podShows(here, `${pod}-${hostname}`, `${pod} on ${hostname} is Ready`, ''));
+  return until({ kind: 'all', title: `the control plane on ${hostname} is Ready`, of }, POD_TIMEOUT_MS);
+}

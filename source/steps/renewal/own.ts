@@ -1,0 +1,145 @@
+import { posix } from 'node:path';
+import { certificatesOn, pairOf, type FoundCertificate } from '../../cluster/certificates/certificates';
+import type { ClusterRecord } from '../../cluster/record/record';
+import {
+  discard,
+  type Change,
+  type Template,
+  type PlannedChanges,
+  directory,
+  service,
+  write,
+} from '../../engine/change';
+import { Failure } from '../../engine/failure';
+import { stamp } from '../../engine/format';
+import type { HostReader } from '../../engine/host';
+import { step, type Step } from '../../engine/step';
+import { readText } from '../../hosts/ask';
+import { ADMINISTRATOR, CLUSTER_CA, KUBELET_CLIENT, RENEWAL, type Pair } from '../../hosts/paths';
+import { ADMINISTRATOR_NAME, withClientPair, withTrust } from '../../kubernetes/kubeadm/kubeconfig';
+import { lostCertificates, renewedSpec } from '../shared/reissue';
+import { isDue, type Renewal } from './due';
+
+interface Due {
+  readonly found: FoundCertificate;
+  /** If the key pair is embedded in a kubeconfig: that kubeconfig, with placeholders for the pair. */
+  readonly around: string;
+}
+
+/** Exists during a renewal. It triggers the restart of pods that read their certificates only at startup. */
+export const RENEWAL_STARTED = `${RENEWAL}/begun`;
+/** Exists during a run of `certs rotate-ca`. The nightly renewal may complete an interrupted one's MARK, but leaves this file. */
+export const ROTATING = `${RENEWAL}/rotating`;
+
+/** Renews this host's own files with the local CAs, so it needs neither the API nor etcd. */
+export function renewOwn(renewal: Renewal): Step {
+  return step({
+    id: 'renew-own',
+    title: 'Renew the certificates on this host',
+    probe: host => ownChanges(host, renewal, ({ place }) => place.use !== 'kubelet'),
+    plan: changes => (changes.length === 0 ? [] : [begin(renewal), changes]),
+  });
+}
+
+async function ownChanges(host: HostReader, renewal: Renewal, chosen: (found: FoundCertificate) => boolean) {
+  const [due, lost] = await Promise.all([dueOn(host, renewal, chosen), lostCertificates(host, renewal)]);
+  const others = due.filter(({ found }) => !lost.some(({ certPath }) => certPath === found.place.path));
+  return [
+    ...lost.map((certificate): Change => ({ kind: 'certificate', certificate })),
+    ...others.map(one => renewed(one, renewal)),
+  ];
+}
+
+/** For a restore from old files: with an expired certificate, etcd or the control plane would not start. No pod is restarted. */
+export function renewExpired(record: ClusterRecord): Step {
+  const now = new Date();
+  const choice = { all: false, since: now, lateAt: now, minutes: record.settings.certificateMinutes };
+  const renewal = { ...record, choice, mark: stamp(now), blocked: false };
+  return step({
+    id: 'renew-expired',
+    title: 'Renew the expired certificates on this host',
+    probe: async host => {
+      const [own, kubelet] = await Promise.all([
+        ownChanges(host, renewal, ({ place, status }) => status === 'expired' && place.use !== 'kubelet'),
+        dueOn(host, renewal, ({ place, status }) => status === 'expired' && place.use === 'kubelet'),
+      ]);
+      const restart = kubelet.length === 0 ? [] : [service('restart', 'kubelet')];
+      return [...own, ...kubelet.map(one => renewed(one, renewal)), ...restart];
+    },
+    plan: changes => (changes.length === 0 ? [] : [directory(RENEWAL, 0o700), changes]),
+  });
+}
+
+/** Renews the kubelet's certificate if the kubelet has not done so in time. Without it, no pod starts or stops here. */
+export function renewKubelet(renewal: Renewal): Step {
+  return step({
+    id: 'renew-kubelet',
+    title: "Renew the kubelet's certificate",
+    probe: host => dueOn(host, renewal, ({ place }) => place.use === 'kubelet'),
+    plan: due =>
+      due.length === 0
+        ? []
+        : [
+            begin(renewal),
+            due.map(one => renewed(one, renewal)),
+            // If the run is interrupted here, the kubelet exits five minutes after its certificate expires,
+            // and then reads the new one (client-go, kubelet/certificate/transport.go).
+            service('restart', 'kubelet'),
+          ],
+  });
+}
+
+/** Begins a renewal: from then on, pods are restarted. */
+export function begin({ mark }: Renewal): readonly Change[] {
+  return [directory(RENEWAL, 0o700), write(RENEWAL_STARTED, `${mark}\n`, 0o600)];
+}
+
+async function dueOn(host: HostReader, { choice }: Renewal, chosen: (found: FoundCertificate) => boolean) {
+  const found = await certificatesOn(host, new Date());
+  const due = found.filter(one => isDue(one, choice) && chosen(one));
+  return Promise.all(
+    due.map(async one => {
+      const text = one.place.form === 'kubeconfig' ? await readText(host, one.place.path) : '';
+      return { found: one, around: withTrust(withClientPair(text, '{{certificate}}', '{{key}}'), '{{ca}}') };
+    }),
+  );
+}
+
+function renewed({ found, around }: Due, { choice, mark }: Renewal): PlannedChanges {
+  const { path, form } = found.place;
+  if (form === 'pair') return { kind: 'certificate', certificate: renewedSpec(found, choice.minutes) };
+  if (form === 'kubeconfig' && !around.includes('{{key}}')) throw withoutKey(path);
+  // Root's kubeconfig has the administrator's pair, which has a file of its own.
+  if (form === 'kubeconfig' && found.facts.commonName === ADMINISTRATOR_NAME)
+    return write(path, filled(around, ADMINISTRATOR, 'base64'), 0o600);
+  const made = pairOf(`${RENEWAL}/${posix.basename(path)}.crt`);
+  const written = form === 'kubelet' ? KUBELET_CLIENT.replace('current', `renewed-${mark}`) : path;
+  const content =
+    form === 'kubelet' ? filled('{{certificate}}{{key}}', made, 'text') : filled(around, made, 'base64');
+  return [
+    { kind: 'certificate', certificate: renewedSpec(found, choice.minutes, made.certPath) },
+    write(written, content, 0o600),
+    // The kubelet refuses a file in the place of its link.
+    form === 'kubelet' ? ({ kind: 'link', path, target: written } as const) : [],
+    [made.certPath, made.keyPath].map(discard),
+  ];
+}
+
+function withoutKey(path: string): Failure {
+  return new Failure({
+    code: 'kubeconfig-without-key',
+    message: `${path} cannot be renewed: it has client-certificate-data, but no client-key-data.`,
+    hint: 'Put its key there as client-key-data, or copy the file from a backup. Then run this again.',
+  });
+}
+
+function filled(template: string, { certPath, keyPath }: Pair, encoding: 'text' | 'base64'): Template {
+  return {
+    template,
+    files: {
+      ...(template.includes('{{ca}}') ? { ca: { path: CLUSTER_CA.certPath, encoding, secret: false } } : {}),
+      certificate: { path: certPath, encoding, secret: false },
+      key: { path: keyPath, encoding, secret: true },
+    },
+  };
+}

@@ -1,0 +1,33 @@
+import { etcdctlCommand, etcdHealthy } from '../../cluster/access';
+import { memberStatus } from '../../cluster/etcd/answers';
+import { etcdView } from '../../cluster/etcd/view';
+import type { ClusterRecord } from '../../cluster/record/record';
+import { run, until } from '../../engine/change';
+import { step, type Step } from '../../engine/step';
+import { kindsOf } from '../../kubernetes/etcd/cluster';
+import { WHILE_SILENT } from '../etcd/member-addition';
+import { compact, defragment, LED_TIMEOUT_MS, withDefragFile } from '../etcd/maintenance';
+
+/** Alarms are stored in the database, so restored data has those of its time, and etcd would accept no writes (etcdserver/api/v3alarm). */
+export function restoreAlarms(record: ClusterRecord): Step {
+  const { settings, here } = record;
+  return step({
+    id: 'restore-alarms',
+    title: 'Clear the alarms in the restored data, if it has any',
+    probe: async host => ({
+      kinds: kindsOf((await etcdView(host, [here])).alarms),
+      revision: (await memberStatus(host, settings, here))?.revision,
+      unfinished: await withDefragFile(host, record, [here]),
+    }),
+    plan: ({ kinds, revision, unfinished }) =>
+      kinds.length === 0
+        ? []
+        : [
+            kinds.includes('NOSPACE') ? [compact(here, revision), defragment(record, here, unfinished)] : [],
+            run(`Clear ${kinds.join(', ')}`, etcdctlCommand(here, 'alarm', 'disarm'), 60_000, {
+              retry: WHILE_SILENT,
+            }),
+            until(etcdHealthy('etcd is healthy', here.address), LED_TIMEOUT_MS),
+          ],
+  });
+}

@@ -1,0 +1,37 @@
+import { apiAccess } from '../../cluster/access';
+import type { ClusterRecord } from '../../cluster/record/record';
+import type { Change } from '../../engine/change';
+import type { HostReader } from '../../engine/host';
+import type { Master } from '../../inputs/master';
+import { askApi, items, runKubectl } from '../../kubernetes/api/api';
+import { FLANNEL_SELECTOR } from '../../kubernetes/addons/flannel';
+
+/**
+ * A node's VXLAN interface gets a new MAC address at each boot, and the snapshot may have an earlier one.
+ * flannel publishes it only when it starts (AcquireLease in subnet/kube/kube.go). Its routes stay meanwhile.
+ */
+export function restartFlannel({ settings: { facts } }: ClusterRecord): Change {
+  const pods = ['pods', '--namespace', facts.flannel.namespace, '--selector', FLANNEL_SELECTOR];
+  return runKubectl(
+    'Restart flannel on every node, unless a webhook checks pods',
+    ['delete', ...pods, ...(facts.deleteWaits ? ['--wait=false'] : [])],
+    // A webhook that could not be listed must not keep the restore from ending.
+    { already: 'webhook', undo: [] },
+  );
+}
+
+interface Configuration {
+  readonly webhooks?: readonly { readonly rules?: readonly { readonly resources?: readonly string[] }[] }[];
+}
+
+/** Such a webhook may refuse flannel's new pods, and may itself be unreachable until they run. */
+export async function hasPodWebhook(host: HostReader, here: Master): Promise<boolean> {
+  const paths = ['v1/mutating', 'v1/validating', 'v1beta1/mutating', 'v1beta1/validating'].map(
+    kind => `/apis/admissionregistration.k8s.io/${kind}webhookconfigurations`,
+  );
+  const answers = await Promise.all(paths.map(path => askApi(host, apiAccess(here), path)));
+  return (answers.flatMap(answer => items(answer) ?? []) as readonly Configuration[])
+    .flatMap(({ webhooks }) => webhooks ?? [])
+    .flatMap(({ rules }) => rules ?? [])
+    .some(({ resources }) => resources?.some(name => /^(?:pods|\*)(?:\/\*)?$/.test(name)) === true);
+}

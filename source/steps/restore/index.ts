@@ -1,0 +1,69 @@
+import { OWN, type RestoreSource } from '../../cluster/diagnosis';
+import type { ClusterRecord } from '../../cluster/record/record';
+import { sequence, stageSequence } from '../../engine/schedule';
+import type { Stage, Step } from '../../engine/step';
+import { etcdctl } from '../etcd/etcdctl';
+import { tillerSecretStep } from '../addons/tiller';
+import { renewExpired } from '../renewal/own';
+import type { Attempt } from '../../snapshots/attempt';
+import { restoreAdmins } from './admins';
+import { restoreAlarms } from './alarms';
+import { restoreCopy, restoreLog, restoreData, restoreSwap, restoreExtract } from './data';
+import { restoreBegin, restoreSafety, restoreStop } from './keep';
+import { restoreKeys } from './keys';
+import { restoreKubelet } from './kubelet';
+import { restoreSecrets } from './secrets';
+import { restoreFinish, restoreControlPlane, restoreRevision, restoreStart } from './start';
+
+/**
+ * Recreates a one-member cluster on this host if the quorum is permanently lost.
+ * An interruption before `restore-swap` leaves etcd's data unchanged.
+ */
+export function restoreStages(
+  record: ClusterRecord,
+  source: Pick<RestoreSource, 'id'>,
+  { attempt, beforeStop = [] }: { readonly attempt: Attempt; readonly beforeStop?: readonly Step[] },
+): readonly Stage[] {
+  const own = [restoreCopy(record, attempt), restoreLog(record, attempt), restoreExtract(record, attempt)];
+  return stageSequence(
+    {
+      id: 'restore-keep',
+      title: beforeStop.length === 0 ? 'Save the existing data' : 'Save the data, and stop the other members',
+      steps: sequence(
+        etcdctl(record.settings),
+        // Without them, this host cannot ask whether other members run.
+        attempt.rollsBack === undefined ? renewExpired(record) : [],
+        restoreBegin(record, attempt),
+        restoreSafety(record, attempt),
+        restoreKubelet(record),
+        beforeStop,
+        restoreStop(record, attempt),
+      ),
+    },
+    {
+      id: 'restore-data',
+      title: 'Restore etcd',
+      steps: sequence(
+        ...(source.id === OWN ? own : []),
+        restoreData(record, attempt),
+        restoreSwap(record, attempt),
+        restoreStart(record, attempt),
+        restoreAlarms(record),
+        restoreRevision(record, attempt),
+      ),
+    },
+    {
+      id: 'restore-cluster',
+      title: 'Start the cluster',
+      steps: sequence(
+        restoreControlPlane(record, attempt),
+        restoreAdmins(record),
+        restoreKeys(record),
+        restoreSecrets(record, attempt),
+        restoreFinish(record, attempt),
+        // Last, because the restore does not depend on it: tiller's certificate may be from before a renewal.
+        record.settings.tiller ? tillerSecretStep(record.settings, record.here) : [],
+      ),
+    },
+  );
+}

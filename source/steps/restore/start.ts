@@ -1,0 +1,294 @@
+import { apiAccess, etcdVotes } from '../../cluster/access';
+import { OWN } from '../../cluster/diagnosis';
+import { withView, yamlView } from '../../cluster/disclosure/files';
+import { memberStatus } from '../../cluster/etcd/answers';
+import { apiserverHealthyOn, silentEndpoint, awaitVoters } from '../../cluster/etcd/health';
+import { listMembers } from '../../cluster/etcd/view';
+import { withEvidence } from '../../cluster/causes/evidence';
+import type { ClusterRecord } from '../../cluster/record/record';
+import { isMet } from '../../engine/condition';
+import { run, until, type Change, write, service } from '../../engine/change';
+import { Failure } from '../../engine/failure';
+import type { HostReader } from '../../engine/host';
+import { step, type Step } from '../../engine/step';
+import { present, readOptionalText } from '../../hosts/ask';
+import {
+  ETCD_INIT_HIDDEN,
+  APISERVER_MANIFEST,
+  ETCD_CA,
+  ETCD_CLUSTER_MANIFEST,
+  ETCD_HEALTH_CHECK,
+  KEEPALIVED_HIDDEN,
+  KEEPALIVED_MANIFEST,
+  RESTORE,
+} from '../../hosts/paths';
+import { namesOf, type Master } from '../../inputs/master';
+import { kubectl, askApi, runKubectl, type Metadata } from '../../kubernetes/api/api';
+import { etcdManifests, runningText } from '../../kubernetes/etcd/manifests';
+import { etcdFacts } from '../../kubernetes/etcd/version';
+import { SYSTEM_NAMESPACE } from '../../kubernetes/api/names';
+import { type Attempt, awaitAlone, endAttempt, isInPlace, restorePaths, WORK } from '../../snapshots/attempt';
+import {
+  controlPlaneOn,
+  ETCD_MANIFESTS,
+  kindOf,
+  RESTORED_ANNOTATION,
+  restoredManifest,
+  revisionOf,
+  unhide,
+} from '../../snapshots/data';
+import { hasPodWebhook, restartFlannel } from './flannel';
+
+const HEALTHY_MS = 10 * 60_000;
+
+/**
+ * etcd and the apiserver have usually crashed many times. The kubelet would wait up to five minutes before it starts
+ * each again, and it keeps that delay only in memory (pkg/kubelet/kuberuntime, doBackOff).
+ */
+const END_BACK_OFF = service('restart', 'kubelet.service');
+
+interface Observed {
+  /** Other masters whose etcd is a cluster of its own: it was restored there at the same time. */
+  readonly restored: readonly Master[];
+  readonly hidden?: string;
+  readonly running: boolean;
+  readonly healthy: boolean;
+  /** As listed by this host's etcd. */
+  readonly members?: number;
+}
+
+/** Starts etcd with the new data, and waits until it leads as the only member. */
+export function restoreStart(record: ClusterRecord, attempt: Attempt): Step {
+  const { here } = record;
+  // With an alarm in its data, it is not healthy yet.
+  const healthy = etcdVotes(here);
+  return step({
+    id: 'restore-start',
+    title: 'Start etcd with the restored data',
+    probe: async host => {
+      const others = record.masters.filter(({ hostname }) => hostname !== here.hostname);
+      const [stopped, texts, inPlace, isHealthy, members, counts] = await Promise.all([
+        readOptionalText(host, ETCD_INIT_HIDDEN),
+        Promise.all(ETCD_MANIFESTS.map(path => readOptionalText(host, path))),
+        isInPlace(host, attempt.id),
+        isMet(host, healthy),
+        memberCount(host, here),
+        Promise.all(others.map(other => memberCount(host, other))),
+      ]);
+      const active = texts.find(text => kindOf(text) === 'pod');
+      // Only a plan sees the old data: its etcd will have been stopped.
+      const hidden = stopped ?? (inPlace ? undefined : active);
+      return {
+        restored: others.filter((_, at) => counts[at] === 1),
+        running: active !== undefined,
+        healthy: isHealthy,
+        ...(hidden === undefined ? {} : { hidden }),
+        ...(members === undefined ? {} : { members }),
+      };
+    },
+    plan: observed => {
+      const back = manifestBack(observed, record);
+      // It may have more members later, so check their number only here.
+      if (back.length === 0 && observed.healthy && observed.members !== undefined) return [];
+      if (back.length > 0 && observed.restored.length > 0) throw secondCluster(observed.restored, here);
+      return [back.length === 0 ? [] : END_BACK_OFF, back, until(healthy, HEALTHY_MS), awaitAlone(here)];
+    },
+    diagnose: (host, failure) => withEvidence(host, failure, ['etcd-init', 'etcd-cluster']),
+  });
+}
+
+function secondCluster(restored: readonly Master[], { hostname }: Master): Failure {
+  const names = namesOf(restored);
+  return new Failure({
+    code: 'quorum-not-lost',
+    message: `The cluster has also been restored on ${names}. etcd on ${hostname} is not started: there would be two clusters.`,
+    hint: `Keep the one on ${names}: run \`kube-el7-install reset --accept-data-loss\` here, join this host again, and then run \`kube-el7-install readd-member ${hostname}\` there.`,
+  });
+}
+
+async function memberCount(host: HostReader, master: Master): Promise<number | undefined> {
+  return (await listMembers(host, [master]))?.length;
+}
+
+/** Recreates the manifest if it is neither hidden nor active. With existing data, etcd ignores its list of initial members. */
+function manifestBack({ hidden, running }: Observed, record: ClusterRecord): readonly Change[] {
+  if (hidden !== undefined) return [unhide(hidden)];
+  if (running) return [];
+  const { settings, here, masters } = record;
+  const index = masters.findIndex(({ hostname }) => hostname === here.hostname);
+  return [write(ETCD_CLUSTER_MANIFEST, runningText(etcdManifests(settings, masters, index).cluster), 0o600)];
+}
+
+/** Revisions that the lost members may have returned to clients, beyond those that this host knows. */
+const MARGIN = 1000;
+/** More than this would take too long, and too much of etcd's space. */
+const MOST = 100_000;
+const AT_ONCE = 16;
+const TIMEOUT_MS = 60 * 60_000;
+
+const RESTART = 'Afterwards, restart the kubelet on every node, then everything that watches the API';
+
+/** What an operator has to do if the revision cannot be raised far enough, or if the one that clients have seen is only `estimated`. */
+export function restoreNotes(attempt: Attempt, estimated = false): readonly string[] {
+  if (goalOf(attempt) === undefined) {
+    return [
+      `etcd's revision goes back from ${attempt.known} to ${attempt.revision}, which is too far to raise it again. ${RESTART}: until then, they receive no changes.`,
+    ];
+  }
+  return estimated
+    ? [`etcd's last revision is not known. ${RESTART}: until then, they may receive no changes.`]
+    : [];
+}
+
+/** The target for etcd's revision; undefined if it is too far away. */
+function goalOf({ revision, known }: Attempt): number | undefined {
+  const goal = Math.max(revision, known) + MARGIN;
+  return goal - revision > MOST ? undefined : goal;
+}
+
+/**
+ * Raises etcd's revision above any that a client has seen. A client that has seen revision 5000 watches from there, and would miss events:
+ * an apiserver whose etcd went back to 4000 sends none until 5000 (k8s.io/apiserver, storage/cacher/cacher.go).
+ */
+export function restoreRevision(record: ClusterRecord, attempt: Attempt): Step {
+  const planned = goalOf(attempt);
+  const database = `${restorePaths(attempt.id).aside}/snap/db`;
+  return step({
+    id: 'restore-revision',
+    title: "Raise etcd's revision above any that a client has seen",
+    probe: async host => ({
+      revision: (await isInPlace(host, attempt.id))
+        ? (await memberStatus(host, record.settings, record.here))?.revision
+        : undefined,
+      // A cluster with a quorum has accepted writes since the attempt began.
+      last:
+        attempt.rollsBack === undefined || (await host.stat(database)) === undefined
+          ? undefined
+          : await revisionOf(host, record, database),
+    }),
+    plan: ({ revision, last = 0 }) => {
+      if (planned === undefined) return [];
+      const goal = Math.max(planned, last + MARGIN);
+      if (revision !== undefined && revision >= goal) return [];
+      return raise(record, goal, goal - (revision ?? attempt.revision));
+    },
+  });
+}
+
+/** Writes the same unused key many times. */
+function raise({ settings, here }: ClusterRecord, goal: number, count: number): Change {
+  const key = Buffer.from('kube-el7-install/restored').toString('base64');
+  const url = `https://${here.address}:2379/${etcdFacts(settings).gateway}/kv/put?n=[1-${Math.ceil(count / AT_ONCE)}]`;
+  return run(
+    `Write a dummy key ${count} times, until revision ${goal}`,
+    [
+      ...['sh', '-c', RAISE, 'sh', url, `{"key":"${key}","value":""}`, ETCD_CA.certPath],
+      ...[ETCD_HEALTH_CHECK.certPath, ETCD_HEALTH_CHECK.keyPath],
+    ],
+    TIMEOUT_MS,
+  );
+}
+
+/** Each curl sends its writes over one connection; etcd syncs the disk once for several parallel writes. */
+const RAISE = [
+  'all=',
+  `for one in ${Array.from({ length: AT_ONCE }, (_, at) => at + 1).join(' ')}; do`,
+  '  curl -q --silent --show-error --fail --tlsv1.2 --noproxy "*" --cacert "$3" --cert "$4" --key "$5" --data "$2" "$1" >/dev/null &',
+  '  all="$all $!"',
+  'done',
+  'for one in $all; do wait "$one" || exit 1; done',
+].join('\n');
+
+/** A Job may have hidden it to move the VIP. That Job and the DaemonSet would restore it, but need the VIP to start. */
+const UNHIDE_KEEPALIVED = run(
+  `Return ${KEEPALIVED_MANIFEST} to the kubelet`,
+  ['mv', '-f', '-T', KEEPALIVED_HIDDEN, KEEPALIVED_MANIFEST],
+  30_000,
+);
+
+/**
+ * Starts the apiserver with only this host's etcd, then the pods that depend on it.
+ * Their caches of the old data disappeared with the old processes.
+ */
+export function restoreControlPlane(record: ClusterRecord, attempt: Attempt): Step {
+  const { here } = record;
+  const healthy = apiserverHealthyOn(here);
+  const wanted = (path: string, text: string): string =>
+    runningText(path === APISERVER_MANIFEST ? restoredManifest(text, attempt.id) : text);
+  return step({
+    id: 'restore-control-plane',
+    title: 'Start the control plane with only this etcd',
+    probe: async host => ({
+      texts: await controlPlaneOn(host),
+      healthy: await isMet(host, healthy),
+      inPlace: await isInPlace(host, attempt.id),
+      keepalived: await present(host, [KEEPALIVED_MANIFEST, KEEPALIVED_HIDDEN]),
+    }),
+    plan: ({ texts, healthy: isHealthy, inPlace, keepalived }) => {
+      const writes = texts.flatMap(({ path, text }): readonly Change[] => {
+        if (text === undefined || /^[\s\0]*$/.test(text)) throw missing(path);
+        const content = wanted(path, text);
+        return inPlace && content === text ? [] : [write(path, withView(content, yamlView), 0o600)];
+      });
+      const isHidden = keepalived.includes(KEEPALIVED_HIDDEN) && !keepalived.includes(KEEPALIVED_MANIFEST);
+      if (writes.length === 0 && isHealthy && !isHidden) return [];
+      return [
+        isHidden ? UNHIDE_KEEPALIVED : [],
+        writes,
+        until(healthy, HEALTHY_MS),
+        until(
+          {
+            kind: 'command',
+            title: "the cluster's endpoint reaches it",
+            command: kubectl('get', '--raw', '/healthz'),
+            matches: '^ok',
+          },
+          HEALTHY_MS,
+        ),
+      ];
+    },
+    diagnose: async (host, failure) =>
+      (await silentEndpoint(host, record.settings, record.here, failure)) ??
+      withEvidence(host, failure, ['kube-apiserver']),
+  });
+}
+
+function missing(path: string): Failure {
+  return new Failure({
+    code: 'file-missing',
+    message: `${path} is missing or damaged, so the control plane cannot be started.`,
+    hint: 'Copy it from another master or a backup, and run this again: it continues.',
+  });
+}
+
+/** Writes through the API, which verifies that everything works, and records the restore in the cluster; then deletes the copies. */
+export function restoreFinish(record: ClusterRecord, attempt: Attempt): Step {
+  const { here } = record;
+  const note = `${attempt.id} from ${attempt.source}, revision ${attempt.revision}`;
+  return step({
+    id: 'restore-finish',
+    title: 'Write to the cluster, and clean up',
+    probe: async host => {
+      const answer = await askApi(host, apiAccess(here), SYSTEM_NAMESPACE);
+      const { metadata } = (answer.kind === 'found' ? answer.body : {}) as { readonly metadata?: Metadata };
+      const left = await Promise.all([RESTORE, WORK].map(path => host.stat(path)));
+      return {
+        noted: metadata?.annotations?.[RESTORED_ANNOTATION] === note,
+        restarts: attempt.source !== OWN && !(await hasPodWebhook(host, here)),
+        leftovers: left.some(one => one !== undefined),
+      };
+    },
+    plan: ({ noted, restarts, leftovers }) => [
+      noted
+        ? []
+        : ([
+            awaitVoters([here]),
+            restarts ? restartFlannel(record) : [],
+            runKubectl('Record in the cluster what it was restored from', [
+              ...['annotate', 'namespace', 'kube-system', '--overwrite', `${RESTORED_ANNOTATION}=${note}`],
+            ]),
+          ] as const),
+      leftovers ? endAttempt(attempt) : [],
+    ],
+  });
+}

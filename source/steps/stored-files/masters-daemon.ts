@@ -1,0 +1,69 @@
+import { apiAccess } from '../../cluster/access';
+import type { Change } from '../../engine/change';
+import type { HostReader } from '../../engine/host';
+import type { Step } from '../../engine/step';
+import type { Master } from '../../inputs/master';
+import type { Settings } from '../../inputs/settings';
+import { askApi, askObject, dataIn } from '../../kubernetes/api/api';
+import { allMasters } from '../../kubernetes/kubeadm/api-endpoint';
+import {
+  mastersObjects,
+  MASTERS_CONTAINER,
+  MASTERS_DAEMON,
+  MASTERS_DAEMON_PATH,
+  MASTERS_SCRIPT,
+  type DaemonSet,
+  type Containers,
+} from '../../kubernetes/masters/objects';
+import { KUBE_SYSTEM } from '../../kubernetes/api/names';
+import { nodesOf } from '../../kubernetes/api/objects';
+import { templateText } from '../../kubernetes/yaml';
+import { manifestStep } from '../shared/manifest-step';
+
+/**
+ * Deploys the DaemonSet that turns each host of --masters into a master after it has joined.
+ * This step does not wait for it: each master reports when it has run there, this host at the end.
+ */
+export function mastersDaemon(settings: Settings, master: Master): Step {
+  return manifestStep(
+    {
+      id: 'masters-daemon',
+      title: 'Deploy the DaemonSet that sets up masters',
+      objects: mastersObjects(settings, master),
+    },
+    master,
+  );
+}
+
+const SCRIPT = `/api/v1/namespaces/${KUBE_SYSTEM}/configmaps/${MASTERS_DAEMON}`;
+
+/**
+ * The steps that update the DaemonSet to this version, in a cluster that has Secrets for it: an earlier version does not
+ * understand all instructions. If it already has this version's script and runs for exactly these masters, nothing else is checked, and its images stay.
+ */
+export async function mastersCurrent(
+  host: HostReader,
+  settings: Settings,
+  here: Master,
+): Promise<readonly Change[]> {
+  const [script, found] = await Promise.all([
+    askApi(host, apiAccess(here), SCRIPT),
+    askObject<DaemonSet>(host, apiAccess(here), MASTERS_DAEMON_PATH),
+  ]);
+  const names = allMasters(settings, here).map(({ hostname }) => hostname);
+  const isCurrent = dataIn(script)?.[MASTERS_SCRIPT] === templateText(MASTERS_SCRIPT);
+  const { initContainers = [], containers = [], affinity } = found?.spec?.template?.spec ?? {};
+  if (isCurrent && nodesOf(affinity).join() === names.sort().join()) return [];
+  const { scriptImage: scripts } = settings.facts;
+  const images = {
+    ...settings.images,
+    [scripts]: imageOf(containers, MASTERS_CONTAINER) ?? settings.images[scripts],
+    etcd: imageOf(initContainers, 'etcd-image') ?? settings.images.etcd,
+  };
+  const deploy = mastersDaemon({ ...settings, images }, here);
+  return deploy.plan(await deploy.probe(host));
+}
+
+function imageOf(all: Containers, name: string): string | undefined {
+  return all.find(one => one.name === name)?.image;
+}

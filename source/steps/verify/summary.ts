@@ -1,0 +1,202 @@
+import { apiAccess } from '../../cluster/access';
+import { vipHolder } from '../../cluster/etcd/membership';
+import type { CertificateExpiry, Summary } from '../../engine/event';
+import type { HostReader } from '../../engine/host';
+import { MASK } from '../../engine/secret';
+import { readTolerantOfHome } from '../../hosts/ask';
+import {
+  ADMIN_KUBECONFIG,
+  ADMINISTRATOR,
+  CLUSTER_CA,
+  ETCD_CA,
+  ETCD_CLIENT,
+  ETCD_HEALTH_CHECK,
+  ETCD_PKI,
+  HELM_CLIENT,
+  JOIN_WORKER,
+  PKI,
+  TILLER_CA,
+  TILLER_SERVER,
+  SNAPSHOTS,
+} from '../../hosts/paths';
+import { type Master, namesOf } from '../../inputs/master';
+import { quorumNotes } from '../../inputs/masters';
+import type { Settings, Vip } from '../../inputs/settings';
+import { advertisementMs } from '../../inputs/vip';
+import { isTrue, type Node } from '../../kubernetes/api/api';
+import { dnsHosts } from '../../kubernetes/addons/coredns';
+import { allMasters, apiEndpoint } from '../../kubernetes/kubeadm/api-endpoint';
+import { quorumOf } from '../../kubernetes/etcd/cluster';
+import { askNodes } from '../../kubernetes/masters/node';
+import { parseCertificate } from '../../pki/parse';
+import { caHash, joinEndpoint, joinLine } from '../join/join';
+
+const ROLE = 'node-role.kubernetes.io/';
+
+/** The information for the operator at the end, read from the host and the cluster. */
+export async function summarize(host: HostReader, settings: Settings, master: Master): Promise<Summary> {
+  const asked = askNodes(host, apiAccess(master));
+  const [nodeList = [], certificates, hash, endpoint, holder, on] = await Promise.all([
+    asked,
+    expiries(host, settings),
+    caHash(host),
+    joinEndpoint(host, settings, master),
+    vipHolder(host, settings, master),
+    dnsHosts(host, apiAccess(master), asked),
+  ]);
+  const nodes = nodeList.map(shown);
+  const ready = nodes.filter(({ status }) => status === 'Ready').length;
+  return {
+    nodes,
+    kubeconfig: ADMIN_KUBECONFIG,
+    join: { command: joinLine(endpoint, MASK, hash ?? 'sha256:unknown'), file: JOIN_WORKER },
+    certificates,
+    notes: notes(settings, master, { holder, dns: on && { on, nodes: ready } }),
+  };
+}
+
+function shown({ metadata, status }: Node): Summary['nodes'][number] {
+  const roles = Object.keys(metadata.labels ?? {})
+    .filter(label => label.startsWith(ROLE))
+    .map(label => label.slice(ROLE.length))
+    .sort();
+  return {
+    name: metadata.name,
+    address: status.addresses?.find(({ type }) => type === 'InternalIP')?.address ?? '',
+    roles: roles.join(',') || 'worker',
+    status: isTrue(status.conditions, 'Ready') ? 'Ready' : 'NotReady',
+    version: status.nodeInfo?.kubeletVersion ?? '',
+  };
+}
+
+/** All certificates in separate files; those in kubeconfigs are created, and expire, together with the apiserver's. */
+export async function expiries(host: HostReader, settings: Settings): Promise<readonly CertificateExpiry[]> {
+  const paths = [
+    CLUSTER_CA.certPath,
+    ...['apiserver', 'apiserver-kubelet-client', 'front-proxy-ca', 'front-proxy-client'].map(
+      name => `${PKI}/${name}.crt`,
+    ),
+    ADMINISTRATOR.certPath,
+    ...[ETCD_CA, ETCD_HEALTH_CHECK, ETCD_CLIENT].map(({ certPath }) => certPath),
+    ...['server', 'peer'].map(name => `${ETCD_PKI}/${name}.crt`),
+    ...(settings.tiller ? [TILLER_CA, TILLER_SERVER, HELM_CLIENT].map(({ certPath }) => certPath) : []),
+  ];
+  const found = await Promise.all(
+    paths.map(async path => {
+      const pem = await readTolerantOfHome(host, path);
+      const certificate = pem && parseCertificate(pem);
+      return certificate ? [{ path, expires: new Date(certificate.validTo).toISOString() }] : [];
+    }),
+  );
+  return found.flat();
+}
+
+const PLATFORMS = { aws: 'AWS', vmware: 'VMware', other: 'neither AWS nor VMware' } as const;
+
+/** What an operator must know after the installation; the holder is the master that has the VIP. */
+export function notes(
+  settings: Settings,
+  master: Master,
+  seen: { readonly holder?: Master | undefined; readonly dns?: DnsSeen | undefined } = {},
+): readonly string[] {
+  const renewal =
+    'The token of the join command is valid for 24 hours; `kube-el7-install join-command` creates a new one.';
+  const ready = 'helm 2 is ready in /root/.helm: use it with `helm --tls`.';
+  return [
+    ...(settings.vip === undefined ? [] : [endpointNote(settings, settings.vip, master, seen.holder)]),
+    ...(settings.others.length === 0 ? [] : mastersNotes(settings, master)),
+    ...(seen.dns === undefined ? [] : dnsNote(seen.dns)),
+    renewal,
+    ...(settings.tiller ? [ready] : []),
+    ...tillerNotes(settings),
+  ];
+}
+
+/** Where CoreDNS runs at the end. */
+export interface DnsSeen {
+  /** The host of each ready replica. */
+  readonly on: readonly string[];
+  /** The number of Ready nodes. */
+  readonly nodes: number;
+}
+
+/** With several hosts, the loss of one must not stop name resolution; the summary reports if it would. */
+function dnsNote({ on, nodes }: DnsSeen): readonly string[] {
+  const [host, ...more] = new Set(on);
+  if (nodes < 2 || host === undefined || more.length > 0) return [];
+  const what = on.length === 1 ? 'One replica of CoreDNS is ready, on' : 'All replicas of CoreDNS run on';
+  return [
+    `${what} ${host}: while that host is down, pods cannot resolve names. \`kubectl get pods -n kube-system -l k8s-app=kube-dns -o wide\` shows them.`,
+  ];
+}
+
+/** What an operator must know before the installation. */
+export function planNotes(settings: Settings): readonly string[] {
+  const { vip, others } = settings;
+  return [
+    ...(vip === undefined ? [] : carrierNotes(settings, vip)),
+    ...(others.length === 0 ? [] : [awaitedNote(settings)]),
+    ...quorumNotes(settings.others.length + 1),
+    ...(others.length === 1 ? [RESTARTED_OF_TWO] : []),
+    ...tillerNotes(settings),
+  ];
+}
+
+/** With three masters, two continue. */
+const RESTARTED_OF_TWO =
+  'With two masters, etcd needs both members. At the end, the second one is restarted once, and the API accepts no writes for those seconds.';
+
+/** Three intervals, and the skew time of the next masters (RFC 5798, 6.1). */
+function takeover(vip: Vip): string {
+  const seconds = Math.ceil((3.2 * advertisementMs(vip)) / 1000);
+  return seconds === 1 ? 'about a second' : `about ${seconds} seconds`;
+}
+
+function endpointNote(settings: Settings, vip: Vip, master: Master, holder: Master | undefined): string {
+  const endpoint = `The API is at ${apiEndpoint(settings, master)}`;
+  if (vip.carrier === 'load-balancer') return `${endpoint}, which the load balancer forwards to the masters.`;
+  const where = holder === undefined ? '' : `; ${holder.hostname} has the VIP now`;
+  const handover = `; keepalived moves it within ${takeover(vip)}`;
+  return `${endpoint}${where}${settings.others.length === 0 ? '' : handover}.`;
+}
+
+function mastersNotes(settings: Settings, master: Master): readonly string[] {
+  const masters = allMasters(settings, master);
+  const voters = masters.length;
+  const quorum = quorumOf(voters);
+  return [
+    `Masters: ${masters.map(({ hostname }) => hostname).join(', ')}. etcd has ${voters} voters: quorum ${quorum}, may lose ${voters - quorum}.`,
+    ...quorumNotes(settings.others.length + 1),
+    `Workers join with the same command as the masters; it is in ${JOIN_WORKER}.`,
+    `The snapshots of etcd that were taken before members were added are in ${SNAPSHOTS} on ${master.hostname}; take your own regularly.`,
+  ];
+}
+
+function carrierNotes({ platform, others }: Settings, vip: Vip): readonly string[] {
+  const recognised = `The platform is ${PLATFORMS[platform.name]} (${platform.from})`;
+  if (vip.carrier === 'load-balancer') {
+    const targets = others.length === 0 ? 'this host' : `this host and ${namesOf(others)}`;
+    return [
+      `${recognised}, so ${vip.endpoint} is assumed to be an existing load balancer: make it forward TCP 6443 to port 6443 of ${targets}, with a health check by HTTPS to /healthz. The installer does not change it, and checks that it reaches the apiserver once that runs.`,
+    ];
+  }
+  const password = vip.vrrpVersion === 2 ? 'has a password and ' : '';
+  const version = `VRRP version ${vip.vrrpVersion}, which ${password}takes over in ${takeover(vip)}`;
+  return [
+    `${recognised}, so keepalived on the masters manages the VIP ${vip.endpoint}: router id ${vip.routerId}, ${version}. No other VRRP router on this network may use that id; set VIP_ROUTER_ID to change it.`,
+  ];
+}
+
+function awaitedNote({ others, ssh }: Settings): string {
+  const subject = `${namesOf(others)} ${others.length === 1 ? 'is' : 'are'}`;
+  if (ssh !== undefined) return `${subject} prepared and joined over ssh as ${ssh.user}.`;
+  return `${subject} expected to join, if that has not happened yet: prepare them with \`kube-el7-install prepare\`, and wait until the control plane on this host runs. Then, on each of them, run the command that \`kube-el7-install join-command\` prints here. They then become masters automatically.`;
+}
+
+/** tiller is optional from the Kubernetes version on that was current when Helm 3 was released. */
+function tillerNotes({ tiller, facts }: Settings): readonly string[] {
+  if (facts.tillerByDefault) return [];
+  return tiller
+    ? ['Helm 3 does not need tiller: if you use only Helm 3, set TILLER=no.']
+    : ['tiller is not installed: Helm 3 does not need it. For Helm 2, set TILLER=yes and run again.'];
+}

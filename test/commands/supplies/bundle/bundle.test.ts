@@ -1,0 +1,302 @@
+import { execFileSync } from 'node:child_process';
+import {
+  appendFileSync,
+  existsSync,
+  mkdirSync,
+  readFileSync,
+  readdirSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
+import { once } from 'node:events';
+import type { AddressInfo } from 'node:net';
+import { join } from 'node:path';
+import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import { create } from '../../../../source/commands/supplies/bundle/create';
+import { imageServer } from '../../../../source/commands/supplies/bundle/serve';
+import { unpackRecipe } from '../../../../source/commands/supplies/bundle/unpack';
+import { runCommand } from '../../../../source/commands';
+import { bundle } from '../../../../source/preflight/bundle';
+import { parseArguments } from '../../../../source/commands/parse';
+import { LocalHost } from '../../../../source/hosts/local';
+import { BUNDLE, BUNDLE_SOCKET } from '../../../../source/hosts/paths';
+import { useRuntime } from '../../../../source/runtime';
+import { settings as settingsOf } from '../../../inputs/load-settings';
+import { layered, WritableRegistry } from '../../../registry/writable';
+import { FakeHost } from '../../../support/fake-host';
+import { yumTable } from '../../../support/yum';
+import { apply } from '../../../support/apply';
+import { given } from '../../../run/ports';
+import { temporaryDirectory } from '../../../support/temporary-directory';
+
+const IMAGES = [
+  ...['pause:3.2', 'etcd:3.4.13-0', 'coredns:1.7.0', 'flannel:v0.14.0'],
+  ...['apiserver', 'controller-manager', 'scheduler', 'proxy'].map(name => `kube-${name}:v1.20.2`),
+];
+const PACKAGES = [
+  ['kubelet', '1.20.2'],
+  ['kubernetes-cni', '0.8.7'],
+  ['glibc', '2.17'],
+] as const;
+/** The former Kubernetes repository put a hash like this before each file name. */
+const PREFIX = `${'0a'.repeat(32)}-`;
+const fileOf = ([name, version]: (typeof PACKAGES)[number]): string =>
+  `${name === 'kubelet' ? PREFIX : ''}${name}-${version}-0.el7.x86_64.rpm`;
+
+let directory: string;
+let registry: WritableRegistry;
+let host: LocalHost;
+
+/** A host whose yum and createrepo_c are scripts. createrepo_c's output varies in order and timestamps. */
+class HostWithPrograms extends LocalHost {
+  override query(...[command, options]: Parameters<LocalHost['query']>) {
+    const env = { ...command.env, PATH: `${directory}/bin:${process.env['PATH'] ?? ''}` };
+    // Only root can write to /run.
+    const args = command.args.map(word => word.replaceAll('/run/kube-el7-', `${directory}/kube-el7-`));
+    return super.query({ ...command, args, env }, options);
+  }
+}
+
+function program(name: string, script: string): void {
+  writeFileSync(join(directory, 'bin', name), `#!/bin/bash\nset -e\n${script}`, { mode: 0o755 });
+}
+
+beforeEach(async () => {
+  directory = temporaryDirectory();
+  host = new HostWithPrograms();
+  registry = await new WritableRegistry().start();
+  for (const name of IMAGES) registry.put(`old/${name}`);
+  for (const name of ['bin', 'dist', 'runtime/bin', 'docs'])
+    mkdirSync(join(directory, name), { recursive: true });
+  for (const name of ['kube-el7-install', 'dist/start.cjs', 'runtime/bin/node', 'docs/variables.md'])
+    writeFileSync(join(directory, name), name);
+  writeFileSync(
+    join(directory, 'variables'),
+    'DOCKER_REGISTRY=registry.example:5000\nDOCKER_REGISTRY_PLAIN_HTTP=yes\nTILLER=no\n',
+  );
+  writeFileSync(join(directory, 'table'), yumTable({ Installing: PACKAGES }));
+  program(
+    'yum',
+    `[ "$1" != --version ] || exit 0
+for word; do case $word in --downloaddir=*) to=\${word#*=} ;; esac; done
+mkdir -p "$to"
+for file in ${PACKAGES.map(fileOf).join(' ')}; do echo "$file" >"$to/$file"; done
+echo "$*" >${directory}/asked
+cat ${directory}/table`,
+  );
+  program(
+    'createrepo_c',
+    `[ "$1" != --version ] || exit 0
+# From 1.0 on, it would use zstd.
+[[ $* = *--general-compress-type=gz* ]] || exit 1
+cd "\${!#}"
+mkdir repodata
+for data in primary filelists other; do
+  {
+    echo '<?xml version="1.0"?><metadata>'
+    ls | grep rpm$ | shuf | while read -r file; do
+      bare=$(echo "$file" | sed -E 's/^[0-9a-f]{64}-//')
+      name=\${bare%-*-*} version=\${bare#"$name-"}
+      echo "<package pkgid=\\"$file\\"><name>$name</name><version epoch=\\"0\\" ver=\\"\${version%%-*}\\" rel=\\"0\\"/><time file=\\"$RANDOM\\" build=\\"5\\"/><rpm:license>A &amp; B</rpm:license></package>"
+    done
+    echo '</metadata>'
+  } | gzip >repodata/$data.xml.gz
+done`,
+  );
+});
+
+afterEach(() => {
+  useRuntime('docker');
+  registry.close();
+});
+
+async function run(...argv: readonly string[]) {
+  const parsed = parseArguments(argv, { terminal: false });
+  if (parsed.kind !== 'arguments') throw new Error(JSON.stringify(parsed));
+  let printed = '';
+  const never = new AbortController().signal;
+  const context = {
+    ...{ program: [], environment: {}, workingDirectory: directory, packageRoot: directory, root: true },
+    ...{ product: 'kube-el7-install 1.2.3', signal: never, now: never, hangUp: never, exitNow: vi.fn() },
+    print: (text: string) => (printed += text),
+    complain: (text: string) => (printed += text),
+  };
+  const { arguments: given } = parsed;
+  const code = await (given.command === 'bundle create'
+    ? create(given, context, host)
+    : runCommand(given, context));
+  return { code, printed };
+}
+
+const make = (file: string, ...more: readonly string[]) =>
+  run('bundle', 'create', '--output', file, '--from', `http://${registry.address}/old`, ...more);
+
+it.each(['docker', 'containerd'])('a bundle contains the configured container runtime: %s', async runtime => {
+  appendFileSync(join(directory, 'variables'), `CONTAINER_RUNTIME=${runtime}\n`);
+  expect(await make('site.tar')).toMatchObject({ code: 0 });
+  expect(readFileSync(join(directory, 'asked'), 'utf8')).toMatch(new RegExp(` ${runtime}(\\.io)? .*kubelet`));
+});
+
+it('a bundle contains images, a yum repository and the installer, and passes sha256sum', async () => {
+  expect(await make('site.tar')).toMatchObject({ code: 0 });
+  expect(readFileSync(join(directory, 'asked'), 'utf8')).toMatch(
+    /--installroot=\S+ .*install .*conntrack-tools .*kubelet-1\.20\.2 .*kubernetes-cni-0\.\*/,
+  );
+  const out = temporaryDirectory();
+  execFileSync('tar', ['-xf', join(directory, 'site.tar'), '-C', out]);
+  execFileSync('sha256sum', ['--check', '--strict', '--quiet', 'SHA256SUMS'], { cwd: out });
+  expect(readdirSync(join(out, 'rpms')).sort()).toEqual([...PACKAGES.map(fileOf), 'repodata'].sort());
+  expect(statSync(join(out, 'kube-el7-install/runtime/bin/node')).mode & 0o777).toBe(0o755);
+  expect(readFileSync(join(out, 'kube-el7-install/variables'), 'utf8').split('\n').sort()).toEqual([
+    '',
+    'DOCKER_REGISTRY=127.0.0.1:5017',
+    'DOCKER_REGISTRY_PLAIN_HTTP=yes',
+    'KUBE_VERSION=1.20.2',
+    'TILLER=no',
+    `YUM_REPOSITORY=file://${BUNDLE}/rpms`,
+  ]);
+  expect(existsSync(join(directory, 'site.tar.kube-el7-install-work'))).toBe(false);
+  expect(await run('bundle', 'verify', 'site.tar')).toMatchObject({ code: 0 });
+  const shown = JSON.parse((await run('bundle', 'inspect', 'site.tar', '--output', 'json')).printed) as {
+    images: readonly unknown[];
+  };
+  expect(shown).toMatchObject({
+    program: 'kube-el7-install 1.2.3',
+    kubernetes: '1.20.2',
+    packages: { 'kubernetes-cni': '0.8.7-0' },
+  });
+  expect(shown.images).toHaveLength(IMAGES.length);
+});
+
+it('a bundle has the same bytes when it is created again after an interruption', async () => {
+  await make('whole.tar');
+  const whole = readFileSync(join(directory, 'whole.tar'));
+  for (const end of [5000, whole.indexOf('rpms/') + 700, whole.length - 3000]) {
+    writeFileSync(join(directory, 'again.tar.partial'), whole.subarray(0, end));
+    mkdirSync(join(directory, 'again.tar.kube-el7-install-work/rpms'), { recursive: true });
+    writeFileSync(
+      join(directory, 'again.tar.kube-el7-install-work/rpms/kubelet-1.20.1-0.el7.x86_64.rpm'),
+      'older',
+    );
+    expect(await make('again.tar')).toMatchObject({ code: 0 });
+    expect(readFileSync(join(directory, 'again.tar')).equals(whole), String(end)).toBe(true);
+    rmSync(join(directory, 'again.tar'));
+  }
+});
+
+it('bundle verify names the damaged files', async () => {
+  await make('site.tar');
+  const bytes = readFileSync(join(directory, 'site.tar'));
+  bytes.write('X', bytes.indexOf('glibc-2.17-0.el7.x86_64.rpm\n'));
+  writeFileSync(join(directory, 'site.tar'), bytes);
+  const { code, printed } = await run('bundle', 'verify', 'site.tar');
+  expect([code, printed]).toEqual([1, expect.stringMatching(/^DAMAGED {2}rpms\/glibc-2\.17\S+\n/)]);
+});
+
+it('bundle create reports everything that is missing at once, and writes nothing', async () => {
+  for (const name of ['yum', 'createrepo', 'createrepo_c']) program(name, 'exit 1');
+  rmSync(join(directory, 'runtime'), { recursive: true });
+  registry.manifests.delete('old/pause:3.2');
+  registry.put('old/etcd:3.4.13-1');
+  writeFileSync(join(directory, 'variables'), 'TILLER=no\nETCD_IMAGE=quay.example/etcd:3.4.13-1\n');
+  const { code, printed } = await make('site.tar');
+  expect(code).toBe(1);
+  expect(printed.match(/^FAILED/gm)).toHaveLength(5);
+  expect(readdirSync(directory).filter(name => name.startsWith('site.tar'))).toEqual([]);
+});
+
+it('bundle create --binaries adds packages built from the official binaries', async () => {
+  const binaries = join(directory, 'binaries');
+  mkdirSync(binaries);
+  for (const name of ['kubelet', 'kubeadm', 'kubectl', 'loopback', 'crictl']) {
+    const version = name === 'loopback' ? '0.8.7' : '1.20.2';
+    writeFileSync(join(binaries, name), `#!/bin/sh\necho ${name} v${version}\n`);
+  }
+  const made = ['kubelet-1.20.2-0.x86_64', 'kubernetes-cni-0.8.7-0.x86_64'];
+  const table = yumTable({ Installing: PACKAGES });
+  writeFileSync(join(directory, 'table'), table.replaceAll(/(kube\S+ .*)-0\.el7/g, '$1-0'));
+  const yum = readFileSync(join(directory, 'bin/yum'), 'utf8');
+  program(
+    'yum',
+    `${yum.replaceAll(/ \S*kube\S+rpm/g, '')}\ncp ${directory}/kube-el7-install-yum.*/kube-el7-install.repo ${directory}/repo`,
+  );
+  expect(await make('site.tar', '--binaries', 'binaries')).toMatchObject({ code: 0 });
+  const repository = `baseurl=file://${directory}/site.tar.kube-el7-install-work/made\n`;
+  expect(readFileSync(join(directory, 'repo'), 'utf8')).toContain(repository);
+  const listed = execFileSync('tar', ['-tf', 'site.tar'], { cwd: directory, encoding: 'utf8' });
+  expect(listed.match(/(?<=rpms\/)kube.*(?=\.rpm)/g)).toEqual(made);
+  rmSync(join(binaries, 'crictl'));
+  writeFileSync(join(binaries, 'kubeadm'), '#!/bin/sh\necho v1.20.15\n');
+  const { code, printed } = await make('other.tar', '--binaries', 'binaries', '--sign', 'none');
+  expect([code, printed.match(/^FAILED/gm)?.length]).toEqual([1, 3]);
+  expect(readdirSync(directory).filter(name => name.startsWith('other.tar'))).toEqual([]);
+});
+
+it('bundle create refuses if yum skipped a package, or downloaded packages not for EL7', async () => {
+  writeFileSync(join(directory, 'table'), yumTable({ Installing: [...PACKAGES, ['socat', '1.7']] }));
+  await expect(make('site.tar')).rejects.toThrow(/did not download socat-1\.7-0\.el7\.x86_64/);
+  const without = `No package ebtables available.\n${yumTable({ Installing: PACKAGES })}`;
+  writeFileSync(join(directory, 'table'), without);
+  await expect(make('site.tar')).rejects.toThrow(/did not download ebtables: /);
+  writeFileSync(join(directory, 'table'), without.replaceAll('.el7', '.el8').replace(/^.*\n/, ''));
+  program('yum', readFileSync(join(directory, 'bin/yum'), 'utf8').replaceAll('.el7', '.el8'));
+  await expect(make('site.tar')).rejects.toThrow(/not those of EL7/);
+});
+
+it('bundle unpack is idempotent, and gives the host a registry with all images', async () => {
+  await make('site.tar');
+  const there = join(directory, 'there');
+  const target = new FakeHost()
+    .answer(/^systemctl /)
+    .answer(/^systemctl show /, 'ActiveState=active\nUnitFileState=enabled\n')
+    .answer(/^sh -c /, ({ args }) => {
+      execFileSync(
+        'sh',
+        args.map(word => (word === BUNDLE ? there : word)),
+      );
+      target.put(`${BUNDLE}/SHA256SUMS`, readFileSync(join(there, 'SHA256SUMS')));
+      return {};
+    });
+  const commandLine = { ...given, command: 'bundle unpack', words: [join(directory, 'site.tar')] };
+  const steps = (await unpackRecipe.work(await settingsOf({}), target, commandLine)).stages.flatMap(
+    one => one.steps,
+  );
+  expect(await apply(steps, target)).toEqual(['unpack-bundle', 'serve-images']);
+  expect(target.text(BUNDLE_SOCKET)).toContain('\nListenStream=127.0.0.1:5017\n');
+  expect(await apply(steps, target)).toEqual([]);
+  const server = imageServer(there).listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  const from = `127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const copied = await run('images', 'mirror', '--from', `http://${from}`, '--to', `${registry.address}/new`);
+  server.close();
+  expect(copied).toMatchObject({ code: 0 });
+  for (const name of IMAGES)
+    expect(registry.manifests.get(`new/${name}`)).toEqual(layered(`old/${name}`).manifest);
+});
+
+it('bundle unpack refuses a bundle whose version or images the node cannot use', async () => {
+  await make('site.tar');
+  const commandLine = { ...given, command: 'bundle unpack', words: [join(directory, 'site.tar')] };
+  const findings = async (kubelet: string, files = {}) => {
+    const node = new FakeHost({ '/etc/kubernetes/kubelet.conf': '', ...files }).answer(
+      /^rpm -q --qf /,
+      kubelet,
+    );
+    const checks = await unpackRecipe.checks(await settingsOf({}), new Map(), commandLine);
+    return (await checks.find(({ id }) => id === 'bundle')?.run(node.answer(/^readlink /)))?.at(-1);
+  };
+  expect(await findings('1.20.1')).toMatchObject({ level: 'ok' });
+  expect(await findings('1.18.6')).toMatchObject({
+    level: 'fatal',
+    fix: expect.stringContaining('first 1.19') as string,
+  });
+  expect(await findings('1.20.15')).toMatchObject({ level: 'fatal' });
+  const vip = { '/etc/kubernetes/manifests/keepalived.yaml': '    - image: a:5000/keepalived:2.0.20\n' };
+  expect((await findings('1.20.1', vip))?.fix).toContain('--vip');
+});
+
+it('the bundle check is fatal on a master that has no unpacked bundle', async () => {
+  const levelOf = async (files: object) => (await bundle.run(new FakeHost({ ...files })))[0]?.level;
+  expect([await levelOf({}), await levelOf({ [`${BUNDLE}/index.json`]: '{}' })]).toEqual(['fatal', 'ok']);
+});

@@ -1,0 +1,84 @@
+import { expect, it } from 'vitest';
+import { BILL } from '../../../../source/commands/supplies/bundle/contents';
+import { fits } from '../../../../source/commands/supplies/bundle/unpack';
+import { ArchiveWriter } from '../../../../source/commands/supplies/images/archive-writer';
+import {
+  BUNDLE_REGISTRY,
+  ETCD_CLUSTER_MANIFEST,
+  KUBELET_CONF,
+  KUBELET_FLAGS,
+} from '../../../../source/hosts/paths';
+import { FakeHost } from '../../../support/fake-host';
+import { temporaryDirectory } from '../../../support/temporary-directory';
+import { installed } from '../../readd/installed';
+import { ReaddHost } from '../../readd/readd-host';
+
+/** A bundle that has only a bill of materials, with these versions. */
+async function bundleOf(versions: Readonly<Record<string, string>>): Promise<string> {
+  const file = `${temporaryDirectory()}/site.tar`;
+  const components = Object.entries(versions).map(([name, version]) => ({ name, version }));
+  const writer = await ArchiveWriter.open(file);
+  await writer.content('index.json', '{"manifests":[]}');
+  await writer.content(BILL, JSON.stringify({ components }));
+  await writer.finish();
+  await writer.close();
+  return file;
+}
+
+it.each([
+  ['--network-plugin=cni', 'fatal'],
+  ['--container-runtime-endpoint=unix:///run/containerd/containerd.sock', 'ok'],
+])('a bundle of 1.24 on a node whose kubelet has %s is %s', async (flags, level) => {
+  const node = new FakeHost({ [KUBELET_CONF]: '', [KUBELET_FLAGS]: flags }).answer(
+    /^rpm -q --qf /,
+    '1.23.17',
+  );
+  expect(await fits(node.answer(/^readlink /), await bundleOf({ kubelet: '1.24.17-0' }))).toMatchObject({
+    level,
+  });
+});
+
+it("a bundle for an upgrade must have the cluster's etcd if that is newer than the default", async () => {
+  const host = new ReaddHost(await installed({ text: `DOCKER_REGISTRY=${BUNDLE_REGISTRY}\n` }));
+  host.put(ETCD_CLUSTER_MANIFEST, `kind: Pod\n    image: ${BUNDLE_REGISTRY}/etcd:3.5.9-0\n`);
+  host.put(KUBELET_CONF, '').answer(/^rpm -q --qf /, '1.20.2');
+  const found = async (kubelet: string, etcd: string) =>
+    fits(
+      host,
+      await bundleOf({ kubelet, etcd, coredns: kubelet === '1.20.2' ? '1.7.0' : 'v1.8.0', keepalived: '' }),
+    );
+  expect(await found('1.21.14', '3.4.13-0')).toMatchObject({
+    level: 'fatal',
+    message: expect.stringMatching(/: etcd:3\.5\.9-0$/) as string,
+    fix: expect.stringContaining('ETCD_IMAGE') as string,
+  });
+  expect(await found('1.21.14', '3.5.9-0')).toMatchObject({ level: 'ok' });
+  // The earlier bundle, for an undo.
+  expect(await found('1.20.2', '3.4.13-0')).toMatchObject({ level: 'ok' });
+});
+
+it.each([
+  ['the earlier bundle, for an undo', { kubelet: '1.21.14', etcd: '3.4.13-0', coredns: 'v1.8.0' }],
+  ['a later patch release', { kubelet: '1.22.17', etcd: '3.5.6-0', coredns: 'v1.8.4' }],
+])('a master that an unfinished upgrade has reached accepts %s', async (_, versions) => {
+  const text = `KUBE_VERSION=1.22.4\nDOCKER_REGISTRY=${BUNDLE_REGISTRY}\n`;
+  const host = new ReaddHost(await installed({ text }));
+  host.put(ETCD_CLUSTER_MANIFEST, `kind: Pod\n    image: ${BUNDLE_REGISTRY}/etcd:3.4.13-0\n`);
+  host.put(KUBELET_CONF, '').answer(/^rpm -q --qf /, '1.21.14');
+  expect(await fits(host, await bundleOf({ ...versions, keepalived: '' }))).toMatchObject({ level: 'ok' });
+});
+
+it.each([
+  [`${BUNDLE_REGISTRY}/tiller:v2.17.0`, {}, 'fatal'],
+  [`${BUNDLE_REGISTRY}/tiller:v2.17.0`, { tiller: 'v2.16.1' }, 'fatal'],
+  [`${BUNDLE_REGISTRY}/tiller:v2.17.0`, { tiller: 'v2.17.0' }, 'ok'],
+  ['registry.example/tiller:v2.17.0', {}, 'ok'],
+])('while %s runs, a bundle with %j is %s', async (image, more, level) => {
+  const host = new ReaddHost(await installed({ text: `DOCKER_REGISTRY=${BUNDLE_REGISTRY}\n` }));
+  host.put(KUBELET_CONF, '').answer(/^rpm -q --qf /, '1.20.2');
+  host.objects.set('/apis/apps/v1/namespaces/kube-system/deployments/tiller-deploy', {
+    spec: { template: { spec: { containers: [{ name: 'tiller', image }] } } },
+  });
+  const versions = { kubelet: '1.20.15', etcd: '3.4.13-0', coredns: '1.7.0', keepalived: '', ...more };
+  expect(await fits(host, await bundleOf(versions))).toMatchObject({ level });
+});

@@ -1,0 +1,166 @@
+import { beforeEach, describe, expect, it } from 'vitest';
+import { versionsAtSite } from '../../../source/preflight/offer';
+import { packages } from '../../../source/preflight/packages';
+import { packageSources, removeSource } from '../../../source/steps/node/package-sources';
+import { nameOf } from '../../../source/steps/node/packages';
+import { yumRepository } from '../../../source/steps/node/yum-repository';
+import { BUILT_PACKAGES, BUNDLE, REPOSITORY_FILE } from '../../../source/hosts/paths';
+import { repositoryFiles } from '../../../source/packages/official-binaries';
+import { repositoryFlags } from '../../../source/packages/yum';
+import { useRuntime } from '../../../source/runtime';
+import { factsFor } from '../../../source/versions/table';
+import { apply } from '../../support/apply';
+import { yumResolves } from '../../support/yum';
+import { found } from '../../preflight/found';
+import { El7, settingsWith } from './el7';
+
+const REPOS = '/etc/yum.repos.d';
+const STOCK = ['os', 'updates', 'extras']
+  .map(name => `[${name}]\nmirrorlist=http://mirrorlist.centos.org/?release=$releasever&repo=${name}\n`)
+  .concat('[centosplus]\nmirrorlist=http://mirrorlist.centos.org/?repo=centosplus\nenabled=0\n')
+  .join('\n');
+const KUBERNETES = /^(kube|cri-tools)/;
+
+/** A host whose own repositories have the packages that match, and whose yum fails while it uses a dead mirror. */
+function hostWith(own, files = {}, id = 'centos') {
+  const host = new El7({ '/etc/os-release': `ID="${id}"\n`, ...files });
+  return host.answer(/ --assumeno /, async ({ args }) => {
+    const written = (await host.list(REPOS)).map(name => host.text(`${REPOS}/${name}`));
+    const sources = [...written, ...args].join('\n');
+    if (sources.includes('mirrorlist.centos.org') && !args.includes('--disablerepo=os,updates,extras'))
+      return { code: 1, stderr: 'Cannot find a valid baseurl for repo: base/7/x86_64\n' };
+    const source = name =>
+      KUBERNETES.test(name)
+        ? /pkgs\.k8s\.io|baseurl=file:/
+        : name === 'containerd.io'
+          ? /download\.docker\.com/
+          : /vault\.centos\.org/;
+    const asked = args.slice(args.indexOf('install') + 1);
+    const absent = asked.filter(one => !own.test(one) && !source(nameOf(one)).test(sources));
+    const table = yumResolves(asked.filter(one => !absent.includes(one)));
+    return { code: 1, stdout: absent.map(one => `No package ${one} available.\n`).join('') + table };
+  });
+}
+
+const NOTHING = /^$/;
+const stock = () => hostWith(NOTHING, { [`${REPOS}/CentOS-Base.repo`]: STOCK });
+const mirrored = (own, id) => hostWith(own, { [`${REPOS}/site.repo`]: '[site]\nbaseurl=https://m/\n' }, id);
+const builder = async version =>
+  new Map(repositoryFiles(version).map(({ name }) => [name, Buffer.from(`built ${name}`)]));
+
+async function publicAt(kubeVersion, more = {}) {
+  const facts = factsFor(kubeVersion);
+  useRuntime(facts.dockershim ? 'docker' : 'containerd');
+  return settingsWith({ kubeVersion, facts, packageSources: 'public', ...more });
+}
+
+async function added(host, settings) {
+  await apply(packageSources(settings, { builder }), host);
+  return (await host.list(REPOS)).flatMap(name => /^kube-el7-install-(.*)\.repo$/.exec(name)?.[1] ?? []);
+}
+
+beforeEach(() => useRuntime('docker'));
+
+describe('public sources', () => {
+  it.each([
+    ['a stock CentOS', '1.20.2', stock, ['1.20.2', 'vault']],
+    ['a stock CentOS', '1.29.4', stock, ['1.29', 'containerd', 'vault']],
+    ['a mirror of CentOS', '1.23.17', () => mirrored(/^(?!kube|cri-|containerd)/), ['1.23.17']],
+    ['a mirror of CentOS', '1.24.0', () => mirrored(/^(?!kube|cri-|containerd)/), ['1.24', 'containerd']],
+    ['a mirror without extras', '1.29.4', () => mirrored(/^(?!container)/), ['containerd', 'vault']],
+    ["a site's own containerd.io", '1.29.4', () => mirrored(/^(?!container-selinux)/), []],
+    ['a site with everything', '1.20.2', () => mirrored(/./), []],
+    ['RHEL without extras', '1.20.2', () => mirrored(/^(?!kube|docker)/, 'rhel'), ['1.20.2']],
+  ])('adds to %s what it lacks for %s', async (_, version, host, sources) => {
+    expect(await added(host(), await publicAt(version))).toEqual(sources);
+  });
+
+  it("checks signatures, and leaves the operator's files as they are", async () => {
+    const host = stock();
+    for (const name of await added(host, await publicAt('1.29.4'))) {
+      const text = host.text(`${REPOS}/kube-el7-install-${name}.repo`);
+      expect(text.match(/^gpgcheck=1\ngpgkey=(https|file):/gm)).toHaveLength(text.match(/^\[/gm).length);
+    }
+    expect(host.text(`${REPOS}/CentOS-Base.repo`)).toBe(STOCK);
+    expect(await repositoryFlags(host)).toEqual(['--disablerepo=os,updates,extras']);
+  });
+
+  it('writes the built packages before the file that names them, and only once', async () => {
+    const [host, settings] = [stock(), await publicAt('1.20.2')];
+    await added(host, settings);
+    expect(host.changes.map(({ what }) => what).slice(-2)).toEqual([
+      `${BUILT_PACKAGES}/1.20.2/repodata/repomd.xml`,
+      `${REPOS}/kube-el7-install-1.20.2.repo`,
+    ]);
+    expect(host.text(`${BUILT_PACKAGES}/1.20.2/kubelet-1.20.2-0.x86_64.rpm`)).toContain('built kubelet');
+    expect(await apply(packageSources(settings, { builder }), host)).toEqual([]);
+  });
+
+  it('has no step for a site, or with a bundle, and leaves out no repository there', async () => {
+    expect(packageSources(await settingsWith())).toEqual([]);
+    expect(packageSources(await publicAt('1.20.2', { yumRepository: `file://${BUNDLE}/rpms` }))).toEqual([]);
+    expect(await repositoryFlags(stock())).toEqual([]);
+  });
+
+  it("removes the source of a reverted upgrade, and keeps the earlier version's", async () => {
+    const [host, before] = [stock(), await publicAt('1.20.2')];
+    await added(host, before);
+    const files = host.modes();
+    host.answer(/ --assumeno /, { code: 1, stdout: 'No package kubeadm-1.21.14 available.\n' });
+    expect(await added(host, await publicAt('1.21.14'))).toEqual(['1.20.2', '1.21.14', 'vault']);
+    await apply(removeSource(before, '1.21.14'), host);
+    expect(host.modes()).toEqual(files);
+    expect(removeSource(await publicAt('1.29.4'), '1.29.15')).toEqual([]);
+  });
+
+  it('offers the last release of each minor version, unless yum lists that minor version', async () => {
+    const host = stock().answer(
+      / list kubelet$/,
+      'kubelet.x86_64  1.29.4-150500.2.1  kube-el7-install-1.29\n',
+    );
+    const offered = await versionsAtSite(host, await publicAt('1.20.2'));
+    expect(offered.filter(one => /^1\.(20|29|30)\./.test(one))).toEqual([
+      '1.30.14',
+      '1.29.4',
+      '1.20.15',
+      '1.20.2',
+    ]);
+  });
+});
+
+describe('the check of packages', () => {
+  it('resolves the transaction with the sources that the run will add', async () => {
+    const host = stock()
+      .put('/etc/pki/rpm-gpg/RPM-GPG-KEY-CentOS-7', 'key')
+      .answer(/ list available /);
+    const findings = await found(packages(await publicAt('1.29.4')), host);
+    expect(findings.map(({ level }) => level)).toEqual(['ok', 'ok']);
+    expect(findings[0].message).toBe(
+      'missing packages will come from vault.centos.org, download.docker.com and pkgs.k8s.io (1.29)',
+    );
+  });
+
+  it.each([
+    ['dead mirrors', stock],
+    ['missing packages', () => mirrored(/^(?!kube)/)],
+  ])('gives a site one message for %s, with the way out', async (_, host) => {
+    const findings = await found(packages(await settingsWith()), host().answer(/ list available /));
+    expect(findings).toEqual([
+      expect.objectContaining({ level: 'fatal', fix: expect.stringContaining('--external') }),
+    ]);
+  });
+});
+
+describe("the site's repository", () => {
+  it("deletes yum's metadata of another URL before it writes the new one", async () => {
+    const host = new El7();
+    const at = async url => apply([yumRepository(await settingsWith({ yumRepository: url }), url)], host);
+    await at('https://m/1.29');
+    await at('https://m/1.30');
+    expect(host.changes.map(({ what }) => what)).toEqual([
+      REPOSITORY_FILE,
+      'yum --disablerepo=* --enablerepo=kube-el7-install clean metadata',
+      REPOSITORY_FILE,
+    ]);
+  });
+});
