@@ -32,7 +32,7 @@ function partsOf(syntax: Syntax, node: ts.Node): readonly (ts.Node | undefined)[
     return node.heritageClauses?.[0]?.types.map(one => one.expression) ?? [];
   if (ts.isUnionTypeNode(node) || ts.isIntersectionTypeNode(node)) return node.types;
   if (ts.isTypeReferenceNode(node))
-    return [nameOf(node.typeName) === 'Infer' ? node.typeArguments?.[0] : node.typeName];
+    return [/^(Infer|Omit)$/.test(node.typeName.getText()) ? node.typeArguments?.[0] : node.typeName];
   if (ts.isTypeQueryNode(node)) return [node.exprName];
   if (ts.isArrayTypeNode(node)) return [node.elementType];
   if (ts.isLiteralTypeNode(node)) return [node.literal];
