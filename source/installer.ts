@@ -146,13 +146,19 @@ export interface Installer {
 export interface Work {
   readonly stages: readonly Stage[];
   readonly observers?: readonly Observer[];
-  readonly summarize?: () => Promise<Summary>;
+  readonly summarize?: (host: HostReader) => Promise<Summary>;
   /** The notes of the plan, in addition to the changes. Without them, the plan shows `refused`. */
   readonly notes?: readonly string[];
   /** Why there are no stages, if that does not mean that everything is up to date: the run must then fail. */
   readonly refused?: FailureReport;
 }
 
+/** What a command has found out about the cluster, for its checks and its plan. Empty until one of them needs it. */
+export interface Examination {
+  state?: Promise<unknown>;
+}
+
+/** The parts of a command's run; `recipe` in run/recipe.ts creates it. */
 export interface Recipe {
   /** The name of the command in events. */
   readonly command: RunName;
@@ -165,8 +171,9 @@ export interface Recipe {
     settings: Settings,
     others: ReadonlyMap<string, HostReader>,
     args: Arguments,
+    examination?: Examination,
   ): readonly Check[] | Promise<readonly Check[]>;
-  work(settings: Settings, host: HostReader, args: Arguments): Promise<Work>;
+  work(settings: Settings, host: HostReader, args: Arguments, examination?: Examination): Promise<Work>;
 }
 
 /** An installer with the problems of the files that it has read, which no answer in the wizard can fix. */

@@ -49,7 +49,14 @@ export interface CommandDefinition {
   /** The parts of its run; loaded when it starts. */
   readonly recipe?: () => Promise<Recipe>;
   /** What it does instead of a run, or around it; returns the exit code. */
-  readonly run?: (args: Arguments, context: ProcessContext, commands: Commands) => Promise<number>;
+  readonly run?: (args: Arguments, context: ProcessContext, table: CommandTable) => Promise<number>;
+}
+
+/** How a command reaches a run, its own or another command's, without importing it. */
+export interface CommandTable {
+  readonly recipe: (command: string) => Promise<Recipe>;
+  /** Runs the recipe of `args.command`, or shows its plan; returns the exit code. */
+  readonly start: (args: Arguments, context: ProcessContext) => Promise<number>;
 }
 
 /** The command without arguments. */

@@ -1,7 +1,7 @@
 import { EXIT } from '../engine/exit-codes';
 import type { Arguments } from '../installer';
 import type { ProcessContext } from '../run/process-context';
-import type { Commands } from './command';
+import { recipeOf, type Commands, type CommandTable } from './command';
 import { SITE, SSH } from './flags';
 import { withPathNote } from './path-note';
 import { SUPPLIES } from './supplies/table';
@@ -29,7 +29,7 @@ export const COMMANDS: Commands = {
     manner: 'prints',
     flags: ['yes', 'output', 'bundle', ...SITE, ...SSH],
     recipe: async () => (await import('./install/recipe')).installRecipe,
-    run: async (args, ...rest) => (await import('./start')).startRun({ ...args, planOnly: true }, ...rest),
+    run: (args, context, table) => table.start({ ...args, planOnly: true }, context),
   },
   prepare: {
     summary: 'prepare this host without installing a cluster, for example as the machine image of all nodes',
@@ -80,12 +80,11 @@ export const COMMANDS: Commands = {
     flags: ['output', 'cis', 'metrics', 'install-timer', 'off', 'yes', 'plan'],
     hosts: 'this one',
     recipe: async () => (await import('./doctor')).timerRecipe,
-    run: async (args, ...rest) => {
-      if (args.installTimer === true || args.off === true)
-        return (await import('./start')).startRun(args, ...rest);
+    run: async (args, context, table) => {
+      if (args.installTimer === true || args.off === true) return table.start(args, context);
       return args.cis === true
-        ? (await import('./doctor/cis')).cis(args, rest[0])
-        : (await import('./doctor')).doctor(args, rest[0]);
+        ? (await import('./doctor/cis')).cis(args, context)
+        : (await import('./doctor')).doctor(args, context);
     },
   },
   certs: {
@@ -285,7 +284,7 @@ export const COMMANDS: Commands = {
     manner: 'prints',
     flags: [...SITE, ...SSH],
     operands: { most: 1, what: 'the file to write' },
-    run: async (args, context) => (await import('./support-bundle')).bundleHere(args, context),
+    run: async (...all) => (await import('./support-bundle')).bundleHere(...all),
   },
   engine: {
     summary: 'internal: the process that performs a run independently of the terminal',
@@ -325,6 +324,10 @@ export async function runCommand(
 async function runOne(args: Arguments, context: ProcessContext, commands: Commands): Promise<number> {
   const { reportMissing } = await import('./missing-files');
   if (await reportMissing(args, context, commands[args.command]?.reads)) return EXIT.invalid;
-  const run = commands[args.command]?.run ?? (await import('./start')).startRun;
-  return withPathNote(args, context, within => run(args, within, commands));
+  const table: CommandTable = {
+    recipe: name => recipeOf(commands, name),
+    start: async (asked, within) => (await import('./start')).startRun(asked, within, commands, table),
+  };
+  const run = commands[args.command]?.run ?? table.start;
+  return withPathNote(args, context, within => run(args, within, table));
 }

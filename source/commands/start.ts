@@ -12,7 +12,7 @@ import { jsonListener, plainListener } from '../renderers/plain';
 import { problemsText } from '../renderers/texts';
 import type { HostState, Offers, OpenChanges, Opening, ScreensCommand, Titles } from '../screens/offers';
 import { attach, attachScreens, engineAtWork } from './attach';
-import { recipeOf, type Commands } from './command';
+import type { Commands, CommandTable } from './command';
 import { runHeadless } from '../run/headless';
 import { openInstaller } from '../run/installation';
 import { daemonOptionsOf, portsOf, type ProcessContext } from '../run/process-context';
@@ -28,11 +28,12 @@ export async function startRun(
   named: Arguments,
   context: ProcessContext,
   commands: Commands,
+  table: CommandTable,
 ): Promise<number> {
   const { print, complain, root } = context;
   const args = withKeyPath(root ? await withSnapshot(named) : named, context.workingDirectory);
   const open = async (other: Arguments): Promise<Opened> => {
-    const opened = await openInstaller(other, await recipeOf(commands, other.command), portsOf(context));
+    const opened = await openInstaller(other, await table.recipe(other.command), portsOf(context));
     return root
       ? { ...opened, installer: daemonInstaller(opened.installer, other, daemonOptionsOf(context)) }
       : opened;
@@ -53,10 +54,10 @@ export async function startRun(
     return EXIT.invalid;
   }
   const inPlain = async (command: string, yes: boolean, to: ProcessContext): Promise<number> =>
-    (commands[command]?.run ?? startRun)(
+    (commands[command]?.run ?? table.start)(
       { command, yes, output: 'plain', external: false, answers: {} },
       to,
-      commands,
+      table,
     );
   return showScreens({
     args,
@@ -75,7 +76,7 @@ export async function startRun(
       return texts.join('');
     },
     doctor: async () => (await import('./doctor')).health(),
-    supportBundle: async () => (await import('./support-bundle')).bundlePath(args, context),
+    supportBundle: async () => (await import('./support-bundle')).bundlePath(args, context, table),
   });
 }
 

@@ -14,7 +14,7 @@ import { PATIENCE_MS, type SettleOptions } from '../hosts/orphans';
 import { loadSettings, type RawInputs } from '../inputs/load';
 import { resolve } from '../inputs/resolve';
 import type { Settings } from '../inputs/settings';
-import type { Answers, Arguments, Installer, Opened, Recipe } from '../installer';
+import type { Answers, Arguments, Examination, Installer, Opened, Recipe } from '../installer';
 import { useRuntime } from '../runtime';
 import { registryStatus } from '../registry/presence';
 import { DEFAULT_KUBE_VERSION } from '../versions/table';
@@ -94,6 +94,8 @@ export async function openInstaller(
   const patient = askingTwice(host);
   // Such a command prints one diagnosis and one plan, and ends. The screens ask again and again.
   const planned = args.planOnly && args.output !== 'screens' ? waitingOnce(host) : patient;
+  /** The examination of the last checks, for the plan that follows them. A run examines afresh. */
+  const checked = new WeakMap<Settings, Examination>();
   const installer: Installer = {
     defaults,
     async settings(answers) {
@@ -131,14 +133,17 @@ export async function openInstaller(
       const remove = stream.add(listener);
       const others = await ports.others(settings, host);
       try {
-        const checks = await recipe.checks(settings, others.hosts, args);
+        const examination: Examination = {};
+        const checks = await recipe.checks(settings, others.hosts, args, examination);
         // It loads the YAML parser, which the first frame does not need.
         const { contextChecks } = await import('../cluster/certificates/admin-context');
-        return await preflight(
+        const found = await preflight(
           [...checks, ...(await contextChecks(host, recipe.command, settings.others))],
           patient,
           stream,
         );
+        if (found.fatal === 0) checked.set(settings, examination);
+        return found;
       } finally {
         await others.close();
         remove();
@@ -146,7 +151,9 @@ export async function openInstaller(
     },
     async plan(settings) {
       const reader = tolerant(planned);
-      const { stages, refused, ...work } = await recipe.work(settings, reader.host, args);
+      const examination = checked.get(settings);
+      checked.delete(settings);
+      const { stages, refused, ...work } = await recipe.work(settings, reader.host, args, examination);
       const notes = work.notes ?? (refused ? [`${refused.message} ${refused.hint ?? ''}`.trim()] : []);
       const others = await ports.others(settings, host);
       const steps = await plan(stages, {
@@ -251,7 +258,7 @@ async function perform(open: OpenRun): ReturnType<typeof run> {
     explainTimeout: async failure =>
       (await import('../cluster/causes/refused-pods')).withRefusals(host, settings, failure),
     ...(observers === undefined ? {} : { observers }),
-    ...(summarize === undefined ? {} : { summarize }),
+    ...(summarize === undefined ? {} : { summarize: () => summarize(reader) }),
   }).finally(() => Promise.all([others.close(), undo.files.close()]));
 }
 

@@ -4,16 +4,15 @@ import { askingTwice } from '../../cluster/required-answers';
 import { EXIT } from '../../engine/exit-codes';
 import type { HostReader } from '../../engine/host';
 import { LocalHost } from '../../hosts/local';
-import type { Commands } from '../command';
+import type { CommandTable } from '../command';
 import { renewalWork } from './renew';
 import type { ProcessContext } from '../../run/process-context';
-import { startRun } from '../start';
 
 /** Renews certificates. Without prompts, there is a run only if there is something to do: the masters' timers ask every day. */
 export async function renewCertificates(
   args: Arguments,
   context: ProcessContext,
-  commands: Commands,
+  table: CommandTable,
   host: HostReader = new LocalHost(),
 ): Promise<number> {
   if (args.output === 'plain' && args.planOnly !== true && args.words === undefined && context.root) {
@@ -23,7 +22,7 @@ export async function renewCertificates(
       return EXIT.done;
     }
   }
-  return startRun(args, context, commands);
+  return table.start(args, context);
 }
 
 /** The notes of the plan, if nothing is due. */

@@ -14,7 +14,7 @@ import { validSettings } from '../../run/headless';
 import { openInstaller } from '../../run/installation';
 import { portsOf, type ProcessContext } from '../../run/process-context';
 import { either } from '../../run/interruptions';
-import { recipeOf, type Commands } from '../command';
+import type { CommandTable } from '../command';
 
 /**
  * Prints the command that joins a worker, after creating a new token if the old one has expired.
@@ -82,10 +82,10 @@ export async function printJoinCommand(options: {
 export async function joinCommand(
   args: Arguments,
   context: ProcessContext,
-  commands: Commands,
+  table: CommandTable,
 ): Promise<number> {
   const { signal, hangUp, print, complain } = context;
-  const opened = await openInstaller(args, await recipeOf(commands, args.command), portsOf(context));
+  const opened = await openInstaller(args, await table.recipe(args.command), portsOf(context));
   const stop = either(signal, hangUp);
   return printJoinCommand({ ...opened, host: new LocalHost(), signal: stop, print, complain });
 }

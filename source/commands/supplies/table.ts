@@ -109,9 +109,9 @@ export const SUPPLIES: Readonly<Record<string, CommandDefinition>> = {
     reads: true,
     hosts: 'this one',
     recipe: async () => (await import('./bundle/unpack')).unpackRecipe,
-    run: async (args, context, commands) => {
+    run: async (args, context, table) => {
       const words = [(await import('./images')).fileIn(args, context)];
-      return (await import('../start')).startRun({ ...args, words }, context, commands);
+      return table.start({ ...args, words }, context);
     },
   },
   'bundle serve': {

@@ -8,7 +8,7 @@ import { LocalHost } from '../../hosts/local';
 import type { Problem } from '../../inputs/settings';
 import type { Arguments, Opened } from '../../installer';
 import { problemsText } from '../../renderers/texts';
-import { installRecipe } from '../install/recipe';
+import { DEFAULT_COMMAND, type CommandTable } from '../command';
 import { openInstaller } from '../../run/installation';
 import { portsOf, type ProcessContext } from '../../run/process-context';
 import { tarball, collect, type Collected, settingsParts } from './collect';
@@ -83,20 +83,24 @@ export async function supportBundle(args: Arguments, context: BundleContext): Pr
 }
 
 /** The same for this host; the first printed line is the bundle's path. */
-export function bundleHere(args: Arguments, context: ProcessContext): Promise<number> {
+export function bundleHere(args: Arguments, context: ProcessContext, table: CommandTable): Promise<number> {
   return supportBundle(args, {
     ...context,
     host: new LocalHost(),
-    openInstaller: () => openInstaller(args, installRecipe, portsOf(context)),
+    openInstaller: async () => openInstaller(args, await table.recipe(DEFAULT_COMMAND), portsOf(context)),
   });
 }
 
 /** Returns the path of a new support bundle, for the screens; rejects with the error message. */
-export async function bundlePath(args: Arguments, context: ProcessContext): Promise<string> {
+export async function bundlePath(
+  args: Arguments,
+  context: ProcessContext,
+  table: CommandTable,
+): Promise<string> {
   const messages: string[] = [];
   const say = (text: string): number => messages.push(text);
   const asked = { ...args, command: 'support-bundle', words: [] };
-  const code = await bundleHere(asked, { ...context, print: say, complain: say });
+  const code = await bundleHere(asked, { ...context, print: say, complain: say }, table);
   const [line = ''] = messages.join('').split('\n');
   if (code !== EXIT.done) throw new Error(line);
   return line;

@@ -1,6 +1,5 @@
 import { beforeAll, expect, it, vi } from 'vitest';
 import { renewCertificates } from '../../../source/commands/certs/start-renewal';
-import { COMMANDS } from '../../../source/commands';
 import { LEASE_NAME } from '../../../source/steps/shared/lease-object';
 import type { ProcessContext } from '../../../source/run/process-context';
 import type { Installed } from '../readd/installed';
@@ -10,8 +9,7 @@ import { RenewHost } from './renew-host';
 
 const args = { ...given, command: 'certs renew' };
 const context = { root: true, print: vi.fn() } as Partial<ProcessContext> as ProcessContext;
-const recipe = () => Promise.reject(new Error('the checks begin'));
-const commands = { ...COMMANDS, 'certs renew': { ...COMMANDS.install, recipe } };
+const start = () => Promise.reject(new Error('the checks begin'));
 let young: Installed;
 
 beforeAll(async () => {
@@ -26,8 +24,8 @@ it('while another master has the lease, certs renew succeeds only if nothing is 
     const lease = { metadata: { resourceVersion: String(version) }, spec: { holderIdentity: 'master2' } };
     return { status: 200, headers: {}, body: JSON.stringify(lease), roundTripMs: 1 };
   });
-  expect(await renewCertificates(args, context, commands, host)).toBe(0);
-  await expect(renewCertificates({ ...args, all: true }, context, commands, host)).rejects.toThrow(
+  expect(await renewCertificates(args, context, { start }, host)).toBe(0);
+  await expect(renewCertificates({ ...args, all: true }, context, { start }, host)).rejects.toThrow(
     'the checks begin',
   );
 });
