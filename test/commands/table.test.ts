@@ -7,7 +7,7 @@ import { helpText, bashCompletion, manPage } from '../../source/commands/help';
 import { COMMANDS, runCommand } from '../../source/commands/index';
 import { parseArguments } from '../../source/commands/parse';
 import type { ProcessContext } from '../../source/run/process-context';
-import { screensCommands, startRun, titlesOf } from '../../source/commands/start';
+import { screensCommands, titlesOf } from '../../source/commands/start';
 import type { Recipe } from '../../source/installer';
 import type { ScreensCommand } from '../../source/screens/offers';
 import { temporaryDirectory } from '../support/temporary-directory';
@@ -168,7 +168,7 @@ it('a link such as latest.db is resolved before a restore, as its target may cha
     external: false,
     answers: {},
   } as const;
-  await startRun(
+  await runCommand(
     { ...asked, snapshot: `${directory}/latest.db` },
     { ...context, root: true },
     { ...COMMANDS, 'readd-member': readd },
