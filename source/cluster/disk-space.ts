@@ -13,7 +13,7 @@ import type { HostReader } from '../engine/host';
 import { ask, lines } from '../hosts/ask';
 import { runtime } from '../runtime';
 import type { RuntimeInfo } from '../runtime/runtime';
-import { nearestDirectory } from '../preflight/directory';
+import { nearestDirectory } from '../hosts/file-system';
 import { ETCD_DATA, SNAPSHOTS } from '../hosts/paths';
 
 const GIB = 1024 ** 3;

@@ -4,7 +4,7 @@ import { ETCD_CLUSTER_MANIFEST, ETCD_DATA, ETCD_INIT_MANIFEST } from '../hosts/p
 import { ask } from '../hosts/ask';
 import type { EtcdTimings } from '../inputs/settings';
 import { fsyncLimitMs } from '../inputs/timings';
-import { fileSystemOf, nearestDirectory, NETWORK } from './directory';
+import { fileSystemOf, nearestDirectory, NETWORK } from '../hosts/file-system';
 import { inlineShell } from '../engine/shell';
 
 /** If half of the first writes are slow, a hundred would only take longer to show the same. */

@@ -4,7 +4,7 @@ import type { HostReader } from '../engine/host';
 import { ask, isFinished, present } from '../hosts/ask';
 import { ADMIN_KUBECONFIG, HELM_CLIENT } from '../hosts/paths';
 import type { Settings } from '../inputs/settings';
-import { nearestDirectory } from './directory';
+import { nearestDirectory } from '../hosts/file-system';
 import { inlineShell } from '../engine/shell';
 
 /** The files in root's home are written when the cluster already runs. On a finished one, they may have been protected since. */

@@ -11,7 +11,7 @@ import { publicImage } from '../inputs/public-images';
 import { runtime } from '../runtime';
 import type { Puller } from '../runtime/puller';
 import { pendingRepositories } from '../steps/node/package-sources';
-import { resolve } from './transaction';
+import { resolve } from '../packages/transaction';
 
 /** Checks every image in its registry, with the same requests as the runtime, before anything is changed. */
 export function images(settings: Settings): Check {

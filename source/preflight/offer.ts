@@ -7,7 +7,7 @@ import { LAST_RELEASES, LIST_KUBELETS, parseOffer } from '../versions/on-offer';
 import { usesPublicSources } from '../steps/node/package-sources';
 import { nameOf } from '../steps/node/packages';
 import { unwrittenRepository } from '../steps/node/yum-repository';
-import { askYum, queryYum } from './transaction';
+import { askYum, queryYum } from '../packages/transaction';
 
 /** The versions of packages in the repositories, by name: "kubelet-1.20.2" is queried as "kubelet". */
 export async function packageVersions(

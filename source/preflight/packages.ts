@@ -30,7 +30,7 @@ import { complaints, fixFor, lastMessage, unavailable } from '../steps/node/yum-
 import { packageVersions } from './offer';
 import { signatures } from './signatures';
 import { undelivered } from './undelivered';
-import { TIMEOUT_MS, askYum, resolve, type YumOptions, type Transaction } from './transaction';
+import { TIMEOUT_MS, askYum, resolve, type YumOptions, type Transaction } from '../packages/transaction';
 
 /**
  * Lets yum resolve the installation, with all dependencies, from the same repositories and with the same options, without installing anything.

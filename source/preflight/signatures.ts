@@ -3,7 +3,7 @@ import type { HostReader } from '../engine/host';
 import { ask } from '../hosts/ask';
 import { isYes, readYumConfiguration } from '../packages/yum-configuration';
 import type { Settings } from '../inputs/settings';
-import type { Resolved } from './transaction';
+import type { Resolved } from '../packages/transaction';
 
 /** Checks how packages are verified: by a signature, or by TLS. Without both there is a warning, as for images over plain HTTP. */
 export async function signatures(

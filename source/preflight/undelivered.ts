@@ -3,7 +3,7 @@ import type { HostReader } from '../engine/host';
 import { ask, lines } from '../hosts/ask';
 import { KUBE_PACKAGES } from '../steps/node/packages';
 import { readYumConfiguration } from '../packages/yum-configuration';
-import type { Resolved } from './transaction';
+import type { Resolved } from '../packages/transaction';
 
 /**
  * $1 is the URL of a repository, the rest are packages. Prints the path and status of each that the metadata lists, and the server does not return.

@@ -1,7 +1,7 @@
 import { check, fatal, ok, warning } from '../engine/check';
 import { ask } from '../hosts/ask';
 import { runtime } from '../runtime';
-import { fileSystemOf, nearestDirectory, NETWORK } from './directory';
+import { fileSystemOf, nearestDirectory, NETWORK } from '../hosts/file-system';
 import { inlineShell } from '../engine/shell';
 
 /** overlayfs requires a local file system, and of XFS one with ftype=1, the default of EL7 since 7.3. */

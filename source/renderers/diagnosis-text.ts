@@ -8,7 +8,7 @@ import {
   sourceName,
   verdictText,
 } from '../cluster/diagnosis';
-import { table } from './texts';
+import { table } from '../engine/format';
 
 function memberCells(member: ExaminedMember): readonly string[] {
   const { name, role, address, id = '-' } = member;

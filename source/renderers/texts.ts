@@ -1,5 +1,6 @@
 import type { Summary } from '../engine/event';
 import type { FailureReport } from '../engine/failure';
+import { table } from '../engine/format';
 import { visible } from '../engine/printable';
 import { changeText, stepTitle } from '../engine/view/stage';
 import type { Problem } from '../inputs/settings';
@@ -66,16 +67,6 @@ export function wrapped(text: string, columns: number): readonly string[] {
     else lines[lines.length - 1] = `${last} ${word}`;
   }
   return lines;
-}
-
-export function table(rows: readonly (readonly string[])[]): readonly string[] {
-  const widths = (rows[0] ?? []).map((_, column) => Math.max(...rows.map(row => (row[column] ?? '').length)));
-  return rows.map(row =>
-    row
-      .map((cell, column) => cell.padEnd(widths[column] ?? 0))
-      .join('  ')
-      .trimEnd(),
-  );
 }
 
 /** The information for the operator at the end, as plain lines. */

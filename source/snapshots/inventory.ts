@@ -3,7 +3,7 @@ import type { HostReader } from '../engine/host';
 import { count } from '../engine/format';
 import { readText, ask } from '../hosts/ask';
 import { SNAPSHOT_PROGRAM } from '../hosts/paths';
-import { table } from '../renderers/texts';
+import { table } from '../engine/format';
 import { timeOf, snapshotPaths, verdictPath } from './data';
 import {
   LAST_SCHEDULED,

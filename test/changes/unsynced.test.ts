@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { damagedPackages, packages as checkPackages } from '../../source/preflight/packages';
-import { queryYum } from '../../source/preflight/transaction';
+import { queryYum } from '../../source/packages/transaction';
 import { packages } from '../../source/steps/node/packages';
 import { pullStep } from '../../source/steps/node/pull-images';
 import { readUnit } from '../../source/hosts/ask';

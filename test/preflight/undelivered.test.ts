@@ -3,7 +3,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { gzipSync } from 'node:zlib';
 import { expect, it } from 'vitest';
 import { undelivered } from '../../source/preflight/undelivered';
-import { parseTransaction } from '../../source/preflight/transaction';
+import { parseTransaction } from '../../source/packages/transaction';
 import { temporaryDirectory } from '../support/temporary-directory';
 import { yumResolves } from '../support/yum';
 import { El7 } from '../steps/node/el7';

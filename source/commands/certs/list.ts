@@ -12,7 +12,8 @@ import { Failure } from '../../engine/failure';
 import { LocalHost } from '../../hosts/local';
 import type { Arguments } from '../../installer';
 import { MINUTE_MS } from '../../pki/holds';
-import { COLUMNS, table, wrapped } from '../../renderers/texts';
+import { COLUMNS, wrapped } from '../../renderers/texts';
+import { table } from '../../engine/format';
 import { printResult, type ProcessContext, requireRoot } from '../../run/process-context';
 
 /** Prints all certificates that this host can list. Returns 1 if one is damaged, has expired or expires soon. */

@@ -24,7 +24,7 @@ import { packages } from '../../preflight/packages';
 import { root } from '../../preflight/root';
 import { readFlags } from '../../steps/node/kubelet-arguments';
 import { registryOf } from '../../steps/node/runtime';
-import { healthProblemOf } from '../upgrade/check';
+import { healthProblemOf } from '../../preflight/master-health';
 import { migrationStages } from './index';
 import { nodeSettings, readMigration, type Migration } from './migration';
 import { isSystem, podImages, missingProxies } from './steps/prepare';

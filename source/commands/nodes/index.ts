@@ -15,7 +15,7 @@ import type { Master } from '../../inputs/master';
 import type { Arguments } from '../../installer';
 import { askApi, items, type Node } from '../../kubernetes/api/api';
 import { deletedNode, internalAddress, isReady } from '../../kubernetes/masters/node';
-import { table } from '../../renderers/texts';
+import { table } from '../../engine/format';
 import { roleLabels } from '../../versions/table';
 import { PATIENT_MS, TimeLimitedHost } from '../doctor/cluster';
 import { problem, type Found } from '../doctor/examination';

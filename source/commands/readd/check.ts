@@ -4,21 +4,11 @@ import { admission } from '../../cluster/causes/admission';
 import { duplicateNodes } from '../../cluster/network/duplicate-nodes';
 import { etcdView } from '../../cluster/etcd/view';
 import { unstoredFlags } from '../../cluster/record/manifest-edits';
-import { readRecord, recordOf } from '../../cluster/record/record';
+import { recordOf } from '../../cluster/record/record';
 import { readStored } from '../../cluster/record/stored';
-import {
-  caution,
-  check,
-  ok,
-  refusing,
-  warning,
-  type Check,
-  type fatal,
-  type Finding,
-} from '../../engine/check';
+import { caution, check, refusing, warning, type Check, type Finding } from '../../engine/check';
 import type { HostReader } from '../../engine/host';
 import { listed } from '../../engine/format';
-import { KEEPALIVED_CONFIGURATION, KEEPALIVED_MANIFEST } from '../../hosts/paths';
 import {
   noSourceText,
   OWN,
@@ -26,7 +16,6 @@ import {
   type ExaminedMember,
   type RestoreSource,
 } from '../../cluster/diagnosis';
-import { askNodes, isReporting, masterReport } from '../../kubernetes/masters/node';
 import { neededFiles } from '../../preflight/needed-files';
 import { noRoomForMember } from '../../steps/etcd/transfer';
 import { newMember } from '../../steps/etcd/member-addition';
@@ -213,30 +202,4 @@ function restoreHint(diagnosis: Diagnosis, flags: ReaddFlags): string {
   );
   const first = chosen === undefined ? '' : 'the first of these, or from ';
   return `With --accept-data-loss, it is restored from ${first}the one that \`readd-member --snapshot\` names: ${listed.join(' ')}`;
-}
-
-/** Manually edited files are not updated. keepalived would then never get new addresses or CAs, and two masters could take the VIP. */
-export function keepalivedRestarts(
-  problem: typeof fatal,
-  {
-    leaving = [],
-    files = [KEEPALIVED_MANIFEST, KEEPALIVED_CONFIGURATION],
-  }: Partial<Record<'leaving' | 'files', readonly string[] | undefined>> = {},
-): Check {
-  return check('keepalived', 'keepalived', async host => {
-    const record = await readRecord(host);
-    const nodes = (record && (await askNodes(host, apiAccess(record.here)))) ?? [];
-    const findings = files.flatMap(path => {
-      const edited = nodes
-        .filter(node => isReporting(node) && masterReport(node)?.changed.includes(path))
-        .map(({ metadata }) => metadata.name)
-        .filter(name => !leaving.some(one => one.toLowerCase() === name));
-      if (edited.length === 0) return [];
-      return problem(
-        `${path} on ${listed(edited)} was changed by someone else, so keepalived there cannot be restarted with its new configuration`,
-        `Move the file away there, on one master after the other: the stored version is restored within a minute. Repeat your change afterwards.`,
-      );
-    });
-    return findings.length === 0 ? ok('nobody else has changed its files') : findings;
-  });
 }

@@ -2,7 +2,6 @@ import { apiAccess } from '../../cluster/access';
 import { OWN, type Diagnosis } from '../../cluster/diagnosis';
 import { etcdMembers } from '../../cluster/observers/etcd-members';
 import { masters } from '../../cluster/observers/masters';
-import { vipHolder } from '../../cluster/etcd/membership';
 import { recordedSettings, readRecord, recordOf, type ClusterRecord } from '../../cluster/record/record';
 import { withNetworkNotes } from '../../cluster/network/network-faults';
 import { caution } from '../../engine/check';
@@ -11,16 +10,15 @@ import type { FailureReport } from '../../engine/failure';
 import type { HostReader } from '../../engine/host';
 import { sequence, stageSequence } from '../../engine/schedule';
 import { present, readText } from '../../hosts/ask';
-import { ADMIN_KUBECONFIG, KEPT_PROGRAM, LAUNCHER, RENEWAL_TIMER } from '../../hosts/paths';
+import { KEPT_PROGRAM, LAUNCHER, RENEWAL_TIMER } from '../../hosts/paths';
 import type { Loaded } from '../../inputs/load';
-import type { Master } from '../../inputs/master';
 import type { Settings } from '../../inputs/settings';
 import type { Arguments, Work, Recipe } from '../../installer';
 import { kindsOf, quorumOf, quorumText } from '../../kubernetes/etcd/cluster';
 import { askNodes } from '../../kubernetes/masters/node';
 import { otherRun } from '../../preflight/other-run';
 import { isLauncher, keepProgram, renewalTimer } from '../../steps/renewal/automatic-renewal';
-import { summarize } from '../../steps/verify/summary';
+import { summaryOf } from '../../steps/verify/summary';
 import { restoreStages } from '../../steps/restore';
 import { unfinishedAttempt, attemptFor } from '../../snapshots/attempt';
 import { keysFor } from '../../snapshots/encryption';
@@ -31,10 +29,11 @@ import { masterNamed, savedMasters } from '../../snapshots/snapshot-masters';
 import { findSources } from '../../snapshots/sources';
 import { giveUpStages } from '../../steps/restore/give-up';
 import { restoreNotes } from '../../steps/restore/start';
-import { keepalivedRestarts, settled, sourceOf, verdictCheck } from './check';
+import { settled, sourceOf, verdictCheck } from './check';
+import { keepalivedRestarts } from '../../preflight/keepalived';
 import { examine } from '../../diagnosis/examine';
 import { clearStages, readdStages } from '../../steps/masters';
-import { type Readd, readdOf } from '../../steps/masters/replacement';
+import { type Readd, readdOf, withHolder } from '../../steps/masters/replacement';
 
 /**
  * Determines the work of readd-member on this cluster. If all members are healthy, only the end remains:
@@ -77,12 +76,6 @@ export async function recoveryWork(host: HostReader, args: Arguments): Promise<W
       withNetworkNotes(host, readd, summaryOf(host, readd.settings, readd.here, backNotes(readd, diagnosis))),
     notes: [summary, quorum],
   };
-}
-
-/** With the master that has the VIP now. */
-export async function withHolder(host: HostReader, readd: Readd): Promise<Readd> {
-  const holder = await vipHolder(host, readd.settings, readd.here);
-  return holder === undefined ? readd : { ...readd, holder: holder.hostname };
 }
 
 /** A run comes after successful checks, so the state has changed since then. A plan may come without them. */
@@ -256,18 +249,6 @@ function membersNotes({ due, steady, away }: Readd, { members }: Diagnosis): rea
     'An old host of the same name must not come back with its old disk: its kubelet would register as the same node.',
     'Earlier etcd data there, if any, is in /var/lib/etcd/member.before-…; delete it when it is not needed any more.',
   ];
-}
-
-/** The summary of a run that changed the masters. */
-export async function summaryOf(
-  host: HostReader,
-  settings: Settings,
-  here: Master,
-  notes: readonly string[],
-): Promise<Summary> {
-  const [summary, own] = await Promise.all([summarize(host, settings, here), host.stat(ADMIN_KUBECONFIG)]);
-  const kubeconfig = own === undefined ? '/etc/kubernetes/admin.conf' : summary.kubeconfig;
-  return { ...summary, kubeconfig, notes };
 }
 
 /** Replaces masters whose etcd is lost. It uses the cluster's own record, without a variables file. */

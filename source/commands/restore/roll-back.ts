@@ -30,7 +30,7 @@ import { lacksKubelet, removalOf, type Planned } from '../../steps/masters/remov
 import { leaveEtcd } from '../../steps/masters/leave';
 import { survey } from '../../diagnosis/survey';
 import { readdOut } from '../../steps/masters/remove-member';
-import { summaryOf } from '../readd/recipe';
+import { summaryOf } from '../../steps/verify/summary';
 import { restoreStages } from '../../steps/restore';
 import {
   attemptFor,

@@ -1,13 +1,9 @@
 import { recordedSettings, type ClusterRecord, recordOf } from '../../cluster/record/record';
-import type { ShownValue } from '../../engine/event';
 import type { HostReader } from '../../engine/host';
 import { sequence } from '../../engine/schedule';
 import type { Step } from '../../engine/step';
 import { stamp } from '../../engine/format';
 import type { Loaded } from '../../inputs/load';
-import type { Problem } from '../../inputs/settings';
-import { sshAccess, rawSsh } from '../../inputs/ssh';
-import { shownProblem } from '../../inputs/variables-file';
 import type { Arguments, Recipe } from '../../installer';
 import { root } from '../../preflight/root';
 import { sameRuntime } from '../../preflight/same-runtime';
@@ -20,6 +16,7 @@ import { snapshotProgram } from '../../cluster/etcd/etcdctl';
 import { check, fatal, ok, warning, type Check, type Finding } from '../../engine/check';
 import { lines } from '../../hosts/ask';
 import type { Master } from '../../inputs/master';
+import { refused, withSsh } from '../../run/ssh-settings';
 
 export const saveRecipe: Recipe = {
   command: 'snapshot save',
@@ -66,27 +63,7 @@ export const scheduleRecipe: Recipe = {
 function scheduleSettings(host: HostReader, args: Arguments): Promise<Loaded> {
   const schedule = scheduleOf(args);
   const problems = 'problems' in schedule ? schedule.problems : [];
-  return withSsh(host, args, problems, () => recordedSettings(host, args));
-}
-
-/** The cluster's recorded settings plus the --ssh options. Calls `load` if neither has problems. */
-export async function withSsh(
-  host: HostReader,
-  args: Arguments,
-  problems: readonly Problem[],
-  load: () => Promise<Loaded>,
-): Promise<Loaded> {
-  const found = { problems: [...problems], shown: [] as ShownValue[] };
-  const inputs = args.ssh && rawSsh(args.ssh, process.cwd());
-  const ssh = await sshAccess(found, host, inputs);
-  const loaded = refused(found.problems) ?? (await load());
-  if ('problems' in loaded || ssh === undefined) return loaded;
-  const { settings } = loaded;
-  return { settings: { ...settings, ssh, values: [...settings.values, ...found.shown] } };
-}
-
-function refused(problems: readonly Problem[]): Loaded | undefined {
-  return problems.length === 0 ? undefined : { problems: problems.map(shownProblem) };
+  return withSsh(host, args.ssh, problems, () => recordedSettings(host, args));
 }
 
 function stageOf(title: string, steps: readonly Step[]): Awaited<ReturnType<Recipe['work']>> {

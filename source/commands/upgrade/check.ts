@@ -1,9 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { apiAccess } from '../../cluster/access';
 import { manifestVersion, runningVersions } from '../../cluster/record/control-plane-version';
-import { apiserverHealthyOn, areVoters } from '../../cluster/etcd/health';
 import { manifestFault } from '../../cluster/record/manifest-edits';
-import { unmet } from '../../engine/condition';
 import { check, fatal, ok, orOk, warning, type Check, type Finding } from '../../engine/check';
 import { okBody, type HostReader } from '../../engine/host';
 import { listed } from '../../engine/format';
@@ -12,10 +10,10 @@ import { KUBELET_SYSCONFIG, BUNDLE_REGISTRY, APISERVER_MANIFEST } from '../../ho
 import { runtimeHere } from '../../inputs/container-runtime';
 import { namesOf, type Master } from '../../inputs/master';
 import type { Settings } from '../../inputs/settings';
-import { apiRequest, askApi, items, type ApiAccess } from '../../kubernetes/api/api';
+import { apiRequest, askApi, items } from '../../kubernetes/api/api';
 import { FLANNEL_POLICY } from '../../kubernetes/addons/flannel';
 import type { KubeObject } from '../../kubernetes/api/objects';
-import { kubeletVersionOf, askNodes, isReporting, nodeReady, refusalOf } from '../../kubernetes/masters/node';
+import { kubeletVersionOf, askNodes, isReporting, refusalOf } from '../../kubernetes/masters/node';
 import { imagesMissing } from '../../registry/presence';
 import { RUNTIMES } from '../../runtime';
 import { bugsOf, firstGood } from '../../versions/outlook';
@@ -29,6 +27,7 @@ import { apiHost, lostManifests, readKept } from './steps/backup';
 import { readDrain } from '../../steps/node/drain';
 import type { Upgrade } from './upgrade';
 import { recordOf } from '../../cluster/record/record';
+import { healthProblemOf } from '../../preflight/master-health';
 
 type Masters = Pick<Upgrade, 'here' | 'settings'>;
 
@@ -133,19 +132,6 @@ function notWell({ hostname }: Master, fault: string, uptime: number): Finding {
       ? `This host booted ${uptime} s ago, and the cluster may still be starting. Try again in a few minutes. If this persists, see kube-el7-install doctor.`
       : 'See kube-el7-install doctor, and repair it before the upgrade.',
   );
-}
-
-/** What is wrong with a master's etcd, apiserver or node; undefined if nothing is. */
-export async function healthProblemOf(
-  host: HostReader,
-  access: ApiAccess,
-  master: Master,
-): Promise<string | undefined> {
-  const questions = [...areVoters([master]), apiserverHealthyOn(master), nodeReady(access, master.hostname)];
-  const lacking = await unmet(host, questions);
-  return lacking.length > 0
-    ? `these checks fail: ${lacking.map(({ title }) => title).join(', ')}`
-    : undefined;
 }
 
 /** What to do with a master that could not be upgraded from here. */

@@ -26,7 +26,7 @@ import { packages } from '../../preflight/packages';
 import { root } from '../../preflight/root';
 import { ssh } from '../../preflight/ssh';
 import { summarize } from '../../steps/verify/summary';
-import { withSsh } from '../snapshot/recipe';
+import { withSsh } from '../../run/ssh-settings';
 import {
   keptFlags,
   knownBugs,
@@ -57,7 +57,7 @@ import { shell } from '../../engine/shell';
 /** Upgrades a cluster, using its recorded settings. Reads no variables file. */
 export const upgradeRecipe: Recipe = {
   command: 'upgrade',
-  settings: (host, args) => withSsh(host, args, [], () => upgradedSettings(host, args)),
+  settings: (host, args) => withSsh(host, args.ssh, [], () => upgradedSettings(host, args)),
   checks(settings, reached) {
     // Another node may have another container runtime than this host, and an upgrade installs none.
     const theirPackages = packages(settings, { withRuntime: false });

@@ -5,6 +5,8 @@ import type { Master } from '../../inputs/master';
 import type { Settings } from '../../inputs/settings';
 import type { EtcdAlarm } from '../../kubernetes/etcd/cluster';
 import type { MemberAddition } from '../etcd/member-addition';
+import { vipHolder } from '../../cluster/etcd/membership';
+import type { HostReader } from '../../engine/host';
 
 /** One master that is replaced. */
 export interface Replacement {
@@ -123,4 +125,10 @@ export function readdOf(record: ClusterRecord, diagnosis: Diagnosis): Readd {
         }),
     ),
   };
+}
+
+/** With the master that has the VIP now. */
+export async function withHolder(host: HostReader, readd: Readd): Promise<Readd> {
+  const holder = await vipHolder(host, readd.settings, readd.here);
+  return holder === undefined ? readd : { ...readd, holder: holder.hostname };
 }

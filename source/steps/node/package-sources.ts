@@ -19,7 +19,7 @@ import {
 } from '../../packages/sources';
 import { onlyBundle } from '../../packages/yum';
 import { readYumConfiguration } from '../../packages/yum-configuration';
-import { resolve } from '../../preflight/transaction';
+import { resolve } from '../../packages/transaction';
 import { unavailable } from './yum-errors';
 import { neededPackages, nameOf } from './packages';
 import { unwrittenRepository } from './yum-repository';

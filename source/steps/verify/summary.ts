@@ -200,3 +200,15 @@ function tillerNotes({ tiller, facts }: Settings): readonly string[] {
     ? ['Helm 3 does not need tiller: if you use only Helm 3, set TILLER=no.']
     : ['tiller is not installed: Helm 3 does not need it. For Helm 2, set TILLER=yes and run again.'];
 }
+
+/** The summary of a run that changed the masters. */
+export async function summaryOf(
+  host: HostReader,
+  settings: Settings,
+  here: Master,
+  notes: readonly string[],
+): Promise<Summary> {
+  const [summary, own] = await Promise.all([summarize(host, settings, here), host.stat(ADMIN_KUBECONFIG)]);
+  const kubeconfig = own === undefined ? '/etc/kubernetes/admin.conf' : summary.kubeconfig;
+  return { ...summary, kubeconfig, notes };
+}

@@ -9,7 +9,7 @@ import { readStored } from '../../../source/cluster/record/stored';
 import { takeOverRenewal } from '../../../source/steps/renewal/automatic-renewal';
 import { apiserverCertificate } from '../../../source/steps/certificates/cluster-certificates';
 import { vipCertificate } from '../../../source/commands/masters/steps/vip';
-import { keepalivedRestarts } from '../../../source/commands/readd/check';
+import { keepalivedRestarts } from '../../../source/preflight/keepalived';
 import { desiredStep } from '../../../source/changes/desired';
 import { fatal } from '../../../source/engine/check';
 import { KEEPALIVED_CONFIGURATION, PKI } from '../../../source/hosts/paths';

@@ -37,7 +37,7 @@ import { root } from '../../../preflight/root';
 import { endLease, takeLease } from '../../../steps/shared/lease';
 import { masterCopies } from '../../../steps/stored-files/master-files';
 import { summarize } from '../../../steps/verify/summary';
-import { keepalivedRestarts } from '../../readd/check';
+import { keepalivedRestarts } from '../../../preflight/keepalived';
 import { authorities, clock } from '../check';
 import { renewControlPlane, renewEnd } from '../../../steps/renewal/control-plane';
 import { restartEtcd } from '../../../steps/renewal/etcd-pod';

@@ -4,7 +4,7 @@ import { object, parseObject, text } from '../../../engine/json';
 import { LocalHost } from '../../../hosts/local';
 import { BUNDLE_KEY } from '../../../hosts/paths';
 import type { Arguments } from '../../../installer';
-import { table } from '../../../renderers/texts';
+import { table } from '../../../engine/format';
 import { fileIn } from '../images';
 import { printResult, type ProcessContext } from '../../../run/process-context';
 import {

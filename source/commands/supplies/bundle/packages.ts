@@ -12,7 +12,7 @@ import { REPOSITORY_FILE } from '../../../hosts/paths';
 import { buildRepository } from '../../../packages/official-binaries';
 import type { Settings } from '../../../inputs/settings';
 import { unavailable } from '../../../steps/node/yum-errors';
-import { askYum, parseTransaction } from '../../../preflight/transaction';
+import { askYum, parseTransaction } from '../../../packages/transaction';
 import { possiblePackages } from '../../../steps/node/packages';
 import { readYumConfiguration } from '../../../packages/yum-configuration';
 import { pendingRepositories } from '../../../steps/node/package-sources';

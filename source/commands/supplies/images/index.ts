@@ -7,7 +7,7 @@ import type { Settings } from '../../../inputs/settings';
 import { shownProblem } from '../../../inputs/variables-file';
 import type { Arguments } from '../../../installer';
 import { usedImages } from '../../../registry/needed';
-import { table } from '../../../renderers/texts';
+import { table } from '../../../engine/format';
 import { runtime } from '../../../runtime';
 import { printResult, type ProcessContext, siteSettings } from '../../../run/process-context';
 import { kubeadmLines, onlyOfKubeadm } from './kubeadm';

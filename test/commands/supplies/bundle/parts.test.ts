@@ -3,7 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { expect, it, vi } from 'vitest';
 import { verifySignatures } from '../../../../source/commands/supplies/bundle/package-signatures';
 import { untilIdle } from '../../../../source/commands/supplies/bundle/serve';
-import { askYum } from '../../../../source/preflight/transaction';
+import { askYum } from '../../../../source/packages/transaction';
 import { BUNDLE, REPOSITORY_FILE } from '../../../../source/hosts/paths';
 import { FakeHost } from '../../../support/fake-host';
 

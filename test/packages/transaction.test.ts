@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import { packages } from '../../source/preflight/packages';
-import { parseTransaction } from '../../source/preflight/transaction';
+import { parseTransaction } from '../../source/packages/transaction';
 import { DNF, WANTED, yumResolves, yumTable } from '../support/yum';
 import { settingsWith } from '../steps/node/el7';
-import { asking, found } from './found';
+import { asking, found } from '../preflight/found';
 
 /** EL7's own docker on 80 columns: its version leaves too little room for the word "Repository", so yum breaks the heading, too. */
 const BROKEN = `Dependencies Resolved

@@ -1,5 +1,5 @@
-import { CLEAN_METADATA, PASS_EXCLUDES, PASS_OWN_EXCLUDES, repositoryFlags } from '../packages/yum';
-import type { YumAction } from '../packages/yum';
+import { CLEAN_METADATA, PASS_EXCLUDES, PASS_OWN_EXCLUDES, repositoryFlags } from './yum';
+import type { YumAction } from './yum';
 import type { HostReader } from '../engine/host';
 import { ask } from '../hosts/ask';
 import { REPOSITORY_FILE, UNVERIFIED_YUM_CACHE } from '../hosts/paths';

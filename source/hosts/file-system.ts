@@ -1,6 +1,6 @@
 import { posix } from 'node:path';
 import type { HostReader } from '../engine/host';
-import { ask } from '../hosts/ask';
+import { ask } from './ask';
 
 /** The directory, or its closest existing parent, which shows the file system. */
 export async function nearestDirectory(host: HostReader, path: string): Promise<string> {
