@@ -11,8 +11,7 @@ import {
 import type { FailureReport } from '../engine/failure';
 import type { HostReader } from '../engine/host';
 import { ask, lines } from '../hosts/ask';
-import { runtime } from '../runtime';
-import type { RuntimeInfo } from '../runtime/runtime';
+import type { Runtime, RuntimeInfo } from '../runtime/runtime';
 import { nearestDirectory } from '../hosts/file-system';
 import { ETCD_DATA, SNAPSHOTS } from '../hosts/paths';
 
@@ -27,7 +26,7 @@ const INODES_PERCENT = 5;
 interface Need {
   readonly path: string;
   /** The device that is used instead of the file system of `path`. */
-  readonly pool?: RuntimeInfo['pool'];
+  readonly pool?: (NonNullable<RuntimeInfo['pool']> & { readonly of: Runtime }) | undefined;
   /** The required minimum, in bytes. */
   readonly least: number;
   /** The recommended minimum, in bytes. */
@@ -37,13 +36,19 @@ interface Need {
 }
 
 /** The space for etcd (a quota of 2 GiB, plus snapshots and its log), for images and containers, and for the kubelet. */
-export function diskSpace(purpose: Purpose): Check {
+export function diskSpace(purpose: Purpose, runtime: Runtime): Check {
   return check('disk-space', 'Disk space', async host => {
     const { rootDirectory, pool } = (await runtime.info(host)) ?? {};
     const images = rootDirectory ?? (await runtime.configuredRoot(host)) ?? runtime.rootDirectory;
     const needs: readonly Need[] = [
       ...(purpose === 'install' ? [{ path: ETCD_DATA, least: GIB, comfortable: 4 * GIB }] : []),
-      { path: images, pool, least: 3 * GIB, comfortable: 10 * GIB, evictionPercent: 15 },
+      {
+        path: images,
+        pool: pool && { ...pool, of: runtime },
+        least: 3 * GIB,
+        comfortable: 10 * GIB,
+        evictionPercent: 15,
+      },
       { path: '/var/lib/kubelet', least: GIB / 2, comfortable: GIB, evictionPercent: 10 },
     ];
     return [
@@ -60,15 +65,23 @@ async function databaseBytes(host: HostReader): Promise<number> {
 }
 
 /** The space for what an upgrade adds on this host: a snapshot of etcd, and the images of another version. */
-export const upgradeSpace = check('disk-space', 'Disk space', async host => {
-  const [info, snapshot] = await Promise.all([runtime.info(host), databaseBytes(host)]);
-  const { rootDirectory: images = runtime.rootDirectory, pool } = info ?? {};
-  const needs: readonly Need[] = [
-    { path: SNAPSHOTS, least: snapshot + RESERVE, comfortable: snapshot + 2 * GIB },
-    { path: images, pool, least: GIB, comfortable: 3 * GIB, evictionPercent: 15 },
-  ];
-  return Promise.all(needs.map(need => judge(host, need)));
-});
+export function upgradeSpace(runtime: Runtime): Check {
+  return check('disk-space', 'Disk space', async host => {
+    const [info, snapshot] = await Promise.all([runtime.info(host), databaseBytes(host)]);
+    const { rootDirectory: images = runtime.rootDirectory, pool } = info ?? {};
+    const needs: readonly Need[] = [
+      { path: SNAPSHOTS, least: snapshot + RESERVE, comfortable: snapshot + 2 * GIB },
+      {
+        path: images,
+        pool: pool && { ...pool, of: runtime },
+        least: GIB,
+        comfortable: 3 * GIB,
+        evictionPercent: 15,
+      },
+    ];
+    return Promise.all(needs.map(need => judge(host, need)));
+  });
+}
 
 /** Why a snapshot of this host's etcd must not be saved: it would fill the disk. A database smaller than the reserve is not checked. */
 export async function noRoomForSnapshot(host: HostReader): Promise<FailureReport | undefined> {
@@ -161,8 +174,9 @@ async function spaceFor(
   { path, pool }: Pick<Need, 'path' | 'pool'>,
 ): Promise<Space | undefined> {
   if (pool !== undefined) {
-    const fix = `Remove images (${runtime.images.prune}), or enlarge its logical volume (lvs; lvextend).`;
-    return { ...pool, inodes: 0, inodesFree: 0, where: `in ${runtime.name}'s thin pool`, fix };
+    const { size, free, of } = pool;
+    const fix = `Remove images (${of.images.prune}), or enlarge its logical volume (lvs; lvextend).`;
+    return { size, free, inodes: 0, inodesFree: 0, where: `in ${of.name}'s thin pool`, fix };
   }
   const directory = await nearestDirectory(host, path);
   const { stdout } = await ask(host, 'df', ['-B1', '--output=size,avail,itotal,iavail,target', directory]);

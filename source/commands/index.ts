@@ -302,11 +302,6 @@ export async function runCommand(
   context: ProcessContext,
   commands = COMMANDS,
 ): Promise<number> {
-  const [{ LocalHost }, { recognizeRuntime }] = await Promise.all([
-    import('../hosts/local'),
-    import('../runtime'),
-  ]);
-  await recognizeRuntime(new LocalHost());
   const run = (asked: Arguments, within: ProcessContext) => runOne(asked, within, commands);
   const { bundle, output } = args;
   if (bundle === undefined) return run(args, context);

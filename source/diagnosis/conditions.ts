@@ -13,7 +13,7 @@ import { fullnessText, memberOf, type EtcdMember, type EtcdAlarm } from '../kube
 import { type MasterReport, isReady } from '../kubernetes/masters/node';
 import { attemptOf, type EtcdTurn } from '../kubernetes/masters/secret';
 import { SYSTEM_PODS, staticPodName } from '../kubernetes/api/names';
-import { runtime } from '../runtime';
+import type { Runtime } from '../runtime/runtime';
 
 /** With a larger difference, certificates from one host may not be valid yet on another. */
 export const CLOCK_OFF_MS = 60_000;
@@ -253,9 +253,11 @@ export async function logCauseOf(
   here: Master,
   { hostname }: Master,
   { answer, node }: { readonly answer: MemberAnswer; readonly node: Node | undefined },
+  runtime: Runtime,
 ): Promise<EtcdLogCause | undefined> {
   if (answer.healthy) return undefined;
-  if (hostname === here.hostname) return answer.roundTripMs === undefined ? ownLogCause(host) : undefined;
+  if (hostname === here.hostname)
+    return answer.roundTripMs === undefined ? ownLogCause(host, runtime) : undefined;
   if (node === undefined || !isReady(node)) return undefined;
   const causes = PODS.map(pod => staticPodName(pod, hostname)).map(async name => {
     const logCause = etcdLogCause(await podLog(host, name, TAIL));
@@ -276,23 +278,28 @@ const LOOK_PAUSE_MS = 500;
  */
 export async function ownLogCause(
   host: HostReader,
+  runtime: Runtime,
   pauseMs = LOOK_PAUSE_MS,
 ): Promise<EtcdLogCause | undefined> {
   for (let look = 1; ; look += 1) {
     const latest = await Promise.all(PODS.map(pod => runtime.containers.newest(host, pod)));
     const found = latest.filter(one => one !== undefined);
     const exited = found.filter(({ status }) => status.startsWith('Exited'));
-    const logCause = await firstLogCause(host, exited);
+    const logCause = await firstLogCause(host, exited, runtime);
     if (logCause !== undefined || found.length === 0 || look === LOOKS) return logCause;
     const others = (await runtime.containers.ofPods(host)).filter(
       ({ id, pod }) => PODS.some(name => pod.startsWith(name)) && !found.some(one => one.id === id),
     );
-    if ((await firstLogCause(host, others)) === undefined) return undefined;
+    if ((await firstLogCause(host, others, runtime)) === undefined) return undefined;
     await delay(pauseMs);
   }
 }
 
-async function firstLogCause(host: HostReader, containers: readonly { readonly id: string }[]) {
-  const logs = await Promise.all(containers.map(({ id }) => containerLog(host, id, TAIL)));
+async function firstLogCause(
+  host: HostReader,
+  containers: readonly { readonly id: string }[],
+  runtime: Runtime,
+) {
+  const logs = await Promise.all(containers.map(({ id }) => containerLog(host, id, TAIL, runtime)));
   return logs.map(etcdLogCause).find(logCause => logCause !== undefined);
 }

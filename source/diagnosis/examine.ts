@@ -9,8 +9,9 @@ import type { HostReader } from '../engine/host';
 import { listed } from '../engine/format';
 import { readText } from '../hosts/ask';
 import { readAddresses } from '../hosts/ip';
-import { runtime } from '../runtime';
+import { runtimeOf } from '../runtime';
 import { exitCause, settledUnit } from '../cluster/causes/service-exit';
+import type { Runtime } from '../runtime/runtime';
 import { continuedBy, unfinishedAttempt, progressOf, type Attempt } from '../snapshots/attempt';
 import { findLivePeers, type LivePeers } from '../snapshots/opened';
 import { findSources, type SearchOptions } from '../snapshots/sources';
@@ -33,6 +34,7 @@ export async function examine(
   const record = await readRecord(host);
   if (record === undefined) return undefined;
   const examined = await survey(host, record);
+  const runtime = runtimeOf(record.settings);
   let diagnosis = verdictOf(
     examined,
     only?.map(name => name.toLowerCase()),
@@ -65,7 +67,7 @@ export async function examine(
   if (there?.serving !== undefined)
     return givenUp(diagnosis, `the apiserver on ${there.serving} reads from etcd, so that has a quorum`);
   // Each source is opened in a container, and would look unusable after a long wait.
-  if (await isHanging(host, runtime)) return misled(diagnosis, hangingRuntime());
+  if (await isHanging(host, runtime)) return misled(diagnosis, hangingRuntime(runtime));
   const { sources, rejected } = await findSources(host, record, also, search);
   const unusable = rejected
     .map(({ id, reason }) => `${id === OWN ? "This host's own etcd data" : id} cannot be used: ${reason}.`)
@@ -112,13 +114,14 @@ async function networkFault(host: HostReader, { here, masters }: ClusterRecord):
  * A restore stays possible, because it also replaces lost files of the kubelet.
  */
 async function withStoppedService(host: HostReader, examined: Examined): Promise<Examined | undefined> {
+  const runtime = runtimeOf(examined);
   const own = examined.members.find(({ name }) => name === examined.here);
   if (own === undefined || own.roundTripMs !== undefined || own.condition === 'corrupt') return undefined;
   // The kubelet does not run without the runtime.
   for (const service of [runtime.name, 'kubelet'] as const) {
     const unit = await settledUnit(host, `${service}.service`).catch(() => undefined);
     if (!['inactive', 'failed', 'activating'].includes(unit?.active ?? '')) continue;
-    const cause = await exitCause(host, service, unit);
+    const cause = await exitCause(host, service, unit, runtime);
     const start = `Run \`systemctl start ${service}\`; if it does not stay up, see \`journalctl -u ${service}\`.`;
     const stopped = {
       ...own,
@@ -130,7 +133,7 @@ async function withStoppedService(host: HostReader, examined: Examined): Promise
   return undefined;
 }
 
-function hangingRuntime(): Cause {
+function hangingRuntime(runtime: Runtime): Cause {
   return {
     message: `Too few etcd members answer, and ${runtime.name} hangs on this host: it does not list its containers.`,
     hint: `Run \`systemctl restart ${runtime.name}\`, and check again: etcd's data may need no repair. If that hangs too, check \`dmesg\`, and reboot.`,

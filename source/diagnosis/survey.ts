@@ -10,6 +10,7 @@ import { clusterName, type ClusterRecord } from '../cluster/record/record';
 import { addressesSince, readStored } from '../cluster/record/stored';
 import type { HostReader, HttpOutcome } from '../engine/host';
 import type { Master } from '../inputs/master';
+import type { RuntimeName } from '../inputs/settings';
 import { askApi, type Node } from '../kubernetes/api/api';
 import {
   fullnessText,
@@ -21,6 +22,7 @@ import {
 import { hasLearners } from '../kubernetes/etcd/manifests';
 import { swapPath } from '../kubernetes/etcd/swap';
 import { askNodes, internalAddress, isReporting, isReady, masterReport } from '../kubernetes/masters/node';
+import { runtimeOf } from '../runtime';
 import {
   examined,
   isForeign,
@@ -35,6 +37,8 @@ import { withOtherCa } from './other-cas';
 export interface Examined {
   readonly cluster: string;
   readonly here: string;
+  /** The container runtime of this host. */
+  readonly runtime: RuntimeName;
   readonly members: readonly ExaminedMember[];
   /** The names of masters with a Ready node. */
   readonly ready: readonly string[];
@@ -124,6 +128,7 @@ export async function survey(host: HostReader, record: ClusterRecord): Promise<E
   ]);
   return {
     cluster: clusterName(record),
+    runtime: record.settings.runtime,
     here: here.hostname,
     members: found,
     ready: nodes.filter(isReady).map(({ metadata }) => metadata.name),
@@ -174,7 +179,7 @@ async function identitiesBefore(host: HostReader, masters: readonly Master[], no
 
 async function look(
   host: HostReader,
-  { here }: ClusterRecord,
+  { settings, here }: ClusterRecord,
   { view, nodes, before }: Overview,
   master: Master,
 ): Promise<Seen> {
@@ -194,7 +199,8 @@ async function look(
     // Only the port for health may be closed.
     known ?? (isSilent ? {} : askIdentity(host, answers)),
     nodes.length === 0 ? undefined : readStored(host, apiAccess(here), master.hostname),
-    handshakeCause(master.hostname, answer.reason) ?? logCauseOf(host, here, master, { answer, node }),
+    handshakeCause(master.hostname, answer.reason) ??
+      logCauseOf(host, here, master, { answer, node }, runtimeOf(settings)),
   ]);
   const swapping =
     answer.healthy && stored?.turn.kind === 'cluster' && (await isSwapping(host, here, answers));

@@ -3,7 +3,8 @@ import { isMemberHealthy, type Diagnosis, type ExaminedMember } from '../cluster
 import { strangerRemoval, strangerText } from '../cluster/etcd/health';
 import { listed } from '../engine/format';
 import { type EtcdMember, quorumOf, quorumText, spare, kindsOf } from '../kubernetes/etcd/cluster';
-import { runtime } from '../runtime';
+import { runtimeOf } from '../runtime';
+import type { Runtime } from '../runtime/runtime';
 import type { Examined } from './survey';
 
 /** An unknown member blocks additions and replacements: it may be the second learner, or the voter that costs the quorum. */
@@ -50,7 +51,11 @@ export function quorumLost(examined: Examined): Ruling {
     voters === 0
       ? 'No etcd member answers: nothing can be read or written.'
       : `${alive} of etcd's ${voters} voters ${alive === 1 ? 'is' : 'are'} left, and the quorum is ${quorumOf(voters)}: etcd accepts no writes until more are back.`;
-  return { verdict: 'quorum-lost', summary: `${summary}${ownDetail}`, hint: lostHints(examined).join(' ') };
+  return {
+    verdict: 'quorum-lost',
+    summary: `${summary}${ownDetail}`,
+    hint: lostHints(examined, runtimeOf(examined)).join(' '),
+  };
 }
 
 /** A member is healthy only with a quorum, so others run that this host does not reach, for example because of a firewall. */
@@ -67,7 +72,7 @@ export function unreachable({ members, here }: Examined): Ruling {
 const LAST = 'Only if that is not possible, restore the cluster from the remaining data.';
 
 /** What may restore the quorum without any loss; to be tried before a restore. */
-function lostHints({ members, here }: Examined): readonly string[] {
+function lostHints({ members, here }: Examined, runtime: Runtime): readonly string[] {
   const own = members.find(({ name }) => name === here);
   const damaged = own?.condition === 'corrupt';
   const mend = own?.advice === undefined || damaged ? [] : [own.advice];
@@ -87,7 +92,7 @@ function lostHints({ members, here }: Examined): readonly string[] {
   ];
 }
 
-export function noLeader(alive: number, voters: number): Ruling {
+export function noLeader(alive: number, voters: number, runtime: Runtime): Ruling {
   return {
     verdict: 'wait',
     summary:
@@ -121,7 +126,11 @@ const HEARD_WITHIN_S = 20;
 /** How long voters may take to elect a leader: a few elections, of a second each, on a busy host. */
 const LED_WITHIN_S = 30;
 
-export function waitForHosts(ill: readonly ExaminedMember[], heard: readonly string[]): Ruling {
+export function waitForHosts(
+  ill: readonly ExaminedMember[],
+  heard: readonly string[],
+  runtime: Runtime,
+): Ruling {
   const clocks = ill.filter(({ condition }) => condition === 'clock-off');
   if (clocks.length === ill.length) {
     return {
@@ -134,7 +143,7 @@ export function waitForHosts(ill: readonly ExaminedMember[], heard: readonly str
   if (gone.length === 0) return reportsAnother(ill.filter(takesPart));
   const advised = gone.flatMap(({ advice }) => advice ?? []);
   const coming = gone.filter(({ name }) => heard.includes(name));
-  if (coming.length > 0 && advised.length === 0) return comes(coming);
+  if (coming.length > 0 && advised.length === 0) return comes(coming, runtime);
   return {
     verdict: 'wait',
     summary: `${names(gone)} ${gone.length === 1 ? 'is' : 'are'} unavailable: ${gone.map(({ name, detail }) => (gone.length === 1 ? detail : `${name}: ${detail}`)).join('; ')}. The other masters keep running.`,
@@ -163,7 +172,7 @@ export function takesPart(one: ExaminedMember): boolean {
 }
 
 /** The host has just joined or failed, or is slow. What to do is known only once it is Ready and has reported its state. */
-function comes(coming: readonly ExaminedMember[]): Ruling {
+function comes(coming: readonly ExaminedMember[], runtime: Runtime): Ruling {
   const who = names(coming);
   return {
     verdict: 'wait',

@@ -8,6 +8,7 @@ import {
 import { linksReport } from '../cluster/etcd/links';
 import { listed } from '../engine/format';
 import { quorumOf } from '../kubernetes/etcd/cluster';
+import { runtimeOf } from '../runtime';
 import { clearing, doubted, unlistedAlarm } from './alarm-parts';
 import { otherCas } from './other-cas';
 import type { Examined } from './survey';
@@ -60,7 +61,7 @@ export function verdictOf(examined: Examined, only: readonly string[] = []): Dia
     if (healthy < quorumOf(voters))
       return {
         ...common,
-        ...(led < quorumOf(voters) ? noLeader(alive, voters) : unlistedAlarm(examined)),
+        ...(led < quorumOf(voters) ? noLeader(alive, voters, runtimeOf(examined)) : unlistedAlarm(examined)),
       };
   }
   if (examined.unlisted) return { ...common, ...unlisted(examined) };
@@ -140,7 +141,7 @@ function beyondAlarms(examined: Examined, only: readonly string[]): Ruling {
   const [first] = taken;
   if (first !== undefined && (mendable.length === 0 || taken.some(({ member }) => blocksAddition(member))))
     return addressTaken(first);
-  if (mendable.length === 0) return waitForHosts(asked, examined.heard);
+  if (mendable.length === 0) return waitForHosts(asked, examined.heard, runtimeOf(examined));
   const silent = ill.filter(one => !mendable.includes(one) && blocksAddition(one));
   if (silent.length > 0) return notYet(mendable, silent, examined.heard);
   const due = affordable(mendable, examined);

@@ -8,7 +8,7 @@ import { asPem } from '../pki/containers';
 import { neededImages, usedImages } from '../registry/needed';
 import { imagesFound, isMissing, type MissingImage, type PresentImage } from '../registry/presence';
 import { publicImage } from '../inputs/public-images';
-import { runtime } from '../runtime';
+import { runtimeOf } from '../runtime';
 import type { Puller } from '../runtime/puller';
 import { pendingRepositories } from '../steps/node/package-sources';
 import { resolve } from '../packages/transaction';
@@ -62,7 +62,13 @@ export async function seenImages(
   const ca = await caFault(host, settings.registry);
   if (ca !== undefined) return { found: [], findings: [ca] };
   const puller = await pullerOf(host, settings);
-  const found = await imagesFound(host, settings.registry, neededImages(settings), puller);
+  const found = await imagesFound(
+    host,
+    settings.registry,
+    neededImages(settings),
+    runtimeOf(settings),
+    puller,
+  );
   return {
     found,
     findings: findingsOf(await withMakersPaths(host, settings, found.filter(isMissing), puller)),
@@ -83,7 +89,7 @@ async function withMakersPaths(
     return path.includes('/') ? [{ image, role, other: `${settings.registry.address}/${path}` }] : [];
   });
   const others = places.map(({ other }) => other);
-  const looked = await imagesFound(host, settings.registry, others, puller);
+  const looked = await imagesFound(host, settings.registry, others, runtimeOf(settings), puller);
   const there = looked.filter(one => !isMissing(one)).map(({ image }) => image);
   return missing.map(one => {
     const place = places.find(({ image, other }) => image === one.image && there.includes(other));
@@ -95,6 +101,7 @@ async function withMakersPaths(
 
 /** The runtime that will pull the images: the installed one, or the one that yum will install. */
 async function pullerOf(host: HostReader, settings: Settings): Promise<Puller> {
+  const runtime = runtimeOf(settings);
   const present = await runtime.images.puller(host);
   if (present.version !== undefined) return present;
   const { text: repositoryText } = await pendingRepositories(host, settings, [runtime.package]);

@@ -1,7 +1,7 @@
 import type { Purpose, Check } from '../engine/check';
 import type { HostReader } from '../engine/host';
 import { BUNDLE_REGISTRY } from '../hosts/paths';
-import { runtime } from '../runtime';
+import { runtimeOf } from '../runtime';
 import type { Settings } from '../inputs/settings';
 import { PLATFORM_FLAG } from '../inputs/vip';
 import { bundle } from './bundle';
@@ -42,10 +42,11 @@ import { xfs } from './xfs';
 
 /** All preflight checks, in the order of the report. If the installer can solve a problem itself, it is a warning; otherwise it is fatal. */
 export function checks(settings: Settings, purpose: Purpose = 'install'): readonly Check[] {
+  const runtime = runtimeOf(settings);
   return [
     root,
     system,
-    kernelFor(settings.facts, purpose),
+    kernelFor(settings.facts, purpose, runtime),
     cpu(purpose),
     memory(purpose),
     swap,
@@ -61,8 +62,8 @@ export function checks(settings: Settings, purpose: Purpose = 'install'): readon
     kubelet(settings, purpose),
     managedFiles(settings),
     mounts,
-    xfs,
-    diskSpace(purpose),
+    xfs(runtime),
+    diskSpace(purpose, runtime),
     ...(purpose === 'install' ? [diskLatency(settings.timings.etcd), home(settings)] : []),
     leftovers(settings, purpose),
     ...(purpose === 'install'
@@ -82,11 +83,12 @@ export function checks(settings: Settings, purpose: Purpose = 'install'): readon
 
 /** The checks on the other masters over ssh. The registry's images are the same for all hosts. */
 export function checksOver(settings: Settings, reached: ReadonlyMap<string, HostReader>): readonly Check[] {
+  const runtime = runtimeOf(settings);
   const there = [
-    sameRuntime,
+    sameRuntime(runtime),
     ...checks(settings, 'prepare').filter(({ id }) => id !== 'images' && id !== 'ports'),
     ports('prepare', undefined, MASTER),
-    settings.registry.address === BUNDLE_REGISTRY ? bundle : registryReached(settings.registry),
+    settings.registry.address === BUNDLE_REGISTRY ? bundle : registryReached(settings.registry, runtime),
   ];
   return settings.others.flatMap(other => {
     const host = reached.get(other.hostname);

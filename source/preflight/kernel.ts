@@ -2,7 +2,7 @@ import { check, fatal, ok, warning, type Check, type Findings, type Purpose } fr
 import type { HostReader } from '../engine/host';
 import { ask, lines, readText } from '../hosts/ask';
 import { KUBELET_CONF } from '../hosts/paths';
-import { runtime } from '../runtime';
+import type { Runtime } from '../runtime/runtime';
 import type { VersionFacts } from '../versions/facts';
 import { moduleFault } from '../steps/node/kernel';
 
@@ -16,24 +16,35 @@ const KMEM_FIXED = [1062, 4] as const;
 const EL7_4 = 693;
 
 /** Checks the kernel's version, its modules and its cgroup controllers. */
-export const kernel = check('kernel', 'Kernel and cgroups', async host => {
-  const release = (await ask(host, 'uname', ['-r'])).stdout.trim();
-  const cgroups = await readText(host, '/proc/cgroups');
-  const cmdline = await readText(host, '/proc/cmdline');
-  const lacks = await moduleFault(host, release);
-  const modules =
-    lacks === undefined ? [] : [fatal(`the kernel's module ${lacks.name} cannot be loaded`, lacks.fix)];
-  return [version(release, cmdline), controllers(cgroups, release), modules, await accounting(host, release)];
-});
+export function kernel(runtime: Runtime): Check {
+  return check('kernel', 'Kernel and cgroups', async host => {
+    const release = (await ask(host, 'uname', ['-r'])).stdout.trim();
+    const cgroups = await readText(host, '/proc/cgroups');
+    const cmdline = await readText(host, '/proc/cmdline');
+    const lacks = await moduleFault(host, release);
+    const modules =
+      lacks === undefined ? [] : [fatal(`the kernel's module ${lacks.name} cannot be loaded`, lacks.fix)];
+    return [
+      version(release, cmdline),
+      controllers(cgroups, release),
+      modules,
+      await accounting(host, release, runtime),
+    ];
+  });
+}
 
 /** The same, and whether kubeadm would refuse the kernel as too new, like ELRepo's kernel-ml. */
-export function kernelFor({ newestKernel, earlyKubeadm, minor }: VersionFacts, purpose: Purpose): Check {
+export function kernelFor(
+  { newestKernel, earlyKubeadm, minor }: VersionFacts,
+  purpose: Purpose,
+  runtime: Runtime,
+): Check {
   // An early `kubeadm init` runs without its checks.
-  if (newestKernel === undefined || (earlyKubeadm && purpose === 'install')) return kernel;
+  if (newestKernel === undefined || (earlyKubeadm && purpose === 'install')) return kernel(runtime);
   // kubeadm searches the whole name, so "4." also accepts 5.4.278 (validateKernelVersion).
   const accepted = new RegExp(`3\\.[1-9]\\d|[4-${newestKernel}]\\.`);
-  return check(kernel.id, kernel.title, async host => {
-    const found = await kernel.run(host);
+  return check(kernel(runtime).id, kernel(runtime).title, async host => {
+    const found = await kernel(runtime).run(host);
     const release = (await ask(host, 'uname', ['-r'])).stdout.trim();
     const isTooNew = parseInt(release) > newestKernel && !accepted.test(release);
     // On a node, kubeadm has already run.
@@ -69,7 +80,7 @@ function version(release: string, cmdline: string): Findings {
 }
 
 /** EL7.3's systemd cannot count the processes of a unit, which the kubelet asks of it (kubernetes#76820; systemd has it since 219-37). */
-async function accounting(host: HostReader, release: string): Promise<Findings> {
+async function accounting(host: HostReader, release: string, runtime: Runtime): Promise<Findings> {
   // A newer kernel can be installed alone.
   const { stdout: systemd } = await ask(host, 'rpm', ['-q', 'systemd']);
   const isOld = Number(/^systemd-219-(\d+)/.exec(systemd)?.[1]) < 37;

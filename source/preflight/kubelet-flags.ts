@@ -2,7 +2,7 @@ import { fatal, warning, type Finding } from '../engine/check';
 import { BOOTSTRAP_CONF, KUBELET_CONFIG, KUBELET_SYSCONFIG } from '../hosts/paths';
 import { minorOf } from '../versions/table';
 import type { Flag } from '../steps/node/kubelet-arguments';
-import { runtime } from '../runtime';
+import { runtimeOf } from '../runtime';
 import type { Settings } from '../inputs/settings';
 
 /** The properties of the host and the cluster that flags must match. */
@@ -149,7 +149,7 @@ export function judge(flags: readonly Flag[], surroundings: KubeletContext): rea
     }
     const flag = value === '' ? `--${name}` : `--${name}=${value}`;
     if (surroundings.settings.facts.kubeletFlags.includes(flag)) return [];
-    const own = runtime.kubeletFlags[name];
+    const own = runtimeOf(surroundings.settings).kubeletFlags[name];
     const { runtimeFlag, minor } = surroundings.settings.facts;
     const isGone =
       (name === 'container-runtime' && !runtimeFlag) ||

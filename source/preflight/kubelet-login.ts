@@ -1,21 +1,20 @@
 import { check, ok, orOk, warning, type Check } from '../engine/check';
 import { KUBELET_LOGIN } from '../hosts/paths';
-import { runtimeHere } from '../inputs/container-runtime';
 import type { Registry, Settings } from '../inputs/settings';
 import { imagesMissing } from '../registry/presence';
-import { RUNTIMES } from '../runtime';
+import { runtimeOn } from '../runtime';
 import { loginsDiffer, registryOf, storedLogin } from '../steps/node/runtime';
 
 /** The other checks use the runtime's login, which `docker login` changes alone. Both may be valid, so the kubelet's is tried. */
 export function kubeletLogin({ registry: { address }, images }: Settings): Check {
   return check('kubelet-login', "The kubelet's login", async host => {
-    const by = RUNTIMES[await runtimeHere(host)];
+    const by = await runtimeOn(host);
     const site = { address, plainHttp: false };
     const login = await storedLogin(host, site, KUBELET_LOGIN);
     if (login === undefined || !(await loginsDiffer(host, site, by.loginFile)))
       return ok('no different login is stored');
     const registry = await registryOf(host, site, by);
-    const missingIn = (one: Registry) => imagesMissing(host, one, [images['kube-proxy']], undefined, by);
+    const missingIn = (one: Registry) => imagesMissing(host, one, [images['kube-proxy']], by);
     // Other checks report that.
     if ((await missingIn(registry)).length > 0) return ok(`not tried, because ${by.name} cannot pull either`);
     const missing = await missingIn({ ...registry, login });

@@ -14,8 +14,9 @@ import { parseEnvironmentFile } from '../hosts/environment-file';
 import { KUBELET_SYSCONFIG, dropInsOf, KUBELET_ALONE, KUBELET_BY_FLAGS } from '../hosts/paths';
 import { cardOf, assignedTo } from '../inputs/own-address';
 import type { Settings } from '../inputs/settings';
-import { runtime } from '../runtime';
+import { runtimeOf } from '../runtime';
 import { proxiesIn, proxyFor, unitEnvironment } from '../runtime/puller';
+import type { Runtime } from '../runtime/runtime';
 import { compareVersions } from '../versions/table';
 import { wantedArguments } from '../steps/node/kubelet';
 import {
@@ -32,6 +33,7 @@ import { inlineShell } from '../engine/shell';
 
 /** Checks the operator's flags in /etc/sysconfig/kubelet: they are kept and override all others, so they must not contradict the cluster's needs. */
 export function kubelet(settings: Settings, purpose: Purpose = 'install'): Check {
+  const runtime = runtimeOf(settings);
   return check('kubelet', "The kubelet's flags", async host => {
     const text = await readText(host, KUBELET_SYSCONFIG);
     const flags = readFlags(text);
@@ -49,7 +51,7 @@ export function kubelet(settings: Settings, purpose: Purpose = 'install'): Check
           ? fatal('kubelet.service is masked', 'systemctl unmask kubelet.service')
           : [],
         await byProxy(host, settings.vip?.endpoint ?? address, settings),
-        replaced(flags, wanted),
+        replaced(flags, wanted, runtime),
         judge(flags, {
           settings,
           hostname: (await readText(host, '/proc/sys/kernel/hostname')).trim().toLowerCase(),
@@ -220,7 +222,7 @@ async function kernelDefaults(host: HostReader, flags: readonly Flag[]): Promise
 }
 
 /** Flags of the installer that have another value. */
-function replaced(flags: readonly Flag[], wanted: readonly string[]): Findings {
+function replaced(flags: readonly Flag[], wanted: readonly string[], runtime: Runtime): Findings {
   return flags.map(({ name, value }) => {
     const ours = wanted.find(one => one.startsWith(`--${name}=`));
     if (ours === undefined && name === 'system-reserved') {

@@ -11,27 +11,29 @@ import {
   isOfCluster,
   POD_NETWORKS,
 } from '../kubernetes/addons/pod-networks';
-import { runtime } from '../runtime';
+import { runtimeOf } from '../runtime';
 import { inlineShell, shell } from '../engine/shell';
+import type { Runtime } from '../runtime/runtime';
 
 export const FLANNEL_NETWORK = '10-flannel.conflist';
 /** Files of the CNI plugins that assign flannel's pod addresses (host-local and flannel); other networks have other names. */
 const LEASES = ['/var/lib/cni/networks/cbr0', '/var/lib/cni/flannel'];
 
 /** Where systemd links the enabled unit of EL7's own package of flannel: the runtime requires it, and it waits for an etcd of its own (kubernetes#43400). */
-const flanneld = (): readonly string[] =>
+const flanneld = (runtime: Runtime): readonly string[] =>
   [`${runtime.unit}.requires`, 'multi-user.target.wants'].map(
     name => `/etc/systemd/system/${name}/flanneld.service`,
   );
 
 /** Remains of an earlier cluster's pod network that would break the new one. */
 export async function networkOfBefore(host: HostReader, settings: Settings): Promise<Findings> {
+  const runtime = runtimeOf(settings);
   const [links, assigned, files, rules, enabled, quiet] = await Promise.all([
     ask(host, 'ip', ['-o', 'link', 'show']),
     readAddresses(host),
     host.list(CNI_NETWORKS),
     ask(host, 'iptables-save', []),
-    present(host, flanneld()),
+    present(host, flanneld(runtime)),
     present(host, [FLANNEL_SUBNET, ...LEASES, ...POD_NETWORKS.flatMap(({ data }) => data)]),
   ]);
   const found = namesOf(links.stdout).filter(isOfCluster);

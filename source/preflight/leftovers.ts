@@ -19,6 +19,7 @@ import {
 } from '../hosts/paths';
 import type { Settings } from '../inputs/settings';
 import { isCniConfiguration } from '../kubernetes/addons/pod-networks';
+import { runtimeOf } from '../runtime';
 import { readInstalled } from '../steps/node/packages';
 import { unusableCas } from '../steps/certificates/kubeadm-files';
 import { bridgeFault, FLANNEL_NETWORK, isOfOtherNetwork, networkOfBefore } from './leftovers-network';
@@ -104,7 +105,7 @@ async function otherMaster(host: HostReader, role: Role): Promise<Findings> {
 /** The packages of a node are not changed under a running cluster: that is an upgrade, which has its own procedure. */
 async function otherVersion(host: HostReader, settings: Settings): Promise<Findings> {
   if ((await host.stat(KUBELET_CONF)) === undefined) return [];
-  const version = (await readInstalled(host)).versions.get('kubelet');
+  const version = (await readInstalled(host, runtimeOf(settings))).versions.get('kubelet');
   if (version === undefined || version === settings.kubeVersion) return [];
   return fatal(
     `this host is a node with kubelet ${version}, and KUBE_VERSION is ${settings.kubeVersion}; an installation does not upgrade it`,

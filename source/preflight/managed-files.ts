@@ -4,7 +4,7 @@ import { listed } from '../engine/format';
 import { ask, present, readText } from '../hosts/ask';
 import { KUBELET_SYSCONFIG } from '../hosts/paths';
 import type { Settings } from '../inputs/settings';
-import { runtime } from '../runtime';
+import { runtimeOf } from '../runtime';
 import { sysctls } from '../steps/node/kernel';
 import { wantedSysconfig } from '../steps/node/kubelet';
 import { nameResolution } from '../steps/node/network';
@@ -60,7 +60,7 @@ export function managedFiles(settings: Settings): Check {
 
 /** The existing files of the runtime and the kubelet that will be changed. */
 async function configured(host: HostReader, settings: Settings): Promise<readonly string[]> {
-  const { files } = await runtime.configuration.read(host, settings);
+  const { files } = await runtimeOf(settings).configuration.read(host, settings);
   const texts = await Promise.all(files.map(({ path }) => readText(host, path)));
   const edited = files.filter(({ content }, at) => typeof content === 'string' && content !== texts[at]);
   const flags = await readText(host, KUBELET_SYSCONFIG);

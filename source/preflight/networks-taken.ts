@@ -15,7 +15,7 @@ import {
 import { isInside } from '../inputs/own-address';
 import type { Settings } from '../inputs/settings';
 import { flannelNetworkIn, isOfCluster } from '../kubernetes/addons/pod-networks';
-import { runtime } from '../runtime';
+import { runtimeOf } from '../runtime';
 
 /** Networks that are in use, with their description: "the route to 10.244.0.0/14 by eth0". */
 export interface Taken {
@@ -55,7 +55,7 @@ export async function takenAddresses(host: HostReader, settings: Settings): Prom
     ({ device, address }) => !address.startsWith('127.') && !isOfCluster(device),
   );
   const devices = interfaces.map(({ device }) => device);
-  const own = await runtime.ownNetwork(host, devices);
+  const own = await runtimeOf(settings).ownNetwork(host, devices);
   const known = [
     ...interfaces.flatMap(({ device, address, prefix }) =>
       networkOf(

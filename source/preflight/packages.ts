@@ -19,7 +19,8 @@ import type { Settings } from '../inputs/settings';
 import { listed } from '../engine/format';
 import { ask, lines, readText, readUnit, stopsWith } from '../hosts/ask';
 import { KUBELET_CONF } from '../hosts/paths';
-import { runtime } from '../runtime';
+import { runtimeOf } from '../runtime';
+import type { Runtime } from '../runtime/runtime';
 import { compareVersions } from '../versions/table';
 import { pendingRepositories, usesPublicSources } from '../steps/node/package-sources';
 import { isOfRuntime, KUBE_PACKAGES, nameOf, readInstalled, wantedPackages } from '../steps/node/packages';
@@ -37,11 +38,12 @@ import { TIMEOUT_MS, askYum, resolve, type YumOptions, type Transaction } from '
  * This makes yum update its cache. The repositories that the run will add are included.
  */
 export function packages(settings: Settings, { withRuntime = true } = {}): Check {
+  const runtime = runtimeOf(settings);
   return check('packages', 'Packages', async host => {
-    const installed = await readInstalled(host);
+    const installed = await readInstalled(host, runtime);
     const { install: all, downgrade } = wantedPackages(settings, installed);
-    const install = all.filter(name => withRuntime || !isOfRuntime(name));
-    const always = [(await damagedPackages(host)) ?? [], await automaticUpdates(host)];
+    const install = all.filter(name => withRuntime || !isOfRuntime(name, runtime));
+    const always = [(await damagedPackages(host)) ?? [], await automaticUpdates(host, runtime)];
     if (install.length + downgrade.length === 0) {
       const plugins = await withoutIpv6(host, installed.versions.get('kubernetes-cni'));
       return [ok('all packages are installed'), plugins, always];
@@ -68,7 +70,7 @@ export function packages(settings: Settings, { withRuntime = true } = {}): Check
     // The yum of a killed run may have installed the packages while this one waited for its lock.
     const isOutdated =
       found.some(({ level }) => level === 'fatal') &&
-      !isDeepStrictEqual(await readInstalled(host), installed);
+      !isDeepStrictEqual(await readInstalled(host, runtime), installed);
     return isOutdated ? packages(settings, { withRuntime }).run(host) : found;
   });
 }
@@ -109,7 +111,7 @@ async function withoutIpv6(host: HostReader, version = '1'): Promise<Findings> {
 const YUM_CRON = ['/etc/yum/yum-cron.conf', '/etc/yum/yum-cron-hourly.conf'];
 
 /** An update of the runtime restarts it, with all containers of the host. docker-ce up to 20.10 also stops with containerd (docker/for-linux#1155). */
-async function automaticUpdates(host: HostReader): Promise<Findings> {
+async function automaticUpdates(host: HostReader, runtime: Runtime): Promise<Findings> {
   if (runtime.restartsAlone) return [];
   for (const path of YUM_CRON) {
     const text = await readText(host, path);

@@ -2,8 +2,8 @@ import { check, fatal, ok, warning, type Check } from '../engine/check';
 import { ask, lines } from '../hosts/ask';
 import { DOCKER_IO, registryHost, registryName } from '../inputs/images';
 import type { Registry } from '../inputs/settings';
-import { runtime } from '../runtime';
 import { proxyFor } from '../runtime/puller';
+import type { Runtime } from '../runtime/runtime';
 
 /** Connects to $1 at one of the other arguments, and exits with the error of the last one. */
 const CONNECT = `
@@ -14,7 +14,7 @@ exit 1
 `;
 
 /** For hosts that are reached over ssh: the images are checked from this host, but another one may not know the registry's name, or may be behind a firewall. */
-export function registryReached(registry: Registry): Check {
+export function registryReached(registry: Registry, runtime: Runtime): Check {
   return check('registry-reached', 'Registry', async host => {
     const name = registryName(registry) === DOCKER_IO ? 'registry-1.docker.io' : registryHost(registry);
     const puller = await runtime.images.puller(host);

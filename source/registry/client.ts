@@ -1,7 +1,6 @@
 import type { HostReader } from '../engine/host';
 import { type ImageReference, DOCKER_IO, registryName } from '../inputs/images';
 import type { Registry } from '../inputs/settings';
-import { runtime } from '../runtime';
 import { isInsecure, type Mirror, type Puller, proxyFor } from '../runtime/puller';
 import type { Runtime } from '../runtime/runtime';
 import { Endpoint, type EndpointOptions, type OfferedImage } from './endpoint';
@@ -22,8 +21,8 @@ interface ClientOptions {
   readonly wantsLogin?: string;
   /** Set if images are copied: whether they are pushed to it, too. */
   readonly pushes?: boolean;
-  /** The runtime of the host, if it may differ from the selected one. */
-  readonly by?: Runtime;
+  /** The runtime whose way of pulling the client follows. */
+  readonly runtime: Runtime;
   /** Set for the client of one of the registry's mirrors. */
   readonly mirror?: Mirror;
 }
@@ -40,7 +39,7 @@ export class RegistryClient {
     readonly registry: string,
     site: Registry,
     private readonly puller: Puller,
-    private readonly options: ClientOptions = {},
+    private readonly options: ClientOptions,
   ) {
     this.#site = registryName(site) === registry ? site : undefined;
   }
@@ -194,7 +193,7 @@ export class RegistryClient {
   }
 
   get #images() {
-    return (this.options.by ?? runtime).images;
+    return this.options.runtime.images;
   }
 
   get #rules() {

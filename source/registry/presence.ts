@@ -2,8 +2,9 @@ import pMap from 'p-map';
 import type { HostReader } from '../engine/host';
 import { isFault, parseImage, registryName } from '../inputs/images';
 import type { Registry, Settings } from '../inputs/settings';
-import { runtime } from '../runtime';
+import { runtimeOf } from '../runtime';
 import type { Puller } from '../runtime/puller';
+import type { Runtime } from '../runtime/runtime';
 import { RegistryClient } from './client';
 import { neededImages } from './needed';
 import type { PullProblem } from './refusal';
@@ -38,10 +39,10 @@ export async function imagesFound(
   host: HostReader,
   registry: Registry,
   images: readonly string[],
+  runtime: Runtime,
   pulling?: Puller,
-  by = runtime,
 ): Promise<readonly (PresentImage | MissingImage)[]> {
-  const puller = pulling ?? (await by.images.puller(host));
+  const puller = pulling ?? (await runtime.images.puller(host));
   const clients = new Map<string, RegistryClient>();
   const look = async (image: string): Promise<PresentImage | MissingImage> => {
     const reference = parseImage(image);
@@ -49,7 +50,7 @@ export async function imagesFound(
       return { image, registry: '', reason: reference.wrong, fix: `Name ${reference.right}.`, whole: false };
     }
     const { registry: name } = reference;
-    const client = clients.get(name) ?? new RegistryClient(host, name, registry, puller, { by });
+    const client = clients.get(name) ?? new RegistryClient(host, name, registry, puller, { runtime });
     clients.set(name, client);
     const found = await client.find(reference);
     return 'whole' in found ? { ...found, image, registry: name } : { image, digest: found.digest };
@@ -70,7 +71,7 @@ export interface RegistryStatus {
 export async function registryStatus(host: HostReader, settings: Settings): Promise<RegistryStatus> {
   const images = neededImages(settings);
   const total = images.length;
-  const missing = await imagesMissing(host, settings.registry, images);
+  const missing = await imagesMissing(host, settings.registry, images, runtimeOf(settings));
   const own = registryName(settings.registry);
   const whole = missing.find(one => one.whole && one.registry === own);
   const found = total - missing.length;

@@ -15,7 +15,7 @@ import { loadSettings, type RawInputs } from '../inputs/load';
 import { resolve } from '../inputs/resolve';
 import type { Settings } from '../inputs/settings';
 import type { Answers, Arguments, Examination, Installer, Opened, Recipe } from '../installer';
-import { useRuntime } from '../runtime';
+import { runtimeOf } from '../runtime';
 import { registryStatus } from '../registry/presence';
 import { DEFAULT_KUBE_VERSION } from '../versions/table';
 import { type OtherHosts, preflight, tolerant, removeUnfinished, waitingOnce } from './preflight';
@@ -99,10 +99,10 @@ export async function openInstaller(
   const installer: Installer = {
     defaults,
     async settings(answers) {
-      const loaded = await (recipe.settings?.(patient, args, inputs) ??
-        loadSettings({ ...withAnswers(inputs, answers), ...needs, ...(await clusterOn(host)) }, host));
-      if ('settings' in loaded) useRuntime(loaded.settings.runtime);
-      return loaded;
+      return (
+        recipe.settings?.(patient, args, inputs) ??
+        loadSettings({ ...withAnswers(inputs, answers), ...needs, ...(await clusterOn(host)) }, host)
+      );
     },
     saveAnswers: async (answers, replace) =>
       (await import('./save-answers')).saveAnswers(
@@ -273,11 +273,12 @@ function changeable({ hosts }: OtherHosts, record?: UndoRecord): Hosts {
 }
 
 /** Where this run records how to revert its changes; an undo itself is not recorded, and neither is a saved snapshot. */
-function undoRecord({ command }: Recipe, { others }: Settings, run: string, { directories }: Ports) {
+function undoRecord({ command }: Recipe, settings: Settings, run: string, { directories }: Ports) {
+  const { others } = settings;
   const files = new UndoFiles(join(directories.stateDirectory, 'undo'), run);
   if (command === 'undo' || command === 'snapshot save') return { files };
   const header = { v: 1, run, command, time: new Date().toISOString(), others } as const;
-  return { record: new UndoRecord(files, header), files };
+  return { record: new UndoRecord(files, header, runtimeOf(settings)), files };
 }
 
 function notRoot(unreadable: readonly string[]): string {

@@ -10,7 +10,6 @@ import { loadSettings, type RawInputs } from '../inputs/load';
 import type { Problem, Settings } from '../inputs/settings';
 import { VARIABLES } from '../inputs/variables';
 import type { Arguments } from '../installer';
-import { useRuntime } from '../runtime';
 import { validSettings } from './headless';
 import type { Ports } from './installation';
 import type { Interruptions } from './interruptions';
@@ -75,7 +74,6 @@ export async function siteSettings(
   const loaded = await loadSettings(inputs, host);
   const settings = validSettings(loaded, [...problems, ...more], context.complain);
   if (settings === undefined) return undefined;
-  useRuntime(settings.runtime);
   return { settings, inputs };
 }
 

@@ -5,21 +5,18 @@ import { containerdRuntime } from './containerd';
 import { dockerRuntime } from './docker';
 import type { Runtime } from './runtime';
 
-/** For a node whose runtime may differ from this host's. */
+/** The container runtimes by name. */
 export const RUNTIMES: Readonly<Record<RuntimeName, Runtime>> = {
   docker: dockerRuntime,
   containerd: containerdRuntime,
 };
 
-/** The container runtime of the host that this process works on. Read it when it is used, because the settings select it. */
-export let runtime: Runtime = dockerRuntime;
-
-/** The runtime that a node leaves for the selected one. */
-export function formerRuntime(): Runtime {
+/** The runtime that a node leaves when it migrates to this one. */
+export function formerRuntime(runtime: Runtime): Runtime {
   return runtime === dockerRuntime ? containerdRuntime : dockerRuntime;
 }
 
-/** Where docker keeps the data of its containers, whatever runtime is selected. */
+/** Where docker keeps the data of its containers, whatever runtime the node uses. */
 export const DOCKER_ROOT = dockerRuntime.rootDirectory;
 
 /** "docker=SOCKET containerd=SOCKET": the sockets by the names that nodes report. */
@@ -27,12 +24,12 @@ export const CRI_SOCKETS = Object.values(RUNTIMES)
   .map(({ name, criSocket }) => `${name}=${criSocket}`)
   .join(' ');
 
-/** Selects it by the settings. */
-export function useRuntime(name: RuntimeName): void {
-  runtime = RUNTIMES[name];
+/** The runtime that settings name: the one that a run installs, uses or migrates to. */
+export function runtimeOf({ runtime }: { readonly runtime: RuntimeName }): Runtime {
+  return RUNTIMES[runtime];
 }
 
-/** Selects it by the host, for commands without settings. */
-export async function recognizeRuntime(host: HostReader): Promise<void> {
-  useRuntime(await runtimeHere(host));
+/** The runtime that a host has now, for code without settings. On an unprepared host that is docker. */
+export async function runtimeOn(host: HostReader): Promise<Runtime> {
+  return RUNTIMES[await runtimeHere(host)];
 }

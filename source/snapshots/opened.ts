@@ -12,7 +12,8 @@ import type { Master } from '../inputs/master';
 import { askApi } from '../kubernetes/api/api';
 import { SYSTEM_NAMESPACE } from '../kubernetes/api/names';
 import { templateText } from '../kubernetes/yaml';
-import { runtime } from '../runtime';
+import { runtimeOf } from '../runtime';
+import type { Runtime } from '../runtime/runtime';
 import { type FoundLog, commitAll, printable } from './wal/log';
 
 /** Where a copy is opened; deleted afterwards. */
@@ -84,21 +85,25 @@ async function open(
   log: readonly string[],
   keys: readonly string[] = [''],
 ): Promise<{ readonly code: number; readonly outcome: Opened; readonly printed: string }> {
+  const runtime = runtimeOf(settings);
   const image = runtime.images.reference(settings.images.etcd);
   const words = [data, PLACE, image, here.hostname, ...log, String(WITHIN_S), ...keys];
-  const { code, stdout, stderr } = await host.query(withStartAlone(templateText('open-copy.sh'), words), {
-    timeoutMs: OPEN_MS,
-    stoppable: true,
-  });
+  const { code, stdout, stderr } = await host.query(
+    withStartAlone(templateText('open-copy.sh'), words, runtime),
+    {
+      timeoutMs: OPEN_MS,
+      stoppable: true,
+    },
+  );
   const revision = Number(/"revision":(\d+)/.exec(stdout)?.[1]);
   const isOpen = code === 0 && Number.isSafeInteger(revision);
   const untested = code === ENDED ? {} : ({ untested: true } as const);
-  const outcome = isOpen ? { revision } : { unusable: refusal(code, stdout, stderr), ...untested };
+  const outcome = isOpen ? { revision } : { unusable: refusal(code, stdout, stderr, runtime), ...untested };
   return { code, outcome, printed: stdout.trimEnd().split('\n').at(-1) ?? '' };
 }
 
 /** Runs a script that has the function of start-alone.sh. */
-export function withStartAlone(script: string, words: readonly string[]): Command {
+export function withStartAlone(script: string, words: readonly string[], runtime: Runtime): Command {
   const functions = runtime.containers.functions + templateText('start-alone.sh');
   return { file: 'sh', args: ['-c', functions + script, 'sh', ...words] };
 }
@@ -107,7 +112,7 @@ export function withStartAlone(script: string, words: readonly string[]): Comman
 export const CONTAINER = 'kube-el7-install-restore';
 
 /** Removes the container that an interrupted run has left, if there is one. */
-export async function leftContainer(host: HostReader): Promise<readonly Change[]> {
+export async function leftContainer(host: HostReader, runtime: Runtime): Promise<readonly Change[]> {
   const isLeft = await runtime.containers.named(host, CONTAINER);
   return isLeft
     ? [run(`Remove the container ${CONTAINER}`, runtime.containers.remove(CONTAINER), 10 * 60_000)]
@@ -135,7 +140,7 @@ async function stateOf(host: HostReader, directory: string, log: string, last: b
   return found.code === 0 ? `${found.stdout} ${log} ${last}` : undefined;
 }
 
-function refusal(code: number, stdout: string, stderr: string): string {
+function refusal(code: number, stdout: string, stderr: string, runtime: Runtime): string {
   const logCause = etcdLogCause(stdout);
   if (code === NO_ROOM) {
     const [need = '?', free = '?'] = stdout.trim().split(' ');

@@ -19,6 +19,7 @@ import type { PerformableChange } from '../../source/engine/change';
 import { LocalHost } from '../../source/hosts/local';
 import { UNDO } from '../../source/hosts/paths';
 import { restorePath } from '../../source/commands/undo/steps/put-back';
+import { dockerRuntime } from '../../source/runtime/docker';
 import { FakeHost } from '../support/fake-host';
 import { recordOn } from '../commands/undo/undoable';
 import { temporaryDirectory } from '../support/temporary-directory';
@@ -28,7 +29,7 @@ const header = { v: 1, run: 'run1', command: 'install', time: '2026-11-25T18:00:
 const write: PerformableChange = { kind: 'write', path: '/etc/x/a', content: 'new\n', mode: 0o600 };
 
 async function inverses(host: FakeHost, change: PerformableChange) {
-  return (await inversesOf(host, change)).map(({ inverse }) => inverse);
+  return (await inversesOf(host, change, dockerRuntime)).map(({ inverse }) => inverse);
 }
 
 describe('the inverse of a change', () => {
@@ -40,7 +41,7 @@ describe('the inverse of a change', () => {
       { kind: 'path', path: '/etc/x/a', former: { was: 'absent' } },
     ]);
     host.put('/etc/x/a', 'old\n', 0o640);
-    const [found] = await inversesOf(host, write);
+    const [found] = await inversesOf(host, write, dockerRuntime);
     expect(found).toMatchObject({ inverse: { former: { was: 'file', mode: 0o640 } } });
     expect(found?.bytes?.toString()).toBe('old\n');
   });
@@ -121,7 +122,7 @@ describe('an undo record', () => {
   it('that cannot be written prevents the change', async () => {
     const host = new FakeHost();
     const full = () => Promise.reject(new Error('ENOSPC'));
-    const record = new UndoRecord({ append: full, keep: full, copy: full }, header);
+    const record = new UndoRecord({ append: full, keep: full, copy: full }, header, dockerRuntime);
     await expect(changesOn(host, { record }).perform(write, silent)).rejects.toMatchObject({
       report: { code: 'undo-not-written' },
     });
@@ -147,7 +148,7 @@ describe('an undo record', () => {
     const host = new LocalHost();
     const read = vi.spyOn(host, 'read');
     const undo = join(directory, 'undo');
-    const record = new UndoRecord(new UndoFiles(undo, 'run1'), header);
+    const record = new UndoRecord(new UndoFiles(undo, 'run1'), header, dockerRuntime);
     await changesOn(host, { record }).perform({ ...write, path }, silent);
     expect(read).not.toHaveBeenCalled();
     const kept = join(undo, 'run1/1');
@@ -184,7 +185,7 @@ describe('an undo record', () => {
     const directory = temporaryDirectory();
     const files = new UndoFiles(join(directory, 'undo'), 'run1');
     const host = new FakeHost({ '/etc/x/a': 'secret\n' });
-    await changesOn(host, { record: new UndoRecord(files, header) }).perform(write, silent);
+    await changesOn(host, { record: new UndoRecord(files, header, dockerRuntime) }).perform(write, silent);
     await files.close();
     const path = join(directory, 'undo/run1.jsonl');
     expect([path, join(directory, 'undo/run1/1')].map(one => statSync(one).mode & 0o777)).toEqual([
@@ -202,7 +203,7 @@ describe('an undo record', () => {
     const directory = temporaryDirectory();
     const path = join(directory, 'run1.jsonl');
     const files = new UndoFiles(directory, 'run1');
-    const changes = changesOn(new FakeHost(), { record: new UndoRecord(files, header) });
+    const changes = changesOn(new FakeHost(), { record: new UndoRecord(files, header, dockerRuntime) });
     const handle = await open(directory);
     await handle.close();
     const paths = ['/a', '/b'];

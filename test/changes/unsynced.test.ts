@@ -5,6 +5,7 @@ import { packages } from '../../source/steps/node/packages';
 import { pullStep } from '../../source/steps/node/pull-images';
 import { readUnit } from '../../source/hosts/ask';
 import { BOOT_ID, KUBELET_CONF, PACKAGES_MARKER, UNSYNCED } from '../../source/hosts/paths';
+import { dockerRuntime } from '../../source/runtime/docker';
 import { El7, planOf, settingsWith } from '../steps/node/el7';
 import { apply } from '../support/apply';
 import { FakeHost } from '../support/fake-host';
@@ -99,7 +100,8 @@ describe('packages', () => {
 });
 
 describe('an image', () => {
-  const pull = (image: string) => pullStep({ id: 'pull', title: 'Pull' }, () => Promise.resolve([image]));
+  const pull = (image: string) =>
+    pullStep({ id: 'pull', title: 'Pull' }, () => Promise.resolve([image]), dockerRuntime);
   const commands = async (image: string, host: FakeHost) =>
     (await planOf(pull(image), host)).map(change => change.kind === 'run' && change.command.file);
 

@@ -4,7 +4,8 @@ import { stopPods } from '../../source/commands/migrate/steps/pods';
 import { nodeFiles } from '../../source/steps/teardown/node-files';
 import { stopKeepalived } from '../../source/steps/teardown/stop';
 import type { HttpOutcome } from '../../source/engine/host';
-import { useRuntime } from '../../source/runtime';
+import { RUNTIMES } from '../../source/runtime';
+import { containerdRuntime } from '../../source/runtime/containerd';
 import { FakeClock } from '../support/fake-clock';
 import { FakeHost, type Answer } from '../support/fake-host';
 
@@ -63,9 +64,8 @@ describe('any request to etcd or the API', () => {
 });
 
 it('a migration does not take a docker that hangs for one without containers', async () => {
-  useRuntime('containerd');
   const probed = (state: string) =>
-    stopPods().probe(
+    stopPods(containerdRuntime).probe(
       new FakeHost().answer(/^docker ps/, { code: 124 }).answer(/^systemctl show/, `ActiveState=${state}\n`),
     );
   await expect(probed('active')).rejects.toThrow('some may still run');
@@ -77,18 +77,16 @@ describe.each([
   ['docker', { code: 124 }],
   ['containerd', { code: 1, stderr: 'rpc error: code = DeadlineExceeded desc = context deadline exceeded' }],
 ] as const)('a reset with an active %s', (name, late) => {
-  const answering = (listed: Answer) => {
-    useRuntime(name);
-    return new FakeHost().answer(/./, listed).answer(/^systemctl show/, 'ActiveState=active\n');
-  };
+  const answering = (listed: Answer) =>
+    new FakeHost().answer(/./, listed).answer(/^systemctl show/, 'ActiveState=active\n');
 
   it.each([nodeFiles, stopKeepalived])('does not take its silence for no containers: %o', async make => {
     const host = answering(late);
-    await expect(make().probe(host)).rejects.toThrow('some may still run');
+    await expect(make(RUNTIMES[name]).probe(host)).rejects.toThrow('some may still run');
   });
 
   it('continues if it has never run pods, and so its client is missing', async () => {
     const host = answering({ code: 127 });
-    expect(await nodeFiles().probe(host)).toMatchObject({ containers: { left: false } });
+    expect(await nodeFiles(RUNTIMES[name]).probe(host)).toMatchObject({ containers: { left: false } });
   });
 });

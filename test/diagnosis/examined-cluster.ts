@@ -18,7 +18,7 @@ export function cluster(
   const voters = members.filter(({ role }) => role === 'voter' || role === 'leader');
   const healthy = voters.filter(one => one.healthy).length;
   return {
-    ...{ cluster: '10.0.0.100', here: 'master1', members, learners: true },
+    ...{ cluster: '10.0.0.100', here: 'master1', runtime: 'docker', members, learners: true },
     alarms: [],
     strangers: [],
     rivals: [],

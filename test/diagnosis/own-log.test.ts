@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { ownLogCause } from '../../source/diagnosis/conditions';
+import { dockerRuntime } from '../../source/runtime/docker';
 import { FakeHost } from '../support/fake-host';
 
 const CRASH = '2026-12-26 13:00:00.000000 C | etcdmain: walpb: crc mismatch\n';
@@ -39,17 +40,17 @@ describe("the cause of this host's etcd crash", () => {
     ['started', running(1)],
   ])('is found although the kubelet has just %s the next container', async (_, next) => {
     const { host } = hostWith([next, crashed(0)], [next, crashed(0)], [crashed(1)]);
-    expect((await ownLogCause(host, 0))?.code).toBe('etcd-log-damaged');
+    expect((await ownLogCause(host, dockerRuntime, 0))?.code).toBe('etcd-log-damaged');
   });
 
   it('is not taken from an earlier container while the latest one keeps running', async () => {
     const { host } = hostWith([running(1), crashed(0)]);
-    expect(await ownLogCause(host, 0)).toBeUndefined();
+    expect(await ownLogCause(host, dockerRuntime, 0)).toBeUndefined();
   });
 
   it('is not waited for if no container has crashed', async () => {
     const { host, looks } = hostWith([running(1), { ...running(0), status: 'Exited (0) 1 hour ago' }]);
-    expect(await ownLogCause(host, 0)).toBeUndefined();
+    expect(await ownLogCause(host, dockerRuntime, 0)).toBeUndefined();
     expect(looks()).toBe(1);
   });
 });

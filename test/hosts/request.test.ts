@@ -13,7 +13,7 @@ import { Secret } from '../../source/engine/secret';
 import { LocalHost } from '../../source/hosts/local';
 import { reachAny } from '../../source/hosts/local-request';
 import { makeCertificate } from '../../source/pki/make';
-import { runtime } from '../../source/runtime';
+import { dockerRuntime } from '../../source/runtime/docker';
 
 const host = new LocalHost();
 const servers: Server[] = [];
@@ -196,7 +196,7 @@ describe('requests', () => {
           echo,
         ),
       );
-      const { rules } = runtime.images.abilities({ version, mirrors: [], insecure: [] });
+      const { rules } = dockerRuntime.images.abilities({ version, mirrors: [], insecure: [] });
       const outcome = await ask(port, { ...rules, files: [path('ca.crt')] });
       expect(outcome).toHaveProperty(common ? 'status' : 'error');
     });

@@ -3,6 +3,7 @@ import { readInstalled } from '../../source/steps/node/packages';
 import { stopKubelet } from '../../source/steps/teardown/stop';
 import { removePackages } from '../../source/commands/undo/steps/put-back';
 import { readUnit } from '../../source/hosts/ask';
+import { dockerRuntime } from '../../source/runtime/docker';
 import { FakeHost } from '../support/fake-host';
 
 describe('a systemd that does not answer', () => {
@@ -24,25 +25,27 @@ describe('a systemd that does not answer', () => {
 it('packages do not count as missing if rpm cannot open its database', async () => {
   const stderr = 'error: cannot open Packages database in /var/lib/rpm\n';
   const host = new FakeHost().answer(/^rpm /, { code: 1, stdout: 'package a is not installed\n', stderr });
-  await expect(readInstalled(host)).rejects.toMatchObject({ report: { code: 'rpm-database' } });
+  await expect(readInstalled(host, dockerRuntime)).rejects.toMatchObject({
+    report: { code: 'rpm-database' },
+  });
 });
 
 describe('an rpm that waits for a lock', () => {
   it('is asked once, and its packages do not count as missing', async () => {
     const host = new FakeHost().answer(/^rpm /, { code: 124 });
-    await expect(readInstalled(host)).rejects.toThrow('rpm does not answer on master1');
+    await expect(readInstalled(host, dockerRuntime)).rejects.toThrow('rpm does not answer on master1');
     expect(host.calls).toHaveLength(1);
   });
 
   it('is also recognized over ssh, where it is killed because it ignores SIGTERM', async () => {
     const host = new FakeHost().answer(/^rpm /, { code: 137 });
-    await expect(readInstalled(host)).rejects.toThrow('rpm does not answer');
+    await expect(readInstalled(host, dockerRuntime)).rejects.toThrow('rpm does not answer');
   });
 
   it('differs from one that finds no package after a warning of sudo', async () => {
     const stderr = 'sudo: unable to resolve host master1: Connection timed out\n';
     const host = new FakeHost().answer(/^rpm /, { code: 1, stderr });
-    expect((await readInstalled(host)).versions.size).toBe(0);
+    expect((await readInstalled(host, dockerRuntime)).versions.size).toBe(0);
   });
 
   it('does not let undo finish with the packages still installed', async () => {
@@ -55,5 +58,5 @@ it('an ssh connection that is lost without a message counts neither as a stopped
   const host = new FakeHost().answer(/^(systemctl|rpm) /, { code: 255 });
   const lost = { report: { code: 'ssh-unreachable' } };
   await expect(readUnit(host, 'kubelet.service')).rejects.toMatchObject(lost);
-  await expect(readInstalled(host)).rejects.toMatchObject(lost);
+  await expect(readInstalled(host, dockerRuntime)).rejects.toMatchObject(lost);
 });

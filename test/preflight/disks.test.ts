@@ -5,6 +5,7 @@ import { diskSpace, upgradeSpace } from '../../source/cluster/disk-space';
 import { mounts } from '../../source/preflight/mounts';
 import { xfs } from '../../source/preflight/xfs';
 import type { Command } from '../../source/engine/host';
+import { dockerRuntime } from '../../source/runtime/docker';
 import { FakeHost } from '../support/fake-host';
 import { temporaryDirectory } from '../support/temporary-directory';
 import { found, levels } from './found';
@@ -26,7 +27,7 @@ describe('xfs', () => {
     const one = host('ext4 /data\n', '');
     for (const [path, text] of Object.entries(files)) one.put(path, text);
     one.answer(/^docker info/, { code: 1 }).answer(/^findmnt /, 'ext4 /data\n');
-    expect((await xfs.run(one))[0]?.message).toContain('/data/docker');
+    expect((await xfs(dockerRuntime).run(one))[0]?.message).toContain('/data/docker');
   });
 
   const host = (findmnt: string, geometry: string) =>
@@ -46,12 +47,12 @@ describe('xfs', () => {
     ['a file server', host('nfs4 /var rw,vers=4.1\n', ''), 'fatal'],
     ['a folder of the machine around it', host('vboxsf /var/lib/docker rw\n', ''), 'fatal'],
   ])('%s', async (_, one, level) => {
-    expect(await levels(xfs, one)).toEqual([level]);
+    expect(await levels(xfs(dockerRuntime), one)).toEqual([level]);
   });
 
   it('warns about noexec, which the CIS benchmark recommends for other directories', async () => {
     const one = host('ext4 /var rw,nosuid,nodev,noexec\n', '');
-    expect(await levels(xfs, one)).toEqual(['warning', 'ok']);
+    expect(await levels(xfs(dockerRuntime), one)).toEqual(['warning', 'ok']);
   });
 
   it("only warns about ftype=0 under docker's data directory unless it uses overlay2", async () => {
@@ -59,8 +60,10 @@ describe('xfs', () => {
       .answer(/^docker info/, dockerOn('devicemapper'))
       .answer('findmnt -n -o FSTYPE,TARGET,OPTIONS -T /data/docker', 'xfs /data\n')
       .answer('xfs_info /data', geometry(' ftype=0'));
-    expect(await levels(xfs, one)).toEqual(['warning']);
-    expect(await levels(xfs, one.answer(/^docker info/, dockerOn('overlay2')))).toEqual(['fatal']);
+    expect(await levels(xfs(dockerRuntime), one)).toEqual(['warning']);
+    expect(await levels(xfs(dockerRuntime), one.answer(/^docker info/, dockerOn('overlay2')))).toEqual([
+      'fatal',
+    ]);
   });
 });
 
@@ -118,7 +121,7 @@ describe('disk-space', () => {
     ['no limit to files', host(50 * GIB, 100 * GIB, '0 0'), ['ok', 'ok', 'ok']],
     ['too little for anything', host(GIB / 4, 10 * GIB), ['fatal', 'fatal', 'fatal']],
   ])('%s', async (_, one, expected) => {
-    expect(await levels(diskSpace('install'), one)).toEqual(expected);
+    expect(await levels(diskSpace('install', dockerRuntime), one)).toEqual(expected);
   });
 
   it.each([
@@ -130,7 +133,7 @@ describe('disk-space', () => {
       .drop('/usr/bin/kubelet')
       .put('/usr/bin/yum', '')
       .answer(/^df .* \/usr$/, df);
-    const findings = await found(diskSpace('install'), one);
+    const findings = await found(diskSpace('install', dockerRuntime), one);
     expect(findings.slice(3).map(({ message }) => message)).toEqual(expected);
   });
 
@@ -144,12 +147,15 @@ describe('disk-space', () => {
         }),
       );
     const [total, free] = [['Data Space Total', '107.4 GB'] as const, 'Data Space Available'];
-    expect(await levels(diskSpace('prepare'), on(total, [free, '95.2 GB']))).toEqual(['ok', 'ok']);
-    const [finding] = await found(diskSpace('prepare'), on(total, [free, '512.5 MB']));
+    expect(await levels(diskSpace('prepare', dockerRuntime), on(total, [free, '95.2 GB']))).toEqual([
+      'ok',
+      'ok',
+    ]);
+    const [finding] = await found(diskSpace('prepare', dockerRuntime), on(total, [free, '512.5 MB']));
     expect(finding).toMatchObject({ level: 'fatal', fix: expect.stringContaining('lvextend') as string });
     expect(finding?.message).toMatch(/^0\.5 GiB free for .* \(in docker's thin pool\)/);
     const loop = on(total, [free, '95.2 GB'], ['Data loop file', '/var/lib/docker/devicemapper/data']);
-    expect(await levels(diskSpace('prepare'), loop)).toEqual(['fatal', 'ok']);
+    expect(await levels(diskSpace('prepare', dockerRuntime), loop)).toEqual(['fatal', 'ok']);
   });
 
   it.each([
@@ -162,7 +168,10 @@ describe('disk-space', () => {
     ['with little room for metadata', '  a,docker-pool,,100,5.2,97.5\n  a,root,,80,,\n', /metadata is 97 %/],
     ['with room', '  a,pool,,100,5.20,10.1\n  a,root,pool,200,9.1,\n', undefined],
   ])('warns only if an LVM thin pool can run out of space: a pool %s', async (_, volumes, message) => {
-    const [, , warned] = await found(diskSpace('prepare'), host(50 * GIB).answer(/^lvs /, volumes));
+    const [, , warned] = await found(
+      diskSpace('prepare', dockerRuntime),
+      host(50 * GIB).answer(/^lvs /, volumes),
+    );
     if (message === undefined) expect(warned).toBeUndefined();
     else expect(warned?.message).toMatch(message);
   });
@@ -179,19 +188,19 @@ describe('disk-space', () => {
       const stat = one.stat.bind(one);
       one.stat = path =>
         path.endsWith('/snap/db') ? Promise.resolve({ kind: 'file', size, mode: 0o600 }) : stat(path);
-      expect(await levels(upgradeSpace, one)).toEqual(expected);
+      expect(await levels(upgradeSpace(dockerRuntime), one)).toEqual(expected);
     },
   );
 
   it('requires no space for etcd when a host is only prepared', async () => {
-    expect((await found(diskSpace('prepare'), host(50 * GIB))).map(one => one.message).join()).not.toContain(
-      'etcd',
-    );
+    expect(
+      (await found(diskSpace('prepare', dockerRuntime), host(50 * GIB))).map(one => one.message).join(),
+    ).not.toContain('etcd');
   });
 
   it('warns if df fails', async () => {
     const one = host(1).answer(/^df /, { code: 1 });
-    expect(await levels(diskSpace('prepare'), one)).toEqual(['warning', 'warning']);
+    expect(await levels(diskSpace('prepare', dockerRuntime), one)).toEqual(['warning', 'warning']);
   });
 });
 
@@ -281,6 +290,8 @@ it('warns of a file system for logs that is nearly full', async () => {
       /^df /,
       ({ args }) => `Size\n${64 * GIB} ${args.at(-1) === '/var/log' ? GIB / 4 : 32 * GIB} 0 0 /x\n`,
     );
-  const problems = (await found(diskSpace('install'), host)).filter(({ level }) => level !== 'ok');
+  const problems = (await found(diskSpace('install', dockerRuntime), host)).filter(
+    ({ level }) => level !== 'ok',
+  );
   expect(problems.map(({ message }) => message)).toEqual([expect.stringContaining('for /var/log')]);
 });

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { runtime } from '../../source/runtime';
+import { dockerRuntime } from '../../source/runtime/docker';
 import { factsFor } from '../../source/versions/table';
 import { El7, settingsWith } from '../steps/node/el7';
 import { found, levels } from './found';
@@ -88,7 +88,7 @@ describe('docker', () => {
     ],
     ['docker-latest instead', new El7().unit('docker-latest.service', 'active', 'enabled'), ['fatal']],
   ])('%s', async (_, host, expected) => {
-    expect(await levels(runtime.check(settings), host)).toEqual(expected);
+    expect(await levels(dockerRuntime.check(settings), host)).toEqual(expected);
   });
 
   it.each([
@@ -129,7 +129,7 @@ describe('docker', () => {
   ])('is fatal only if daemon.json has an invalid setting: %s', async (text, why) => {
     const host = new El7({ '/etc/docker/daemon.json': text }).unit('docker.service', 'inactive', 'enabled');
     host.packages.set('docker-ce', '24.0.9');
-    const [finding] = await found(runtime.check(settings), host);
+    const [finding] = await found(dockerRuntime.check(settings), host);
     expect(finding?.level).toBe(why === undefined ? 'ok' : 'fatal');
     if (why) expect(finding?.message).toMatch(why);
   });
@@ -142,7 +142,7 @@ describe('docker', () => {
   ])('accepts for %s %s settings that only other versions reject', async (name, version, text) => {
     const host = new El7({ '/etc/docker/daemon.json': text }).unit('docker.service', 'inactive', 'enabled');
     host.packages.set(name, version);
-    expect(await levels(runtime.check(settings), host)).not.toContain('fatal');
+    expect(await levels(dockerRuntime.check(settings), host)).not.toContain('fatal');
   });
 
   it.each([
@@ -154,9 +154,9 @@ describe('docker', () => {
     const lists = `# [registries.block]\n[registries.search]\nregistries = [${add}]\n\n[registries.block]\n# x\nregistries = [${block}]\n`;
     const host = running().put('/etc/containers/registries.conf', lists);
     // Only EL7's own package uses that file.
-    expect(await levels(runtime.check(settings), host)).toEqual(['ok']);
+    expect(await levels(dockerRuntime.check(settings), host)).toEqual(['ok']);
     host.dockerFlags = '$REGISTRIES';
-    expect(await levels(runtime.check(settings), host)).toEqual(fatal ? ['fatal', 'ok'] : ['ok']);
+    expect(await levels(dockerRuntime.check(settings), host)).toEqual(fatal ? ['fatal', 'ok'] : ['ok']);
   });
 
   it.each([
@@ -172,54 +172,54 @@ describe('docker', () => {
       .answer('systemctl cat docker.service', unit)
       .put('/etc/containers/policy.json', policy)
       .put('/etc/sysconfig/docker', `OPTIONS='--log-driver=journald ${flag}'\n`);
-    expect(await levels(runtime.check(settings), host)).toEqual(fatal ? ['fatal', 'ok'] : ['ok']);
+    expect(await levels(dockerRuntime.check(settings), host)).toEqual(fatal ? ['fatal', 'ok'] : ['ok']);
   });
 
   it('warns if the host trusts a CA that was added after docker started', async () => {
     const verified = { ...settings, registry: { ...settings.registry, plainHttp: false } };
     const host = running();
-    expect(await levels(runtime.check(verified), host)).toEqual(['ok']);
+    expect(await levels(dockerRuntime.check(verified), host)).toEqual(['ok']);
     host.answer(/^find \S+ -newer \/run\/docker\.pid$/, ({ args }) => `${args[0] ?? ''}\n`);
-    expect(await levels(runtime.check(verified), host)).toEqual(['warning', 'ok']);
+    expect(await levels(dockerRuntime.check(verified), host)).toEqual(['warning', 'ok']);
     host.put('/etc/docker/certs.d/10.0.0.5:5000/site.crt', '');
-    expect(await levels(runtime.check(verified), host)).toEqual(['ok']);
+    expect(await levels(dockerRuntime.check(verified), host)).toEqual(['ok']);
   });
 
   it('is fatal if docker is too new for the kubelet, whether it runs or not', async () => {
     const older = { ...settings, facts: factsFor('1.18.20') ?? settings.facts };
     const host = running({ storage: { Driver: 'overlay2', ServerVersion: '25.0.5' } });
-    expect(await levels(runtime.check(older), host)).toEqual(['fatal', 'ok']);
-    expect(await levels(runtime.check(settings), host)).toEqual(['ok']);
+    expect(await levels(dockerRuntime.check(older), host)).toEqual(['fatal', 'ok']);
+    expect(await levels(dockerRuntime.check(settings), host)).toEqual(['ok']);
     const stopped = new El7();
     stopped.packages.set('docker-ce', '26.1.4');
-    expect(await levels(runtime.check(older), stopped)).toEqual(['fatal', 'ok']);
-    expect(await levels(runtime.check(older), running())).toEqual(['ok']);
+    expect(await levels(dockerRuntime.check(older), stopped)).toEqual(['fatal', 'ok']);
+    expect(await levels(dockerRuntime.check(older), running())).toEqual(['ok']);
   });
 
   it('warns if docker does not let a non-root CoreDNS listen on port 53', async () => {
     const newer = { ...settings, images: { ...settings.images, coredns: 'r:5000/coredns:v1.11.1' } };
     const docker = (ServerVersion: string) => running({ storage: { Driver: 'overlay2', ServerVersion } });
-    expect(await levels(runtime.check(newer), docker('20.10.20'))).toEqual(['warning', 'ok']);
-    expect(await levels(runtime.check(newer), docker('26.1.4'))).toEqual(['ok']);
-    expect(await levels(runtime.check(settings), docker('20.10.20'))).toEqual(['ok']);
+    expect(await levels(dockerRuntime.check(newer), docker('20.10.20'))).toEqual(['warning', 'ok']);
+    expect(await levels(dockerRuntime.check(newer), docker('26.1.4'))).toEqual(['ok']);
+    expect(await levels(dockerRuntime.check(settings), docker('20.10.20'))).toEqual(['ok']);
   });
 
   it("names the site's containers that a restart of docker would stop", async () => {
     const plain = { ...settings, registry: { ...settings.registry, plainHttp: true } };
     const host = running().answer('docker ps --format {{.Names}}', 'postgres\nk8s_POD_x\n');
-    const [finding] = await found(runtime.check(plain), host);
+    const [finding] = await found(dockerRuntime.check(plain), host);
     expect(finding?.level).toBe('warning');
     expect(finding?.fix).toContain('--restart=unless-stopped postgres`');
-    expect(await levels(runtime.check(plain), running())).toEqual(['ok']);
+    expect(await levels(dockerRuntime.check(plain), running())).toEqual(['ok']);
     host.answer('docker info --format {{.LiveRestoreEnabled}}', 'true\n');
-    expect(await levels(runtime.check(plain), host)).toEqual(['ok']);
+    expect(await levels(dockerRuntime.check(plain), host)).toEqual(['ok']);
   });
 
   it('is fatal if docker runs but does not answer, or daemon.json is not valid JSON', async () => {
     const host = running();
     host.dockerAnswers = false;
-    expect(await levels(runtime.check(settings), host)).toEqual(['fatal']);
-    expect(await levels(runtime.check(settings), new El7({ '/etc/docker/daemon.json': '{' }))).toEqual([
+    expect(await levels(dockerRuntime.check(settings), host)).toEqual(['fatal']);
+    expect(await levels(dockerRuntime.check(settings), new El7({ '/etc/docker/daemon.json': '{' }))).toEqual([
       'fatal',
       'ok',
     ]);
@@ -227,8 +227,8 @@ describe('docker', () => {
 
   it('warns if docker treats the registry as insecure although the settings do not', async () => {
     const host = running({ insecure: ['10.0.0.5:5000'] });
-    expect(await levels(runtime.check(settings), host)).toEqual(['ok']);
+    expect(await levels(dockerRuntime.check(settings), host)).toEqual(['ok']);
     const verified = { ...settings, registry: { ...settings.registry, plainHttp: false } };
-    expect(await levels(runtime.check(verified), host)).toEqual(['warning', 'ok']);
+    expect(await levels(dockerRuntime.check(verified), host)).toEqual(['warning', 'ok']);
   });
 });

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { kernel, kernelFor } from '../../source/preflight/kernel';
+import { dockerRuntime } from '../../source/runtime/docker';
 import { settings } from '../inputs/load-settings';
 import { FakeHost } from '../support/fake-host';
 import { found, levels } from './found';
@@ -36,7 +37,7 @@ describe('kernel', () => {
     ['3.2.0', {}, ['fatal', 'ok']],
     ['2.6.32-754.el6.x86_64', { without: 'pids' }, ['fatal', 'fatal']],
   ])('%s %j is %j', async (release, options, expected) => {
-    expect(await levels(kernel, host(release, options))).toEqual(expected);
+    expect(await levels(kernel(dockerRuntime), host(release, options))).toEqual(expected);
   });
 
   it.each([
@@ -64,7 +65,7 @@ describe('kernel', () => {
     const one = host(release)
       .answer('systemctl show --property=TasksAccounting system.slice', says)
       .answer(/^docker info/, JSON.stringify({ ServerVersion: '1.13.1', CgroupDriver: driver }));
-    expect((await found(kernel, one))[2]?.level).toBe(level);
+    expect((await found(kernel(dockerRuntime), one))[2]?.level).toBe(level);
   });
 
   it.each([
@@ -76,7 +77,7 @@ describe('kernel', () => {
     const one = host('5.4.17').answer(/^modprobe --dry-run /, answer);
     for (const [path, text] of Object.entries(files)) one.put(path, text);
     one.put('/proc/filesystems', 'nodev\tproc\n');
-    const [, , modules] = await found(kernel, one);
+    const [, , modules] = await found(kernel(dockerRuntime), one);
     expect(modules).toMatchObject({ level: 'fatal', message: expect.stringContaining('overlay') as string });
     expect(modules?.fix).toMatch(fix);
   });
@@ -84,13 +85,15 @@ describe('kernel', () => {
   it('names the setting that prevents loading vxlan, which flannel needs', async () => {
     const one = host('5.4.17').answer('modprobe --dry-run --verbose vxlan', 'install /bin/false \n');
     one.drop('/sys/module/vxlan/refcnt');
-    expect((await found(kernel, one))[2]?.fix).toContain('"install vxlan …"');
+    expect((await found(kernel(dockerRuntime), one))[2]?.fix).toContain('"install vxlan …"');
     const file = '/etc/modprobe.d/site.conf';
     const excluding = host('5.4.17').put(file, '# blacklist br_netfilter\nblacklist vxlan\n');
-    expect((await found(kernel, excluding))[2]?.fix).toBe(`Remove its line "blacklist vxlan" from ${file}.`);
+    expect((await found(kernel(dockerRuntime), excluding))[2]?.fix).toBe(
+      `Remove its line "blacklist vxlan" from ${file}.`,
+    );
     const atBoot = 'modprobe.blacklist=nouveau,vxlan';
     const booted = host('5.4.17').put('/proc/cmdline', `ro ${atBoot} quiet\n`);
-    expect((await found(kernel, booted))[2]?.fix).toContain(`--remove-args=${atBoot};`);
+    expect((await found(kernel(dockerRuntime), booted))[2]?.fix).toContain(`--remove-args=${atBoot};`);
   });
 
   it.each([
@@ -102,18 +105,22 @@ describe('kernel', () => {
     ['1.9.8', '6.9.7-1.el7.elrepo.x86_64', 'install', 'ok'],
     ['1.9.8', '6.9.7-1.el7.elrepo.x86_64', 'prepare', 'fatal'],
   ] as const)('for the kubeadm of %s: %s, to %s, is %s', async (kubeVersion, release, purpose, level) => {
-    const check = kernelFor((await settings({ answers: { KUBE_VERSION: kubeVersion } })).facts, purpose);
+    const check = kernelFor(
+      (await settings({ answers: { KUBE_VERSION: kubeVersion } })).facts,
+      purpose,
+      dockerRuntime,
+    );
     expect((await levels(check, host(release)))[0]).toBe(level);
     const node = host(release).put('/etc/kubernetes/kubelet.conf', '');
     expect(await levels(check, node)).not.toContain('fatal');
   });
 
   it('suggests different fixes for a disabled and a missing cgroup controller', async () => {
-    expect((await found(kernel, host('5.4.17', { off: 'memory' })))[1]?.fix).toContain(
+    expect((await found(kernel(dockerRuntime), host('5.4.17', { off: 'memory' })))[1]?.fix).toContain(
       'cgroup_disable=memory',
     );
-    expect((await found(kernel, host('3.10.0-327.el7.x86_64', { without: 'pids' })))[1]?.fix).toContain(
-      'Update the kernel',
-    );
+    expect(
+      (await found(kernel(dockerRuntime), host('3.10.0-327.el7.x86_64', { without: 'pids' })))[1]?.fix,
+    ).toContain('Update the kernel');
   });
 });

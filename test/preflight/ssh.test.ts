@@ -4,6 +4,7 @@ import { Failure } from '../../source/engine/failure';
 import { checksOver } from '../../source/preflight';
 import { registryReached } from '../../source/preflight/registry-reached';
 import { ssh } from '../../source/preflight/ssh';
+import { dockerRuntime } from '../../source/runtime/docker';
 import { FakeHost } from '../support/fake-host';
 import { settings as settingsOf } from '../inputs/load-settings';
 import { El7 } from '../steps/node/el7';
@@ -81,7 +82,7 @@ describe('the check of another master', () => {
       /^bash -c [^]*tcp[^]* 10\.0\.0\.5 5000$/,
       stderr === undefined ? {} : { code: 1, stderr },
     );
-    const [finding] = await found(registryReached(registry), host);
+    const [finding] = await found(registryReached(registry, dockerRuntime), host);
     expect(finding?.level).toBe(reason === undefined ? 'ok' : 'fatal');
     if (reason !== undefined)
       expect(finding?.message).toBe(`this host does not reach the registry 10.0.0.5:5000: ${reason}`);

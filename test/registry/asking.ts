@@ -4,6 +4,7 @@ import { Secret } from '../../source/engine/secret';
 import type { Puller } from '../../source/runtime/puller';
 import { imagesMissing } from '../../source/registry/presence';
 import type { Registry } from '../../source/inputs/settings';
+import { dockerRuntime } from '../../source/runtime/docker';
 import { FakeHost } from '../support/fake-host';
 import { TYPES } from './stored';
 
@@ -31,8 +32,9 @@ export async function reason(
   site = SITE,
   image = IMAGE,
   docker = DOCKER,
+  runtime = dockerRuntime,
 ): Promise<string | undefined> {
-  const missing = await imagesMissing(host, site, [image], docker);
+  const missing = await imagesMissing(host, site, [image], runtime, docker);
   expect(missing.length).toBeLessThanOrEqual(1);
   return missing[0]?.reason;
 }

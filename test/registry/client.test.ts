@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { HttpRequest } from '../../source/engine/host';
 import { imagesMissing } from '../../source/registry/presence';
+import { dockerRuntime } from '../../source/runtime/docker';
 import { FakeHost } from '../support/fake-host';
 import {
   ADDRESS,
@@ -199,6 +200,6 @@ describe('the certificates of a registry', () => {
 it('contacts an unreachable registry only once for all of its images', async () => {
   const host = new FakeHost().respond(/./, { error: 'connect ECONNREFUSED 1.2.3.4:5000' });
   const images = Array.from({ length: 20 }, (_, index) => `${ADDRESS}/i${index}:1`);
-  expect(await imagesMissing(host, SITE, [...images, ...images], DOCKER)).toHaveLength(20);
+  expect(await imagesMissing(host, SITE, [...images, ...images], dockerRuntime, DOCKER)).toHaveLength(20);
   expect(host.calls.filter(({ kind }) => kind === 'request')).toHaveLength(1);
 });

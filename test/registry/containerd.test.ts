@@ -1,7 +1,7 @@
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import type { HttpOutcome, HttpRequest } from '../../source/engine/host';
 import { Secret } from '../../source/engine/secret';
-import { useRuntime } from '../../source/runtime';
+import { containerdRuntime } from '../../source/runtime/containerd';
 import { ADDRESS, answer, authorization, DOCKER, IMAGE, LOGIN, MANIFEST } from './asking';
 import { reason, registry, SITE, there } from './asking';
 import { digestOf, image, list, CONFIGURATION, type Stored } from './stored';
@@ -9,14 +9,7 @@ import { digestOf, image, list, CONFIGURATION, type Stored } from './stored';
 const ROOT = `https://${ADDRESS}/v2/`;
 const HOSTS_TOML = `/etc/containerd/certs.d/${ADDRESS}/hosts.toml`;
 const pulled = (host: Parameters<typeof reason>[0], site = SITE) =>
-  reason(host, site, IMAGE, { ...DOCKER, version: '1.6.33' });
-
-beforeEach(() => {
-  useRuntime('containerd');
-});
-afterEach(() => {
-  useRuntime('docker');
-});
+  reason(host, site, IMAGE, { ...DOCKER, version: '1.6.33' }, containerdRuntime);
 
 describe("containerd's manifests", () => {
   const sent = ({ type, body }: Stored, headers = {}) =>
@@ -62,7 +55,6 @@ describe("containerd's manifests", () => {
   });
 
   it('differ from docker, which verifies only the entries of a list', async () => {
-    useRuntime('docker');
     const changed = { [at(one.body)]: sent({ ...one, body: one.body.replace('[]', '[ ]') }) };
     const byDocker = (answers: Record<string, HttpOutcome>) =>
       reason(having(answers), SITE, IMAGE, { ...DOCKER, version: '20.10.24' });

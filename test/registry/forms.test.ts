@@ -1,16 +1,12 @@
-import { afterEach, describe, expect, it } from 'vitest';
-import { useRuntime } from '../../source/runtime';
+import { describe, expect, it } from 'vitest';
 import { MAKES } from './makes';
 import { NEW, OLD, UNKNOWN, ETCD, reason, start } from './real';
 import type { Make, Respond } from './standins';
 import { CONFIGURATION, digestOf, image, list, SIGNED, TYPES } from './stored';
 import type { Stored } from './stored';
 import { readManifest } from '../../source/registry/manifest';
+import { containerdRuntime } from '../../source/runtime/containerd';
 import { abilities } from '../../source/runtime/docker/images';
-
-afterEach(() => {
-  useRuntime('docker');
-});
 
 describe('manifest formats', () => {
   const holding = (...stored: readonly Stored[]) =>
@@ -167,9 +163,10 @@ describe("the HEAD request for a tag's digest, sent by docker 20.10 and later", 
     [404, /answers 404 to HEAD/],
     [405, /^$/],
   ])('must not get 404 with containerd, but may get 405: %i', async (status, expected) => {
-    useRuntime('containerd');
     const registry = await start({ make: answering('HEAD', /manifests/, status) });
-    expect(await reason(registry, false, { ...NEW, version: '1.6.33' })).toMatch(expected);
+    expect(await reason(registry, false, { ...NEW, version: '1.6.33' }, ETCD, containerdRuntime)).toMatch(
+      expected,
+    );
   });
 
   it('fails the pull if a proxy removes Content-Length, unlike with an older docker', async () => {

@@ -2,6 +2,7 @@ import { expect, it } from 'vitest';
 import type { HttpOutcome, HttpRequest } from '../../source/engine/host';
 import { imagesMissing } from '../../source/registry/presence';
 import { waitOf } from '../../source/registry/transport';
+import { dockerRuntime } from '../../source/runtime/docker';
 import { proxiesIn } from '../../source/runtime/puller';
 import { TYPES } from './stored';
 import { ADDRESS, answer, authorization, DOCKER, IMAGE, MANIFEST, registry, SITE, there } from './asking';
@@ -20,7 +21,7 @@ it.each([
   ['a date', { 'retry-after': new Date().toUTCString() }],
 ])('a rate-limited request is retried (Retry-After: %s)', async (_, headers) => {
   const host = registry({ [PING]: answer(200), [MANIFEST]: inTurn(answer(429, headers), there) });
-  expect(await imagesMissing(host, SITE, [IMAGE], DOCKER)).toEqual([]);
+  expect(await imagesMissing(host, SITE, [IMAGE], dockerRuntime, DOCKER)).toEqual([]);
 });
 
 it('the wait is as long as Retry-After says, and at least the backoff', () => {
@@ -32,7 +33,7 @@ it('the wait is as long as Retry-After says, and at least the backoff', () => {
 
 it('a long Retry-After is not waited for, and the reason says when to try again', async () => {
   const host = registry({ [PING]: answer(200), [MANIFEST]: answer(429, { 'retry-after': '7200' }) });
-  const [missing] = await imagesMissing(host, SITE, [IMAGE], DOCKER);
+  const [missing] = await imagesMissing(host, SITE, [IMAGE], dockerRuntime, DOCKER);
   expect(missing?.reason).toMatch(/answers 429: too many requests; try again in 120 min/);
   expect(host.requests).toHaveLength(2);
 });
@@ -55,7 +56,7 @@ it('a token that the registry revokes early is requested again, once', async () 
     },
     [`https://${ADDRESS}/v2/k8s/etcd/blobs/sha256:${'0'.repeat(64)}`]: guarded(answer(200, {}, '{}')),
   });
-  expect(await imagesMissing(host, SITE, [IMAGE], DOCKER)).toEqual([]);
+  expect(await imagesMissing(host, SITE, [IMAGE], dockerRuntime, DOCKER)).toEqual([]);
   expect(token).toBe(2);
 });
 
@@ -65,7 +66,7 @@ it("an unknown CA of the registry's storage is reported, with where to add it", 
     [MANIFEST]: answer(307, { location: 'https://s3.example/bucket?X-Amz-Signature=canary' }),
     'https://s3.example/bucket': { error: 'certificate signed by unknown authority "Storage CA"' },
   });
-  const [missing] = await imagesMissing(host, SITE, [IMAGE], DOCKER);
+  const [missing] = await imagesMissing(host, SITE, [IMAGE], dockerRuntime, DOCKER);
   expect(missing?.reason).toMatch(/^it redirects to s3\.example: .*Storage CA/);
   expect(missing?.fix).toMatch(/Add the CA of s3\.example to the file that DOCKER_REGISTRY_CA names/);
   expect(JSON.stringify(missing)).not.toContain('canary');
@@ -97,7 +98,7 @@ it.each<[string, HttpOutcome, boolean, RegExp | undefined]>([
     [blob('1')]: elsewhere,
     'https://s3.example/bucket': storage,
   });
-  const [missing] = await imagesMissing(host, SITE, [IMAGE], DOCKER);
+  const [missing] = await imagesMissing(host, SITE, [IMAGE], dockerRuntime, DOCKER);
   if (wrong === undefined) expect(missing).toBeUndefined();
   else expect(missing).toMatchObject({ reason: expect.stringMatching(wrong) as string, whole: true });
   expect(missing?.fix ?? 'redirects to').toContain('redirects to');
@@ -107,7 +108,7 @@ it('a web UI path of Artifactory or Nexus in the registry address gets a specifi
   const wrong = async (path: string, ping: HttpOutcome) => {
     const host = registry({ [PING]: ping });
     const site = { ...SITE, address: `${ADDRESS}/${path}` };
-    return (await imagesMissing(host, site, [`${ADDRESS}/${path}/etcd:1`], DOCKER))[0]?.fix;
+    return (await imagesMissing(host, site, [`${ADDRESS}/${path}/etcd:1`], dockerRuntime, DOCKER))[0]?.fix;
   };
   expect(await wrong('artifactory/docker-local', answer(200))).toMatch(/ reg\.example:5000\/docker-local\.$/);
   expect(await wrong('repository/docker', answer(404))).toContain('the port or name that it has for docker');
@@ -115,7 +116,7 @@ it('a web UI path of Artifactory or Nexus in the registry address gets a specifi
 
 it('a manifest request has a longer timeout than /v2/, since a cache may have to fetch it', async () => {
   const host = registry({ [PING]: answer(200), [MANIFEST]: there });
-  expect(await imagesMissing(host, SITE, [IMAGE], DOCKER)).toEqual([]);
+  expect(await imagesMissing(host, SITE, [IMAGE], dockerRuntime, DOCKER)).toEqual([]);
   expect(host.requests.map(({ timeoutMs }) => timeoutMs)).toEqual([15_000, 60_000]);
 });
 
@@ -144,7 +145,7 @@ it.each([
         ]),
       ),
     };
-    const [missing] = await imagesMissing(tls, { ...SITE, plainHttp }, [IMAGE], docker);
+    const [missing] = await imagesMissing(tls, { ...SITE, plainHttp }, [IMAGE], dockerRuntime, docker);
     expect(missing?.reason.startsWith(`by docker's proxy: it answers ${status}`)).toBe(blamed);
     expect(missing?.fix.includes('NO_PROXY')).toBe(blamed);
   },

@@ -1,13 +1,10 @@
-import { afterEach, describe, expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { imagesMissing } from '../../source/registry/presence';
-import { useRuntime } from '../../source/runtime';
+import { containerdRuntime } from '../../source/runtime/containerd';
+import { dockerRuntime } from '../../source/runtime/docker';
 import { MAKES } from './makes';
-import { LOGIN, NEW, OLD, UNKNOWN, RequestingHost, reason, start } from './real';
+import { ETCD, LOGIN, NEW, OLD, UNKNOWN, RequestingHost, reason, start } from './real';
 import { error, type Make } from './standins';
-
-afterEach(() => {
-  useRuntime('docker');
-});
 
 describe('the image check passes only if docker can pull', () => {
   const all = ['distribution', 'harbor', 'harbor1', 'gitlab', 'nexus', 'artifactory', 'quay'] as const;
@@ -38,7 +35,6 @@ describe('the image check passes only if docker can pull', () => {
   });
 
   it.each([...all, 'zot', 'both'] as const)('%s passes with containerd', async make => {
-    useRuntime('containerd');
     const containerd = { ...NEW, version: '1.6.33' };
     // Docker would also follow the Basic challenge; containerd picks the stronger one.
     const both: Make = {
@@ -46,9 +42,10 @@ describe('the image check passes only if docker can pull', () => {
       challenges: asked => [...MAKES.harbor1.challenges(asked), 'Basic realm="x"'],
     };
     const how = { make: make === 'both' ? both : { ...MAKES[make], answers: () => false } };
-    if (make !== 'zot') expect(await reason(await start(how), false, containerd)).toBe('');
+    if (make !== 'zot')
+      expect(await reason(await start(how), false, containerd, ETCD, containerdRuntime)).toBe('');
     const closed = await start({ ...how, open: [], login: 'puller:hunter2' });
-    expect(await reason(closed, true, containerd)).toBe('');
+    expect(await reason(closed, true, containerd, ETCD, containerdRuntime)).toBe('');
   });
 
   it('a private GitLab repository fails without a login', async () => {
@@ -65,7 +62,7 @@ describe('the image check passes only if docker can pull', () => {
       const host = new RequestingHost();
       const names = Array.from({ length: 9 }, (_, at) => `${registry.address}/k8s/i${at}:1`);
       const site = { address: registry.address, plainHttp: true, login: LOGIN };
-      const missing = await imagesMissing(host, site, names, NEW);
+      const missing = await imagesMissing(host, site, names, dockerRuntime, NEW);
       expect(missing.map(one => one.whole && one.reason.includes('refuses the login of puller'))).toEqual(
         names.map(() => true),
       );
@@ -126,7 +123,13 @@ describe('the image check passes only if docker can pull', () => {
     const anonymous = () => (version === 1 ? status : ('token' as const));
     const { address } = await start({ make: { ...MAKES.harbor, anonymous, answers } });
     const site = { address, plainHttp: true };
-    const [missing] = await imagesMissing(new RequestingHost(), site, [`${address}/etcd:3`], NEW);
+    const [missing] = await imagesMissing(
+      new RequestingHost(),
+      site,
+      [`${address}/etcd:3`],
+      dockerRuntime,
+      NEW,
+    );
     expect(missing).toMatchObject({ reason: expect.stringMatching(wrong) as string });
     expect(missing?.fix).toMatch(/in projects: name the right one in DOCKER_REGISTRY/);
   });

@@ -1,9 +1,9 @@
-import { afterEach, beforeEach, expect, it } from 'vitest';
+import { expect, it } from 'vitest';
 import { registryReached } from '../../source/preflight/registry-reached';
 import type { HttpRequest } from '../../source/engine/host';
 import { RegistryClient } from '../../source/registry/client';
 import { imagesMissing } from '../../source/registry/presence';
-import { useRuntime } from '../../source/runtime';
+import { containerdRuntime } from '../../source/runtime/containerd';
 import { found } from '../preflight/found';
 import { ADDRESS, answer, authorization, BASIC, DOCKER, IMAGE, LOGIN, MANIFEST } from './asking';
 import { reason, registry as answering, SITE, there } from './asking';
@@ -18,14 +18,8 @@ const MIRRORED = at('https://mirror.example/v2');
 const DOWN = { [`https://${ADDRESS}/v2/`]: { error: 'connect ECONNREFUSED' } };
 const UP = { [`https://${ADDRESS}/v2/`]: answer(200), 'https://mirror.example/v2/': answer(200) };
 const registry = (answers: Parameters<typeof answering>[0]) => answering({ ...UP, ...answers });
-const pulled = (host: Parameters<typeof reason>[0], site = SITE) => reason(host, site, IMAGE, CONTAINERD);
-
-beforeEach(() => {
-  useRuntime('containerd');
-});
-afterEach(() => {
-  useRuntime('docker');
-});
+const pulled = (host: Parameters<typeof reason>[0], site = SITE) =>
+  reason(host, site, IMAGE, CONTAINERD, containerdRuntime);
 
 it.each([
   [MIRROR, 'https://mirror.example/v2'],
@@ -56,7 +50,7 @@ it('the registry is asked after its mirrors, unless another server replaces it',
 
 it('only the image that the mirror lacks is missing, with both reasons', async () => {
   const host = registry({ ...DOWN, [MIRRORED]: there }).put(HOSTS_TOML, MIRROR);
-  const missing = await imagesMissing(host, SITE, [`${IMAGE}1`, IMAGE], CONTAINERD);
+  const missing = await imagesMissing(host, SITE, [`${IMAGE}1`, IMAGE], containerdRuntime, CONTAINERD);
   expect(missing.map(({ image }) => image)).toEqual([`${IMAGE}1`]);
   expect(missing[0]?.reason).toMatch(/^nothing listens.*mirrors: mirror\.example: is not in the registry$/);
 });
@@ -108,7 +102,10 @@ it("another path of the registry gets the registry's login, but not over plain H
 
 it('images are not copied from or to a mirror', async () => {
   const host = registry({ [MIRRORED]: there }).put(HOSTS_TOML, MIRROR);
-  const client = new RegistryClient(host, ADDRESS, SITE, CONTAINERD, { pushes: true });
+  const client = new RegistryClient(host, ADDRESS, SITE, CONTAINERD, {
+    runtime: containerdRuntime,
+    pushes: true,
+  });
   const image = { registry: ADDRESS, path: 'k8s/etcd', tag: '3.4.13-0' };
   expect(await client.find(image)).toMatchObject({ reason: ABSENT });
 });
@@ -117,7 +114,7 @@ it('another master that does not reach the registry is not refused if it has a m
   const host = registry({})
     .answer(/^bash -c /, { code: 1 })
     .answer(/^(?:containerd|systemctl) /, '');
-  expect(await found(registryReached(SITE), host)).toMatchObject([{ level: 'fatal' }]);
+  expect(await found(registryReached(SITE, containerdRuntime), host)).toMatchObject([{ level: 'fatal' }]);
   host.put(HOSTS_TOML, MIRROR);
-  expect(await found(registryReached(SITE), host)).toMatchObject([{ level: 'warning' }]);
+  expect(await found(registryReached(SITE, containerdRuntime), host)).toMatchObject([{ level: 'warning' }]);
 });

@@ -8,8 +8,8 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Secret } from '../../source/engine/secret';
 import { localRequest } from '../../source/hosts/local-request';
 import { imagesMissing } from '../../source/registry/presence';
+import { dockerRuntime } from '../../source/runtime/docker';
 import { proxiesIn, proxyFor } from '../../source/runtime/puller';
-import { runtime } from '../../source/runtime';
 import { FakeHost } from '../support/fake-host';
 import { ADDRESS, answer, DOCKER, IMAGE, MANIFEST, registry, SITE, there } from './asking';
 import { make } from '../support/certificates';
@@ -87,10 +87,10 @@ describe("docker's proxy", () => {
   it('is used for every request, and named if it does not answer', async () => {
     const host = registry({ [`https://${ADDRESS}/v2/`]: answer(200), [MANIFEST]: there });
     const docker = { ...DOCKER, proxies: environment({ HTTPS_PROXY: PROXY }) };
-    expect(await imagesMissing(host, SITE, [IMAGE], docker)).toEqual([]);
+    expect(await imagesMissing(host, SITE, [IMAGE], dockerRuntime, docker)).toEqual([]);
     expect(host.requests.map(({ proxy }) => proxy?.reveal())).toEqual([PROXY, PROXY]);
     host.respond(/./, { error: 'connect ECONNREFUSED 10.0.0.9:3128' });
-    const [missing] = await imagesMissing(host, SITE, [IMAGE], docker);
+    const [missing] = await imagesMissing(host, SITE, [IMAGE], dockerRuntime, docker);
     expect(missing?.reason).toMatch(/^by docker's proxy: nothing listens on its port/);
   });
 
@@ -141,17 +141,17 @@ describe("docker's proxy", () => {
     ],
   ])('is read from %s if docker is not running', async (_, files) => {
     const host = new FakeHost(files).answer(/^(docker|rpm|systemctl) /, { code: 1 });
-    const { proxies } = await runtime.images.puller(host);
+    const { proxies } = await dockerRuntime.images.puller(host);
     expect([proxies?.http, proxies?.https?.reveal(), proxies?.none]).toEqual([undefined, PROXY, 'a,b']);
   });
 
   it("is reported as invalid if EL7's systemd leaves quotes in its address", async () => {
     const file = `[Service]\nEnvironment=HTTPS_PROXY="${PROXY}" "NO_PROXY=a,b"\n`;
     const host = new FakeHost({ '/etc/systemd/system/docker.service.d/proxy.conf': file });
-    const docker = await runtime.images.puller(host.answer(/^(docker|rpm|systemctl) /, { code: 1 }));
+    const docker = await dockerRuntime.images.puller(host.answer(/^(docker|rpm|systemctl) /, { code: 1 }));
     expect(docker.proxies?.none).toBe('a,b');
     const site = registry({}).respond(/./, localRequest);
-    const [missing] = await imagesMissing(site, SITE, [IMAGE], docker);
+    const [missing] = await imagesMissing(site, SITE, [IMAGE], dockerRuntime, docker);
     expect(missing?.reason).toMatch(
       /^by docker's proxy: its address begins with a quote: .*Environment="HTTPS/,
     );
@@ -167,7 +167,7 @@ describe("docker's proxy", () => {
     const running = new FakeHost({ '/etc/systemd/system/docker.service.d/proxy.conf': file })
       .answer(/^docker info/, JSON.stringify(info))
       .answer(/^(docker version|systemctl) /, { code: 1 });
-    const { proxies } = await runtime.images.puller(running);
+    const { proxies } = await dockerRuntime.images.puller(running);
     expect(proxyFor(new URL('https://b/'), proxies, 13)?.reveal()).toBe(used ? url : undefined);
     expect(proxyFor(new URL('https://a/'), proxies, 13)).toBeUndefined();
   });
@@ -184,7 +184,7 @@ describe("docker's proxy", () => {
         '{"ServerVersion":"20.10.24","HttpsProxy":"http://xxxxx:xxxxx@proxy.example:3128"}',
       )
       .answer(/^systemctl /, { code: 1 });
-    const found = await runtime.images.puller(host);
+    const found = await dockerRuntime.images.puller(host);
     expect(found.proxies?.https?.reveal()).toContain(':canary%40@');
     expect(JSON.stringify(found)).not.toContain('canary');
   });

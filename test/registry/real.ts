@@ -4,6 +4,7 @@ import { Secret } from '../../source/engine/secret';
 import { localRequest } from '../../source/hosts/local-request';
 import type { Puller } from '../../source/runtime/puller';
 import { imagesMissing } from '../../source/registry/presence';
+import { dockerRuntime } from '../../source/runtime/docker';
 import { FakeHost } from '../support/fake-host';
 import { standIn } from './standins';
 import type { Make, StandIn, StandInOptions } from './standins';
@@ -35,11 +36,18 @@ export async function start(options: Partial<StandInOptions> & { make: Make }): 
 }
 
 /** Why docker could not pull the image; '' if it could. */
-export async function reason(registry: StandIn, login: boolean, docker = NEW, name = ETCD): Promise<string> {
+export async function reason(
+  registry: StandIn,
+  login: boolean,
+  docker = NEW,
+  name = ETCD,
+  runtime = dockerRuntime,
+): Promise<string> {
   const [missing] = await imagesMissing(
     new RequestingHost(),
     { address: `${registry.address}/k8s`, plainHttp: true, ...(login ? { login: LOGIN } : {}) },
     [`${registry.address}/${name}`],
+    runtime,
     docker,
   );
   return missing?.reason ?? '';

@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { HttpOutcome } from '../../source/engine/host';
 import { imagesMissing } from '../../source/registry/presence';
 import { Tokens } from '../../source/registry/token';
+import { dockerRuntime } from '../../source/runtime/docker';
 import { proxiesIn } from '../../source/runtime/puller';
 import {
   ADDRESS,
@@ -67,7 +68,7 @@ describe('registry tokens', () => {
   it('are requested once for each repository', async () => {
     const host = withTokens();
     const names = [`${ADDRESS}/k8s/etcd:3.4.13-0`, `${ADDRESS}/k8s/etcd:3.5`, `${ADDRESS}/k8s/pause:3.2`];
-    await imagesMissing(host, SITE, names, DOCKER);
+    await imagesMissing(host, SITE, names, dockerRuntime, DOCKER);
     expect(host.requests.filter(({ url }) => url.includes('auth.example'))).toHaveLength(2);
   });
 
@@ -97,7 +98,7 @@ describe('registry tokens', () => {
 
   it('are requested by hand with a command that a quote in the realm cannot extend', async () => {
     const host = withTokens("https://auth.example/';id;'").respond(/auth\.example/, answer(200));
-    const [missing] = await imagesMissing(host, SITE, [IMAGE], DOCKER);
+    const [missing] = await imagesMissing(host, SITE, [IMAGE], dockerRuntime, DOCKER);
     expect(missing?.fix).toContain(String.raw`curl 'https://auth.example/'\'';id;'\''?`);
   });
 
@@ -113,7 +114,7 @@ describe('registry tokens', () => {
     ['the proxy answers 503 to CONNECT auth.example:443', /NO_PROXY/],
   ])('from an unreachable token service fail with a specific fix: %s', async (error, fix) => {
     const proxies = proxiesIn(new Map([['HTTPS_PROXY', 'proxy:3128']]));
-    const [missing] = await imagesMissing(withTokens(undefined, { error }), SITE, [IMAGE], {
+    const [missing] = await imagesMissing(withTokens(undefined, { error }), SITE, [IMAGE], dockerRuntime, {
       ...DOCKER,
       proxies: { ...proxies, none: ADDRESS },
     });

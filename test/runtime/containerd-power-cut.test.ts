@@ -1,10 +1,9 @@
 import { execFileSync, execSync } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
-import { beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it } from 'vitest';
 import { runtimeConfiguration } from '../../source/steps/node/runtime';
 import { dropInOf } from '../../source/hosts/paths';
-import { useRuntime } from '../../source/runtime';
 import { El7, apply, settingsWith } from '../steps/node/el7';
 import { temporaryDirectory } from '../support/temporary-directory';
 
@@ -14,10 +13,6 @@ function put(path: string, text: string): void {
   mkdirSync(dirname(join(root, path)), { recursive: true });
   writeFileSync(join(root, path), text, { mode: 0o755 });
 }
-
-beforeAll(() => {
-  useRuntime('containerd');
-});
 
 beforeEach(() => {
   root = temporaryDirectory();
@@ -31,7 +26,7 @@ it.each([
   const file = 'my data/io.containerd.grpc.v1.introspection/uuid';
   put(file, id);
   const host = new El7({ '/etc/containerd/config.toml': `root = "${root}/my data"\n` });
-  await apply(runtimeConfiguration(await settingsWith()), host);
+  await apply(runtimeConfiguration(await settingsWith({ runtime: 'containerd' })), host);
   const unit = host.text(dropInOf('containerd.service')) ?? '';
   execSync(/^\[Service\]\nExecStartPre=-(.*)/m.exec(unit)?.[1] ?? 'false');
   expect(existsSync(join(root, file))).toBe(isKept);

@@ -4,7 +4,7 @@ import { sysctls } from '../../source/steps/node/kernel';
 import { runtimeConfiguration, runtimeService } from '../../source/steps/node/runtime';
 import type { Settings } from '../../source/inputs/settings';
 import { kubeadmConfig } from '../../source/kubernetes/kubeadm/kubeadm-config';
-import { runtime, useRuntime } from '../../source/runtime';
+import { containerdRuntime } from '../../source/runtime/containerd';
 import { found } from '../preflight/found';
 import { El7, LOGIN, apply, planOf, settingsWith } from '../steps/node/el7';
 import { load } from '../inputs/load-settings';
@@ -20,7 +20,6 @@ const CRICTL = `crictl --runtime-endpoint unix://${SOCKET} --image-endpoint unix
 let plain: Settings;
 let tls: Settings;
 beforeAll(async () => {
-  useRuntime('containerd');
   plain = { ...(await settingsWith()), runtime: 'containerd' };
   tls = { ...plain, registry: { address: '10.0.0.5:5443/kube', plainHttp: false, login: LOGIN } };
 });
@@ -138,7 +137,7 @@ describe('hosts.toml', () => {
   ])('with plain HTTP %s, HOST_PORT_/%s with %j hides ours: %s', async (plainHttp, name, text, hides) => {
     const host = new El7({ [`/etc/containerd/certs.d/10.0.0.5_5000_/${name}`]: text });
     const registry = { ...plain.registry, plainHttp, ...(plainHttp ? {} : { caFile: '/root/ca.pem' }) };
-    const { problem } = await runtime.configuration.read(host, { ...plain, registry });
+    const { problem } = await containerdRuntime.configuration.read(host, { ...plain, registry });
     expect(problem?.message.includes('10.0.0.5_5000_')).toBe(hides || undefined);
   });
 });
@@ -150,7 +149,7 @@ it('runs a program from a mounted rootfs, not by image name, so that ctr 1.6 run
     network: 'none',
     directory: '/d',
   } as const;
-  const { args } = runtime.containers.run({ ...etcd, environment: 'A=b' }, '--x');
+  const { args } = containerdRuntime.containers.run({ ...etcd, environment: 'A=b' }, '--x');
   expect(
     args
       .slice(3)
@@ -171,7 +170,7 @@ it("lists the operator's running containers in all namespaces, but no pods and n
       /^ctr --namespace k8s.io tasks list$/,
       tasks(...['a'.repeat(64), 'kube-el7-install-opened', 'debug'].map(id => `${id}    10    RUNNING`)),
     );
-  const { others } = runtime.containers;
+  const { others } = containerdRuntime.containers;
   expect(await others(host)).toEqual(['default/db', 'k8s.io/debug', 'moby/bbbbbbbbbbbb']);
   expect(await others(host.answer(/^ctr namespaces/, { code: 1 }))).toEqual([]);
 });
@@ -199,21 +198,21 @@ it('restarts containerd if it does not answer, its configuration is newer, or it
 it('reads the settings from containerd if crictl cannot print them, but not if its request fails', async () => {
   const dump = `root = "/data"\n${(await configured('version = 2\n[plugins."io.containerd.grpc.v1.cri".containerd]\ndefault_runtime_name = "crun"')).text(CONFIG) ?? ''}`;
   const host = new El7({ [SOCKET]: '' }).answer('containerd config dump', dump).answer(/^find /, '');
-  const after = (stderr: string) => runtime.info(host.answer(/^crictl /, { code: 1, stderr }));
+  const after = (stderr: string) => containerdRuntime.info(host.answer(/^crictl /, { code: 1, stderr }));
   const found = await after('unmarshal status info JSON: json: cannot unmarshal string');
   expect(found).toMatchObject({ rootDirectory: '/data', cgroupDriver: 'systemd' });
   expect(await after('rpc error: code = Unknown desc = invalid UUID length: 0')).toBeUndefined();
 });
 
 it("pulls with containerd, even if the site's crictl.yaml names docker's socket for images", () => {
-  expect(runtime.images.pull('pause:3.2').command.args.join(' ')).toContain(
+  expect(containerdRuntime.images.pull('pause:3.2').command.args.join(' ')).toContain(
     `--image-endpoint unix://${SOCKET}`,
   );
 });
 
 it('does not run crictl, which would wait, while containerd has no socket', async () => {
   const host = new El7();
-  expect(await runtime.info(host)).toBeUndefined();
+  expect(await containerdRuntime.info(host)).toBeUndefined();
   expect(host.calls.filter(({ what }) => what.startsWith('crictl'))).toEqual([]);
 });
 
@@ -224,12 +223,12 @@ it('warns if restarting containerd would stop docker-ce and its containers', asy
     .answer('containerd --version', 'containerd containerd.io 1.6.33 d2d58213\n')
     .answer('docker ps --format {{.Names}}', 'postgres\n')
     .answer('systemctl show --property=Requires,BindsTo docker', 'Requires=\nBindsTo=containerd.service\n');
-  expect((await found(runtime.check(plain), host))[0]).toMatchObject({
+  expect((await found(containerdRuntime.check(plain), host))[0]).toMatchObject({
     level: 'warning',
     message: expect.stringContaining('postgres') as string,
   });
   host.answer('systemctl show --property=Requires,BindsTo docker', 'Requires=docker.socket\nBindsTo=\n');
-  expect((await found(runtime.check(plain), host)).map(({ level }) => level)).toEqual(['ok']);
+  expect((await found(containerdRuntime.check(plain), host)).map(({ level }) => level)).toEqual(['ok']);
 });
 
 it('sets fs.may_detach_mounts on kernels that have it', async () => {
@@ -254,7 +253,7 @@ it('finds the containers of pods, and why a container exited', async () => {
     .answer(`${CRICTL} ps --all --output json`, { stdout: JSON.stringify({ containers }) })
     .answer(`${CRICTL} ps --output json`, { stdout: JSON.stringify({ containers }) })
     .answer(`${CRICTL} inspect --output json b`, { stdout: JSON.stringify({ status }) });
-  const { newest, ofPods, running, startError } = runtime.containers;
+  const { newest, ofPods, running, startError } = containerdRuntime.containers;
   expect(await newest(host, 'etcd-')).toEqual({ id: 'b', status: 'Exited (2) at 2026-01-01T00:00:00Z' });
   expect((await ofPods(host))[0]).toMatchObject({ id: 'b', pod: 'etcd-init-m1', attempt: '2' });
   expect(await running(host, 'etcd')).toEqual(['a']);
@@ -265,8 +264,8 @@ it("passes containerd's socket to kubeadm and to the standalone kubelet", () => 
   const text = kubeadmConfig(plain, { hostname: 'm1', address: '10.0.0.1', cgroupDriver: 'systemd' });
   expect(text).toContain('criSocket: unix:///run/containerd/containerd.sock\n');
   const endpoint = '--container-runtime-endpoint=unix:///run/containerd/containerd.sock';
-  expect(runtime.kubeletArguments(plain.facts)).toEqual(['--container-runtime=remote', endpoint]);
-  expect(runtime.kubeletArguments({ ...plain.facts, dockershim: false })).toEqual([endpoint]);
+  expect(containerdRuntime.kubeletArguments(plain.facts)).toEqual(['--container-runtime=remote', endpoint]);
+  expect(containerdRuntime.kubeletArguments({ ...plain.facts, dockershim: false })).toEqual([endpoint]);
 });
 
 describe('CONTAINER_RUNTIME', () => {

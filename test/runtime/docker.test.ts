@@ -2,11 +2,11 @@ import { spawnSync } from 'node:child_process';
 import { describe, expect, it } from 'vitest';
 import { runtimeConfiguration, runtimeService } from '../../source/steps/node/runtime';
 import type { Command } from '../../source/engine/host';
-import { runtime } from '../../source/runtime';
+import { dockerRuntime } from '../../source/runtime/docker';
 import { El7, apply, planOf, settingsWith } from '../steps/node/el7';
 import { FakeHost } from '../support/fake-host';
 
-const { containers, images } = runtime;
+const { containers, images } = dockerRuntime;
 const line = ({ file, args }: Command): string => [file, ...args].join(' ');
 const JSON_FILE = '/etc/docker/daemon.json';
 const etcd = { image: 'r/etcd:3', environment: 'ETCDCTL_API=3', directory: '/d' } as const;
@@ -77,10 +77,10 @@ describe('docker as the runtime', () => {
     ['for another bridge', { [JSON_FILE]: '{"bridge": "none"}' }, undefined, undefined],
     ['for another bridge, by a flag', { '/etc/sysconfig/docker': "OPTIONS='-b none'" }, undefined, undefined],
   ])('predicts the networks that docker will create %s', async (_, files, first, second) => {
-    const found = await runtime.ownNetwork(new El7(files), ['eth0']);
+    const found = await dockerRuntime.ownNetwork(new El7(files), ['eth0']);
     expect(found?.networks.slice(0, 2)).toEqual(found && [first, second].filter(Boolean));
     expect(found === undefined).toBe(first === undefined);
-    expect(await runtime.ownNetwork(new El7(files), ['docker0'])).toBeUndefined();
+    expect(await dockerRuntime.ownNetwork(new El7(files), ['docker0'])).toBeUndefined();
   });
 });
 

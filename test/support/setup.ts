@@ -1,7 +1,6 @@
 import type * as crypto from 'node:crypto';
 import { setImmediate } from 'node:timers/promises';
 import { beforeEach, vi } from 'vitest';
-import { useRuntime } from '../../source/runtime';
 
 vi.mock('node:crypto', async original => {
   const { withPooledKeys } = await import('./pooled-keys');
@@ -11,9 +10,6 @@ vi.mock('node:crypto', async original => {
 
 // The tests set FORCE_COLOR. With both variables, each Node that they start prints a warning.
 delete process.env['NO_COLOR'];
-
-// The files of a process share its modules, and a test may have selected another runtime.
-useRuntime('docker');
 
 // Tests with fake hosts never return to the event loop. After a minute of those, vitest fails the run with "Timeout calling onTaskUpdate".
 beforeEach(async () => {

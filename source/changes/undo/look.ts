@@ -4,7 +4,7 @@ import { sha256 } from '../../engine/digest';
 import type { HostReader } from '../../engine/host';
 import { isFinished, readUnit } from '../../hosts/ask';
 import { KUBELET_LOGIN, KUBERNETES, replacedBy, STATIC_PODS } from '../../hosts/paths';
-import { runtime } from '../../runtime';
+import type { Runtime } from '../../runtime/runtime';
 import { contentBytes } from '../fill-template';
 import { serviceCommand } from '../perform';
 import type { Former, Inverse } from './entry';
@@ -49,7 +49,7 @@ const TO_KEEP = '';
 /** The digest of a file whose content is not known yet. No file has it, so undo keeps a copy of what it finds. */
 const NOT_YET = 'unknown';
 /** Files that packages and their programs create implicitly. */
-const byPrograms = (): readonly string[] => [
+const byPrograms = (runtime: Runtime): readonly string[] => [
   ...[`${KUBERNETES}/manifests`, `${KUBERNETES}/pki`, '/etc/cni/net.d', '/opt/cni/bin'],
   ...['/var/lib/kubelet', ...runtime.podDirectories, '/var/lib/cni', '/run/flannel'],
   '/usr/lib/systemd/system/kubelet.service.d',
@@ -59,13 +59,14 @@ const byPrograms = (): readonly string[] => [
 export async function inversesOf(
   host: HostReader,
   change: PerformableChange,
+  runtime: Runtime,
 ): Promise<readonly InverseWithContent[]> {
   switch (change.kind) {
     case 'write': {
       const wrote = await digestOf(host, change.content);
       const paths = await path(host, change.path, wrote);
       const begins = posix.dirname(change.path) === STATIC_PODS && isNew(paths, change.path);
-      return [...(begins ? await cluster(host) : []), ...paths];
+      return [...(begins ? await cluster(host, runtime) : []), ...paths];
     }
     case 'remove':
       return change.product === true ? [] : path(host, change.path);
@@ -77,14 +78,14 @@ export async function inversesOf(
       return [...(await path(host, keyPath, NOT_YET)), ...(await path(host, certPath, NOT_YET))];
     }
     case 'install':
-      return packages(host, change.packages);
+      return packages(host, change.packages, runtime);
     case 'service':
       return service(host, change);
     case 'merge':
       return [impliedBy(change)];
     case 'run': {
       const { undo, keepOutput } = change;
-      const found = await Promise.all((undo ?? []).map(one => ofCommand(host, change, one)));
+      const found = await Promise.all((undo ?? []).map(one => ofCommand(host, change, one, runtime)));
       const effects = undo === undefined ? [impliedBy(change)] : found.flat();
       return [...effects, ...(keepOutput === undefined ? [] : await path(host, keepOutput.path))];
     }
@@ -111,16 +112,17 @@ async function ofCommand(
   host: HostReader,
   { title, command, timeoutMs }: Extract<Change, { kind: 'run' }>,
   undo: Undo,
+  runtime: Runtime,
 ): Promise<readonly InverseWithContent[]> {
   switch (undo.kind) {
     case 'paths':
       return (await Promise.all(undo.paths.map(one => path(host, one)))).flat();
     case 'packages':
-      return packages(host, undo.packages);
+      return packages(host, undo.packages, runtime);
     case 'again':
       return [{ inverse: { kind: 'again', title, command, timeoutMs } }];
     case 'cluster':
-      return cluster(host);
+      return cluster(host, runtime);
     case 'run':
     case 'stays':
       return [{ inverse: undo }];
@@ -171,17 +173,17 @@ function isNew(found: readonly InverseWithContent[], at: string): boolean {
 }
 
 /** Deleting a cluster deletes everything that kubeadm knows, so save what existed before. */
-async function cluster(host: HostReader): Promise<readonly InverseWithContent[]> {
+async function cluster(host: HostReader, runtime: Runtime): Promise<readonly InverseWithContent[]> {
   const finished = await isFinished(host);
   const own = finished ? [] : [...(await filesBelow(host, KUBERNETES)), KUBELET_LOGIN];
   const files = (await Promise.all(own.map(one => path(host, one)))).flat();
   const there = files.filter(({ inverse }) => inverse.kind !== 'path' || inverse.former.was !== 'absent');
   const before = there.map(found => ({ ...found, beforeCluster: true }) as const);
-  return [{ inverse: { kind: 'cluster', finished } }, ...before, ...(await madeByPrograms(host))];
+  return [{ inverse: { kind: 'cluster', finished } }, ...before, ...(await madeByPrograms(host, runtime))];
 }
 
-async function madeByPrograms(host: HostReader): Promise<readonly InverseWithContent[]> {
-  const found = (await Promise.all(byPrograms().map(one => path(host, one)))).flat();
+async function madeByPrograms(host: HostReader, runtime: Runtime): Promise<readonly InverseWithContent[]> {
+  const found = (await Promise.all(byPrograms(runtime).map(one => path(host, one)))).flat();
   return found.filter(({ inverse }) => inverse.kind === 'path' && inverse.former.was === 'absent');
 }
 
@@ -212,14 +214,18 @@ async function service(
 }
 
 /** All installed packages. Dependencies are recognized later: they are not in this list. */
-async function packages(host: HostReader, wanted: readonly string[]): Promise<readonly InverseWithContent[]> {
+async function packages(
+  host: HostReader,
+  wanted: readonly string[],
+  runtime: Runtime,
+): Promise<readonly InverseWithContent[]> {
   const { code, stdout } = await host.query(
     { file: 'rpm', args: ['-qa', '--qf', '%{NAME}\\n'] },
     { timeoutMs: 120_000 },
   );
   if (code !== 0) return [{ inverse: { kind: 'stays', what: `packages: ${wanted.join(', ')}` } }];
   const inverse: Inverse = { kind: 'packages', packages: wanted, before: TO_KEEP };
-  return [{ inverse, bytes: Buffer.from(stdout) }, ...(await madeByPrograms(host))];
+  return [{ inverse, bytes: Buffer.from(stdout) }, ...(await madeByPrograms(host, runtime))];
 }
 
 async function digestOf(host: HostReader, content: Content): Promise<string | undefined> {

@@ -5,6 +5,7 @@ import type { ChangeContext, PerformableChange } from '../../engine/change';
 import { Failure, messageOf } from '../../engine/failure';
 import type { HostReader } from '../../engine/host';
 import { syncDirectory } from '../../engine/sync';
+import type { Runtime } from '../../runtime/runtime';
 import type { Inverse, UndoEntry, UndoHeader } from './entry';
 import { inversesOf, madeFor, subjectOf, type InverseWithContent } from './look';
 
@@ -32,6 +33,7 @@ export class UndoRecord {
   constructor(
     private readonly store: UndoStore,
     private readonly header: UndoHeader,
+    private readonly runtime: Runtime,
   ) {}
 
   /** Await this before each change; `place` is the name of another host, if the change is made there. */
@@ -41,7 +43,9 @@ export class UndoRecord {
     context: Pick<ChangeContext, 'step'>,
     place?: string,
   ): Promise<void> {
-    const found = MARKED_ONLY.includes(this.header.command) ? [] : await inversesOf(host, change);
+    const found = MARKED_ONLY.includes(this.header.command)
+      ? []
+      : await inversesOf(host, change, this.runtime);
     await this.#add(found, context, place, 'the change was not made');
   }
 

@@ -1,9 +1,8 @@
-import { runtime } from '../../runtime';
-import type { Cause } from '../../runtime/runtime';
+import type { Cause, Runtime } from '../../runtime/runtime';
 import { nodeCauses, slowEtcd } from './node-causes';
 
 /** Known messages of programs, and what they mean for an operator; the first match counts. */
-export const causes = (): readonly Cause[] => [
+export const causes = (runtime: Runtime): readonly Cause[] => [
   // These come before the runtime's causes, because the runtime prints the same errors for a registry.
   {
     pattern:
@@ -253,27 +252,29 @@ export const causes = (): readonly Cause[] => [
     message: 'A program of the cluster does not start, because its file PATH does not exist.',
     hint: 'Copy it from another master or a backup, or remove the flag that names it from the manifest in /etc/kubernetes/manifests. Then run again.',
   },
-  ...nodeCauses(),
+  ...nodeCauses(runtime),
 ];
 
 /** Messages that many causes lead to. They count only if no other is known. */
-export const generalCauses: readonly Cause[] = [
-  {
-    pattern:
-      /(?<!exec failed: .*)(?:starting container process caused|unable to start container process):? (?<path>.+?)(?:: unknown|\.?$)/,
-    message: 'A container does not start: PATH.',
-    hint: `Fix that, and run again. \`journalctl -u ${runtime.name}\` and \`dmesg\` may show more.`,
-  },
-  {
-    pattern: /CrashLoopBackOff/,
-    message: 'A container exits again and again soon after its start.',
-    hint: 'Fix the cause that its last lines show, then run again.',
-  },
-  {
-    pattern:
-      /dial tcp \S+: (i\/o timeout|(connect|getsockopt): (connection refused|connection timed out|no route to host|network is unreachable))|https?:\/\/\S+: (?:EOF|context deadline exceeded)|: read: connection (?:reset by peer|timed out)|Client\.Timeout exceeded|TLS handshake timeout|The connection to the server (?!localhost:8080)\S+ was refused/,
-    message: 'A connection fails.',
-    hint: 'The last line shows which one: check whether that host answers on that port.',
-  },
-  slowEtcd,
-];
+export function generalCauses(runtime: Runtime): readonly Cause[] {
+  return [
+    {
+      pattern:
+        /(?<!exec failed: .*)(?:starting container process caused|unable to start container process):? (?<path>.+?)(?:: unknown|\.?$)/,
+      message: 'A container does not start: PATH.',
+      hint: `Fix that, and run again. \`journalctl -u ${runtime.name}\` and \`dmesg\` may show more.`,
+    },
+    {
+      pattern: /CrashLoopBackOff/,
+      message: 'A container exits again and again soon after its start.',
+      hint: 'Fix the cause that its last lines show, then run again.',
+    },
+    {
+      pattern:
+        /dial tcp \S+: (i\/o timeout|(connect|getsockopt): (connection refused|connection timed out|no route to host|network is unreachable))|https?:\/\/\S+: (?:EOF|context deadline exceeded)|: read: connection (?:reset by peer|timed out)|Client\.Timeout exceeded|TLS handshake timeout|The connection to the server (?!localhost:8080)\S+ was refused/,
+      message: 'A connection fails.',
+      hint: 'The last line shows which one: check whether that host answers on that port.',
+    },
+    slowEtcd,
+  ];
+}

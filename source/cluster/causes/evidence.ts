@@ -5,8 +5,8 @@ import { logMessage, withoutBreaks } from '../../engine/log-line';
 import { shortened } from '../../engine/secret-shapes';
 import { lines as nonBlank } from '../../hosts/ask';
 import { kubectl } from '../../kubernetes/api/api';
-import { runtime } from '../../runtime';
-import type { Cause } from '../../runtime/runtime';
+import { runtimeOn } from '../../runtime';
+import type { Cause, Runtime } from '../../runtime/runtime';
 import { causes, generalCauses } from './causes';
 import { etcdCause, etcdLogCause, withoutTrace, type EtcdLogCause } from './etcd-log';
 
@@ -16,7 +16,12 @@ const TRACE = /^(?:goroutine \d+ \[|\t?\S+\.go:\d+ |created by )/m;
 const LOG_MS = 20_000;
 
 /** The last log lines of a container, including those before a stack trace. */
-export async function containerLog(host: HostReader, id: string, tail: number): Promise<string> {
+export async function containerLog(
+  host: HostReader,
+  id: string,
+  tail: number,
+  runtime: Runtime,
+): Promise<string> {
   return beforeTrace(tail, async lines => {
     const { stdout, stderr } = await host.query(runtime.containers.log(id, lines), { timeoutMs: LOG_MS });
     return stdout + stderr;
@@ -54,14 +59,14 @@ const ABOUT_CLIENT = /Unable to authenticate the request|rejected connection/;
 type Explanation = Pick<FailureReport, 'message' | 'hint'>;
 
 /** The message and the hint for known lines, oldest first: the most specific cause, from its latest line; undefined if there is no match. */
-export function explain(lines: readonly string[]): Explanation | undefined {
+export function explain(lines: readonly string[], runtime: Runtime): Explanation | undefined {
   const messages = lines.map(logMessage).reverse();
   const own = messages.filter(line => !ABOUT_CLIENT.test(line));
   const ofEtcd = etcdCause(lines.join('\n'));
   return (
-    firstCause(causes(), own) ??
+    firstCause(causes(runtime), own) ??
     (ofEtcd && { message: sentence(ofEtcd), hint: ofEtcd.hint }) ??
-    firstCause([...causes(), ...generalCauses], messages)
+    firstCause([...causes(runtime), ...generalCauses(runtime)], messages)
   );
 }
 
@@ -88,19 +93,21 @@ export async function withEvidence(
   failure: FailureReport,
   pods: readonly string[],
 ): Promise<FailureReport> {
+  const runtime = await runtimeOn(host);
   // kubeadm has started nothing. Its only check that concerns a pod is that of etcd.
   const refusals = (failure.seen ?? []).filter(line => KUBEADM_CHECK.test(line));
   if (refusals.length > 0 && !refusals.some(line => line.includes('ExternalEtcd')))
-    return { ...failure, ...explain(refusals) };
+    return { ...failure, ...explain(refusals, runtime) };
   const [containers, kubelet] = await Promise.all([
-    Promise.all(pods.map(pod => ofContainer(host, pod))),
+    Promise.all(pods.map(pod => ofContainer(host, pod, runtime))),
     kubeletErrors(host),
   ]);
   const seen = [...(failure.seen ?? []), ...kubelet, ...containers.flatMap(({ lines }) => lines)];
   const logCause = containers.map(one => one.logCause).find(one => one !== undefined);
   if (EXPLAINED.includes(failure.code))
     return { ...failure, seen: seen.map(line => shortened(line, LONGEST)) };
-  const cause = logCause === undefined ? explain(seen) : { message: sentence(logCause), hint: logCause.hint };
+  const cause =
+    logCause === undefined ? explain(seen, runtime) : { message: sentence(logCause), hint: logCause.hint };
   return {
     ...failure,
     ...cause,
@@ -115,12 +122,12 @@ interface ContainerLog {
 }
 
 /** The last log lines of the latest container of a pod. */
-async function ofContainer(host: HostReader, pod: string): Promise<ContainerLog> {
+async function ofContainer(host: HostReader, pod: string, runtime: Runtime): Promise<ContainerLog> {
   const found = await runtime.containers.newest(host, pod);
   if (found === undefined) return { lines: [] };
   const { id, status } = found;
   const [log, error] = await Promise.all([
-    containerLog(host, id, TAIL),
+    containerLog(host, id, TAIL, runtime),
     runtime.containers.startError(host, id),
   ]);
   const ended = pod.startsWith('etcd-') && !status.startsWith('Up');

@@ -1,8 +1,7 @@
-import { runtime } from '../../runtime';
-import type { Cause } from '../../runtime/runtime';
+import type { Cause, Runtime } from '../../runtime/runtime';
 
 /** Messages of the kubelet, kubeadm, and pods on a node that may follow from another cause, so they count after all specific ones. */
-export const nodeCauses = (): readonly Cause[] => [
+export const nodeCauses = (runtime: Runtime): readonly Cause[] => [
   {
     // cmd/kubelet/app/server.go, loadConfigFile; pkg/kubelet/certificate/bootstrap, LoadClientConfig.
     pattern: /(?:kubelet config file .*|bootstrap kubeconfig: stat .*)no such file/i,

@@ -1,10 +1,11 @@
+import type { RuntimeName } from '../../inputs/settings';
+import type { Runtime } from '../../runtime/runtime';
 import { explain, kubeletErrors } from './evidence';
 import type { FailureReport } from '../../engine/failure';
 import type { HostReader } from '../../engine/host';
 import { MASK } from '../../engine/secret';
 import { replaceSecrets } from '../../engine/secret-shapes';
 import { ask, readUnit, type Unit } from '../../hosts/ask';
-import { runtime } from '../../runtime';
 import { diagnose } from '../../steps/node/runtime';
 
 export type ExitCause = Pick<FailureReport, 'message' | 'hint'>;
@@ -28,13 +29,14 @@ export async function settledUnit(host: HostReader, name: string): Promise<Unit>
  */
 export async function exitCause(
   host: HostReader,
-  service: 'kubelet' | typeof runtime.name,
+  service: 'kubelet' | RuntimeName,
   unit: Unit | undefined,
+  runtime: Runtime,
 ): Promise<ExitCause | undefined> {
   if (unit?.active !== 'failed' && unit?.active !== 'activating') return undefined;
   const cause =
     service === 'kubelet'
-      ? explain(await kubeletErrors(host))
+      ? explain(await kubeletErrors(host), runtime)
       : await diagnose(host, { code: 'command-failed', message: '' }, runtime);
   if (cause === undefined || cause.message === '') return undefined;
   return { message: replaceSecrets(cause.message, () => MASK), hint: cause.hint ?? '' };

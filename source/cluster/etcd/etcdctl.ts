@@ -1,6 +1,6 @@
 import type { Command, HostReader } from '../../engine/host';
 import { parseObject } from '../../engine/json';
-import { runtime } from '../../runtime';
+import { runtimeOf } from '../../runtime';
 import type { Settings } from '../../inputs/settings';
 import type { ClusterRecord } from '../record/record';
 import { ETCD_PKI, ETCDCTL } from '../../hosts/paths';
@@ -27,14 +27,14 @@ export async function etcdctlOnline(
 
 /** The program in its image, with access to one directory of the host. */
 function inImage(
-  { images }: Pick<Settings, 'images'>,
+  settings: Pick<Settings, 'images' | 'runtime'>,
   network: 'none' | 'host',
   directory: string,
   args: readonly string[],
 ): Command {
   const environment = 'ETCDCTL_API=3';
-  const run = { image: images.etcd, program: 'etcdctl', network, environment, directory };
-  return runtime.containers.run(run, ...args);
+  const run = { image: settings.images.etcd, program: 'etcdctl', network, environment, directory };
+  return runtimeOf(settings).containers.run(run, ...args);
 }
 
 /** etcdctl on this host, for files only. */

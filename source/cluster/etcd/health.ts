@@ -7,7 +7,7 @@ import type { Settings, Vip } from '../../inputs/settings';
 import { apiRequest } from '../../kubernetes/api/api';
 import { allMasters } from '../../kubernetes/kubeadm/api-endpoint';
 import { type EtcdMember, memberOf, quorumOf } from '../../kubernetes/etcd/cluster';
-import { runtime } from '../../runtime';
+import { runtimeOn } from '../../runtime';
 import { etcdctlText, etcdHealthy, etcdVotes, apiAccess } from '../access';
 import { alarmReport, etcdView, type EtcdView } from './view';
 import { withEvidence, explain } from '../causes/evidence';
@@ -72,6 +72,7 @@ export async function withQuorum(
   const blamed = silent.length > 0 ? silent : ill;
   const names = blamed.map(({ hostname }) => hostname).join(', ');
   const left = voters - blamed.length;
+  const { advice } = await runtimeOn(host);
   const state =
     left >= quorumOf(voters)
       ? 'etcd keeps running, but the installer changes nothing while a member is unhealthy'
@@ -79,7 +80,7 @@ export async function withQuorum(
   return {
     code: 'etcd-not-healthy',
     message: `etcd on ${names} is not healthy: ${left} of ${voters} voters are left, and the quorum is ${quorumOf(voters)}, so ${state}.`,
-    hint: `On ${names}, check \`${runtime.advice.all('etcd')}\` and \`${runtime.advice.logs}\` of that container, fix the cause, and run again.`,
+    hint: `On ${names}, check \`${advice.all('etcd')}\` and \`${advice.logs}\` of that container, fix the cause, and run again.`,
     seen: [
       ...(failure.seen ?? []),
       ...blamed.map(({ hostname }) => `${hostname}: ${answers.get(hostname)?.reason ?? 'no answer'}`),
@@ -183,6 +184,9 @@ async function silentKeepalived(
   };
   const { seen = [] } = await withEvidence(host, { ...report, seen: [] }, ['keepalived']);
   // The kubelet also logs failed connections to the VIP; those are the symptom, not the cause.
-  const cause = explain(seen.filter(one => !/dial tcp|i\/o timeout/.test(one)));
+  const cause = explain(
+    seen.filter(one => !/dial tcp|i\/o timeout/.test(one)),
+    await runtimeOn(host),
+  );
   return { ...report, ...cause, seen: [...(failure.seen ?? []), ...seen, line] };
 }

@@ -18,7 +18,8 @@ import {
   STATE,
   STATIC_PODS,
 } from '../../hosts/paths';
-import { runtime } from '../../runtime';
+import { runtimeOn } from '../../runtime';
+import type { Runtime } from '../../runtime/runtime';
 import { readEtcdData, type EtcdData } from '../etcd/data';
 import { readOtherTool, type OtherTool } from './other-tools';
 import {
@@ -101,7 +102,7 @@ export async function readRole(host: HostReader): Promise<Role> {
   const all = await readEtcdData(host, isOurs ? [ETCD_DATA] : named);
   const seen: Seen = { pods, records, ofMaster, ofNode, ca, journal, foreign, all };
   if (isOurs) return ourRole(seen, etcd);
-  return otherRole(seen, etcd, tool, settings);
+  return otherRole(seen, etcd, tool, settings, await runtimeOn(host));
 }
 
 interface Seen {
@@ -155,6 +156,7 @@ function otherRole(
   etcd: StaticEtcd | undefined,
   tool: OtherTool | undefined,
   settings: readonly string[],
+  runtime: Runtime,
 ): Role {
   const { pods, ofMaster, ofNode, ca, journal, all } = seen;
   const manifests = [
@@ -183,7 +185,7 @@ function otherRole(
     ...(tool === undefined ? {} : { tool }),
   };
   if (isMaster || tool !== undefined) {
-    const beyond = whyBeyond(seen, etcd, tool, own, settings);
+    const beyond = whyBeyond(seen, etcd, tool, own, settings, runtime);
     return {
       ...common,
       kind: isMaster ? 'master' : 'worker',
@@ -218,6 +220,7 @@ function whyBeyond(
   tool: OtherTool | undefined,
   data: EtcdData | undefined,
   settings: readonly string[],
+  runtime: Runtime,
 ): string | undefined {
   if (tool !== undefined) return `it belongs to ${tool.name} (${tool.found})`;
   if (pods.directory !== STATIC_PODS) return `its kubelet takes static pods from ${pods.directory}`;

@@ -1,6 +1,8 @@
 import { flattened, type Nested } from '../../engine/nested';
 import { ok, type Finding } from '../../engine/check';
 import type { HostReader } from '../../engine/host';
+import { runtimeOf } from '../../runtime';
+import type { Runtime } from '../../runtime/runtime';
 import type { Cluster } from './cluster';
 import { CODES, type Code } from './codes';
 
@@ -27,22 +29,23 @@ interface Definition<Read> {
   readonly title: string;
   readonly read: (host: HostReader, cluster: Cluster) => Promise<Read | undefined>;
   /** Must be a pure function. */
-  readonly judge: (read: Read) => Nested<Found>;
+  readonly judge: (read: Read, runtime: Runtime) => Nested<Found>;
 }
 
 /** Creates an examination from a function that reads and a pure function that evaluates what was read. */
 export function examination<Read>(
   definition: Definition<Read>,
-): Examination & { readonly judge: (read: Read) => readonly Found[] } {
+): Examination & { readonly judge: (read: Read, runtime: Runtime) => readonly Found[] } {
   const { id, title, read } = definition;
-  const judge = (seen: Read): readonly Found[] => flattened(definition.judge(seen));
+  const judge = (seen: Read, runtime: Runtime): readonly Found[] =>
+    flattened(definition.judge(seen, runtime));
   return {
     id,
     title,
     judge,
     run: async (host, cluster) => {
       const seen = await read(host, cluster);
-      return seen === undefined ? undefined : judge(seen);
+      return seen === undefined ? undefined : judge(seen, runtimeOf(cluster.record.settings));
     },
   };
 }

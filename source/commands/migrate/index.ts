@@ -6,7 +6,8 @@ import { sequence, stageSequence } from '../../engine/schedule';
 import { step, type Stage, type Step } from '../../engine/step';
 import { stopsWith } from '../../hosts/ask';
 import { RUNTIME_MIGRATION } from '../../hosts/paths';
-import { formerRuntime, runtime } from '../../runtime';
+import { formerRuntime, runtimeOf } from '../../runtime';
+import type { Runtime } from '../../runtime/runtime';
 import { sysctls } from '../../steps/node/kernel';
 import { packageSources } from '../../steps/node/package-sources';
 import { packages } from '../../steps/node/packages';
@@ -28,6 +29,7 @@ import { systemImages, copyProxies } from './steps/prepare';
  * Then drains the node and stops all its pods, and the kubelet starts them again. An interrupted run continues with the remaining steps.
  */
 export async function migrationStages(host: HostReader, migration: Migration): Promise<readonly Stage[]> {
+  const runtime = runtimeOf(migration.settings);
   const { hostname, record, started, migrated } = migration;
   const ends = record === undefined ? [] : endLease(record);
   // The node uses that runtime; an interrupted run in the other direction may have drained it.
@@ -48,16 +50,16 @@ export async function migrationStages(host: HostReader, migration: Migration): P
   return stageSequence(
     { id: 'save', title: 'Save etcd', steps: await saveSteps(host, migration) },
     // Restarting containerd restarts docker-ce, with all its containers.
-    ...((await stopsWith(host, formerRuntime().name, runtime.unit)) ? [...before].reverse() : before),
+    ...((await stopsWith(host, formerRuntime(runtime).name, runtime.unit)) ? [...before].reverse() : before),
     {
       id: 'stop',
-      title: `Stop the pods of ${formerRuntime().name}`,
+      title: `Stop the pods of ${formerRuntime(runtime).name}`,
       steps: migrated ? [] : stopSteps(migration),
     },
     {
       id: 'start',
       title: `Start the pods with ${runtime.name}`,
-      steps: sequence(startKubelet(migration), uncordon(migration), retire()),
+      steps: sequence(startKubelet(migration), uncordon(migration), retire(runtime)),
     },
     { id: 'end', title: 'Verify', steps: sequence(await verifySteps(host, migration), ends, end) },
   );
@@ -72,7 +74,7 @@ function prepareSteps(migration: Migration): readonly Step[] {
     sysctls(),
     login === undefined ? [] : registryLogin(settings, login),
     runtimeConfiguration(settings),
-    copyProxies(),
+    copyProxies(runtimeOf(settings)),
     runtimeService(settings),
     systemImages(migration),
   );
@@ -82,22 +84,24 @@ const RECENT_MS = 60 * 60_000;
 
 /** Also for an interrupted run, if etcd has not been stopped yet. */
 async function saveSteps(host: HostReader, { settings, record, started, migrated }: Migration) {
+  const runtime = runtimeOf(settings);
   if (record === undefined || migrated) return [];
   const { here } = record;
   if (started && !(await isMet(host, etcdHealthy('', here.address)))) return [];
   return sequence(
-    { ...etcdctl(settings, formerRuntime()), id: 'migrate-etcdctl' },
+    { ...etcdctl(settings, formerRuntime(runtime)), id: 'migrate-etcdctl' },
     saveBefore(here, 'migrate-save', `before-${runtime.name}`, RECENT_MS),
   );
 }
 
-function stopSteps({ record, started }: Migration): readonly Step[] {
+function stopSteps({ settings, record, started }: Migration): readonly Step[] {
+  const runtime = runtimeOf(settings);
   return sequence(
     record === undefined ? [] : awaitQuorum(record, started),
-    begin,
+    begin(runtime),
     stopKubelet(),
-    stopKeepalived(formerRuntime()),
-    stopPods(),
+    stopKeepalived(formerRuntime(runtime)),
+    stopPods(runtime),
   );
 }
 
@@ -121,12 +125,14 @@ async function verifySteps(host: HostReader, { settings, record, started }: Migr
   );
 }
 
-const begin: Step = step({
-  id: 'migrate-begin',
-  title: 'Record that the migration has started',
-  probe: async host => (await host.stat(RUNTIME_MIGRATION)) !== undefined,
-  plan: noted => (noted ? [] : write(RUNTIME_MIGRATION, `${runtime.name}\n`, 0o600)),
-});
+function begin(runtime: Runtime): Step {
+  return step({
+    id: 'migrate-begin',
+    title: 'Record that the migration has started',
+    probe: async host => (await host.stat(RUNTIME_MIGRATION)) !== undefined,
+    plan: noted => (noted ? [] : write(RUNTIME_MIGRATION, `${runtime.name}\n`, 0o600)),
+  });
+}
 
 const end: Step = step({
   id: 'migrate-end',

@@ -18,8 +18,9 @@ import type { ImageName, Problem, Registry, RuntimeName, Settings } from '../../
 import type { Arguments } from '../../installer';
 import type { ApiAccess } from '../../kubernetes/api/api';
 import { packageSourcesOn } from '../../packages/sources';
-import { formerRuntime, runtime } from '../../runtime';
+import { formerRuntime, runtimeOf } from '../../runtime';
 import { pauseImages } from '../../preflight/node-settings';
+import type { Runtime } from '../../runtime/runtime';
 import { registryOf } from '../../steps/node/runtime';
 
 /** The node on this host, on its way to the selected runtime. */
@@ -52,7 +53,7 @@ export async function readMigration(host: HostReader, settings: Settings): Promi
     access: { address, caFile: CLUSTER_CA.certPath, certFile, keyFile },
     ...(record === undefined ? {} : { record: { ...record, settings } }),
     started: mark !== undefined,
-    migrated: uses === runtime.name,
+    migrated: uses === runtimeOf(settings).name,
   };
 }
 
@@ -83,7 +84,7 @@ export async function nodeSettings(host: HostReader, { words = [], external }: A
     settings: {
       ...settings,
       runtime: name,
-      registry: await registryHere(host, settings.registry),
+      registry: await registryHere(host, settings.registry, runtimeOf(settings)),
       values: [{ name: 'runtime', value: name, source: words.length > 0 ? 'command line' : 'default' }],
     },
   };
@@ -131,8 +132,8 @@ function unknown(host: HostReader, pause: string | undefined): Problem {
 }
 
 /** How the node reaches the registry: what either runtime is configured with, because an interrupted run may have stopped one. */
-async function registryHere(host: HostReader, registry: Registry): Promise<Registry> {
-  const both = [runtime, formerRuntime()];
+async function registryHere(host: HostReader, registry: Registry, runtime: Runtime): Promise<Registry> {
+  const both = [runtime, formerRuntime(runtime)];
   const found = await Promise.all(both.map(one => registryOf(host, registry, one)));
   const certificates = both.map(one => one.images.certificates(host, registryHost(registry)));
   const [caFile] = (await Promise.all(certificates)).flatMap(({ files }) => files);

@@ -12,7 +12,7 @@ import type { Pod } from '../../kubernetes/api/api';
 import { readPods, askNodes, isReady, MIGRATES } from '../../kubernetes/masters/node';
 import { containersOf, containerStatusesOf } from '../../kubernetes/api/pods-run';
 import { imagesFound, isMissing } from '../../registry/presence';
-import { formerRuntime, runtime } from '../../runtime';
+import { formerRuntime, runtimeOf } from '../../runtime';
 import { isInsecure } from '../../runtime/puller';
 import { diskSpace } from '../../cluster/disk-space';
 import { images } from '../../preflight/images';
@@ -22,6 +22,7 @@ import { otherRun } from '../../preflight/other-run';
 import { ownData } from '../../preflight/own-data';
 import { packages } from '../../preflight/packages';
 import { root } from '../../preflight/root';
+import type { Runtime } from '../../runtime/runtime';
 import { readFlags } from '../../steps/node/kubelet-arguments';
 import { registryOf } from '../../steps/node/runtime';
 import { healthProblemOf } from '../../preflight/master-health';
@@ -43,9 +44,9 @@ export const migrateRecipe: Recipe = {
     clients(settings),
     otherRegistries(settings),
     localImages(settings),
-    runtime.check(settings),
+    runtimeOf(settings).check(settings),
     selectingFlags(settings),
-    diskSpace('prepare'),
+    diskSpace('prepare', runtimeOf(settings)),
     packages(settings),
     registryImages(settings),
   ],
@@ -55,9 +56,10 @@ export const migrateRecipe: Recipe = {
   },
 };
 
-async function notes(host: HostReader, { record, hostname, started, migrated }: Migration) {
+async function notes(host: HostReader, { settings, record, hostname, started, migrated }: Migration) {
+  const runtime = runtimeOf(settings);
   if (migrated && !started) return [`${hostname} uses ${runtime.name} already.`];
-  const former = formerRuntime();
+  const former = formerRuntime(runtime);
   // containerd has no spare units: docker may need it, and its data.
   const isSpare = former.spareUnits.length > 0;
   const others = isSpare ? await former.containers.others(host) : [];
@@ -135,7 +137,8 @@ async function podsHere(host: HostReader, settings: Settings): Promise<readonly 
 
 /** Pods that use the former runtime itself: builds through its socket, and agents that read logs in its directory. */
 export function clients(settings: Settings): Check {
-  const { name, rootDirectory } = formerRuntime();
+  const runtime = runtimeOf(settings);
+  const { name, rootDirectory } = formerRuntime(runtime);
   return check('clients', `Pods that use ${name}`, async host => {
     const pods = await podsHere(host, settings);
     const using = pods.filter(({ spec }) =>
@@ -156,26 +159,27 @@ export function clients(settings: Settings): Check {
 
 /** Only the settings for the cluster's own registry are copied. Finds other registries of the pods here that need a CA or plain HTTP, and mirrors. */
 export function otherRegistries(settings: Settings): Check {
+  const runtime = runtimeOf(settings);
   return check('other-registries', 'Other registries', async host => {
     const pods = await podsHere(host, settings);
     const used = pods.flatMap(podImages);
     // The first part of a name is a registry if it has a dot or a port; a pod may omit the tag, or name a digest.
     const names = new Set(used.flatMap(image => /^([^/]*[.:][^/]*)\//.exec(image)?.[1] ?? []));
     names.delete(registryHost(settings.registry));
-    const isConfigured = async (address: string, by: typeof runtime): Promise<boolean> =>
+    const isConfigured = async (address: string, by: Runtime): Promise<boolean> =>
       (await by.images.certificates(host, address)).files.length > 0 ||
       isInsecure((await by.images.puller(host)).insecure, address);
     const left: string[] = [];
     for (const name of names)
-      if ((await isConfigured(name, formerRuntime())) && !(await isConfigured(name, runtime)))
+      if ((await isConfigured(name, formerRuntime(runtime))) && !(await isConfigured(name, runtime)))
         left.push(name);
-    const former = formerRuntime().name;
+    const former = formerRuntime(runtime).name;
     const losses: string[] = [];
     if (left.length > 0)
       losses.push(
         `pods here use ${listed(left)}, for which only ${former} has a CA or allows plain HTTP: their images could not be pulled any more`,
       );
-    if (await losesRegistryMirrors(host))
+    if (await losesRegistryMirrors(host, runtime))
       losses.push(
         `only ${former} has mirrors of ${DOCKER_IO}: ${runtime.name} would pull images such as redis:6 from the Internet`,
       );
@@ -189,7 +193,8 @@ export function otherRegistries(settings: Settings): Check {
 
 /** Images of the pods here that only the former runtime has: they were loaded or built on this host, or the registry has deleted them since. */
 export function localImages(settings: Settings): Check {
-  const former = formerRuntime();
+  const runtime = runtimeOf(settings);
+  const former = formerRuntime(runtime);
   return check('local-images', 'Local images', async host => {
     const used = (await podsHere(host, settings)).filter(pod => !isSystem(pod)).flatMap(startedContainers);
     const own = used
@@ -198,7 +203,7 @@ export function localImages(settings: Settings): Check {
     const answers =
       own.length === 0
         ? []
-        : await imagesFound(host, await registryOf(host, settings.registry, former), own, undefined, former);
+        : await imagesFound(host, await registryOf(host, settings.registry, former), own, former);
     const local = used.filter(({ image, imageID, imagePullPolicy }) => {
       const answer = answers.find(one => one.image === image);
       if (imagePullPolicy === 'Never') return true;
@@ -227,14 +232,15 @@ function startedContainers(pod: Pod) {
 }
 
 /** This does not depend on the current pods: one that needs docker.io may be scheduled here later. */
-async function losesRegistryMirrors(host: HostReader): Promise<boolean> {
-  const { mirrors: before } = await formerRuntime().images.puller(host);
+async function losesRegistryMirrors(host: HostReader, runtime: Runtime): Promise<boolean> {
+  const { mirrors: before } = await formerRuntime(runtime).images.puller(host);
   const { mirrors: configured } = runtime.images;
   return before.length > 0 && (await configured?.(host, DOCKER_IO))?.others.length === 0;
 }
 
 /** Flags in the kubelet's own file, which win over kubeadm's. */
 export function selectingFlags(settings: Settings): Check {
+  const runtime = runtimeOf(settings);
   return check('kubelet-flags', 'Kubelet', async host => {
     const flags = readFlags(await readText(host, KUBELET_SYSCONFIG)) ?? [];
     const selecting = flags.filter(({ name }) => runtime.kubeletFlags[name] !== undefined);
@@ -245,15 +251,16 @@ export function selectingFlags(settings: Settings): Check {
 
 /** The images in the registry, as the selected runtime will find them. */
 export function registryImages(settings: Settings): Check {
+  const runtime = runtimeOf(settings);
   const pulled = images(settings);
   return {
     ...pulled,
     run: async host =>
-      (await missingProxies(host)).length === 0
+      (await missingProxies(host, runtime)).length === 0
         ? pulled.run(host)
         : [
             ok(
-              `${runtime.name} gets ${formerRuntime().name}'s proxy, and pulls all images before any pod stops`,
+              `${runtime.name} gets ${formerRuntime(runtime).name}'s proxy, and pulls all images before any pod stops`,
             ),
           ],
   };

@@ -16,6 +16,7 @@ import type { Arguments } from '../../installer';
 import { askApi, items, type Node } from '../../kubernetes/api/api';
 import { deletedNode, internalAddress, isReady } from '../../kubernetes/masters/node';
 import { table } from '../../engine/format';
+import { runtimeOf } from '../../runtime';
 import { roleLabels } from '../../versions/table';
 import { PATIENT_MS, TimeLimitedHost } from '../doctor/cluster';
 import { problem, type Found } from '../doctor/examination';
@@ -94,7 +95,7 @@ export async function allNodes(host: HostReader, now: Date): Promise<readonly Li
       schedulable: node.spec?.unschedulable !== true,
       ...(certificate === undefined ? {} : { certificate }),
       problems: [
-        ...conditions.judge([node]).filter(({ level }) => level !== 'ok'),
+        ...conditions.judge([node], runtimeOf(settings)).filter(({ level }) => level !== 'ok'),
         ...(certificate === undefined ? [] : certificateProblems(name, certificate)),
         ...kubeletProblems({ running, kubelets: runningKubelet(node) }),
       ],

@@ -11,7 +11,7 @@ import { ETCD_DATA } from '../../hosts/paths';
 import { hasRegistry } from '../../inputs/registry-access';
 import type { Settings } from '../../inputs/settings';
 import type { Recipe } from '../../installer';
-import { runtime } from '../../runtime';
+import { runtimeOf } from '../../runtime';
 import { compareVersions } from '../../versions/table';
 import { otherRunOnly } from '../../preflight/other-run';
 import { root } from '../../preflight/root';
@@ -50,7 +50,8 @@ export const resetRecipe: Recipe = {
     if (refused !== undefined) return { stages: [], refused };
     // Otherwise, the run would fail when the cluster is already gone.
     const problem = hasRegistry(settings)
-      ? ((await runtime.configuration.read(host, settings)).problem ?? (await newerKubelet(host, settings)))
+      ? ((await runtimeOf(settings).configuration.read(host, settings)).problem ??
+        (await newerKubelet(host, settings)))
       : undefined;
     const stages = resetStages(settings, membership, keeping, problem === undefined);
     const unprepared =
@@ -93,6 +94,7 @@ export function resetNotes(
   { own, role, others, external }: Membership,
   keeping: Keeping,
 ): readonly string[] {
+  const runtime = runtimeOf(settings);
   const { hostname } = own;
   const { remaining = [] } = keeping;
   return [
@@ -135,6 +137,7 @@ export function takeDown(
   keeping: Keeping,
   purpose: string,
 ): readonly Stage[] {
+  const runtime = runtimeOf(settings);
   const { others, role, external } = membership;
   const data = keeping.data ?? dataOf(role);
   const etcdImage = role.etcd?.image ?? '';
@@ -153,7 +156,7 @@ export function takeDown(
         endSchedule(),
         endChecks(),
         endRenewal(),
-        startRuntime(),
+        startRuntime(runtime),
         asksEtcd ? etcdctl(withImage) : [],
         asksEtcd && saves ? keepEtcd(keeping, membership) : [],
         keeping.keeps ? keepFiles(keeping) : [],
@@ -165,7 +168,7 @@ export function takeDown(
       // An etcd that has just started stops when it is instructed to wait, so it must leave first.
       steps:
         leaves || keeping.left
-          ? sequence(handVipOver(), leaveEtcd(keeping, membership), keepEtcdStopped(membership))
+          ? sequence(handVipOver(runtime), leaveEtcd(keeping, membership), keepEtcdStopped(membership))
           : [],
     },
     {
@@ -173,13 +176,13 @@ export function takeDown(
       title: 'Remove the node',
       steps: sequence(
         stopKubelet(),
-        stopKeepalived(),
+        stopKeepalived(runtime),
         others.length + external.length === 0 ? [] : deleteNode(membership),
         rootCredentials(),
-        nodeFiles(),
+        nodeFiles(runtime),
         data === undefined ? [] : etcdData(keeping, data),
         podNetwork(networksOf(settings, role)),
-        clearState(keeping.clusterId),
+        clearState(keeping.clusterId, runtime),
       ),
     },
   ];

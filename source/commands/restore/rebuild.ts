@@ -9,7 +9,6 @@ import { mastersText } from '../../inputs/master';
 import { assignedTo } from '../../inputs/own-address';
 import type { Problem, Settings } from '../../inputs/settings';
 import type { Arguments, Recipe, Work } from '../../installer';
-import { useRuntime } from '../../runtime';
 import { root } from '../../preflight/root';
 import { system } from '../../preflight/system';
 import { restoreWork } from '../readd/recipe';
@@ -25,7 +24,6 @@ export const rebuildRecipe: Recipe & Required<Pick<Recipe, 'settings'>> = {
     const answers = version === undefined ? inputs.answers : { ...inputs.answers, KUBE_VERSION: version };
     const site = await loadSettings({ ...inputs, answers }, host);
     if ('problems' in site) return site;
-    useRuntime(site.settings.runtime);
     return settingsOf(await lostMaster(host, site.settings, args), site.settings);
   },
   checks: () => [root, system],

@@ -4,7 +4,6 @@ import { EXIT } from '../../engine/exit-codes';
 import { Failure } from '../../engine/failure';
 import { LocalHost } from '../../hosts/local';
 import type { Arguments } from '../../installer';
-import { recognizeRuntime } from '../../runtime';
 import { printResult, type ProcessContext, requireRoot } from '../../run/process-context';
 import { listSnapshots, snapshotLines, statusLines, scheduleStatus } from '../../snapshots/inventory';
 import { inlineShell } from '../../engine/shell';
@@ -61,7 +60,6 @@ export async function lostCluster(
       hint: 'If a master of the cluster is left, run the same command there. If all are lost, copy a snapshot to this host, and name it: `kube-el7-install snapshot restore FILE`.',
     });
   }
-  await recognizeRuntime(host);
   const [path] = await (
     await import('../../snapshots/verify')
   ).meantSnapshots(host, words, absoluteIn(context));

@@ -8,6 +8,7 @@ import type { Arguments, Recipe } from '../../installer';
 import { root } from '../../preflight/root';
 import { sameRuntime } from '../../preflight/same-runtime';
 import { ssh } from '../../preflight/ssh';
+import { runtimeOf } from '../../runtime';
 import { etcdctl } from '../../steps/etcd/etcdctl';
 import { onOther } from '../../steps/join/join-other';
 import { endSchedule } from '../../steps/teardown/clear';
@@ -41,7 +42,7 @@ export const scheduleRecipe: Recipe = {
       everyMaster(settings.others, settings.ssh !== undefined),
       ...settings.others.flatMap(other => {
         const there = reached.get(other.hostname);
-        return there === undefined ? [] : [ssh(there, other, [sameRuntime])];
+        return there === undefined ? [] : [ssh(there, other, [sameRuntime(runtimeOf(settings))])];
       }),
     ];
   },

@@ -8,6 +8,7 @@ import { LocalHost } from '../../hosts/local';
 import type { Problem } from '../../inputs/settings';
 import type { Arguments, Opened } from '../../installer';
 import { problemsText } from '../../renderers/texts';
+import { runtimeOf, runtimeOn } from '../../runtime';
 import { DEFAULT_COMMAND, type CommandTable } from '../command';
 import { openInstaller } from '../../run/installation';
 import { portsOf, type ProcessContext } from '../../run/process-context';
@@ -49,14 +50,20 @@ export async function supportBundle(args: Arguments, context: BundleContext): Pr
   try {
     const redactor = new Redactor();
     const { settings, parts } = await settingsParts(context.openInstaller);
-    const { secrets, unread } = await hostSecrets(host, ownFiles(args, context));
+    const runtime = settings === undefined ? await runtimeOn(host) : runtimeOf(settings);
+    const { secrets, unread } = await hostSecrets(host, ownFiles(args, context), runtime);
     redactor.addWithin([secrets, settings?.registry.login?.password, settings?.token]);
     const version = {
       name: 'versions/product',
       kind: 'text',
       text: `${product}\nnode ${process.version}\n`,
     } as const;
-    const collected = await collect([version, ...parts, ...(await hostParts(host))], host, redactor, signal);
+    const collected = await collect(
+      [version, ...parts, ...(await hostParts(host, runtime))],
+      host,
+      redactor,
+      signal,
+    );
     const index = indexText(collected, {
       product,
       host: host.name,

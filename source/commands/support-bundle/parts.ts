@@ -27,7 +27,7 @@ import {
 } from '../../hosts/paths';
 import { journalOf } from '../../hosts/ask';
 import { findMaster } from '../../inputs/own-address';
-import { runtime } from '../../runtime';
+import type { Runtime } from '../../runtime/runtime';
 import { clusterParts } from './cluster-parts';
 import type { BundlePart } from './collect';
 
@@ -41,7 +41,7 @@ const RUNS = 5;
 /** The number of containers whose logs are included, latest first. */
 const CONTAINERS = 60;
 const CONTAINER_LINES = 2000;
-const unitLines = () =>
+const unitLines = (runtime: Runtime) =>
   [
     ['kubelet', '3000'],
     [runtime.name, '1500'],
@@ -58,7 +58,7 @@ function file(name: string, path: string, shown: View): BundlePart {
 }
 
 /** Items that every host has, installed or not. */
-function system(): readonly BundlePart[] {
+function system(runtime: Runtime): readonly BundlePart[] {
   return [
     printed('host/os-release', 'cat', '/etc/os-release'),
     printed('host/kernel', 'uname', '-a'),
@@ -117,7 +117,7 @@ function ruleCounts(rules: string): string {
 }
 
 /** The files of the installer and kubeadm: their content if it is not secret, otherwise names, modes and sizes. */
-function files(): readonly BundlePart[] {
+function files(runtime: Runtime): readonly BundlePart[] {
   const names = (name: string, ...paths: readonly string[]) =>
     printed(`names/${name}`, 'ls', '-lR', '--time-style=full-iso', '--', ...paths);
   return [
@@ -135,8 +135,8 @@ function files(): readonly BundlePart[] {
   ];
 }
 
-function units(): readonly BundlePart[] {
-  return unitLines().flatMap(([unit, count]) => [
+function units(runtime: Runtime): readonly BundlePart[] {
+  return unitLines(runtime).flatMap(([unit, count]) => [
     printed(`units/${unit}`, 'systemctl', 'status', unit, '--no-pager', '-l', '-n', '0'),
     printed(`units/${unit}.journal`, 'journalctl', ...journalOf(unit), '-n', count, '--no-pager'),
   ]);
@@ -196,7 +196,7 @@ async function manifests(host: HostReader): Promise<readonly BundlePart[]> {
 }
 
 /** The logs of the containers in kube-system and kube-flannel, including exited ones. */
-async function containers(host: HostReader): Promise<readonly BundlePart[]> {
+async function containers(host: HostReader, runtime: Runtime): Promise<readonly BundlePart[]> {
   const all = await runtime.containers.ofPods(host);
   const own = all.filter(({ namespace }) => namespace === 'kube-system' || namespace === 'kube-flannel');
   const { info, images } = runtime.report;
@@ -248,16 +248,16 @@ async function etcd(host: HostReader): Promise<readonly BundlePart[]> {
 }
 
 /** All items of a host, whatever is installed there. */
-export async function hostParts(host: HostReader): Promise<readonly BundlePart[]> {
+export async function hostParts(host: HostReader, runtime: Runtime): Promise<readonly BundlePart[]> {
   const found = await Promise.all(
     [runs, manifests, etcd, containers].map(async look => {
       try {
-        return await look(host);
+        return await look(host, runtime);
       } catch (error) {
         const why = messageOf(error);
         return [{ name: look.name, kind: 'missing', why } as const];
       }
     }),
   );
-  return [...system(), ...units(), ...files(), ...clusterParts(), ...found.flat()];
+  return [...system(runtime), ...units(runtime), ...files(runtime), ...clusterParts(), ...found.flat()];
 }

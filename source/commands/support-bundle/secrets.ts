@@ -2,10 +2,10 @@ import type { HostReader } from '../../engine/host';
 import { Secret } from '../../engine/secret';
 import { secretValuesIn } from '../../engine/secret-shapes';
 import { ADMIN_KUBECONFIG, HELM_HOME, KEEPALIVED, KUBELET_LOGIN, STATE } from '../../hosts/paths';
-import { runtime } from '../../runtime';
+import type { Runtime } from '../../runtime/runtime';
 
 /** Directories with files that contain secrets, and the depth of the search. */
-const folders = (): readonly (readonly [path: string, depth: number])[] => [
+const folders = (runtime: Runtime): readonly (readonly [path: string, depth: number])[] => [
   ['/etc/kubernetes', 4],
   [KEEPALIVED, 1],
   [STATE, 3],
@@ -37,7 +37,7 @@ const folders = (): readonly (readonly [path: string, depth: number])[] => [
   ['/etc/tgt', 2],
   ['/etc/NetworkManager/system-connections', 1],
 ];
-const files = (): readonly string[] => [
+const files = (runtime: Runtime): readonly string[] => [
   ADMIN_KUBECONFIG,
   runtime.loginFile,
   KUBELET_LOGIN,
@@ -127,6 +127,7 @@ function decoded(value: string): readonly string[] {
 export async function hostSecrets(
   host: HostReader,
   more: readonly string[],
+  runtime: Runtime,
 ): Promise<{ readonly secrets: readonly Secret[]; readonly unread: readonly string[] }> {
   const secrets: Secret[] = [];
   const unread: string[] = [];
@@ -149,7 +150,7 @@ export async function hostSecrets(
       unread.push(path);
     }
   };
-  for (const [path, depth] of folders()) await look(path, depth);
-  for (const path of [...files(), ...more]) await look(path, 1);
+  for (const [path, depth] of folders(runtime)) await look(path, depth);
+  for (const path of [...files(runtime), ...more]) await look(path, 1);
   return { secrets, unread };
 }

@@ -7,7 +7,7 @@ import { sequence, stageSequence } from '../../engine/schedule';
 import type { Stage } from '../../engine/step';
 import { ETCD_DATA, KEPT, KUBERNETES, PKI, STATIC_PODS } from '../../hosts/paths';
 import type { Settings } from '../../inputs/settings';
-import { runtime } from '../../runtime';
+import type { Runtime } from '../../runtime/runtime';
 import { runsFromCopy } from '../../steps/renewal/automatic-renewal';
 import { takeDown } from '../reset';
 import { endKeeping, type Keeping } from '../../steps/teardown/kept';
@@ -102,6 +102,7 @@ export function undoNotes(
   undoing: Undoing,
   reached: readonly string[],
   resetState: ResetState | undefined,
+  runtime: Runtime,
 ): readonly string[] {
   const { runs, targets } = undoing;
   const what = runs.map(({ run, command, time }) => `${run} (${command}, started ${time.slice(0, 16)}Z)`);

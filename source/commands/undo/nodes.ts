@@ -7,17 +7,17 @@ import { listed } from '../../engine/format';
 import type { HostReader } from '../../engine/host';
 import { readText } from '../../hosts/ask';
 import { CLUSTER_CA, KUBELET_CONF } from '../../hosts/paths';
-import { runtime } from '../../runtime';
+import type { Runtime } from '../../runtime/runtime';
 
 /** A node needs these. */
-export function isUnderNode(inverse: Inverse): boolean {
+export function isUnderNode(inverse: Inverse, runtime: Runtime): boolean {
   if (inverse.kind === 'packages') return true;
   return (
     inverse.kind === 'unit' && !inverse.active && [runtime.unit, 'kubelet.service'].includes(inverse.unit)
   );
 }
 
-function endsRuntime(inverse: Inverse): boolean {
+function endsRuntime(inverse: Inverse, runtime: Runtime): boolean {
   return inverse.kind === 'packages'
     ? inverse.packages.some(name => runtime.packages.includes(name))
     : inverse.kind === 'unit' && !inverse.active && inverse.unit === runtime.unit;
@@ -27,9 +27,11 @@ function endsRuntime(inverse: Inverse): boolean {
 export async function runtimeInUse(
   host: HostReader,
   targets: Undoing['targets'],
+  runtime: Runtime,
   name?: string,
 ): Promise<Finding | undefined> {
-  if (!targets.some(({ host: there, inverse }) => there === name && endsRuntime(inverse))) return undefined;
+  if (!targets.some(({ host: there, inverse }) => there === name && endsRuntime(inverse, runtime)))
+    return undefined;
   const others = await runtime.containers.others(requiringRuntime(host, runtime));
   if (others.length === 0) return undefined;
   const [where, instead] =
@@ -49,15 +51,17 @@ export async function nodesAmong(
   others: ReadonlyMap<string, HostReader>,
   host: HostReader,
   { cluster, targets }: Undoing,
+  runtime: Runtime,
 ): Promise<readonly Finding[]> {
   const ca = await readText(host, CLUSTER_CA.certPath);
   const found = [...others].map(async ([name, other]) => {
     const { kind, maker, evidence } = await readRole(other);
     // An interrupted undo may have restored the site's CA, or bootstrap-kubelet.conf.
     const isNode = kind === 'master' || (kind === 'worker' && evidence.includes(KUBELET_CONF));
-    if (!isNode && maker === 'unknown') return (await runtimeInUse(other, targets, name)) ?? [];
+    if (!isNode && maker === 'unknown') return (await runtimeInUse(other, targets, runtime, name)) ?? [];
     const takes = targets.some(
-      ({ host: there, inverse }) => there === name && (inverse.kind === 'cluster' || isUnderNode(inverse)),
+      ({ host: there, inverse }) =>
+        there === name && (inverse.kind === 'cluster' || isUnderNode(inverse, runtime)),
     );
     if (!cluster && !takes && ca !== '' && ca === (await readText(other, CLUSTER_CA.certPath))) return [];
     return fatal(

@@ -10,7 +10,8 @@ import { sequence } from '../../engine/schedule';
 import { askOrFail } from '../../hosts/ask';
 import { KEPT } from '../../hosts/paths';
 import type { Recipe, Arguments } from '../../installer';
-import { formerRuntime, runtime } from '../../runtime';
+import { formerRuntime, runtimeOf } from '../../runtime';
+import type { Runtime } from '../../runtime/runtime';
 import { findKeeping } from '../../steps/teardown/kept';
 import { rollBackCheck } from '../restore/roll-back';
 import { upgradeBack, backWork, snapshotBefore } from '../upgrade/back';
@@ -33,6 +34,7 @@ const IN_USE_AFTER_MS = DAY_MS;
 /** Checks whether there is a run to revert, and whether that would break other hosts. `reached` are the hosts that --ssh reaches. */
 export function undoCheck(
   reached: readonly string[],
+  runtime: Runtime,
   flags: Flags = {},
   others: ReadonlyMap<string, HostReader> = new Map(),
 ): Check {
@@ -48,12 +50,12 @@ export function undoCheck(
     if (isUpgrade(undoing)) return upgradeBack(host, withData);
     if (withData) return NO_UPGRADE;
     const found =
-      refusal(undoing) ??
-      (await notOurs(host, undoing)) ??
-      (await (undoing.cluster ? breaks(host, undoing, flags) : otherMasters(host, undoing)));
+      refusal(undoing, runtime) ??
+      (await notOurs(host, undoing, runtime)) ??
+      (await (undoing.cluster ? breaks(host, undoing, flags, runtime) : otherMasters(host, undoing)));
     if (found?.level === 'fatal') return [found, left(undoing, reached)];
     await askRpm(host, others, undoing);
-    const nodes = await nodesAmong(others, host, undoing);
+    const nodes = await nodesAmong(others, host, undoing, runtime);
     return [nodes.length > 0 ? nodes : [ok(undoSummary(undoing)), found ?? []], left(undoing, reached)];
   });
 }
@@ -77,7 +79,9 @@ function undoSummary({ runs, targets }: Undoing): string {
 }
 
 /** Runs that undo does not revert: what the last one did, and what to do instead. */
-const OTHERWISE: Readonly<Partial<Record<string, () => readonly [did: string, fix: string]>>> = {
+const OTHERWISE: Readonly<
+  Partial<Record<string, (runtime: Runtime) => readonly [did: string, fix: string]>>
+> = {
   reset: () => [
     'was a reset, which cannot be reverted: the host has left its cluster',
     `Join it again, or install again. The kept data is in ${KEPT}.`,
@@ -92,9 +96,9 @@ const OTHERWISE: Readonly<Partial<Record<string, () => readonly [did: string, fi
   ],
   'masters add': () => MASTERS_CHANGED,
   'masters remove': () => MASTERS_CHANGED,
-  'runtime migrate': () => [
+  'runtime migrate': runtime => [
     'moved the node to another container runtime, which undo does not revert',
-    `To revert it: \`kube-el7-install runtime migrate ${formerRuntime().name}\``,
+    `To revert it: \`kube-el7-install runtime migrate ${formerRuntime(runtime).name}\``,
   ],
   'certs renew': () => [
     'renewed certificates, which undo does not revert: all masters use the new ones, and the earlier ones expire sooner',
@@ -111,9 +115,9 @@ const MASTERS_CHANGED = [
 ] as const;
 
 /** Why runs are reverted in another way, or not at all. */
-function refusal({ runs, targets, upgraded }: Undoing): Finding | undefined {
+function refusal({ runs, targets, upgraded }: Undoing, runtime: Runtime): Finding | undefined {
   const [newest] = runs;
-  const otherwise = OTHERWISE[newest?.command ?? '']?.();
+  const otherwise = OTHERWISE[newest?.command ?? '']?.(runtime);
   if (otherwise !== undefined) {
     const [did, fix] = otherwise;
     return fatal(`the last run here (${newest?.run ?? ''}) ${did}`, fix);
@@ -135,7 +139,11 @@ function refusal({ runs, targets, upgraded }: Undoing): Finding | undefined {
 }
 
 /** Nodes of other tools are not removed, and their container runtime and kubelet must stay. */
-async function notOurs(host: HostReader, { cluster, targets }: Undoing): Promise<Finding | undefined> {
+async function notOurs(
+  host: HostReader,
+  { cluster, targets }: Undoing,
+  runtime: Runtime,
+): Promise<Finding | undefined> {
   const role = await readRole(host);
   if (role.maker === 'other') {
     return fatal(
@@ -143,8 +151,10 @@ async function notOurs(host: HostReader, { cluster, targets }: Undoing): Promise
       'First remove it with the tool that created it (kubeadm reset), then run this again. Until then, nothing is changed.',
     );
   }
-  const takes = targets.some(({ host: there, inverse }) => there === undefined && isUnderNode(inverse));
-  const used = await runtimeInUse(host, targets);
+  const takes = targets.some(
+    ({ host: there, inverse }) => there === undefined && isUnderNode(inverse, runtime),
+  );
+  const used = await runtimeInUse(host, targets, runtime);
   if (used !== undefined) return used;
   if (cluster || !takes || role.kind === 'nothing' || role.kind === 'prepared') return undefined;
   const isWorker = role.kind === 'worker';
@@ -175,7 +185,12 @@ async function otherMasters(host: HostReader, { runs: [run] }: Undoing): Promise
  * Refuses to delete a cluster with other hosts.
  * With --yes, nobody sees the plan, so a cluster that is in use needs --accept-data-loss, as with reset.
  */
-async function breaks(host: HostReader, undoing: Undoing, flags: Flags): Promise<Finding | undefined> {
+async function breaks(
+  host: HostReader,
+  undoing: Undoing,
+  flags: Flags,
+  runtime: Runtime,
+): Promise<Finding | undefined> {
   const { membership, keeping } = await resetStateOf(host, undoing);
   // An interrupted undo has already passed this check.
   if (keeping.started) return undefined;
@@ -251,14 +266,15 @@ export const undoRecipe: Recipe = {
   settings,
   checks: (settings, others, args) => [
     root,
-    undoCheck(reachedBy(settings), args, others),
+    undoCheck(reachedBy(settings), runtimeOf(settings), args, others),
     ...(args.rollBackData === true ? [rollBackCheck(args, snapshotBefore)] : []),
   ],
   async work(settings, host, { rollBackData }) {
+    const runtime = runtimeOf(settings);
     const undoing = nextToUndo(await readUndoRuns(host));
     if (undoing === undefined) return { stages: [], notes: ['There is no run on this host to revert.'] };
     if (isUpgrade(undoing)) return undoUpgrade(host, rollBackData);
-    const refused = rollBackData === true ? NO_UPGRADE : refusal(undoing);
+    const refused = rollBackData === true ? NO_UPGRADE : refusal(undoing, runtime);
     if (refused !== undefined) {
       const message = `Nothing is reverted: ${refused.message}.`;
       return { stages: [], refused: { code: 'undo-refused', message, hint: refused.fix ?? '' } };
@@ -267,7 +283,7 @@ export const undoRecipe: Recipe = {
     const reached = reachedBy(settings);
     return {
       stages: await undoStages(host, settings, undoing, reached, resetState),
-      notes: undoNotes(undoing, reached, resetState),
+      notes: undoNotes(undoing, reached, resetState, runtime),
     };
   },
 };

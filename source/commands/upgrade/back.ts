@@ -13,6 +13,7 @@ import { namesOf, type Master } from '../../inputs/master';
 import type { Settings } from '../../inputs/settings';
 import type { Recipe, Work } from '../../installer';
 import { kubeletVersionOf } from '../../kubernetes/masters/node';
+import { runtimeOf } from '../../runtime';
 import { compareVersions, latestVersion } from '../../versions/table';
 import { images } from '../../preflight/images';
 import { otherRun } from '../../preflight/other-run';
@@ -65,7 +66,7 @@ async function wayBack(host: HostReader): Promise<Back | Finding> {
       complete,
     );
   }
-  const registry = await registryOf(host, settings.registry);
+  const registry = await registryOf(host, settings.registry, runtimeOf(settings));
   // The record does not have it; yum must not look elsewhere for the older packages.
   const yum = registry.address === BUNDLE_REGISTRY ? { yumRepository: `file://${BUNDLE}/rpms` } : {};
   const back: Upgrade = {

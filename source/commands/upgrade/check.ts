@@ -7,7 +7,6 @@ import { okBody, type HostReader } from '../../engine/host';
 import { listed } from '../../engine/format';
 import { readText, secondsSinceBoot } from '../../hosts/ask';
 import { KUBELET_SYSCONFIG, BUNDLE_REGISTRY, APISERVER_MANIFEST } from '../../hosts/paths';
-import { runtimeHere } from '../../inputs/container-runtime';
 import { namesOf, type Master } from '../../inputs/master';
 import type { Settings } from '../../inputs/settings';
 import { apiRequest, askApi, items } from '../../kubernetes/api/api';
@@ -15,7 +14,7 @@ import { FLANNEL_POLICY } from '../../kubernetes/addons/flannel';
 import type { KubeObject } from '../../kubernetes/api/objects';
 import { kubeletVersionOf, askNodes, isReporting, refusalOf } from '../../kubernetes/masters/node';
 import { imagesMissing } from '../../registry/presence';
-import { RUNTIMES } from '../../runtime';
+import { runtimeOn } from '../../runtime';
 import { bugsOf, firstGood } from '../../versions/outlook';
 import { compareVersions, factsFor, minorOf } from '../../versions/table';
 import { judge } from '../../preflight/kubelet-flags';
@@ -233,9 +232,9 @@ export function keptFlags(settings: Settings): Check {
  */
 export function nodeImages({ images, registry: { address } }: Settings): Check {
   return check('images', 'Images', async host => {
-    const by = RUNTIMES[await runtimeHere(host)];
+    const by = await runtimeOn(host);
     const registry = await registryOf(host, { address, plainHttp: false }, by);
-    const missing = await imagesMissing(host, registry, [images['kube-proxy']], undefined, by);
+    const missing = await imagesMissing(host, registry, [images['kube-proxy']], by);
     return missing.map(({ image, reason, fix }) =>
       warning(`${by.name} cannot pull ${image}: ${reason}`, fix),
     );

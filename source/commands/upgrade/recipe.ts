@@ -14,7 +14,7 @@ import { namesOf } from '../../inputs/master';
 import type { ImageName, Settings } from '../../inputs/settings';
 import type { Recipe } from '../../installer';
 import { CORRUPT_CHECK } from '../../kubernetes/etcd/manifests';
-import { RUNTIMES } from '../../runtime';
+import { runtimeOf, RUNTIMES } from '../../runtime';
 import { upgradeSpace } from '../../cluster/disk-space';
 import { flannelEdits } from '../../preflight/edits';
 import { images } from '../../preflight/images';
@@ -78,7 +78,13 @@ export const upgradeRecipe: Recipe = {
       ...[replacedProxy(settings), singleDns(settings), nodeDisks, oneHostEach],
       flannelEdits(settings, before => changesFlannel(before, settings)),
       ...(settings.ssh === undefined ? [] : [stayingPods(settings)]),
-      ...[keptFlags(settings), upgradeSpace, packages(settings), images(settings), kubeletLogin(settings)],
+      ...[
+        keptFlags(settings),
+        upgradeSpace(runtimeOf(settings)),
+        packages(settings),
+        images(settings),
+        kubeletLogin(settings),
+      ],
     ];
     return [root, otherRun, ownData, etcdLinks, rotationAllows(settings), ...here, ...there];
   },

@@ -11,6 +11,7 @@ import type { Master } from '../../inputs/master';
 import type { Arguments } from '../../installer';
 import type { Node } from '../../kubernetes/api/api';
 import { kubeletVersionOf, askNodes, internalAddress, ofMasters } from '../../kubernetes/masters/node';
+import { runtimeOf } from '../../runtime';
 import { targetFault, targetFor } from '../../versions/skew';
 import type { VersionFacts } from '../../versions/facts';
 import { compareVersions, factsFor } from '../../versions/table';
@@ -59,7 +60,7 @@ export async function upgradedSettings(host: HostReader, args: Arguments): Promi
     settings: {
       ...settings,
       ...sources,
-      registry: await registryOf(host, settings.registry),
+      registry: await registryOf(host, settings.registry, runtimeOf(settings)),
       workers: nodes.flatMap((node): readonly Master[] => {
         const { name: hostname } = node.metadata;
         const address = internalAddress(node, '');

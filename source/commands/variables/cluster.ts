@@ -19,7 +19,8 @@ import { packageSourcesOn } from '../../packages/sources';
 import { readYumConfiguration } from '../../packages/yum-configuration';
 import { DAY_MINUTES } from '../../pki/holds';
 import { usedImages } from '../../registry/needed';
-import { runtime } from '../../runtime';
+import { runtimeOf } from '../../runtime';
+import type { Runtime } from '../../runtime/runtime';
 import { registryOf } from '../../steps/node/runtime';
 import type { Paragraph } from './text';
 
@@ -47,7 +48,7 @@ export async function clusterVariables(
       ],
     },
     { values: { KUBE_VERSION: settings.kubeVersion, CONTAINER_RUNTIME: settings.runtime } },
-    ...(await registryAccess(host, address, given)),
+    ...(await registryAccess(host, address, given, runtimeOf(settings))),
     await packages(host, given),
     {
       values: {
@@ -107,9 +108,10 @@ async function registryAccess(
   host: HostReader,
   address: string,
   given: Given,
+  runtime: Runtime,
 ): Promise<readonly Paragraph[]> {
   const [{ plainHttp, login }, { files }] = await Promise.all([
-    registryOf(host, { address, plainHttp: false }),
+    registryOf(host, { address, plainHttp: false }, runtime),
     runtime.images.certificates(host, registryHost({ address })),
   ]);
   const [named, passwordFile] = [given('DOCKER_REGISTRY_CA'), given('DOCKER_REGISTRY_PASSWORD_FILE')];

@@ -1,7 +1,7 @@
 import { AUDIT_LOGS } from '../../hosts/paths';
 import type { Master } from '../../inputs/master';
 import type { Settings } from '../../inputs/settings';
-import { runtime } from '../../runtime';
+import { runtimeOf } from '../../runtime';
 import type { Node } from '../api/api';
 import { hardened } from '../benchmark';
 import { certSans, endpointHost } from './api-endpoint';
@@ -65,7 +65,7 @@ function initConfiguration(settings: Settings, host: KubeadmHost) {
     localAPIEndpoint: { advertiseAddress: host.address, bindPort: 6443 },
     nodeRegistration: {
       name: host.hostname,
-      criSocket: host.registered?.criSocket ?? runtime.criSocket,
+      criSocket: host.registered?.criSocket ?? runtimeOf(settings).criSocket,
       kubeletExtraArgs: { 'node-ip': host.address, 'pod-infra-container-image': settings.images.pause },
       taints:
         host.registered?.taints ?? settings.facts.masterTaints.map(key => ({ key, effect: 'NoSchedule' })),

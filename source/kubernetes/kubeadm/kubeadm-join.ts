@@ -1,7 +1,7 @@
 import { Secret } from '../../engine/secret';
 import type { Master } from '../../inputs/master';
 import type { Settings } from '../../inputs/settings';
-import { runtime } from '../../runtime';
+import { runtimeOf } from '../../runtime';
 import { toYaml } from '../yaml';
 
 /** The values in the join command. */
@@ -43,7 +43,7 @@ export function joinConfiguration(settings: Settings, node: Master, command: Joi
           }),
       nodeRegistration: {
         name: node.hostname,
-        criSocket: runtime.criSocket,
+        criSocket: runtimeOf(settings).criSocket,
         kubeletExtraArgs: { 'node-ip': node.address },
       },
     }),

@@ -23,7 +23,8 @@ import type { Settings } from '../../inputs/settings';
 import { allMasters } from '../../kubernetes/kubeadm/api-endpoint';
 import { kubeadmConfig, TOKEN_PLACE } from '../../kubernetes/kubeadm/kubeadm-config';
 import { templateText, toYaml } from '../../kubernetes/yaml';
-import { runtime } from '../../runtime';
+import { runtimeOf } from '../../runtime';
+import type { Runtime } from '../../runtime/runtime';
 import { otherSettings, type OtherSetting } from './created-with';
 import { fromKeptCopies } from '../addons/tiller';
 import { passwordInUse } from '../vip/keepalived';
@@ -81,12 +82,12 @@ async function takenOver(host: HostReader): Promise<readonly Desired[]> {
 }
 
 /** EL7's docker uses systemd's driver; the runtime's own value counts as soon as it runs. */
-export async function cgroupDriver(host: HostReader): Promise<string> {
+export async function cgroupDriver(host: HostReader, runtime: Runtime): Promise<string> {
   return (await runtime.info(host, 'cached'))?.cgroupDriver ?? 'systemd';
 }
 
 async function configuration(host: HostReader, settings: Settings, master: Master): Promise<string> {
-  return kubeadmConfig(settings, { ...master, cgroupDriver: await cgroupDriver(host) });
+  return kubeadmConfig(settings, { ...master, cgroupDriver: await cgroupDriver(host, runtimeOf(settings)) });
 }
 
 /** Keeps the runtime values of the original configuration: a later change of the node's runtime is not a change of the cluster's settings. */

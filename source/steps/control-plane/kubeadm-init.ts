@@ -22,6 +22,7 @@ import { unmadeObjects } from '../../kubernetes/kubeadm/lost-objects';
 import { askNode } from '../../kubernetes/masters/node';
 import { corednsObjects } from '../../kubernetes/addons/own-coredns';
 import { fromYaml, toYaml } from '../../kubernetes/yaml';
+import { runtimeOf } from '../../runtime';
 import { clusterAt } from '../shared/probe-tcp';
 import { cgroupDriver, withToken } from './kubeadm-config';
 import { rewritesKubeconfigs } from '../certificates/kubeadm-files';
@@ -51,7 +52,7 @@ export async function phaseConfiguration(
   master: Master,
 ): Promise<Change> {
   const [driver, node] = await Promise.all([
-    cgroupDriver(host),
+    cgroupDriver(host, runtimeOf(settings)),
     askNode(host, apiAccess(master), master.hostname),
   ]);
   const { annotations } = node?.metadata ?? {};

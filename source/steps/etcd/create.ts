@@ -20,7 +20,8 @@ import type { Settings } from '../../inputs/settings';
 import { memberOf, peerUrl } from '../../kubernetes/etcd/cluster';
 import { etcdManifests } from '../../kubernetes/etcd/manifests';
 import { templateText } from '../../kubernetes/yaml';
-import { runtime } from '../../runtime';
+import { runtimeOf } from '../../runtime';
+import type { Runtime } from '../../runtime/runtime';
 
 const WITHIN_S = 4 * 60;
 
@@ -29,6 +30,7 @@ const WITHIN_S = 4 * 60;
  * cluster. And replacing a pod that has just started is slow: a kubelet may start it again although its manifest is gone (1.20, pod_workers.go).
  */
 export function etcdCreate(settings: Settings, master: Master): Step {
+  const runtime = runtimeOf(settings);
   return step({
     id: 'etcd-create',
     title: 'Create a new etcd cluster',
@@ -60,15 +62,15 @@ export function etcdCreate(settings: Settings, master: Master): Step {
         ),
       ];
     },
-    diagnose: (_, failure) => Promise.resolve(withCause(failure)),
+    diagnose: (_, failure) => Promise.resolve(withCause(failure, runtime)),
   });
 }
 
 /** The script is too long for a hint. */
-function withCause(failure: FailureReport): FailureReport {
+function withCause(failure: FailureReport, runtime: Runtime): FailureReport {
   if (failure.code !== 'command-failed') return failure;
   const hint = 'Fix the cause that the last lines show, then run again. The log has the full output.';
-  return { ...failure, hint, ...explain(failure.seen ?? []) };
+  return { ...failure, hint, ...explain(failure.seen ?? [], runtime) };
 }
 
 /** If other masters are members of the old cluster, a new one here would be a second, empty one. */

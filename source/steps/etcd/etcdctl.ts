@@ -3,7 +3,8 @@ import { step, type Step } from '../../engine/step';
 import type { Settings } from '../../inputs/settings';
 import { flushPaths } from '../../hosts/flush';
 import { ETCDCTL } from '../../hosts/paths';
-import { runtime } from '../../runtime';
+import { runtimeOf } from '../../runtime';
+import type { Runtime } from '../../runtime/runtime';
 
 /** A container that is never started: files are copied from it. */
 const CONTAINER = 'kube-el7-install-etcdctl';
@@ -13,7 +14,7 @@ const ORIGIN = `${ETCDCTL}.image`;
 const PLACES = ['/usr/local/bin/etcdctl', '/usr/bin/etcdctl', '/opt/bitnami/etcd/bin/etcdctl'];
 
 /** Installs etcdctl in the same version as etcd, for snapshots and changes of members, without a package on the host. */
-export function etcdctl(settings: Settings, by = runtime): Step {
+export function etcdctl(settings: Settings, by = runtimeOf(settings)): Step {
   const image = settings.images.etcd;
   return step({
     id: 'etcdctl',
@@ -43,7 +44,7 @@ export function etcdctl(settings: Settings, by = runtime): Step {
   });
 }
 
-function take(image: string, by: typeof runtime): readonly Change[] {
+function take(image: string, by: Runtime): readonly Change[] {
   return [
     directory(ETCDCTL.slice(0, ETCDCTL.lastIndexOf('/')), 0o700),
     // From here on, the program is not trusted until its origin is recorded again.

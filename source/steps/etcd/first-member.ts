@@ -33,7 +33,7 @@ import {
 } from '../../kubernetes/etcd/manifests';
 import { etcdTimingFlags, etcdTimingsIn } from '../../kubernetes/kubeadm/timings';
 import { fromYaml, toYaml, fillTemplate } from '../../kubernetes/yaml';
-import { runtime } from '../../runtime';
+import { runtimeOf } from '../../runtime';
 import { dataLost, isLost } from './create';
 import { cgroupDriver } from '../control-plane/kubeadm-config';
 import { storeEtcdManifest } from '../stored-files/store-masters';
@@ -56,7 +56,7 @@ export function etcd(settings: Settings, master: Master): Step {
       const [files, dropIn, driver, configured, healthy, fault] = await Promise.all([
         difference(host, desired),
         host.stat(KUBELET_ALONE),
-        cgroupDriver(host),
+        cgroupDriver(host, runtimeOf(settings)),
         // kubeadm has configured the kubelet, or it needs only flags: then it runs static pods by itself.
         settings.facts.earlyKubeadm || isConfigured(host),
         isMet(host, condition),
@@ -163,7 +163,7 @@ export function kubeletAlone(settings: Settings, master: Master, driver: string)
   };
   const flags = [
     `--pod-infra-container-image=${settings.images.pause}`,
-    ...runtime.kubeletArguments(settings.facts),
+    ...runtimeOf(settings).kubeletArguments(settings.facts),
   ];
   const dropIn = { config: STANDALONE, flags: flags.join(' '), ...master };
   return [

@@ -10,7 +10,7 @@ import { quorumOf, quorumText, spare } from '../../kubernetes/etcd/cluster';
 import { nodeReports } from '../../kubernetes/masters/node';
 import { attemptOf, giveTurn } from '../../kubernetes/masters/secret';
 import { staticPodName } from '../../kubernetes/api/names';
-import { runtime } from '../../runtime';
+import { runtimeOn } from '../../runtime';
 import { databaseReceived, failedTransfer, withMetrics } from './transfer';
 import {
   awaitMembers,
@@ -127,11 +127,12 @@ async function withMember(host: HostReader, timeout: FailureReport, addition: Me
       hint: `${fix} Then run again.`,
     };
   }
+  const { advice } = await runtimeOn(host);
   return {
     ...report,
     code: 'etcd-member-not-started',
     message: `${message} It counts for the quorum since it was added, so etcd accepts no writes until it runs.`,
-    hint: `${fix} Its etcd then starts by itself, and nothing is lost. See \`${runtime.advice.all('etcd')}\` there. Run again once \`kube-el7-install status\` shows it as healthy.`,
+    hint: `${fix} Its etcd then starts by itself, and nothing is lost. See \`${advice.all('etcd')}\` there. Run again once \`kube-el7-install status\` shows it as healthy.`,
   };
 }
 

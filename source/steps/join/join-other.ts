@@ -28,7 +28,8 @@ import { FLANNEL_SELECTOR } from '../../kubernetes/addons/flannel';
 import { CRI_ANNOTATION } from '../../kubernetes/kubeadm/kubeadm-config';
 import { joinConfiguration, parseJoinCommand, type JoinCommand } from '../../kubernetes/kubeadm/kubeadm-join';
 import { FORGET_NETWORK } from '../../kubernetes/masters/node';
-import { runtime } from '../../runtime';
+import { runtimeOf } from '../../runtime';
+import type { Runtime } from '../../runtime/runtime';
 import { prepareSteps } from '../node';
 import { pullNodeImages } from '../node/pull-images';
 
@@ -113,7 +114,7 @@ function plan(settings: Settings, other: Master, observed: Observed): readonly C
   return [
     ...cleared,
     ...(node === 'absent' ? [...reregister(other), until(registered(other), REGISTER_MS)] : []),
-    finish(other),
+    finish(other, runtimeOf(settings)),
   ];
 }
 
@@ -152,7 +153,7 @@ function join(): Change {
 }
 
 /** kubeadm sets this annotation last: its upgrades need it. */
-function finish(other: Master): Change {
+function finish(other: Master, runtime: Runtime): Change {
   return run(
     `Record the container runtime on ${other.hostname}'s node`,
     ownKubectl(

@@ -31,6 +31,7 @@ import { askNodes } from '../../kubernetes/masters/node';
 import { mergePatch } from '../../kubernetes/api/objects';
 import { toYaml } from '../../kubernetes/yaml';
 import { parseCertificate } from '../../pki/parse';
+import { runtimeOf } from '../../runtime';
 import { factsFor } from '../../versions/table';
 import { cgroupDriver, withToken } from '../control-plane/kubeadm-config';
 
@@ -85,7 +86,10 @@ export function joinToken(settings: Settings, master: Master): Step {
     id: 'join-token',
     title: 'Create the join token',
     probe: async host => {
-      const template = kubeadmConfig(settings, { ...master, cgroupDriver: await cgroupDriver(host) });
+      const template = kubeadmConfig(settings, {
+        ...master,
+        cgroupDriver: await cgroupDriver(host, runtimeOf(settings)),
+      });
       return { template, valid: await isValid(host, master) };
     },
     plan: ({ valid, template }): readonly Change[] => {

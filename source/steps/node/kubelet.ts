@@ -19,7 +19,7 @@ import {
 import type { Settings } from '../../inputs/settings';
 import { platformHere } from '../../inputs/vip';
 import { templateText, fillTemplate } from '../../kubernetes/yaml';
-import { runtime } from '../../runtime';
+import { runtimeOf } from '../../runtime';
 import {
   COMMENTS,
   cgroupDriverOf,
@@ -226,7 +226,7 @@ async function runningArguments(host: HostReader, pid: number): Promise<readonly
 /** The installer's flags, and the text of /etc/sysconfig/kubelet with them. That is undefined if it has an unclosed quote. */
 export async function wantedSysconfig(host: HostReader, settings: Settings, text: string) {
   // A stopped runtime keeps the driver that it had when the file was written.
-  const driver = (await runtime.info(host, 'cached'))?.cgroupDriver ?? cgroupDriverOf(text);
+  const driver = (await runtimeOf(settings).info(host, 'cached'))?.cgroupDriver ?? cgroupDriverOf(text);
   const wanted = wantedArguments(settings, driver);
   return { wanted, content: withArguments(text, wanted, driver !== undefined) };
 }

@@ -6,7 +6,8 @@ import { step, type Step } from '../../engine/step';
 import { askOrFail, lines, present, readText } from '../../hosts/ask';
 import { FLANNEL_PLUGIN, UNIT_FOLDERS, UNVERIFIED_YUM_CACHE } from '../../hosts/paths';
 import type { Settings } from '../../inputs/settings';
-import { runtime } from '../../runtime';
+import { runtimeOf } from '../../runtime';
+import type { Runtime } from '../../runtime/runtime';
 import { compareVersions, packageVersion } from '../../versions/table';
 import { withFix } from './yum-errors';
 
@@ -47,7 +48,7 @@ interface Wanted {
 }
 
 /** Queries rpm, without using a repository. */
-export async function readInstalled(host: HostReader): Promise<Installed> {
+export async function readInstalled(host: HostReader, runtime: Runtime): Promise<Installed> {
   const names = [...KUBE_PACKAGES, 'kubernetes-cni', ...runtime.packages];
   const { stdout } = await askOrFail(host, 'rpm', ['-q', '--qf', '%{NAME} %{VERSION}\\n', ...names]);
   const unprovided: string[] = [];
@@ -70,7 +71,7 @@ export async function readInstalled(host: HostReader): Promise<Installed> {
         .sort(([, one], [, other]) => compareVersions(one, other)),
     ),
     unprovided,
-    otherRuntime: await hasRuntimeProgram(host),
+    otherRuntime: await hasRuntimeProgram(host, runtime),
     flannelProgram: (await host.stat(FLANNEL_PLUGIN)) !== undefined,
   };
 }
@@ -79,7 +80,7 @@ export async function readInstalled(host: HostReader): Promise<Installed> {
  * Whether the runtime's unit and its program exist, whatever installed them: docker's static binaries, or a package with another name.
  * Installing EL7's package as well would replace them under running containers.
  */
-async function hasRuntimeProgram(host: HostReader): Promise<boolean> {
+async function hasRuntimeProgram(host: HostReader, runtime: Runtime): Promise<boolean> {
   const units = await Promise.all(UNIT_FOLDERS.map(folder => readText(host, `${folder}/${runtime.unit}`)));
   const programs = units.flatMap(text => /^ExecStart=[-@]*(\/\S+)/m.exec(text)?.[1] ?? []);
   return (await present(host, programs)).length > 0;
@@ -87,6 +88,7 @@ async function hasRuntimeProgram(host: HostReader): Promise<boolean> {
 
 /** The yum actions that install all wanted packages in their versions. */
 export function wantedPackages(settings: Settings, installed: Installed): Wanted {
+  const runtime = runtimeOf(settings);
   const install: string[] = [...installed.unprovided];
   const downgrade: string[] = [];
   if (!installed.otherRuntime && !runtime.packages.some(name => installed.versions.has(name)))
@@ -117,7 +119,7 @@ export function wantedPackages(settings: Settings, installed: Installed): Wanted
 }
 
 /** Whether a package is the container runtime, or only needed beside it. */
-export function isOfRuntime(name: string): boolean {
+export function isOfRuntime(name: string, runtime: Runtime): boolean {
   return name === runtime.package || runtime.companions.some(([, companion]) => companion === name);
 }
 
@@ -127,8 +129,9 @@ export async function neededPackages(
   settings: Settings,
   withRuntime = true,
 ): Promise<readonly string[]> {
-  const { install, downgrade } = wantedPackages(settings, await readInstalled(host));
-  return [...install, ...downgrade].filter(name => withRuntime || !isOfRuntime(name));
+  const runtime = runtimeOf(settings);
+  const { install, downgrade } = wantedPackages(settings, await readInstalled(host, runtime));
+  return [...install, ...downgrade].filter(name => withRuntime || !isOfRuntime(name, runtime));
 }
 
 /** "kubernetes-cni" of "kubernetes-cni-0.*". */
@@ -143,7 +146,7 @@ export function fits(version: string, wanted: string): boolean {
 
 /** Everything that an installation may install, on any host. All have a kernel. */
 export function possiblePackages(settings: Settings): readonly string[] {
-  const programs = [...PROGRAMS, ...runtime.companions].map(([, name]) => name);
+  const programs = [...PROGRAMS, ...runtimeOf(settings).companions].map(([, name]) => name);
   const unprovided = [...CAPABILITIES.filter(name => name !== 'kernel'), ...programs];
   const nothing = { versions: new Map<string, string>(), otherRuntime: false, flannelProgram: false };
   return wantedPackages(settings, { ...nothing, unprovided }).install;
@@ -155,7 +158,7 @@ export function packages(settings: Settings): Step {
     id: 'packages',
     title: 'Install packages',
     probe: async host => ({
-      installed: await readInstalled(host),
+      installed: await readInstalled(host, runtimeOf(settings)),
       damage: await packageDamage(host),
       cached: (await host.stat(UNVERIFIED_YUM_CACHE)) !== undefined,
       flags: await repositoryFlags(host),

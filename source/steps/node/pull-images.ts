@@ -3,7 +3,7 @@ import type { HostReader } from '../../engine/host';
 import { step, type Step } from '../../engine/step';
 import type { ImageName, Settings } from '../../inputs/settings';
 import { type ImageGroup, usedImages } from '../../registry/needed';
-import { runtime } from '../../runtime';
+import { runtimeOf } from '../../runtime';
 import { interruptedPulls, removeDamaged, unsyncedPull } from '../../runtime/interrupted-pulls';
 import type { Runtime } from '../../runtime/runtime';
 import { explain } from '../../cluster/causes/evidence';
@@ -35,7 +35,11 @@ export function pullImages(group: ImageGroup, title: string, settings: Settings)
   const images = [
     ...new Set(usedImages(settings).flatMap(used => (used.group === group ? [used.image] : []))),
   ];
-  return pullStep({ id: `pull-images-${group}`, title: `Pull ${title}` }, () => Promise.resolve(images));
+  return pullStep(
+    { id: `pull-images-${group}`, title: `Pull ${title}` },
+    () => Promise.resolve(images),
+    runtimeOf(settings),
+  );
 }
 
 /** Pulls what a host runs as soon as it joins, so that it does not wait for that then: as a worker, or also as a master. */
@@ -49,6 +53,7 @@ export function pullNodeImages(settings: Settings, role: 'node' | 'master'): Ste
       title: role === 'node' ? 'Pull the images of every node' : "Pull a master's images",
     },
     () => Promise.resolve(images),
+    runtimeOf(settings),
   );
 }
 
@@ -56,7 +61,7 @@ export function pullNodeImages(settings: Settings, role: 'node' | 'master'): Ste
 export function pullStep(
   { id, title }: Pick<Step, 'id' | 'title'>,
   imagesFor: (host: HostReader) => Promise<readonly string[]>,
-  by: Runtime = runtime,
+  by: Runtime,
 ): Step {
   return step({
     id,
@@ -90,6 +95,6 @@ export function pullStep(
       })),
     ],
     diagnose: (_, failure) =>
-      Promise.resolve({ ...failure, code: 'image-pull-failed', ...explain(failure.seen ?? []) }),
+      Promise.resolve({ ...failure, code: 'image-pull-failed', ...explain(failure.seen ?? [], by) }),
   });
 }

@@ -22,7 +22,7 @@ import { readText, ask, journalOf, lines, readTexts, readUnit } from '../../host
 import { dropInOf, KUBELET_LOGIN } from '../../hosts/paths';
 import { registryHost, DOCKER_IO, registryName } from '../../inputs/images';
 import type { Settings, Registry } from '../../inputs/settings';
-import { runtime } from '../../runtime';
+import { runtimeOf } from '../../runtime';
 import { isInsecure } from '../../runtime/puller';
 import type { Runtime, RuntimeInfo } from '../../runtime/runtime';
 import { asPem } from '../../pki/containers';
@@ -41,6 +41,7 @@ export const ACCOUNTING_TEXT = [
  * The storage and cgroup drivers are not changed.
  */
 export function runtimeConfiguration(settings: Settings): Step {
+  const runtime = runtimeOf(settings);
   return step({
     id: `${runtime.name}-configuration`,
     title: `Configure ${runtime.name}`,
@@ -106,7 +107,7 @@ const answers = (by: Runtime): Condition => ({
  * Enables and starts the runtime. If a restart stops every container, it is restarted only if it does not know a plain-HTTP registry yet;
  * if it runs but does not answer, this waits. Other settings work without a restart (certificates are read at each pull), or can wait for the next one (log limits).
  */
-export function runtimeService(settings: Settings, by = runtime): Step {
+export function runtimeService(settings: Settings, by = runtimeOf(settings)): Step {
   return step({
     id: by.name,
     title: `Start ${by.name}`,
@@ -157,7 +158,7 @@ export async function diagnose(
   if (seen.length === 0) return failure;
   const own = seen.filter(line => !OF_SYSTEMD.test(line));
   const why = failure.code === 'command-failed' ? reasonIn(own.map(logMessage)) : undefined;
-  const known = why === undefined ? undefined : explain([`${by.name}: ${why}`]);
+  const known = why === undefined ? undefined : explain([`${by.name}: ${why}`], by);
   const cause =
     known ??
     (why === undefined ? {} : { message: `${by.name} does not start: ${why.replace(/[.\s]+$/, '')}.` });
@@ -175,7 +176,7 @@ type Login = NonNullable<Settings['registry']['login']>;
 /** Stores the registry's login for the runtime and the kubelet; logins for other registries in these files are kept. */
 export function registryLogin(settings: Settings, login: Login): Step {
   const key = loginKey(settings.registry);
-  const paths = [...new Set([runtime.loginFile, KUBELET_LOGIN])];
+  const paths = [...new Set([runtimeOf(settings).loginFile, KUBELET_LOGIN])];
   return step({
     id: 'registry-login',
     title: "Store the registry's login",
@@ -210,7 +211,7 @@ export function registryLogin(settings: Settings, login: Login): Step {
 export async function storedLogin(
   host: HostReader,
   registry: Registry,
-  file = runtime.loginFile,
+  file: string,
 ): Promise<Login | undefined> {
   const [, username, password] = /^([^:]+):(.*)$/s.exec(await storedAuth(host, registry, file)) ?? [];
   if (username === undefined || password === undefined) return undefined;
@@ -262,7 +263,7 @@ function withLogin(text: string, key: string, login: Login): Secret {
 }
 
 /** The registry with this host's settings for it, because the cluster's record contains only its name. */
-export async function registryOf(host: HostReader, registry: Registry, by = runtime): Promise<Registry> {
+export async function registryOf(host: HostReader, registry: Registry, by: Runtime): Promise<Registry> {
   const [info, login] = await Promise.all([by.info(host), storedLogin(host, registry, by.loginFile)]);
   const plainHttp = isInsecure(info?.insecureRegistries ?? [], registryHost(registry));
   return { ...registry, plainHttp, ...(login === undefined ? {} : { login }) };

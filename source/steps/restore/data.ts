@@ -11,7 +11,8 @@ import { readOptionalText } from '../../hosts/ask';
 import { flush, flushTree } from '../../hosts/flush';
 import { ETCD_MEMBER, ETCD_CLUSTER_ID } from '../../hosts/paths';
 import { peerUrl } from '../../kubernetes/etcd/cluster';
-import { runtime } from '../../runtime';
+import { runtimeOf } from '../../runtime';
+import type { Runtime } from '../../runtime/runtime';
 import {
   isInPlace,
   type Attempt,
@@ -165,7 +166,8 @@ export function restoreLog(record: ClusterRecord, attempt: Attempt): Step {
       const copied = (await host.stat(copy)) !== undefined;
       const inPlace = await isInPlace(host, attempt.id);
       // With a container, this step is done, and etcd may be writing to the log.
-      if (inPlace || !copied || (await runtime.containers.named(host, CONTAINER))) return { inPlace, copied };
+      if (inPlace || !copied || (await runtimeOf(record.settings).containers.named(host, CONTAINER)))
+        return { inPlace, copied };
       return {
         inPlace,
         // Before the copy exists, as in a plan, there is nothing to check.
@@ -207,6 +209,7 @@ const START = 'start_alone "$@" || { code=$?; log_of "$1" | tail -n 20 >&2; exit
  * --force-new-cluster alone would also create a cluster of one member, but with the old cluster's ID.
  */
 export function restoreExtract(record: ClusterRecord, attempt: Attempt): Step {
+  const runtime = runtimeOf(record.settings);
   const { snapshot, verdict } = restorePaths(attempt.id);
   return step({
     id: 'restore-extract',
@@ -215,7 +218,7 @@ export function restoreExtract(record: ClusterRecord, attempt: Attempt): Step {
       const revision = parseVerdict(await readOptionalText(host, verdict))?.revision;
       return {
         inPlace: await isInPlace(host, attempt.id),
-        removed: await leftContainer(host),
+        removed: await leftContainer(host, runtime),
         ...(revision === undefined ? {} : { revision }),
       };
     },
@@ -229,13 +232,17 @@ export function restoreExtract(record: ClusterRecord, attempt: Attempt): Step {
         hint: `Nothing was replaced. Remove ${verdict} and run this again; if the result is the same, restore from ${snapshot.replace(/[^/]+$/, '')} or another snapshot.`,
       });
     },
-    diagnose: withReason,
+    diagnose: (host, failure) => withReason(host, failure, runtime),
   });
 }
 
 /** Why etcd cannot open the copy, from its log. */
-async function withReason(host: HostReader, failure: FailureReport): Promise<FailureReport> {
-  const logCause = etcdLogCause(await containerLog(host, CONTAINER, 100));
+async function withReason(
+  host: HostReader,
+  failure: FailureReport,
+  runtime: Runtime,
+): Promise<FailureReport> {
+  const logCause = etcdLogCause(await containerLog(host, CONTAINER, 100, runtime));
   if (logCause === undefined) return failure;
   return {
     ...failure,
@@ -246,13 +253,14 @@ async function withReason(host: HostReader, failure: FailureReport): Promise<Fai
 }
 
 function extract({ settings, here }: ClusterRecord, attempt: Attempt): readonly Change[] {
+  const runtime = runtimeOf(settings);
   const { work, copy, snapshot, verdict } = restorePaths(attempt.id);
   const client = ['etcdctl', '--endpoints=http://127.0.0.1:2379'];
   const image = runtime.images.reference(settings.images.etcd);
   return [
     run(
       'Start etcd with the copy, without a network, and let it read the log to its end',
-      withStartAlone(START, [CONTAINER, image, work, copy, here.hostname, String(READ_MS / 1000)]),
+      withStartAlone(START, [CONTAINER, image, work, copy, here.hostname, String(READ_MS / 1000)], runtime),
       TIMEOUT_MS,
       // The container stays: the next run removes it, and so does an abort.
       { stoppable: true },

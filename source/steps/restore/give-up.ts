@@ -9,6 +9,7 @@ import { kubeletRuns, readOptionalText } from '../../hosts/ask';
 import { ETCD_INIT_HIDDEN, ETCD_MEMBER, RESTORE } from '../../hosts/paths';
 import { quorumOf } from '../../kubernetes/etcd/cluster';
 import { runningText } from '../../kubernetes/etcd/manifests';
+import { runtimeOf } from '../../runtime';
 import {
   continuedBy,
   endAttempt,
@@ -64,7 +65,7 @@ function restoreGiveUp(record: ClusterRecord, attempt: Attempt): Step {
         controlPlane,
         kubelet,
         quorum,
-        container: await leftContainer(host),
+        container: await leftContainer(host, runtimeOf(record.settings)),
       };
     },
     plan: observed => plan(observed, record, attempt),

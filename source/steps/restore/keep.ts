@@ -13,8 +13,9 @@ import { CONTROL_PLANE, ETCD_DATA, ETCD_INIT_HIDDEN, RESTORE, SNAPSHOTS } from '
 import type { Master } from '../../inputs/master';
 import { apiRequest } from '../../kubernetes/api/api';
 import { staticPodName } from '../../kubernetes/api/names';
-import { runtime } from '../../runtime';
+import { runtimeOf } from '../../runtime';
 import { noRoomForRestore, noRoomForSnapshot, RESTORE_COPIES } from '../../cluster/disk-space';
+import type { Runtime } from '../../runtime/runtime';
 import { cutOff, saveSnapshot, verifiedSnapshots } from '../etcd/snapshot';
 import {
   attemptText,
@@ -43,7 +44,7 @@ export function restoreBegin(record: ClusterRecord, attempt: Attempt): Step {
       inPlace: await isInPlace(host, attempt.id),
       written: (await readOptionalText(host, RESTORE)) === attemptText(attempt),
       unfinished: await unfinishedAttempt(host),
-      container: await leftContainer(host),
+      container: await leftContainer(host, runtimeOf(record.settings)),
       mounts: await memberMounts(host),
       isNew: (await host.stat(ETCD_DATA)) === undefined,
       lack: await lackOfRoom(host, record, attempt.source),
@@ -139,7 +140,7 @@ export const AWAIT_STOPPED = until(
  * A kubelet that has not reached the API since its start stops no pod (pkg/kubelet/kubelet.go, deletePod), as after a reboot without a quorum.
  * After a minute, it has read the manifests, so it does not start them again either.
  */
-function stopLeftPods({ hostname }: Master): Change {
+function stopLeftPods({ hostname }: Master, runtime: Runtime): Change {
   const pods = ['etcd-init', 'etcd-cluster', ...CONTROL_PLANE].map(pod => staticPodName(pod, hostname));
   const { file, args } = runtime.containers.stopPods(pods, 15);
   const script = `waited=0; until ${NOBODY_LISTENS}; do [ $((waited += 1)) -le 60 ] || exec "$@"; sleep 1; done`;
@@ -181,7 +182,7 @@ export function awaitApiservers({ settings, here }: ClusterRecord): Step {
     diagnose: (_, failure) =>
       Promise.resolve({
         ...failure,
-        hint: `Stop the apiserver's container there (\`${runtime.advice.running('kube-apiserver')}\` shows it), then run the same command again. etcd here still has all data.`,
+        hint: `Stop the apiserver's container there (\`${runtimeOf(settings).advice.running('kube-apiserver')}\` shows it), then run the same command again. etcd here still has all data.`,
       }),
   });
 }
@@ -197,6 +198,7 @@ interface Observed {
 
 /** Stops etcd and everything that depends on it. This loses nothing, even if the restore ends here. */
 export function restoreStop(record: ClusterRecord, attempt: Attempt): Step {
+  const runtime = runtimeOf(record.settings);
   return step({
     id: 'restore-stop',
     title: 'Stop etcd and the control plane on this host',
@@ -218,11 +220,11 @@ export function restoreStop(record: ClusterRecord, attempt: Attempt): Step {
         record.settings.facts.rereadsManifests ? [] : observed.controlPlane.flatMap(forgotten),
         hide,
         observed.kubelet ? [] : service('start', 'kubelet.service'),
-        stopLeftPods(record.here),
+        stopLeftPods(record.here, runtime),
         AWAIT_STOPPED,
       ];
     },
-    diagnose: (_, failure) => Promise.resolve(explained(failure)),
+    diagnose: (_, failure) => Promise.resolve(explained(failure, runtime)),
   });
 }
 
@@ -260,7 +262,7 @@ function hidden(path: string): Change {
   return run(`Hide ${path} from the kubelet`, ['mv', '-f', '-T', path, ETCD_INIT_HIDDEN], 30_000);
 }
 
-function explained(failure: FailureReport): FailureReport {
+function explained(failure: FailureReport, runtime: Runtime): FailureReport {
   if (failure.code !== 'timed-out') return failure;
   return {
     ...failure,

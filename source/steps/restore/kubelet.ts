@@ -4,6 +4,7 @@ import type { ClusterRecord } from '../../cluster/record/record';
 import { KUBELET_CONF, KUBELET_CONFIG } from '../../hosts/paths';
 import type { Settings } from '../../inputs/settings';
 import { kubeadmConfig } from '../../kubernetes/kubeadm/kubeadm-config';
+import { runtimeOf } from '../../runtime';
 import { cgroupDriver } from '../control-plane/kubeadm-config';
 import { kubeadmPhase, PHASE_CONFIG } from '../control-plane/kubeadm-init';
 import { withoutToken } from '../stored-files/master-files';
@@ -16,7 +17,9 @@ export function restoreKubelet({ settings, here }: ClusterRecord): Step {
     probe: async host => {
       const needed = [KUBELET_CONF, ...(settings.facts.earlyKubeadm ? [] : [KUBELET_CONFIG])];
       const found = await Promise.all(needed.map(path => host.stat(path)));
-      return found.includes(undefined) ? { driver: await cgroupDriver(host) } : undefined;
+      return found.includes(undefined)
+        ? { driver: await cgroupDriver(host, runtimeOf(settings)) }
+        : undefined;
     },
     plan: lacking =>
       lacking === undefined

@@ -19,6 +19,7 @@ import {
   watchSilence,
 } from '../../kubernetes/masters/node';
 import { nodeListing, NODES, SYSTEM_PODS, KUBE_SYSTEM } from '../../kubernetes/api/names';
+import { runtimeOn } from '../../runtime';
 
 /** The time for someone to run a command on another host. */
 const JOIN_TIMEOUT_MS = 60 * 60_000;
@@ -131,7 +132,11 @@ export async function masterEvidence(
 ): Promise<FailureReport> {
   const log = await podLines(host, node.metadata.name);
   const lines = [...(failure.seen ?? []), ...reported(node), ...log];
-  return { ...failure, ...explain(lines), ...(lines.length === 0 ? {} : { seen: lines }) };
+  return {
+    ...failure,
+    ...explain(lines, await runtimeOn(host)),
+    ...(lines.length === 0 ? {} : { seen: lines }),
+  };
 }
 
 /** The same by the name of its node. */

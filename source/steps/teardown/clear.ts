@@ -30,7 +30,7 @@ import {
 } from '../../hosts/paths';
 import type { Settings } from '../../inputs/settings';
 import { flannelNetworkIn, podRoutes, rulesRemoval } from '../../kubernetes/addons/pod-networks';
-import { runtime } from '../../runtime';
+import type { Runtime } from '../../runtime/runtime';
 import { isLauncher, runsFromCopy } from '../renewal/automatic-renewal';
 import { STANDALONE } from '../etcd/first-member';
 import { FORMER } from '../control-plane/lost-objects';
@@ -61,7 +61,7 @@ const TREES = [
   ...[MASTERS, MANIFESTS, BEFORE_UPGRADE, RENEWAL, ETCDCTL.slice(0, ETCDCTL.lastIndexOf('/'))],
   ...[KEEPALIVED, '/etc/kubernetes/kube-el7-install', '/run/kube-el7-install'],
 ];
-const directories = (): readonly string[] => [
+const directories = (runtime: Runtime): readonly string[] => [
   ...[PKI, ...runtime.podDirectories, '/var/lib/cni', '/var/lib/kubelet'],
   // The packages do not have them.
   ...runtime.networkDirectories,
@@ -70,7 +70,7 @@ const directories = (): readonly string[] => [
 const REMOVE_MS = 5 * 60_000;
 
 /** Deletes the installer's own files of the cluster; journals, logs and kept data stay. */
-export function clearState(clusterId: string): Step {
+export function clearState(clusterId: string, runtime: Runtime): Step {
   return step({
     id: 'clear-state',
     title: 'Remove tokens, configuration and manifests of the cluster',
@@ -87,7 +87,7 @@ export function clearState(clusterId: string): Step {
         trees,
         snapshots,
         // Directories that are useless when empty: they belong to no package, and are not mount points.
-        directories: await unneeded(host, snapshots),
+        directories: await unneeded(host, snapshots, runtime),
       };
     },
     plan: ({ files, trees, snapshots, directories }) => [
@@ -122,10 +122,14 @@ export function ownSnapshots(files: readonly string[], clusterId: string): reado
 }
 
 /** `removed` are the files that are removed before. */
-async function unneeded(host: HostReader, removed: readonly string[]): Promise<readonly string[]> {
+async function unneeded(
+  host: HostReader,
+  removed: readonly string[],
+  runtime: Runtime,
+): Promise<readonly string[]> {
   const mounts = await readText(host, '/proc/mounts');
   const found: string[] = [];
-  for (const path of directories()) {
+  for (const path of directories(runtime)) {
     const names = await host.list(path);
     const left = names
       ?.map(name => `${path}/${name}`)

@@ -5,7 +5,7 @@ import type { HostReader } from '../../engine/host';
 import { step, type Step } from '../../engine/step';
 import { readUnit, present } from '../../hosts/ask';
 import { KEEPALIVED, KUBERNETES, PKI, STATIC_PODS } from '../../hosts/paths';
-import { runtime } from '../../runtime';
+import type { Runtime } from '../../runtime/runtime';
 
 const KUBELET = '/var/lib/kubelet';
 /** The time that a pod gets to write its data, like from kubeadm. */
@@ -13,7 +13,7 @@ const GRACE_S = 10;
 const CONTAINERS_MS = 10 * 60_000;
 
 /** Directories whose contents belong to the cluster; the directories themselves may belong to a package. */
-const emptied = (): readonly string[] => [
+const emptied = (runtime: Runtime): readonly string[] => [
   ...[STATIC_PODS, PKI, KEEPALIVED, `${KUBERNETES}/kube-el7-install`],
   ...[KUBELET, ...runtime.podDirectories, '/var/lib/cni', '/var/run/kubernetes'],
 ];
@@ -35,7 +35,7 @@ interface Observed {
  * Removes what makes this host a node. Not with `kubeadm reset`: up to 1.29, it deletes the data in volumes that it cannot unmount
  * (kubeadm#2923), and up to 1.19 it unmounts the disk of /var/lib/kubelet (kubeadm#2247), whose old content is back after the next boot.
  */
-export function nodeFiles(): Step {
+export function nodeFiles(runtime: Runtime): Step {
   return step({
     id: 'node-files',
     title: "Remove the node's files",
@@ -44,7 +44,7 @@ export function nodeFiles(): Step {
       const [service, left, full, kubeconfigs] = await Promise.all([
         readUnit(host, runtime.unit),
         runtime.containers.left(asked),
-        holding(host, emptied()),
+        holding(host, emptied(runtime)),
         present(host, KUBECONFIGS),
       ]);
       const ids = left ? (await runtime.containers.ofPods(asked)).map(({ id }) => id) : [];
@@ -55,7 +55,7 @@ export function nodeFiles(): Step {
         kubeconfigs,
       };
     },
-    plan,
+    plan: seen => plan(seen, runtime),
     diagnose: (_, failure) => Promise.resolve(ofBusyVolumes(failure)),
   });
 }
@@ -69,13 +69,18 @@ function ofBusyVolumes(failure: FailureReport): FailureReport {
   };
 }
 
-function plan({ runs, containers, full, kubeconfigs }: Observed): readonly Change[] {
+function plan({ runs, containers, full, kubeconfigs }: Observed, runtime: Runtime): readonly Change[] {
   if (!containers.left && full.length === 0 && kubeconfigs.length === 0) return [];
   // kubelet.conf goes before the manifests: the next run then knows that no operator has moved them.
-  return [...(runs ? endPods(containers.ids) : []), unmount, ...kubeconfigs.map(remove), ...full.map(empty)];
+  return [
+    ...(runs ? endPods(containers.ids, runtime) : []),
+    unmount,
+    ...kubeconfigs.map(remove),
+    ...full.map(empty),
+  ];
 }
 
-function endPods(ids: readonly string[]): readonly Change[] {
+function endPods(ids: readonly string[], runtime: Runtime): readonly Change[] {
   const { stop, removeLeft } = runtime.containers;
   const gone = { already: 'No such container|not found' };
   return [

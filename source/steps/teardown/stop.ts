@@ -6,7 +6,7 @@ import { escapeRegExp } from '../../engine/format';
 import { readText, readUnit } from '../../hosts/ask';
 import { readAddresses } from '../../hosts/ip';
 import { KEEPALIVED_CONFIGURATION, KEEPALIVED_HIDDEN, KEEPALIVED_MANIFEST } from '../../hosts/paths';
-import { runtime } from '../../runtime';
+import type { Runtime } from '../../runtime/runtime';
 
 const KUBELET = 'kubelet.service';
 
@@ -31,7 +31,7 @@ interface Vip {
 }
 
 /** Stops keepalived cleanly: it removes the VIP and notifies the others, and one of them takes it at once. */
-export function stopKeepalived(by = runtime): Step {
+export function stopKeepalived(by: Runtime): Step {
   return step({
     id: 'stop-keepalived',
     title: 'Release the VIP',
@@ -44,15 +44,15 @@ export function stopKeepalived(by = runtime): Step {
  * The same while everything else still runs, before the local etcd leaves the cluster, because the local apiserver uses only that member.
  * make-master.sh leaves the hidden manifest alone for five minutes (`lent`), and restores it if a reset was interrupted.
  */
-export function handVipOver(): Step {
+export function handVipOver(runtime: Runtime): Step {
   return step({
     id: 'leave-vip',
     title: 'Move the VIP to another master, if it is here',
     probe: async host => ({
-      ...(await lookAtVip(host)),
+      ...(await lookAtVip(host, runtime)),
       manifest: (await host.stat(KEEPALIVED_MANIFEST)) !== undefined,
     }),
-    plan: vip => (vip.held === undefined ? [] : [vip.manifest ? ASIDE : [], ending(vip)]),
+    plan: vip => (vip.held === undefined ? [] : [vip.manifest ? ASIDE : [], ending(vip, runtime)]),
   });
 }
 
@@ -70,7 +70,7 @@ const ASIDE: readonly Change[] = [
   ),
 ];
 
-async function lookAtVip(host: HostReader, by = runtime): Promise<Vip> {
+async function lookAtVip(host: HostReader, by: Runtime): Promise<Vip> {
   const asked = requiringRuntime(host, by, { onlyTimeouts: true });
   const containers = await by.containers.running(asked, 'keepalived');
   const text = await readText(host, KEEPALIVED_CONFIGURATION);
@@ -82,12 +82,12 @@ async function lookAtVip(host: HostReader, by = runtime): Promise<Vip> {
   return { containers, ...(device === undefined ? {} : { held: { address, device } }) };
 }
 
-function ending({ containers, held }: Vip, by = runtime): PlannedChanges {
+function ending({ containers, held }: Vip, by: Runtime): PlannedChanges {
   if (containers.length > 0) return [stop(containers, by), held === undefined ? [] : isGone(held)];
   return held === undefined ? [] : takeOff(held);
 }
 
-function stop(containers: readonly string[], by: typeof runtime): Change {
+function stop(containers: readonly string[], by: Runtime): Change {
   return run('Stop keepalived', by.containers.stop(containers, 10), 60_000);
 }
 
@@ -113,7 +113,7 @@ function takeOff({ address, device }: NonNullable<Vip['held']>): Change {
 }
 
 /** The runtime must run to list and delete its containers, and to copy etcdctl from its image. Does nothing if the host has none. */
-export function startRuntime(): Step {
+export function startRuntime(runtime: Runtime): Step {
   return step({
     id: `start-${runtime.name}`,
     title: `Make sure that ${runtime.name} runs`,

@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import { explain } from '../../../source/cluster/causes/evidence';
+import { dockerRuntime } from '../../../source/runtime/docker';
 
 it.each([
   [
@@ -227,5 +228,5 @@ it.each([
     /correct it in \/etc\/docker\/daemon\.json/,
   ],
 ])('gives a hint for the log line: %s', (line, hint) => {
-  expect(explain(['something else', line])?.hint).toMatch(hint);
+  expect(explain(['something else', line], dockerRuntime)?.hint).toMatch(hint);
 });

@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import { explain, withEvidence } from '../../../source/cluster/causes/evidence';
+import { dockerRuntime } from '../../../source/runtime/docker';
 import { FakeHost } from '../../support/fake-host';
 
 it.each([
@@ -228,7 +229,7 @@ it.each([
   ],
   ['no program for pods', 'failed to find plugin "bridge" in path [/opt/cni/bin]', /kubernetes-cni/],
 ])('gives the right hint for a log line from a real site: %s', (_, line, hint) => {
-  expect(explain(['something else', line])?.hint).toMatch(hint);
+  expect(explain(['something else', line], dockerRuntime)?.hint).toMatch(hint);
 });
 
 it("finds the cause in a multi-line value of kubelet 1.28, also as EL7's journal stores it", async () => {
@@ -250,6 +251,6 @@ it("finds the cause in a multi-line value of kubelet 1.28, also as EL7's journal
 
 it('does not mistake an unprivileged container for a broken disk', () => {
   const line = "can't set sysctl: open /proc/sys/net/ipv4/conf/all/route_localnet: read-only file system";
-  expect(explain([line])).toBeUndefined();
-  expect(explain(['mkdir /var/lib/docker/x: read-only file system'])?.hint).toMatch(/dmesg/);
+  expect(explain([line], dockerRuntime)).toBeUndefined();
+  expect(explain(['mkdir /var/lib/docker/x: read-only file system'], dockerRuntime)?.hint).toMatch(/dmesg/);
 });

@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { explain, withEvidence } from '../../../source/cluster/causes/evidence';
+import { dockerRuntime } from '../../../source/runtime/docker';
 import { FakeHost } from '../../support/fake-host';
 
 const FAILURE = {
@@ -58,7 +59,7 @@ describe('the explanation of log lines', () => {
     ],
     ['member 8e9e05c52164694d has already been bootstrapped', /move an old \/var\/lib\/etcd elsewhere/],
   ])('gives a hint for: %s', (line, hint) => {
-    expect(explain(['something else', line])?.hint).toMatch(hint);
+    expect(explain(['something else', line], dockerRuntime)?.hint).toMatch(hint);
   });
 
   const driver = 'kubelet cgroup driver: "systemd" is different from docker cgroup driver: "cgroupfs"';
@@ -85,7 +86,7 @@ describe('the explanation of log lines', () => {
       `F0207 12:25:38.6 1 server.go:1] ${driver.replace('"systemd"', `"'systemd'"`)}`,
     ],
   ])('recognizes a cgroup driver mismatch in each log format: %s', (_, line) => {
-    expect(explain([line])?.message).toMatch(/same cgroup driver/);
+    expect(explain([line], dockerRuntime)?.message).toMatch(/same cgroup driver/);
   });
 
   it.each([
@@ -169,7 +170,7 @@ describe('the explanation of log lines', () => {
       /wrong image/,
     ],
   ])('recognizes the wording of each program version: %s', (_, line, hint) => {
-    expect(explain(['something else', line])?.hint).toMatch(hint);
+    expect(explain(['something else', line], dockerRuntime)?.hint).toMatch(hint);
   });
 
   it.each([
@@ -183,11 +184,11 @@ describe('the explanation of log lines', () => {
     ],
     ['cp: error writing: No space left on device', 'A disk is full.'],
   ])('names what cannot be written: %s', (line, message) => {
-    expect(explain([line])?.message).toBe(message);
+    expect(explain([line], dockerRuntime)?.message).toBe(message);
   });
 
   it('is absent for an unknown line', () => {
-    expect(explain(['all is well'])).toBeUndefined();
+    expect(explain(['all is well'], dockerRuntime)).toBeUndefined();
   });
 });
 

@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import { explain, withEvidence } from '../../../source/cluster/causes/evidence';
+import { dockerRuntime } from '../../../source/runtime/docker';
 import { FakeHost } from '../../support/fake-host';
 
 const journal = (line: string): string =>
@@ -116,7 +117,7 @@ it.each([
     /docker rm --force ab`/,
   ],
 ])('gives a hint for the node error: %s', (line, hint) => {
-  expect(explain(['something else', line])?.hint).toMatch(hint);
+  expect(explain(['something else', line], dockerRuntime)?.hint).toMatch(hint);
 });
 
 it.each([
@@ -125,7 +126,7 @@ it.each([
   ),
   '[kubelet-check] Waiting for a healthy kubelet at http://127.0.0.1:10248/healthz. This can take up to 4m0s',
 ])('ignores a message that a healthy node also prints: %s', line => {
-  expect(explain([line])).toBeUndefined();
+  expect(explain([line], dockerRuntime)).toBeUndefined();
 });
 
 it('prefers the root cause to its symptoms', () => {
@@ -135,7 +136,7 @@ it('prefers the root cause to its symptoms', () => {
       'server.go:294] "Failed to run kubelet" err="failed to run Kubelet: running with swap on is not supported"',
     ),
   ];
-  expect(explain(lines)?.hint).toMatch(/swapoff/);
+  expect(explain(lines, dockerRuntime)?.hint).toMatch(/swapoff/);
 });
 
 it('omits errors that a healthy kubelet also prints', async () => {
@@ -177,7 +178,9 @@ it.each([
 it("shows runc's own reason for a container that does not start", () => {
   const reason = 'error adding seccomp filter rule for syscall clone3: permission denied';
   const line = `OCI runtime create failed: container_linux.go:380: starting container process caused: ${reason}: unknown`;
-  expect(explain([line, 'CrashLoopBackOff'])?.message).toBe(`A container does not start: ${reason}.`);
+  expect(explain([line, 'CrashLoopBackOff'], dockerRuntime)?.message).toBe(
+    `A container does not start: ${reason}.`,
+  );
   // A probe of a running container.
-  expect(explain([line.replace('create failed', 'exec failed')])).toBeUndefined();
+  expect(explain([line.replace('create failed', 'exec failed')], dockerRuntime)).toBeUndefined();
 });

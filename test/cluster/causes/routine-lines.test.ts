@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { etcdLogCause } from '../../../source/cluster/causes/etcd-log';
 import { explain, withEvidence } from '../../../source/cluster/causes/evidence';
+import { dockerRuntime } from '../../../source/runtime/docker';
 import { FakeHost } from '../../support/fake-host';
 
 const AT = '2026-11-30 12:57:50.47';
@@ -30,14 +31,16 @@ describe('a line that a healthy program logs', () => {
   it('is no fault of the registry: a port scan of etcd', () => {
     const error = 'tls: first record does not look like a TLS handshake';
     expect(
-      explain([`${AT} I | embed: rejected connection from "10.0.0.9:5" (error "${error}")`]),
+      explain([`${AT} I | embed: rejected connection from "10.0.0.9:5" (error "${error}")`], dockerRuntime),
     ).toBeUndefined();
-    expect(explain([`Get https://r:5000/v2/: ${error}`])?.hint).toContain('DOCKER_REGISTRY_PLAIN_HTTP');
+    expect(explain([`Get https://r:5000/v2/: ${error}`], dockerRuntime)?.hint).toContain(
+      'DOCKER_REGISTRY_PLAIN_HTTP',
+    );
   });
 
   it("hides no other cause: another client's expired certificate", () => {
-    expect(explain([OLD_CLIENT, 'Error: unknown flag: --port'])?.message).toContain('flags');
-    expect(explain([OLD_CLIENT])?.message).toContain('certificate');
+    expect(explain([OLD_CLIENT, 'Error: unknown flag: --port'], dockerRuntime)?.message).toContain('flags');
+    expect(explain([OLD_CLIENT], dockerRuntime)?.message).toContain('certificate');
   });
 
   it("does not hide etcd's own cause: a refused connection", () => {
@@ -45,7 +48,7 @@ describe('a line that a healthy program logs', () => {
       'dial tcp 10.0.0.3:2380: connect: connection refused',
       `${AT} E | rafthttp: request cluster ID mismatch (got 1 want 2)`,
     ];
-    expect(explain(lines)?.message).toContain('different clusters');
+    expect(explain(lines, dockerRuntime)?.message).toContain('different clusters');
   });
 
   it('is no lack of data: one peer that does not answer a joining member', () => {
@@ -56,8 +59,10 @@ describe('a line that a healthy program logs', () => {
 
 it('a running etcd whose last line is about the lock of its database still waits for it', () => {
   const waits = '{"level":"info","msg":"db file is flocked by another process, or taking too long"}';
-  expect(explain(['etcd-cluster: Up 2 minutes', waits])?.message).toContain('another etcd process');
-  expect(explain([waits, '{"level":"info","msg":"opened backend db"}'])).toBeUndefined();
+  expect(explain(['etcd-cluster: Up 2 minutes', waits], dockerRuntime)?.message).toContain(
+    'another etcd process',
+  );
+  expect(explain([waits, '{"level":"info","msg":"opened backend db"}'], dockerRuntime)).toBeUndefined();
 });
 
 it('an unknown flag of etcd is no damage, whatever its name', () => {

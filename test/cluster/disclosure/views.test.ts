@@ -11,6 +11,7 @@ import {
   yamlView,
 } from '../../../source/cluster/disclosure/files';
 import { shownText } from '../../../source/cluster/disclosure/allowlist';
+import { dockerRuntime } from '../../../source/runtime/docker';
 
 /** A value that matches no known secret format: it is hidden only because it is not on the allowlist. */
 const canary = (at: number): string => `Cn${at}q-Zx81`;
@@ -221,7 +222,7 @@ spec:
 });
 
 describe('the redacted output of programs', () => {
-  it.each([...causes(), ...generalCauses, ...CAUSES].map(({ hint }) => hint))(
+  it.each([...causes(dockerRuntime), ...generalCauses(dockerRuntime), ...CAUSES].map(({ hint }) => hint))(
     'leaves a hint unchanged: %s',
     hint => {
       expect(shownText(hint)).toBe(hint);

@@ -162,12 +162,12 @@ describe('a host that kubeadm set up', () => {
 
   it.each<[string, Files, RegExp]>([
     [
-      'its container runtime is not docker’s',
+      'its container runtime is neither docker nor containerd',
       {
         '/var/lib/kubelet/kubeadm-flags.env':
-          'A="--container-runtime=remote --container-runtime-endpoint=unix:///run/containerd/containerd.sock"',
+          'A="--container-runtime=remote --container-runtime-endpoint=unix:///run/cri-dockerd.sock"',
       },
-      /containerd\.sock/,
+      /cri-dockerd\.sock/,
     ],
     [
       'an operator has named CRI-O',

@@ -6,6 +6,7 @@ import { automaticRenewals, RENEWAL_ANNOTATION } from '../../../source/cluster/c
 import { logCauseOf } from '../../../source/diagnosis/conditions';
 import { printResult } from '../../../source/run/process-context';
 import { internalAddress } from '../../../source/kubernetes/masters/node';
+import { dockerRuntime } from '../../../source/runtime/docker';
 import { given } from '../../run/ports';
 import { FakeHost } from '../../support/fake-host';
 import { answer } from '../../support/http-answer';
@@ -50,9 +51,9 @@ it.each([
     .respond(/pods\/etcd-init-master2$/, answer({ spec: { nodeName } }));
   const ready = { ...node('master2'), status: { conditions: [{ type: 'Ready', status: 'True' }] } };
   const second = { hostname: 'master2', address: '10.0.0.2' };
-  expect((await logCauseOf(host, here, second, { answer: { healthy: false }, node: ready }))?.code).toBe(
-    code,
-  );
+  expect(
+    (await logCauseOf(host, here, second, { answer: { healthy: false }, node: ready }, dockerRuntime))?.code,
+  ).toBe(code);
 });
 
 it.each(['1e300', '1x'])("a kubelet's certificate that expires in %s seconds has no date", async value => {

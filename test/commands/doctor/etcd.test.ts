@@ -8,6 +8,7 @@ import {
 } from '../../../source/commands/doctor/examinations/members';
 import type { ScheduleStatus } from '../../../source/snapshots/inventory';
 import { parseMetrics } from '../../../source/kubernetes/etcd/cluster';
+import { dockerRuntime } from '../../../source/runtime/docker';
 import { ALIVE, cluster } from '../../diagnosis/examined-cluster';
 import { metricsOf } from './doctor-host';
 
@@ -18,7 +19,7 @@ const GIB = 2 ** 30;
 
 describe("etcd's members", () => {
   const codeOf = (...all: Parameters<typeof cluster>): string | undefined =>
-    members.judge({ examined: cluster(...all), restoring: false })[0]?.code;
+    members.judge({ examined: cluster(...all), restoring: false }, dockerRuntime)[0]?.code;
 
   it.each([
     ['all well', cluster(['well', 'well', 'well']), 'ok'],
@@ -32,7 +33,7 @@ describe("etcd's members", () => {
       'etcd-alarm',
     ],
   ])('%s', (_, examined, code) => {
-    expect(members.judge({ examined, restoring: false }).map(one => one.code)).toEqual([code]);
+    expect(members.judge({ examined, restoring: false }, dockerRuntime).map(one => one.code)).toEqual([code]);
   });
 
   it('get separate codes for a wrong clock, a wrong address and a failed member', () => {
@@ -42,21 +43,24 @@ describe("etcd's members", () => {
   });
 
   it('are reported after an unfinished restore, which comes first', () => {
-    const found = members.judge({ examined: cluster(['well']), restoring: true });
+    const found = members.judge({ examined: cluster(['well']), restoring: true }, dockerRuntime);
     expect(found.map(({ code }) => code)).toEqual(['restore-unfinished', 'ok']);
   });
 });
 
 describe("etcd's database", () => {
   const judge = (metrics: object, saved: readonly { days: number; bytes: number }[] = []) =>
-    database.judge({
-      ...{ now: NOW, here: { hostname: 'master1', address: '10.0.0.1' } },
-      members: new Map([
-        ['master1', { ...parseMetrics(metricsOf('3.4')), ...metrics }],
-        ['master2', parseMetrics(metricsOf('3.4'))],
-      ]),
-      saved: saved.map(({ days, bytes }) => ({ path: '/x.db', time: before(days), bytes })),
-    });
+    database.judge(
+      {
+        ...{ now: NOW, here: { hostname: 'master1', address: '10.0.0.1' } },
+        members: new Map([
+          ['master1', { ...parseMetrics(metricsOf('3.4')), ...metrics }],
+          ['master2', parseMetrics(metricsOf('3.4'))],
+        ]),
+        saved: saved.map(({ days, bytes }) => ({ path: '/x.db', time: before(days), bytes })),
+      },
+      dockerRuntime,
+    );
 
   it('is reported if it is near its quota, grows towards it, or lags behind', () => {
     expect(judge({})[0]).toMatchObject({ code: 'ok', message: '60.0 KiB of 2.0 GiB; no member is behind' });
@@ -71,10 +75,18 @@ describe("etcd's database", () => {
 
   it('is reported if a single master lost the end of its log and so ignores writes', () => {
     const shortened = (applied: number) =>
-      database.judge({
-        ...{ now: NOW, here: { hostname: 'master1', address: '10.0.0.1' }, saved: [], dropped: [103n, 204n] },
-        members: new Map([['master1', { ...parseMetrics(metricsOf('3.4')), applied, committed: applied }]]),
-      })[0];
+      database.judge(
+        {
+          ...{
+            now: NOW,
+            here: { hostname: 'master1', address: '10.0.0.1' },
+            saved: [],
+            dropped: [103n, 204n],
+          },
+          members: new Map([['master1', { ...parseMetrics(metricsOf('3.4')), applied, committed: applied }]]),
+        },
+        dockerRuntime,
+      )[0];
     expect(shortened(110)).toMatchObject({
       code: 'etcd-log-shortened',
       message: expect.stringContaining('ignores up to 94 new writes') as string,
@@ -96,12 +108,15 @@ describe("etcd's latencies", () => {
     bodies = { '3.3': metricsOf('3.3'), '3.4': metricsOf('3.4'), '3.5': metricsOf('3.5') };
   });
   const judge = (first: string, second = first, heartbeatMs = 100, alone = true) =>
-    latency(0).judge({
-      alone,
-      timings: { heartbeatMs, electionMs: 1000 },
-      first: new Map([['master1', first]]),
-      second: new Map([['master1', second]]),
-    });
+    latency(0).judge(
+      {
+        alone,
+        timings: { heartbeatMs, electionMs: 1000 },
+        first: new Map([['master1', first]]),
+        second: new Map([['master1', second]]),
+      },
+      dockerRuntime,
+    );
 
   it.each(['3.3', '3.4', '3.5'] as const)('are parsed from the metrics of etcd %s', release => {
     const [fsync] = histogramsIn(bodies[release], 'etcd_disk_wal_fsync_duration_seconds').values();
@@ -174,7 +189,7 @@ describe('snapshots', () => {
     days.map(one => ({ path: '/x.db', time: before(one), bytes: 1 }));
   const nothing = { now: NOW, saved: [], schedule: undefined, since: before(400) };
   const judge = (read: Partial<Parameters<typeof snapshots.judge>[0]>) =>
-    snapshots.judge({ ...nothing, ...read })[0];
+    snapshots.judge({ ...nothing, ...read }, dockerRuntime)[0];
 
   it('are reported if they are missing or old, but not if they are recent', () => {
     expect(judge({})).toMatchObject({ code: 'snapshot-missing' });

@@ -10,6 +10,7 @@ import { files, services } from '../../../source/commands/doctor/examinations/ho
 import { images, dns, nodes } from '../../../source/commands/doctor/examinations/nodes';
 import type { MasterStatus } from '../../../source/engine/event';
 import type { Node } from '../../../source/kubernetes/api/api';
+import { dockerRuntime } from '../../../source/runtime/docker';
 import { node } from '../install/masters-host';
 
 const codes = (found: readonly Found[]): readonly string[] => found.map(({ code }) => code);
@@ -20,14 +21,17 @@ describe('nodes', () => {
   const lost = node('worker2', '10.0.0.12', { ready: false }) as Node;
 
   it('are reported with the reason if they are not Ready', () => {
-    expect(codes(nodes.judge([ready]))).toEqual(['ok']);
-    const [found] = nodes.judge([ready, lost]);
+    expect(codes(nodes.judge([ready], dockerRuntime))).toEqual(['ok']);
+    const [found] = nodes.judge([ready, lost], dockerRuntime);
     expect(found).toMatchObject({ code: 'node-not-ready', level: 'fatal' });
     expect(found?.message).toContain('worker2 is not Ready (cni is not ready)');
     expect(found?.fix).toContain('kubectl delete node worker2');
     // Its etcd member would stay, and count for the quorum.
     const labels = { 'node-role.kubernetes.io/control-plane': '' };
-    const [master] = nodes.judge([node('master2', '10.0.0.2', { ready: false, labels }) as Node]);
+    const [master] = nodes.judge(
+      [node('master2', '10.0.0.2', { ready: false, labels }) as Node],
+      dockerRuntime,
+    );
     expect(master?.fix).not.toContain('delete node');
   });
 
@@ -37,14 +41,14 @@ describe('nodes', () => {
       { type: 'DiskPressure', status: 'True' },
       { type: 'MemoryPressure', status: 'False' },
     ];
-    const [found] = nodes.judge([{ ...ready, status: { conditions } }]);
+    const [found] = nodes.judge([{ ...ready, status: { conditions } }], dockerRuntime);
     expect(found?.code).toBe('node-pressure');
     expect(found?.message).toContain('worker1 reports DiskPressure:');
   });
 
   it('are reported if their runtime migration is not finished', () => {
     const annotations = { 'kube-el7-install/runtime-migration': 'drained' };
-    const [found] = nodes.judge([{ ...ready, metadata: { name: 'worker1', annotations } }]);
+    const [found] = nodes.judge([{ ...ready, metadata: { name: 'worker1', annotations } }], dockerRuntime);
     expect(found?.fix).toMatch(/on worker1: .*runtime migrate containerd`.*runtime migrate docker`/);
   });
 });
@@ -54,7 +58,8 @@ describe('API servers', () => {
     ...{ name, address: '10.0.0.1', joined: true, files: 'complete', apiserver: 'healthy', ready: true },
     ...more,
   });
-  const judge = (...masters: readonly MasterStatus[]) => apiservers.judge({ here: 'master1', masters });
+  const judge = (...masters: readonly MasterStatus[]) =>
+    apiservers.judge({ here: 'master1', masters }, dockerRuntime);
 
   it('are reported if they do not answer, or their master has no node', () => {
     expect(codes(judge(master('master1'), master('master2')))).toEqual(['ok']);
@@ -78,25 +83,31 @@ describe('API servers', () => {
       hint: 'See `df -h`.',
       seen: ['ECONNREFUSED'],
     };
-    const [known] = apiservers.judge({ here: 'master1', masters: [], silent: failure });
+    const [known] = apiservers.judge({ here: 'master1', masters: [], silent: failure }, dockerRuntime);
     expect(known).toMatchObject({ code: 'api-silent', fix: 'See `df -h`.' });
     expect(known?.message).toMatch(/does not answer\. A disk is full\.$/);
-    const [unknown] = apiservers.judge({ here: 'master1', masters: [], silent: { ...failure, message: '' } });
+    const [unknown] = apiservers.judge(
+      { here: 'master1', masters: [], silent: { ...failure, message: '' } },
+      dockerRuntime,
+    );
     expect(unknown?.message).toMatch(/does not answer \(ECONNREFUSED\)\.$/);
   });
 });
 
 describe('VIP', () => {
   const of = (states: Readonly<Record<string, string>>, more: object = {}) =>
-    vip.judge({
-      here: 'master1',
-      vip: {
-        ...{ endpoint: '10.0.0.100', addresses: ['10.0.0.100'], carrier: 'keepalived' },
-        ...{ routerId: 100, vrrpVersion: 3 },
+    vip.judge(
+      {
+        here: 'master1',
+        vip: {
+          ...{ endpoint: '10.0.0.100', addresses: ['10.0.0.100'], carrier: 'keepalived' },
+          ...{ routerId: 100, vrrpVersion: 3 },
+        },
+        states: new Map(Object.entries(states)),
+        ...more,
       },
-      states: new Map(Object.entries(states)),
-      ...more,
-    });
+      dockerRuntime,
+    );
 
   it('is ok if exactly one master has it', () => {
     const [found] = of({ master1: 'MASTER', master2: 'BACKUP' });
@@ -130,7 +141,7 @@ describe('VIP', () => {
 
   it('is reported if the API does not answer at it', () => {
     expect(codes(of({ master1: 'MASTER' }, { silence: 'connect EHOSTUNREACH' }))).toEqual(['vip-silent']);
-    expect(vip.judge('none')).toEqual([]);
+    expect(vip.judge('none', dockerRuntime)).toEqual([]);
   });
 });
 
@@ -148,20 +159,23 @@ describe('DNS', () => {
     ],
     ['on none', { placement: together, hosts: [] }, 'dns-down'],
   ])('%s: %#', (_, read, code) => {
-    expect(codes(dns.judge({ ...read, other: false }))).toEqual([code]);
+    expect(codes(dns.judge({ ...read, other: false }, dockerRuntime))).toEqual([code]);
   });
 });
 
 describe('stored files', () => {
   it('are reported for each master on which they differ', () => {
     const same = { missing: [], changed: [], outdated: false };
-    expect(files.judge([])).toEqual([]);
-    expect(codes(files.judge([{ name: 'master1', ...same }]))).toEqual(['ok']);
-    const found = files.judge([
-      { name: 'master1', ...same, changed: ['/etc/kubernetes/manifests/kube-apiserver.yaml'] },
-      { name: 'master2', ...same, missing: ['/etc/kubernetes/pki/ca.key'] },
-      { name: 'master3', ...same, outdated: true },
-    ]);
+    expect(files.judge([], dockerRuntime)).toEqual([]);
+    expect(codes(files.judge([{ name: 'master1', ...same }], dockerRuntime))).toEqual(['ok']);
+    const found = files.judge(
+      [
+        { name: 'master1', ...same, changed: ['/etc/kubernetes/manifests/kube-apiserver.yaml'] },
+        { name: 'master2', ...same, missing: ['/etc/kubernetes/pki/ca.key'] },
+        { name: 'master3', ...same, outdated: true },
+      ],
+      dockerRuntime,
+    );
     expect(codes(found)).toEqual(['files-differ', 'files-differ', 'files-differ']);
     expect(found[0]?.message).toContain('changed: /etc/kubernetes/manifests/kube-apiserver.yaml.');
     expect(found[1]?.message).toContain('missing: /etc/kubernetes/pki/ca.key.');
@@ -176,13 +190,18 @@ describe('certificates', () => {
 
   it('are reported if they are damaged', () => {
     const read = { certificates: [], renewals: [], automatic: true, unknown: [], now: NOW };
-    expect(codes(certificates.judge({ ...read, damaged: ['/x.key'] }))).toEqual(['certificate-damaged']);
+    expect(codes(certificates.judge({ ...read, damaged: ['/x.key'] }, dockerRuntime))).toEqual([
+      'certificate-damaged',
+    ]);
   });
 
   it("are reported if super-admin.conf is not from the cluster's CA, unlike an operator's own", () => {
     const foreign = { ...listed('valid', '2027-12-19T00:00:00.000Z'), matchesCa: false };
     const judge = (one: ListedCertificate) =>
-      certificates.judge({ certificates: [one], renewals: [], automatic: true, unknown: [], now: NOW });
+      certificates.judge(
+        { certificates: [one], renewals: [], automatic: true, unknown: [], now: NOW },
+        dockerRuntime,
+      );
     const path = '/etc/kubernetes/super-admin.conf';
     expect(codes(judge({ ...foreign, path }))).toEqual(['certificate-renewal']);
     expect(codes(judge({ ...foreign, path, matchesCa: true }))).toEqual(['ok']);
@@ -192,7 +211,10 @@ describe('certificates', () => {
   it('are reported if they expire soon, and if they have expired', () => {
     const fine = listed('valid', '2027-12-19T00:00:00.000Z');
     const judge = (all: readonly ListedCertificate[], renewals: readonly AutomaticRenewal[] = []) =>
-      certificates.judge({ certificates: all, renewals, automatic: true, unknown: [], now: NOW });
+      certificates.judge(
+        { certificates: all, renewals, automatic: true, unknown: [], now: NOW },
+        dockerRuntime,
+      );
     expect(judge([fine])[0]).toMatchObject({
       code: 'ok',
       message: 'none expires before 2027-12-19',
@@ -214,7 +236,7 @@ describe('certificates', () => {
   ])('that expire with %j get the advice %j', (more, advice) => {
     const all = [{ ...listed('expiring', '2026-12-30T00:00:00.000Z'), ...more }];
     const read = { certificates: all, renewals: [], automatic: true, unknown: [], now: NOW };
-    expect(certificates.judge(read)[0]?.fix).toContain(advice);
+    expect(certificates.judge(read, dockerRuntime)[0]?.fix).toContain(advice);
     expect(certificateLines(read, NOW).join(' ')).toContain(advice);
   });
 
@@ -223,7 +245,10 @@ describe('certificates', () => {
       ...{ hostname, renewed, checked: '2026-12-19T01:40:00Z', succeeded: true, output: [] },
     });
     const renewals = [renewal('master2', '2026-12-18T01:40:09Z'), renewal('master1', '2026-04-18T02:00:00Z')];
-    const found = certificates.judge({ certificates: [], unknown: [], automatic: true, now: NOW, renewals });
+    const found = certificates.judge(
+      { certificates: [], unknown: [], automatic: true, now: NOW, renewals },
+      dockerRuntime,
+    );
     expect(found.filter(({ notice }) => notice)).toMatchObject([
       { level: 'ok', message: 'auto-renewed 2026-12-18 01:40 UTC by master2' },
     ]);
@@ -233,15 +258,18 @@ describe('certificates', () => {
     const checked = (hostname: string, day: string, succeeded = true): AutomaticRenewal => ({
       ...{ hostname, checked: `2026-12-${day}T01:40:00Z`, succeeded, output: succeeded ? [] : ['disk full'] },
     });
-    const found = certificates.judge({
-      ...{ certificates: [], unknown: [], automatic: true, now: NOW },
-      renewals: [
-        checked('master1', '19'),
-        checked('master2', '19', false),
-        checked('master3', '12'),
-        checked('master4', '31'),
-      ],
-    });
+    const found = certificates.judge(
+      {
+        ...{ certificates: [], unknown: [], automatic: true, now: NOW },
+        renewals: [
+          checked('master1', '19'),
+          checked('master2', '19', false),
+          checked('master3', '12'),
+          checked('master4', '31'),
+        ],
+      },
+      dockerRuntime,
+    );
     expect(codes(found)).toEqual(Array(3).fill('certificate-renewal'));
     expect(found[0]?.message).toMatch(/failed on master2 .*disk full$/);
     expect(found[1]?.message).toMatch(/^master3 has not checked/);
@@ -259,16 +287,16 @@ describe('images', () => {
 
   it('are reported if a repair could not pull them', () => {
     const needed = [gone.image];
-    expect(codes(images.judge({ needed, login: [], missing: [], here: [] }))).toEqual(['ok']);
+    expect(codes(images.judge({ needed, login: [], missing: [], here: [] }, dockerRuntime))).toEqual(['ok']);
     const missing = [{ ...gone, whole: false }];
-    const [found] = images.judge({ needed, login: [], missing, here: needed });
+    const [found] = images.judge({ needed, login: [], missing, here: needed }, dockerRuntime);
     expect(found).toMatchObject({ code: 'image-missing' });
     expect(found?.fix).toContain('`docker push r:5000/etcd:3.4.13-0`');
-    expect(images.judge({ needed, login: [], missing, here: [] })[0]?.fix).toContain(
+    expect(images.judge({ needed, login: [], missing, here: [] }, dockerRuntime)[0]?.fix).toContain(
       'does not have it either',
     );
     const silent = [{ ...gone, reason: 'nothing listens there', whole: true }];
-    expect(codes(images.judge({ needed, login: [], missing: silent, here: needed }))).toEqual([
+    expect(codes(images.judge({ needed, login: [], missing: silent, here: needed }, dockerRuntime))).toEqual([
       'registry-silent',
     ]);
   });
@@ -289,7 +317,10 @@ describe('services', () => {
     ],
   ])('%s', (_, more, expected) => {
     const causes = { ofKubelet: undefined, ofRuntime: undefined };
-    const found = services.judge({ kubelet: unit, runtime: unit, configured: [], ...causes, ...more });
+    const found = services.judge(
+      { kubelet: unit, runtime: unit, configured: [], ...causes, ...more },
+      dockerRuntime,
+    );
     expect(codes(found)).toEqual(expected);
   });
 });

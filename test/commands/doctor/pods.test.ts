@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Found } from '../../../source/commands/doctor/examination';
 import { pods } from '../../../source/commands/doctor/examinations/nodes';
+import { dockerRuntime } from '../../../source/runtime/docker';
 
 const codes = (found: readonly Found[]): readonly string[] => found.map(({ code }) => code);
 const NOW = new Date('2026-12-19T12:00:00Z');
@@ -18,21 +19,24 @@ describe('system pods', () => {
     return { name: 'kube-scheduler', ready: false, restartCount: 7, state: {}, lastState: { terminated } };
   };
   const judge = (container: object, name = 'kube-scheduler-master2') =>
-    pods.judge({
-      now: NOW,
-      ready: [],
-      refused: [],
-      tried: [],
-      token: undefined,
-      stalled: [],
-      pods: [
-        {
-          metadata: { name },
-          spec: { nodeName: 'master2', containers: [] },
-          status: { containerStatuses: [container as ReturnType<typeof crashed>] },
-        },
-      ],
-    });
+    pods.judge(
+      {
+        now: NOW,
+        ready: [],
+        refused: [],
+        tried: [],
+        token: undefined,
+        stalled: [],
+        pods: [
+          {
+            metadata: { name },
+            spec: { nodeName: 'master2', containers: [] },
+            status: { containerStatuses: [container as ReturnType<typeof crashed>] },
+          },
+        ],
+      },
+      dockerRuntime,
+    );
 
   it('are reported if a container restarts repeatedly', () => {
     const [found] = judge(crashed(12, 3));
@@ -59,15 +63,18 @@ describe('system pods', () => {
       pod('coredns', 'master1', 12, { waiting: { reason: 'CrashLoopBackOff' } }),
       pod('kube-proxy', 'worker1', 12),
     ];
-    const found = pods.judge({
-      now: NOW,
-      ready: [],
-      refused: [],
-      tried: [],
-      token: undefined,
-      stalled: [],
-      pods: all,
-    });
+    const found = pods.judge(
+      {
+        now: NOW,
+        ready: [],
+        refused: [],
+        tried: [],
+        token: undefined,
+        stalled: [],
+        pods: all,
+      },
+      dockerRuntime,
+    );
     expect(found.map(({ message }) => message.split(/ of | stopped/)[0])).toEqual([
       '3 containers on master1',
       ...['kube-scheduler', 'coredns', 'kube-proxy'].map(name => `The container ${name}`),
@@ -118,7 +125,10 @@ describe('system pods', () => {
     };
     expect(
       codes(
-        pods.judge({ now: NOW, ready, refused: [], tried: [], token: undefined, stalled: [], pods: [pod] }),
+        pods.judge(
+          { now: NOW, ready, refused: [], tried: [], token: undefined, stalled: [], pods: [pod] },
+          dockerRuntime,
+        ),
       ),
     ).toEqual([code]);
   });

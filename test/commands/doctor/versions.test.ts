@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { versions } from '../../../source/commands/doctor/examinations/apiservers';
+import { dockerRuntime } from '../../../source/runtime/docker';
 
 describe('versions', () => {
   const at = (where: string, version: string) => ({ where, version });
@@ -29,11 +30,14 @@ describe('versions', () => {
     ["of etcd's members", { etcd: [...base.etcd, at('etcd on master2', '3.4.23')] }, ['versions-differ']],
     ['of an etcd that loses data', { etcdImage: 'r:5000/etcd:3.5.0-0' }, ['etcd-version']],
   ])('%s', (_, more, expected) => {
-    expect(versions.judge({ ...base, ...more }).map(({ code }) => code)).toEqual(expected);
+    expect(versions.judge({ ...base, ...more }, dockerRuntime).map(({ code }) => code)).toEqual(expected);
   });
 
   it('of kubelets are fixed by a command that works although yum excludes the packages', () => {
-    const [found] = versions.judge({ ...base, kubelets: [at('w1', '1.21.0'), at('w2', '1.17.9')] });
+    const [found] = versions.judge(
+      { ...base, kubelets: [at('w1', '1.21.0'), at('w2', '1.17.9')] },
+      dockerRuntime,
+    );
     expect(found?.fix).toContain('`yum -y --disableexcludes=all downgrade kubelet-1.20.2 && ');
     expect(found?.fix).toContain('For the others, run `kube-el7-install upgrade 1.20.2` here');
   });

@@ -13,7 +13,6 @@ import { mastersObjects } from '../../../source/kubernetes/masters/objects';
 import type { KubeObject } from '../../../source/kubernetes/api/objects';
 import { tillerObjects } from '../../../source/kubernetes/addons/tiller';
 import { fromYaml, toYaml } from '../../../source/kubernetes/yaml';
-import { useRuntime } from '../../../source/runtime';
 import { factsFor, MINORS as ALL } from '../../../source/versions/table';
 import { settings as settingsOf } from '../../inputs/load-settings';
 import { unknownToApi } from '../../support/api-types';
@@ -45,7 +44,6 @@ async function settingsFor(version: string, more = ''): Promise<Settings> {
 }
 
 function rendered(settings: Settings): Files {
-  useRuntime(settings.runtime);
   const several = { ...settings, vip: VIP, others: MASTERS.slice(1) };
   const host = { hostname: OWN.name, address: OWN.address, cgroupDriver: 'systemd' };
   const [alone, dropIn] = kubeletAlone(settings, MASTERS[0], host.cgroupDriver).map(file =>

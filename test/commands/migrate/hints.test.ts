@@ -1,13 +1,10 @@
-import { beforeEach, expect, it } from 'vitest';
+import { expect, it } from 'vitest';
 import { nodeSettings } from '../../../source/commands/migrate/migration';
 import { migrateRecipe } from '../../../source/commands/migrate/recipe';
 import { KEPT_KUBEADM_CONFIG } from '../../../source/hosts/paths';
 import type { Arguments } from '../../../source/installer';
-import { useRuntime } from '../../../source/runtime';
 import { configurationOf } from '../../diagnosis/recorded';
 import { MigratingHost } from './migrating-host';
-
-beforeEach(() => useRuntime('docker'));
 
 it.each([
   ['k8s_POD_a\n', true],
@@ -17,7 +14,6 @@ it.each([
   host.ownDocker = names;
   const loaded = await nodeSettings(host, {} as Arguments);
   if (!('settings' in loaded)) throw new Error(JSON.stringify(loaded.problems));
-  useRuntime(loaded.settings.runtime);
   const { notes } = await migrateRecipe.work(loaded.settings, host, {} as Arguments);
   expect(notes?.join().includes('/var/lib/docker')).toBe(advised);
 });

@@ -7,7 +7,6 @@ import { upgradedSettings } from '../../../source/commands/upgrade/target';
 import type { Step } from '../../../source/engine/step';
 import { RUNTIME_MIGRATION } from '../../../source/hosts/paths';
 import type { Arguments } from '../../../source/installer';
-import { recognizeRuntime, useRuntime } from '../../../source/runtime';
 import { factsFor } from '../../../source/versions/table';
 import { FakeHost } from '../../support/fake-host';
 import { apply, momentsOf } from '../../support/apply';
@@ -26,7 +25,6 @@ let single = '';
 beforeEach(async () => {
   three ||= await configurationOf({ vip: '10.0.0.100', masters: 'master1,master2,master3' });
   single ||= await configurationOf({ vip: '10.0.0.100' });
-  useRuntime('docker');
 });
 
 function master(count: 1 | 3): MigratingHost {
@@ -37,10 +35,8 @@ function master(count: 1 | 3): MigratingHost {
 
 /** The steps of `runtime migrate`, as a new process plans them. */
 async function steps(host: MigratingHost, ...words: readonly string[]): Promise<readonly Step[]> {
-  await recognizeRuntime(host);
   const loaded = await nodeSettings(host, { words } as unknown as Arguments);
   if (!('settings' in loaded)) throw new Error(JSON.stringify(loaded.problems));
-  useRuntime(loaded.settings.runtime);
   const stages = await migrationStages(host, await readMigration(host, loaded.settings));
   return stages.flatMap(stage => stage.steps).filter(({ id }) => !OTHERS.test(id));
 }
@@ -121,10 +117,8 @@ describe('a worker', () => {
     const host = new MigratingHost();
     await apply(await steps(host), host);
     host.answer(/^ctr namespaces list/, 'moby\n').answer(/^ctr --namespace moby tasks list/, 'a 7 RUNNING\n');
-    await recognizeRuntime(host);
     const loaded = await nodeSettings(host, { words: ['docker'] } as unknown as Arguments);
     if (!('settings' in loaded)) throw new Error(JSON.stringify(loaded.problems));
-    useRuntime('docker');
     const notes = (await migrateRecipe.work(loaded.settings, host, {} as Arguments)).notes?.join(' ');
     expect(notes).toContain('To go back: `kube-el7-install runtime migrate containerd`');
     expect(notes).not.toMatch(/moby|disabled|yum remove/);
@@ -150,7 +144,7 @@ describe('a worker', () => {
     const host = new MigratingHost();
     host.mounted = path;
     await steps(host);
-    const [found] = await clients(await settingsWith()).run(host);
+    const [found] = await clients(await settingsWith({ runtime: 'containerd' })).run(host);
     expect(found?.level).toBe(level);
   });
 
@@ -165,7 +159,7 @@ describe('a worker', () => {
       await steps(host);
       host.podRegistry = 'apps.example.org';
       for (const name of runtimes) host.put(`/etc/${name}/certs.d/apps.example.org/ca.crt`, 'a CA');
-      const [found] = await otherRegistries(await settingsWith()).run(host);
+      const [found] = await otherRegistries(await settingsWith({ runtime: 'containerd' })).run(host);
       expect(found?.level).toBe(level);
     },
   );
@@ -256,12 +250,10 @@ describe('the flags of a kubelet', () => {
     ['A=--network-plugin=cni --x=1', `A=--container-runtime=remote ${ENDPOINT} --x=1`],
   ])('select containerd, and docker again: %s', async (text, wanted) => {
     if (facts === undefined) throw new Error('there are facts');
-    const settings = { ...(await settingsWith()), facts };
-    useRuntime('containerd');
+    const settings = { ...(await settingsWith()), facts, runtime: 'containerd' };
     expect(flagsFor(text, settings)).toBe(wanted);
     expect(flagsFor(wanted, settings)).toBe(wanted);
-    useRuntime('docker');
-    expect(flagsFor(wanted, settings)).toMatch(/^A="?--network-plugin=cni --/);
+    expect(flagsFor(wanted, { ...settings, runtime: 'docker' })).toMatch(/^A="?--network-plugin=cni --/);
   });
 });
 

@@ -1,19 +1,15 @@
-import { beforeEach, expect, it } from 'vitest';
+import { expect, it } from 'vitest';
 import { nodeSettings } from '../../../source/commands/migrate/migration';
 import { localImages, otherRegistries } from '../../../source/commands/migrate/recipe';
 import { KUBELET_SYSCONFIG } from '../../../source/hosts/paths';
 import type { Settings } from '../../../source/inputs/settings';
 import type { Arguments } from '../../../source/installer';
-import { useRuntime } from '../../../source/runtime';
 import { answer } from '../../support/http-answer';
 import { MigratingHost } from './migrating-host';
-
-beforeEach(() => useRuntime('docker'));
 
 async function settingsOn(host: MigratingHost): Promise<Settings> {
   const loaded = await nodeSettings(host, {} as Arguments);
   if (!('settings' in loaded)) throw new Error(JSON.stringify(loaded.problems));
-  useRuntime(loaded.settings.runtime);
   return loaded.settings;
 }
 

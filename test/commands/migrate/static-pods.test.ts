@@ -1,7 +1,6 @@
 import { expect, it } from 'vitest';
 import { readMigration } from '../../../source/commands/migrate/migration';
 import { startKubelet } from '../../../source/commands/migrate/steps/pods';
-import { useRuntime } from '../../../source/runtime';
 import { settingsWith } from '../../steps/node/el7';
 import { MigratingHost } from './migrating-host';
 
@@ -12,7 +11,6 @@ it.each([
   ['kube-scheduler-master1', true],
   ['keepalived-master1', true],
 ])('a migration waits for the static pod %s, which does not run: %s', async (name, waits) => {
-  useRuntime('docker');
   const host = new MigratingHost();
   host.put('/var/lib/kubelet/kubeadm-flags.env', 'KUBELET_KUBEADM_ARGS="--network-plugin=cni"\n');
   host.answer(/^docker info/, '{"ServerVersion":"20.10.24","CgroupDriver":"cgroupfs"}');

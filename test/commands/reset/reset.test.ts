@@ -11,6 +11,7 @@ import {
   LAUNCHER,
   TILLER_CA,
 } from '../../../source/hosts/paths';
+import { dockerRuntime } from '../../../source/runtime/docker';
 import { settings } from '../../inputs/load-settings';
 import { apply } from '../../support/apply';
 import { KEPT, reset, ResetHost, resetSteps, restoredElsewhere } from './reset-host';
@@ -273,7 +274,7 @@ it('reset keeps a kubelet directory that is a link to another disk', async () =>
   host.drop('/etc/cni/net.d/10-flannel.conflist');
   for (const [path] of host.modes()) if (path.startsWith('/var/lib/kubelet/')) host.drop(path);
   await host.link('/var/lib/kubelet', '/data/kubelet');
-  const step = clearState('');
+  const step = clearState('', dockerRuntime);
   const removed = step.plan(await step.probe(host)).flatMap(change => {
     return change.kind === 'run' && change.command.file === 'rmdir' ? change.command.args : [];
   });
@@ -291,7 +292,7 @@ it.each([
 ])('reset removes the launcher, but no other program of that name: %j', async (text, removed) => {
   const host = new ResetHost().answer(/^rpm -qf /, { code: 1 });
   await host.write(LAUNCHER, Buffer.from(text), 0o755);
-  const step = clearState('');
+  const step = clearState('', dockerRuntime);
   const changes = step.plan(await step.probe(host));
   expect(changes.flatMap(one => (one.kind === 'remove' && one.path === LAUNCHER ? [one.path] : []))).toEqual(
     removed,

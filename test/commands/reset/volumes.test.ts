@@ -1,6 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
+import { dockerRuntime } from '../../../source/runtime/docker';
 import { nodeFiles } from '../../../source/steps/teardown/node-files';
 import { temporaryDirectory } from '../../support/temporary-directory';
 import { ResetHost } from './reset-host';
@@ -9,7 +10,7 @@ const VSPHERE = '/var/lib/kubelet/plugins/kubernetes.io/vsphere-volume/mounts/[d
 const NFS = '/var/lib/kubelet/pods/1/volumes/kubernetes.io~nfs/share';
 
 it('reset unmounts volumes with spaces in their paths, and those that the kernel lists as deleted', async () => {
-  const step = nodeFiles();
+  const step = nodeFiles(dockerRuntime);
   const [script = ''] = step
     .plan(await step.probe(new ResetHost()))
     .flatMap(change =>

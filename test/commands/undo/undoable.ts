@@ -5,6 +5,7 @@ import type { Change } from '../../../source/engine/change';
 import type { Step } from '../../../source/engine/step';
 import { UNDO } from '../../../source/hosts/paths';
 import { undoStages } from '../../../source/commands/undo';
+import { dockerRuntime } from '../../../source/runtime/docker';
 import type { Answer, FakeHost } from '../../support/fake-host';
 import { offered } from '../../support/yum';
 import { El7, settingsWith } from '../../steps/node/el7';
@@ -177,7 +178,7 @@ export class HostStore implements UndoStore {
 /** The undo record of the named run on the fake host. */
 export function recordOn(host: FakeHost, run: string, command = 'install'): UndoRecord {
   const header = { v: 1, run, command, time: '2026-11-25T18:00:00.000Z', others: [] } as const;
-  return new UndoRecord(new HostStore(host, run), header);
+  return new UndoRecord(new HostStore(host, run), header, dockerRuntime);
 }
 
 const silent = { output: () => undefined, note: () => undefined, secret: () => undefined };

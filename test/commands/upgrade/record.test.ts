@@ -11,7 +11,6 @@ import { BUNDLE_REGISTRY } from '../../../source/hosts/paths';
 import { IMAGE_NAMES, IMAGE_VARIABLES } from '../../../source/inputs/variables';
 import { kubeadmConfig } from '../../../source/kubernetes/kubeadm/kubeadm-config';
 import { factsFor, MINORS } from '../../../source/versions/table';
-import { useRuntime } from '../../../source/runtime';
 import { settings } from '../../inputs/load-settings';
 import { FakeHost } from '../../support/fake-host';
 import { apply } from '../../support/apply';
@@ -76,7 +75,6 @@ it.each([
 ] as const)(
   "an upgrade to %s with %s has these steps for containerd's pause image: %j",
   async (version, runtime, expected) => {
-    useRuntime(runtime);
     const text = `KUBE_VERSION=1.23.1\nCONTAINER_RUNTIME=${runtime}\nDOCKER_REGISTRY=10.0.0.5:5000\nDOCKER_REGISTRY_PLAIN_HTTP=yes\n`;
     const before = await settings({ text });
     const upgrade = { here: HOST, masters: [HOST], before, settings: settingsAt(before, version) };
@@ -97,7 +95,6 @@ it.each([
 );
 
 it("an upgrade over ssh changes containerd's pause image only on the nodes that use containerd", async () => {
-  useRuntime('docker');
   const before = await settings({ text: 'KUBE_VERSION=1.21.14\nDOCKER_REGISTRY=10.0.0.5:5000\n' });
   const workers = ['worker1', 'worker2'].map(hostname => ({ hostname, address: '10.0.0.9' }));
   const after = { ...settingsAt(before, '1.22.17'), workers, ssh: { user: 'root' } };
@@ -127,7 +124,6 @@ it("an upgrade over ssh changes containerd's pause image only on the nodes that 
 });
 
 it("an upgrade changes only the pause image in containerd's configuration, and none of another registry", async () => {
-  useRuntime('containerd');
   const before = await settings({ text: 'KUBE_VERSION=1.24.17\nDOCKER_REGISTRY=10.0.0.5:5000\n' });
   const of = (image: string) =>
     `[plugins.cri]\n  sandbox_image = "${image}"\n[plugins.cri.containerd]\nsnapshotter = "overlayfs"\n`;
@@ -190,7 +186,6 @@ it('an upgrade moves flannel if an earlier run on another master has not', async
 });
 
 it("an upgrade follows the public images to their new repositories, in kubeadm's configuration too", async () => {
-  useRuntime('docker');
   const text =
     'KUBE_VERSION=1.20.2\nDOCKER_REGISTRY=registry.k8s.io\nFLANNEL_IMAGE=quay.io/coreos/flannel:v0.14.0\n';
   const before = await settings({ text });

@@ -1,4 +1,4 @@
-import { beforeEach, describe, expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { versionsAtSite } from '../../../source/preflight/offer';
 import { packages } from '../../../source/preflight/packages';
 import { packageSources, removeSource } from '../../../source/steps/node/package-sources';
@@ -7,7 +7,6 @@ import { yumRepository } from '../../../source/steps/node/yum-repository';
 import { BUILT_PACKAGES, BUNDLE, REPOSITORY_FILE } from '../../../source/hosts/paths';
 import { repositoryFiles } from '../../../source/packages/official-binaries';
 import { repositoryFlags } from '../../../source/packages/yum';
-import { useRuntime } from '../../../source/runtime';
 import { factsFor } from '../../../source/versions/table';
 import { apply } from '../../support/apply';
 import { yumResolves } from '../../support/yum';
@@ -50,16 +49,14 @@ const builder = async version =>
 
 async function publicAt(kubeVersion, more = {}) {
   const facts = factsFor(kubeVersion);
-  useRuntime(facts.dockershim ? 'docker' : 'containerd');
-  return settingsWith({ kubeVersion, facts, packageSources: 'public', ...more });
+  const runtime = facts.dockershim ? 'docker' : 'containerd';
+  return settingsWith({ kubeVersion, facts, runtime, packageSources: 'public', ...more });
 }
 
 async function added(host, settings) {
   await apply(packageSources(settings, { builder }), host);
   return (await host.list(REPOS)).flatMap(name => /^kube-el7-install-(.*)\.repo$/.exec(name)?.[1] ?? []);
 }
-
-beforeEach(() => useRuntime('docker'));
 
 describe('public sources', () => {
   it.each([

@@ -12,7 +12,7 @@ describe('registry-login', () => {
     async name => {
       const auths = { other: { auth: 'YTpi' }, [name]: { auth: 'bWU6cHc=' } };
       const host = new El7({ '/root/.docker/config.json': JSON.stringify({ auths }) });
-      expect((await storedLogin(host, tls.registry))?.username).toBe('me');
+      expect((await storedLogin(host, tls.registry, '/root/.docker/config.json'))?.username).toBe('me');
     },
   );
   const auth = Buffer.from('node:canary-password').toString('base64');

@@ -15,7 +15,8 @@ import { commandLine } from '../../../engine/watch';
 import type { Node, Pod } from '../../../kubernetes/api/api';
 import { kubeletVersionOf, deletedNode } from '../../../kubernetes/masters/node';
 import { faultIn } from '../../../kubernetes/etcd/version';
-import { runtime } from '../../../runtime';
+import { runtimeOf } from '../../../runtime';
+import type { Runtime } from '../../../runtime/runtime';
 import { compareVersions, factsFor, minorOf } from '../../../versions/table';
 import type { Code } from '../codes';
 import { examination, orWell, problem, well, type Found } from '../examination';
@@ -38,7 +39,12 @@ export const apiservers = examination<Read>({
     const here = record.here.hostname;
     const reason = await silence;
     if (reason !== undefined) {
-      const report = { code: SILENT, message: '', hint: lookText(), seen: [reason] };
+      const report = {
+        code: SILENT,
+        message: '',
+        hint: lookText(runtimeOf(record.settings)),
+        seen: [reason],
+      };
       return { here, masters: [], silent: await withEvidence(host, report, ['kube-apiserver']) };
     }
     const events = await masters(record.settings, record.here).observe(host);
@@ -50,7 +56,7 @@ export const apiservers = examination<Read>({
     const refused = asked.flatMap(one => (one ? problem('anonymous-refused', one.message, one.fix) : []));
     return all.length === 0 ? undefined : { here, masters: all, refused };
   },
-  judge: ({ here, masters: all, silent, refused = [] }) => {
+  judge: ({ here, masters: all, silent, refused = [] }, runtime) => {
     if (silent !== undefined) {
       const { message, hint = '', seen = [] } = silent;
       const why = message === '' ? ` (${seen[0] ?? 'no answer'}).` : `. ${message}`;
@@ -71,12 +77,16 @@ export const apiservers = examination<Read>({
         );
       }
       const what = apiserver === 'absent' ? 'does not answer' : 'is not healthy';
-      return problem('apiserver-down', `The API server on ${name} ${what}.`, `On ${name}: ${lookText()}`);
+      return problem(
+        'apiserver-down',
+        `The API server on ${name} ${what}.`,
+        `On ${name}: ${lookText(runtime)}`,
+      );
     });
   },
 });
 
-function lookText(): string {
+function lookText(runtime: Runtime): string {
   return `Check the kubelet (\`systemctl status kubelet\`) and the container (\`${runtime.advice.all('kube-apiserver')}\`, \`${runtime.advice.logs}\`).`;
 }
 

@@ -14,12 +14,13 @@ import { readUnit, type Unit } from '../../../hosts/ask';
 import { masterReport } from '../../../kubernetes/masters/node';
 import { MASTERS_SELECTOR } from '../../../kubernetes/masters/objects';
 import { masterSecret } from '../../../kubernetes/masters/secret';
-import { runtime } from '../../../runtime';
+import { runtimeOf } from '../../../runtime';
 import { diskSpace, restoreSpace } from '../../../cluster/disk-space';
 import { afterBoot, interfaceAtBoot } from '../../../preflight/hostname';
 import { kernel } from '../../../preflight/kernel';
 import { exitCause, type ExitCause } from '../../../cluster/causes/service-exit';
 import { CLOCK_UNKNOWN, time } from '../../../preflight/time';
+import type { Runtime } from '../../../runtime/runtime';
 import { kernelModules, sysctls } from '../../../steps/node/kernel';
 import { unhardened } from '../../../steps/node/kubelet';
 import { registryOf } from '../../../steps/node/runtime';
@@ -57,7 +58,7 @@ export const host: Examination = {
   title: 'Host',
   run: async (reader, { record: { here, settings } }) => {
     const [ofKernel, copies, proxied, changed, ...others] = await Promise.all([
-      kernel.run(reader),
+      kernel(runtimeOf(settings)).run(reader),
       manifestCopies(reader),
       manifestsWithProxy(reader),
       Promise.all(PREPARED.map(one => changedBy(reader, one))),
@@ -109,6 +110,7 @@ export const services = examination({
   id: 'services',
   title: 'Services',
   read: async (host, { record: { settings } }) => {
+    const runtime = runtimeOf(settings);
     const asked = runtime.info(host);
     const unitOf = (name: string) =>
       readUnit(host, name).catch(async (error: unknown) => {
@@ -122,21 +124,24 @@ export const services = examination({
       asked,
       isHanging(host, runtime),
     ]);
-    const check = runtime.check({ ...settings, registry: await registryOf(host, settings.registry) });
+    const check = runtime.check({
+      ...settings,
+      registry: await registryOf(host, settings.registry, runtime),
+    });
     return {
       kubelet,
       runtime: unit,
       // The findings on its configuration; undefined if it does not answer.
       configured: hangs ? undefined : info && (await check.run(host)),
-      ofKubelet: await exitCause(host, 'kubelet', kubelet),
-      ofRuntime: await exitCause(host, runtime.name, unit),
+      ofKubelet: await exitCause(host, 'kubelet', kubelet, runtime),
+      ofRuntime: await exitCause(host, runtime.name, unit, runtime),
     };
   },
-  judge: ({ kubelet, runtime: unit, configured, ofKubelet, ofRuntime }) =>
+  judge: ({ kubelet, runtime: unit, configured, ofKubelet, ofRuntime }, runtime) =>
     orWell(
       [
         configured === undefined
-          ? withCause(down(), runtime.name, ofRuntime)
+          ? withCause(down(runtime), runtime.name, ofRuntime)
           : problemsOf(configured, () => 'runtime'),
         kubelet === undefined || kubelet.active === 'active'
           ? []
@@ -154,7 +159,7 @@ function withCause(found: Found, name: string, cause: ExitCause | undefined): Fo
   return { ...found, message, fix: `See \`journalctl -u ${name}\`. ${cause.hint ?? ''}` };
 }
 
-function down(): Found {
+function down(runtime: Runtime): Found {
   return problem(
     'runtime-down',
     `${runtime.name} does not answer on this host: no container can be started, and etcd and the API server here may be down.`,
@@ -198,8 +203,11 @@ export const clock: Examination = {
 export const disks: Examination = {
   id: 'disks',
   title: 'Disks',
-  run: async host => {
-    const found = [...(await diskSpace('install').run(host)), ...(await restoreSpace(host))];
+  run: async (host, { record }) => {
+    const found = [
+      ...(await diskSpace('install', runtimeOf(record.settings)).run(host)),
+      ...(await restoreSpace(host)),
+    ];
     const problems = problemsOf(found, ({ level }) => (level === 'fatal' ? 'disk-full' : 'disk-space'));
     return orWell(problems, 'etcd, images and the kubelet have enough space here');
   },

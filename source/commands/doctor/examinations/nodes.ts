@@ -15,7 +15,7 @@ import { isReady, MIGRATES, readyCondition } from '../../../kubernetes/masters/n
 import { containerStatusesOf } from '../../../kubernetes/api/pods-run';
 import { neededImages } from '../../../registry/needed';
 import { imagesMissing } from '../../../registry/presence';
-import { runtime } from '../../../runtime';
+import { runtimeOf } from '../../../runtime';
 import { MASTER_ROLES } from '../../../versions/releases';
 import { kubeletLogin } from '../../../preflight/kubelet-login';
 import { registryOf } from '../../../steps/node/runtime';
@@ -231,10 +231,11 @@ export const images = examination({
   title: 'Images',
   read: async (host, { record }) => {
     const { settings } = await withAddonImages(host, record);
+    const runtime = runtimeOf(settings);
     const needed = neededImages(settings);
     const [puller, registry, login, found] = await Promise.all([
       runtime.images.puller(host),
-      registryOf(host, settings.registry),
+      registryOf(host, settings.registry, runtime),
       kubeletLogin(settings).run(host),
       Promise.all(needed.map(image => host.query(runtime.images.id(image)))),
     ]);
@@ -242,11 +243,11 @@ export const images = examination({
       needed,
       login: problemsOf(login, () => 'registry-silent'),
       // Images that a new host could not pull.
-      missing: await imagesMissing(host, registry, needed, puller),
+      missing: await imagesMissing(host, registry, needed, runtime, puller),
       here: needed.filter((_, at) => found[at]?.code === 0),
     };
   },
-  judge: ({ needed, missing, here, login }) => {
+  judge: ({ needed, missing, here, login }, runtime) => {
     if (missing.length === 0)
       return orWell(login, `all ${needed.length} that a repair needs are in the registry`);
     const silent = missing.find(({ whole }) => whole);

@@ -7,7 +7,7 @@ import type { Nested } from '../../../engine/nested';
 import type { Vip } from '../../../inputs/settings';
 import type { Pod } from '../../../kubernetes/api/api';
 import { staticPodName } from '../../../kubernetes/api/names';
-import { runtime } from '../../../runtime';
+import type { Runtime } from '../../../runtime/runtime';
 import { PATIENT_MS } from '../cluster';
 import { examination, problem, well, type Found } from '../examination';
 
@@ -78,7 +78,8 @@ export const vip = examination<ReadVip | 'none'>({
       ),
     };
   },
-  judge: read => (read === 'none' ? [] : [ownership(read), faults(read), flapping(read), answering(read)]),
+  judge: (read, runtime) =>
+    read === 'none' ? [] : [ownership(read), faults(read), flapping(read), answering(read, runtime)],
 });
 
 /** After a start of either pod, keepalived stays in FAULT until its check has succeeded several times. */
@@ -90,7 +91,7 @@ function isSettled(pods: readonly Pod[], hostname: string, now: Date): boolean {
   });
 }
 
-function answering(read: ReadVip): Nested<Found> {
+function answering(read: ReadVip, runtime: Runtime): Nested<Found> {
   const { here, silence, holder, states, unread = [] } = read;
   const { endpoint, carrier } = read.vip;
   if (silence !== undefined) {

@@ -15,7 +15,8 @@ import { quorumWhileStopped } from '../../../kubernetes/etcd/cluster';
 import { CRI_ANNOTATION } from '../../../kubernetes/kubeadm/kubeadm-config';
 import { askNode } from '../../../kubernetes/masters/node';
 import { nodeListing, podListing } from '../../../kubernetes/api/names';
-import { formerRuntime, runtime } from '../../../runtime';
+import { formerRuntime, runtimeOf } from '../../../runtime';
+import type { Runtime } from '../../../runtime/runtime';
 import { cgroupDriver } from '../../../steps/control-plane/kubeadm-config';
 import { removeTree } from '../../../steps/teardown/kept';
 import type { Migration } from '../migration';
@@ -56,8 +57,8 @@ export function awaitQuorum({ here, masters }: ClusterRecord, started: boolean):
 }
 
 /** Stops all pods after the kubelet. Otherwise, their network plugins would never release their addresses and host ports. */
-export function stopPods(): Step {
-  const former = formerRuntime();
+export function stopPods(runtime: Runtime): Step {
+  const former = formerRuntime(runtime);
   return step({
     id: 'migrate-stop',
     title: `Stop all pods of ${former.name}`,
@@ -89,8 +90,8 @@ export function stopPods(): Step {
 }
 
 /** Keeps the former runtime from starting again, unless others use it. It stays installed, with its images. */
-export function retire(): Step {
-  const former = formerRuntime();
+export function retire(runtime: Runtime): Step {
+  const former = formerRuntime(runtime);
   return step({
     id: 'migrate-retire',
     title: `Disable ${former.name}`,
@@ -116,8 +117,8 @@ const SELECTING = /--(?:network-plugin|container-runtime|container-runtime-endpo
 const DRIVER = /(--cgroup-driver=)[^\s"']+/g;
 
 /** kubeadm's file with the flags of the kubelet, for the selected runtime. */
-export function flagsFor(text: string, { facts }: Settings): string {
-  const wanted = runtime.nodeArguments(facts);
+export function flagsFor(text: string, settings: Settings): string {
+  const wanted = runtimeOf(settings).nodeArguments(settings.facts);
   const selectors = text.match(SELECTING) ?? [];
   if (selectors.length === wanted.length && wanted.every(flag => text.includes(flag))) return text;
   return text.replace(SELECTING, '').replace(/="?/, found => `${found}${wanted.join(' ')} `);
@@ -126,13 +127,14 @@ export function flagsFor(text: string, { facts }: Settings): string {
 /** Starts the kubelet with the selected runtime, and waits until the node and its system pods are Ready. */
 export function startKubelet(migration: Migration): Step {
   const { settings, hostname, access } = migration;
+  const runtime = runtimeOf(settings);
   const conditions = [usesRuntime(migration), podsRun(migration)];
   return step({
     id: 'migrate-start',
     title: `Start the pods of ${hostname} with ${runtime.name}`,
     probe: async host => {
       const [driver, sysconfig, flags, unit, node] = await Promise.all([
-        cgroupDriver(host),
+        cgroupDriver(host, runtime),
         readToEdit(host, KUBELET_SYSCONFIG),
         readText(host, KUBELET_FLAGS),
         readUnit(host, 'kubelet.service'),
@@ -172,14 +174,14 @@ export function startKubelet(migration: Migration): Step {
             { kind: 'all', title: `${hostname} is Ready with ${runtime.name}`, of: conditions },
             READY_MS,
           ),
-      registered ? [] : register(hostname),
+      registered ? [] : register(hostname, runtime),
     ],
     diagnose: (host, failure) => withEvidence(host, failure, ['etcd-cluster', 'kube-apiserver']),
   });
 }
 
 /** kubeadm reads the annotation for upgrades, and when it restores the kubelet's files. */
-function register(hostname: string): Change {
+function register(hostname: string, runtime: Runtime): Change {
   return byNode(
     `Record the container runtime of ${hostname}`,
     ...['annotate', 'node', hostname, '--overwrite', `${CRI_ANNOTATION}=${runtime.criSocket}`],
@@ -187,16 +189,18 @@ function register(hostname: string): Change {
 }
 
 /** The restore of a snapshot from before the migration brings the former runtime's annotation back. */
-export function registerAgain({ hostname, access }: Migration): Step {
+export function registerAgain({ settings, hostname, access }: Migration): Step {
+  const runtime = runtimeOf(settings);
   return step({
     id: 'migrate-register',
     title: `Record that ${hostname} uses ${runtime.name}`,
     probe: async host => (await askNode(host, access, hostname))?.metadata.annotations?.[CRI_ANNOTATION],
-    plan: socket => (socket === formerRuntime().criSocket ? register(hostname) : []),
+    plan: socket => (socket === formerRuntime(runtime).criSocket ? register(hostname, runtime) : []),
   });
 }
 
-function usesRuntime({ hostname, access }: Migration): Probe {
+function usesRuntime({ settings, hostname, access }: Migration): Probe {
+  const runtime = runtimeOf(settings);
   const list = nodeListing(hostname);
   return listCondition(`${hostname} is Ready with ${runtime.name}`, access, list, nodes => {
     const [node] = nodes as readonly Node[];
@@ -207,7 +211,8 @@ function usesRuntime({ hostname, access }: Migration): Probe {
 }
 
 /** The API shows the old containers until the kubelet reports the new ones. */
-function podsRun({ hostname, access }: Migration): Probe {
+function podsRun({ settings, hostname, access }: Migration): Probe {
+  const runtime = runtimeOf(settings);
   const list = podListing(hostname);
   return listCondition(`the system pods of ${hostname} run with ${runtime.name}`, access, list, pods => {
     const late = (pods as readonly Pod[]).filter(

@@ -11,12 +11,14 @@ import { readPods } from '../../../kubernetes/masters/node';
 import { MASTERS_DAEMON } from '../../../kubernetes/masters/objects';
 import { containersOf } from '../../../kubernetes/api/pods-run';
 import { neededImages } from '../../../registry/needed';
-import { runtime, formerRuntime } from '../../../runtime';
+import { formerRuntime, runtimeOf } from '../../../runtime';
+import type { Runtime } from '../../../runtime/runtime';
 import { pullStep } from '../../../steps/node/pull-images';
 import type { Migration } from '../migration';
 
 /** Pulls the images without which the node does not become Ready, before anything stops. */
 export function systemImages({ settings, hostname, access }: Migration): Step {
+  const runtime = runtimeOf(settings);
   return pullStep(
     { id: 'migrate-images', title: `Pull the images of ${hostname}'s system pods with ${runtime.name}` },
     async host => {
@@ -24,6 +26,7 @@ export function systemImages({ settings, hostname, access }: Migration): Step {
       const images = pods.filter(isSystem).flatMap(podImages);
       return [...new Set([...neededImages(settings), ...(await inManifests(host)), ...images])];
     },
+    runtime,
   );
 }
 
@@ -58,9 +61,9 @@ interface Proxy {
 }
 
 /** The proxies of the former runtime by their variables, unless the selected one has its own. */
-export async function missingProxies(host: HostReader): Promise<readonly Proxy[]> {
+export async function missingProxies(host: HostReader, runtime: Runtime): Promise<readonly Proxy[]> {
   const [own, former] = await Promise.all(
-    [runtime, formerRuntime()].map(async one => (await one.images.puller(host)).proxies),
+    [runtime, formerRuntime(runtime)].map(async one => (await one.images.puller(host)).proxies),
   );
   if (own?.http !== undefined || own?.https !== undefined || former === undefined) return [];
   const { http, https, none } = former;
@@ -71,7 +74,7 @@ export async function missingProxies(host: HostReader): Promise<readonly Proxy[]
 }
 
 /** The values are in a file of their own, because every user can read a unit's `Environment` with systemctl show. */
-function proxyFiles({ name, url, none }: Proxy): readonly Change[] {
+function proxyFiles({ name, url, none }: Proxy, runtime: Runtime): readonly Change[] {
   const base = `${dropInsOf(runtime.unit)}/20-kube-el7-install-${name.toLowerCase().replace('_', '-')}`;
   return [
     write(
@@ -84,19 +87,19 @@ function proxyFiles({ name, url, none }: Proxy): readonly Change[] {
 }
 
 /** Gives the selected runtime the proxies of the former one. */
-export function copyProxies(): Step {
+export function copyProxies(runtime: Runtime): Step {
   return step({
     id: 'migrate-proxy',
-    title: `Give ${runtime.name} the proxy of ${formerRuntime().name}, if it has one`,
+    title: `Give ${runtime.name} the proxy of ${formerRuntime(runtime).name}, if it has one`,
     probe: async host => ({
-      missing: await missingProxies(host),
+      missing: await missingProxies(host, runtime),
       runs: (await readUnit(host, runtime.unit)).active === 'active' && runtime.restartsAlone,
     }),
     plan: ({ missing, runs }) =>
       missing.length === 0
         ? []
         : [
-            missing.flatMap(proxyFiles),
+            missing.flatMap(proxy => proxyFiles(proxy, runtime)),
             service('reload-units', runtime.unit),
             runs ? service('restart', runtime.unit) : [],
           ],

@@ -8,7 +8,7 @@ import { shownProblem } from '../../../inputs/variables-file';
 import type { Arguments } from '../../../installer';
 import { usedImages } from '../../../registry/needed';
 import { table } from '../../../engine/format';
-import { runtime } from '../../../runtime';
+import { runtimeOn } from '../../../runtime';
 import { printResult, type ProcessContext, siteSettings } from '../../../run/process-context';
 import { kubeadmLines, onlyOfKubeadm } from './kubeadm';
 import { originOf } from './registries';
@@ -27,7 +27,7 @@ export async function withSettings(
   const fault = address === undefined ? undefined : registryAddress(address);
   const login = address?.includes('@') === true && {
     wrong: 'has an @',
-    right: `the registry without a login; \`${runtime.name} login\` stores one`,
+    right: `the registry without a login; \`${(await runtimeOn(host)).name} login\` stores one`,
   };
   const wrong =
     fault && shownProblem({ field: '--from', value: args.from ?? '', where: 'flag', ...fault, ...login });

@@ -5,7 +5,7 @@ import type { Settings } from '../../../inputs/settings';
 import { RegistryClient } from '../../../registry/client';
 import type { UsedImage } from '../../../registry/needed';
 import { publicImage } from '../../../inputs/public-images';
-import { runtime } from '../../../runtime';
+import { runtimeOf } from '../../../runtime';
 import { proxiesIn, type Puller } from '../../../runtime/puller';
 import { storedLogin } from '../../../steps/node/runtime';
 
@@ -73,6 +73,7 @@ export class Registries {
 
   async #open(name: string, pushes: boolean): Promise<RegistryClient> {
     const { environment, host, settings, origin } = this;
+    const runtime = runtimeOf(settings);
     const variables = Object.entries(environment).flatMap(([key, value = '']) => [[key, value] as const]);
     // Accepts every format that a current runtime can pull.
     const puller: Puller = { mirrors: [], insecure: [], proxies: proxiesIn(new Map(variables)) };
@@ -88,6 +89,7 @@ export class Registries {
     };
     const wantsLogin = `it requires a login; \`${runtime.name} login ${name}\` stores one in ${file}`;
     return new RegistryClient(host, name, site, puller, {
+      runtime,
       pushes,
       ...(own === undefined ? { wantsLogin } : {}),
     });

@@ -8,6 +8,7 @@ import { neededImages } from '../../../registry/needed';
 import { imagesMissing } from '../../../registry/presence';
 import { COLUMNS, wrapped } from '../../../renderers/texts';
 import { table } from '../../../engine/format';
+import { runtimeOf } from '../../../runtime';
 import { outlookOf, type Outlook } from '../../../versions/outlook';
 import { versionsAtSite } from '../../../preflight/offer';
 import { printResult, type ProcessContext, siteSettings } from '../../../run/process-context';
@@ -48,7 +49,9 @@ export async function offeredVersions(
     }),
   );
   const images = offered.flatMap(one => one.images);
-  const missing = new Set((await imagesMissing(host, settings.registry, images)).map(({ image }) => image));
+  const missing = new Set(
+    (await imagesMissing(host, settings.registry, images, runtimeOf(settings))).map(({ image }) => image),
+  );
   return offered.flatMap(({ images: needed, ...one }) => {
     const outlook = outlookOf(one.version);
     return outlook === undefined

@@ -38,7 +38,7 @@ import { configuredWith, upgradedConfiguration, upgradedRecord, type Upgrade } f
 import { handVipOver } from '../../../steps/vip/hand-vip-over';
 import { keepAddons } from './addon-edits';
 import { HIDE_DNS, stopsKubeadm } from './dns';
-import { runtime } from '../../../runtime';
+import { runtimeOf } from '../../../runtime';
 
 /** kubeadm waits up to five minutes for each of three pods, and pulls images before (cmd/kubeadm/app/phases/upgrade/staticpods.go). */
 const APPLY_MS = 40 * 60_000;
@@ -255,7 +255,7 @@ export function upgradeRecord(upgrade: Upgrade): Step {
 function tryFlags({ settings }: Upgrade, configuration: string): readonly Change[] {
   return [...configuredFlags(configuration)].flatMap(([program, flags]) => {
     if (flags.length === 0) return [];
-    const command = runtime.containers.run(
+    const command = runtimeOf(settings).containers.run(
       {
         image: settings.images[program],
         program,

@@ -21,7 +21,6 @@ import { bundle } from '../../../../source/preflight/bundle';
 import { parseArguments } from '../../../../source/commands/parse';
 import { LocalHost } from '../../../../source/hosts/local';
 import { BUNDLE, BUNDLE_SOCKET } from '../../../../source/hosts/paths';
-import { useRuntime } from '../../../../source/runtime';
 import { settings as settingsOf } from '../../../inputs/load-settings';
 import { layered, WritableRegistry } from '../../../registry/writable';
 import { FakeHost } from '../../../support/fake-host';
@@ -107,7 +106,6 @@ done`,
 });
 
 afterEach(() => {
-  useRuntime('docker');
   registry.close();
 });
 
