@@ -5,13 +5,7 @@ import { readText, ask } from '../hosts/ask';
 import { SNAPSHOT_PROGRAM } from '../hosts/paths';
 import { table } from '../engine/format';
 import { timeOf, snapshotPaths, verdictPath } from './data';
-import {
-  LAST_SCHEDULED,
-  readSchedule,
-  SERVICE_UNIT,
-  TIMER_UNIT,
-  type Schedule,
-} from '../steps/etcd/schedule';
+import { LAST_SCHEDULED, readSchedule, SERVICE_UNIT, TIMER_UNIT, type Schedule } from './schedule';
 
 /** A snapshot as described by its name and the metadata next to it. Its content is not read. */
 export interface ListedSnapshot {

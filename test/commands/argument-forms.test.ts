@@ -1,6 +1,7 @@
 import { afterEach, expect, it, vi } from 'vitest';
 import { parseArguments } from '../../source/commands/parse';
-import { placeProblems, readSchedule, scheduleFiles } from '../../source/steps/etcd/schedule';
+import { readSchedule } from '../../source/snapshots/schedule';
+import { placeProblems, scheduleFiles } from '../../source/steps/etcd/schedule';
 import { settings } from '../inputs/load-settings';
 import { FakeHost } from '../support/fake-host';
 

@@ -19,7 +19,7 @@ import { askNodes } from '../../kubernetes/masters/node';
 import { otherRun } from '../../preflight/other-run';
 import { isLauncher, keepProgram, renewalTimer } from '../../steps/renewal/automatic-renewal';
 import { summaryOf } from '../../steps/verify/summary';
-import { restoreStages } from '../../steps/restore';
+import { restoreStages } from '../../steps/restore/stages';
 import { unfinishedAttempt, attemptFor } from '../../snapshots/attempt';
 import { keysFor } from '../../snapshots/encryption';
 import { defragCheck } from '../../steps/etcd/maintenance';

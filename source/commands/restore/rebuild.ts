@@ -14,7 +14,7 @@ import { system } from '../../preflight/system';
 import { restoreWork } from '../readd/recipe';
 import { findSources } from '../../snapshots/sources';
 import { masterNamed, mastersIn } from '../../snapshots/snapshot-masters';
-import { filesOf, withFiles, writeFiles, type LostFile } from './lost-files';
+import { filesOf, withFiles, writeFiles, type LostFile } from '../../steps/restore/lost-files';
 
 /** Creates one of the masters of a cluster that has lost all of them, on a new host, from nothing but a snapshot. */
 export const rebuildRecipe: Recipe & Required<Pick<Recipe, 'settings'>> = {

@@ -1,6 +1,17 @@
 import type { Arguments, Recipe } from '../../installer';
 import { rebuildRecipe } from './rebuild';
-import { rollBackRecipe } from './roll-back';
+import { recordedSettings } from '../../cluster/record/record';
+import { otherRun } from '../../preflight/other-run';
+import { noRotation } from '../../preflight/rotation';
+import { rollBackCheck, rollBackWork } from '../../steps/restore/roll-back';
+
+/** `snapshot restore --roll-back-data`: takes a cluster that has its quorum back to a snapshot. */
+export const rollBackRecipe: Recipe & Required<Pick<Recipe, 'settings'>> = {
+  command: 'snapshot restore',
+  settings: recordedSettings,
+  checks: (_, __, args) => [otherRun, noRotation, rollBackCheck(args, () => ({ path: args.snapshot ?? '' }))],
+  work: (_, host, args) => rollBackWork(host, { path: args.snapshot ?? '' }),
+};
 
 const meant = ({ rollBackData }: Arguments) => (rollBackData === true ? rollBackRecipe : rebuildRecipe);
 

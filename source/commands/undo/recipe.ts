@@ -13,7 +13,7 @@ import type { Recipe, Arguments } from '../../installer';
 import { formerRuntime, runtimeOf } from '../../runtime';
 import type { Runtime } from '../../runtime/runtime';
 import { findKeeping } from '../../steps/teardown/kept';
-import { rollBackCheck } from '../restore/roll-back';
+import { rollBackCheck } from '../../steps/restore/roll-back';
 import { upgradeBack, backWork, snapshotBefore } from '../upgrade/back';
 import { forgetBefore } from '../upgrade/steps/backup';
 import { undoPurpose, undoNotes, undoStages } from '.';

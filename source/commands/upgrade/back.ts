@@ -23,7 +23,7 @@ import { registryOf } from '../../steps/node/runtime';
 import { summarize } from '../../steps/verify/summary';
 import { verifiedSnapshots } from '../../steps/etcd/snapshot';
 import { unfinishedAttempt } from '../../snapshots/attempt';
-import { rollBackWork, type Target } from '../restore/roll-back';
+import { rollBackWork, type Target } from '../../steps/restore/roll-back';
 import { lostMasters } from './check';
 import { packageSourcesOn } from '../../packages/sources';
 import { backStages } from './index';

@@ -1,36 +1,17 @@
-import { posix } from 'node:path';
 import type { Desired } from '../../changes/desired';
 import { etcdctlCommand, ETCDCTL_LONG } from '../../cluster/access';
 import { snapshotProgram, snapshotProgramText } from '../../cluster/etcd/etcdctl';
 import { clusterName, type ClusterRecord } from '../../cluster/record/record';
 import { run, write } from '../../engine/change';
-import type { HostReader, Command } from '../../engine/host';
+import type { Command } from '../../engine/host';
 import { type Step, step } from '../../engine/step';
-import { readText } from '../../hosts/ask';
-import { SNAPSHOT_PROGRAM, SNAPSHOT_SERVICE, SNAPSHOT_TIMER, SNAPSHOTS } from '../../hosts/paths';
+import { SNAPSHOT_PROGRAM, SNAPSHOT_TIMER, SNAPSHOTS } from '../../hosts/paths';
 import { withoutLogin } from '../../inputs/fields';
 import type { Master } from '../../inputs/master';
 import type { Problem } from '../../inputs/settings';
 import type { Arguments } from '../../installer';
+import { TIME_LIMIT_MINUTES, type Schedule } from '../../snapshots/schedule';
 import { startTimer, timerUnits } from '../shared/timer';
-
-/** When snapshots are taken, how many are kept, and where they are copied to. */
-export interface Schedule {
-  /** The interval in hours; a divisor of 24. */
-  readonly hours: number;
-  readonly keep: number;
-  /** Snapshots older than this many days are deleted, except the newest. */
-  readonly days?: number;
-  readonly copyTo?: string;
-}
-
-export const TIMER_UNIT = posix.basename(SNAPSHOT_TIMER);
-export const SERVICE_UNIT = posix.basename(SNAPSHOT_SERVICE);
-/** The result of the last scheduled snapshot, written by snapshot.sh. */
-export const LAST_SCHEDULED = `${SNAPSHOTS}/last-scheduled`;
-
-/** How long a scheduled snapshot may take with its copy: less than the shortest interval. */
-export const TIME_LIMIT_MINUTES = 55;
 
 const HOURS = [1, 2, 3, 4, 6, 8, 12, 24];
 const DEFAULT: Schedule = { hours: 24, keep: 7 };
@@ -126,25 +107,6 @@ export function scheduleFiles(
     write(SNAPSHOT_PROGRAM, snapshotProgramText(), 0o700),
     ...timerUnits({ timer: SNAPSHOT_TIMER }, what, when, service),
   ];
-}
-
-/** Reads a host's schedule from its systemd units; undefined if they do not exist. */
-export async function readSchedule(host: HostReader): Promise<Schedule | undefined> {
-  const [service, timer] = await Promise.all([
-    readText(host, SNAPSHOT_SERVICE),
-    readText(host, SNAPSHOT_TIMER),
-  ]);
-  const value = (name: string): string | undefined =>
-    new RegExp(`^Environment="?${name}=(.*?)"?$`, 'm').exec(service)?.[1];
-  const times = /^OnCalendar=\*-\*-\* ([\d,]+):00:00$/m.exec(timer)?.[1]?.split(',').length;
-  const [keep, days, copyTo] = [value('KEEP'), value('DAYS'), value('COPY_TO')];
-  if (times === undefined || keep === undefined) return undefined;
-  return {
-    hours: 24 / times,
-    keep: Number(keep),
-    ...(days === undefined ? {} : { days: Number(days) }),
-    ...(copyTo === undefined ? {} : { copyTo }),
-  };
 }
 
 export function startSchedule(record: ClusterRecord, schedule: Schedule): Step {

@@ -10,7 +10,7 @@ import type { Renewal } from '../../../source/steps/renewal/due';
 import { renewStages } from '../../../source/commands/certs/renew';
 import { resetStages } from '../../../source/commands/reset';
 import { findKeeping, RESET } from '../../../source/steps/teardown/kept';
-import { restoreStages } from '../../../source/steps/restore';
+import { restoreStages } from '../../../source/steps/restore/stages';
 import { attemptFor } from '../../../source/snapshots/attempt';
 import { rotationStages } from '../../../source/commands/certs/rotate/recipe';
 import { upgradeStages } from '../../../source/commands/upgrade';

@@ -5,7 +5,7 @@ import { migrateRecipe } from '../../../source/commands/migrate/recipe';
 import { readdRecipe } from '../../../source/commands/readd/recipe';
 import { renewRecipe } from '../../../source/commands/certs/renew';
 import { resetRecipe } from '../../../source/commands/reset';
-import { rollBackRecipe } from '../../../source/commands/restore/roll-back';
+import { rollBackRecipe } from '../../../source/commands/restore/recipe';
 import { rotateRecipe } from '../../../source/commands/certs/rotate/recipe';
 import { upgradeRecipe } from '../../../source/commands/upgrade/recipe';
 import { JOIN_WORKER } from '../../../source/hosts/paths';

@@ -1,5 +1,5 @@
 import { beforeAll, describe, expect, it } from 'vitest';
-import { restoreStages } from '../../../source/steps/restore';
+import { restoreStages } from '../../../source/steps/restore/stages';
 import { attemptFor, type Attempt } from '../../../source/snapshots/attempt';
 import { TAKEN_BACK_KEY } from '../../../source/kubernetes/masters/secret';
 import { recorded, recordOf } from '../../diagnosis/recorded';

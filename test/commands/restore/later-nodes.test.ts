@@ -1,5 +1,5 @@
 import { beforeAll, expect, it } from 'vitest';
-import { rollBackWork } from '../../../source/commands/restore/roll-back';
+import { rollBackWork } from '../../../source/steps/restore/roll-back';
 import { recorded } from '../../diagnosis/recorded';
 import { installed, type Installed } from '../readd/installed';
 import { SNAPSHOT } from '../../steps/restore/restore-host';

@@ -1,7 +1,7 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { recordOf } from '../../../source/cluster/record/record';
 import { restoreWork } from '../../../source/commands/readd/recipe';
-import { fitOf } from '../../../source/commands/restore/fit';
+import { fitOf } from '../../../source/steps/restore/fit';
 import { installed, type Installed } from '../readd/installed';
 import { openedWith, stored } from './stored-secret';
 import { SNAPSHOT } from '../../steps/restore/restore-host';

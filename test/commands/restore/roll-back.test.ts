@@ -2,8 +2,8 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import { recordOf as currentRecord } from '../../../source/cluster/record/record';
 import { examine } from '../../../source/diagnosis/examine';
 import { attemptText, unfinishedAttempt, type Attempt } from '../../../source/snapshots/attempt';
-import { rollBackWork } from '../../../source/commands/restore/roll-back';
-import { fitOf } from '../../../source/commands/restore/fit';
+import { rollBackWork } from '../../../source/steps/restore/roll-back';
+import { fitOf } from '../../../source/steps/restore/fit';
 import type { Step } from '../../../source/engine/step';
 import {
   APISERVER_MANIFEST,

@@ -1,4 +1,4 @@
-import { rollBackCheck } from '../../../source/commands/restore/roll-back';
+import { rollBackCheck } from '../../../source/steps/restore/roll-back';
 import type { Arguments } from '../../../source/installer';
 import { keyOf } from '../../../source/kubernetes/masters/files';
 import { GrowHost } from '../masters/grow-host';

@@ -1,6 +1,6 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { saveRecipe, scheduleRecipe } from '../../../source/commands/snapshot/recipe';
-import { readSchedule } from '../../../source/steps/etcd/schedule';
+import { readSchedule } from '../../../source/snapshots/schedule';
 import type { Finding } from '../../../source/engine/check';
 import type { Step } from '../../../source/engine/step';
 import type { Arguments, Recipe } from '../../../source/installer';

@@ -1,6 +1,6 @@
 import { beforeAll, expect, it } from 'vitest';
 import { listMembers } from '../../../source/cluster/etcd/view';
-import { restoreStages } from '../../../source/steps/restore';
+import { restoreStages } from '../../../source/steps/restore/stages';
 import { findLivePeers } from '../../../source/snapshots/opened';
 import { openInstaller } from '../../../source/run/installation';
 import { withOverrides } from '../../../source/engine/host';

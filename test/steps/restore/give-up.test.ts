@@ -2,7 +2,7 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import { verdictCheck } from '../../../source/commands/readd/check';
 import { examine } from '../../../source/diagnosis/examine';
 import { recoveryWork } from '../../../source/commands/readd/recipe';
-import { restoreStages } from '../../../source/steps/restore';
+import { restoreStages } from '../../../source/steps/restore/stages';
 import { attemptFor, progressOf } from '../../../source/snapshots/attempt';
 import { findSources } from '../../../source/snapshots/sources';
 import { restoreStop } from '../../../source/steps/restore/keep';

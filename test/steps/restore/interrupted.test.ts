@@ -1,6 +1,6 @@
 import { beforeAll, expect, it } from 'vitest';
 import { changesOn } from '../../../source/changes';
-import { restoreStages } from '../../../source/steps/restore';
+import { restoreStages } from '../../../source/steps/restore/stages';
 import { attemptFor, restorePaths } from '../../../source/snapshots/attempt';
 import { findSources } from '../../../source/snapshots/sources';
 import { restoreCopy, restoreExtract, restoreLog } from '../../../source/steps/restore/data';

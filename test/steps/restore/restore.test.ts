@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { beforeAll, describe, expect, it } from 'vitest';
-import { restoreStages } from '../../../source/steps/restore';
+import { restoreStages } from '../../../source/steps/restore/stages';
 import { attemptFor, unfinishedAttempt } from '../../../source/snapshots/attempt';
 import { findSources } from '../../../source/snapshots/sources';
 import { restoreNotes } from '../../../source/steps/restore/start';

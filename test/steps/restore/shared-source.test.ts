@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeAll, beforeEach, expect, it } from 'vitest';
 import { snapshotProgramText } from '../../../source/cluster/etcd/etcdctl';
-import { restoreStages } from '../../../source/steps/restore';
+import { restoreStages } from '../../../source/steps/restore/stages';
 import { giveUpStages } from '../../../source/steps/restore/give-up';
 import { ETCD_MEMBER } from '../../../source/hosts/paths';
 import { recorded, recordOf } from '../../diagnosis/recorded';

@@ -12,7 +12,7 @@ import {
   type ListedSnapshot,
   type ScheduleStatus,
 } from '../../../snapshots/inventory';
-import { SERVICE_UNIT, TIME_LIMIT_MINUTES } from '../../../steps/etcd/schedule';
+import { SERVICE_UNIT, TIME_LIMIT_MINUTES } from '../../../snapshots/schedule';
 import { examination, orWell, problem, type Found, well } from '../examination';
 
 /**

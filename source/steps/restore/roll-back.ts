@@ -4,7 +4,7 @@ import type { RestoreSource } from '../../cluster/diagnosis';
 import { memberStatus } from '../../cluster/etcd/answers';
 import { manifestFault } from '../../cluster/record/manifest-edits';
 import { etcdMembers } from '../../cluster/observers/etcd-members';
-import { recordedSettings, recordOf, type ClusterRecord } from '../../cluster/record/record';
+import { recordOf, type ClusterRecord } from '../../cluster/record/record';
 import { readStored } from '../../cluster/record/stored';
 import { check, fatal, ok, refusing, warning, type Check } from '../../engine/check';
 import type { FailureReport } from '../../engine/failure';
@@ -16,22 +16,20 @@ import type { Step } from '../../engine/step';
 import { readText } from '../../hosts/ask';
 import { ETCD_INIT_HIDDEN, UPGRADE_NOTE } from '../../hosts/paths';
 import { namesOf } from '../../inputs/master';
-import type { Arguments, Recipe, Work } from '../../installer';
+import type { Work } from '../../installer';
 import { WAITING_KIND } from '../../kubernetes/etcd/manifests';
 import { TAKEN_BACK_KEY } from '../../kubernetes/masters/secret';
 import { latestVersion } from '../../versions/table';
 import { noRoomForSnapshot } from '../../cluster/disk-space';
-import { otherRun } from '../../preflight/other-run';
-import { noRotation } from '../../preflight/rotation';
-import { isFresh } from '../../steps/etcd/snapshot';
-import { endLease, takeLease } from '../../steps/shared/lease';
-import { ownEtcd } from '../../steps/etcd/own-etcd';
-import { lacksKubelet, removalOf, type Planned } from '../../steps/masters/removal';
-import { leaveEtcd } from '../../steps/masters/leave';
+import { isFresh } from '../etcd/snapshot';
+import { endLease, takeLease } from '../shared/lease';
+import { ownEtcd } from '../etcd/own-etcd';
+import { lacksKubelet, removalOf, type Planned } from '../masters/removal';
+import { leaveEtcd } from '../masters/leave';
 import { survey } from '../../diagnosis/survey';
-import { readdOut } from '../../steps/masters/remove-member';
-import { summaryOf } from '../../steps/verify/summary';
-import { restoreStages } from '../../steps/restore';
+import { readdOut } from '../masters/remove-member';
+import { summaryOf } from '../verify/summary';
+import { restoreStages } from './stages';
 import {
   attemptFor,
   continuedBy,
@@ -41,25 +39,24 @@ import {
   type Attempt,
 } from '../../snapshots/attempt';
 import { controlPlaneOn, snapshot, timeOf } from '../../snapshots/data';
-import { laterNodes, laterNodesNotes } from '../../steps/restore/later-nodes';
+import { laterNodes, laterNodesNotes } from './later-nodes';
 import { fitOf } from './fit';
 import { snapshotSource } from '../../snapshots/sources';
-import { awaitApiservers, lackOfRoom } from '../../steps/restore/keep';
-import { restoreNotes } from '../../steps/restore/start';
-
-/** `snapshot restore --roll-back-data`: takes a cluster that has its quorum back to a snapshot. */
-export const rollBackRecipe: Recipe & Required<Pick<Recipe, 'settings'>> = {
-  command: 'snapshot restore',
-  settings: recordedSettings,
-  checks: (_, __, args) => [otherRun, noRotation, rollBackCheck(args, () => ({ path: args.snapshot ?? '' }))],
-  work: (_, host, args) => rollBackWork(host, { path: args.snapshot ?? '' }),
-};
+import { awaitApiservers, lackOfRoom } from './keep';
+import { restoreNotes } from './start';
 
 /** The snapshot to go back to. */
 export interface Target {
   readonly path: string;
   /** With `undo`: the version of the upgrade that the same run reverts first. */
   readonly reverted?: string;
+}
+
+/** What the operator has agreed to with flags. */
+export interface Consent {
+  readonly yes: boolean;
+  readonly planOnly?: true | undefined;
+  readonly acceptDataLoss?: true | undefined;
 }
 
 interface RollBack {
@@ -75,7 +72,7 @@ interface RollBack {
  * `targetOf` may find none, if another check says why.
  */
 export function rollBackCheck(
-  { yes, planOnly, acceptDataLoss }: Arguments,
+  { yes, planOnly, acceptDataLoss }: Consent,
   targetOf: (host: HostReader) => Target | undefined | Promise<Target | undefined>,
 ): Check {
   return check('roll-back', "etcd's data", async host => {

@@ -1,0 +1,41 @@
+import { posix } from 'node:path';
+import type { HostReader } from '../engine/host';
+import { readText } from '../hosts/ask';
+import { SNAPSHOT_SERVICE, SNAPSHOT_TIMER, SNAPSHOTS } from '../hosts/paths';
+
+/** When snapshots are taken, how many are kept, and where they are copied to. */
+export interface Schedule {
+  /** The interval in hours; a divisor of 24. */
+  readonly hours: number;
+  readonly keep: number;
+  /** Snapshots older than this many days are deleted, except the newest. */
+  readonly days?: number;
+  readonly copyTo?: string;
+}
+
+export const TIMER_UNIT = posix.basename(SNAPSHOT_TIMER);
+export const SERVICE_UNIT = posix.basename(SNAPSHOT_SERVICE);
+/** The result of the last scheduled snapshot, written by snapshot.sh. */
+export const LAST_SCHEDULED = `${SNAPSHOTS}/last-scheduled`;
+
+/** How long a scheduled snapshot may take with its copy: less than the shortest interval. */
+export const TIME_LIMIT_MINUTES = 55;
+
+/** Reads a host's schedule from its systemd units; undefined if they do not exist. */
+export async function readSchedule(host: HostReader): Promise<Schedule | undefined> {
+  const [service, timer] = await Promise.all([
+    readText(host, SNAPSHOT_SERVICE),
+    readText(host, SNAPSHOT_TIMER),
+  ]);
+  const value = (name: string): string | undefined =>
+    new RegExp(`^Environment="?${name}=(.*?)"?$`, 'm').exec(service)?.[1];
+  const times = /^OnCalendar=\*-\*-\* ([\d,]+):00:00$/m.exec(timer)?.[1]?.split(',').length;
+  const [keep, days, copyTo] = [value('KEEP'), value('DAYS'), value('COPY_TO')];
+  if (times === undefined || keep === undefined) return undefined;
+  return {
+    hours: 24 / times,
+    keep: Number(keep),
+    ...(days === undefined ? {} : { days: Number(days) }),
+    ...(copyTo === undefined ? {} : { copyTo }),
+  };
+}
