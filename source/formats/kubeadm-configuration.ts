@@ -1,0 +1,149 @@
+import { isObject, list, object, objects, text as textOf, texts } from '../engine/json';
+import { fromYaml } from './yaml';
+import { documentsIn, valueAt, withEntry, withItems, withValue, type Path } from './yaml-editor';
+
+/** The used parts of kubeadm's configuration, from all of its documents; the field names are those from v1beta1 on. */
+export interface Configuration {
+  readonly nodeRegistration?: { readonly kubeletExtraArgs?: Readonly<Record<string, string>> };
+  readonly kubernetesVersion?: string;
+  readonly imageRepository?: string;
+  readonly controlPlaneEndpoint?: string;
+  readonly networking?: Readonly<Record<'dnsDomain' | 'podSubnet' | 'serviceSubnet', unknown>> | null;
+  readonly apiServer?: {
+    readonly certSANs?: readonly string[];
+    readonly timeoutForControlPlane?: unknown;
+    readonly extraArgs?: Readonly<Record<string, unknown>>;
+  };
+  readonly controllerManager?: { readonly extraArgs?: Readonly<Record<string, unknown>> };
+  readonly dns?: { readonly imageRepository?: string; readonly imageTag?: string };
+  readonly clusterDNS?: readonly string[];
+  readonly systemReserved?: Readonly<Record<string, string>>;
+}
+
+/** kubeadm's configuration in a file or in its ConfigMap; undefined if it is empty or damaged. */
+export function configurationIn(text: string): Configuration | undefined {
+  const documents = objects(fromYaml(text));
+  if (documents.length === 0) return undefined;
+  return Object.fromEntries(documents.flatMap(document => Object.entries(withLaterNames(document))));
+}
+
+/** The one document of kubeadm 1.11 and earlier, with the field names of later versions. Other documents are returned unchanged. */
+function withLaterNames(document: Readonly<Record<string, unknown>>): object {
+  const { api, apiServerCertSANs, apiServerExtraArgs, controllerManagerExtraArgs, kubeletConfiguration } =
+    document;
+  if (api === undefined) return document;
+  const controlPlaneEndpoint = textOf(object(api)['controlPlaneEndpoint']);
+  return {
+    ...document,
+    ...object(object(kubeletConfiguration)['baseConfig']),
+    ...(controlPlaneEndpoint === '' ? {} : { controlPlaneEndpoint }),
+    apiServer: { certSANs: apiServerCertSANs, extraArgs: apiServerExtraArgs },
+    controllerManager: { extraArgs: controllerManagerExtraArgs },
+  };
+}
+
+/** Where a field is within a document: first from v1beta1 on, then in v1alpha1 and v1alpha2 (cmd/kubeadm/app/apis/kubeadm). */
+const PLACES = {
+  kubernetesVersion: [['kubernetesVersion']],
+  advertiseAddress: [
+    ['localAPIEndpoint', 'advertiseAddress'],
+    ['api', 'advertiseAddress'],
+  ],
+  certSANs: [['apiServer', 'certSANs'], ['apiServerCertSANs']],
+  etcdEndpoints: [
+    ['etcd', 'external', 'endpoints'],
+    ['etcd', 'endpoints'],
+  ],
+  dnsImageRepository: [['dns', 'imageRepository']],
+  dnsImageTag: [['dns', 'imageTag']],
+  criSocket: [['nodeRegistration', 'criSocket']],
+  cgroupDriver: [['cgroupDriver'], ['kubeletConfiguration', 'baseConfig', 'cgroupDriver']],
+  pauseImage: [['nodeRegistration', 'kubeletExtraArgs', 'pod-infra-container-image']],
+  featureGates: [['featureGates']],
+} as const;
+
+type ListField = 'certSANs' | 'etcdEndpoints';
+type TextField = Exclude<keyof typeof PLACES, ListField | 'featureGates'>;
+
+function find(text: string, places: readonly Path[]): { path: Path; value: unknown } | undefined {
+  const documents = documentsIn(text);
+  return documents
+    .flatMap((_, document) => places.map(place => [document, ...place]))
+    .map(path => ({ path, value: valueAt(documents, path) }))
+    .find(({ value }) => value !== undefined);
+}
+
+/** A field in any API version, also of a damaged file; undefined if it is missing. */
+export function fieldIn(text: string, field: TextField): string | undefined {
+  return texts([find(text, PLACES[field])?.value])[0];
+}
+
+/** The configuration with another value of a field; unchanged if it does not have the field. */
+export function withField(text: string, field: TextField, value: string): string {
+  const found = find(text, PLACES[field]);
+  return found === undefined ? text : withValue(text, found.path, value);
+}
+
+/** A list in any API version; empty if it is missing. */
+export function listIn(text: string, field: ListField): readonly string[] {
+  return texts(find(text, PLACES[field])?.value);
+}
+
+/** The configuration with other items in a list; unchanged if it does not have the list. */
+export function withList(text: string, field: ListField, items: readonly string[]): string {
+  const found = find(text, PLACES[field]);
+  if (found === undefined) return text;
+  return withItems(text, found.path, { start: 0, count: list(found.value).length }, items);
+}
+
+/** The configuration with a controlPlaneEndpoint, where a new installation writes it. */
+export function withEndpoint(text: string, endpoint: string): string {
+  // kubeadm 1.11 has it in `api`, also without a VIP.
+  const early = find(text, [['api', 'controlPlaneEndpoint']]);
+  if (early !== undefined) return withValue(text, early.path, endpoint);
+  const [document] = find(text, [['certificatesDir']])?.path ?? [];
+  return document === undefined
+    ? text
+    : withEntry(text, [document, 'controlPlaneEndpoint'], endpoint, 'certificatesDir');
+}
+
+/** The kinds of the documents. */
+export function kindsIn(text: string): readonly string[] {
+  return texts(objects(documentsIn(text)).map(({ kind }) => kind));
+}
+
+/** Whether the configuration sets one of kubeadm's feature gates, to either value. */
+export function setsFeatureGate(text: string, gate: string): boolean {
+  return gate in object(find(text, PLACES.featureGates)?.value);
+}
+
+const COMPONENTS = {
+  'kube-apiserver': 'apiServer',
+  'kube-controller-manager': 'controllerManager',
+  'kube-scheduler': 'scheduler',
+} as const;
+
+type Program = keyof typeof COMPONENTS;
+
+function extra(text: string, program: Program, kind: 'Args' | 'Volumes'): unknown {
+  const component = COMPONENTS[program];
+  return find(text, [[component, `extra${kind}`], [`${component}Extra${kind}`]])?.value;
+}
+
+/** The flags that the configuration adds to a program of the control plane: their names without dashes, and their values. */
+export function extraArgsIn(
+  text: string,
+  program: Program,
+): readonly (readonly [name: string, value: string])[] {
+  const args = extra(text, program, 'Args');
+  // A mapping, or from v1beta4 on a list.
+  const pairs = isObject(args)
+    ? Object.entries(args)
+    : objects(args).map(({ name, value }) => [textOf(name), value] as const);
+  return pairs.map(([name, value]) => [name, String(value)]);
+}
+
+/** The paths in a program's container at which the configuration adds volumes. */
+export function extraMountsIn(text: string, program: Program): readonly string[] {
+  return objects(extra(text, program, 'Volumes')).map(({ mountPath }) => textOf(mountPath));
+}
