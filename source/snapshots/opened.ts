@@ -11,7 +11,7 @@ import { ETCD_DATA } from '../hosts/paths';
 import type { Master } from '../inputs/master';
 import { askApi } from '../kubernetes/api/api';
 import { SYSTEM_NAMESPACE } from '../kubernetes/api/names';
-import { templateText } from '../kubernetes/yaml';
+import { templateText } from '../kubernetes/templates';
 import { runtimeOf } from '../runtime';
 import type { Runtime } from '../runtime/runtime';
 import { type FoundLog, commitAll, printable } from './wal/log';

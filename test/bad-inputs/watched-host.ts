@@ -1,7 +1,7 @@
 import { basename } from 'node:path';
 import type { Change } from '../../source/engine/change';
 import type { Command, CommandResult } from '../../source/engine/host';
-import { fromYaml } from '../../source/kubernetes/yaml';
+import { fromYaml } from '../../source/formats/yaml';
 import { FakeHost } from '../support/fake-host';
 
 /** A marker in every site value that is traced: in names, paths and images. */

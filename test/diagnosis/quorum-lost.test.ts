@@ -3,7 +3,7 @@ import type { Arguments } from '../../source/installer';
 import { sourceOf, verdictCheck } from '../../source/commands/readd/check';
 import { examine } from '../../source/diagnosis/examine';
 import { recoveryWork } from '../../source/commands/readd/recipe';
-import { templateText } from '../../source/kubernetes/yaml';
+import { templateText } from '../../source/kubernetes/templates';
 import { openedWith } from '../commands/restore/stored-secret';
 import { installed, type Installed } from '../commands/readd/installed';
 import { ReaddHost } from '../commands/readd/readd-host';

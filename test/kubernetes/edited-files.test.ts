@@ -15,7 +15,7 @@ import {
   withMark,
 } from '../../source/kubernetes/masters/renewal-mark';
 import { etcdQuotaIn } from '../../source/kubernetes/kubeadm/timings';
-import { fromYaml } from '../../source/kubernetes/yaml';
+import { fromYaml } from '../../source/formats/yaml';
 import { FakeHost } from '../support/fake-host';
 
 const MARK = '20270101T000000Z';

@@ -6,7 +6,7 @@ import { Secret } from '../../source/engine/secret';
 import type { Settings } from '../../source/inputs/settings';
 import { withUpstream } from '../../source/kubernetes/addons/corefile';
 import { readResolver, upstreamOf } from '../../source/kubernetes/addons/resolver';
-import { fromYaml } from '../../source/kubernetes/yaml';
+import { fromYaml } from '../../source/formats/yaml';
 import { settings as load } from '../inputs/load-settings';
 import { FakeHost } from '../support/fake-host';
 import { apply as prepared } from '../steps/node/el7';

@@ -3,7 +3,7 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { EDIT_MANIFEST } from '../../source/steps/renewal/etcd-pod';
-import { templateText } from '../../source/kubernetes/yaml';
+import { templateText } from '../../source/kubernetes/templates';
 import { temporaryDirectory } from '../support/temporary-directory';
 
 /** Larger than the space that is left, but small enough for a program to write it only when it exits. */

@@ -3,7 +3,7 @@ import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from
 import { dirname, join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { ETCD_INIT_MANIFEST, RESTORE, STATIC_PODS } from '../../source/hosts/paths';
-import { templateText } from '../../source/kubernetes/yaml';
+import { templateText } from '../../source/kubernetes/templates';
 import { temporaryDirectory } from '../support/temporary-directory';
 
 type Files = Readonly<Record<string, string>>;

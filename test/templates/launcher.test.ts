@@ -3,7 +3,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, it } from 'vitest';
 import { KEPT_PROGRAM } from '../../source/hosts/paths';
-import { templateText } from '../../source/kubernetes/yaml';
+import { templateText } from '../../source/kubernetes/templates';
 import { temporaryDirectory } from '../support/temporary-directory';
 
 it.each([

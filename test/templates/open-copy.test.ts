@@ -3,7 +3,7 @@ import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { containerdRuntime } from '../../source/runtime/containerd';
-import { templateText } from '../../source/kubernetes/yaml';
+import { templateText } from '../../source/kubernetes/templates';
 import { temporaryDirectory } from '../support/temporary-directory';
 
 const OPEN = templateText('start-alone.sh') + templateText('open-copy.sh');

@@ -7,7 +7,7 @@ import { apiRequest } from '../../kubernetes/api/api';
 import { masterJob } from '../../kubernetes/masters/job';
 import { askNode } from '../../kubernetes/masters/node';
 import { jobName, KUBE_SYSTEM, staticPodName, SYSTEM_PODS } from '../../kubernetes/api/names';
-import { fromYaml } from '../../kubernetes/yaml';
+import { fromYaml } from '../../formats/yaml';
 import { apiAccess } from '../access';
 import { tokenFault } from '../certificates/account-tokens';
 import { readRecord, type ClusterRecord } from '../record/record';

@@ -5,7 +5,7 @@ import { readText } from '../../hosts/ask';
 import { ADMIN_CONF } from '../../hosts/paths';
 import type { Master } from '../../inputs/master';
 import { hasOthers, KUBEADM_ADMIN } from '../../kubernetes/kubeadm/kubeconfig';
-import { fromYaml } from '../../kubernetes/yaml';
+import { fromYaml } from '../../formats/yaml';
 import { inlineShell } from '../../engine/shell';
 
 /** Only root can read it, which another check reports. */

@@ -2,7 +2,7 @@ import type { Merged } from '../../engine/change';
 import { isObject } from '../../engine/json';
 import { MASK } from '../../engine/secret';
 import { isSecretName } from '../../engine/secret-shapes';
-import { fromYaml, toYaml } from '../../kubernetes/yaml';
+import { fromYaml, toYaml } from '../../formats/yaml';
 import {
   KNOWN_KEYS,
   KNOWN_VARIABLES,

@@ -4,7 +4,7 @@ import { runtimeOf } from '../../runtime';
 import type { Settings } from '../../inputs/settings';
 import type { ClusterRecord } from '../record/record';
 import { ETCD_PKI, ETCDCTL } from '../../hosts/paths';
-import { fillTemplate, templateText } from '../../kubernetes/yaml';
+import { fillTemplate, templateText } from '../../kubernetes/templates';
 
 /** etcdctl for files: the installed program, or the one in its image. */
 export async function etcdctlFor(

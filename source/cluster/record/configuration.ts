@@ -8,7 +8,7 @@ import type { Master } from '../../inputs/master';
 import { askApi, dataIn, patchObject } from '../../kubernetes/api/api';
 import { laterFields } from '../../kubernetes/kubeadm/kubeadm-alpha';
 import { KUBEADM_CONFIG_MAP } from '../../kubernetes/kubeadm/kubeadm-config';
-import { fromYaml } from '../../kubernetes/yaml';
+import { fromYaml } from '../../formats/yaml';
 import { apiAccess } from '../access';
 import type { Role } from './role';
 

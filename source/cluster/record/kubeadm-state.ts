@@ -13,7 +13,7 @@ import {
 import { pathOf } from '../../kubernetes/api/objects';
 import { PERMISSIONS } from '../../kubernetes/api/permissions';
 import { served } from '../../kubernetes/api/served';
-import { fromYaml } from '../../kubernetes/yaml';
+import { fromYaml } from '../../formats/yaml';
 import type { Master } from '../../inputs/master';
 import { isIn } from '../../inputs/own-address';
 import { addressText, aligned, parseNetwork } from '../../inputs/ipv4';

@@ -4,7 +4,7 @@ import type { Master } from '../../inputs/master';
 import type { Settings } from '../../inputs/settings';
 import { certSans, endpointHost } from '../../kubernetes/kubeadm/api-endpoint';
 import { keepalivedFiles, passwordIn, settingsOnly } from '../../kubernetes/masters/keepalived';
-import { fromYaml, toYaml } from '../../kubernetes/yaml';
+import { fromYaml, toYaml } from '../../formats/yaml';
 
 /** The masters of a cluster before and after some are added or removed, in the order of its record. */
 export interface Lineup {

@@ -10,7 +10,7 @@ import {
 } from '../../hosts/paths';
 import type { Master } from '../../inputs/master';
 import { keyOf } from '../../kubernetes/masters/files';
-import { fromYaml } from '../../kubernetes/yaml';
+import { fromYaml } from '../../formats/yaml';
 import { manifestVersion } from './control-plane-version';
 import { flagsOf, manifestNames, TLS_METRICS } from './static-pods';
 import { storedText, type StoredMaster } from './stored';

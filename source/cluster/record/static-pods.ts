@@ -89,7 +89,7 @@ async function containersOf(host: HostReader, path: string): Promise<Read> {
     return { containers: [] };
   const text = await readText(host, path);
   // Load the parser only if there is a manifest, because the first screen of a new host waits for this.
-  const { fromYaml } = await import('../../kubernetes/yaml');
+  const { fromYaml } = await import('../../formats/yaml');
   const containers = (fromYaml(text) ?? []).flatMap(document => inPod(path, document));
   return containers.length === 0 && /etcd|apiserver/.test(path.slice(path.lastIndexOf('/')))
     ? { containers, damaged: path }

@@ -8,7 +8,7 @@ import type { Arguments } from '../../installer';
 import { benchmarkItems, benchmarkVersion, type Numbered } from '../../kubernetes/benchmark';
 import { ENCRYPTION_PROVIDER } from '../../kubernetes/benchmark/items';
 import type { FileRule, FlagRule } from '../../kubernetes/benchmark/rules';
-import { fromYaml } from '../../kubernetes/yaml';
+import { fromYaml } from '../../formats/yaml';
 import { minorOf } from '../../versions/table';
 import { printResult, type ProcessContext, requireRoot } from '../../run/process-context';
 import { labelled } from './report';

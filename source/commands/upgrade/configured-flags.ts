@@ -1,5 +1,5 @@
 import { isObject, list, object, text } from '../../engine/json';
-import { fromYaml } from '../../kubernetes/yaml';
+import { fromYaml } from '../../formats/yaml';
 
 const PROGRAMS = {
   apiServer: 'kube-apiserver',

@@ -15,7 +15,7 @@ import type { Settings } from '../../inputs/settings';
 import { compareVersions, factsFor, latestVersion } from '../../versions/table';
 import { recordOf } from '../../cluster/record/record';
 import { object, parseObject, text } from '../../engine/json';
-import { fromYaml } from '../../kubernetes/yaml';
+import { fromYaml } from '../../formats/yaml';
 import { ownKubectl } from '../../steps/join/join-other';
 import { apiAccess } from '../../cluster/access';
 import { askApi, items, LONG_LIST, type Metadata } from '../../kubernetes/api/api';

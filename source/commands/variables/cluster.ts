@@ -14,7 +14,7 @@ import type { Settings } from '../../inputs/settings';
 import { OWN_TIMINGS } from '../../inputs/timings';
 import { IMAGE_VARIABLES, type VariableName } from '../../inputs/variables';
 import { askNodes } from '../../kubernetes/masters/node';
-import { fromYaml } from '../../kubernetes/yaml';
+import { fromYaml } from '../../formats/yaml';
 import { packageSourcesOn } from '../../packages/sources';
 import { readYumConfiguration } from '../../packages/yum-configuration';
 import { DAY_MINUTES } from '../../pki/holds';

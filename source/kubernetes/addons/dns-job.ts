@@ -7,7 +7,7 @@ import { cpuOf } from '../cpu-requests';
 import { jobPath } from '../masters/job';
 import { KUBE_SYSTEM } from '../api/names';
 import { accountObjects, DIRECT, onlyOn, type KubeObject } from '../api/objects';
-import { templateText } from '../yaml';
+import { templateText } from '../templates';
 
 const NAME = 'kube-el7-install-dns';
 

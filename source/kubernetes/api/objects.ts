@@ -8,7 +8,7 @@ import type { Settings } from '../../inputs/settings';
 import { apiRequest, askApi, WHILE_UNANSWERED, type ApiAccess, type Metadata } from './api';
 import { apiEndpoint } from '../kubeadm/api-endpoint';
 import { CLUSTER_INFO } from '../kubeadm/kubeconfig';
-import { toYaml } from '../yaml';
+import { toYaml } from '../../formats/yaml';
 
 /** An object of the Kubernetes API in a manifest. */
 export interface KubeObject {

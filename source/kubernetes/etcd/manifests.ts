@@ -6,7 +6,7 @@ import { etcdFacts, imageIn, withImage } from './version';
 import { nodeCritical } from '../api/served';
 import { etcdTimingFlags, etcdTimingsIn, etcdTuningFlags, withEtcdTuning } from '../kubeadm/timings';
 import { DIRECT, ROOT } from '../api/objects';
-import { toYaml } from '../yaml';
+import { toYaml } from '../../formats/yaml';
 
 /** A member for its manifest. */
 export interface EtcdPodSpec {

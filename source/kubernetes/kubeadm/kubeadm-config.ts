@@ -9,7 +9,7 @@ import { OWN_ETCD } from '../etcd/manifests';
 import { alphaPhase, masterConfiguration, type Component, earlyConfiguration } from './kubeadm-alpha';
 import { SYSTEM_NAMESPACE } from '../api/names';
 import { goDuration, leaderElectionArgs, signingArgs } from './timings';
-import { toYaml } from '../yaml';
+import { toYaml } from '../../formats/yaml';
 
 /** Values in kubeadm's configuration that come from the host, not from the settings. */
 interface KubeadmHost extends Master {

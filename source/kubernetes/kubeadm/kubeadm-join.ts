@@ -2,7 +2,7 @@ import { Secret } from '../../engine/secret';
 import type { Master } from '../../inputs/master';
 import type { Settings } from '../../inputs/settings';
 import { runtimeOf } from '../../runtime';
-import { toYaml } from '../yaml';
+import { toYaml } from '../../formats/yaml';
 
 /** The values in the join command. */
 export interface JoinCommand {

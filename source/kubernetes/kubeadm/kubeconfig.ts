@@ -1,7 +1,7 @@
 import { type X509Certificate, createHmac } from 'node:crypto';
 import { isObject, list, object } from '../../engine/json';
 import { certificateFacts, isSignedBy, parseCertificate, parseKey } from '../../pki/parse';
-import { fromYaml } from '../yaml';
+import { fromYaml } from '../../formats/yaml';
 
 /** The text fields of this cluster, or of its user, in a kubeconfig; undefined if it has none. */
 function ownEntry(document: unknown, kind: 'cluster' | 'user'): Readonly<Record<string, string>> | undefined {

@@ -18,7 +18,8 @@ import { staticPodName } from '../api/names';
 import { ROOT } from '../api/objects';
 import { podsRun } from '../api/pods-run';
 import { nodeCritical } from '../api/served';
-import { fillTemplate, toYaml } from '../yaml';
+import { fillTemplate } from '../templates';
+import { toYaml } from '../../formats/yaml';
 
 /** A desired file. */
 export type KeepalivedFile = Extract<Desired, { kind: 'write' }>;

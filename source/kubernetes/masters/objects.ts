@@ -7,7 +7,7 @@ import { cpuOf } from '../cpu-requests';
 import { masterSecret } from './secret';
 import { KUBE_SYSTEM } from '../api/names';
 import { accountObjects, DIRECT, onlyOn, ROOT, type KubeObject } from '../api/objects';
-import { templateText } from '../yaml';
+import { templateText } from '../templates';
 
 const NAME = 'kube-el7-install-masters';
 

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { object } from '../../engine/json';
-import { fromYaml, toYaml } from '../yaml';
+import { fromYaml, toYaml } from '../../formats/yaml';
 
 /** The annotation of a static pod with its mark. */
 export const MARK_ANNOTATION = 'kube-el7-install/certificates';

@@ -32,7 +32,7 @@ import { allMasters } from '../../kubernetes/kubeadm/api-endpoint';
 import { COREDNS, COREDNS_MAP } from '../../kubernetes/kubeadm/kubeadm-config';
 import { RBAC, clusterRoleBinding, marked, servicePort, type KubeObject } from '../../kubernetes/api/objects';
 import { readResolver, upstreamOf, type Resolver } from '../../kubernetes/addons/resolver';
-import { toYaml } from '../../kubernetes/yaml';
+import { toYaml } from '../../formats/yaml';
 import { apply, manifestFile, manifestStep } from '../shared/manifest-step';
 import { jobState, type JobState } from '../etcd/swap-job';
 import { deleteJob } from '../../kubernetes/masters/job';

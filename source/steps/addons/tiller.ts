@@ -25,7 +25,7 @@ import { KEPT_TILLER } from '../../kubernetes/masters/files';
 import { hasAppliedCopy, pathOf } from '../../kubernetes/api/objects';
 import { podsRun } from '../../kubernetes/api/pods-run';
 import { TILLER_SELECTOR, tillerObjects, tillerSecret, TILLER_PORT } from '../../kubernetes/addons/tiller';
-import { fromYaml, toYaml } from '../../kubernetes/yaml';
+import { fromYaml, toYaml } from '../../formats/yaml';
 import { CA_MINUTES } from '../../pki/holds';
 import { copyOf, keepForeign } from '../certificates/cluster-certificates';
 import { clientSpec } from '../certificates/etcd-certificates';

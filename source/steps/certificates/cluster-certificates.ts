@@ -33,7 +33,7 @@ import {
   kubeconfigTemplate,
 } from '../../kubernetes/kubeadm/kubeconfig';
 import { LOCAL_KUBECONFIGS, ownCopy, ownDirectories } from '../../kubernetes/masters/files';
-import { toYaml } from '../../kubernetes/yaml';
+import { toYaml } from '../../formats/yaml';
 import { shortcomings } from '../../pki/holds';
 import { certificateFacts, parseCertificate } from '../../pki/parse';
 import { clientSpec, memberCertificates } from './etcd-certificates';

@@ -21,7 +21,7 @@ import {
 import { unmadeObjects } from '../../kubernetes/kubeadm/lost-objects';
 import { askNode } from '../../kubernetes/masters/node';
 import { corednsObjects } from '../../kubernetes/addons/own-coredns';
-import { fromYaml, toYaml } from '../../kubernetes/yaml';
+import { fromYaml, toYaml } from '../../formats/yaml';
 import { runtimeOf } from '../../runtime';
 import { clusterAt } from '../shared/probe-tcp';
 import { cgroupDriver, withToken } from './kubeadm-config';

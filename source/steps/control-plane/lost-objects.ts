@@ -18,7 +18,7 @@ import {
 import { missingObjects, type Lost, type Remedy } from '../../kubernetes/kubeadm/lost-objects';
 import { clusterInfoObject, kubeDnsService } from '../../kubernetes/api/objects';
 import { nodeReady } from '../../kubernetes/masters/node';
-import { toYaml } from '../../kubernetes/yaml';
+import { toYaml } from '../../formats/yaml';
 import { reregister } from '../join/join-other';
 import { kubeadmPhase, PHASE_CONFIG, phaseConfiguration } from './kubeadm-init';
 

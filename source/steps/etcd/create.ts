@@ -19,7 +19,7 @@ import type { Master } from '../../inputs/master';
 import type { Settings } from '../../inputs/settings';
 import { memberOf, peerUrl } from '../../kubernetes/etcd/cluster';
 import { etcdManifests } from '../../kubernetes/etcd/manifests';
-import { templateText } from '../../kubernetes/yaml';
+import { templateText } from '../../kubernetes/templates';
 import { runtimeOf } from '../../runtime';
 import type { Runtime } from '../../runtime/runtime';
 

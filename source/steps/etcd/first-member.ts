@@ -32,7 +32,8 @@ import {
   runningText,
 } from '../../kubernetes/etcd/manifests';
 import { etcdTimingFlags, etcdTimingsIn } from '../../kubernetes/kubeadm/timings';
-import { fromYaml, toYaml, fillTemplate } from '../../kubernetes/yaml';
+import { fromYaml, toYaml } from '../../formats/yaml';
+import { fillTemplate } from '../../kubernetes/templates';
 import { runtimeOf } from '../../runtime';
 import { dataLost, isLost } from './create';
 import { cgroupDriver } from '../control-plane/kubeadm-config';

@@ -24,7 +24,8 @@ import { clusterPodRuns, swapJob, swapName, swapPath } from '../../kubernetes/et
 import { deleteJob } from '../../kubernetes/masters/job';
 import { giveTurn } from '../../kubernetes/masters/secret';
 import { staticPodName } from '../../kubernetes/api/names';
-import { toYaml, templateText } from '../../kubernetes/yaml';
+import { toYaml } from '../../formats/yaml';
+import { templateText } from '../../kubernetes/templates';
 import { create, manifestFile } from '../shared/manifest-step';
 import { awaitMembers, turnOf, type MemberAddition } from './member-addition';
 import { awaitSwap, jobState, swapsEnd, swapSucceeded } from './swap-job';

@@ -29,7 +29,7 @@ import { CLUSTER_INFO_MAP, kubeadmConfig, phaseCommand } from '../../kubernetes/
 import { kubeconfigServer, clusterInfoSignature, signatureKey } from '../../kubernetes/kubeadm/kubeconfig';
 import { askNodes } from '../../kubernetes/masters/node';
 import { mergePatch } from '../../kubernetes/api/objects';
-import { toYaml } from '../../kubernetes/yaml';
+import { toYaml } from '../../formats/yaml';
 import { parseCertificate } from '../../pki/parse';
 import { runtimeOf } from '../../runtime';
 import { factsFor } from '../../versions/table';

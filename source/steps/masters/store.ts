@@ -38,7 +38,7 @@ import {
 } from '../../kubernetes/etcd/manifests';
 import { ownCopy, CONFIG_WITHOUT_TOKEN, ownDirectories } from '../../kubernetes/masters/files';
 import { attemptOf, masterSecret } from '../../kubernetes/masters/secret';
-import { toYaml } from '../../kubernetes/yaml';
+import { toYaml } from '../../formats/yaml';
 import { mastersCurrent } from '../stored-files/masters-daemon';
 import { isStored, addressChangeOf, storeChange, type StoredChange } from '../stored-files/store-masters';
 import type { Replacement, Readd } from './replacement';

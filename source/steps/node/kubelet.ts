@@ -18,7 +18,7 @@ import {
 } from '../../hosts/paths';
 import type { Settings } from '../../inputs/settings';
 import { platformHere } from '../../inputs/vip';
-import { templateText, fillTemplate } from '../../kubernetes/yaml';
+import { templateText, fillTemplate } from '../../kubernetes/templates';
 import { runtimeOf } from '../../runtime';
 import {
   COMMENTS,

@@ -16,7 +16,7 @@ import type { Settings } from '../../inputs/settings';
 import { runKubectl } from '../../kubernetes/api/api';
 import { allMasters } from '../../kubernetes/kubeadm/api-endpoint';
 import { askNodes, ofMasters } from '../../kubernetes/masters/node';
-import { templateText } from '../../kubernetes/yaml';
+import { templateText } from '../../kubernetes/templates';
 import { packageRoot, product, programFile } from '../../package-root';
 import { DAY_MINUTES } from '../../pki/holds';
 import { compareVersions } from '../../versions/table';

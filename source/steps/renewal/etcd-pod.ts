@@ -14,7 +14,7 @@ import { quorumWhileStopped } from '../../kubernetes/etcd/cluster';
 import { isPodManifest } from '../../kubernetes/etcd/manifests';
 import { masterJob, deleteJob, jobPath } from '../../kubernetes/masters/job';
 import { etcdPodListing, jobName } from '../../kubernetes/api/names';
-import { toYaml } from '../../kubernetes/yaml';
+import { toYaml } from '../../formats/yaml';
 import { handVipOver } from '../vip/hand-vip-over';
 import { create } from '../shared/manifest-step';
 import { storeChange } from '../stored-files/store-masters';

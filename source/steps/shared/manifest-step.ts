@@ -16,7 +16,7 @@ import {
   withoutAppliedCopy,
   type KubeObject,
 } from '../../kubernetes/api/objects';
-import { toYaml } from '../../kubernetes/yaml';
+import { toYaml } from '../../formats/yaml';
 
 const APPLY_TIMEOUT_MS = 5 * 60_000;
 

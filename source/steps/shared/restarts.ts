@@ -13,7 +13,7 @@ import { hashIn } from '../../kubernetes/masters/keepalived';
 import { keyOf } from '../../kubernetes/masters/files';
 import { isReporting, masterReport } from '../../kubernetes/masters/node';
 import { SYSTEM_PODS } from '../../kubernetes/api/names';
-import { fromYaml } from '../../kubernetes/yaml';
+import { fromYaml } from '../../formats/yaml';
 import { podShows } from './master-condition';
 
 const RESTART_TIMEOUT_MS = 10 * 60_000;

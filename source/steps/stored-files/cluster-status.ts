@@ -7,7 +7,7 @@ import { askApi, dataIn, patchObject } from '../../kubernetes/api/api';
 import { allMasters } from '../../kubernetes/kubeadm/api-endpoint';
 import { KUBEADM_CONFIG_MAP } from '../../kubernetes/kubeadm/kubeadm-config';
 import { askNodes } from '../../kubernetes/masters/node';
-import { fromYaml, toYaml } from '../../kubernetes/yaml';
+import { fromYaml, toYaml } from '../../formats/yaml';
 
 interface ClusterStatus {
   readonly apiEndpoints?: Readonly<Record<string, unknown>>;

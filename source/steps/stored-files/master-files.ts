@@ -13,7 +13,7 @@ import { allMasters } from '../../kubernetes/kubeadm/api-endpoint';
 import { etcdManifests, withLocalEtcd } from '../../kubernetes/etcd/manifests';
 import { keepalivedFiles } from '../../kubernetes/masters/keepalived';
 import { CONFIG_WITHOUT_TOKEN, etcdCopy, OWN_TEXTS, ownCopy } from '../../kubernetes/masters/files';
-import { fromYaml, toYaml } from '../../kubernetes/yaml';
+import { fromYaml, toYaml } from '../../formats/yaml';
 
 /** The other masters' files except certificates: kubeadm's from this host with their own addresses, keepalived's, and all masters' etcd manifests. */
 export function masterFiles(settings: Settings, master: Master): Step {

@@ -17,7 +17,7 @@ import {
 } from '../../kubernetes/masters/objects';
 import { KUBE_SYSTEM } from '../../kubernetes/api/names';
 import { nodesOf } from '../../kubernetes/api/objects';
-import { templateText } from '../../kubernetes/yaml';
+import { templateText } from '../../kubernetes/templates';
 import { manifestStep } from '../shared/manifest-step';
 
 /**

@@ -7,7 +7,8 @@ import type { Master } from '../../inputs/master';
 import { runKubectl } from '../../kubernetes/api/api';
 import { masterJob, deleteJob, jobSucceeded } from '../../kubernetes/masters/job';
 import { jobName, KUBE_SYSTEM } from '../../kubernetes/api/names';
-import { templateText, toYaml } from '../../kubernetes/yaml';
+import { templateText } from '../../kubernetes/templates';
+import { toYaml } from '../../formats/yaml';
 import { create } from '../shared/manifest-step';
 
 /** A kubelet that reached the API over the VIP needs half a minute to notice that the VIP has moved. Only then does it report that the Job has finished. */

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { contextChecks, contextFinding } from '../../../source/cluster/certificates/admin-context';
 import { ADMIN_CONF } from '../../../source/hosts/paths';
 import { embeddedPair, kubeconfigServer, withServer } from '../../../source/kubernetes/kubeadm/kubeconfig';
-import { toYaml } from '../../../source/kubernetes/yaml';
+import { toYaml } from '../../../source/formats/yaml';
 import { FakeHost } from '../../support/fake-host';
 
 /** As kubectl writes it: sorted by names. */

@@ -1,7 +1,7 @@
 import { ResetHost } from '../../commands/reset/reset-host';
 import { etcdPod } from '../../../source/kubernetes/etcd/manifests';
 import { OWN_TIMINGS } from '../../../source/inputs/timings';
-import { toYaml } from '../../../source/kubernetes/yaml';
+import { toYaml } from '../../../source/formats/yaml';
 
 export const MANIFESTS = '/etc/kubernetes/manifests';
 const PKI = '/etc/kubernetes/pki/etcd';

@@ -1,7 +1,7 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { cisLines, examineCis, type CisReport } from '../../../source/commands/doctor/cis';
 import { kubeadmConfig } from '../../../source/kubernetes/kubeadm/kubeadm-config';
-import { fromYaml, toYaml } from '../../../source/kubernetes/yaml';
+import { fromYaml, toYaml } from '../../../source/formats/yaml';
 import { settings as settingsOf } from '../../inputs/load-settings';
 import { FakeHost } from '../../support/fake-host';
 import { installed, type Installed } from '../readd/installed';

@@ -1,7 +1,7 @@
 import { createPublicKey } from 'node:crypto';
 import type { Command, HttpOutcome, HttpRequest } from '../../../source/engine/host';
 import { pathOf, type KubeObject } from '../../../source/kubernetes/api/objects';
-import { fromYaml, toYaml } from '../../../source/kubernetes/yaml';
+import { fromYaml, toYaml } from '../../../source/formats/yaml';
 import { makeCertificate, type MadeCertificate } from '../../../source/pki/make';
 import { FakeHost, type Answer } from '../../support/fake-host';
 import { mergeInto } from '../../support/merge-patch';

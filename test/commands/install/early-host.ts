@@ -1,7 +1,7 @@
 import { configurationIn } from '../../../source/cluster/record/configuration';
 import type { Command } from '../../../source/engine/host';
 import { pathOf, type KubeObject } from '../../../source/kubernetes/api/objects';
-import { fromYaml } from '../../../source/kubernetes/yaml';
+import { fromYaml } from '../../../source/formats/yaml';
 import type { Answer } from '../../support/fake-host';
 import { ClusterHost, MASTER } from './cluster-host';
 import { COMPONENTS, hasPod, initObjects, merged, PATHS } from './kubeadm-stand-in';

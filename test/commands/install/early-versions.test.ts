@@ -9,7 +9,7 @@ import { flannelObjects } from '../../../source/kubernetes/addons/flannel';
 import { kubeadmConfig } from '../../../source/kubernetes/kubeadm/kubeadm-config';
 import { corednsObjects } from '../../../source/kubernetes/addons/own-coredns';
 import { tillerObjects } from '../../../source/kubernetes/addons/tiller';
-import { toYaml } from '../../../source/kubernetes/yaml';
+import { toYaml } from '../../../source/formats/yaml';
 import { settings as settingsOf } from '../../inputs/load-settings';
 import { unknownToApi } from '../../support/api-types';
 import { apply, ordered } from '../../support/apply';

@@ -6,7 +6,7 @@ import { Failure } from '../../../source/engine/failure';
 import { CLUSTER_CA, TILLER_CA, TILLER_SERVER } from '../../../source/hosts/paths';
 import { kubeadmConfig } from '../../../source/kubernetes/kubeadm/kubeadm-config';
 import { masterFilesOf } from '../../../source/kubernetes/masters/files';
-import { fromYaml } from '../../../source/kubernetes/yaml';
+import { fromYaml } from '../../../source/formats/yaml';
 import { settings as settingsOf } from '../../inputs/load-settings';
 import { FakeHost } from '../../support/fake-host';
 import { apply } from '../../support/apply';

@@ -4,7 +4,7 @@ import type { Change } from '../../../source/engine/change';
 import type { Command, HttpOutcome } from '../../../source/engine/host';
 import type { Step } from '../../../source/engine/step';
 import { pathOf, type KubeObject } from '../../../source/kubernetes/api/objects';
-import { fromYaml, toYaml } from '../../../source/kubernetes/yaml';
+import { fromYaml, toYaml } from '../../../source/formats/yaml';
 import { makeCertificate } from '../../../source/pki/make';
 import type { Master } from '../../../source/inputs/master';
 import { FakeHost, type Answer } from '../../support/fake-host';

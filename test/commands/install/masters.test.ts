@@ -9,7 +9,7 @@ import { storeMasters } from '../../../source/steps/stored-files/store-masters';
 import type { Step } from '../../../source/engine/step';
 import type { Settings } from '../../../source/inputs/settings';
 import { mastersObjects } from '../../../source/kubernetes/masters/objects';
-import { toYaml } from '../../../source/kubernetes/yaml';
+import { toYaml } from '../../../source/formats/yaml';
 import { lookedUpHost, settings as settingsOf } from '../../inputs/load-settings';
 import { FakeHost } from '../../support/fake-host';
 import { apply, MASTER, MastersHost, planned, STATE, TOKEN } from './masters-host';

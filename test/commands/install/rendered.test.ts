@@ -12,7 +12,7 @@ import { joinConfiguration } from '../../../source/kubernetes/kubeadm/kubeadm-jo
 import { mastersObjects } from '../../../source/kubernetes/masters/objects';
 import type { KubeObject } from '../../../source/kubernetes/api/objects';
 import { tillerObjects } from '../../../source/kubernetes/addons/tiller';
-import { fromYaml, toYaml } from '../../../source/kubernetes/yaml';
+import { fromYaml, toYaml } from '../../../source/formats/yaml';
 import { factsFor, MINORS as ALL } from '../../../source/versions/table';
 import { settings as settingsOf } from '../../inputs/load-settings';
 import { unknownToApi } from '../../support/api-types';

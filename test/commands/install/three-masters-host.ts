@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import type { Command, HttpOutcome, HttpRequest } from '../../../source/engine/host';
 import { pathOf, type KubeObject } from '../../../source/kubernetes/api/objects';
-import { fromYaml } from '../../../source/kubernetes/yaml';
+import { fromYaml } from '../../../source/formats/yaml';
 import type { Answer } from '../../support/fake-host';
 import { mergeInto } from '../../support/merge-patch';
 import { ClusterHost } from './cluster-host';

@@ -5,7 +5,7 @@ import type { Master } from '../../../source/inputs/master';
 import type { DaemonSet } from '../../../source/kubernetes/masters/objects';
 import { marked, nodesOf } from '../../../source/kubernetes/api/objects';
 import { tillerObjects } from '../../../source/kubernetes/addons/tiller';
-import { toYaml } from '../../../source/kubernetes/yaml';
+import { toYaml } from '../../../source/formats/yaml';
 import { MASTERS } from '../install/etcd-host';
 import { installed, type Installed } from '../readd/installed';
 import { remove, threeMasters } from './grow-host';

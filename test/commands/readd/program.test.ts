@@ -5,7 +5,7 @@ import { readdOf } from '../../../source/steps/masters/replacement';
 import { readRecord } from '../../../source/cluster/record/record';
 import { readdStages } from '../../../source/steps/masters';
 import type { DaemonSet } from '../../../source/kubernetes/masters/objects';
-import { templateText } from '../../../source/kubernetes/yaml';
+import { templateText } from '../../../source/kubernetes/templates';
 import { apply } from '../../support/apply';
 import { MASTERS } from '../install/etcd-host';
 import { installed, type Installed } from './installed';

@@ -2,7 +2,7 @@ import type { Command, HttpOutcome } from '../../../source/engine/host';
 import { keyOf } from '../../../source/kubernetes/masters/files';
 import { mastersObjects } from '../../../source/kubernetes/masters/objects';
 import { pathOf, type KubeObject } from '../../../source/kubernetes/api/objects';
-import { fromYaml } from '../../../source/kubernetes/yaml';
+import { fromYaml } from '../../../source/formats/yaml';
 import { sha256 } from '../../../source/engine/digest';
 import { KEEPALIVED_CONFIGURATION } from '../../../source/hosts/paths';
 import type { Master } from '../../../source/inputs/master';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { etcdManifests } from '../../../source/kubernetes/etcd/manifests';
-import { fromYaml } from '../../../source/kubernetes/yaml';
+import { fromYaml } from '../../../source/formats/yaml';
 import type { Readd } from '../../../source/steps/masters/replacement';
 import { readdStore } from '../../../source/steps/masters/store';
 import { settings as settingsOf } from '../../inputs/load-settings';

@@ -6,7 +6,7 @@ import type { Step } from '../../../source/engine/step';
 import { settingsWith } from '../../steps/node/el7';
 import type { Command } from '../../../source/engine/host';
 import { OWN_TIMINGS } from '../../../source/inputs/timings';
-import { toYaml } from '../../../source/kubernetes/yaml';
+import { toYaml } from '../../../source/formats/yaml';
 import { etcdPod } from '../../../source/kubernetes/etcd/manifests';
 import { apply, type Before } from '../../support/apply';
 import type { Answer } from '../../support/fake-host';

@@ -7,7 +7,7 @@ import { ETCD_CLUSTER_MANIFEST, ETCDCTL, MANIFESTS } from '../../../source/hosts
 import type { Arguments } from '../../../source/installer';
 import { etcdManifests, runningText } from '../../../source/kubernetes/etcd/manifests';
 import { withImage } from '../../../source/kubernetes/etcd/version';
-import { fromYaml } from '../../../source/kubernetes/yaml';
+import { fromYaml } from '../../../source/formats/yaml';
 import { apply } from '../../support/apply';
 import { MASTERS } from '../install/etcd-host';
 import type { Installed } from '../readd/installed';

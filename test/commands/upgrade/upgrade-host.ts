@@ -19,7 +19,7 @@ import { keyOf } from '../../../source/kubernetes/masters/files';
 import type { Master } from '../../../source/inputs/master';
 import type { Settings } from '../../../source/inputs/settings';
 import { Secret } from '../../../source/engine/secret';
-import { fromYaml, toYaml } from '../../../source/kubernetes/yaml';
+import { fromYaml, toYaml } from '../../../source/formats/yaml';
 import { factsFor } from '../../../source/versions/table';
 import type { Installed } from '../readd/installed';
 import { RenewHost } from '../certs/renew-host';

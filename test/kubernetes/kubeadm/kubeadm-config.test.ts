@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { withLineup, withVip } from '../../../source/cluster/record/lineup';
 import { kubeadmPhases, phaseCommand } from '../../../source/kubernetes/kubeadm/kubeadm-config';
-import { fromYaml } from '../../../source/kubernetes/yaml';
+import { fromYaml } from '../../../source/formats/yaml';
 import { configurationOf } from '../../diagnosis/recorded';
 import { settings as settingsOf } from '../../inputs/load-settings';
 

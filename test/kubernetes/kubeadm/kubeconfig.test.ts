@@ -7,7 +7,7 @@ import {
   withClientPair,
   withTrust,
 } from '../../../source/kubernetes/kubeadm/kubeconfig';
-import { toYaml } from '../../../source/kubernetes/yaml';
+import { toYaml } from '../../../source/formats/yaml';
 
 const base64 = (text: string): string => Buffer.from(text).toString('base64');
 

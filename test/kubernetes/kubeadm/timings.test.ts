@@ -3,7 +3,7 @@ import { etcdManifests, firstEtcdManifest } from '../../../source/kubernetes/etc
 import { kubeadmConfig } from '../../../source/kubernetes/kubeadm/kubeadm-config';
 import { etcdQuotaIn, etcdTimingsIn, withEtcdTuning } from '../../../source/kubernetes/kubeadm/timings';
 import { OWN_TIMINGS } from '../../../source/inputs/timings';
-import { fromYaml } from '../../../source/kubernetes/yaml';
+import { fromYaml } from '../../../source/formats/yaml';
 import type { EtcdTimings, Settings } from '../../../source/inputs/settings';
 import { settings as settingsOf } from '../../inputs/load-settings';
 

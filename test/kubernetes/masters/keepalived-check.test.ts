@@ -12,7 +12,7 @@ import {
 } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
-import { fillTemplate } from '../../../source/kubernetes/yaml';
+import { fillTemplate } from '../../../source/kubernetes/templates';
 import { temporaryDirectory } from '../../support/temporary-directory';
 import { installedShells } from '../../support/shells';
 

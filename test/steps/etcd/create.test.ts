@@ -8,7 +8,7 @@ import { stages } from '../../../source/commands/install';
 import { leftovers } from '../../../source/preflight/leftovers';
 import { etcdCreate } from '../../../source/steps/etcd/create';
 import { FLUSH_FUNCTIONS } from '../../../source/hosts/flush';
-import { templateText } from '../../../source/kubernetes/yaml';
+import { templateText } from '../../../source/kubernetes/templates';
 import { settings as settingsOf } from '../../inputs/load-settings';
 import { apply, ordered } from '../../support/apply';
 import { temporaryDirectory } from '../../support/temporary-directory';

@@ -7,7 +7,7 @@ import { attemptFor, progressOf } from '../../../source/snapshots/attempt';
 import { findSources } from '../../../source/snapshots/sources';
 import { restoreStop } from '../../../source/steps/restore/keep';
 import type { Arguments } from '../../../source/installer';
-import { toYaml } from '../../../source/kubernetes/yaml';
+import { toYaml } from '../../../source/formats/yaml';
 import { answer } from '../../support/http-answer';
 import { configurationOf, recorded, recordOf } from '../../diagnosis/recorded';
 import { apply, APISERVER, CLUSTER, RestoreHost } from './restore-host';

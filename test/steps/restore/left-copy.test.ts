@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { templateText } from '../../../source/kubernetes/yaml';
+import { templateText } from '../../../source/kubernetes/templates';
 import { temporaryDirectory } from '../../support/temporary-directory';
 
 const LOCAL = new URL('../../../source/hosts/local.ts', import.meta.url).pathname;

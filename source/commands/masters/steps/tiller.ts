@@ -10,7 +10,7 @@ import { askApi, patchObject } from '../../../kubernetes/api/api';
 import type { DaemonSet } from '../../../kubernetes/masters/objects';
 import { isMarked, marked, nodesOf, type KubeObject } from '../../../kubernetes/api/objects';
 import { tillerAffinity, tillerObjects } from '../../../kubernetes/addons/tiller';
-import { toYaml } from '../../../kubernetes/yaml';
+import { toYaml } from '../../../formats/yaml';
 import { manifestFile } from '../../../steps/shared/manifest-step';
 
 /**

@@ -32,7 +32,7 @@ import {
   PROXY_MAP,
 } from '../../../kubernetes/kubeadm/kubeadm-config';
 import { CONFIG_WITHOUT_TOKEN } from '../../../kubernetes/masters/files';
-import { toYaml } from '../../../kubernetes/yaml';
+import { toYaml } from '../../../formats/yaml';
 import { configuredFlags } from '../configured-flags';
 import { configuredWith, upgradedConfiguration, upgradedRecord, type Upgrade } from '../upgrade';
 import { handVipOver } from '../../../steps/vip/hand-vip-over';

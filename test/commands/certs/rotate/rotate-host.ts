@@ -18,7 +18,7 @@ import { MASTERS_DAEMON_PATH } from '../../../../source/kubernetes/masters/objec
 import { clientCertificate, trustedCas } from '../../../../source/kubernetes/kubeadm/kubeconfig';
 import type { KubeObject } from '../../../../source/kubernetes/api/objects';
 import { MARK_ANNOTATION, markIn } from '../../../../source/kubernetes/masters/renewal-mark';
-import { fromYaml } from '../../../../source/kubernetes/yaml';
+import { fromYaml } from '../../../../source/formats/yaml';
 import { certificatesIn, isSignedBy, parseKey } from '../../../../source/pki/parse';
 import { answer } from '../../../support/http-answer';
 import { MASTERS } from '../../install/etcd-host';

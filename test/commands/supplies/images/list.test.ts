@@ -8,7 +8,7 @@ import { keepalivedFiles } from '../../../../source/kubernetes/masters/keepalive
 import { kubeadmConfig } from '../../../../source/kubernetes/kubeadm/kubeadm-config';
 import { mastersObjects } from '../../../../source/kubernetes/masters/objects';
 import { tillerObjects } from '../../../../source/kubernetes/addons/tiller';
-import { toYaml } from '../../../../source/kubernetes/yaml';
+import { toYaml } from '../../../../source/formats/yaml';
 import { parseImage } from '../../../../source/inputs/images';
 import { KUBE_IMAGES } from '../../../../source/inputs/variables';
 import { neededImages, usedImages } from '../../../../source/registry/needed';

@@ -17,7 +17,8 @@ import { listCondition, runKubectl, type Metadata, type Node } from '../../../..
 import { masterJob } from '../../../../kubernetes/masters/job';
 import { askNodes, isReady } from '../../../../kubernetes/masters/node';
 import { KUBE_SYSTEM, jobName } from '../../../../kubernetes/api/names';
-import { templateText, toYaml } from '../../../../kubernetes/yaml';
+import { templateText } from '../../../../kubernetes/templates';
+import { toYaml } from '../../../../formats/yaml';
 import { clientSpec } from '../../../../steps/certificates/etcd-certificates';
 import { create } from '../../../../steps/shared/manifest-step';
 import { POD_TIMEOUT_MS } from '../../../../steps/renewal/control-plane';

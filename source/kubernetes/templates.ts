@@ -1,22 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { dump, loadAll } from 'js-yaml';
 import { packageRoot } from '../package-root';
-
-/** Writes documents as a YAML stream, with the keys in their order and without line folding, so that the same objects always result in the same bytes. */
-export function toYaml(...documents: readonly object[]): string {
-  return documents.map(document => dump(document, { lineWidth: -1, noRefs: true })).join('---\n');
-}
-
-/** Parses the documents of a YAML stream; undefined if it is invalid (for example a truncated file). */
-export function fromYaml(text: string): readonly unknown[] | undefined {
-  try {
-    // Of two equal keys the last one counts, as for the kubelet (sigs.k8s.io/yaml, YAMLToJSON).
-    return loadAll(text, { json: true });
-  } catch {
-    return undefined;
-  }
-}
 
 /** Returns a file below templates/ unchanged: for scripts that contain {{…}} themselves. */
 export function templateText(file: string): string {
