@@ -20,7 +20,7 @@ export const COMMANDS: Commands = {
     manner: 'asks',
     flags: ['yes', 'output', 'bundle', ...SITE, ...SSH],
     screens: { command: 'install', opens: 'questions' },
-    recipe: async () => (await import('./install/recipe')).installRecipe,
+    recipe: async () => (await import('./install/lazy-recipe')).lazyInstallRecipe,
   },
   plan: {
     summary: 'show every step and change without making them',
@@ -28,7 +28,7 @@ export const COMMANDS: Commands = {
     usage: '[flags]',
     manner: 'prints',
     flags: ['yes', 'output', 'bundle', ...SITE, ...SSH],
-    recipe: async () => (await import('./install/recipe')).installRecipe,
+    recipe: async () => (await import('./install/lazy-recipe')).lazyInstallRecipe,
     run: (args, context, table) => table.start({ ...args, planOnly: true }, context),
   },
   prepare: {
@@ -93,7 +93,7 @@ export const COMMANDS: Commands = {
     menu: 'List the certificates, nearest expiry first',
     manner: 'prints',
     flags: ['output'],
-    run: async (args, context) => (await import('./certs/list')).certs(args, context),
+    run: async ({ output }, context) => (await import('./certs/list')).listCertificates({ output }, context),
   },
   nodes: {
     summary: 'list all nodes and their problems; exit code 1 if there are any',
@@ -147,8 +147,8 @@ export const COMMANDS: Commands = {
     hosts: 'this one',
     menu: 'Renew certificates that expire soon',
     screens: { command: 'certs renew', opens: 'plan' },
-    recipe: async () => (await import('./certs/renew')).renewRecipe,
-    run: async (...all) => (await import('./certs/start-renewal')).renewCertificates(...all),
+    recipe: async () => (await import('./certs/renew/recipe')).renewRecipe,
+    run: async (...all) => (await import('./certs/renew/start')).renewCertificates(...all),
   },
   'certs rotate-ca': {
     summary: 'replace the CAs of the cluster and of etcd, in three runs; shows the plan first',

@@ -89,7 +89,7 @@ export function requireRoot({ root }: Pick<ProcessContext, 'root'>, why: string)
 
 /** Prints what a command has found: one JSON object, or lines. Those may quote a node, so they get no control characters. */
 export function printResult(
-  { output }: Arguments,
+  { output }: Pick<Arguments, 'output'>,
   { print }: Pick<ProcessContext, 'print'>,
   found: object,
   lines: readonly string[],

@@ -2,7 +2,6 @@ import { createElement } from 'react';
 import { beforeAll, expect, it } from 'vitest';
 import { canAskEtcd } from '../../source/cluster/certificates/certificates';
 import { examine } from '../../source/diagnosis/examine';
-import { renewalWork } from '../../source/commands/certs/renew';
 import { ETCD_CA, ETCD_CLIENT, ETCD_HEALTH_CHECK, ADMINISTRATOR, type Pair } from '../../source/hosts/paths';
 import { diagnosisLines } from '../../source/renderers/diagnosis-text';
 import { toText } from '../../source/screens/components/to-text';
@@ -11,6 +10,7 @@ import { apply } from '../support/apply';
 import { certified } from '../commands/certs/certified';
 import type { Installed } from '../commands/readd/installed';
 import { ReaddHost } from '../commands/readd/readd-host';
+import { renewalWork } from '../commands/certs/work';
 
 const { certPath, keyPath } = ETCD_HEALTH_CHECK;
 const LOG = '/var/lib/etcd/member/wal/0000000000000000-0000000000000000.wal';

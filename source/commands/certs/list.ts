@@ -16,8 +16,12 @@ import { COLUMNS, wrapped } from '../../renderers/texts';
 import { table } from '../../engine/format';
 import { printResult, type ProcessContext, requireRoot } from '../../run/process-context';
 
+export interface ListRequest {
+  readonly output: Arguments['output'];
+}
+
 /** Prints all certificates that this host can list. Returns 1 if one is damaged, has expired or expires soon. */
-export async function certs(args: Arguments, context: ProcessContext): Promise<number> {
+export async function listCertificates(request: ListRequest, context: ProcessContext): Promise<number> {
   requireRoot(context, 'Only root can read all certificates: some are in files that also contain a key.');
   const now = new Date();
   const found = await allCertificates(new LocalHost(), now);
@@ -28,7 +32,7 @@ export async function certs(args: Arguments, context: ProcessContext): Promise<n
       hint: 'Run the same command on a master.',
     });
   }
-  printResult(args, context, found, certificateLines(found, now));
+  printResult(request, context, found, certificateLines(found, now));
   const isValid = found.damaged === undefined && found.certificates.every(({ status }) => status === 'valid');
   return isValid ? EXIT.done : EXIT.failed;
 }

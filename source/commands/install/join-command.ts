@@ -78,7 +78,7 @@ export async function printJoinCommand(options: {
   return EXIT.done;
 }
 
-/** The same on this host. */
+/** The command `join-command`: prints the join command of the cluster on this host. */
 export async function joinCommand(
   args: Arguments,
   context: ProcessContext,

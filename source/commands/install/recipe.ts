@@ -1,75 +1,74 @@
+import { etcdMembers } from '../../cluster/observers/etcd-members';
+import { masters } from '../../cluster/observers/masters';
+import { missingAddress, readRecord } from '../../cluster/record/record';
 import { Failure } from '../../engine/failure';
+import type { Master } from '../../inputs/master';
+import { masterHere } from '../../inputs/own-address';
+import type { Settings } from '../../inputs/settings';
 import type { Recipe } from '../../installer';
+import { checks, checksOver } from '../../preflight';
+import { nodeSettings } from '../../preflight/node-settings';
+import { recipe } from '../../run/recipe';
+import { isLastMasterUnstored, storeLastMaster } from '../../steps/control-plane/store-single-master';
+import { planNotes, summarize } from '../../steps/verify/summary';
+import { joinStages, prepareStages, stages } from './index';
 
-/** Creates a cluster on this host. The steps are loaded only here, so that --help and errors stay fast. */
-export const installRecipe: Recipe = {
+/** The settings contain all that the operator asks of these commands. */
+const noRequest = (): undefined => undefined;
+
+interface MasterState {
+  readonly settings: Settings;
+  readonly here: Master;
+}
+
+interface InstallState extends MasterState {
+  /** This is the last of several masters, and the cluster has lost its stored files. */
+  readonly isUnstored: boolean;
+}
+
+/** Creates a cluster on this host. */
+export const installRecipe: Recipe = recipe<undefined, InstallState>({
   command: 'install',
-  async checks(settings, others) {
-    const { checks, checksOver } = await import('../../preflight');
-    return [...checks(settings, 'install'), ...checksOver(settings, others)];
+  request: noRequest,
+  async examine(settings, host) {
+    const here = await masterHere(host, settings);
+    return { settings, here, isUnstored: await isLastMasterUnstored(host, settings, here) };
   },
-  async work(settings, host) {
-    const [
-      { stages },
-      { storeLastMaster },
-      { masterHere },
-      { summarize, planNotes },
-      { etcdMembers },
-      { masters },
-    ] = await Promise.all([
-      import('./index'),
-      import('../../steps/control-plane/store-single-master'),
-      import('../../inputs/own-address'),
-      import('../../steps/verify/summary'),
-      import('../../cluster/observers/etcd-members'),
-      import('../../cluster/observers/masters'),
-    ]);
-    const master = await masterHere(host, settings);
-    return {
-      stages: stages(settings, master, await storeLastMaster(host, settings, master)),
-      observers: [
-        etcdMembers([master, ...settings.others]),
-        ...(settings.others.length === 0 ? [] : [masters(settings, master)]),
-      ],
-      summarize: () => summarize(host, settings, master),
-      notes: planNotes(settings),
-    };
-  },
-};
+  checks: (settings, _, others) => [...checks(settings, 'install'), ...checksOver(settings, others)],
+  plan: ({ settings, here, isUnstored }) => ({
+    stages: stages(settings, here, isUnstored ? storeLastMaster(settings, here) : []),
+    observers: [
+      etcdMembers([here, ...settings.others]),
+      ...(settings.others.length === 0 ? [] : [masters(settings, here)]),
+    ],
+    summarize: host => summarize(host, settings, here),
+    notes: planNotes(settings),
+  }),
+});
 
 /** Only prepares the host, for the nodes' machine image. */
-export const prepareRecipe: Recipe = {
+export const prepareRecipe: Recipe = recipe<undefined, Settings>({
   command: 'prepare',
-  async checks(settings) {
-    const [{ checks }, { nodeSettings }] = await Promise.all([
-      import('../../preflight'),
-      import('../../preflight/node-settings'),
-    ]);
-    return [...checks(settings, 'prepare'), nodeSettings(settings)];
-  },
-  async work(settings) {
-    const { prepareStages } = await import('./index');
-    return { stages: prepareStages(settings) };
-  },
-};
+  request: noRequest,
+  examine: settings => Promise.resolve(settings),
+  checks: settings => [...checks(settings, 'prepare'), nodeSettings(settings)],
+  plan: settings => ({ stages: prepareStages(settings) }),
+});
 
 /** Updates the join command if its token has expired. There are no checks, because it changes nothing else. */
-export const joinRecipe: Recipe = {
+export const joinRecipe: Recipe = recipe<undefined, MasterState>({
   command: 'join-command',
   registry: 'optional',
-  checks: () => Promise.resolve([]),
-  async work(settings, host) {
-    const [{ joinStages }, { masterHere }, { missingAddress, readRecord }] = await Promise.all([
-      import('./index'),
-      import('../../inputs/own-address'),
-      import('../../cluster/record/record'),
-    ]);
+  request: noRequest,
+  async examine(settings, host) {
     // kubeadm refuses a configuration for another version, such as the default one, or that from before an upgrade.
     const record = await readRecord(host);
-    const fault = record && (await missingAddress(host, record));
+    if (record === undefined) return { settings, here: await masterHere(host, settings) };
+    const fault = await missingAddress(host, record);
+    // Thrown, because a refused plan has no changes, which printJoinCommand takes for a valid join command.
     if (fault !== undefined) throw new Failure(fault);
-    return {
-      stages: joinStages(record?.settings ?? settings, record?.here ?? (await masterHere(host, settings))),
-    };
+    return record;
   },
-};
+  checks: () => [],
+  plan: ({ settings, here }) => ({ stages: joinStages(settings, here) }),
+});

@@ -28,16 +28,20 @@ export function storeSingleMaster(
   );
 }
 
-/** The steps that store the files of the last of several masters again; none unless the API says that they are missing. */
-export async function storeLastMaster(
+/** Whether this is the last of several masters, and the API says that its stored files are missing. */
+export async function isLastMasterUnstored(
   host: HostReader,
   settings: Settings,
   here: Master,
-): Promise<readonly Step[]> {
-  if (settings.others.length > 0 || (await readRecord(host))?.reduced !== true) return [];
+): Promise<boolean> {
+  if (settings.others.length > 0 || (await readRecord(host))?.reduced !== true) return false;
   const stored = await findStored(host, apiAccess(here), here.hostname);
-  const isComplete = stored === undefined || (stored !== 'absent' && hasRecord(stored));
-  return isComplete ? [] : storeSingleMaster(settings, here, [keepEtcd(here)]);
+  return stored === 'absent' || (stored !== undefined && !hasRecord(stored));
+}
+
+/** Stores the files of the last of several masters again. */
+export function storeLastMaster(settings: Settings, here: Master): readonly Step[] {
+  return storeSingleMaster(settings, here, [keepEtcd(here)]);
 }
 
 /** Without this instruction, the DaemonSet would not restore a deleted etcd manifest. */

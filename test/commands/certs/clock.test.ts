@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { clock } from '../../../source/commands/certs/check';
+import { clock } from '../../../source/commands/certs/checks';
 import { FakeHost } from '../../support/fake-host';
 import { settings } from '../../inputs/load-settings';
 

@@ -1,7 +1,6 @@
 import { beforeAll, expect, it } from 'vitest';
 import { certificatesOn, damagedOn } from '../../../source/cluster/certificates/certificates';
-import { authorities } from '../../../source/commands/certs/check';
-import { renewalWork } from '../../../source/commands/certs/renew';
+import { authorities } from '../../../source/commands/certs/checks';
 import {
   ADMIN_CONF,
   ADMIN_KUBECONFIG,
@@ -15,6 +14,7 @@ import { planAndApply } from '../../support/apply';
 import type { Installed } from '../readd/installed';
 import { certified } from './certified';
 import { RenewHost } from './renew-host';
+import { renewalWork } from './work';
 
 let old: Installed;
 
@@ -48,7 +48,7 @@ it.each(['EACCES', undefined])(
       stages.flatMap(({ steps }) => steps),
       host,
     );
-    await summarize?.();
+    await summarize?.(host);
     const left = (await certificatesOn(host, new Date())).filter(({ status }) => status !== 'valid');
     const home = [ADMIN_KUBECONFIG, HELM_CLIENT.certPath];
     expect(left.map(({ place }) => place.path)).toEqual(code === undefined ? home : []);

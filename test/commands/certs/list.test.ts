@@ -2,10 +2,10 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import { allCertificates, type Certificates } from '../../../source/cluster/certificates/certificate-list';
 import { certificateLines } from '../../../source/commands/certs/list';
 import { parseArguments } from '../../../source/commands/parse';
-import { usesNamed } from '../../../source/commands/certs/renew';
 import type { Installed } from '../readd/installed';
 import { ReaddHost } from '../readd/readd-host';
 import { certified } from './certified';
+import { usesNamed } from '../../../source/commands/certs/renew/names';
 
 const DAY = 24 * 60 * 60 * 1000;
 

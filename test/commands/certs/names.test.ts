@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { usesNamed } from '../../../source/commands/certs/renew';
 import { operandsOf } from '../../../source/inputs/operand-forms';
+import { usesNamed } from '../../../source/commands/certs/renew/names';
 
 const uses = (...words) => usesNamed(operandsOf('certs renew', words)).uses;
 

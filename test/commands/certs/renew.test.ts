@@ -1,8 +1,7 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { CERTIFICATE_PLACES } from '../../../source/cluster/certificates/certificates';
-import { secretKeys } from '../../../source/commands/certs/check';
+import { secretKeys } from '../../../source/commands/certs/checks';
 import { RENEWAL_STARTED } from '../../../source/steps/renewal/own';
-import { renewalWork } from '../../../source/commands/certs/renew';
 import type { Step } from '../../../source/engine/step';
 import { stamp } from '../../../source/engine/format';
 import type { Arguments } from '../../../source/installer';
@@ -18,6 +17,7 @@ import { madeHere, nextRun } from '../readd/next-run';
 import { certified, endOf } from './certified';
 import { LEASE } from '../readd/readd-host';
 import { RenewHost } from './renew-host';
+import { renewalWork } from './work';
 
 const HARDENED = 'DOCKER_REGISTRY=10.0.0.5:5000\nHARDENING=yes\n';
 const DAY = 24 * 60 * 60 * 1000;

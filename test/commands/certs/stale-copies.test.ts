@@ -1,7 +1,6 @@
 import { expect, it } from 'vitest';
 import { readRecord } from '../../../source/cluster/record/record';
 import { stages } from '../../../source/commands/install';
-import { renewalWork } from '../../../source/commands/certs/renew';
 import { APISERVER_MANIFEST } from '../../../source/hosts/paths';
 import type { Arguments } from '../../../source/installer';
 import { keyOf, KEPT_TILLER } from '../../../source/kubernetes/masters/files';
@@ -9,6 +8,7 @@ import { apply, ordered, planAndApply } from '../../support/apply';
 import { madeHere } from '../readd/next-run';
 import { certified } from './certified';
 import { RenewHost } from './renew-host';
+import { renewalWork } from './work';
 
 const STEPS = /^(master-certificates|master-files|store-masters$)/;
 

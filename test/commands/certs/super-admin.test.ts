@@ -1,7 +1,6 @@
 import { beforeAll, expect, it } from 'vitest';
 import { certificatesOn } from '../../../source/cluster/certificates/certificates';
-import { authorities } from '../../../source/commands/certs/check';
-import { renewalWork } from '../../../source/commands/certs/renew';
+import { authorities } from '../../../source/commands/certs/checks';
 import { CLUSTER_CA, SUPER_ADMIN_CONF } from '../../../source/hosts/paths';
 import type { Arguments } from '../../../source/installer';
 import { makeCertificate } from '../../../source/pki/make';
@@ -9,6 +8,7 @@ import { apply } from '../../support/apply';
 import type { Installed } from '../readd/installed';
 import { certified } from './certified';
 import { RenewHost } from './renew-host';
+import { renewalWork } from './work';
 
 const SPEC = { certPath: '', keyPath: '', dnsNames: [], addresses: [], minutes: 365 * 1440 };
 const base64 = (text: string): string => Buffer.from(text).toString('base64');

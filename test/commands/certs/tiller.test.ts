@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest';
-import { renewalWork } from '../../../source/commands/certs/renew';
 import type { Arguments } from '../../../source/installer';
 import { KEPT_TILLER } from '../../../source/kubernetes/masters/files';
 import { planAndApply } from '../../support/apply';
 import { MASTERS } from '../install/etcd-host';
 import { certified, endOf } from './certified';
 import { RenewHost } from './renew-host';
+import { renewalWork } from './work';
 
 const DAY = 24 * 60 * 60 * 1000;
 

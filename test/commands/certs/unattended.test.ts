@@ -1,5 +1,5 @@
 import { beforeAll, expect, it, vi } from 'vitest';
-import { renewCertificates } from '../../../source/commands/certs/start-renewal';
+import { renewCertificates } from '../../../source/commands/certs/renew/start';
 import { LEASE_NAME } from '../../../source/steps/shared/lease-object';
 import type { ProcessContext } from '../../../source/run/process-context';
 import type { Installed } from '../readd/installed';

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import { renewalWork } from '../../../source/commands/certs/renew';
 import type { Arguments } from '../../../source/installer';
 import { certified } from './certified';
 import { RenewHost } from './renew-host';
+import { renewalWork } from './work';
 
 it("the command that renews a worker's certificate keeps its container runtime", async () => {
   const items = ['containerd://1.6.33', 'docker://20.10.24', 'containerd://1.7.24'].map(

@@ -1,11 +1,13 @@
 import { beforeAll, expect, it } from 'vitest';
 import { recordOf } from '../../../source/cluster/record/record';
 import { etcd } from '../../../source/steps/etcd/first-member';
-import { storeLastMaster } from '../../../source/steps/control-plane/store-single-master';
+import {
+  isLastMasterUnstored,
+  storeLastMaster,
+} from '../../../source/steps/control-plane/store-single-master';
 import { removedNotes } from '../../../source/steps/masters/removal';
 import { addRecipe } from '../../../source/commands/masters/recipe';
 import { restoreWork } from '../../../source/commands/readd/recipe';
-import { renewalWork } from '../../../source/commands/certs/renew';
 import {
   ETCD_CLUSTER_MANIFEST,
   KEPT_KUBEADM_CONFIG,
@@ -25,6 +27,7 @@ import { certified } from '../certs/certified';
 import { RenewHost } from '../certs/renew-host';
 import { backSteps, steps, UpgradeHost } from '../upgrade/upgrade-host';
 import { remove, stepsOf, threeMasters } from './grow-host';
+import { renewalWork } from '../certs/work';
 
 let made: Installed;
 let left: Installed;
@@ -99,14 +102,15 @@ it('an installation that changes the etcd of the last of several masters stores 
 it('an installation stores the files of the last of several masters again, but only if they are missing', async () => {
   const host = alone(new RenewHost(left));
   const { settings, here } = await recordOf(host);
-  expect(await storeLastMaster(host, settings, here)).toEqual([]);
+  expect(await isLastMasterUnstored(host, settings, here)).toBe(false);
   host.secrets.clear();
   host.turns.clear();
   host.put(KUBEADM_CONFIG, host.text(KEPT_KUBEADM_CONFIG) ?? '');
-  await apply(await storeLastMaster(host, settings, here), host);
+  expect(await isLastMasterUnstored(host, settings, here)).toBe(true);
+  await apply(storeLastMaster(settings, here), host);
   expect(host.kept('master1', `${PKI}/ca.key`)).toBe(host.text(`${PKI}/ca.key`));
   expect(host.turns.get('master1')).toBe('cluster');
-  expect(await storeLastMaster(host, settings, here)).toEqual([]);
+  expect(await isLastMasterUnstored(host, settings, here)).toBe(false);
 });
 
 it('the removal of a dead and a running master says what to do about each', () => {

@@ -3,7 +3,6 @@ import { installRecipe } from '../../../source/commands/install/recipe';
 import { addRecipe, removeRecipe } from '../../../source/commands/masters/recipe';
 import { migrateRecipe } from '../../../source/commands/migrate/recipe';
 import { readdRecipe } from '../../../source/commands/readd/recipe';
-import { renewRecipe } from '../../../source/commands/certs/renew';
 import { resetRecipe } from '../../../source/commands/reset';
 import { rollBackRecipe } from '../../../source/commands/restore/recipe';
 import { rotateRecipe } from '../../../source/commands/certs/rotate/recipe';
@@ -12,6 +11,7 @@ import { JOIN_WORKER } from '../../../source/hosts/paths';
 import type { Arguments, Recipe } from '../../../source/installer';
 import { installed, type Installed } from '../readd/installed';
 import { threeMasters } from './grow-host';
+import { renewRecipe } from '../../../source/commands/certs/renew/recipe';
 
 let made: Installed;
 

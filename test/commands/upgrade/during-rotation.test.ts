@@ -1,6 +1,5 @@
 import { beforeAll, expect, it } from 'vitest';
 import { readRecord } from '../../../source/cluster/record/record';
-import { rotationWork } from '../../../source/commands/certs/rotate/recipe';
 import { upgradeRecipe } from '../../../source/commands/upgrade/recipe';
 import { settingsAt } from '../../../source/commands/upgrade/upgrade';
 import { CLUSTER_CA, CLUSTER_SIGNER, STATIC_PODS } from '../../../source/hosts/paths';
@@ -10,6 +9,7 @@ import { MASTERS } from '../install/etcd-host';
 import type { Installed } from '../readd/installed';
 import { certified } from '../certs/certified';
 import { ofUpgrade, UpgradeHost } from './upgrade-host';
+import { rotationWork } from '../certs/work';
 
 const MANAGER = `${STATIC_PODS}/kube-controller-manager.yaml`;
 const NO_ARGUMENTS = {} as Arguments;

@@ -6,7 +6,6 @@ import { recordOf } from '../../../source/cluster/record/record';
 import type { Readd } from '../../../source/steps/masters/replacement';
 import { readdFiles, readdStore } from '../../../source/steps/masters/store';
 import { restoreWork } from '../../../source/commands/readd/recipe';
-import { renewalWork } from '../../../source/commands/certs/renew';
 import { RENEWAL_STARTED, renewExpired } from '../../../source/steps/renewal/own';
 import { restoreKeys } from '../../../source/steps/restore/keys';
 import { isMet } from '../../../source/engine/condition';
@@ -24,6 +23,7 @@ import type { Installed } from '../../commands/readd/installed';
 import { openedWith, stored } from '../../commands/restore/stored-secret';
 import { certified } from '../../commands/certs/certified';
 import { RenewHost } from '../../commands/certs/renew-host';
+import { renewalWork } from '../../commands/certs/work';
 
 const [HERE, OTHER, LOST] = MASTERS;
 const APISERVER = `${PKI}/apiserver.crt`;

@@ -6,17 +6,10 @@ import {
   TRUST_ANNOTATION,
 } from '../../../cluster/certificates/authorities';
 import { readRecord } from '../../../cluster/record/record';
-import { caution, check, ok, warning } from '../../../engine/check';
+import { check, ok, warning } from '../../../engine/check';
 import type { HostReader } from '../../../engine/host';
 import { listed } from '../../../engine/format';
-import { readTexts } from '../../../hosts/ask';
-import {
-  CLUSTER_CA,
-  KUBELET_CONFIG,
-  KUBELET_FLAGS,
-  KUBELET_SYSCONFIG,
-  TOKEN_DIRECTORY,
-} from '../../../hosts/paths';
+import { CLUSTER_CA, TOKEN_DIRECTORY } from '../../../hosts/paths';
 import type { Master } from '../../../inputs/master';
 import { askApi, items, LONG_LIST, type Pod } from '../../../kubernetes/api/api';
 
@@ -73,21 +66,3 @@ export const clients = check('clients', 'Pods with the old CA', async host => {
         restartText(behind),
       );
 });
-
-/** The runs replace only the kubelets' client certificates. A request for a serving certificate needs the site's approval. */
-export const servingCertificates = check(
-  'serving-certificates',
-  "The kubelets' serving certificates",
-  async host => {
-    const texts = await readTexts(host, [KUBELET_CONFIG, KUBELET_SYSCONFIG, KUBELET_FLAGS]);
-    const areSigned = /^serverTLSBootstrap: *true|^[^#\n]*--rotate-server-certificates(?!=false)/m.test(
-      texts.join('\n'),
-    );
-    if (!areSigned || commonPhase(await authoritiesOn(host)) !== 'sign')
-      return ok('this run does not affect them');
-    return caution(
-      'those that the old CA has signed are not valid after this run: clients that verify them lose logs, exec and metrics',
-      'Unless you have done so since the second run, on each node: `rm /var/lib/kubelet/pki/kubelet-server-current.pem && systemctl restart kubelet`. Then approve the requests: see `kubectl get csr`.',
-    );
-  },
-);

@@ -1,8 +1,6 @@
 import { beforeAll, expect, it } from 'vitest';
 import { noRotation } from '../../../../source/preflight/rotation';
 import { whyNotFromHere } from '../../../../source/steps/renewal/due';
-import { renewalWork } from '../../../../source/commands/certs/renew';
-import { rotationWork } from '../../../../source/commands/certs/rotate/recipe';
 import type { Rotation } from '../../../../source/commands/certs/rotate/rotation';
 import { rotateEnd } from '../../../../source/commands/certs/rotate/steps/authorities';
 import { CLUSTER_CA, CLUSTER_SIGNER, STATIC_PODS } from '../../../../source/hosts/paths';
@@ -12,6 +10,7 @@ import { MASTERS } from '../../install/etcd-host';
 import type { Installed } from '../../readd/installed';
 import { certified } from '../certified';
 import { RotateHost } from './rotate-host';
+import { rotationWork, renewalWork } from '../work';
 
 let installed: Installed;
 

@@ -1,8 +1,5 @@
 import { afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
 import { rotationPhase, TRUST_ANNOTATION } from '../../../../source/cluster/certificates/authorities';
-import { renewalWork } from '../../../../source/commands/certs/renew';
-import { servingCertificates } from '../../../../source/commands/certs/rotate/clients';
-import { rotationWork } from '../../../../source/commands/certs/rotate/recipe';
 import { Secret } from '../../../../source/engine/secret';
 import {
   KUBELET_CONFIG,
@@ -24,6 +21,8 @@ import type { Installed } from '../../readd/installed';
 import { madeHere, nextRun } from '../../readd/next-run';
 import { certified } from '../certified';
 import { RotateHost } from './rotate-host';
+import { servingCertificates } from '../../../../source/commands/certs/rotate/serving-certificates';
+import { rotationWork, renewalWork } from '../work';
 
 const CAS = [CLUSTER_CA, ETCD_CA, FRONT_PROXY_CA];
 
@@ -248,7 +247,7 @@ it('the summary says how to renew super-admin.conf on other masters, once the ne
     const { cert } = await makeCertificate({ ...spec, usage: 'ca', minutes: 60 });
     const before = host.text(ADMIN_CONF) ?? '';
     host.put(ADMIN_CONF, `    client-certificate-data: ${Buffer.from(cert).toString('base64')}\n`, 0o600);
-    const summary = await summarize?.();
+    const summary = await summarize?.(host);
     host.put(ADMIN_CONF, before, 0o600);
     return summary?.notes.join();
   };

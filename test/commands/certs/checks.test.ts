@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
-import { renewRecipe } from '../../../source/commands/certs/renew';
 import { rotateRecipe } from '../../../source/commands/certs/rotate/recipe';
 import { given } from '../../run/ports';
 import { certified } from './certified';
 import { RenewHost } from './renew-host';
+import { renewRecipe } from '../../../source/commands/certs/renew/recipe';
 
 it('the warning about a damaged key advises certs renew, except in certs renew', async () => {
   const made = await certified({ age: 0 });

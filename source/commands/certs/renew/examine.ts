@@ -1,0 +1,64 @@
+import { certificatesOn, NOT_VALID_YET } from '../../../cluster/certificates/certificates';
+import { storesFiles, type ClusterRecord } from '../../../cluster/record/record';
+import type { FailureReport } from '../../../engine/failure';
+import type { HostReader } from '../../../engine/host';
+import { type Renewal, keptFor, whySkipped } from '../../../steps/renewal/due';
+import { isTillerOverdue } from '../../../steps/renewal/tiller';
+import { readRenewal } from '../renewal';
+import { usesNamed } from './names';
+import { otherMasterNotes, workerNotes } from './notes';
+
+export interface RenewRequest {
+  /** Also renews the certificates that do not expire soon. */
+  readonly all: boolean;
+  /** Renews only these, by the names that `certs` lists. */
+  readonly certificates: readonly string[] | undefined;
+}
+
+export type RenewState =
+  | { readonly kind: 'refused'; readonly refused: FailureReport }
+  | { readonly kind: 'up-to-date'; readonly notes: readonly string[] }
+  | {
+      readonly kind: 'due';
+      readonly renewal: Renewal;
+      /** This master takes over tiller's certificate from a master that is gone. */
+      readonly takesTiller: boolean;
+      readonly notes: readonly string[];
+    };
+
+/** Finds out whether a certificate is due: on this host, or in the stored files of a master that can be reached. */
+export async function examineRenewal(
+  host: HostReader,
+  record: ClusterRecord,
+  { all, certificates }: RenewRequest,
+): Promise<RenewState> {
+  const includesTiller = certificates?.includes('tiller') ?? true;
+  const takesTiller = includesTiller && (await isTillerOverdue(host, record.here, new Date()));
+  const settings = { ...record.settings, tiller: record.settings.tiller || takesTiller };
+  const selection = { all, ...(certificates && usesNamed(certificates)) };
+  const { renewal, started, due } = await readRenewal(host, { ...record, settings }, selection);
+  const [notes, isDueInCluster] = await Promise.all([
+    otherMasterNotes(host, renewal),
+    hasDueStoredCertificate(host, renewal),
+  ]);
+  if (started || due > 0 || isDueInCluster || takesTiller)
+    return { kind: 'due', renewal, takesTiller, notes };
+  const early = (await certificatesOn(host, new Date())).some(({ status }) => status === 'not-valid-yet');
+  return {
+    kind: 'up-to-date',
+    notes: [
+      early ? NOT_VALID_YET : 'No certificate expires soon. To renew them anyway, use --all.',
+      ...notes,
+      ...(await workerNotes(host, renewal)),
+    ],
+  };
+}
+
+async function hasDueStoredCertificate(host: HostReader, renewal: Renewal): Promise<boolean> {
+  const others = renewal.blocked ? [] : renewal.settings.others;
+  const skipped = await Promise.all(others.map(one => whySkipped(host, renewal, one)));
+  // A master that is down for months must not cause a run every day.
+  const reached = others.filter((_, at) => skipped[at] === undefined);
+  const kept = await Promise.all([renewal.here, ...reached].map(one => keptFor(host, renewal, one, false)));
+  return storesFiles(renewal) && !renewal.blocked && kept.some(one => (one?.due.length ?? 0) > 0);
+}

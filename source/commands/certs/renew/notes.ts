@@ -1,0 +1,78 @@
+import { apiAccess } from '../../../cluster/access';
+import type { ClusterRecord } from '../../../cluster/record/record';
+import type { Summary } from '../../../engine/event';
+import { listed } from '../../../engine/format';
+import type { HostReader } from '../../../engine/host';
+import { quorumOf } from '../../../kubernetes/etcd/cluster';
+import { askNodes, isReady, reportsContainerd } from '../../../kubernetes/masters/node';
+import { RUNTIMES } from '../../../runtime';
+import { type Renewal, whySkipped } from '../../../steps/renewal/due';
+import { summarize } from '../../../steps/verify/summary';
+import { compareVersions } from '../../../versions/table';
+
+/** What the operator must do on the masters that this run cannot renew, in this order. */
+export async function otherMasterNotes(host: HostReader, renewal: Renewal): Promise<readonly string[]> {
+  const { settings, masters, blocked, here } = renewal;
+  const names = settings.others.map(({ hostname }) => hostname);
+  if (blocked) {
+    return [
+      `The certificates of the other masters have expired, too. Run "kube-el7-install certs renew" as root on ${listed(names)}, one after the other. etcd and the API answer again when ${quorumOf(masters.length)} of ${masters.length} masters are done.`,
+      `Then run it again on ${here.hostname}, to store its new certificates in the cluster.`,
+    ];
+  }
+  const why = await Promise.all(
+    settings.others.map(async other => ({ other, reason: await whySkipped(host, renewal, other) })),
+  );
+  return why.flatMap(({ other: { hostname }, reason }) =>
+    reason === undefined
+      ? []
+      : [
+          `${hostname} cannot be renewed from this host: ${reason}. Run "kube-el7-install certs renew" there, as root.`,
+        ],
+  );
+}
+
+/**
+ * A kubelet with an expired certificate registers again with a token;
+ * its pods keep running (cmd/kubeadm/app/cmd/phases/join/kubelet.go).
+ */
+export async function workerNotes(
+  host: HostReader,
+  { here, masters, settings }: ClusterRecord,
+): Promise<readonly string[]> {
+  const nodes = (await askNodes(host, apiAccess(here))) ?? [];
+  const workers = nodes.filter(
+    node => !isReady(node) && !masters.some(({ hostname }) => hostname === node.metadata.name),
+  );
+  return [false, true].flatMap(containerd => {
+    const names = workers
+      .filter(node => reportsContainerd(node) === containerd)
+      .map(({ metadata }) => metadata.name);
+    if (names.length === 0) return [];
+    const what = `${listed(names)}: not Ready. If this does not change, the kubelet's certificate has expired there, too.`;
+    // kubeadm join has phases from 1.14 on.
+    if (compareVersions(settings.kubeVersion, '1.14.0') < 0)
+      return [`${what} Reset each of these workers, and join it again.`];
+    return [
+      `${what} This command prints the one to run on each of these workers:`,
+      workerCommand(containerd),
+    ];
+  });
+}
+
+/** Only the kubelet's part of the join command. An existing kubeconfig would be used as it is, so it is removed first. */
+function workerCommand(containerd: boolean): string {
+  // The phase writes the kubelet's flags again. Up to 1.23, kubeadm prefers docker if that runs, too.
+  const socket = containerd ? ` --cri-socket=${RUNTIMES.containerd.criSocket}` : '';
+  return `kube-el7-install join-command | sed 's|^kubeadm join|rm -f /etc/kubernetes/kubelet.conf; kubeadm join phase kubelet-start${socket}|'`;
+}
+
+export async function summarizeRenewal(host: HostReader, renewal: Renewal): Promise<Summary> {
+  const { settings, here } = renewal;
+  const [summary, masters, workers] = await Promise.all([
+    summarize(host, settings, here),
+    otherMasterNotes(host, renewal),
+    workerNotes(host, renewal),
+  ]);
+  return { ...summary, notes: [...masters, ...workers] };
+}

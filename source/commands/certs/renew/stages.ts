@@ -1,0 +1,50 @@
+import { storesFiles } from '../../../cluster/record/record';
+import { sequence, stageSequence } from '../../../engine/schedule';
+import type { Stage } from '../../../engine/step';
+import { tillerSecretStep } from '../../../steps/addons/tiller';
+import { renewControlPlane, renewEnd } from '../../../steps/renewal/control-plane';
+import type { Renewal } from '../../../steps/renewal/due';
+import { renewFiles, renewStored } from '../../../steps/renewal/others';
+import { renewKubelet, renewOwn } from '../../../steps/renewal/own';
+import { takeTillerOver } from '../../../steps/renewal/tiller';
+import { endLease, takeLease } from '../../../steps/shared/lease';
+
+/**
+ * Renews this host first, from its own files alone, so that it also works when nothing answers.
+ * Then one master at a time, so that etcd keeps its quorum and an apiserver always answers.
+ */
+export function renewStages(renewal: Renewal, takesTiller = false): readonly Stage[] {
+  const { here, settings, blocked } = renewal;
+  const { others, tiller } = settings;
+  const reached = blocked ? [] : others;
+  return stageSequence(
+    {
+      id: 'here',
+      title: `Renew ${here.hostname}`,
+      steps: sequence(
+        blocked ? [] : takeLease(renewal, 'certs renew'),
+        takesTiller ? takeTillerOver : [],
+        renewOwn(renewal),
+        renewKubelet(renewal),
+        renewControlPlane(renewal),
+      ),
+    },
+    {
+      id: 'others',
+      title: 'Renew the other masters',
+      steps: sequence(
+        storesFiles(renewal) && !blocked ? renewStored(renewal, here) : [],
+        ...reached.map(master => sequence(renewFiles(renewal, master), renewStored(renewal, master))),
+      ),
+    },
+    {
+      id: 'end',
+      title: 'End',
+      steps: sequence(
+        tiller && !blocked ? tillerSecretStep(settings, here) : [],
+        blocked ? [] : endLease(renewal),
+        renewEnd(renewal),
+      ),
+    },
+  );
+}

@@ -1,0 +1,80 @@
+import { etcdRequest } from '../../cluster/access';
+import { certificatesOn, isInvalid, type FoundCertificate } from '../../cluster/certificates/certificates';
+import type { ClusterRecord } from '../../cluster/record/record';
+import { stamp } from '../../engine/format';
+import type { HostReader } from '../../engine/host';
+import { readText } from '../../hosts/ask';
+import { APISERVER_MANIFEST, ETCD_CA } from '../../hosts/paths';
+import { quorumOf } from '../../kubernetes/etcd/cluster';
+import { pastMarkIn, timeOf } from '../../kubernetes/masters/renewal-mark';
+import { isDue, type Renewal } from '../../steps/renewal/due';
+import { RENEWAL_STARTED } from '../../steps/renewal/own';
+import { lostCertificates } from '../../steps/shared/reissue';
+import { unusableInHome } from './checks';
+
+export const NO_RECORD = {
+  code: 'no-record',
+  message: 'This host has no record of its cluster, so it is not known which certificates it needs.',
+  hint: 'Nothing was changed. Run the same command on another master.',
+} as const;
+
+/** A renewal that begins now, or continues. */
+interface FoundRenewal {
+  readonly renewal: Renewal;
+  /** An earlier run has begun it, and was interrupted. */
+  readonly started: boolean;
+  /** How many certificates on this host are due or lost. */
+  readonly due: number;
+}
+
+/** Reads what a renewal and a CA rotation start from. `selection` adds certificates that do not expire soon. */
+export async function readRenewal(
+  host: HostReader,
+  record: ClusterRecord,
+  selection: Pick<Renewal['choice'], 'all' | 'uses'> = { all: false },
+): Promise<FoundRenewal> {
+  const now = new Date();
+  const [pending, manifest, found] = await Promise.all([
+    readText(host, RENEWAL_STARTED),
+    readText(host, APISERVER_MANIFEST),
+    certificatesOn(host, now),
+  ]);
+  const blocked = await isBlocked(host, record, found);
+  // An interrupted renewal continues: certificates that it has renewed are not renewed again.
+  const since = timeOf(pending);
+  const choice = {
+    ...selection,
+    skipped: await unusableInHome(host),
+    // A time in the future is from a clock that was wrong: nothing would ever count as renewed.
+    since: since === undefined || since > now ? now : since,
+    lateAt: now,
+    minutes: record.settings.certificateMinutes,
+  };
+  const due = found.filter(one => isDue(one, choice)).length + (await lostCertificates(host, record)).length;
+  // Another master may have restarted the pods here since, with a later mark.
+  const present = pastMarkIn(manifest);
+  const carried = present >= pending.trim();
+  const isNew = since === undefined || since > now || (carried && due > 0);
+  const mark = isNew ? stamp(now) : carried ? present : pending.trim();
+  return { renewal: { ...record, choice, mark, blocked }, started: since !== undefined, due };
+}
+
+/**
+ * Whether etcd lacks a quorum until other masters are renewed too. After a reboot, nothing listens there: a kubelet with an expired
+ * certificate does not start (kubernetes pkg/kubelet/certificate/bootstrap, isClientConfigStillValid). A TLS alert concerns this host.
+ */
+async function isBlocked(
+  host: HostReader,
+  { settings, masters }: ClusterRecord,
+  own: readonly FoundCertificate[],
+): Promise<boolean> {
+  const expired = own.some(one => one.place.ca === ETCD_CA && isInvalid(one));
+  const asked = settings.others.map(({ address }) => host.request(etcdRequest(address, '/metrics')));
+  const unavailable = (await Promise.all(asked)).filter(
+    answer =>
+      'error' in answer &&
+      (/^certificate (has expired|is not yet valid)$/.test(answer.error) ||
+        (expired && !answer.error.includes('alert'))),
+  );
+  return masters.length - unavailable.length < quorumOf(masters.length);
+}

@@ -1,0 +1,10 @@
+import type { Recipe } from '../../installer';
+
+const load = async (): Promise<Recipe> => (await import('./recipe')).installRecipe;
+
+/** Loads the installation's checks and steps at their first use: the first screen and errors in the settings do not wait for them. */
+export const lazyInstallRecipe: Recipe = {
+  command: 'install',
+  checks: async (...all) => (await load()).checks(...all),
+  work: async (...all) => (await load()).work(...all),
+};
