@@ -7,7 +7,7 @@ import { dnsJobObjects, ROOM_TO_COME } from '../../source/kubernetes/addons/dns-
 import { etcdManifests, firstEtcdManifest } from '../../source/kubernetes/etcd/manifests';
 import { swapJob } from '../../source/kubernetes/etcd/swap';
 import { flannelObjects } from '../../source/kubernetes/addons/flannel';
-import { mastersObjects } from '../../source/kubernetes/masters/objects';
+import { mastersObjects, mastersScripts } from '../../source/kubernetes/masters/objects';
 import { tillerObjects } from '../../source/kubernetes/addons/tiller';
 import { fromYaml } from '../../source/formats/yaml';
 import { templateText } from '../../source/kubernetes/templates';
@@ -40,7 +40,7 @@ const scripts: Readonly<Record<string, string>> = {
   'kubelet-address.sh': 'the host',
   'kubelet-files.sh': 'the host',
   'launcher.sh': 'the host',
-  'make-master.sh': 'kube-proxy',
+  'make-master': 'kube-proxy',
   'open-copy.sh': 'the host',
   'renew-certificates.sh': 'the host',
   'snapshot-places.sh': 'kube-proxy',
@@ -84,11 +84,13 @@ const used = (image: string): readonly string[] => {
 
 describe('the programs that images must contain', () => {
   it('are documented, for every script that runs in a container', () => {
-    const templates = readdirSync(join(__dirname, '../../templates')).filter(name => name.endsWith('.sh'));
+    const templates = readdirSync(join(__dirname, '../../templates')).filter(
+      name => name.endsWith('.sh') || !name.includes('.'),
+    );
     expect(Object.keys(scripts)).toEqual(templates.sort());
     const inImages = Object.entries(scripts).filter(([, image]) => image !== 'the host');
     for (const [name, image] of inImages) {
-      const text = templateText(name);
+      const text = name === 'make-master' ? Object.values(mastersScripts()).join('') : templateText(name);
       // kubectl is the host's, and mounted.
       const ran =
         name === 'snapshot-places.sh'

@@ -52,12 +52,14 @@ describe('on a full disk, in busybox', () => {
     expectKept(`etc/kubernetes/${name}`, conf, templateText('trust-ca.sh'), env);
   });
 
-  it.each(['place key 600 "$ROOT/etc/file"', 'place key 600 "$ROOT/etc/file" Pod', 'fill /etc'])(
+  it.each(['replace_manifest key "$ROOT/etc/file" Pod', 'write_directory /etc'])(
     'make-master.sh keeps the file in %s',
     call => {
       put('run/values/key', ENCODED);
       put('run/files', 'sum 600 key /etc/file\n');
-      const [functions = ''] = templateText('make-master.sh').split('\nmkdir -p "$work"\n');
+      const functions = ['common', 'secret', 'write']
+        .map(name => templateText(`make-master/${name}.sh`))
+        .join('');
       expectKept('etc/file', 'old', `${functions}\n${call}`, {
         NODE: 'master2',
         WORK: `${root}/run`,

@@ -176,3 +176,13 @@ it('make-master.sh reports a file that cannot be read as missing, and leaves it 
   expect(trial.report).toMatchObject({ complete: false, missing: [ADMIN] });
   expect(trial.text(ADMIN)).toBe('outdated');
 });
+
+it('make-master.sh uses the scripts of one version if the ConfigMap is updated while it starts', async () => {
+  trial = new MasterTrial('/bin/sh', true);
+  trial.write('scripts/..version2/secret.sh', 'exit 1\n');
+  const first = 'scripts/..version1/common.sh';
+  trial.write(first, `${trial.text(first)}ln -sfn ..version2 "$ROOT/scripts/..data"\n`);
+  trial.start();
+  await trial.until(() => trial.exited || trial.has('one'));
+  expect([trial.exited, trial.text('scripts/secret.sh')]).toEqual([false, 'exit 1\n']);
+});

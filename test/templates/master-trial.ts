@@ -17,9 +17,9 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { vi } from 'vitest';
 import type { MasterReport } from '../../source/kubernetes/masters/node';
+import { mastersScripts } from '../../source/kubernetes/masters/objects';
 import { processesOf } from '../support/processes';
 
-const script = new URL('../../templates/make-master.sh', import.meta.url).pathname;
 const fakeKubectl = new URL('fake-kubectl', import.meta.url).pathname;
 
 /** The Secret's files in the order of its list, with their modes. */
@@ -61,10 +61,20 @@ export class MasterTrial {
       const text = `#!/bin/sh\necho ${name} >>"$CLUSTER/ran"\nPATH=\${PATH#*:} exec ${name} "$@"\n`;
       writeFileSync(join(this.root, 'bin', name), text, { mode: 0o755 });
     }
+    this.#mountConfigMap();
     this.write('/proc/net/tcp', '');
     this.apiserver(true);
     writeFileSync(join(this.#cluster, 'node'), 'label kubernetes.io/hostname\nruntime own://1.6\n');
     this.store('one');
+  }
+
+  /** Writes the ConfigMap as the kubelet does: each key is a link through ..data to the directory of its version. */
+  #mountConfigMap(): void {
+    for (const [key, text] of Object.entries(mastersScripts())) {
+      this.write(`scripts/..version1/${key}`, text);
+      symlinkSync(`..data/${key}`, join(this.root, 'scripts', key));
+    }
+    symlinkSync('..version1', join(this.root, 'scripts/..data'));
   }
 
   /** Whether an apiserver listens on the host. */
@@ -166,7 +176,7 @@ export class MasterTrial {
 
   start(environment: Readonly<Record<string, string>> = {}): void {
     const [file = 'sh', ...words] = this.shell.split(' ');
-    const child = spawn(file, [...words, script], {
+    const child = spawn(file, [...words, join(this.root, 'scripts/make-master.sh')], {
       detached: true,
       stdio: ['ignore', 'pipe', 'pipe'],
       env: {

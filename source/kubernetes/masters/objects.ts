@@ -17,19 +17,38 @@ export const MASTERS_DAEMON_PATH = `/apis/apps/v1/namespaces/${KUBE_SYSTEM}/daem
 /** Its container. */
 export const MASTERS_CONTAINER = 'make-master';
 const SCRIPTS = '/kube-el7-install';
-/** Its script: a template, and its key in the ConfigMap. */
-export const MASTERS_SCRIPT = 'make-master.sh';
+/** The script that the container starts. */
+const MASTERS_SCRIPT = 'make-master.sh';
+/** The scripts that make-master.sh sources. */
+const SCRIPT_PARTS = [
+  'common.sh',
+  'secret.sh',
+  'write.sh',
+  'files.sh',
+  'watch-files.sh',
+  'etcd-decision.sh',
+  'etcd.sh',
+  'node.sh',
+  'main.sh',
+];
 const WORK = '/run/kube-el7-install';
 const LABELS = { app: NAME };
 
 /** The labels of its pods. */
 export const MASTERS_SELECTOR = `app=${NAME}`;
 
+/** The data of the DaemonSet's ConfigMap. Its volume has no `items`, so a pod of an earlier release finds all scripts when its container restarts. */
+export function mastersScripts(): Readonly<Record<string, string>> {
+  return Object.fromEntries(
+    [MASTERS_SCRIPT, ...SCRIPT_PARTS].map(name => [name, templateText(`make-master/${name}`)]),
+  );
+}
+
 /** The DaemonSet kube-el7-install-masters, which creates and repairs masters, and the only account that can read their Secrets. */
 export function mastersObjects(settings: Settings, master: Master): readonly KubeObject[] {
   const all = allMasters(settings, master);
   const names = all.map(({ hostname }) => hostname);
-  const scripts = { [MASTERS_SCRIPT]: templateText(MASTERS_SCRIPT) };
+  const scripts = mastersScripts();
   return [
     ...accountObjects(
       { name: NAME, namespace: KUBE_SYSTEM, labels: LABELS },

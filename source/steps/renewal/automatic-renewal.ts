@@ -150,9 +150,15 @@ rm -rf "$3"; mv "$3.new" "$3"; ${flush('"${3%/*}"')}`;
 
 /** Includes all templates, because the program reads them when it runs. */
 export function programSum(templates = join(packageRoot, 'templates')): string {
-  const found = readdirSync(templates, { withFileTypes: true }).filter(one => one.isFile());
-  const files = [programFile, ...found.map(({ name }) => join(templates, name)).sort()];
+  const files = [programFile, ...filesBelow(templates).sort()];
   return sha256(Buffer.concat(files.map(file => readFileSync(file))));
+}
+
+function filesBelow(directory: string): string[] {
+  return readdirSync(directory, { withFileTypes: true }).flatMap(entry => {
+    const path = join(directory, entry.name);
+    return entry.isDirectory() ? filesBelow(path) : entry.isFile() ? [path] : [];
+  });
 }
 
 /**

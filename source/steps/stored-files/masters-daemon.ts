@@ -8,16 +8,15 @@ import { askApi, askObject, dataIn } from '../../kubernetes/api/api';
 import { allMasters } from '../../kubernetes/kubeadm/api-endpoint';
 import {
   mastersObjects,
+  mastersScripts,
   MASTERS_CONTAINER,
   MASTERS_DAEMON,
   MASTERS_DAEMON_PATH,
-  MASTERS_SCRIPT,
   type DaemonSet,
   type Containers,
 } from '../../kubernetes/masters/objects';
 import { KUBE_SYSTEM } from '../../kubernetes/api/names';
 import { nodesOf } from '../../kubernetes/api/objects';
-import { templateText } from '../../kubernetes/templates';
 import { manifestStep } from '../shared/manifest-step';
 
 /**
@@ -35,23 +34,25 @@ export function mastersDaemon(settings: Settings, master: Master): Step {
   );
 }
 
-const SCRIPT = `/api/v1/namespaces/${KUBE_SYSTEM}/configmaps/${MASTERS_DAEMON}`;
+const CONFIG_MAP_PATH = `/api/v1/namespaces/${KUBE_SYSTEM}/configmaps/${MASTERS_DAEMON}`;
 
 /**
  * The steps that update the DaemonSet to this version, in a cluster that has Secrets for it: an earlier version does not
- * understand all instructions. If it already has this version's script and runs for exactly these masters, nothing else is checked, and its images stay.
+ * understand all instructions. If it already has this version's scripts and runs for exactly these masters, nothing else is checked, and its images stay.
  */
 export async function mastersCurrent(
   host: HostReader,
   settings: Settings,
   here: Master,
 ): Promise<readonly Change[]> {
-  const [script, found] = await Promise.all([
-    askApi(host, apiAccess(here), SCRIPT),
+  const [configMap, found] = await Promise.all([
+    askApi(host, apiAccess(here), CONFIG_MAP_PATH),
     askObject<DaemonSet>(host, apiAccess(here), MASTERS_DAEMON_PATH),
   ]);
   const names = allMasters(settings, here).map(({ hostname }) => hostname);
-  const isCurrent = dataIn(script)?.[MASTERS_SCRIPT] === templateText(MASTERS_SCRIPT);
+  const isCurrent = Object.entries(mastersScripts()).every(
+    ([key, text]) => dataIn(configMap)?.[key] === text,
+  );
   const { initContainers = [], containers = [], affinity } = found?.spec?.template?.spec ?? {};
   if (isCurrent && nodesOf(affinity).join() === names.sort().join()) return [];
   const { scriptImage: scripts } = settings.facts;

@@ -42,7 +42,7 @@ export function stopKeepalived(by: Runtime): Step {
 
 /**
  * The same while everything else still runs, before the local etcd leaves the cluster, because the local apiserver uses only that member.
- * make-master.sh leaves the hidden manifest alone for five minutes (`lent`), and restores it if a reset was interrupted.
+ * make-master.sh leaves the hidden manifest alone for five minutes (`is_hidden_by_job`), and restores it if a reset was interrupted.
  */
 export function handVipOver(runtime: Runtime): Step {
   return step({

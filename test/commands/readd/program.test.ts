@@ -4,8 +4,7 @@ import { examine } from '../../../source/diagnosis/examine';
 import { readdOf } from '../../../source/steps/masters/replacement';
 import { readRecord } from '../../../source/cluster/record/record';
 import { readdStages } from '../../../source/steps/masters';
-import type { DaemonSet } from '../../../source/kubernetes/masters/objects';
-import { templateText } from '../../../source/kubernetes/templates';
+import { mastersScripts, type DaemonSet } from '../../../source/kubernetes/masters/objects';
 import { apply } from '../../support/apply';
 import { MASTERS } from '../install/etcd-host';
 import { installed, type Installed } from './installed';
@@ -56,7 +55,7 @@ describe('the make-master DaemonSet during readd-member', () => {
     expect(at(/^kubectl apply masters-daemon$/)).toBeGreaterThan(-1);
     expect(at(/^kubectl apply masters-daemon$/)).toBeLessThan(at(/^Stop etcd on master\d, because/));
     expect(host.objects.get(SCRIPT)).toMatchObject({
-      data: { 'make-master.sh': templateText('make-master.sh') },
+      data: mastersScripts(),
     });
     const daemon = JSON.stringify(host.objects.get(DAEMON));
     expect([...daemon.matchAll(/"image":"([^"]+)"/g)].map(([, image]) => image)).toEqual([
@@ -74,6 +73,13 @@ describe('the make-master DaemonSet during readd-member', () => {
     const order = await apply(await steps(host), host);
     expect(order).not.toContain('readd-program');
     expect(host.objects.get(DAEMON)).toEqual(edited);
+  });
+
+  it('is updated if only a script differs that make-master.sh sources', async () => {
+    const host = new ReaddHost(made).empty('master3');
+    host.objects.set(SCRIPT, { data: { ...mastersScripts(), 'etcd.sh': '' } });
+    expect(await apply(await steps(host), host)).toContain('readd-program');
+    expect(host.objects.get(SCRIPT)).toMatchObject({ data: mastersScripts() });
   });
 
   it('is deployed again if it is missing', async () => {

@@ -1,5 +1,5 @@
 #!/bin/bash
-# Installs what the outer machine needs to build the lab's programs, images and RPMs.
+# Installs what the outer machine needs to build the lab's programs, images and RPMs, and for the system tests.
 # Only what is missing is installed, and no service is started: where the machine has
 # no policy-rc.d of its own, one that forbids starting services stands there meanwhile.
 set -euo pipefail
@@ -11,6 +11,7 @@ wanted=(
   golang-golang-x-net-dev                                        # DNS messages for the stand-in
   golang-github-vishvananda-netlink-dev                          # VXLAN for flannel's stand-in
   docker-registry apache2-utils openssl busybox-static           # registries and images
+  shellcheck                                                     # a system test
 )
 
 missing=()

@@ -56,7 +56,8 @@ it('gives a copy of the program the same sum, and another one if any template di
   const copy = mkdtempSync(join(tmpdir(), 'templates-'));
   onTestFinished(() => rmSync(copy, { recursive: true }));
   cpSync(join(packageRoot, 'templates'), copy, { recursive: true });
-  const names = readdirSync(copy);
+  const names = readdirSync(copy, { recursive: true }).filter(name => name.includes('.'));
+  expect(names).toContain('make-master/etcd.sh');
   mkdirSync(join(copy, 'backup'));
   expect(programSum(copy)).toBe(programSum());
   for (const name of names) {

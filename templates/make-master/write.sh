@@ -1,0 +1,67 @@
+# Writes values of the Secret to the host, atomically and durably.
+
+# retrying COMMAND...: tries three times, because the directory may be in the middle of its removal.
+retrying() { "$@" || { sleep 1 && "$@"; } || { sleep 1 && "$@"; }; }
+
+# save FILE: writes the standard input. busybox's sed and base64 do not fail on a full disk; its cat does.
+save() { cat >"$1" && [ -s "$1" ]; }
+
+# After a power cut, XFS may have a file's new name but not its content, and a member of etcd could then not start.
+# Older versions of sync ignore the names, and flush everything.
+flush() { sync "$@" 2>/dev/null || :; }
+
+# write_manifest KEY FILE KIND: writes a static pod with that kind, or exits.
+write_manifest() {
+  force_check
+  retrying replace_manifest "$@" || exit_unwritable "$2"
+}
+
+# The kubelet ignores the temporary file, because its name starts with a dot.
+replace_manifest() {
+  folder=${2%/*}
+  temporary=$folder/.kube-el7-install.${2##*/}
+  [ -d "$folder" ] || mkdir -p "$folder" || return 1
+  secret_value "$1" | sed "s/^kind: Pod.*/kind: $3/" | save "$temporary" || return 1
+  chmod 600 "$temporary" && flush "$temporary" && mv -f "$temporary" "$2" && flush "$folder"
+}
+
+# is_due PATH: whether sync_files has chosen the file to be written.
+is_due() { case $due in *" $1 "*) ;; *) return 1 ;; esac }
+
+# Writes the due files, or exits. Those that differ from the Secret afterwards are added to `missing`.
+write_due_files() {
+  count=0 needs_rewatch=yes folders=''
+  force_check
+  while read -r _ _ _ path; do
+    is_due "$path" || continue
+    count=$((count + 1)) last=$path
+    case "$folders " in *" ${path%/*} "*) ;; *) folders="$folders ${path%/*}" ;; esac
+  done <"$work/files"
+  for folder in $folders; do
+    retrying write_directory "$folder" || exit_unwritable "$folder"
+  done
+  if [ "$count" = 1 ]; then log_action "wrote $last"; else log_action "wrote $count files, the last $last"; fi
+  read_checksums
+  while read -r sum _ _ path; do
+    is_due "$path" || continue
+    has_checksum "$sums" "$sum" "${ROOT:-}$path" || missing="$missing,\"$path\""
+  done <"$work/files"
+}
+
+# Sites restrict certificates to mode 600 for the CIS benchmark. A renewed one keeps that mode.
+is_private() { [ -s "$1" ] && [ "$(stat -c %a "$1" 2>/dev/null)" = 600 ]; }
+
+# write_directory DIRECTORY: writes the due files of a directory, each atomically. The umask gives them mode 600.
+write_directory() {
+  temporary=${ROOT:-}$1/.kube-el7-install
+  [ ! -e "$temporary" ] || rm -rf "$temporary"
+  mkdir -p "$temporary" || return 1
+  while read -r _ mode key path; do
+    [ "${path%/*}" = "$1" ] || continue
+    is_due "$path" || continue
+    file=$temporary/${path##*/}
+    secret_value "$key" | save "$file" || return 1
+    [ "$mode" = 600 ] || is_private "${ROOT:-}$path" || chmod "$mode" "$file" || return 1
+  done <"$work/files"
+  flush "$temporary"/* && mv -f "$temporary"/* "${ROOT:-}$1" && rm -rf "$temporary"
+}
