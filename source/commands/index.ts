@@ -204,7 +204,7 @@ export const COMMANDS: Commands = {
     hosts: 'this one',
     menu: 'Reset this host to a prepared state',
     screens: { command: 'reset', opens: 'plan' },
-    recipe: async () => (await import('./reset')).resetRecipe,
+    recipe: async () => (await import('./reset/recipe')).resetRecipe,
   },
   'snapshot save': {
     summary: 'save a snapshot of etcd, now',

@@ -18,7 +18,7 @@ import { UndoFiles, UndoRecord } from '../../source/changes/undo/undo-record';
 import type { PerformableChange } from '../../source/engine/change';
 import { LocalHost } from '../../source/hosts/local';
 import { UNDO } from '../../source/hosts/paths';
-import { restorePath } from '../../source/commands/undo/steps/put-back';
+import { restorePath } from '../../source/commands/undo/steps/restore-path';
 import { dockerRuntime } from '../../source/runtime/docker';
 import { FakeHost } from '../support/fake-host';
 import { recordOn } from '../commands/undo/undoable';

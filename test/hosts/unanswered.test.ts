@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { readInstalled } from '../../source/steps/node/packages';
 import { stopKubelet } from '../../source/steps/teardown/stop';
-import { removePackages } from '../../source/commands/undo/steps/put-back';
+import { removePackages } from '../../source/commands/undo/steps/remove-packages';
 import { readUnit } from '../../source/hosts/ask';
 import { dockerRuntime } from '../../source/runtime/docker';
 import { FakeHost } from '../support/fake-host';

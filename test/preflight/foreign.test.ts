@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { departure } from '../../source/commands/reset/check';
-import { undoCheck } from '../../source/commands/undo/recipe';
+import { undoCheck } from '../../source/commands/undo/check';
 import { UNDO } from '../../source/hosts/paths';
 import { dockerRuntime } from '../../source/runtime/docker';
 import {

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { joinRecipe } from '../../source/commands/install/recipe';
 import { readdRecipe } from '../../source/commands/readd/recipe';
-import { resetRecipe } from '../../source/commands/reset';
+import { resetRecipe } from '../../source/commands/reset/recipe';
 import { runHeadless } from '../../source/run/headless';
 import { openInstaller } from '../../source/run/installation';
 import { undoRecipe } from '../../source/commands/undo/recipe';

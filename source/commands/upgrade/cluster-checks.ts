@@ -2,17 +2,17 @@ import { posix } from 'node:path';
 import { apiAccess } from '../../cluster/access';
 import { admission } from '../../cluster/causes/admission';
 import { recordOf } from '../../cluster/record/record';
-import { caution, check, fatal, ok, warning, type Check } from '../../engine/check';
+import { caution, check, fatal, ok, type Check, orOk, warning } from '../../engine/check';
 import { listed } from '../../engine/format';
 import type { HostReader } from '../../engine/host';
 import type { Settings } from '../../inputs/settings';
-import { askApi, isTrue, items } from '../../kubernetes/api/api';
+import { askApi, items } from '../../kubernetes/api/api';
 import { COREDNS, COREDNS_MAP, PROXY, PROXY_MAP } from '../../kubernetes/kubeadm/kubeadm-config';
-import { askNodes } from '../../kubernetes/masters/node';
 import type { KubeObject } from '../../kubernetes/api/objects';
 import { isSwitchedOff } from '../../steps/verify/verify-cluster';
-import { readKept } from './steps/backup';
+import { readKept } from '../../steps/upgrade/backup';
 import { haveNewAddons } from './steps/kubeadm-upgrade';
+import { bugsOf, firstGood } from '../../versions/outlook';
 
 /** Whether this run begins an upgrade. */
 async function begins(host: HostReader, { kubeVersion }: Settings): Promise<boolean> {
@@ -78,13 +78,15 @@ export function singleDns(settings: Settings): Check {
   });
 }
 
-/** A node pulls a new image only after its old pod has stopped. On a master, the pull may also fill etcd's disk. */
-export const nodeDisks = check('node-disks', 'Disks of the nodes', async host => {
-  const nodes = (await askNodes(host, apiAccess((await recordOf(host)).here))) ?? [];
-  const full = nodes.filter(({ status }) => isTrue(status.conditions, 'DiskPressure'));
-  if (full.length === 0) return ok('no node reports DiskPressure');
-  return warning(
-    `the kubelet reports DiskPressure on ${listed(full.map(({ metadata }) => metadata.name))}: if the new images do not fit there, their pods stay down`,
-    'Free disk space there first: see `df -h`. The kubelet clears the condition after five minutes.',
+/** The bugs of the new release. It only warns, because a closed site may have no other. */
+export function knownBugs({ kubeVersion }: Settings): Check {
+  const found = bugsOf(kubeVersion).map(({ why, workaround }) =>
+    warning(
+      `Kubernetes ${kubeVersion} has a bug: ${why}`,
+      `Upgrade to ${firstGood(kubeVersion)} or later if you can. ${workaround}`.trim(),
+    ),
   );
-});
+  return check('known-bugs', 'Known bugs', () =>
+    Promise.resolve(orOk(found, `none that the installer knows in ${kubeVersion}`)),
+  );
+}

@@ -1,16 +1,9 @@
 import { clusterConfiguration } from '../../cluster/record/configuration';
 import { manifestVersion } from '../../cluster/record/control-plane-version';
-import { allFlagsIn } from '../../cluster/record/manifest-edits';
-import { check, type Check, fatal, ok, orOk, warning } from '../../engine/check';
+import { check, type Check, fatal, ok, warning } from '../../engine/check';
 import { listed } from '../../engine/format';
 import { kubeletVersion, readText } from '../../hosts/ask';
-import {
-  APISERVER_MANIFEST,
-  STATIC_PODS,
-  CONTROL_PLANE,
-  CONTROL_PLANE_MANIFESTS,
-  KUBELET_CONFIG,
-} from '../../hosts/paths';
+import { APISERVER_MANIFEST, KUBELET_CONFIG } from '../../hosts/paths';
 import type { Settings } from '../../inputs/settings';
 import { compareVersions, factsFor, latestVersion } from '../../versions/table';
 import { recordOf } from '../../cluster/record/record';
@@ -19,72 +12,14 @@ import { fromYaml } from '../../formats/yaml';
 import { ownKubectl } from '../../steps/join/join-other';
 import { apiAccess } from '../../cluster/access';
 import { askApi, items, LONG_LIST, type Metadata } from '../../kubernetes/api/api';
-import { lostMounts } from './lost-mounts';
-import { apiHost, readKept } from './steps/backup';
+import { apiHost } from '../../steps/upgrade/api';
+import { readKept } from '../../steps/upgrade/backup';
 import { tagOf, withoutTag } from '../../inputs/images';
 import { imageOf, type Deployment } from '../../kubernetes/addons/coredns';
 import { isKubeadms } from '../../kubernetes/addons/corefile';
 import { COREDNS } from '../../kubernetes/kubeadm/kubeadm-config';
 import { readCorefile } from '../../steps/addons/dns';
 import { stopsKubeadm } from './steps/dns';
-import { configuredFlags } from './configured-flags';
-
-/** What kubeadm writes by itself, of 1.10 to 1.26 (cmd/kubeadm/app/phases/controlplane/manifests.go). */
-const OF_KUBEADM = new Set(
-  `address admission-control advertise-address allocate-node-cidrs allow-privileged authentication-kubeconfig
-  authorization-kubeconfig authorization-mode bind-address client-ca-file cluster-cidr cluster-name cluster-signing-cert-file
-  cluster-signing-key-file controllers enable-admission-plugins enable-bootstrap-token-auth endpoint-reconciler-type etcd-cafile
-  etcd-certfile etcd-keyfile etcd-servers insecure-port kubeconfig kubelet-client-certificate kubelet-client-key
-  kubelet-preferred-address-types leader-elect node-cidr-mask-size port proxy-client-cert-file proxy-client-key-file
-  requestheader-allowed-names requestheader-client-ca-file requestheader-extra-headers-prefix requestheader-group-headers
-  requestheader-username-headers root-ca-file secure-port service-account-issuer service-account-key-file
-  service-account-private-key-file service-account-signing-key-file service-cluster-ip-range storage-backend tls-cert-file
-  tls-private-key-file use-service-account-credentials`.split(/\s+/),
-);
-
-/** kubeadm's values of flags that sites often change. */
-const VALUES: Readonly<Record<string, RegExp>> = {
-  'authorization-mode': /^Node,RBAC$/,
-  'bind-address': /^127\.0\.0\.1$/,
-  'enable-admission-plugins': /^NodeRestriction$/,
-  'node-cidr-mask-size': /^24$/,
-  // It ends with the cluster's domain. With another issuer, the tokens of all running pods become invalid.
-  'service-account-issuer': /^https:\/\/kubernetes\.default\.svc\./,
-};
-
-const FLAG = /^--([\w-]+)(?:=([^\s"']*))?/;
-
-/** Without these, the apiserver does not find or cannot read what etcd has. */
-const OF_DATA = /^(?:(?:experimental-)?encryption-provider-config|etcd-prefix)$/;
-
-const FIX =
-  "Add them to the component's extraArgs, and the files that they need to its extraVolumes: `kubectl --namespace kube-system edit configmap kubeadm-config`. Then run this again.";
-
-/** kubeadm regenerates the manifests from its configuration in the cluster, so changes made only in the manifests would be lost. */
-export const ownFlags = check('own-flags', 'Control plane flags', async host => {
-  const { here } = await recordOf(host);
-  const [configuration = '', ...manifests] = await Promise.all([
-    clusterConfiguration(await apiHost(host), here),
-    ...CONTROL_PLANE_MANIFESTS.map(path => readText(host, path)),
-  ]);
-  const configured = configuredFlags(configuration);
-  const own = CONTROL_PLANE.flatMap((program, at) => {
-    const known = (configured.get(program) ?? []).map(flag => FLAG.exec(flag)?.[0]);
-    return allFlagsIn(manifests[at] ?? '').flatMap(([name, value]) => {
-      const [flag] = FLAG.exec(`--${name}=${value}`) ?? [];
-      const isKubeadms = OF_KUBEADM.has(name) && VALUES[name]?.test(value) !== false;
-      return flag === undefined || isKubeadms || known.includes(flag) ? [] : [name];
-    });
-  });
-  const mounts = configuration === '' ? [] : lostMounts(configuration, manifests);
-  if (configuration === '' || own.length === 0)
-    return orOk(mounts, "kubeadm's configuration has all of them");
-  const what = `the upgrade would remove or reset what only the manifests in ${STATIC_PODS} have: ${listed([...new Set(own)].map(name => `--${name}`))}`;
-  const flags = own.some(name => OF_DATA.test(name))
-    ? fatal(`${what}; the apiserver could not read the cluster's data any more`, FIX)
-    : warning(what, FIX);
-  return [flags, mounts];
-});
 
 /** Admission plugins that sites enable, and the first minor version without them (kubernetes#94090, #98669, #109798, #122612, #124505). */
 const PLUGINS: Readonly<Record<string, string>> = {

@@ -2,7 +2,7 @@ import { beforeAll, expect, it } from 'vitest';
 import { admission, tryAdmission } from '../../../source/cluster/causes/admission';
 import { recordOf } from '../../../source/cluster/record/record';
 import { policyRefusal } from '../../../source/cluster/causes/refused-pods';
-import { settingsAt } from '../../../source/commands/upgrade/upgrade';
+import { settingsAt } from '../../../source/inputs/settings-at';
 import { fatal } from '../../../source/engine/check';
 import type { HttpRequest } from '../../../source/engine/host';
 import type { Installed } from '../../commands/readd/installed';

@@ -3,7 +3,7 @@ import { awaitSuccessor } from '../../../source/cluster/network/keepalived-state
 import { recordOf } from '../../../source/cluster/record/record';
 import { handVipOver } from '../../../source/steps/vip/hand-vip-over';
 import { removeRecipe } from '../../../source/commands/masters/recipe';
-import { resetRecipe } from '../../../source/commands/reset';
+import { resetRecipe } from '../../../source/commands/reset/recipe';
 import { write } from '../../../source/engine/change';
 import type { Arguments, Recipe } from '../../../source/installer';
 import { threeMasters } from '../../commands/masters/grow-host';

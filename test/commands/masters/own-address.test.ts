@@ -3,7 +3,7 @@ import { installRecipe } from '../../../source/commands/install/recipe';
 import { addRecipe, removeRecipe } from '../../../source/commands/masters/recipe';
 import { migrateRecipe } from '../../../source/commands/migrate/recipe';
 import { readdRecipe } from '../../../source/commands/readd/recipe';
-import { resetRecipe } from '../../../source/commands/reset';
+import { resetRecipe } from '../../../source/commands/reset/recipe';
 import { rollBackRecipe } from '../../../source/commands/restore/recipe';
 import { rotateRecipe } from '../../../source/commands/certs/rotate/recipe';
 import { upgradeRecipe } from '../../../source/commands/upgrade/recipe';

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { recordOf } from '../../../source/cluster/record/record';
-import { migrationStages } from '../../../source/commands/migrate/index';
+import { migrationStages } from '../../../source/commands/migrate/stages';
 import { readMigration } from '../../../source/commands/migrate/migration';
 import { awaitQuorum } from '../../../source/commands/migrate/steps/pods';
 import { RUNTIME_MIGRATION } from '../../../source/hosts/paths';

@@ -1,9 +1,11 @@
 import { beforeEach, describe, expect, it } from 'vitest';
-import { migrationStages } from '../../../source/commands/migrate/index';
-import { nodeSettings, readMigration } from '../../../source/commands/migrate/migration';
-import { clients, migrateRecipe, neighbours, otherRegistries } from '../../../source/commands/migrate/recipe';
+import { migrationStages } from '../../../source/commands/migrate/stages';
+import { nodeSettings } from '../../../source/commands/migrate/settings';
+import { readMigration } from '../../../source/commands/migrate/migration';
+import { clients, neighbours, otherRegistries } from '../../../source/commands/migrate/checks';
+import { migrateRecipe } from '../../../source/commands/migrate/recipe';
 import { flagsFor } from '../../../source/commands/migrate/steps/pods';
-import { upgradedSettings } from '../../../source/commands/upgrade/target';
+import { upgradedSettings } from '../../../source/commands/upgrade/settings';
 import type { Step } from '../../../source/engine/step';
 import { RUNTIME_MIGRATION } from '../../../source/hosts/paths';
 import type { Arguments } from '../../../source/installer';

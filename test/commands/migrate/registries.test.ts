@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { nodeSettings } from '../../../source/commands/migrate/migration';
-import { localImages, otherRegistries } from '../../../source/commands/migrate/recipe';
+import { nodeSettings } from '../../../source/commands/migrate/settings';
+import { localImages, otherRegistries } from '../../../source/commands/migrate/checks';
 import { KUBELET_SYSCONFIG } from '../../../source/hosts/paths';
 import type { Settings } from '../../../source/inputs/settings';
 import type { Arguments } from '../../../source/installer';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { readMembership } from '../../../source/cluster/etcd/membership';
-import { resetRecipe } from '../../../source/commands/reset';
+import { resetRecipe } from '../../../source/commands/reset/recipe';
 import { departure } from '../../../source/commands/reset/check';
 import { deleteNode } from '../../../source/steps/teardown/leave';
 import { settings as settingsOf } from '../../inputs/load-settings';

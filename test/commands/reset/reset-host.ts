@@ -1,5 +1,5 @@
 import { readMembership } from '../../../source/cluster/etcd/membership';
-import { takeDown } from '../../../source/commands/reset';
+import { takeDown } from '../../../source/steps/teardown/take-down';
 import { endKeeping, findKeeping, RESET } from '../../../source/steps/teardown/kept';
 import { stageSequence } from '../../../source/engine/schedule';
 import type { Step } from '../../../source/engine/step';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { readMembership } from '../../../source/cluster/etcd/membership';
-import { resetNotes } from '../../../source/commands/reset';
+import { resetNotes } from '../../../source/commands/reset/stages';
 import type { Keeping } from '../../../source/steps/teardown/kept';
 import { departure } from '../../../source/commands/reset/check';
 import { clearState } from '../../../source/steps/teardown/clear';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { resetRecipe } from '../../../source/commands/reset';
+import { resetRecipe } from '../../../source/commands/reset/recipe';
 import { settings } from '../../inputs/load-settings';
 import { given } from '../../run/ports';
 import { ResetHost } from './reset-host';

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { undoCheck, undoRecipe } from '../../../source/commands/undo/recipe';
+import { undoCheck } from '../../../source/commands/undo/check';
+import { undoRecipe } from '../../../source/commands/undo/recipe';
 import { stamp } from '../../../source/engine/format';
 import { KEPT_KUBEADM_CONFIG, UNDO } from '../../../source/hosts/paths';
 import { dockerRuntime } from '../../../source/runtime/docker';

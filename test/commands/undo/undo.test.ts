@@ -1,5 +1,5 @@
 import { SecretBytes } from '../../../source/engine/secret';
-import { restorePath } from '../../../source/commands/undo/steps/put-back';
+import { restorePath } from '../../../source/commands/undo/steps/restore-path';
 import { describe, expect, it } from 'vitest';
 import { nextToUndo, readUndoRuns } from '../../../source/changes/undo/read';
 import { step, type Step } from '../../../source/engine/step';

@@ -4,7 +4,7 @@ import { UndoRecord, type UndoStore } from '../../../source/changes/undo/undo-re
 import type { Change } from '../../../source/engine/change';
 import type { Step } from '../../../source/engine/step';
 import { UNDO } from '../../../source/hosts/paths';
-import { undoStages } from '../../../source/commands/undo';
+import { undoStages } from '../../../source/commands/undo/stages';
 import { dockerRuntime } from '../../../source/runtime/docker';
 import type { Answer, FakeHost } from '../../support/fake-host';
 import { offered } from '../../support/yum';

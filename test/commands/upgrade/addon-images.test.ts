@@ -2,9 +2,9 @@ import { beforeAll, expect, it } from 'vitest';
 import { recordOf } from '../../../source/cluster/record/record';
 import { askCluster } from '../../../source/commands/doctor/cluster';
 import { images } from '../../../source/commands/doctor/examinations/nodes';
-import { nodeSettings } from '../../../source/commands/migrate/migration';
+import { nodeSettings } from '../../../source/commands/migrate/settings';
 import { upgradeRecipe } from '../../../source/commands/upgrade/recipe';
-import { upgradedSettings } from '../../../source/commands/upgrade/target';
+import { upgradedSettings } from '../../../source/commands/upgrade/settings';
 import {
   CONTROL_PLANE_MANIFESTS,
   ETCD_CLUSTER_MANIFEST,

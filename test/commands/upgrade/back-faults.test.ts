@@ -1,5 +1,5 @@
 import { beforeAll, expect, it } from 'vitest';
-import { backWork } from '../../../source/commands/upgrade/back';
+import { backWork } from '../../../source/steps/upgrade/revert';
 import { COREDNS, KUBEADM_CONFIG_MAP } from '../../../source/kubernetes/kubeadm/kubeadm-config';
 import { apply } from '../../support/apply';
 import { StalledHost } from '../install/stalled-host';

@@ -1,6 +1,6 @@
 import { beforeAll, expect, it } from 'vitest';
 import { recordOf } from '../../../source/cluster/record/record';
-import { backWork } from '../../../source/commands/upgrade/back';
+import { backWork } from '../../../source/steps/upgrade/revert';
 import { UPGRADE_NOTE } from '../../../source/hosts/paths';
 import { apply } from '../../support/apply';
 import type { Installed } from '../readd/installed';

@@ -2,8 +2,9 @@ import { beforeAll, expect, it } from 'vitest';
 import { nextToUndo, readUndoRuns } from '../../../source/changes/undo/read';
 import { attemptText } from '../../../source/snapshots/attempt';
 import { undoUpgrade } from '../../../source/commands/undo/recipe';
-import { backWork, upgradeBack } from '../../../source/commands/upgrade/back';
-import { readKept } from '../../../source/commands/upgrade/steps/backup';
+import { backWork } from '../../../source/steps/upgrade/revert';
+import { upgradeBack } from '../../../source/commands/undo/upgrade-check';
+import { readKept } from '../../../source/steps/upgrade/backup';
 import type { Step } from '../../../source/engine/step';
 import {
   BEFORE_UPGRADE,

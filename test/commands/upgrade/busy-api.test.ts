@@ -1,8 +1,8 @@
 import { beforeAll, expect, it } from 'vitest';
 import { recordOf } from '../../../source/cluster/record/record';
-import { lostMasters } from '../../../source/commands/upgrade/check';
+import { lostMasters } from '../../../source/steps/upgrade/lost-masters';
 import { upgradeAddons } from '../../../source/commands/upgrade/steps/kubeadm-upgrade';
-import { settingsAt } from '../../../source/commands/upgrade/upgrade';
+import { settingsAt } from '../../../source/inputs/settings-at';
 import { withOverrides, type HostReader } from '../../../source/engine/host';
 import { apply } from '../../support/apply';
 import type { Installed } from '../readd/installed';

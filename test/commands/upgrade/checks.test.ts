@@ -2,14 +2,12 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import { installRecipe } from '../../../source/commands/install/recipe';
 import { openInstaller } from '../../../source/run/installation';
 import { packages } from '../../../source/preflight/packages';
-import { keptFlags, leftFix, removedApis } from '../../../source/commands/upgrade/check';
-import {
-  lostPlugins,
-  migratableDns,
-  ownFlags,
-  masterNames,
-} from '../../../source/commands/upgrade/site-changes';
-import { settingsAt } from '../../../source/commands/upgrade/upgrade';
+import { keptFlags } from '../../../source/commands/upgrade/node-checks';
+import { leftFix } from '../../../source/commands/upgrade/master-checks';
+import { removedApis } from '../../../source/commands/upgrade/removed-apis';
+import { lostPlugins, migratableDns, masterNames } from '../../../source/commands/upgrade/site-changes';
+import { ownFlags } from '../../../source/commands/upgrade/own-flags';
+import { settingsAt } from '../../../source/inputs/settings-at';
 import { BUNDLE_REGISTRY, KEPT_KUBEADM_CONFIG } from '../../../source/hosts/paths';
 import { COREDNS, COREDNS_MAP, KUBEADM_CONFIG_MAP } from '../../../source/kubernetes/kubeadm/kubeadm-config';
 import { answer } from '../../support/http-answer';

@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { beforeAll, expect, it } from 'vitest';
 import { recordOf } from '../../../source/cluster/record/record';
 import { upgradeRecipe } from '../../../source/commands/upgrade/recipe';
-import { settingsAt } from '../../../source/commands/upgrade/upgrade';
+import { settingsAt } from '../../../source/inputs/settings-at';
 import { ETCD_CLUSTER_MANIFEST, ETCDCTL, MANIFESTS } from '../../../source/hosts/paths';
 import type { Arguments } from '../../../source/installer';
 import { etcdManifests, runningText } from '../../../source/kubernetes/etcd/manifests';

@@ -1,7 +1,8 @@
 import { expect, it } from 'vitest';
 import { upgradeRecipe } from '../../../source/commands/upgrade/recipe';
-import { drainWorker, isSetAside, leaves, uncordon } from '../../../source/steps/node/drain';
-import type { Upgrade } from '../../../source/commands/upgrade/upgrade';
+import { drainWorker, isSetAside, uncordon } from '../../../source/commands/upgrade/steps/drain';
+import { leaves } from '../../../source/steps/node/drain';
+import type { Upgrade } from '../../../source/steps/upgrade/upgrade';
 import type { Change } from '../../../source/engine/change';
 import { isMet } from '../../../source/engine/condition';
 import { withOverrides } from '../../../source/engine/host';

@@ -1,7 +1,7 @@
 import { beforeAll, expect, it } from 'vitest';
 import { readRecord } from '../../../source/cluster/record/record';
 import { upgradeRecipe } from '../../../source/commands/upgrade/recipe';
-import { settingsAt } from '../../../source/commands/upgrade/upgrade';
+import { settingsAt } from '../../../source/inputs/settings-at';
 import { CLUSTER_CA, CLUSTER_SIGNER, STATIC_PODS } from '../../../source/hosts/paths';
 import type { Arguments } from '../../../source/installer';
 import { apply } from '../../support/apply';

@@ -1,6 +1,7 @@
 import { beforeAll, expect, it } from 'vitest';
-import { backWork, snapshotBefore, upgradeBack } from '../../../source/commands/upgrade/back';
-import { forgetBefore } from '../../../source/commands/upgrade/steps/backup';
+import { backWork, snapshotBefore } from '../../../source/steps/upgrade/revert';
+import { upgradeBack } from '../../../source/commands/undo/upgrade-check';
+import { forgetBefore } from '../../../source/steps/upgrade/backup';
 import { stamp } from '../../../source/engine/format';
 import { TRUST_ANNOTATION } from '../../../source/cluster/certificates/authorities';
 import { SNAPSHOTS } from '../../../source/hosts/paths';

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { upgradeRecipe } from '../../../source/commands/upgrade/recipe';
-import { settingsAt } from '../../../source/commands/upgrade/upgrade';
+import { settingsAt } from '../../../source/inputs/settings-at';
 import { FakeHost } from '../../support/fake-host';
 import { settingsWith } from '../../steps/node/el7';
 import { given } from '../../run/ports';

@@ -1,6 +1,6 @@
 import { beforeAll, expect, it } from 'vitest';
 import { KUBEADM_CONFIG_MAP, kubeadmPhases } from '../../../source/kubernetes/kubeadm/kubeadm-config';
-import { settingsAt } from '../../../source/commands/upgrade/upgrade';
+import { settingsAt } from '../../../source/inputs/settings-at';
 import { apply } from '../../support/apply';
 import type { Installed } from '../readd/installed';
 import { certified } from '../certs/certified';

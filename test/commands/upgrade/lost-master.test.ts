@@ -1,8 +1,8 @@
 import { beforeAll, expect, it } from 'vitest';
 import { recordOf } from '../../../source/cluster/record/record';
-import { mastersHealthy } from '../../../source/commands/upgrade/check';
+import { mastersHealthy } from '../../../source/commands/upgrade/master-checks';
 import { upgradeRecipe } from '../../../source/commands/upgrade/recipe';
-import { settingsAt } from '../../../source/commands/upgrade/upgrade';
+import { settingsAt } from '../../../source/inputs/settings-at';
 import { apply } from '../../support/apply';
 import { FakeHost } from '../../support/fake-host';
 import type { Installed } from '../readd/installed';

@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { describe, expect, it } from 'vitest';
-import { nodeCommand } from '../../../source/commands/upgrade/recipe';
-import { upgradeKubeadm, upgradeKubelet } from '../../../source/commands/upgrade/steps/node';
+import { nodeCommand } from '../../../source/commands/upgrade/notes';
+import { upgradeKubeadm, upgradeKubelet } from '../../../source/steps/upgrade/node';
 import { settings } from '../../inputs/load-settings';
 import { apply } from '../../support/apply';
 import { FakeHost } from '../../support/fake-host';

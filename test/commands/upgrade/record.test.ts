@@ -1,12 +1,13 @@
 import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { upgradeStages } from '../../../source/commands/upgrade';
+import { upgradeStages } from '../../../source/commands/upgrade/stages';
 import { otherSettings } from '../../../source/steps/control-plane/created-with';
-import { nodeCommand } from '../../../source/commands/upgrade/recipe';
-import { withFlannelLeft } from '../../../source/commands/upgrade/steps/move-flannel';
-import { upgradePause } from '../../../source/commands/upgrade/steps/node';
-import { upgradedConfiguration, settingsAt, upgradedRecord } from '../../../source/commands/upgrade/upgrade';
+import { nodeCommand } from '../../../source/commands/upgrade/notes';
+import { withFlannelLeft } from '../../../source/steps/upgrade/move-flannel';
+import { upgradePause } from '../../../source/steps/upgrade/node';
+import { upgradedConfiguration, upgradedRecord } from '../../../source/steps/upgrade/upgrade';
+import { settingsAt } from '../../../source/inputs/settings-at';
 import { BUNDLE_REGISTRY } from '../../../source/hosts/paths';
 import { IMAGE_NAMES, IMAGE_VARIABLES } from '../../../source/inputs/variables';
 import { kubeadmConfig } from '../../../source/kubernetes/kubeadm/kubeadm-config';

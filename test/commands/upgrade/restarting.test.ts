@@ -1,6 +1,7 @@
 import { beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { recordOf } from '../../../source/cluster/record/record';
-import { lostMasters, mastersHealthy } from '../../../source/commands/upgrade/check';
+import { lostMasters } from '../../../source/steps/upgrade/lost-masters';
+import { mastersHealthy } from '../../../source/commands/upgrade/master-checks';
 import type { Settings } from '../../../source/inputs/settings';
 import { apply } from '../../support/apply';
 import type { Installed } from '../readd/installed';

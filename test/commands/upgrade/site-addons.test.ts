@@ -1,6 +1,7 @@
 import { beforeAll, expect, it } from 'vitest';
-import { nodeDisks, replacedProxy, singleDns } from '../../../source/commands/upgrade/cluster-checks';
-import { settingsAt } from '../../../source/commands/upgrade/upgrade';
+import { nodeDisks } from '../../../source/commands/upgrade/node-checks';
+import { replacedProxy, singleDns } from '../../../source/commands/upgrade/cluster-checks';
+import { settingsAt } from '../../../source/inputs/settings-at';
 import { COREDNS, PROXY, PROXY_MAP } from '../../../source/kubernetes/kubeadm/kubeadm-config';
 import { apply } from '../../support/apply';
 import { answer } from '../../support/http-answer';

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { recordOf } from '../../../source/cluster/record/record';
 import { upgradeApply } from '../../../source/commands/upgrade/steps/kubeadm-upgrade';
-import { settingsAt } from '../../../source/commands/upgrade/upgrade';
+import { settingsAt } from '../../../source/inputs/settings-at';
 import { CONTROL_PLANE } from '../../../source/hosts/paths';
 import { apply } from '../../support/apply';
 import { certified } from '../certs/certified';

@@ -1,9 +1,9 @@
 import { sha256 } from '../../../source/engine/digest';
 import { readRecord } from '../../../source/cluster/record/record';
-import { backWork } from '../../../source/commands/upgrade/back';
-import { lostMasters } from '../../../source/commands/upgrade/check';
-import { upgradeStages } from '../../../source/commands/upgrade/index';
-import { settingsAt } from '../../../source/commands/upgrade/upgrade';
+import { backWork } from '../../../source/steps/upgrade/revert';
+import { lostMasters } from '../../../source/steps/upgrade/lost-masters';
+import { upgradeStages } from '../../../source/commands/upgrade/stages';
+import { settingsAt } from '../../../source/inputs/settings-at';
 import type { Stage, Step } from '../../../source/engine/step';
 import {
   COREDNS,

@@ -4,7 +4,7 @@ import { COREDNS, PROXY } from '../../../source/kubernetes/kubeadm/kubeadm-confi
 import { APISERVER_MANIFEST, ETCD_CLUSTER_MANIFEST, KUBELET_CONFIG } from '../../../source/hosts/paths';
 
 import { makeCertificate } from '../../../source/pki/make';
-import { mastersHealthy } from '../../../source/commands/upgrade/check';
+import { mastersHealthy } from '../../../source/commands/upgrade/master-checks';
 import type { Settings } from '../../../source/inputs/settings';
 import { apply, momentsOf } from '../../support/apply';
 import { MASTERS } from '../install/etcd-host';

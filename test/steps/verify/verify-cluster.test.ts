@@ -2,7 +2,7 @@ import { beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { stages } from '../../../source/commands/install';
 import { flannel } from '../../../source/steps/addons/pod-network';
 import { verifyCluster } from '../../../source/steps/verify/verify-cluster';
-import { settingsAt } from '../../../source/commands/upgrade/upgrade';
+import { settingsAt } from '../../../source/inputs/settings-at';
 import type { Step } from '../../../source/engine/step';
 import type { Settings } from '../../../source/inputs/settings';
 import { PATCH_TO_COME } from '../../../source/kubernetes/addons/coredns';

@@ -38,7 +38,7 @@ import { fromSystem } from '../images/copies';
 import { roomFor } from '../../../cluster/disk-space';
 import { root } from '../../../preflight/root';
 import { startTimer, unitFile } from '../../../steps/shared/timer';
-import { settingsAt } from '../../upgrade/upgrade';
+import { settingsAt } from '../../../inputs/settings-at';
 import {
   BILL,
   componentsOf,

@@ -9,8 +9,8 @@ import { withEdits } from '../../../kubernetes/addons/addon-edits';
 import { askApi, runKubectl } from '../../../kubernetes/api/api';
 import { COREDNS, PROXY } from '../../../kubernetes/kubeadm/kubeadm-config';
 import { pathOf, type KubeObject } from '../../../kubernetes/api/objects';
-import type { Upgrade } from '../upgrade';
-import { keep, KEPT_OBJECTS, keptObjects, objectsOf } from './backup';
+import type { Upgrade } from '../../../steps/upgrade/upgrade';
+import { keep, KEPT_OBJECTS, keptObjects, objectsOf } from '../../../steps/upgrade/backup';
 
 /** Names the version for which the edits were restored, so that an operator can then take one back. kubeadm removes it with the edits. */
 const RESTORED = 'kube-el7-install/edits-restored';

@@ -34,7 +34,12 @@ import {
 import { CONFIG_WITHOUT_TOKEN } from '../../../kubernetes/masters/files';
 import { toYaml } from '../../../formats/yaml';
 import { configuredFlags } from '../configured-flags';
-import { configuredWith, upgradedConfiguration, upgradedRecord, type Upgrade } from '../upgrade';
+import {
+  configuredWith,
+  upgradedConfiguration,
+  upgradedRecord,
+  type Upgrade,
+} from '../../../steps/upgrade/upgrade';
 import { handVipOver } from '../../../steps/vip/hand-vip-over';
 import { keepAddons } from './addon-edits';
 import { HIDE_DNS, stopsKubeadm } from './dns';

@@ -16,7 +16,7 @@ import { askNode, hasFiles } from '../../../kubernetes/masters/node';
 import { mastersCurrent } from '../../../steps/stored-files/masters-daemon';
 import { awaitTaken, storeChange } from '../../../steps/stored-files/store-masters';
 import { whyNotFromHere } from '../../../steps/renewal/due';
-import type { Upgrade } from '../upgrade';
+import type { Upgrade } from '../../../steps/upgrade/upgrade';
 
 /**
  * The VIP may lead a new controller manager to an old apiserver, and it then skips controllers (kubernetes#103017).

@@ -1,34 +1,9 @@
-import { newestOf, runningVersions } from '../../../cluster/record/control-plane-version';
-import { recordOf } from '../../../cluster/record/record';
 import { write } from '../../../engine/change';
-import { check, fatal, warning, type Check } from '../../../engine/check';
 import { step, type Step } from '../../../engine/step';
 import { readText } from '../../../hosts/ask';
 import { STATIC_PODS } from '../../../hosts/paths';
-import type { Settings } from '../../../inputs/settings';
-import { noRotation } from '../../../preflight/rotation';
 import { signerOn, withSigner } from '../../../steps/renewal/control-plane';
-import type { Upgrade } from '../upgrade';
-
-/** While the CAs are replaced, allows only the upgrade that `kubeadm upgrade` has begun: `certs rotate-ca` waits for that one. */
-export function rotationAllows({ kubeVersion }: Settings): Check {
-  return check(noRotation.id, noRotation.title, async host => {
-    const found = await noRotation.run(host);
-    const refusal = found.find(({ level }) => level === 'fatal');
-    if (refusal === undefined) return found;
-    const { masters, settings } = await recordOf(host);
-    const running = await runningVersions(host, masters);
-    const newest = newestOf(running)?.version ?? settings.kubeVersion;
-    if (newest === settings.kubeVersion && running.every(({ version }) => version === newest)) return refusal;
-    const message = `${refusal.message} An upgrade to ${newest} has begun, too.`;
-    return newest === kubeVersion
-      ? warning(
-          message,
-          'This run completes it; undo cannot revert it. Then run kube-el7-install certs rotate-ca.',
-        )
-      : fatal(message, `Complete that one first: \`kube-el7-install upgrade ${newest}\`.`);
-  });
-}
+import type { Upgrade } from '../../../steps/upgrade/upgrade';
 
 const MANIFEST = `${STATIC_PODS}/kube-controller-manager.yaml`;
 

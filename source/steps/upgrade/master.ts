@@ -1,18 +1,18 @@
-import { apiAccess } from '../../../cluster/access';
-import { withSums } from '../../../cluster/record/address-change';
-import { manifestVersion } from '../../../cluster/record/control-plane-version';
-import { apiserverHealthyOn } from '../../../cluster/etcd/health';
-import { compareHashes } from '../../../cluster/etcd/hashes';
-import { requiringApi } from '../../../cluster/required-answers';
-import { storedText, listOf, storedFor, type StoredMaster } from '../../../cluster/record/stored';
-import { unmet } from '../../../engine/condition';
-import { sha256 } from '../../../engine/digest';
-import { write, type Change, type Probe } from '../../../engine/change';
-import type { HostReader } from '../../../engine/host';
-import { Secret } from '../../../engine/secret';
-import { step, type Step } from '../../../engine/step';
-import { escapeRegExp } from '../../../engine/format';
-import { readOptionalText, readText } from '../../../hosts/ask';
+import { apiAccess } from '../../cluster/access';
+import { withSums } from '../../cluster/record/address-change';
+import { manifestVersion } from '../../cluster/record/control-plane-version';
+import { apiserverHealthyOn } from '../../cluster/etcd/health';
+import { compareHashes } from '../../cluster/etcd/hashes';
+import { requiringApi } from '../../cluster/required-answers';
+import { storedText, listOf, storedFor, type StoredMaster } from '../../cluster/record/stored';
+import { unmet } from '../../engine/condition';
+import { sha256 } from '../../engine/digest';
+import { write, type Change, type Probe } from '../../engine/change';
+import type { HostReader } from '../../engine/host';
+import { Secret } from '../../engine/secret';
+import { step, type Step } from '../../engine/step';
+import { escapeRegExp } from '../../engine/format';
+import { readOptionalText, readText } from '../../hosts/ask';
 import {
   ADMIN_CONF,
   CLUSTER_CA,
@@ -21,26 +21,26 @@ import {
   CONTROL_PLANE,
   CONTROL_PLANE_MANIFESTS,
   ETCD_CLUSTER_MANIFEST,
-} from '../../../hosts/paths';
-import { isNewerTag, tagOf } from '../../../inputs/images';
-import type { Master } from '../../../inputs/master';
-import { askApi, askObject, items, type Pod } from '../../../kubernetes/api/api';
-import { CORRUPT_CHECK_SCRIPT, withCorruptCheck, withLocalEtcd } from '../../../kubernetes/etcd/manifests';
-import { etcdFacts, withImage } from '../../../kubernetes/etcd/version';
-import { clientCertificate, clientGroup } from '../../../kubernetes/kubeadm/kubeconfig';
-import { APISERVER_KEY, keyOf } from '../../../kubernetes/masters/files';
-import { askNode, hasFiles } from '../../../kubernetes/masters/node';
-import { TAKEN_BACK_KEY } from '../../../kubernetes/masters/secret';
-import { SYSTEM_PODS } from '../../../kubernetes/api/names';
-import { latestVersion } from '../../../versions/table';
-import { handVipOver } from '../../../steps/vip/hand-vip-over';
-import { evidenceOn, podRestarted } from '../../../steps/shared/master-condition';
-import { withOwnAddress } from '../../../steps/stored-files/master-files';
-import { awaitTaken, isStored, storeChange } from '../../../steps/stored-files/store-masters';
-import { whyNotFromHere } from '../../../steps/renewal/due';
-import { awaitAll, withSigner } from '../../../steps/renewal/control-plane';
-import { restartEtcd } from '../../../steps/renewal/etcd-pod';
-import { upgradedRecord, type Upgrade } from '../upgrade';
+} from '../../hosts/paths';
+import { isNewerTag, tagOf } from '../../inputs/images';
+import type { Master } from '../../inputs/master';
+import { askApi, askObject, items, type Pod } from '../../kubernetes/api/api';
+import { CORRUPT_CHECK_SCRIPT, withCorruptCheck, withLocalEtcd } from '../../kubernetes/etcd/manifests';
+import { etcdFacts, withImage } from '../../kubernetes/etcd/version';
+import { clientCertificate, clientGroup } from '../../kubernetes/kubeadm/kubeconfig';
+import { APISERVER_KEY, keyOf } from '../../kubernetes/masters/files';
+import { askNode, hasFiles } from '../../kubernetes/masters/node';
+import { TAKEN_BACK_KEY } from '../../kubernetes/masters/secret';
+import { SYSTEM_PODS } from '../../kubernetes/api/names';
+import { latestVersion } from '../../versions/table';
+import { handVipOver } from '../vip/hand-vip-over';
+import { evidenceOn, podRestarted } from '../shared/master-condition';
+import { withOwnAddress } from '../stored-files/master-files';
+import { awaitTaken, isStored, storeChange } from '../stored-files/store-masters';
+import { whyNotFromHere } from '../renewal/due';
+import { awaitAll, withSigner } from '../renewal/control-plane';
+import { restartEtcd } from '../renewal/etcd-pod';
+import { upgradedRecord, type Upgrade } from './upgrade';
 
 const NOTHING = { own: [], change: undefined, due: false, taken: true, awaited: [] } as const;
 

@@ -1,11 +1,11 @@
 import { beforeAll, expect, it } from 'vitest';
-import { newPods } from '../../../source/commands/upgrade/steps/new-pods';
+import { newPods } from '../../../source/steps/upgrade/new-pods';
 import type { Settings } from '../../../source/inputs/settings';
 import { settings as settingsOf } from '../../inputs/load-settings';
 import { apply } from '../../support/apply';
 import { FakeHost } from '../../support/fake-host';
 import { answer } from '../../support/http-answer';
-import { MASTER } from '../install/cluster-host';
+import { MASTER } from '../../commands/install/cluster-host';
 
 let settings: Settings;
 

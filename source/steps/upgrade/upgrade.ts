@@ -1,9 +1,7 @@
 import { configurationIn, word } from '../../cluster/record/configuration';
 import type { ClusterRecord } from '../../cluster/record/record';
-import { CONTROL_PLANE } from '../../hosts/paths';
-import type { ImageName, Settings } from '../../inputs/settings';
+import type { Settings } from '../../inputs/settings';
 import { withoutTag, isNewerTag, tagOf } from '../../inputs/images';
-import { publicImage } from '../../inputs/public-images';
 import type { VersionFacts } from '../../versions/facts';
 import { compareVersions, factsFor } from '../../versions/table';
 
@@ -37,39 +35,6 @@ export function usesContainerd({ settings, here, onContainerd = [] }: Upgrade, n
 /** Whether a rollback restarts a kubelet here that was installed with kubeadm. That may restart etcd, so no master may be lost. */
 export function revertsKubelet({ attempted = '' }: Upgrade, lost: readonly unknown[]): boolean {
   return factsFor(attempted)?.kubeadmNeedsKubelet === true && lost.length === 0;
-}
-
-/** The cluster's settings with another version and its images. `from` has the old default tags. Throws for an unknown version. */
-export function settingsAt(before: Settings, kubeVersion: string, from = before.facts): Settings {
-  const facts = factsFor(kubeVersion);
-  if (facts === undefined) throw new Error(`${kubeVersion} is not in the table`);
-  const { images } = before;
-  const control = ([...CONTROL_PLANE, 'kube-proxy'] as const).map(
-    name => [name, retagged(images[name], `v${kubeVersion}`)] as const,
-  );
-  const moved = (['pause', 'coredns', 'etcd', 'flannel'] as const).map(
-    name => [name, movedImage(name, images[name], from.tags[name], facts.tags[name])] as const,
-  );
-  return {
-    ...before,
-    kubeVersion,
-    facts,
-    images: { ...images, ...Object.fromEntries([...control, ...moved]) },
-  };
-}
-
-function retagged(image: string, tag: string): string {
-  return `${withoutTag(image)}:${tag}`;
-}
-
-/** An image changes if the default does; a site that has a newer one already keeps it. The makers have moved some of them. */
-function movedImage(role: ImageName, image: string, before: string, after: string): string {
-  if (before === after || isNewerTag(tagOf(image), after)) return image;
-  return isPublic(role, image) ? publicImage(role, after) : retagged(image, after);
-}
-
-function isPublic(role: ImageName, image: string): boolean {
-  return image === publicImage(role, tagOf(image));
 }
 
 /** What kubeadm reads from its ConfigMap and does not change itself: CoreDNS's image, and a flag with another name. */

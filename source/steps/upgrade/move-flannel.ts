@@ -1,17 +1,12 @@
 import { isDeepStrictEqual } from 'node:util';
-import { apiAccess } from '../../../cluster/access';
-import type { HostReader } from '../../../engine/host';
-import { step, type Step } from '../../../engine/step';
-import type { Master } from '../../../inputs/master';
-import type { Settings } from '../../../inputs/settings';
-import { askApi, runKubectl } from '../../../kubernetes/api/api';
-import {
-  flannelPath,
-  isNotMoved,
-  FLANNEL_DAEMON,
-  FLANNEL_SELECTOR,
-} from '../../../kubernetes/addons/flannel';
-import type { Upgrade } from '../upgrade';
+import { apiAccess } from '../../cluster/access';
+import type { HostReader } from '../../engine/host';
+import { step, type Step } from '../../engine/step';
+import type { Master } from '../../inputs/master';
+import type { Settings } from '../../inputs/settings';
+import { askApi, runKubectl } from '../../kubernetes/api/api';
+import { flannelPath, isNotMoved, FLANNEL_DAEMON, FLANNEL_SELECTOR } from '../../kubernetes/addons/flannel';
+import type { Upgrade } from './upgrade';
 
 /** Deletes flannel's DaemonSet in the namespace of the version before: two on one node would both manage its interface. */
 export function removeFlannel(namespace: string, here: Master): Step {

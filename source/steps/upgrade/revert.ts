@@ -1,12 +1,12 @@
 import { posix } from 'node:path';
 import { etcdRequest } from '../../cluster/access';
 import { readRecord } from '../../cluster/record/record';
-import { fatal, ok, refusing, warning, type Finding } from '../../engine/check';
+import { fatal, type Finding } from '../../engine/check';
 import type { HostReader } from '../../engine/host';
 import { parseObject, text } from '../../engine/json';
-import { stageSequence } from '../../engine/schedule';
-import type { Step } from '../../engine/step';
-import { DAY_MS, listed, stamp } from '../../engine/format';
+import { stageSequence, sequence } from '../../engine/schedule';
+import type { Step, Stage } from '../../engine/step';
+import { listed, stamp } from '../../engine/format';
 import { BUNDLE, BUNDLE_REGISTRY, KUBELET_CONFIG, SNAPSHOTS } from '../../hosts/paths';
 import { tagOf } from '../../inputs/images';
 import { namesOf, type Master } from '../../inputs/master';
@@ -14,23 +14,26 @@ import type { Settings } from '../../inputs/settings';
 import type { Recipe, Work } from '../../installer';
 import { kubeletVersionOf } from '../../kubernetes/masters/node';
 import { runtimeOf } from '../../runtime';
+import { packages } from '../node/packages';
 import { compareVersions, latestVersion } from '../../versions/table';
-import { images } from '../../preflight/images';
-import { otherRun } from '../../preflight/other-run';
-import { packages } from '../../preflight/packages';
-import { noRotation } from '../../preflight/rotation';
-import { registryOf } from '../../steps/node/runtime';
-import { summarize } from '../../steps/verify/summary';
-import { verifiedSnapshots } from '../../steps/etcd/snapshot';
+import { registryOf } from '../node/runtime';
+import { summarize } from '../verify/summary';
+import { verifiedSnapshots } from '../etcd/snapshot';
 import { unfinishedAttempt } from '../../snapshots/attempt';
-import { rollBackWork, type Target } from '../../steps/restore/roll-back';
-import { lostMasters } from './check';
+import { rollBackWork, type Target } from '../restore/roll-back';
+import { lostMasters } from './lost-masters';
 import { packageSourcesOn } from '../../packages/sources';
-import { backStages } from './index';
-import { isKeptLate, readKept, replacedIn } from './steps/backup';
-import { nodesOf } from './target';
-import { revertsKubelet, settingsAt, type Upgrade } from './upgrade';
+import { isKeptLate, readKept, replacedIn, restoreHere } from './backup';
+import { nodesOf } from './api';
+import { revertsKubelet, type Upgrade } from './upgrade';
+import { settingsAt } from '../../inputs/settings-at';
 import { inlineShell } from '../../engine/shell';
+import { removeSource } from '../node/package-sources';
+import { takeLease } from '../shared/lease';
+import { pullImages } from '../node/pull-images';
+import { awaitMasters, restoreKubelet } from './node';
+import { restoreObjects } from './restore-objects';
+import { sharedStages } from './shared-stages';
 
 /** The rollback of an unfinished upgrade; `since` is when the upgrade started. */
 interface Back {
@@ -39,7 +42,7 @@ interface Back {
 }
 
 /** How to revert an upgrade; or why that is not possible, and what to do instead. */
-async function wayBack(host: HostReader): Promise<Back | Finding> {
+export async function wayBack(host: HostReader): Promise<Back | Finding> {
   const [record, kept] = await Promise.all([readRecord(host), readKept(host)]);
   // The copies are removed once the cluster has recorded the new version.
   if (record === undefined || kept?.from !== record.settings.kubeVersion) {
@@ -107,42 +110,18 @@ async function etcdFormat(host: HostReader, masters: readonly Master[]): Promise
   return latestVersion(...found.filter(version => version !== '').map(releaseOf));
 }
 
-const ROLLING_BACK = fatal(
+export const ROLLING_BACK = fatal(
   "the masters are reverted, but the rollback of etcd's data is incomplete",
   'Continue it: `kube-el7-install undo --roll-back-data`',
 );
 
-const NO_SNAPSHOT = {
+export const NO_SNAPSHOT = {
   code: 'no-snapshot',
   message: `The snapshot from before the upgrade is not in ${SNAPSHOTS} on this host.`,
   hint: 'Run undo without --roll-back-data. If you have a copy, then run: `kube-el7-install snapshot restore FILE --roll-back-data`',
 } as const;
 
-/** Whether the last upgrade can be reverted here. */
-export async function upgradeBack(host: HostReader, withData = false): Promise<readonly Finding[]> {
-  if ((await rollingBack(host)) !== undefined) return withData ? otherRun.run(host) : [ROLLING_BACK];
-  const found = await wayBack(host);
-  if (!('back' in found)) return [found];
-  if (withData && (await snapshotBefore(host)) === undefined) return [refusing(NO_SNAPSHOT)];
-  const { before, settings } = found.back;
-  const checks = await Promise.all(
-    [otherRun, noRotation, packages(settings), images(settings)].map(check => check.run(host)),
-  );
-  return [
-    ok(`the upgrade from ${settings.kubeVersion} to ${before.kubeVersion} can be reverted`),
-    ...(Date.now() - Date.parse(found.since) > DAY_MS
-      ? [
-          warning(
-            `the upgrade began on ${found.since.slice(0, 10)}: undo also reverts later edits of ${REVERTED}`,
-            `Afterwards, make them again. Copies are kept in ${replacedIn(found.since)}.`,
-          ),
-        ]
-      : []),
-    ...checks.flat(),
-  ];
-}
-
-const REVERTED = `the control plane's manifests, ${KUBELET_CONFIG} on this host, CoreDNS, kube-proxy, and the ConfigMaps of kubeadm and the kubelet`;
+export const REVERTED = `the control plane's manifests, ${KUBELET_CONFIG} on this host, CoreDNS, kube-proxy, and the ConfigMaps of kubeadm and the kubelet`;
 
 const STARTED_ELSEWHERE =
   "The upgrade was started on another master. CoreDNS, kube-proxy and kubeadm's configuration are reverted only by undo on that master.";
@@ -231,6 +210,41 @@ export async function snapshotBefore(host: HostReader): Promise<Target | undefin
 }
 
 /** An interrupted run that had reverted the masters, and had begun with etcd's data. */
-async function rollingBack(host: HostReader) {
+export async function rollingBack(host: HostReader) {
   return (await unfinishedAttempt(host))?.rollsBack === 'undo' ? readKept(host) : undefined;
+}
+
+/** Reverts an upgrade that the cluster has not recorded yet. Restores this host first, then updates the others as in an upgrade. */
+export function backStages(back: Upgrade, lost: readonly Master[], end: readonly Step[]): readonly Stage[] {
+  const { here, settings } = back;
+  const [masters, etcd, network, verify] = sharedStages(back, lost);
+  return stageSequence(
+    {
+      id: 'here',
+      title: `Restore ${here.hostname}`,
+      steps: sequence(
+        pullImages('control-plane', `the images of ${settings.kubeVersion}`, settings),
+        restoreHere(back),
+        takeLease(back, 'undo'),
+        restoreObjects(back),
+        packages(settings),
+        removeSource(settings, back.attempted ?? back.before.kubeVersion),
+      ),
+    },
+    masters,
+    etcd,
+    network,
+    {
+      id: 'nodes',
+      title: 'Restore the kubelet',
+      steps: revertsKubelet(back, lost)
+        ? sequence(
+            settings.others.length < 2 ? [] : awaitMasters(settings.others, here),
+            restoreKubelet(back),
+          )
+        : [],
+    },
+    verify,
+    { id: 'end', title: 'End', steps: end },
+  );
 }

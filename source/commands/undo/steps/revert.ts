@@ -4,7 +4,8 @@ import { run, type Change, service } from '../../../engine/change';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
 import { ask, isUnanswered, readUnit, type Unit } from '../../../hosts/ask';
-import { restorePath, removePackages } from './put-back';
+import { restorePath } from './restore-path';
+import { removePackages } from './remove-packages';
 
 /** The saved content of a target, read on the host where the installer runs. */
 export interface Loaded {

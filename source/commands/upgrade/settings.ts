@@ -1,7 +1,6 @@
 import { withAddonImages } from '../../cluster/record/addon-images';
 import { packageSourcesOn } from '../../packages/sources';
 import { onlyBundleOn } from '../../packages/yum';
-import { apiAccess } from '../../cluster/access';
 import { runningVersions } from '../../cluster/record/control-plane-version';
 import { recordedSettings, readRecord, type ClusterRecord } from '../../cluster/record/record';
 import type { HostReader } from '../../engine/host';
@@ -10,16 +9,16 @@ import type { Loaded } from '../../inputs/load';
 import type { Master } from '../../inputs/master';
 import type { Arguments } from '../../installer';
 import type { Node } from '../../kubernetes/api/api';
-import { kubeletVersionOf, askNodes, internalAddress, ofMasters } from '../../kubernetes/masters/node';
+import { kubeletVersionOf, internalAddress, ofMasters } from '../../kubernetes/masters/node';
 import { runtimeOf } from '../../runtime';
 import { targetFault, targetFor } from '../../versions/skew';
 import type { VersionFacts } from '../../versions/facts';
 import { compareVersions, factsFor } from '../../versions/table';
 import { registryOf } from '../../steps/node/runtime';
-import { isSetAside } from '../../steps/node/drain';
+import { isSetAside } from './steps/drain';
 import { versionsAtSite } from '../../preflight/offer';
-import { apiHost } from './steps/backup';
-import { settingsAt } from './upgrade';
+import { apiHost, nodesOf } from '../../steps/upgrade/api';
+import { settingsAt } from '../../inputs/settings-at';
 
 /** The recorded settings at the version that was given, else that of the bundle, or the newest patch release in the yum repositories. */
 export async function upgradedSettings(host: HostReader, args: Arguments): Promise<Loaded> {
@@ -98,9 +97,4 @@ export function startedWith(
     .filter(version => version !== '' && compareVersions(version, settings.kubeVersion) < 0)
     .sort(compareVersions);
   return oldest === undefined ? undefined : factsFor(oldest);
-}
-
-/** The nodes of the cluster; [] if the apiserver here is down, or fails during an unfinished upgrade. Otherwise, no answer throws. */
-export async function nodesOf(host: HostReader, { here }: ClusterRecord): Promise<readonly Node[]> {
-  return (await askNodes(await apiHost(host), apiAccess(here))) ?? [];
 }

@@ -1,14 +1,14 @@
-import { apiAccess } from '../../../cluster/access';
-import { apiserverHealthyOn } from '../../../cluster/etcd/health';
-import { GENERATION, POD_GENERATION, type Progress } from '../../../cluster/roll-outs';
-import { until, type Probe } from '../../../engine/change';
-import { unmet } from '../../../engine/condition';
-import { step, type Step } from '../../../engine/step';
-import { askApi, listCondition, type ApiAccess, type Pod } from '../../../kubernetes/api/api';
-import { flannelPath } from '../../../kubernetes/addons/flannel';
-import { PROXY } from '../../../kubernetes/kubeadm/kubeadm-config';
-import { lackOf } from '../../../kubernetes/api/pods-run';
-import type { Upgrade } from '../upgrade';
+import { apiAccess } from '../../cluster/access';
+import { apiserverHealthyOn } from '../../cluster/etcd/health';
+import { GENERATION, POD_GENERATION, type Progress } from '../../cluster/roll-outs';
+import { until, type Probe } from '../../engine/change';
+import { unmet } from '../../engine/condition';
+import { step, type Step } from '../../engine/step';
+import { askApi, listCondition, type ApiAccess, type Pod } from '../../kubernetes/api/api';
+import { flannelPath } from '../../kubernetes/addons/flannel';
+import { PROXY } from '../../kubernetes/kubeadm/kubeadm-config';
+import { lackOf } from '../../kubernetes/api/pods-run';
+import type { Upgrade } from './upgrade';
 
 const TIMEOUT_MS = 10 * 60_000;
 /** Neither has a readiness probe, so a container that exits at once is Ready for a moment after each start. */

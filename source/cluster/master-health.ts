@@ -1,4 +1,4 @@
-import { areVoters, apiserverHealthyOn } from '../cluster/etcd/health';
+import { areVoters, apiserverHealthyOn } from './etcd/health';
 import { unmet } from '../engine/condition';
 import type { HostReader } from '../engine/host';
 import type { Master } from '../inputs/master';

@@ -1,14 +1,14 @@
 import { isDeepStrictEqual } from 'node:util';
-import { apiAccess } from '../../../cluster/access';
-import { withNamesOf } from '../../../cluster/record/lineup';
-import { requiringApi } from '../../../cluster/required-answers';
-import { answered, until } from '../../../engine/change';
-import { object, text } from '../../../engine/json';
-import { step, type Step } from '../../../engine/step';
-import { apiRequest, askApi, dataIn, runKubectl } from '../../../kubernetes/api/api';
-import { KUBEADM_CONFIG_MAP } from '../../../kubernetes/kubeadm/kubeadm-config';
-import { observeObjects, pathOf, type KubeObject } from '../../../kubernetes/api/objects';
-import type { Upgrade } from '../upgrade';
+import { apiAccess } from '../../cluster/access';
+import { withNamesOf } from '../../cluster/record/lineup';
+import { requiringApi } from '../../cluster/required-answers';
+import { answered, until } from '../../engine/change';
+import { object, text } from '../../engine/json';
+import { step, type Step } from '../../engine/step';
+import { apiRequest, askApi, dataIn, runKubectl } from '../../kubernetes/api/api';
+import { KUBEADM_CONFIG_MAP } from '../../kubernetes/kubeadm/kubeadm-config';
+import { observeObjects, pathOf, type KubeObject } from '../../kubernetes/api/objects';
+import type { Upgrade } from './upgrade';
 import { isKeptLate, keep, keepReplaced, KEPT_OBJECTS, keptObjects, objectsOf } from './backup';
 
 /** Puts kubeadm's configuration in the cluster back, CoreDNS, and kube-proxy. */

@@ -4,41 +4,31 @@ import type { Stage, Step } from '../../engine/step';
 import type { Master } from '../../inputs/master';
 import type { Settings } from '../../inputs/settings';
 import { RUNTIMES } from '../../runtime';
-import { packageSources, removeSource } from '../../steps/node/package-sources';
-import { packages } from '../../steps/node/packages';
+import { packageSources } from '../../steps/node/package-sources';
 import { runtimeService } from '../../steps/node/runtime';
 import { refreshProgram } from '../../steps/renewal/automatic-renewal';
-import { spreadDns } from '../../steps/addons/dns';
 import { etcdctl } from '../../steps/etcd/etcdctl';
 import { onOther } from '../../steps/join/join-other';
-import { endLease, takeLease } from '../../steps/shared/lease';
+import { takeLease } from '../../steps/shared/lease';
 import { masterCopies } from '../../steps/stored-files/master-files';
-import { mastersDaemon } from '../../steps/stored-files/masters-daemon';
-import { flannel } from '../../steps/addons/pod-network';
 import { pullImages } from '../../steps/node/pull-images';
-import { rollOuts } from '../../steps/addons/roll-outs';
-import { verifyCluster } from '../../steps/verify/verify-cluster';
-import { verifyEtcd } from '../../steps/verify/verify-etcd';
 import { keepAddonEdits } from './steps/addon-edits';
 import { areAddonsLast, upgradeAddons, upgradeApply, upgradeRecord } from './steps/kubeadm-upgrade';
 import { localKubeconfigs } from './steps/kubeconfigs';
 import { upgradeDns } from './steps/dns';
-import { drainWorker, uncordon } from '../../steps/node/drain';
-import { forgetBefore, keepBefore, restoreHere, restoreLost, upgradeSave } from './steps/backup';
-import { upgradeEtcd, upgradeMaster } from './steps/master';
-import { changesFlannel, removeFlannel } from './steps/move-flannel';
-import { newPods } from './steps/new-pods';
+import { drainWorker, uncordon } from './steps/drain';
+import { forgetBefore, keepBefore, restoreLost, upgradeSave } from '../../steps/upgrade/backup';
+import { upgradeMaster } from '../../steps/upgrade/master';
 import {
   awaitMasters,
   pullPause,
-  restoreKubelet,
   upgradeKubeadm,
   upgradeKubelet,
   upgradePause,
-} from './steps/node';
-import { restoreObjects } from './steps/restore-objects';
+} from '../../steps/upgrade/node';
 import { keepSigner } from './steps/rotation';
-import { revertsKubelet, usesContainerd, type Upgrade } from './upgrade';
+import { usesContainerd, type Upgrade } from '../../steps/upgrade/upgrade';
+import { changesEtcd, sharedStages } from '../../steps/upgrade/shared-stages';
 
 /**
  * Upgrades this master, the other masters, etcd, and then the kubelets: none may be newer than an apiserver,
@@ -119,103 +109,6 @@ export function upgradeStages(upgrade: Upgrade, lost: readonly Master[]): readon
 /** Directly after kubeadm: its defaults may not work in this cluster. */
 function siteAddons(upgrade: Upgrade): readonly Step[] {
   return sequence(keepAddonEdits(upgrade), upgradeDns(upgrade));
-}
-
-function changesEtcd({ before, settings, etcdLeft }: Upgrade): boolean {
-  return etcdLeft === true || before.images.etcd !== settings.images.etcd;
-}
-
-/** The stages that an upgrade and its rollback share: the other masters, etcd, the pod network, and the end. */
-function sharedStages(upgrade: Upgrade, lost: readonly Master[]): readonly [Stage, Stage, Stage, Stage] {
-  const { here, settings } = upgrade;
-  const { others } = settings;
-  const present = { ...settings, others: others.filter(one => !lost.includes(one)) };
-  const isBack = upgrade.isBack === true;
-  const isNew = upgrade.before.kubeVersion !== settings.kubeVersion;
-  const verb = isBack ? 'Restore' : 'Upgrade';
-  // Each master has to know that the newer version was taken back: otherwise, its DaemonSet restores no lost manifest.
-  const stored = isBack ? [...others, here] : others;
-  return [
-    {
-      id: 'masters',
-      title: `${verb} the other masters`,
-      steps: storesFiles(upgrade)
-        ? sequence(mastersDaemon(settings, here), ...stored.map(one => upgradeMaster(upgrade, one)))
-        : [],
-    },
-    {
-      id: 'etcd',
-      title: `${verb} etcd`,
-      // This host is last: the next run reads the previous image from its manifest. While a member is lost, no other may stop.
-      steps:
-        !changesEtcd(upgrade) || lost.length > 0
-          ? []
-          : sequence(...[...others, here].map(one => upgradeEtcd(upgrade, one))),
-    },
-    {
-      id: 'network',
-      title: `${verb} the pod network`,
-      // kubeadm removes the rule that spreads CoreDNS. Without it, draining one worker could evict all replicas.
-      steps: sequence(
-        networkSteps(upgrade),
-        rollOuts(settings, here, isBack),
-        isNew && !isBack ? newPods(upgrade) : [],
-        spreadDns(present, here),
-      ),
-    },
-    {
-      id: 'verify',
-      title: 'Verify',
-      steps: sequence(verifyEtcd(present, here, [], lost), verifyCluster(present, here), endLease(upgrade)),
-    },
-  ];
-}
-
-/** Reverts an upgrade that the cluster has not recorded yet. Restores this host first, then updates the others as in an upgrade. */
-export function backStages(back: Upgrade, lost: readonly Master[], end: readonly Step[]): readonly Stage[] {
-  const { here, settings } = back;
-  const [masters, etcd, network, verify] = sharedStages(back, lost);
-  return stageSequence(
-    {
-      id: 'here',
-      title: `Restore ${here.hostname}`,
-      steps: sequence(
-        pullImages('control-plane', `the images of ${settings.kubeVersion}`, settings),
-        restoreHere(back),
-        takeLease(back, 'undo'),
-        restoreObjects(back),
-        packages(settings),
-        removeSource(settings, back.attempted ?? back.before.kubeVersion),
-      ),
-    },
-    masters,
-    etcd,
-    network,
-    {
-      id: 'nodes',
-      title: 'Restore the kubelet',
-      steps: revertsKubelet(back, lost)
-        ? sequence(
-            settings.others.length < 2 ? [] : awaitMasters(settings.others, here),
-            restoreKubelet(back),
-          )
-        : [],
-    },
-    verify,
-    { id: 'end', title: 'End', steps: end },
-  );
-}
-
-/** Upgrades flannel if its version changes. A flannel in another namespace replaces the old one, whose routes stay meanwhile. */
-function networkSteps({ before, settings, here, flannelLeft, startedWith }: Upgrade): readonly Step[] {
-  const from = flannelLeft ?? before.facts.flannel.namespace;
-  const moves = from !== settings.facts.flannel.namespace;
-  if (!moves && !changesFlannel({ ...before, facts: startedWith ?? before.facts }, settings)) return [];
-  return sequence(
-    pullImages('addons', "the addons' images", settings),
-    moves ? removeFlannel(from, here) : [],
-    flannel(settings, here),
-  );
 }
 
 /**

@@ -1,7 +1,5 @@
 import { posix } from 'node:path';
-import { LARGE } from '../../changes/undo/look';
 import type { Target, Undoing } from '../../changes/undo/read';
-import type { Membership } from '../../cluster/etcd/membership';
 import type { HostReader } from '../../engine/host';
 import { sequence, stageSequence } from '../../engine/schedule';
 import type { Stage } from '../../engine/step';
@@ -9,21 +7,11 @@ import { ETCD_DATA, KEPT, KUBERNETES, PKI, STATIC_PODS } from '../../hosts/paths
 import type { Settings } from '../../inputs/settings';
 import type { Runtime } from '../../runtime/runtime';
 import { runsFromCopy } from '../../steps/renewal/automatic-renewal';
-import { takeDown } from '../reset';
-import { endKeeping, type Keeping } from '../../steps/teardown/kept';
+import { takeDown } from '../../steps/teardown/take-down';
+import { endKeeping } from '../../steps/teardown/kept';
 import { directories, markUndone } from './steps/end';
-import { revertStep, type Loaded } from './steps/take-back';
-
-/** The purpose of the kept data when undo removes a cluster. */
-export function undoPurpose({ runs }: Undoing): string {
-  return `undo ${runs[0]?.run ?? ''}`;
-}
-
-/** A cluster that a run created on this host. */
-export interface ResetState {
-  readonly membership: Membership;
-  readonly keeping: Keeping;
-}
+import { revertStep, type Loaded } from './steps/revert';
+import { undoPurpose, type ResetState, bytesOf } from './state';
 
 /**
  * Reverts runs in reverse order: first the cluster that they created, then the changes of each step.
@@ -77,12 +65,6 @@ function changedDirectories(targets: readonly Target[]): readonly string[] {
     if (inverse.kind === 'cluster') return [KUBERNETES, STATIC_PODS, PKI, ETCD_DATA];
     return inverse.kind === 'path' ? posix.dirname(inverse.path) : [];
   });
-}
-
-/** Also undefined if it is too large for memory: then programs compare and restore it. */
-async function bytesOf(host: HostReader, path: string): Promise<Buffer | undefined> {
-  const size = (await host.stat(path))?.size ?? 0;
-  return size > LARGE ? undefined : host.read(path);
 }
 
 /** By step, in their order; steps without anything to revert are omitted. */

@@ -1,19 +1,18 @@
 import { posix } from 'node:path';
 import * as v from 'valibot';
-import { apiAccess } from '../../../cluster/access';
-import { configuredVersion, manifestVersion } from '../../../cluster/record/control-plane-version';
-import { apiserverHealthy, apiserverHealthyOn } from '../../../cluster/etcd/health';
-import { withEvidence } from '../../../cluster/causes/evidence';
-import { requiringApi } from '../../../cluster/required-answers';
-import { isMet, unmet } from '../../../engine/condition';
-import { type Change, directory, write } from '../../../engine/change';
-import { Failure } from '../../../engine/failure';
-import { DAY_MS, stamp } from '../../../engine/format';
-import type { HostReader } from '../../../engine/host';
-import { parsed, list, object, parseObject } from '../../../engine/json';
-import { fits, text, time, type Infer } from '../../../engine/schema';
-import { step, type Step } from '../../../engine/step';
-import { fileMode, readText, readTexts } from '../../../hosts/ask';
+import { apiAccess } from '../../cluster/access';
+import { configuredVersion, manifestVersion } from '../../cluster/record/control-plane-version';
+import { apiserverHealthy, apiserverHealthyOn } from '../../cluster/etcd/health';
+import { withEvidence } from '../../cluster/causes/evidence';
+import { isMet, unmet } from '../../engine/condition';
+import { type Change, directory, write } from '../../engine/change';
+import { Failure } from '../../engine/failure';
+import { DAY_MS, stamp } from '../../engine/format';
+import type { HostReader } from '../../engine/host';
+import { parsed, list, object, parseObject } from '../../engine/json';
+import { fits, text, time, type Infer } from '../../engine/schema';
+import { step, type Step } from '../../engine/step';
+import { fileMode, readText, readTexts } from '../../hosts/ask';
 import {
   BEFORE_UPGRADE,
   KEPT,
@@ -21,8 +20,8 @@ import {
   CONTROL_PLANE,
   CONTROL_PLANE_MANIFESTS,
   UPGRADE_NOTE,
-} from '../../../hosts/paths';
-import { askApi } from '../../../kubernetes/api/api';
+} from '../../hosts/paths';
+import { askApi } from '../../kubernetes/api/api';
 import {
   COREDNS,
   COREDNS_MAP,
@@ -30,14 +29,14 @@ import {
   kubeletConfigMap,
   PROXY,
   PROXY_MAP,
-} from '../../../kubernetes/kubeadm/kubeadm-config';
-import { type KubeObject, pathOf } from '../../../kubernetes/api/objects';
-import { compareVersions, latestVersion } from '../../../versions/table';
-import { saveBefore } from '../../../steps/etcd/snapshot';
-import { handVipOver } from '../../../steps/vip/hand-vip-over';
-import { awaitAll } from '../../../steps/renewal/control-plane';
-import { removeTree } from '../../../steps/teardown/kept';
-import type { Upgrade } from '../upgrade';
+} from '../../kubernetes/kubeadm/kubeadm-config';
+import { type KubeObject, pathOf } from '../../kubernetes/api/objects';
+import { compareVersions, latestVersion } from '../../versions/table';
+import { saveBefore } from '../etcd/snapshot';
+import { handVipOver } from '../vip/hand-vip-over';
+import { awaitAll } from '../renewal/control-plane';
+import { removeTree } from '../teardown/kept';
+import type { Upgrade } from './upgrade';
 import { runsNew } from './master';
 
 /** The files here that `kubeadm upgrade apply` replaces. */
@@ -104,11 +103,6 @@ export async function lostManifests(
     }),
   );
   return found.flat();
-}
-
-/** The host for requests that a decision depends on. An unfinished upgrade may have broken the apiserver here, and must go on or back without it. */
-export async function apiHost(host: HostReader, { unlessDown = true } = {}): Promise<HostReader> {
-  return (await readKept(host)) === undefined ? requiringApi(host, { unlessDown }) : host;
 }
 
 /** An upgrade that was interrupted continues with its first snapshot: a later one would contain what the new version has written. */

@@ -1,0 +1,221 @@
+import { nextToUndo, readUndoRuns, type Undoing } from '../../changes/undo/read';
+import { apiAccess } from '../../cluster/access';
+import { readRecord } from '../../cluster/record/record';
+import { readRole, otherText } from '../../cluster/record/role';
+import { check, fatal, ok, warning, type Check, type Finding } from '../../engine/check';
+import { DAY_MS, listed } from '../../engine/format';
+import type { HostReader } from '../../engine/host';
+import { askOrFail, readText } from '../../hosts/ask';
+import { KEPT, CLUSTER_CA, KUBELET_CONF } from '../../hosts/paths';
+import type { Arguments } from '../../installer';
+import type { Runtime } from '../../runtime/runtime';
+import { upgradeBack } from './upgrade-check';
+import type { Master } from '../../inputs/master';
+import { askNodes } from '../../kubernetes/masters/node';
+import { resetStateOf, isUpgrade } from './state';
+import { NO_UPGRADE, refusal } from './refusals';
+import type { Inverse } from '../../changes/undo/entry';
+import { requiringRuntime } from '../../cluster/required-answers';
+
+type Flags = Partial<Pick<Arguments, 'yes' | 'planOnly' | 'acceptDataLoss' | 'rollBackData'>>;
+
+/** After this time, a cluster is probably in use, and an `undo` was meant for a later command. */
+const IN_USE_AFTER_MS = DAY_MS;
+
+/** Checks whether there is a run to revert, and whether that would break other hosts. `reached` are the hosts that --ssh reaches. */
+export function undoCheck(
+  reached: readonly string[],
+  runtime: Runtime,
+  flags: Flags = {},
+  others: ReadonlyMap<string, HostReader> = new Map(),
+): Check {
+  const withData = flags.rollBackData === true;
+  return check('undo', 'What is reverted', async host => {
+    const undoing = nextToUndo(await readUndoRuns(host));
+    if (undoing === undefined) {
+      return fatal(
+        'there is no run on this host to revert',
+        'There is nothing to do. To remove this host from a cluster: `kube-el7-install reset`.',
+      );
+    }
+    if (isUpgrade(undoing)) return upgradeBack(host, withData);
+    if (withData) return NO_UPGRADE;
+    const found =
+      refusal(undoing, runtime) ??
+      (await notOurs(host, undoing, runtime)) ??
+      (await (undoing.cluster ? breaks(host, undoing, flags, runtime) : otherMasters(host, undoing)));
+    if (found?.level === 'fatal') return [found, left(undoing, reached)];
+    await askRpm(host, others, undoing);
+    const nodes = await nodesAmong(others, host, undoing, runtime);
+    return [nodes.length > 0 ? nodes : [ok(undoSummary(undoing)), found ?? []], left(undoing, reached)];
+  });
+}
+
+/** Throws if packages could not be removed, which would otherwise show only after the cluster is gone. */
+async function askRpm(here: HostReader, others: ReadonlyMap<string, HostReader>, { targets }: Undoing) {
+  for (const { host: name, inverse } of targets) {
+    const host = name === undefined ? here : others.get(name);
+    if (host !== undefined && inverse.kind === 'packages') await askOrFail(host, 'rpm', ['-q', 'rpm']);
+  }
+}
+
+function undoSummary({ runs, targets }: Undoing): string {
+  const names = runs.map(({ run, command, time }) => `${command} of ${time.slice(0, 16)}Z, run ${run}`);
+  return `${names.join('; ')}: ${targets.length} items are restored, or listed as remaining`;
+}
+
+/** Nodes of other tools are not removed, and their container runtime and kubelet must stay. */
+async function notOurs(
+  host: HostReader,
+  { cluster, targets }: Undoing,
+  runtime: Runtime,
+): Promise<Finding | undefined> {
+  const role = await readRole(host);
+  if (role.maker === 'other') {
+    return fatal(
+      `this host is ${otherText(role)}: it now depends on what this installer changed before`,
+      'First remove it with the tool that created it (kubeadm reset), then run this again. Until then, nothing is changed.',
+    );
+  }
+  const takes = targets.some(
+    ({ host: there, inverse }) => there === undefined && isUnderNode(inverse, runtime),
+  );
+  const used = await runtimeInUse(host, targets, runtime);
+  if (used !== undefined) return used;
+  if (cluster || !takes || role.kind === 'nothing' || role.kind === 'prepared') return undefined;
+  const isWorker = role.kind === 'worker';
+  const node = isWorker ? `, then on a master: \`kubectl delete node ${host.name}\`` : '';
+  return fatal(
+    `this host is a ${isWorker ? 'worker' : 'master'} of a cluster (${role.evidence[0] ?? ''}), which needs what undo would revert: ${runtime.name}, the kubelet, their settings`,
+    `To remove it from its cluster, run \`kube-el7-install reset${node}\`. The packages and settings stay: undo does not revert them after a reset.`,
+  );
+}
+
+/** A change of the masters is recorded only on the host where it ran. With its earlier peers, keepalived here could hold the VIP together with a new master. */
+async function otherMasters(host: HostReader, { runs: [run] }: Undoing): Promise<Finding | undefined> {
+  if (run?.command !== 'install') return undefined;
+  const addresses = (masters: readonly Master[]) =>
+    masters
+      .map(({ address }) => address)
+      .sort()
+      .join();
+  const now = (await readRecord(host))?.settings.others ?? run.others;
+  if (addresses(now) === addresses(run.others)) return undefined;
+  return fatal(
+    `the masters have changed since the last run here (${run.run}): undo could restore files that name the earlier ones`,
+    'To change a setting back, run the installer with its earlier value. To remove this host from its cluster: `kube-el7-install reset`.',
+  );
+}
+
+/**
+ * Refuses to delete a cluster with other hosts.
+ * With --yes, nobody sees the plan, so a cluster that is in use needs --accept-data-loss, as with reset.
+ */
+async function breaks(
+  host: HostReader,
+  undoing: Undoing,
+  flags: Flags,
+  runtime: Runtime,
+): Promise<Finding | undefined> {
+  const { membership, keeping } = await resetStateOf(host, undoing);
+  // An interrupted undo has already passed this check.
+  if (keeping.started) return undefined;
+  const { own, role, members, others } = membership;
+  const masters = members === undefined ? [] : others.map(({ hostname }) => hostname);
+  const nodes = (await askNodes(host, apiAccess(own)))?.map(({ metadata }) => metadata.name);
+  const joined = [...new Set([...masters, ...(nodes ?? [])])].filter(name => name !== own.hostname);
+  if (joined.length > 0) {
+    const names = joined.join(', ');
+    return fatal(
+      `${names} ${joined.length === 1 ? 'has' : 'have'} joined the cluster that undo would delete`,
+      `First run \`kube-el7-install reset\` on ${names}, then here: \`kubectl delete node ${joined.join(' ')}\`. Or, to remove only this host: \`kube-el7-install reset\`.`,
+    );
+  }
+  if (nodes === undefined && role.kind === 'master') {
+    return fatal(
+      'the apiserver here does not answer, so it is not known whether other hosts have joined the cluster that undo would delete',
+      `Start it (\`systemctl start ${runtime.name} kubelet\`) and check again. To delete the cluster in any case: \`kube-el7-install reset --accept-data-loss\`.`,
+    );
+  }
+  if (role.kind !== 'master') return undefined;
+  const deleted = (verb: string): string =>
+    `the cluster on ${own.hostname} ${verb} be deleted with everything in it; its keys and a snapshot of etcd, or etcd's data, are kept in ${KEPT}`;
+  const since = undoing.runs[0]?.time ?? '';
+  const isUnconfirmed = flags.yes === true && flags.planOnly !== true && flags.acceptDataLoss !== true;
+  return isUnconfirmed && Date.now() - Date.parse(since) > IN_USE_AFTER_MS
+    ? fatal(
+        `the run to revert is the installation of ${since.slice(0, 10)}: ${deleted('would')}`,
+        'If that is intended, add --accept-data-loss.',
+      )
+    : warning(deleted('will'), 'No action is needed if that is intended.');
+}
+
+function left({ targets }: Undoing, reached: readonly string[]): readonly Finding[] {
+  const hosts = [...new Set(targets.flatMap(({ host }) => host ?? []))].filter(one => !reached.includes(one));
+  return hosts.map(host =>
+    warning(`changes on ${host} over ssh are not reverted`, 'Use --ssh to revert them too.'),
+  );
+}
+
+/** A node needs these. */
+export function isUnderNode(inverse: Inverse, runtime: Runtime): boolean {
+  if (inverse.kind === 'packages') return true;
+  return (
+    inverse.kind === 'unit' && !inverse.active && [runtime.unit, 'kubelet.service'].includes(inverse.unit)
+  );
+}
+
+function endsRuntime(inverse: Inverse, runtime: Runtime): boolean {
+  return inverse.kind === 'packages'
+    ? inverse.packages.some(name => runtime.packages.includes(name))
+    : inverse.kind === 'unit' && !inverse.active && inverse.unit === runtime.unit;
+}
+
+/** Refuses to take the runtime away from the operator's containers. `name` is absent for this host. */
+export async function runtimeInUse(
+  host: HostReader,
+  targets: Undoing['targets'],
+  runtime: Runtime,
+  name?: string,
+): Promise<Finding | undefined> {
+  if (!targets.some(({ host: there, inverse }) => there === name && endsRuntime(inverse, runtime)))
+    return undefined;
+  const others = await runtime.containers.others(requiringRuntime(host, runtime));
+  if (others.length === 0) return undefined;
+  const [where, instead] =
+    name === undefined
+      ? ['', 'To remove only the cluster: `kube-el7-install reset`.']
+      : [` on ${name}`, WITHOUT_SSH];
+  return fatal(
+    `${runtime.name}${where} runs containers that do not belong to a cluster: ${listed(others)}; undo would stop and remove ${runtime.name}`,
+    `Remove them first, or move them to another host. ${instead}`,
+  );
+}
+
+const WITHOUT_SSH = 'To leave the other hosts unchanged, run undo without --ssh.';
+
+/** Refuses to change other hosts that are nodes, or whose runtime is in use. A node of this cluster may get its earlier settings back, if it stays a node. */
+export async function nodesAmong(
+  others: ReadonlyMap<string, HostReader>,
+  host: HostReader,
+  { cluster, targets }: Undoing,
+  runtime: Runtime,
+): Promise<readonly Finding[]> {
+  const ca = await readText(host, CLUSTER_CA.certPath);
+  const found = [...others].map(async ([name, other]) => {
+    const { kind, maker, evidence } = await readRole(other);
+    // An interrupted undo may have restored the site's CA, or bootstrap-kubelet.conf.
+    const isNode = kind === 'master' || (kind === 'worker' && evidence.includes(KUBELET_CONF));
+    if (!isNode && maker === 'unknown') return (await runtimeInUse(other, targets, runtime, name)) ?? [];
+    const takes = targets.some(
+      ({ host: there, inverse }) =>
+        there === name && (inverse.kind === 'cluster' || isUnderNode(inverse, runtime)),
+    );
+    if (!cluster && !takes && ca !== '' && ca === (await readText(other, CLUSTER_CA.certPath))) return [];
+    return fatal(
+      `${name} is a node of a cluster (${evidence[0] ?? ''}), and undo would break it`,
+      `${WITHOUT_SSH} If ${name} is not needed in that cluster, first run kube-el7-install reset there.`,
+    );
+  });
+  return (await Promise.all(found)).flat();
+}

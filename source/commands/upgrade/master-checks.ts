@@ -1,0 +1,116 @@
+import { apiAccess } from '../../cluster/access';
+import { runningVersions, newestOf } from '../../cluster/record/control-plane-version';
+import { manifestFault } from '../../cluster/record/manifest-edits';
+import { check, fatal, ok, warning, type Check, type Finding } from '../../engine/check';
+import { listed } from '../../engine/format';
+import { secondsSinceBoot } from '../../hosts/ask';
+import { BUNDLE_REGISTRY } from '../../hosts/paths';
+import { namesOf, type Master } from '../../inputs/master';
+import type { Settings } from '../../inputs/settings';
+import { editedFix, whyNotFromHere } from '../../steps/renewal/due';
+import { damagedPackages } from '../../preflight/packages';
+import { lostManifests } from '../../steps/upgrade/backup';
+import { recordOf } from '../../cluster/record/record';
+import { healthProblemOf } from '../../cluster/master-health';
+import { lostMasters, settled } from '../../steps/upgrade/lost-masters';
+import { noRotation } from '../../preflight/rotation';
+
+/** Skips the check of a master that is lost: the upgrade does not log in there, and `mastersHealthy` reports it. */
+export function unlessLost(settings: Settings, node: Master, there: Check): Check {
+  if (!settings.others.includes(node)) return there;
+  return check(there.id, there.title, async host =>
+    (await lostMasters(host, { ...(await recordOf(host)), settings })).includes(node)
+      ? ok(`not checked, because ${node.hostname} cannot be upgraded from here`)
+      : there.run(host),
+  );
+}
+
+/** Whether every master is healthy. A started upgrade continues without a master that was lost since, so that it can be replaced. */
+export function mastersHealthy(settings: Settings): Check {
+  const { kubeVersion } = settings;
+  return check('masters-well', 'Masters', async host => {
+    const record = await recordOf(host);
+    const { here, masters } = record;
+    const edit = await manifestFault(host);
+    if (edit !== undefined) return fatal(edit.message, edit.hint);
+    if ((await damagedPackages(host))?.level === 'fatal')
+      return fatal(`${here.hostname} has damaged packages`, 'See the check "Packages".');
+    await settled(host, record, kubeVersion);
+    const cutOff = (await lostManifests(host)).map(({ path }) => path);
+    const running = await runningVersions(host, masters);
+    const started = running.some(({ version }) => version === kubeVersion);
+    const faults = await Promise.all(
+      masters.map(async master => {
+        const ill = await healthProblemOf(host, apiAccess(here), master);
+        const why = master === here ? undefined : await whyNotFromHere(host, record, master);
+        return { master, fault: ill ?? why, isLost: why !== undefined };
+      }),
+    );
+    const ill = faults.filter(({ fault }) => fault !== undefined);
+    if (ill.length === 0) return ok(`${namesOf(masters)}: etcd, the apiserver and the node are healthy`);
+    const uptime = await secondsSinceBoot(host);
+    return ill.map(({ master, fault = '', isLost }) => {
+      if (master === here && cutOff.length > 0) {
+        return warning(
+          `an interrupted upgrade has removed or emptied ${listed(cutOff)}`,
+          'No action is needed: it is restored first.',
+        );
+      }
+      if (!started || master === here) return notWell(master, fault, uptime);
+      // The new version may be what keeps its apiserver down, and would do the same on the next master.
+      return isLost
+        ? warning(
+            `the upgrade does not wait for ${master.hostname}: ${fault}`,
+            leftFix(master, settings, record.settings),
+          )
+        : warning(
+            `the upgrade waits for ${master.hostname}, whose kubelet and etcd answer: ${fault}`,
+            'If it does not recover, see kube-el7-install doctor. To continue without it, switch it off, and run the same command again.',
+          );
+    });
+  });
+}
+
+/** `uptime` is this host's, in seconds. After a power failure, the other masters have just booted too. */
+function notWell({ hostname }: Master, fault: string, uptime: number): Finding {
+  const fix = editedFix(fault);
+  if (fix !== undefined) return fatal(`${hostname} cannot be upgraded: ${fault}`, fix);
+  return fatal(
+    `${hostname} is not healthy: ${fault}`,
+    uptime < 5 * 60
+      ? `This host booted ${uptime} s ago, and the cluster may still be starting. Try again in a few minutes. If this persists, see kube-el7-install doctor.`
+      : 'See kube-el7-install doctor, and repair it before the upgrade.',
+  );
+}
+
+/** What to do with a master that could not be upgraded from here. */
+export function leftFix({ hostname }: Master, settings: Settings, before: Settings): string {
+  const upgrade = `kube-el7-install upgrade ${settings.kubeVersion}`;
+  // etcd, and from 1.28 on kube-proxy, are upgraded only when all masters run, and a new host has only the new bundle's images.
+  const lost =
+    settings.registry.address === BUNDLE_REGISTRY &&
+    (settings.images.etcd !== before.images.etcd || settings.facts.addonsLast)
+      ? `remove it afterwards: \`kube-el7-install masters remove ${hostname}\`. Then run ${upgrade} again, and add a new host with masters add`
+      : `replace it afterwards: \`kube-el7-install readd-member ${hostname}\``;
+  return `If ${hostname} is lost, ${lost}. Otherwise, run ${upgrade} there.`;
+}
+
+/** While the CAs are replaced, allows only the upgrade that `kubeadm upgrade` has begun: `certs rotate-ca` waits for that one. */
+export function rotationAllows({ kubeVersion }: Settings): Check {
+  return check(noRotation.id, noRotation.title, async host => {
+    const found = await noRotation.run(host);
+    const refusal = found.find(({ level }) => level === 'fatal');
+    if (refusal === undefined) return found;
+    const { masters, settings } = await recordOf(host);
+    const running = await runningVersions(host, masters);
+    const newest = newestOf(running)?.version ?? settings.kubeVersion;
+    if (newest === settings.kubeVersion && running.every(({ version }) => version === newest)) return refusal;
+    const message = `${refusal.message} An upgrade to ${newest} has begun, too.`;
+    return newest === kubeVersion
+      ? warning(
+          message,
+          'This run completes it; undo cannot revert it. Then run kube-el7-install certs rotate-ca.',
+        )
+      : fatal(message, `Complete that one first: \`kube-el7-install upgrade ${newest}\`.`);
+  });
+}

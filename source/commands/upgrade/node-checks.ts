@@ -1,0 +1,78 @@
+import { check, ok, orOk, warning, type Check, type Finding } from '../../engine/check';
+import { listed } from '../../engine/format';
+import { readText } from '../../hosts/ask';
+import { KUBELET_SYSCONFIG } from '../../hosts/paths';
+import type { Settings } from '../../inputs/settings';
+import { imagesMissing } from '../../registry/presence';
+import { runtimeOn } from '../../runtime';
+import { factsFor, minorOf } from '../../versions/table';
+import { judge } from '../../preflight/kubelet-flags';
+import { readFlags } from '../../steps/node/kubelet-arguments';
+import { registryOf } from '../../steps/node/runtime';
+import { apiHost } from '../../steps/upgrade/api';
+import { readDrain } from './steps/drain';
+import { recordOf } from '../../cluster/record/record';
+import { apiAccess } from '../../cluster/access';
+import { isTrue } from '../../kubernetes/api/api';
+import { askNodes } from '../../kubernetes/masters/node';
+
+/**
+ * The operator's kubelet flags that the new version has removed, which would keep it from starting.
+ * An upgrade changes the minor version by one at most.
+ */
+export function keptFlags(settings: Settings): Check {
+  return check('kubelet', "The kubelet's flags", async host => {
+    const flags = readFlags(await readText(host, KUBELET_SYSCONFIG)) ?? [];
+    const minor = Number(settings.facts.minor.slice('1.'.length));
+    const found = (facts = settings.facts): readonly Finding[] =>
+      judge(flags, { settings: { ...settings, facts }, hostname: '', addresses: [], address: undefined });
+    const before = found(factsFor(`1.${minor - 1}.0`)).map(({ message }) => message);
+    const lost = found().filter(({ level, message }) => level === 'fatal' && !before.includes(message));
+    return lost.length > 0 ? lost : ok(`${settings.kubeVersion} has all of them`);
+  });
+}
+
+/**
+ * Whether another node can pull the new kube-proxy, with its own runtime, CAs and login. It only warns,
+ * because a node may get its images in another way.
+ */
+export function nodeImages({ images, registry: { address } }: Settings): Check {
+  return check('images', 'Images', async host => {
+    const by = await runtimeOn(host);
+    const registry = await registryOf(host, { address, plainHttp: false }, by);
+    const missing = await imagesMissing(host, registry, [images['kube-proxy']], by);
+    return missing.map(({ image, reason, fix }) =>
+      warning(`${by.name} cannot pull ${image}: ${reason}`, fix),
+    );
+  });
+}
+
+/** The pods that stay on a worker while its kubelet is upgraded over ssh. */
+export function stayingPods(settings: Settings): Check {
+  return check('staying-pods', 'Pods on workers', async host => {
+    const [api, { here }] = await Promise.all([apiHost(host), recordOf(host)]);
+    const findings: Finding[] = [];
+    for (const { hostname } of settings.workers ?? []) {
+      const found = await readDrain(api, { here, settings }, hostname);
+      if (found === undefined || found.staying.length === 0) continue;
+      const why = found.elsewhere ? '' : ', because no other worker takes pods';
+      const message = `${listed(found.staying)} cannot be moved from ${hostname}${why}`;
+      const fix =
+        'A kubelet of another minor version may restart their containers, even with a PodDisruptionBudget. If that is not acceptable, move or stop them first.';
+      const isPatch = minorOf(found.running) === minorOf(settings.kubeVersion);
+      findings.push(isPatch ? ok(`${message}; a patch release restarts none`) : warning(message, fix));
+    }
+    return orOk(findings, 'none has to stay on a worker that is upgraded');
+  });
+}
+
+/** A node pulls a new image only after its old pod has stopped. On a master, the pull may also fill etcd's disk. */
+export const nodeDisks = check('node-disks', 'Disks of the nodes', async host => {
+  const nodes = (await askNodes(host, apiAccess((await recordOf(host)).here))) ?? [];
+  const full = nodes.filter(({ status }) => isTrue(status.conditions, 'DiskPressure'));
+  if (full.length === 0) return ok('no node reports DiskPressure');
+  return warning(
+    `the kubelet reports DiskPressure on ${listed(full.map(({ metadata }) => metadata.name))}: if the new images do not fit there, their pods stay down`,
+    'Free disk space there first: see `df -h`. The kubelet clears the condition after five minutes.',
+  );
+});

@@ -1,0 +1,50 @@
+import { setTimeout as delay } from 'node:timers/promises';
+import { apiAccess } from '../../cluster/access';
+import { manifestVersion } from '../../cluster/record/control-plane-version';
+import type { HostReader } from '../../engine/host';
+import { readText } from '../../hosts/ask';
+import { APISERVER_MANIFEST } from '../../hosts/paths';
+import type { Master } from '../../inputs/master';
+import { kubeletVersionOf, askNodes, isReporting, refusalOf } from '../../kubernetes/masters/node';
+import { whyNotFromHere } from '../renewal/due';
+import { apiHost } from './api';
+import { lostManifests, readKept } from './backup';
+import type { Upgrade } from './upgrade';
+import { healthProblemOf } from '../../cluster/master-health';
+
+type Masters = Pick<Upgrade, 'here' | 'settings'>;
+
+/** The masters that cannot be upgraded from here, because they do not answer, or somebody has changed their manifests. */
+export async function lostMasters(host: HostReader, record: Masters): Promise<readonly Master[]> {
+  const { here, settings } = record;
+  if (settings.others.length === 0) return [];
+  await settled(host, record, settings.kubeVersion);
+  const api = await apiHost(host);
+  const reasons = await Promise.all(settings.others.map(one => whyNotFromHere(host, { here }, one, api)));
+  return settings.others.filter((_, at) => reasons[at] !== undefined);
+}
+
+const SETTLE_MS = 2 * 60_000;
+const PAUSE_MS = 2000;
+
+/**
+ * Waits up to two minutes if this upgrade has already started here: an interrupted run or a new kubelet may be restarting a control plane.
+ * If that master counted as lost, the next master's etcd would be restarted at the same time.
+ */
+export async function settled(host: HostReader, { here, settings }: Masters, version: string): Promise<void> {
+  const isNew = manifestVersion(await readText(host, APISERVER_MANIFEST)) === `v${version}`;
+  if ((!isNew && (await readKept(host)) === undefined) || (await lostManifests(host)).length > 0) return;
+  const access = apiAccess(here);
+  const isRestarting = async (): Promise<boolean> => {
+    const nodes = (await askNodes(host, access)) ?? [];
+    // A host that replaces a lost master has the new kubelet too, but its control plane does not start.
+    const upgraded = nodes.filter(
+      node => isReporting(node) && kubeletVersionOf(node) === version && refusalOf(node) === undefined,
+    );
+    const others = settings.others.filter(one => upgraded.some(node => node.metadata.name === one.hostname));
+    const faults = await Promise.all([here, ...others].map(one => healthProblemOf(host, access, one)));
+    return faults.some(fault => fault !== undefined);
+  };
+  const end = performance.now() + SETTLE_MS;
+  while ((await isRestarting()) && performance.now() < end) await delay(PAUSE_MS);
+}

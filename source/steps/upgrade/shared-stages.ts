@@ -1,0 +1,81 @@
+import { storesFiles } from '../../cluster/record/record';
+import { sequence } from '../../engine/schedule';
+import type { Stage, Step } from '../../engine/step';
+import type { Master } from '../../inputs/master';
+import { spreadDns } from '../addons/dns';
+import { endLease } from '../shared/lease';
+import { mastersDaemon } from '../stored-files/masters-daemon';
+import { flannel } from '../addons/pod-network';
+import { pullImages } from '../node/pull-images';
+import { rollOuts } from '../addons/roll-outs';
+import { verifyCluster } from '../verify/verify-cluster';
+import { verifyEtcd } from '../verify/verify-etcd';
+import { upgradeEtcd, upgradeMaster } from './master';
+import { changesFlannel, removeFlannel } from './move-flannel';
+import { newPods } from './new-pods';
+import type { Upgrade } from './upgrade';
+
+export function changesEtcd({ before, settings, etcdLeft }: Upgrade): boolean {
+  return etcdLeft === true || before.images.etcd !== settings.images.etcd;
+}
+
+/** The stages that an upgrade and its rollback share: the other masters, etcd, the pod network, and the end. */
+export function sharedStages(
+  upgrade: Upgrade,
+  lost: readonly Master[],
+): readonly [Stage, Stage, Stage, Stage] {
+  const { here, settings } = upgrade;
+  const { others } = settings;
+  const present = { ...settings, others: others.filter(one => !lost.includes(one)) };
+  const isBack = upgrade.isBack === true;
+  const isNew = upgrade.before.kubeVersion !== settings.kubeVersion;
+  const verb = isBack ? 'Restore' : 'Upgrade';
+  // Each master has to know that the newer version was taken back: otherwise, its DaemonSet restores no lost manifest.
+  const stored = isBack ? [...others, here] : others;
+  return [
+    {
+      id: 'masters',
+      title: `${verb} the other masters`,
+      steps: storesFiles(upgrade)
+        ? sequence(mastersDaemon(settings, here), ...stored.map(one => upgradeMaster(upgrade, one)))
+        : [],
+    },
+    {
+      id: 'etcd',
+      title: `${verb} etcd`,
+      // This host is last: the next run reads the previous image from its manifest. While a member is lost, no other may stop.
+      steps:
+        !changesEtcd(upgrade) || lost.length > 0
+          ? []
+          : sequence(...[...others, here].map(one => upgradeEtcd(upgrade, one))),
+    },
+    {
+      id: 'network',
+      title: `${verb} the pod network`,
+      // kubeadm removes the rule that spreads CoreDNS. Without it, draining one worker could evict all replicas.
+      steps: sequence(
+        networkSteps(upgrade),
+        rollOuts(settings, here, isBack),
+        isNew && !isBack ? newPods(upgrade) : [],
+        spreadDns(present, here),
+      ),
+    },
+    {
+      id: 'verify',
+      title: 'Verify',
+      steps: sequence(verifyEtcd(present, here, [], lost), verifyCluster(present, here), endLease(upgrade)),
+    },
+  ];
+}
+
+/** Upgrades flannel if its version changes. A flannel in another namespace replaces the old one, whose routes stay meanwhile. */
+function networkSteps({ before, settings, here, flannelLeft, startedWith }: Upgrade): readonly Step[] {
+  const from = flannelLeft ?? before.facts.flannel.namespace;
+  const moves = from !== settings.facts.flannel.namespace;
+  if (!moves && !changesFlannel({ ...before, facts: startedWith ?? before.facts }, settings)) return [];
+  return sequence(
+    pullImages('addons', "the addons' images", settings),
+    moves ? removeFlannel(from, here) : [],
+    flannel(settings, here),
+  );
+}
