@@ -40,7 +40,7 @@ export function edits(settings: Settings): Check {
   });
 }
 
-/** The same for other commands, which deploy flannel with the `wanted` settings. */
+/** The edits of flannel that are lost when another command deploys it with the `wanted` settings. */
 export function flannelEdits(wanted: Settings, deploys: (before: Settings) => boolean = () => true): Check {
   return check('edits', 'Edits', async host => {
     const { settings, here } = await withAddonImages(host, await recordOf(host));

@@ -33,7 +33,7 @@ export function kernel(runtime: Runtime): Check {
   });
 }
 
-/** The same, and whether kubeadm would refuse the kernel as too new, like ELRepo's kernel-ml. */
+/** The check `kernel`, and whether kubeadm would refuse the kernel as too new, like ELRepo's kernel-ml. */
 export function kernelFor(
   { newestKernel, earlyKubeadm, minor }: VersionFacts,
   purpose: Purpose,

@@ -1,28 +1,40 @@
 import { readRole } from '../cluster/record/role';
 import { check, fatal, warning, type Check, type Findings, orOk } from '../engine/check';
 import type { HostReader } from '../engine/host';
-import { ask } from '../hosts/ask';
-import { KUBELET_CONF } from '../hosts/paths';
-import { freeNetwork, overlap, parseNetwork, type Network } from '../inputs/ipv4';
-import { cardOf, isIn } from '../inputs/own-address';
+import { ask, readText } from '../hosts/ask';
+import { KUBELET_CONF, FLANNEL_SUBNET } from '../hosts/paths';
+import {
+  freeNetwork,
+  overlap,
+  parseNetwork,
+  type Network,
+  addressesOf,
+  addressNumber,
+  aligned,
+  networkText,
+} from '../inputs/ipv4';
+import { cardOf, isIn, isInside } from '../inputs/own-address';
 import type { Settings } from '../inputs/settings';
-import { takenAddresses, type Taken } from './networks-taken';
+import { readAddresses } from '../hosts/ip';
+import { registryHost } from '../inputs/images';
+import { flannelNetworkIn, isOfCluster } from '../kubernetes/addons/pod-networks';
+import { runtimeOf } from '../runtime';
 
 /** The networks of the cluster must not contain addresses that this host has to reach: packets to those would go to pods and Services. */
 export function networks(settings: Settings): Check {
   const { podSubnet, serviceSubnet } = settings;
   return check('networks', 'Networks', async host => {
-    const taken = await takenAddresses(host, settings);
+    const taken = await networksInUse(host, settings);
     const running = await clusterRuns(host);
-    // Both suggestions may be followed.
+    // The operator may follow the suggestions for both subnets, so they must not overlap each other.
     const pods = { smallest: 22, others: [serviceSubnet], taken, running };
     const others = [podSubnet, suggestion(podSubnet, pods) ?? ''];
     return orOk(
       [
-        hidden(taken, [podSubnet, serviceSubnet]),
-        judge('POD_SUBNET', podSubnet, pods),
-        judge('SERVICE_SUBNET', serviceSubnet, { smallest: 28, others, taken, running }),
-        await diverted(host, settings),
+        hostsHiddenByBridge(taken, [podSubnet, serviceSubnet]),
+        overlapFindings('POD_SUBNET', podSubnet, pods),
+        overlapFindings('SERVICE_SUBNET', serviceSubnet, { smallest: 28, others, taken, running }),
+        await divertedPodTraffic(host, settings),
       ],
       `POD_SUBNET ${podSubnet} and SERVICE_SUBNET ${serviceSubnet} overlap with no other network that this host knows`,
     );
@@ -30,7 +42,7 @@ export function networks(settings: Settings): Check {
 }
 
 /** Hosts of the site that this one cannot reach, because a bridge has their addresses: docker's default network is one that sites use, too. */
-function hidden(taken: readonly Taken[], cluster: readonly string[]): Findings {
+function hostsHiddenByBridge(taken: readonly UsedNetwork[], cluster: readonly string[]): Findings {
   const routes = taken.filter(({ role }) => role === undefined);
   const found = taken
     .filter(({ role }) => role === 'bridge' || role === 'planned')
@@ -58,7 +70,7 @@ function hidden(taken: readonly Taken[], cluster: readonly string[]): Findings {
 }
 
 /** flannel's routes are in the main table. With routing by source, the default route of an earlier table takes this host's answers to pods (ip-rule(8)). */
-async function diverted(host: HostReader, settings: Settings): Promise<Findings> {
+async function divertedPodTraffic(host: HostReader, settings: Settings): Promise<Findings> {
   const routes = await ask(host, 'ip', ['-4', 'route', 'show', 'table', 'all']);
   const tables = [...routes.stdout.matchAll(/^default .*\btable (\S+)/gm)].map(([, table]) => table);
   if (tables.length === 0) return [];
@@ -86,17 +98,21 @@ async function clusterRuns(host: HostReader): Promise<boolean> {
   return (await readRole(host)).finished || (await host.stat(KUBELET_CONF)) !== undefined;
 }
 
-interface Beside {
+interface Surroundings {
   /** The longest prefix that the variable allows. */
   readonly smallest: number;
   /** The cluster's other network, as it is and as it may become. */
   readonly others: readonly string[];
-  readonly taken: readonly Taken[];
+  readonly taken: readonly UsedNetwork[];
   readonly running: boolean;
 }
 
 /** A free network to use instead; undefined if this one overlaps with nothing. With `narrow`, it may be a part of a wider one. */
-function suggestion(value: string, { smallest, others, taken }: Beside, narrow = true): string | undefined {
+function suggestion(
+  value: string,
+  { smallest, others, taken }: Surroundings,
+  narrow = true,
+): string | undefined {
   const network = parseNetwork(value);
   if (network === undefined || !taken.some(one => overlap(one.network, network))) return undefined;
   const freeOf = (some: readonly Network[]): string | undefined => {
@@ -107,13 +123,14 @@ function suggestion(value: string, { smallest, others, taken }: Beside, narrow =
   return narrow ? (free ?? freeOf(taken.flatMap(one => needed(one, network)))) : free;
 }
 
-function judge(name: string, value: string, beside: Beside): Findings {
-  const { taken, running } = beside;
+function overlapFindings(name: string, value: string, surroundings: Surroundings): Findings {
+  const { taken, running } = surroundings;
   const network = parseNetwork(value);
   if (network === undefined) return [];
   const over = taken.filter(one => overlap(one.network, network));
   const inside = over.filter(one => needed(one, network).some(part => overlap(part, network)));
-  const whats = (some: readonly Taken[]): string => [...new Set(some.map(({ what }) => what))].join(', ');
+  const whats = (some: readonly UsedNetwork[]): string =>
+    [...new Set(some.map(({ what }) => what))].join(', ');
   if (running) {
     if (inside.length === 0) return [];
     return warning(
@@ -122,7 +139,7 @@ function judge(name: string, value: string, beside: Beside): Findings {
     );
   }
   if (inside.length > 0) {
-    const next = suggestion(value, beside);
+    const next = suggestion(value, surroundings);
     return fatal(
       `${name} ${value} overlaps with ${whats(inside)}`,
       next === undefined
@@ -131,7 +148,7 @@ function judge(name: string, value: string, beside: Beside): Findings {
     );
   }
   if (over.length === 0) return [];
-  const free = suggestion(value, beside, false);
+  const free = suggestion(value, surroundings, false);
   return warning(
     `${name} ${value} is a part of ${whats(over)}: the cluster cannot reach hosts of the site with addresses in ${value}`,
     `If there are such hosts, set ${name} to another network${free === undefined ? '' : `: ${name}=${free}`}.`,
@@ -139,7 +156,136 @@ function judge(name: string, value: string, beside: Beside): Findings {
 }
 
 /** The addresses that the cluster's network must not cover. In a wider network, only the host's own address counts: the cluster's routes are more specific. */
-function needed({ network, address }: Taken, cluster: Network): readonly Network[] {
+function needed({ network, address }: UsedNetwork, cluster: Network): readonly Network[] {
   if (network.prefix >= cluster.prefix) return [network];
   return address === undefined ? [] : [{ first: address, prefix: 32 }];
+}
+
+/** A network that is in use, with its description: "the route to 10.244.0.0/14 by eth0". */
+interface UsedNetwork {
+  readonly network: Network;
+  /** A host's address in it. */
+  readonly address?: number;
+  readonly what: string;
+  /**
+   * bridge: a local bridge for containers or virtual machines; planned: the bridge that the runtime will create;
+   * host: a single host of the site that this host needs.
+   */
+  readonly role?: 'bridge' | 'planned' | 'host';
+}
+
+/** Servers that this host needs, in its configuration files. */
+const SERVERS: readonly (readonly [path: string, what: string, line: RegExp])[] = [
+  ['/etc/resolv.conf', 'DNS', /^\s*nameserver\s+(?!127\.)([\d.]+)/gm],
+  ...['/etc/chrony.conf', '/etc/ntp.conf'].map(
+    path => [path, 'time', /^\s*(?:server|peer|pool)\s+(?!127\.)([\d.]+)(?=\s|$)/gm] as const,
+  ),
+];
+
+/** A route that covers a sixteenth or more of all addresses acts as a default route, as VPNs set it. */
+const DEFAULT_LIKE = 4;
+
+/** Route types that are not networks: the host's own addresses, and unreachable destinations. */
+const NO_NETWORK = /^(local|broadcast|multicast|anycast|unreachable|blackhole|prohibit|throw|nat) /;
+
+/** All networks that this host knows: its interfaces and routes, the runtime's network, and the hosts in the settings. */
+async function networksInUse(host: HostReader, settings: Settings): Promise<readonly UsedNetwork[]> {
+  const [listed, routed, subnet, ...files] = await Promise.all([
+    readAddresses(host),
+    ask(host, 'ip', ['-4', 'route', 'show', 'table', 'all']),
+    readText(host, FLANNEL_SUBNET),
+    ...SERVERS.map(([path]) => readText(host, path)),
+  ]);
+  const interfaces = listed.filter(
+    ({ device, address }) => !address.startsWith('127.') && !isOfCluster(device),
+  );
+  const devices = interfaces.map(({ device }) => device);
+  const own = await runtimeOf(settings).ownNetwork(host, devices);
+  const known = [
+    ...interfaces.flatMap(({ device, address, prefix }) =>
+      networkOf(
+        `${address}/${prefix}`,
+        `the network of ${device}`,
+        device !== 'lo' && isInside(device) ? 'bridge' : undefined,
+      ),
+    ),
+    ...routesOf(routed.stdout, settings, flannelNetworkIn(subnet)),
+    ...SERVERS.flatMap(([path, what, line], at) =>
+      [...(files[at] ?? '').matchAll(line)].flatMap(([, address = '']) =>
+        networkOf(`${address}/32`, `the ${what} server of ${path}`, what === 'DNS' ? undefined : 'host'),
+      ),
+    ),
+  ];
+  const planned = (own?.networks ?? []).map(one => networkOf(one, own?.what ?? '', 'planned'));
+  // docker avoids routes and DNS servers, and knows of no other hosts (libnetwork netutils, FindAvailableNetwork).
+  const avoided = known.filter(({ role }) => role !== 'host');
+  const free = planned.find(([one]) => one && avoided.every(({ network }) => !overlap(network, one.network)));
+  const [, gateway] = /^default via (\S+)/m.exec(routed.stdout) ?? [];
+  return [
+    ...known,
+    ...((planned.length === 1 ? planned[0] : free) ?? []),
+    ...(await hostsOf(host, settings)),
+    ...(gateway === undefined ? [] : networkOf(`${gateway}/32`, 'the default gateway', 'host')),
+  ];
+}
+
+function networkOf(text: string, what: string, role?: UsedNetwork['role']): readonly UsedNetwork[] {
+  const network = parseNetwork(text);
+  if (network === undefined) return [];
+  const base = aligned(network);
+  const found = { network: base, address: network.first, what: `${what} (${networkText(base)})` };
+  return [role === undefined ? found : { ...found, role }];
+}
+
+/** The routes, without the default route and those of this cluster. */
+function routesOf(stdout: string, settings: Settings, flannel: string | undefined): readonly UsedNetwork[] {
+  // A route over several gateways continues on indented lines.
+  const lines = stdout.replace(/\n\s+/g, ' ').split('\n');
+  return lines.flatMap(line => {
+    if (NO_NETWORK.test(line)) return [];
+    const [, destination = ''] = /^(?:unicast )?(\d[\d./]*) /.exec(line) ?? [];
+    const [, device = ''] = /\bdev (\S+)/.exec(line) ?? [];
+    const text = destination.includes('/') ? destination : `${destination}/32`;
+    const network = parseNetwork(text);
+    if (network === undefined || network.prefix <= DEFAULT_LIKE || isOfCluster(device)) return [];
+    const gateway = /\bvia (\S+)/.exec(line)?.[1];
+    // The routes that kubelet-address.sh adds, and those that flannel adds for pods of other hosts.
+    if (text === settings.serviceSubnet && gateway === undefined) return [];
+    if (gateway !== undefined && flannel === settings.podSubnet && isWithin(network, flannel)) return [];
+    const way = gateway === undefined ? '' : ` over ${gateway}`;
+    const found = { network, what: `the route to ${networkText(network)}${way} by ${device}` };
+    return isInside(device) ? [{ ...found, role: 'bridge' }] : [found];
+  });
+}
+
+function isWithin(network: Network, outer: string): boolean {
+  const range = parseNetwork(outer);
+  return (
+    range !== undefined &&
+    network.prefix > range.prefix &&
+    aligned({ first: network.first, prefix: range.prefix }).first === range.first
+  );
+}
+
+/** The hosts in the settings, with their addresses. */
+async function hostsOf(host: HostReader, settings: Settings): Promise<readonly UsedNetwork[]> {
+  const { own, others, vip, registry, yumRepository } = settings;
+  const at = (address: string, what: string): readonly UsedNetwork[] =>
+    networkOf(`${address}/32`, what, 'host');
+  const found = async (name: string, what: string): Promise<readonly UsedNetwork[]> => {
+    const addresses = addressNumber(name) === undefined ? await addressesOf(host, name) : [name];
+    return addresses.filter(one => !one.startsWith('127.')).flatMap(one => at(one, what));
+  };
+  // "nas:/export /data nfs4 rw,clientaddr=10.1.0.5,addr=10.2.0.9 0 0"
+  const served = (await readText(host, '/proc/self/mounts')).matchAll(/^\S+ (\S+) \S+ \S*,addr=([\d.]+)/gm);
+  const repository = yumRepository === undefined ? '' : new URL(yumRepository).hostname;
+  return [
+    ...[...(own === undefined ? [] : [own]), ...others].flatMap(one =>
+      at(one.address, `the address of ${one.hostname}`),
+    ),
+    ...(vip?.addresses ?? []).flatMap(address => at(address, 'the VIP')),
+    ...(await found(registryHost(registry).replace(/:\d+$/, ''), 'the registry')),
+    ...(repository === '' ? [] : await found(repository, 'the yum repository')),
+    ...[...served].flatMap(([, place = '', address = '']) => at(address, `the file server of ${place}`)),
+  ];
 }

@@ -25,7 +25,6 @@ import { compareVersions } from '../versions/table';
 import { pendingRepositories, usesPublicSources } from '../steps/node/package-sources';
 import { isOfRuntime, KUBE_PACKAGES, nameOf, readInstalled, wantedPackages } from '../steps/node/packages';
 import { hasMoved } from '../steps/node/yum-repository';
-import { absent } from './absent-packages';
 import { addedSources } from './package-sources';
 import { complaints, fixFor, lastMessage, unavailable } from '../steps/node/yum-errors';
 import { packageVersions } from './offer';
@@ -165,13 +164,13 @@ async function transaction(host: HostReader, settings: Settings, asked: Asked): 
     await askYum(host, CLEAN_METADATA, asked.repositoryText);
     found = await again({});
   }
-  if (!isWhole(found, asked.names)) return refused(host, settings, asked, found, again);
+  if (!isComplete(found, asked.names)) return refused(host, settings, asked, found, again);
   const excluded = await again({ withExcludes: true, fromCache: !found.unverified });
   return [
     ok(whatComes(asked, found)),
     removed(found),
     await withoutIpv6(host, found.packages?.find(({ name }) => name === 'kubernetes-cni')?.version),
-    isWhole(excluded, asked.names)
+    isComplete(excluded, asked.names)
       ? await nextUpdate(host, settings, found)
       : passesOver(asked.names, excluded),
     await signatures(host, settings, found.packages ?? [], asked.repositoryText),
@@ -191,7 +190,7 @@ function lacking(names: readonly string[], { packages: found, output }: Transact
   );
 }
 
-function isWhole(found: Transaction, names: readonly string[]): boolean {
+function isComplete(found: Transaction, names: readonly string[]): boolean {
   return found.packages !== undefined && lacking(names, found).length === 0;
 }
 
@@ -258,7 +257,7 @@ async function refused(
         : 'Find out what it waits for: `yum repolist`. Disable repositories that do not answer.',
     );
   }
-  if (isWhole(await again({ withoutPlugins: true, fromCache: !found.unverified }), names)) {
+  if (isComplete(await again({ withoutPlugins: true, fromCache: !found.unverified }), names)) {
     return fatal(
       `yum cannot ${action} ${names.join(', ')} because of a plugin (for example versionlock or priorities)`,
       'See yum versionlock list and priority= in /etc/yum.repos.d, and allow these packages.',
@@ -273,7 +272,7 @@ async function refused(
       ? new Map()
       : await packageVersions(host, missing, repositoryText, { fromCache: !found.unverified });
   return [
-    missing.length === 0 ? [] : absent(missing, versions, route),
+    missing.length === 0 ? [] : absentPackages(missing, versions, route),
     messages.length > 0 || missing.length === 0
       ? fatal(
           `yum cannot ${action} ${names.join(', ')}: ${messages.join('; ') || lastMessage(found.output)}`,
@@ -293,4 +292,51 @@ async function unreadRepository(host: HostReader, settings: Settings): Promise<F
     `/etc/yum.conf has reposdir=${reposdir}, so yum does not read /etc/yum.repos.d, where the installer adds repositories`,
     'Add /etc/yum.repos.d to reposdir, or configure the repository there yourself and leave YUM_REPOSITORY empty.',
   );
+}
+
+/** Where a host gets its packages. */
+type Route = 'bundle' | 'site' | 'public';
+
+const IN_EXTRAS =
+  "docker is in EL7's extras (on RHEL: subscription-manager repos --enable=rhel-7-server-extras-rpms; on Oracle Linux: yum-config-manager --enable ol7_addons); docker-ce works, too, if it is installed first.";
+
+const AT_DOCKER =
+  "containerd.io is in Docker's repository, https://download.docker.com/linux/centos/7/x86_64/stable.";
+
+const FROM_BINARIES =
+  "`kube-el7-install rpms build` creates Kubernetes' packages from the official binaries.";
+
+/** One finding for all packages that yum does not find. `offer` has the other versions of each, by name. */
+function absentPackages(
+  specifications: readonly string[],
+  offer: ReadonlyMap<string, readonly string[]>,
+  route: Route,
+): Finding {
+  const names = specifications.map(nameOf);
+  const available = names.flatMap(name => {
+    const versions = offer.get(name) ?? [];
+    return versions.length === 0 ? [] : [{ name, versions: versions.join(', ') }];
+  });
+  const others = [...new Set(available.map(({ versions }) => versions))].map(versions => {
+    const which = available.filter(one => one.versions === versions).map(({ name }) => name);
+    return `; available${names.length > 1 ? ` for ${which.join(', ')}` : ''}: ${versions}`;
+  });
+  const lacks = route === 'bundle' ? "this host's bundle does not have" : 'no repository offers';
+  return fatal(`${lacks} ${specifications.join(', ')}${others.join('')}`, wayOut(names, route));
+}
+
+function wayOut(names: readonly string[], route: Route): string {
+  const them = names.length === 1 ? 'it' : 'them';
+  if (route === 'bundle')
+    return `Copy a bundle that has ${them} to this host, and run here: \`kube-el7-install bundle unpack FILE\``;
+  const ofKubernetes = names.some(name => KUBERNETES_PACKAGES.includes(name));
+  const ways =
+    route === 'public'
+      ? [ofKubernetes ? 'Choose a version that is available.' : `Enable a repository that has ${them}.`]
+      : [
+          `With Internet access, add --external or set PACKAGE_SOURCES=public, and the installer adds the public sources. Otherwise, name a repository that has ${them} in YUM_REPOSITORY; if one has ${them}, check its includepkgs=.`,
+          ofKubernetes ? FROM_BINARIES : '',
+          names.includes('containerd.io') ? AT_DOCKER : '',
+        ];
+  return [...ways, names.includes('docker') ? IN_EXTRAS : ''].filter(way => way !== '').join(' ');
 }

@@ -14,8 +14,8 @@ export function ssh(reached: HostReader, other: Master, checks: readonly Check[]
     if (wrong !== undefined) return wrong;
     const found = (await Promise.all(checks.map(check => findings(check, reached)))).flat();
     const problems = found.filter(({ level }) => level !== 'ok');
-    const well = ok(`${other.hostname} is reachable, and ${checks.length} checks were run there`);
-    return [well, problems.map(one => ({ ...one, message: `${other.hostname}: ${one.message}` }))];
+    const reachable = ok(`${other.hostname} is reachable, and ${checks.length} checks were run there`);
+    return [reachable, problems.map(one => ({ ...one, message: `${other.hostname}: ${one.message}` }))];
   });
 }
 

@@ -13,7 +13,7 @@ const EL = [
   'virtuozzo',
   'fedora',
 ];
-/** They also identify as EL, but have other version numbers: Amazon Linux and RED OS. */
+/** Systems that also identify as EL, but have other version numbers: Amazon Linux and RED OS. */
 const OTHERS = ['amzn', 'redos'];
 
 /** Requires EL7 or a clone, because of its package names, docker's unit and its SELinux policy. */

@@ -39,10 +39,10 @@ export async function contextFinding(host: HostReader): Promise<Finding | undefi
     : warning(`${what}: kubectl and kubeadm act as another user, who may lack rights`, fix);
 }
 
-/** They need no kubectl, or must not fail because of it, like the timer that saves snapshots. */
+/** Commands that need no kubectl, or must not fail because of it, like the timer that saves snapshots. */
 const WITH_ANY_CONTEXT = ['doctor', 'prepare', 'bundle unpack', 'snapshot save', 'snapshot schedule'];
 
-/** They store this host's admin.conf for the other masters. */
+/** Commands that store this host's admin.conf for the other masters. */
 const COPYING = ['install', 'certs renew', 'certs rotate-ca', 'masters add'];
 
 /** The check of admin.conf that all commands share. It is listed only if it has a finding. */

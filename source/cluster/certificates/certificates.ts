@@ -64,7 +64,7 @@ const kubeconfig = (path: string, use: string): CertificateLocation => ({
   form: 'kubeconfig',
 });
 
-/** All of them, etcd's first: nothing works without those. */
+/** All certificates of a master. etcd's are first, because nothing works without them. */
 export const CERTIFICATE_PLACES: readonly CertificateLocation[] = [
   pair(ETCD_CA.certPath, "etcd's CA"),
   pair(CLUSTER_CA.certPath, "the cluster's CA"),
@@ -106,11 +106,11 @@ export interface FoundCertificate {
   readonly issuer: string;
   /** Whether a CA in the master's CA file signed it; true for a CA. */
   readonly ours: boolean;
-  /** It is kubeadm's super-admin.conf, from the CA that was replaced. The cluster does not store it, so a rotation on another master misses it. */
+  /** Whether this is kubeadm's super-admin.conf, from the CA that was replaced. The cluster does not store it, so a rotation on another master misses it. */
   readonly leftBehind?: boolean;
   /** During a CA rotation: its issuer is not the current signer, or its kubeconfig trusts other CAs than those in the CA file. */
   readonly outdated: boolean;
-  /** It is valid at least as long as its CA, so a renewal cannot extend it. */
+  /** The certificate is valid at least as long as its CA, so a renewal cannot extend it. */
   readonly endsWithCa: boolean;
   readonly status: CertificateStatus;
   /** For a CA, the fingerprints of all certificates in its file. */
@@ -129,7 +129,7 @@ export async function certificatesIn(
   return found.flatMap(one => one ?? []);
 }
 
-/** The same for the files of a host. */
+/** All certificates in the files of a host. */
 export function certificatesOn(host: HostReader, now: Date): Promise<readonly FoundCertificate[]> {
   return certificatesIn(path => readTolerantOfHome(host, path), now);
 }
@@ -150,7 +150,7 @@ export async function damagedOn(host: HostReader): Promise<readonly string[]> {
   return (await Promise.all(found)).flat();
 }
 
-/** It need not have a certificate of its own: it may name a file, or have a token. */
+/** A kubeconfig need not contain a certificate: it may name a file, or have a token. */
 function isKubeconfig(content: Buffer): boolean {
   const pem = clientCertificate(content.toString());
   return pem === undefined ? /[^\s\0]/.test(content.toString()) : parseCertificate(pem) !== undefined;

@@ -48,7 +48,7 @@ export function withoutComments(yaml: string): string {
 
 /**
  * The stored files of a master that is added, with this host's keys in place of those that would not work: certificates that expire,
- * and keys that were replaced. That happens while a master is away for months, and when an older snapshot is restored.
+ * and keys that were replaced. That happens while a master is unavailable for months, and when an older snapshot is restored.
  */
 export async function withCurrentKeys(host: HostReader, stored: StoredMaster): Promise<StoredMaster> {
   const now = new Date();

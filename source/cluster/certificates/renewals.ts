@@ -7,7 +7,7 @@ import type { ClusterRecord } from '../record/record';
 
 /** The annotation of a master's node with its last check for certificates to renew; renew-certificates.sh writes it. */
 export const RENEWAL_ANNOTATION = 'kube-el7-install/renewal';
-/** Its value where an operator has switched that off. */
+/** The value of RENEWAL_ANNOTATION if an operator has switched the automatic renewal off. */
 export const RENEWAL_OFF = 'off';
 
 /** The last automatic check of a master's certificates. */

@@ -118,7 +118,7 @@ export const secretKeys = check('secret-keys', 'Encryption keys', async host => 
   const own = await readText(host, ENCRYPTION_CONFIG);
   const others = own === '' ? [] : (record?.settings.others ?? []);
   const texts = await Promise.all(others.map(one => keysOf(host, record?.here ?? one, one)));
-  // A master that was away while the key was replaced has only the old one, and would take the new one away from all.
+  // A master that was unavailable while the key was replaced has only the old one, and would take the new one away from all.
   const differing = others.filter((_, at) => !canDecrypt(own, texts[at] ?? ''));
   if (differing.length === 0) return ok("this host has every master's keys");
   return warning(

@@ -48,8 +48,8 @@ export function certificateLines(all: Certificates, now: Date): readonly string[
   const cells = certificates.map(row => [
     row.expires.slice(0, 10),
     INVALID[row.status] ?? leftText(Date.parse(row.expires) - now.getTime()),
-    begin(row.use, LONGEST.use),
-    begin(row.issuer, LONGEST.issuer),
+    keepStart(row.use, LONGEST.use),
+    keepStart(row.issuer, LONGEST.issuer),
     row.use !== 'kubelet' && row.hosts.length === masters.length && masters.length > 1
       ? 'all masters'
       : row.hosts.map(short).join(', '),
@@ -62,7 +62,7 @@ export function certificateLines(all: Certificates, now: Date): readonly string[
   const due = certificates.filter(({ status }) => status !== 'valid');
   const foreign = certificates.filter(({ matchesCa }) => !matchesCa);
   return [
-    ...table([titles, ...cells.map(row => [...row.slice(0, 4), end(row[4] ?? '', room)])]),
+    ...table([titles, ...cells.map(row => [...row.slice(0, 4), keepEnd(row[4] ?? '', room)])]),
     ...nameLines(certificates),
     ...(due.length === 0 ? [] : ['', ...dueLines(due, certificates.length)]),
     ...(damaged === undefined ? [] : damagedLines(damaged)),
@@ -127,9 +127,9 @@ const WHY_UNKNOWN =
 
 function dueLines(due: readonly ListedCertificate[], all: number): readonly string[] {
   if (due.some(({ status }) => status === 'not-valid-yet')) return NOT_VALID_YET.split(/(?<=clock\.) /);
-  const ended = due.filter(({ status }) => status === 'expired').length;
+  const expired = due.filter(({ status }) => status === 'expired').length;
   return [
-    `${due.length} of ${all} expire soon${ended === 0 ? '' : ` or have expired (${ended})`}.`,
+    `${due.length} of ${all} expire soon${expired === 0 ? '' : ` or have expired (${expired})`}.`,
     ...renewalAdvice(due).flatMap(advice => wrapped(advice, COLUMNS)),
   ];
 }
@@ -142,11 +142,11 @@ function leftText(ms: number): string {
     : `${Math.ceil(ms / MINUTE_MS)} min`;
 }
 
-function begin(text: string, most: number): string {
+function keepStart(text: string, most: number): string {
   return text.length <= most ? text : `${text.slice(0, most - 1)}…`;
 }
 
 /** Long names of hosts differ at their end. */
-function end(text: string, most: number): string {
+function keepEnd(text: string, most: number): string {
   return text.length <= most ? text : `…${text.slice(text.length - most + 1)}`;
 }

@@ -9,8 +9,8 @@ import { quorumOf } from '../../kubernetes/etcd/cluster';
 import { pastMarkIn, timeOf } from '../../kubernetes/masters/renewal-mark';
 import { isDue, type Renewal } from '../../steps/renewal/due';
 import { RENEWAL_STARTED } from '../../steps/renewal/own';
-import { lostCertificates } from '../../steps/shared/reissue';
 import { unusableInHome } from './checks';
+import { lostCertificates } from '../../cluster/certificates/lost';
 
 export const NO_RECORD = {
   code: 'no-record',

@@ -10,7 +10,7 @@ import {
   clusterCertificates,
   masterCertificates,
 } from '../../steps/certificates/cluster-certificates';
-import { clusterDns, corefile, spreadDns } from '../../steps/addons/dns';
+import { corefile, spreadDns } from '../../steps/addons/dns';
 import { etcd, etcdFinal } from '../../steps/etcd/first-member';
 import { etcdCreate } from '../../steps/etcd/create';
 import { etcdCertificates } from '../../steps/certificates/etcd-certificates';
@@ -34,17 +34,15 @@ import { otherMasters, prepareOtherStages } from '../../steps/join/other-masters
 import { ownEtcd } from '../../steps/etcd/own-etcd';
 import { pullImages, pullNodeImages } from '../../steps/node/pull-images';
 import { storeMasters } from '../../steps/stored-files/store-masters';
-import {
-  helmHome,
-  tiller,
-  tillerCertificates,
-  tillerSecretStep,
-  verifyTiller,
-} from '../../steps/addons/tiller';
+import { tiller, tillerSecretStep } from '../../steps/addons/tiller';
 import { verifyCluster, verifyNetwork } from '../../steps/verify/verify-cluster';
 import { verifyEtcd } from '../../steps/verify/verify-etcd';
 import { loadBalancer, keepalived } from '../../steps/vip/keepalived';
 import { vipObjects } from '../../steps/vip/vip-objects';
+import { helmHome } from '../../steps/addons/helm-home';
+import { verifyTiller } from '../../steps/verify/verify-tiller';
+import { tillerCertificates } from '../../steps/certificates/tiller-certificates';
+import { clusterDns } from '../../steps/addons/cluster-dns';
 
 /** All steps of an installation, in order. Start reading here. `lastMaster` stores the last of several masters again. */
 export function stages(

@@ -5,9 +5,7 @@ import type { HostReader } from '../../engine/host';
 import { Secret } from '../../engine/secret';
 import { step, type Step } from '../../engine/step';
 import { APISERVER_MANIFEST } from '../../hosts/paths';
-import { isNewerTag, tagOf } from '../../inputs/images';
 import type { Master } from '../../inputs/master';
-import { tenthAddress } from '../../inputs/ipv4';
 import type { Settings } from '../../inputs/settings';
 import {
   askApi,
@@ -30,10 +28,10 @@ import { COREFILE_TO_COME, isMarked, withUpstream } from '../../kubernetes/addon
 import { DNS_JOB, DNS_JOB_PATH, dnsJobObjects, ROOM_TO_COME } from '../../kubernetes/addons/dns-job';
 import { allMasters } from '../../kubernetes/kubeadm/api-endpoint';
 import { COREDNS, COREDNS_MAP } from '../../kubernetes/kubeadm/kubeadm-config';
-import { RBAC, clusterRoleBinding, marked, servicePort, type KubeObject } from '../../kubernetes/api/objects';
+import { marked } from '../../kubernetes/api/objects';
 import { readResolver, upstreamOf, type Resolver } from '../../kubernetes/addons/resolver';
 import { toYaml } from '../../formats/yaml';
-import { apply, manifestFile, manifestStep } from '../shared/manifest-step';
+import { apply, manifestFile } from '../shared/manifest-step';
 import { jobState, type JobState } from '../etcd/swap-job';
 import { deleteJob } from '../../kubernetes/masters/job';
 
@@ -196,48 +194,4 @@ export async function readCorefile(host: HostReader, master: Master): Promise<Ob
   if (answer.kind !== 'found') return answer.kind === 'silent' ? undefined : 'absent';
   const { data, ...rest } = answer.body as Partial<CorefileMap>;
   return { apiVersion: 'v1', kind: 'ConfigMap', ...rest, data: data ?? {} };
-}
-
-/**
- * What a site's settings need besides kubeadm's objects for DNS. Its Service kube-dns always has the tenth address of the service subnet: if
- * CLUSTER_DNS is another one, an additional Service answers there. And its ClusterRole is for the CoreDNS of that version.
- */
-export function clusterDns(settings: Settings, master: Master): readonly Step[] {
-  const { clusterDns: address, serviceSubnet, images, facts } = settings;
-  const objects = [
-    ...(address === tenthAddress(serviceSubnet) ? [] : [service(address)]),
-    ...(isNewerTag(tagOf(images.coredns), facts.tags.coredns) ? slices : []),
-  ];
-  if (objects.length === 0) return [];
-  return [manifestStep({ id: 'cluster-dns', title: 'Adapt the DNS of the cluster', objects }, master)];
-}
-
-const ACCESS = 'kube-el7-install-coredns';
-
-/** CoreDNS reads them from 1.8.1 on (its release notes), and kubeadm allows that from 1.22 on. Without it, its pods never become ready. */
-const slices: readonly KubeObject[] = [
-  {
-    apiVersion: `${RBAC}/v1`,
-    kind: 'ClusterRole',
-    metadata: { name: ACCESS },
-    rules: [{ apiGroups: ['discovery.k8s.io'], resources: ['endpointslices'], verbs: ['list', 'watch'] }],
-  },
-  clusterRoleBinding({ name: ACCESS }, ACCESS, {
-    kind: 'ServiceAccount',
-    name: 'coredns',
-    namespace: 'kube-system',
-  }),
-];
-
-function service(clusterIP: string): KubeObject {
-  return {
-    apiVersion: 'v1',
-    kind: 'Service',
-    metadata: { name: 'cluster-dns', namespace: 'kube-system', labels: { 'k8s-app': 'kube-dns' } },
-    spec: {
-      clusterIP,
-      selector: { 'k8s-app': 'kube-dns' },
-      ports: [servicePort('dns', 53, 'UDP'), servicePort('dns-tcp', 53, 'TCP')],
-    },
-  };
 }

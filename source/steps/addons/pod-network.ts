@@ -45,7 +45,7 @@ export function flannel(settings: Settings, master: Master): Step {
   };
 }
 
-/** It retries at least once a minute (client-go, tools/cache/reflector.go: 30 s, plus a random time of up to 30 s). */
+/** kube-proxy retries at least once a minute (client-go, tools/cache/reflector.go: 30 s, plus a random time of up to 30 s). */
 const SINCE_S = 90;
 const API_TIMEOUT_MS = 10 * 60_000;
 

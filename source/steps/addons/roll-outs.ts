@@ -54,13 +54,13 @@ function replace(access: ApiAccess, stalled: Stalled, isBack: boolean): readonly
       metadata.deletionTimestamp !== undefined || !isTrue(status?.conditions, 'Ready'),
   );
   // The controller itself replaces outdated pods that are not ready, whatever maxUnavailable is (pkg/controller/daemon/update.go).
-  const due = outdated.filter(pod => !isBack || !changing.includes(pod));
-  if (due.length === 0) return [];
+  const pending = outdated.filter(pod => !isBack || !changing.includes(pod));
+  if (pending.length === 0) return [];
   return [
     // If the new pods do not start, a repeated run must not take the pod of one more node.
     ...(isBack ? [] : changing.map(runs)),
     until(available(access, stalled, isBack), TIMEOUT_MS),
-    ...due.flatMap(pod => [startAnew(pod.metadata.name, namespace), runs(pod)]),
+    ...pending.flatMap(pod => [startAnew(pod.metadata.name, namespace), runs(pod)]),
   ];
 }
 

@@ -36,7 +36,6 @@ import { LOCAL_KUBECONFIGS, ownCopy, ownDirectories } from '../../kubernetes/mas
 import { toYaml } from '../../formats/yaml';
 import { shortcomings } from '../../pki/holds';
 import { certificateFacts, parseCertificate } from '../../pki/parse';
-import { clientSpec, memberCertificates } from './etcd-certificates';
 import {
   areUsed,
   lostRoot,
@@ -45,6 +44,7 @@ import {
   SA_PUBLIC,
   type KubeadmFiles,
 } from './kubeadm-files';
+import { clientSpec, memberCertificates } from '../../cluster/certificates/specs';
 
 interface Observed extends KubeadmFiles {
   /** Whether an apiserver may have run with the existing files. */
@@ -77,16 +77,18 @@ function plan(observed: Observed, settings: Settings, master: Master): readonly 
   if (unusable !== undefined && used) throw lostRoot(unusable);
   const lost = files.filter(file => file.root && file.state === 'broken');
   // If the CA is created again, everything that it had signed is useless.
-  const spoilt =
+  const unusableFiles =
     lost.length > 0
       ? files.filter(file => file.state !== 'absent' && !(file.root && file.state === 'good'))
       : files.filter(file => file.state === 'broken');
-  const removed = spoilt.flatMap(file => file.paths).map(remove);
-  const due = [...spoilt, ...files.filter(file => file.state === 'absent')].flatMap(file => file.paths);
+  const removed = unusableFiles.flatMap(file => file.paths).map(remove);
+  const pending = [...unusableFiles, ...files.filter(file => file.state === 'absent')].flatMap(
+    file => file.paths,
+  );
   // In a running cluster, a changed file would count as an operator's edit: `upgrade` changes those.
-  const local = LOCAL_KUBECONFIGS.filter(path => due.includes(path) || (usesVip && !used));
+  const local = LOCAL_KUBECONFIGS.filter(path => pending.includes(path) || (usesVip && !used));
   const made = [
-    ...(due.length > 0 ? phases(settings, due) : []),
+    ...(pending.length > 0 ? phases(settings, pending) : []),
     ...(rewritesKubeconfigs(settings) && local.length > 0 ? [useOwnApiserver(local, master)] : []),
   ];
   // Not the whole directory: steps that run in parallel rename their temporary files there.
@@ -102,12 +104,13 @@ function plan(observed: Observed, settings: Settings, master: Master): readonly 
 
 const OF_CLUSTER = { undo: [{ kind: 'cluster' }] } as const;
 
-/** The phases of kubeadm that create the files in `due`. */
-function phases(settings: Settings, due: readonly string[]): readonly Change[] {
+/** The phases of kubeadm that create the files in `pending`. */
+function phases(settings: Settings, pending: readonly string[]): readonly Change[] {
   const phase = (title: string, ...words: readonly string[]): Change =>
     run(title, [...phaseCommand(settings.facts, ...words), '--config', KUBEADM_CONFIG], 120_000, OF_CLUSTER);
-  const wouldRefuse = rewritesKubeconfigs(settings) && !LOCAL_KUBECONFIGS.every(path => due.includes(path));
-  const kubeconfigs = due.filter(path => path.endsWith('.conf'));
+  const wouldRefuse =
+    rewritesKubeconfigs(settings) && !LOCAL_KUBECONFIGS.every(path => pending.includes(path));
+  const kubeconfigs = pending.filter(path => path.endsWith('.conf'));
   return [
     phase("Create the control plane's certificates", 'certs', 'all'),
     ...(wouldRefuse

@@ -48,7 +48,7 @@ const FIXED: Readonly<Record<string, Value>> = {
   PAUSE_IMAGE: ({ nodeRegistration }) => nodeRegistration?.kubeletExtraArgs?.['pod-infra-container-image'],
 };
 
-/** Their defaults may change with the installer, and are no reason to refuse a cluster. */
+/** Variables whose defaults may change with the installer, which is no reason to refuse a cluster. */
 const MAY_DIFFER: readonly string[] = ['COREDNS_IMAGE', 'PAUSE_IMAGE'];
 
 /** A fixed setting with another value than the cluster was created with. */

@@ -27,8 +27,8 @@ import { toYaml } from '../../formats/yaml';
 import { runtimeOf } from '../../runtime';
 import type { Runtime } from '../../runtime/runtime';
 import { otherSettings, type OtherSetting } from './created-with';
-import { fromKeptCopies } from '../addons/tiller';
 import { passwordInUse } from '../vip/keepalived';
+import { fromKeptCopies } from '../certificates/tiller-certificates';
 
 /** Writes kubeadm's configuration to a file that only root can read, because it contains the token. */
 export function kubeadmConfigFile(settings: Settings, master: Master): Step {

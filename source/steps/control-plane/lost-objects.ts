@@ -22,9 +22,9 @@ import { toYaml } from '../../formats/yaml';
 import { reregister } from '../join/join-other';
 import { kubeadmPhase, PHASE_CONFIG, phaseConfiguration } from './kubeadm-init';
 
-/** Its pods were deleted with it, also those of the pod network. */
+/** The time for a deleted node to become Ready again: its pods were deleted with it, also those of the pod network. */
 const NODE_TIMEOUT_MS = 10 * 60_000;
-/** One object that is created separately. */
+/** The manifest of an object that is created separately. */
 const OBJECT = `${STATE}/lost-object.yaml`;
 
 interface Observed {

@@ -44,7 +44,7 @@ export function prepareOther(settings: Settings, other: Master): readonly Step[]
   return onOther([...prepared, after(prepared, pullNodeImages(settings, 'master'))], other);
 }
 
-/** The same steps on another master, over ssh. */
+/** Makes steps run on another master, over ssh. */
 export function onOther(steps: readonly Step[], other: Master): readonly Step[] {
   return steps.map(step => ({
     ...step,

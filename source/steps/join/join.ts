@@ -156,7 +156,7 @@ export function joinCommand(settings: Settings, master: Master): Step {
 
 const JOIN_COMMAND = { id: 'join-command', title: 'Write the join command' };
 
-/** The same in an installation, with a new token if a master has yet to join and the cluster does not accept the last one: it would wait in vain. */
+/** Stores the join command in an installation, with a new token if a master has yet to join and the cluster does not accept the last one: it would wait in vain. */
 export function joinCommandForMasters(settings: Settings, master: Master): Step {
   const token = joinToken(settings, master);
   return step({

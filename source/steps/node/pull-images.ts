@@ -12,7 +12,7 @@ import { explain } from '../../cluster/causes/evidence';
 const PULL_TIMEOUT_MS = 20 * 60_000;
 
 /** The runtime's errors for an unreachable registry (from Go's net and net/http) or a rate limit. These usually pass, so they are retried, as in the preflight. */
-const WHILE_AWAY = {
+const WHILE_UNAVAILABLE = {
   while: [
     '(?:connect|getsockopt): (connection refused|no route to host|network is unreachable)',
     'i/o timeout|Client\\.Timeout exceeded|TLS handshake timeout',
@@ -85,7 +85,7 @@ export function pullStep(
         ...by.images.pull(image),
         unsynced: unsyncedPull(image, root, by),
         timeoutMs: PULL_TIMEOUT_MS,
-        retry: WHILE_AWAY,
+        retry: WHILE_UNAVAILABLE,
         undo: [
           {
             kind: 'stays',

@@ -8,17 +8,13 @@ import {
   yamlView,
   type View,
 } from '../../cluster/disclosure/files';
-import { logMessage } from '../../engine/log-line';
-import { withoutTrace } from '../../cluster/causes/etcd-log';
-import { beforeTrace, explain } from '../../cluster/causes/evidence';
-import { reasonIn } from '../../engine/answer';
 import { until, type Change, type Condition, remove, service, write } from '../../engine/change';
-import { Failure, type FailureReport } from '../../engine/failure';
+import { Failure } from '../../engine/failure';
 import type { HostReader } from '../../engine/host';
 import { object, parseObject, text } from '../../engine/json';
 import { Secret } from '../../engine/secret';
 import { step, type Step } from '../../engine/step';
-import { readText, ask, journalOf, lines, readTexts, readUnit } from '../../hosts/ask';
+import { readText, readTexts, readUnit } from '../../hosts/ask';
 import { dropInOf, KUBELET_LOGIN } from '../../hosts/paths';
 import { registryHost, DOCKER_IO, registryName } from '../../inputs/images';
 import type { Settings, Registry } from '../../inputs/settings';
@@ -26,6 +22,7 @@ import { runtimeOf } from '../../runtime';
 import { isInsecure } from '../../runtime/puller';
 import type { Runtime, RuntimeInfo } from '../../runtime/runtime';
 import { asPem } from '../../pki/containers';
+import { withRuntimeJournal } from '../../cluster/causes/service-exit';
 
 /** Makes EL7's systemd create separate cgroups for the unit, from which the kubelet reads the unit's usage (kubernetes/kubernetes issue 56850). */
 export const ACCOUNTING_TEXT = [
@@ -127,48 +124,12 @@ export function runtimeService(settings: Settings, by = runtimeOf(settings)): St
       }
       return [...changes, until(answers(by), 90_000)];
     },
-    diagnose: (host, failure) => diagnose(host, failure, by),
+    diagnose: (host, failure) => withRuntimeJournal(host, failure, by),
   });
 }
 
 function isOutdated(registry: Registry, { insecureRegistries, outdated = false }: RuntimeInfo): boolean {
   return outdated || (registry.plainHttp && !isInsecure(insecureRegistries, registryHost(registry)));
-}
-
-/** systemd's own lines in the journal of a unit, which name no reason. */
-const OF_SYSTEMD =
-  /^(?:\S+\.service\b|Unit \S+ entered|(?:Failed to start|Starting|Started|Stopping|Stopped) |[Ss]tart request repeated)/;
-
-const TAIL = 20;
-
-/** systemctl only says that the job failed: the reason is in the runtime's own last lines. */
-export async function diagnose(
-  host: HostReader,
-  failure: FailureReport,
-  by: Runtime,
-): Promise<FailureReport> {
-  // Without --quiet, systemd 219 writes its own first line, or "No entries".
-  const how = ['--no-pager', '--quiet', '-o', 'cat'];
-  const log = await beforeTrace(
-    TAIL,
-    async count =>
-      (await ask(host, 'journalctl', [...journalOf(by.unit), '-n', String(count), ...how])).stdout,
-  );
-  const seen = withoutTrace(lines(log)).slice(-TAIL);
-  if (seen.length === 0) return failure;
-  const own = seen.filter(line => !OF_SYSTEMD.test(line));
-  const why = failure.code === 'command-failed' ? reasonIn(own.map(logMessage)) : undefined;
-  const known = why === undefined ? undefined : explain([`${by.name}: ${why}`], by);
-  const cause =
-    known ??
-    (why === undefined ? {} : { message: `${by.name} does not start: ${why.replace(/[.\s]+$/, '')}.` });
-  return {
-    ...failure,
-    hint: failure.hint ?? `Fix what ${by.name} reports, then run again: \`journalctl -u ${by.name}\``,
-    ...cause,
-    // The hint of a known cause refers to the last line.
-    seen: [...(failure.seen ?? []), ...(known === undefined ? seen : own)],
-  };
 }
 
 type Login = NonNullable<Settings['registry']['login']>;

@@ -262,7 +262,7 @@ const FIXES: readonly (readonly [RegExp, string])[] = [
   [/need to be root|superuser/, 'Run it again as root: sudo kube-el7-install'],
 ];
 
-/** What to do about it. */
+/** What to do about the error in yum's output. */
 export function fixFor(output: string): string {
   return (
     knownFix(output) ?? 'Fix or disable the repository that yum names, or set YUM_REPOSITORY to another one.'

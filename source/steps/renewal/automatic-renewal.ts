@@ -22,7 +22,7 @@ import { DAY_MINUTES } from '../../pki/holds';
 import { compareVersions } from '../../versions/table';
 import { endTimer, startTimer, timerUnits } from '../shared/timer';
 
-/** The program as renew-certificates.sh starts it; the time decides which of two masters has the newer one. */
+/** The time and checksum of the kept program. renew-certificates.sh uses the time to decide which of two masters has the newer one. */
 const MADE = `${KEPT_PROGRAM}/made`;
 const TIMER = { id: 'renewal-timer', timer: RENEWAL_TIMER };
 
@@ -116,7 +116,7 @@ export function keepProgram(): Step {
   });
 }
 
-/** The same where there is a copy, unless that is newer: an earlier one may not know the version that an upgrade records. */
+/** Updates an existing copy of this program, unless the copy is newer: an older program may not know the version that an upgrade records. */
 export function refreshProgram(): Step {
   const keep = keepProgram();
   const versionIn = (text: string): string => /\d+\.\d+\.\d+/.exec(text)?.[0] ?? '0';
@@ -148,7 +148,7 @@ for one in "$2/kube-el7-install" "$2/variables.external" "$3/made"; do [ ! -f "$
 ${flushTree('"$3.new"')}
 rm -rf "$3"; mv "$3.new" "$3"; ${flush('"${3%/*}"')}`;
 
-/** Includes all templates, because the program reads them when it runs. */
+/** The checksum of this program. It includes all templates, because the program reads them when it runs. */
 export function programSum(templates = join(packageRoot, 'templates')): string {
   const files = [programFile, ...filesBelow(templates).sort()];
   return sha256(Buffer.concat(files.map(file => readFileSync(file))));

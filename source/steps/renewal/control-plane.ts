@@ -19,11 +19,11 @@ import {
 } from '../../hosts/paths';
 import type { Master } from '../../inputs/master';
 import { withMark } from '../../kubernetes/masters/renewal-mark';
-import { lostCertificates } from '../shared/reissue';
 import { handVipOver } from '../vip/hand-vip-over';
 import { podRestarted, podShows } from '../shared/master-condition';
 import { isDue, type Renewal, whySkipped } from './due';
 import { RENEWAL_STARTED, ROTATING } from './own';
+import { lostCertificates } from '../../cluster/certificates/lost';
 
 /** On slow hosts, a pod takes minutes to stop and start. */
 export const POD_TIMEOUT_MS = 10 * 60_000;
@@ -53,14 +53,14 @@ export function renewControlPlane(renewal: Renewal): Step {
         (await host.stat(RENEWAL_STARTED)) !== undefined ||
         found.some(one => isDue(one, renewal.choice)) ||
         (await lostCertificates(host, renewal)).length > 0;
-      const shown = shownBy(found);
+      const fingerprints = fingerprintsOf(found);
       const signer = await signerOn(host);
       const answers = renewal.blocked ? false : await isMet(host, apiserverHealthy('', here));
       const pods = await Promise.all(
         CONTROL_PLANE.map(async (name): Promise<Pod> => {
           const path = `${STATIC_PODS}/${name}.yaml`;
           const text = await readText(host, path);
-          const conditions = conditionsOf(renewal, here, name, shown);
+          const conditions = restartConditions(renewal, here, name, fingerprints);
           const met = !started || (await unmet(host, conditions)).length === 0;
           // `kubeadm upgrade` resets the signer, also between the runs of rotate-ca.
           const signed = withSigner(text, signer);
@@ -91,7 +91,7 @@ export function restartedBy({ choice: { rotation } }: Renewal, mark: string, man
 const SIGNER_FLAG = /^([^#\n]*--cluster-signing-cert-file=)([^\s"',\]]*)/m;
 
 /**
- * kube-controller-manager does not start with two certificates in that file.
+ * The certificate file that kube-controller-manager must sign with: it does not start with two certificates in that file.
  * A renewal may restart it after an interrupted run of rotate-ca.
  */
 export async function signerOn(host: HostReader): Promise<string> {
@@ -99,7 +99,7 @@ export async function signerOn(host: HostReader): Promise<string> {
   return cluster?.phase === 'trust' || cluster?.phase === 'sign' ? CLUSTER_SIGNER : CLUSTER_CA.certPath;
 }
 
-/** An operator's own signer stays. */
+/** Sets the signer in kube-controller-manager's manifest, unless an operator has set another file. */
 export function withSigner(manifest: string, signer: string): string {
   return manifest.replace(SIGNER_FLAG, (line, flag: string, path: string) =>
     [CLUSTER_SIGNER, CLUSTER_CA.certPath].includes(path) ? flag + signer : line,
@@ -113,10 +113,10 @@ export function awaitAll(of: readonly Probe[], timeoutMs = POD_TIMEOUT_MS): Plan
   return until(condition, timeoutMs);
 }
 
-/** The certificates that the servers must present now, by path. */
-type Shown = ReadonlyMap<string, string>;
+/** The fingerprints of the certificates that the servers must present now, by path. */
+type Fingerprints = ReadonlyMap<string, string>;
 
-export function shownBy(found: readonly FoundCertificate[]): Shown {
+export function fingerprintsOf(found: readonly FoundCertificate[]): Fingerprints {
   return new Map(found.map(({ place, fingerprint }) => [place.path, fingerprint]));
 }
 
@@ -124,11 +124,11 @@ export function shownBy(found: readonly FoundCertificate[]): Shown {
  * The conditions that prove that a pod has its new certificates:
  * it started with the new mark, and for the apiserver and etcd, a TLS handshake confirms it.
  */
-export function conditionsOf(
+export function restartConditions(
   { here, mark, blocked }: Renewal,
   master: Master,
   pod: (typeof CONTROL_PLANE)[number],
-  shown: Shown,
+  fingerprints: Fingerprints,
 ): readonly Probe[] {
   // Up to 1.20, kubelets report that a static pod is Ready up to 90 s late: renewEnd checks that, once for all.
   const started = podRestarted(
@@ -142,10 +142,10 @@ export function conditionsOf(
   const metrics = etcdRequest(master.address, '/metrics');
   const etcd = handshake(
     answered(`etcd on ${master.hostname} uses its new certificate`, metrics),
-    shown.get(`${ETCD_PKI}/server.crt`),
+    fingerprints.get(`${ETCD_PKI}/server.crt`),
   );
   const title = `the apiserver on ${master.hostname} is healthy, with its new certificate`;
-  const apiserver = handshake(apiserverHealthy(title, master), shown.get(APISERVER_CERTIFICATE));
+  const apiserver = handshake(apiserverHealthy(title, master), fingerprints.get(APISERVER_CERTIFICATE));
   return blocked ? [etcd] : [etcd, apiserver, started];
 }
 

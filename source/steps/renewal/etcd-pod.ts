@@ -23,9 +23,9 @@ import { POD_TIMEOUT_MS } from './control-plane';
 /** A change to the manifest of a member. */
 export interface ManifestChange {
   readonly changed: (manifest: string) => string;
-  /** The same as a script for sed. */
+  /** The change as a script for sed, for a Job on another master. */
   readonly sed: string;
-  /** Whether a pod runs with it. */
+  /** Whether a pod runs with the changed manifest. */
   readonly has: (pod: Pod) => boolean;
 }
 
@@ -98,7 +98,7 @@ function etcdRuns({ here }: ClusterRecord, { hostname }: Master, what: string, {
   });
 }
 
-/** The kubelet ignores names that start with a dot. After a power cut, XFS may have a file's new name but not its content. */
+/** Applies $CHANGE to etcd's manifest. The kubelet ignores names that start with a dot. After a power cut, XFS may have a file's new name but not its content. */
 export const EDIT_MANIFEST = [
   // busybox's sed does not report a full disk; its cat does. A pipe would hide sed's other errors. The dot keeps the last newlines.
   'text=$(sed "$CHANGE" etcd-cluster.yaml && echo .) || exit',

@@ -24,12 +24,14 @@ import { embeddedPair, withClientPair, withTrust } from '../../kubernetes/kubead
 import { keyOf, ownDirectories } from '../../kubernetes/masters/files';
 import { askNode, hasFiles } from '../../kubernetes/masters/node';
 import { pastMarkIn } from '../../kubernetes/masters/renewal-mark';
-import { lostCertificates, renewedSpec } from '../shared/reissue';
 import { handVipOver } from '../vip/hand-vip-over';
 import { evidenceOn } from '../shared/master-condition';
 import { awaitTaken, storeChange } from '../stored-files/store-masters';
-import { isDue, type Renewal, keptFor, markFor, needsRestart, whySkipped, type KeptMaster } from './due';
-import { awaitAll, conditionsOf, restartedBy, shownBy } from './control-plane';
+import { isDue, type Renewal, whySkipped } from './due';
+import { awaitAll, restartConditions, restartedBy, fingerprintsOf } from './control-plane';
+import { renewedSpec } from '../../cluster/certificates/specs';
+import { lostCertificates } from '../../cluster/certificates/lost';
+import { compareStored, markFor, needsRestart, type ComparedMaster } from './stored-master';
 
 /** Issues the certificates that name another master here, where the CAs are. Shared certificates already exist on this host. */
 export function renewFiles(renewal: Renewal, master: Master): Step {
@@ -39,7 +41,7 @@ export function renewFiles(renewal: Renewal, master: Master): Step {
     title: `Create new certificates for ${hostname}`,
     probe: async host => {
       if ((await whySkipped(host, renewal, master)) !== undefined) return [];
-      const kept = await keptFor(host, renewal, master);
+      const kept = await compareStored(host, renewal, master);
       if (kept === undefined || !needsRestart(kept)) return [];
       const own = kept.due.filter(({ file }) => file.source !== file.path);
       const desired: readonly Desired[] = [
@@ -59,7 +61,11 @@ export function renewFiles(renewal: Renewal, master: Master): Step {
 }
 
 /** A master's kubeconfigs with the key pairs from this host, and its manifests with a new mark. */
-async function textsOf(host: HostReader, renewal: Renewal, kept: KeptMaster): Promise<readonly Desired[]> {
+async function textsOf(
+  host: HostReader,
+  renewal: Renewal,
+  kept: ComparedMaster,
+): Promise<readonly Desired[]> {
   const mark = markFor(kept, await readText(host, APISERVER_MANIFEST), renewal);
   const ca = await host.read(CLUSTER_CA.certPath);
   const kubeconfigs = kept.due.filter(
@@ -90,12 +96,12 @@ export function renewStored(renewal: Renewal, master: Master): Step {
     id: `renew-store-${hostname}`,
     title: isHere ? `Store ${hostname}'s new certificates` : `Renew the certificates on ${hostname}`,
     probe: async host => {
-      const left = isHere ? undefined : await whySkipped(host, renewal, master);
+      const skipped = isHere ? undefined : await whySkipped(host, renewal, master);
       // While the plan is shown, this host may still have expired certificates, and its API cannot answer.
       const own = isHere ? await certificatesOn(host, new Date()) : [];
       const lost = isHere ? await lostCertificates(host, renewal) : [];
       const expired = lost.length > 0 || own.some(one => isInvalid(one) && isDue(one, renewal.choice));
-      const kept = left === undefined ? await keptFor(host, renewal, master, !expired) : undefined;
+      const kept = skipped === undefined ? await compareStored(host, renewal, master, !expired) : undefined;
       if (kept === undefined) return { change: undefined, digest: '', taken: true, quiet: true, awaited: [] };
       const change = await changeOf(host, renewal, kept);
       const node = await askNode(host, apiAccess(here), hostname);
@@ -120,8 +126,10 @@ export function renewStored(renewal: Renewal, master: Master): Step {
 }
 
 /** The change to a master's stored files; undefined if they are up to date. */
-async function changeOf(host: HostReader, { choice: { rotation }, here }: Renewal, kept: KeptMaster) {
-  const manifests = kept.manifests.filter(({ kept: before, made }) => pastMarkIn(made) > pastMarkIn(before));
+async function changeOf(host: HostReader, { choice: { rotation }, here }: Renewal, kept: ComparedMaster) {
+  const manifests = kept.manifests.filter(
+    ({ kept: before, local }) => pastMarkIn(local) > pastMarkIn(before),
+  );
   const certificates = kept.due.flatMap(({ kept: { place }, file }) =>
     place.form === 'kubeconfig'
       ? [{ path: place.path, source: file.source }]
@@ -157,16 +165,18 @@ async function changeOf(host: HostReader, { choice: { rotation }, here }: Renewa
   };
 }
 
-/** A master has that file only while the CA is replaced. */
+/** Adds CLUSTER_SIGNER to a master's list of files, or removes it: it exists only while the CA is replaced. */
 function withSigner(files: readonly StoredFile[], needed: boolean): readonly StoredFile[] {
   const others = files.filter(({ path }) => path !== CLUSTER_SIGNER);
   const { mode = '644' } = files.find(({ path }) => path === CLUSTER_CA.certPath) ?? {};
   return needed ? [{ sum: '', mode, key: keyOf(CLUSTER_SIGNER), path: CLUSTER_SIGNER }, ...others] : others;
 }
 
-function conditionsFor(renewal: Renewal, master: Master, kept: KeptMaster): readonly Probe[] {
+function conditionsFor(renewal: Renewal, master: Master, kept: ComparedMaster): readonly Probe[] {
   const [apiserver] = kept.manifests;
-  const [, mark = ''] = [apiserver?.made ?? '', apiserver?.kept ?? ''].map(pastMarkIn).sort();
+  const [, mark = ''] = [apiserver?.local ?? '', apiserver?.kept ?? ''].map(pastMarkIn).sort();
   if (mark === '') return [];
-  return CONTROL_PLANE.flatMap(pod => conditionsOf({ ...renewal, mark }, master, pod, shownBy(kept.after)));
+  return CONTROL_PLANE.flatMap(pod =>
+    restartConditions({ ...renewal, mark }, master, pod, fingerprintsOf(kept.after)),
+  );
 }

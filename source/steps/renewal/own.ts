@@ -17,18 +17,19 @@ import { step, type Step } from '../../engine/step';
 import { readText } from '../../hosts/ask';
 import { ADMINISTRATOR, CLUSTER_CA, KUBELET_CLIENT, RENEWAL, type Pair } from '../../hosts/paths';
 import { ADMINISTRATOR_NAME, withClientPair, withTrust } from '../../kubernetes/kubeadm/kubeconfig';
-import { lostCertificates, renewedSpec } from '../shared/reissue';
 import { isDue, type Renewal } from './due';
+import { renewedSpec } from '../../cluster/certificates/specs';
+import { lostCertificates } from '../../cluster/certificates/lost';
 
-interface Due {
+interface DueCertificate {
   readonly found: FoundCertificate;
   /** If the key pair is embedded in a kubeconfig: that kubeconfig, with placeholders for the pair. */
-  readonly around: string;
+  readonly kubeconfig: string;
 }
 
 /** Exists during a renewal. It triggers the restart of pods that read their certificates only at startup. */
 export const RENEWAL_STARTED = `${RENEWAL}/begun`;
-/** Exists during a run of `certs rotate-ca`. The nightly renewal may complete an interrupted one's MARK, but leaves this file. */
+/** Exists during a run of `certs rotate-ca`. If that is interrupted, the nightly renewal may remove RENEWAL_STARTED, but leaves this file. */
 export const ROTATING = `${RENEWAL}/rotating`;
 
 /** Renews this host's own files with the local CAs, so it needs neither the API nor etcd. */
@@ -37,7 +38,7 @@ export function renewOwn(renewal: Renewal): Step {
     id: 'renew-own',
     title: 'Renew the certificates on this host',
     probe: host => ownChanges(host, renewal, ({ place }) => place.use !== 'kubelet'),
-    plan: changes => (changes.length === 0 ? [] : [begin(renewal), changes]),
+    plan: changes => (changes.length === 0 ? [] : [beginRenewal(renewal), changes]),
   });
 }
 
@@ -80,7 +81,7 @@ export function renewKubelet(renewal: Renewal): Step {
       due.length === 0
         ? []
         : [
-            begin(renewal),
+            beginRenewal(renewal),
             due.map(one => renewed(one, renewal)),
             // If the run is interrupted here, the kubelet exits five minutes after its certificate expires,
             // and then reads the new one (client-go, kubelet/certificate/transport.go).
@@ -90,7 +91,7 @@ export function renewKubelet(renewal: Renewal): Step {
 }
 
 /** Begins a renewal: from then on, pods are restarted. */
-export function begin({ mark }: Renewal): readonly Change[] {
+export function beginRenewal({ mark }: Renewal): readonly Change[] {
   return [directory(RENEWAL, 0o700), write(RENEWAL_STARTED, `${mark}\n`, 0o600)];
 }
 
@@ -100,22 +101,25 @@ async function dueOn(host: HostReader, { choice }: Renewal, chosen: (found: Foun
   return Promise.all(
     due.map(async one => {
       const text = one.place.form === 'kubeconfig' ? await readText(host, one.place.path) : '';
-      return { found: one, around: withTrust(withClientPair(text, '{{certificate}}', '{{key}}'), '{{ca}}') };
+      return {
+        found: one,
+        kubeconfig: withTrust(withClientPair(text, '{{certificate}}', '{{key}}'), '{{ca}}'),
+      };
     }),
   );
 }
 
-function renewed({ found, around }: Due, { choice, mark }: Renewal): PlannedChanges {
+function renewed({ found, kubeconfig }: DueCertificate, { choice, mark }: Renewal): PlannedChanges {
   const { path, form } = found.place;
   if (form === 'pair') return { kind: 'certificate', certificate: renewedSpec(found, choice.minutes) };
-  if (form === 'kubeconfig' && !around.includes('{{key}}')) throw withoutKey(path);
+  if (form === 'kubeconfig' && !kubeconfig.includes('{{key}}')) throw withoutKey(path);
   // Root's kubeconfig has the administrator's pair, which has a file of its own.
   if (form === 'kubeconfig' && found.facts.commonName === ADMINISTRATOR_NAME)
-    return write(path, filled(around, ADMINISTRATOR, 'base64'), 0o600);
+    return write(path, filled(kubeconfig, ADMINISTRATOR, 'base64'), 0o600);
   const made = pairOf(`${RENEWAL}/${posix.basename(path)}.crt`);
   const written = form === 'kubelet' ? KUBELET_CLIENT.replace('current', `renewed-${mark}`) : path;
   const content =
-    form === 'kubelet' ? filled('{{certificate}}{{key}}', made, 'text') : filled(around, made, 'base64');
+    form === 'kubelet' ? filled('{{certificate}}{{key}}', made, 'text') : filled(kubeconfig, made, 'base64');
   return [
     { kind: 'certificate', certificate: renewedSpec(found, choice.minutes, made.certPath) },
     write(written, content, 0o600),

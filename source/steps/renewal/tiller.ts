@@ -8,7 +8,7 @@ import type { Master } from '../../inputs/master';
 import { askApi, dataIn } from '../../kubernetes/api/api';
 import { KEPT_TILLER } from '../../kubernetes/masters/files';
 import { TILLER_SECRET } from '../../kubernetes/addons/tiller';
-import { fromKeptCopies } from '../addons/tiller';
+import { fromKeptCopies } from '../certificates/tiller-certificates';
 
 /**
  * Whether this master has to take over tiller's certificate. The master that has it renews it in the last third of its life,

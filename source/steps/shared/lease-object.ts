@@ -9,7 +9,7 @@ import { KUBE_SYSTEM } from '../../kubernetes/api/names';
 import { pathOf, type KubeObject } from '../../kubernetes/api/objects';
 
 export const LEASE_NAME = 'kube-el7-install-renewal';
-/** The command that holds it. */
+/** The annotation with the command that holds the lease. */
 export const COMMAND = 'kube-el7-install/command';
 /** How often a run renews its lease. */
 export const EVERY_MS = 10_000;
@@ -86,7 +86,7 @@ export function isSame(one: Lease, other: Lease): boolean {
   return one.metadata.resourceVersion === other.metadata.resourceVersion;
 }
 
-/** templates/renew-certificates.sh recognizes how these two messages begin. */
+/** templates/renew-certificates.sh recognizes how this message and that of `justEnded` begin. */
 export function refusalBy(lease: Lease): FailureReport {
   const holder = holderOf(lease);
   return {

@@ -32,7 +32,7 @@ import {
   type Lease,
   type Leased,
 } from './lease-object';
-import { lostCertificates } from './reissue';
+import { lostCertificates } from '../../cluster/certificates/lost';
 
 /** A run that has not renewed its lease for this long has ended. */
 const LASTS_MS = 60_000;
@@ -94,7 +94,7 @@ export function takeLease(leased: Leased, command: RunName, clock: Clock = syste
           ...(lease === undefined || isOwn
             ? []
             : [until(hasEnded(lease, leased, apiAccess(here), clock), ENDED_TIMEOUT_MS)]),
-          // Both change nothing if another master was faster.
+          // `create` and `replace` change nothing if another master was faster.
           runKubectl(
             `${lease === undefined ? 'Create' : 'Take over'} the ${object.kind} ${LEASE_NAME}`,
             [lease === undefined ? 'create' : 'replace', '--filename', '-'],
@@ -125,7 +125,7 @@ function heldBy(
   };
 }
 
-/** As the API wants it in a Lease. */
+/** A time in the format of a Lease, with microseconds. */
 function microTime(time: Date): string {
   return time.toISOString().replace('Z', '000Z');
 }

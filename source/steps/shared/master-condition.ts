@@ -139,7 +139,7 @@ export async function masterEvidence(
   };
 }
 
-/** The same by the name of its node. */
+/** Reads a master's node, and adds its `masterEvidence` to a failure. */
 export async function evidenceOn(
   host: HostReader,
   failure: FailureReport,

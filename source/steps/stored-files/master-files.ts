@@ -36,7 +36,7 @@ export function masterFiles(settings: Settings, master: Master): Step {
   );
 }
 
-/** The same after a change to all masters, if the cluster was created here: otherwise, the next run of the installer would write them. */
+/** Runs `masterFiles` after a change to all masters, if the cluster was created here: otherwise, the next run of the installer would write them. */
 export function masterCopies(settings: Settings, master: Master): Step {
   const files = masterFiles(settings, master);
   return step({

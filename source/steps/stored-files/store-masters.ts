@@ -122,10 +122,10 @@ async function look(host: HostReader, first: Master, master: Master, entries: re
 /** Running masters get their files one at a time: a bad image or flag then stops the run while the others still serve. */
 function planOf(observed: readonly Observed[], part: FileSet, cluster: Cluster): readonly Change[] {
   const { here } = cluster;
-  const due = observed.filter(({ live }) => live !== 'same');
+  const pending = observed.filter(({ live }) => live !== 'same');
   const awaited = part === 'begin' ? [] : observed.filter(({ taken }) => !taken);
   return [
-    ...due.flatMap(({ master, entries, kept, restarts, digest }) => {
+    ...pending.flatMap(({ master, entries, kept, restarts, digest }) => {
       const store = storeEntries(here, master, entries, kept);
       if (restarts === undefined || digest === undefined) return [store];
       const before = restarts.apiserver ? handVipOver(cluster, master) : [];

@@ -14,14 +14,14 @@ import type { Settings } from '../../inputs/settings';
 import { allMasters } from '../../kubernetes/kubeadm/api-endpoint';
 
 /**
- * Verifies that all masters are healthy voters, and answer at their addresses only to clients with a certificate. Lost masters (`away`)
+ * Verifies that all masters are healthy voters, and answer at their addresses only to clients with a certificate. Lost masters (`unavailable`)
  * are still members.
  */
 export function verifyEtcd(
   settings: Settings,
   master: Master,
   leaving: readonly string[] = [],
-  away: readonly Master[] = [],
+  unavailable: readonly Master[] = [],
 ): Step {
   const all = allMasters(settings, master);
   const conditions = all.map(one => clientsServed(one));
@@ -39,7 +39,7 @@ export function verifyEtcd(
     },
     plan: ({ view, served, open, record }): readonly Change[] => {
       if (open.length > 0) throw new Failure(answersAnybody(open));
-      refuseUnknownMembers(view, [...all, ...away], leaving);
+      refuseUnknownMembers(view, [...all, ...unavailable], leaving);
       if (isAgreed(view, all) && served) return record;
       const title = `etcd on ${namesOf(all)} is healthy, has a leader, can vote, and answers clients`;
       const condition: Condition = { kind: 'all', title, of: [...areVoters(all), ...conditions] };

@@ -1,7 +1,6 @@
 import { beforeAll, expect, it } from 'vitest';
 import { isKeyPair } from '../../../source/cluster/certificates/certificates';
 import { recordOf } from '../../../source/cluster/record/record';
-import { lostCertificates } from '../../../source/steps/shared/reissue';
 import { ADMINISTRATOR, CLUSTER_CA, ETCD_CLIENT, pairAt, PKI } from '../../../source/hosts/paths';
 import type { Arguments } from '../../../source/installer';
 import { planAndApply } from '../../support/apply';
@@ -9,6 +8,7 @@ import type { Installed } from '../readd/installed';
 import { certified } from './certified';
 import { RenewHost } from './renew-host';
 import { renewalWork } from './work';
+import { lostCertificates } from '../../../source/cluster/certificates/lost';
 
 const APISERVER = pairAt(`${PKI}/apiserver`);
 

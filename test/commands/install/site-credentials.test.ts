@@ -1,6 +1,5 @@
 import { expect, it } from 'vitest';
 import { readKubeadmFiles } from '../../../source/steps/certificates/kubeadm-files';
-import { helmHome, tillerCertificates } from '../../../source/steps/addons/tiller';
 import { vipCertificate } from '../../../source/commands/masters/steps/vip';
 import { CLUSTER_CA, HELM_HOME, pairAt, PKI } from '../../../source/hosts/paths';
 import { makeCertificate } from '../../../source/pki/make';
@@ -8,6 +7,8 @@ import { settings as load } from '../../inputs/load-settings';
 import { FakeHost } from '../../support/fake-host';
 import { MASTER } from './cluster-host';
 import { apply } from '../../steps/node/el7';
+import { helmHome } from '../../../source/steps/addons/helm-home';
+import { tillerCertificates } from '../../../source/steps/certificates/tiller-certificates';
 
 const settings = await load({ text: 'DOCKER_REGISTRY=r:5000\nTILLER=yes\n' });
 

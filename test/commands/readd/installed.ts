@@ -1,5 +1,4 @@
 import { sha256 } from '../../../source/engine/digest';
-import { memberCertificates } from '../../../source/steps/certificates/etcd-certificates';
 import type { CertificateSpec } from '../../../source/engine/change';
 import type { Settings } from '../../../source/inputs/settings';
 import { certSans } from '../../../source/kubernetes/kubeadm/api-endpoint';
@@ -10,6 +9,7 @@ import { makeCertificate, type MadeCertificate } from '../../../source/pki/make'
 import { settings as settingsOf } from '../../inputs/load-settings';
 import { MASTERS } from '../install/etcd-host';
 import { configurationOf } from '../../diagnosis/recorded';
+import { memberCertificates } from '../../../source/cluster/certificates/specs';
 
 const PKI = '/etc/kubernetes/pki';
 

@@ -3,7 +3,6 @@ import { describe, expect, it } from 'vitest';
 import { kubeletAddress } from '../../../source/steps/node/kubelet';
 import { registryLogin, runtimeConfiguration } from '../../../source/steps/node/runtime';
 import { yumRepository } from '../../../source/steps/node/yum-repository';
-import { helmHome } from '../../../source/steps/addons/tiller';
 import { printVariables } from '../../../source/commands/variables';
 import * as paths from '../../../source/hosts/paths';
 import type { Settings } from '../../../source/inputs/settings';
@@ -15,6 +14,7 @@ import { lookedUpHost, settings as settingsOf } from '../../inputs/load-settings
 import { make } from '../../support/certificates';
 import { FakeHost } from '../../support/fake-host';
 import { El7, apply } from '../../steps/node/el7';
+import { helmHome } from '../../../source/steps/addons/helm-home';
 
 const THREE = { vip: '10.0.0.100', masters: 'master1,master2,master3' };
 const MASTERS = [1, 2, 3].map(at => ({ hostname: `master${at}`, address: `10.0.0.${at}` }));

@@ -3,7 +3,6 @@ import {
   certificatesIn,
   pairOf,
 } from '../../../source/cluster/certificates/certificates';
-import { renewedSpec } from '../../../source/steps/shared/reissue';
 import { sha256 } from '../../../source/engine/digest';
 import { Secret } from '../../../source/engine/secret';
 import { CLUSTER_CA, KUBELET_CLIENT } from '../../../source/hosts/paths';
@@ -12,6 +11,7 @@ import { masterSecret } from '../../../source/kubernetes/masters/secret';
 import { makeCertificate, type MadeCertificate } from '../../../source/pki/make';
 import type { LabHost } from '../lab';
 import { kubectl } from './support';
+import { renewedSpec } from '../../../source/cluster/certificates/specs';
 
 const year = 365 * 24 * 60;
 

@@ -1,5 +1,4 @@
 import { describe, expect, it } from 'vitest';
-import { memberCertificates } from '../../../source/steps/certificates/etcd-certificates';
 import { kubeadmInit } from '../../../source/steps/control-plane/kubeadm-init';
 import { verifyCluster } from '../../../source/steps/verify/verify-cluster';
 import { loadBalancer, keepalived } from '../../../source/steps/vip/keepalived';
@@ -12,6 +11,7 @@ import { MASTER_ANNOTATION } from '../../../source/kubernetes/masters/secret';
 import { settings as settingsOf } from '../../inputs/load-settings';
 import { FakeHost } from '../../support/fake-host';
 import { MASTER } from '../../commands/install/cluster-host';
+import { memberCertificates } from '../../../source/cluster/certificates/specs';
 
 const FAILURE = { code: 'timed-out', message: 'It took too long.', seen: ['connect ETIMEDOUT'] };
 const OK = { status: 200, headers: {}, body: 'ok', roundTripMs: 1 };

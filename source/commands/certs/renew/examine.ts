@@ -2,11 +2,12 @@ import { certificatesOn, NOT_VALID_YET } from '../../../cluster/certificates/cer
 import { storesFiles, type ClusterRecord } from '../../../cluster/record/record';
 import type { FailureReport } from '../../../engine/failure';
 import type { HostReader } from '../../../engine/host';
-import { type Renewal, keptFor, whySkipped } from '../../../steps/renewal/due';
+import { type Renewal, whySkipped } from '../../../steps/renewal/due';
 import { isTillerOverdue } from '../../../steps/renewal/tiller';
 import { readRenewal } from '../renewal';
 import { usesNamed } from './names';
 import { otherMasterNotes, workerNotes } from './notes';
+import { compareStored } from '../../../steps/renewal/stored-master';
 
 export interface RenewRequest {
   /** Also renews the certificates that do not expire soon. */
@@ -59,6 +60,8 @@ async function hasDueStoredCertificate(host: HostReader, renewal: Renewal): Prom
   const skipped = await Promise.all(others.map(one => whySkipped(host, renewal, one)));
   // A master that is down for months must not cause a run every day.
   const reached = others.filter((_, at) => skipped[at] === undefined);
-  const kept = await Promise.all([renewal.here, ...reached].map(one => keptFor(host, renewal, one, false)));
+  const kept = await Promise.all(
+    [renewal.here, ...reached].map(one => compareStored(host, renewal, one, false)),
+  );
   return storesFiles(renewal) && !renewal.blocked && kept.some(one => (one?.due.length ?? 0) > 0);
 }

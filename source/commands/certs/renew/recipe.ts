@@ -6,7 +6,7 @@ import type { Arguments, Recipe } from '../../../installer';
 import { otherRun } from '../../../preflight/other-run';
 import { root } from '../../../preflight/root';
 import { recipe } from '../../../run/recipe';
-import { withNext } from '../../../steps/renewal/due';
+import { withSoonDue } from '../../../steps/renewal/due';
 import { authorities, clock, secretKeys } from '../checks';
 import { NO_RECORD } from '../renewal';
 import { type RenewRequest, type RenewState, examineRenewal } from './examine';
@@ -48,7 +48,7 @@ export const renewRecipe: Recipe = recipe<RenewRequest, RenewState>({
     if (state.kind === 'up-to-date') return { stages: [], notes: state.notes };
     const { renewal, takesTiller, notes } = state;
     return {
-      stages: renewStages({ ...renewal, choice: withNext(renewal.choice) }, takesTiller),
+      stages: renewStages({ ...renewal, choice: withSoonDue(renewal.choice) }, takesTiller),
       summarize: host => summarizeRenewal(host, renewal),
       notes,
     };

@@ -17,7 +17,7 @@ import { askApi, items, LONG_LIST, type Pod } from '../../../kubernetes/api/api'
  * The namespaces with pods that have a token for the API,
  * and started before the CAs were published: a client reads CAs only when it starts. Undefined if pods cannot be listed.
  */
-export async function namespacesBehind(
+export async function namespacesWithOldCa(
   host: HostReader,
   here: Master,
 ): Promise<readonly string[] | undefined> {
@@ -43,7 +43,7 @@ export async function namespacesBehind(
   return [...new Set(behind.map(({ metadata }) => metadata.namespace ?? 'default'))].sort();
 }
 
-/** How to restart them. */
+/** How to restart the pods that know only the old CA. */
 export function restartText(namespaces: readonly string[] = ['every namespace']): string {
   return `Restart those that use the API, in ${listed(namespaces)}: \`kubectl rollout restart deployment,daemonset,statefulset --namespace NAMESPACE\` (before 1.15, delete their pods)`;
 }
@@ -52,7 +52,7 @@ export function restartText(namespaces: readonly string[] = ['every namespace'])
 export const clients = check('clients', 'Pods with the old CA', async host => {
   const record = await readRecord(host);
   const signsNext = commonPhase(await authoritiesOn(host)) === 'trust';
-  const behind = record !== undefined && signsNext ? await namespacesBehind(host, record.here) : [];
+  const behind = record !== undefined && signsNext ? await namespacesWithOldCa(host, record.here) : [];
   if (behind === undefined) {
     return warning(
       'the pods could not be listed: those that started before the new CA was published lose API access in this run, until they restart',

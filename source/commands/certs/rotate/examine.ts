@@ -13,7 +13,7 @@ import type { Stage } from '../../../engine/step';
 import { CLUSTER_CA, CLUSTER_SIGNER } from '../../../hosts/paths';
 import { ROTATING } from '../../../steps/renewal/own';
 import { NO_RECORD, readRenewal } from '../renewal';
-import { reachedNodes } from './nodes';
+import { nodesOrRefusal } from './nodes';
 import type { Rotation } from './rotation';
 import { rotationStages } from './stages';
 import { hasNextStarted } from './steps/authorities';
@@ -32,11 +32,11 @@ export async function examineRotation(host: HostReader): Promise<RotateState> {
   if (commonPhase(await authoritiesOn(host)) === undefined) return { refused: FOREIGN };
   const { renewal, started: renewing } = await readRenewal(host, record);
   const started = renewing || (await host.stat(ROTATING)) !== undefined;
-  let nodes = await reachedNodes(host, record);
+  let nodes = await nodesOrRefusal(host, record);
   // An interrupted run may still be restarting etcd or a kubelet.
   for (let tries = 1; started && 'code' in nodes && tries < TRIES; tries += 1) {
     await delay(PAUSE_MS);
-    nodes = await reachedNodes(host, record);
+    nodes = await nodesOrRefusal(host, record);
   }
   if ('code' in nodes) return { refused: nodes };
   const to = (phase: Phase): Rotation => ({

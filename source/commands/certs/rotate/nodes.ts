@@ -9,16 +9,16 @@ import { askNodes, isReady } from '../../../kubernetes/masters/node';
 import { editedFix, whyNotFromHere } from '../../../steps/renewal/due';
 
 /** All nodes, if each of them can be given other CAs now. */
-export async function reachedNodes(host: HostReader, { here, masters, settings }: ClusterRecord) {
+export async function nodesOrRefusal(host: HostReader, { here, masters, settings }: ClusterRecord) {
   const nodes = await askNodes(host, apiAccess(here));
   if (nodes === undefined) return SILENT;
-  const away = nodes.filter(node => !isReady(node)).map(({ metadata }) => metadata.name);
-  if (away.length > 0) return nodesAway(away);
+  const notReady = nodes.filter(node => !isReady(node)).map(({ metadata }) => metadata.name);
+  if (notReady.length > 0) return nodesNotReady(notReady);
   const windows = nodes.filter(({ status }) => status.nodeInfo?.operatingSystem === 'windows');
   if (windows.length > 0) return notLinux(windows.map(({ metadata }) => metadata.name));
   for (const other of settings.others) {
     const reason = await whyNotFromHere(host, { here }, other, requiringApi(host, { unlessDown: true }));
-    if (reason !== undefined) return masterAway(other.hostname, reason);
+    if (reason !== undefined) return masterUnavailable(other.hostname, reason);
   }
   const old = await notUpgraded(host, { here, masters });
   if (old === undefined) return nodes;
@@ -38,7 +38,7 @@ const SILENT: FailureReport = {
 const BETWEEN_RUNS =
   'You cannot run the installer during a CA rotation. If one has begun, only move the files away, and repeat the edit after its third run.';
 
-function masterAway(hostname: string, reason: string): FailureReport {
+function masterUnavailable(hostname: string, reason: string): FailureReport {
   const edited = editedFix(reason, BETWEEN_RUNS);
   const repair = `Repair ${hostname}, replace it (kube-el7-install readd-member), or remove it (kube-el7-install masters remove ${hostname}).`;
   return {
@@ -48,7 +48,7 @@ function masterAway(hostname: string, reason: string): FailureReport {
   };
 }
 
-function nodesAway(names: readonly string[]): FailureReport {
+function nodesNotReady(names: readonly string[]): FailureReport {
   return {
     code: 'rotation-waits',
     message: `${listed(names)}: not Ready. Each node must receive the CAs, or it loses access to the cluster.`,

@@ -6,7 +6,7 @@ import { ADMIN_CONF, ADMIN_KUBECONFIG, SUPER_ADMIN_CONF } from '../../../hosts/p
 import type { Master } from '../../../inputs/master';
 import { ADMINS, clientGroup } from '../../../kubernetes/kubeadm/kubeconfig';
 import { summarize } from '../../../steps/verify/summary';
-import { namespacesBehind, restartText } from './clients';
+import { namespacesWithOldCa, restartText } from './clients';
 import type { Rotation } from './rotation';
 
 const RERUN_HINT = 'kube-el7-install certs rotate-ca';
@@ -44,7 +44,7 @@ export async function summarizeRotation(host: HostReader, rotation: Rotation): P
   const { settings, here, phase } = rotation;
   const [summary, behind] = await Promise.all([
     summarize(host, settings, here),
-    phase === 'trust' ? namespacesBehind(host, here) : [],
+    phase === 'trust' ? namespacesWithOldCa(host, here) : [],
   ]);
   const restart = behind?.length === 0 ? [] : [`Some pods know only the old CA. ${restartText(behind)}`];
   const [first = here] = rotation.masters;

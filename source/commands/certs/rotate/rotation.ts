@@ -18,10 +18,10 @@ export function certificatesAt({ certificates }: Authority, phase: Phase): reado
 }
 
 /** A view of the host with its CAs already changed, so that the plan shows all resulting changes. */
-export async function aheadOf(host: HostReader, phase: Phase): Promise<HostReader> {
-  const due = (await authoritiesOn(host)).filter(one => one.phase !== phase);
+export async function withRotatedCas(host: HostReader, phase: Phase): Promise<HostReader> {
+  const pending = (await authoritiesOn(host)).filter(one => one.phase !== phase);
   const texts = new Map(
-    due.map(one => [one.pair.certPath, Buffer.from(certificatesAt(one, phase).join(''))]),
+    pending.map(one => [one.pair.certPath, Buffer.from(certificatesAt(one, phase).join(''))]),
   );
   return withOverrides(host, {
     read: async path => texts.get(path) ?? host.read(path),

@@ -11,7 +11,7 @@ import { renewFiles, renewStored } from '../../../steps/renewal/others';
 import { renewOwn } from '../../../steps/renewal/own';
 import { endLease, takeLease } from '../../../steps/shared/lease';
 import { masterCopies } from '../../../steps/stored-files/master-files';
-import { type Rotation, aheadOf } from './rotation';
+import { type Rotation, withRotatedCas } from './rotation';
 import { rotateAuthorities, rotateEnd } from './steps/authorities';
 import { rotateKeepalived } from './steps/keepalived';
 import { rotateKubelets } from './steps/kubelets';
@@ -79,7 +79,7 @@ export function rotationStages(rotation: Rotation): readonly Stage[] {
 function planned(one: Step, { phase }: Rotation): Step {
   return one.id === 'rotate-authorities'
     ? one
-    : { ...one, probe: async host => one.probe(await aheadOf(host, phase)) };
+    : { ...one, probe: async host => one.probe(await withRotatedCas(host, phase)) };
 }
 
 /** etcd reads its CAs only when it starts (3.3 to 3.5, pkg/transport/listener.go, ServerConfig). */

@@ -19,7 +19,7 @@ import { runKubectl } from '../../../../kubernetes/api/api';
 import { askNodes, ofMasters } from '../../../../kubernetes/masters/node';
 import { CA_MINUTES } from '../../../../pki/holds';
 import { certificateFacts, keyFor } from '../../../../pki/parse';
-import { begin, ROTATING } from '../../../../steps/renewal/own';
+import { beginRenewal, ROTATING } from '../../../../steps/renewal/own';
 import { certificatesAt, type Rotation } from '../rotation';
 
 interface Observed extends Authority {
@@ -59,17 +59,17 @@ export function rotateAuthorities(rotation: Rotation): Step {
         }),
       ),
     plan: all => {
-      const due = all.filter(one => one.phase !== phase);
-      if (due.length === 0) return [];
-      const cluster = due.find(({ pair }) => pair === CLUSTER_CA);
+      const pending = all.filter(one => one.phase !== phase);
+      if (pending.length === 0) return [];
+      const cluster = pending.find(({ pair }) => pair === CLUSTER_CA);
       return [
         // Before run 1, there is no earlier run for which this one could be mistaken.
         cluster === undefined || phase === 'trust'
           ? []
           : [directory(RENEWAL, 0o700), write(LEAVING, cluster.certificates.join(''), 0o600)],
-        begin(rotation),
+        beginRenewal(rotation),
         write(ROTATING, `${phase}\n`, 0o600),
-        due.map(one => [signer(one, phase), changesOf(one, phase)]),
+        pending.map(one => [signer(one, phase), changesOf(one, phase)]),
       ];
     },
   });

@@ -19,15 +19,15 @@ import { askNodes, isReady } from '../../../../kubernetes/masters/node';
 import { KUBE_SYSTEM, jobName } from '../../../../kubernetes/api/names';
 import { templateText } from '../../../../kubernetes/templates';
 import { toYaml } from '../../../../formats/yaml';
-import { clientSpec } from '../../../../steps/certificates/etcd-certificates';
 import { create } from '../../../../steps/shared/manifest-step';
 import { POD_TIMEOUT_MS } from '../../../../steps/renewal/control-plane';
 import type { Rotation } from '../rotation';
+import { clientSpec } from '../../../../cluster/certificates/specs';
 
 const FILE = 'trust-ca';
 const nameOf = (hostname: string): string => jobName(FILE, hostname);
 
-/** Whether a kubelet has the CAs of that file. */
+/** Whether a node's kubelet trusts the CAs in `ca`. */
 function hasTrust({ metadata }: Node, ca: Buffer): boolean {
   return metadata.annotations?.[TRUST_ANNOTATION] === trustMark(ca);
 }
@@ -48,26 +48,26 @@ export function rotateKubelets(rotation: Rotation, which: 'own' | 'others'): Ste
         host.read(CLUSTER_CA.certPath),
         askNodes(host, apiAccess(here)),
       ]);
-      const due = nodes
+      const pending = nodes
         .filter(node => isReady(node) && ca !== undefined && !hasTrust(node, ca))
         .map(({ metadata }) => metadata.name)
         .filter(name => (name === here.hostname) === (which === 'own'));
-      return { due, ca: ca ?? Buffer.of(), left: (await host.stat(path)) !== undefined };
+      return { pending, ca: ca ?? Buffer.of(), left: (await host.stat(path)) !== undefined };
     },
-    plan: ({ due, ca, left }) => {
+    plan: ({ pending, ca, left }) => {
       // An interrupted run may have left its Jobs, and Secrets with the kubelets' keys.
-      if (due.length === 0) return left ? [deleteAll(path), discard(path)] : [];
-      const certificates = phase === 'sign' ? due.map(name => certificateOf(name, rotation)) : [];
+      if (pending.length === 0) return left ? [deleteAll(path), discard(path)] : [];
+      const certificates = phase === 'sign' ? pending.map(name => certificateOf(name, rotation)) : [];
       return [
         certificates.map((certificate): Change => ({ kind: 'certificate', certificate })),
-        write(path, manifestOf(rotation, due, ca, certificates), 0o600),
+        write(path, manifestOf(rotation, pending, ca, certificates), 0o600),
         // Deletes what an interrupted run has left.
         deleteAll(path),
         create(FILE),
-        until(succeeded(rotation, due), POD_TIMEOUT_MS),
+        until(succeeded(rotation, pending), POD_TIMEOUT_MS),
         runKubectl(
           'Record which CAs these nodes trust',
-          ['annotate', 'nodes', ...due, '--overwrite', `${TRUST_ANNOTATION}=${trustMark(ca)}`],
+          ['annotate', 'nodes', ...pending, '--overwrite', `${TRUST_ANNOTATION}=${trustMark(ca)}`],
           { undo: [] },
         ),
         deleteAll(path),
@@ -92,12 +92,12 @@ function certificateOf(hostname: string, { choice }: Rotation): CertificateSpec 
 
 function manifestOf(
   { settings: { images, facts }, mark, phase }: Rotation,
-  due: readonly string[],
+  pending: readonly string[],
   ca: Buffer,
   certificates: readonly CertificateSpec[],
 ): Template {
   const files: Record<string, Filling> = {};
-  const documents = due.flatMap((hostname, at) => {
+  const documents = pending.flatMap((hostname, at) => {
     const name = nameOf(hostname);
     const certificate = certificates[at];
     const env = {
@@ -151,13 +151,13 @@ interface Job {
   readonly status?: { readonly succeeded?: number };
 }
 
-function succeeded({ here }: Rotation, due: readonly string[]) {
+function succeeded({ here }: Rotation, pending: readonly string[]) {
   const path = `/apis/batch/v1/namespaces/${KUBE_SYSTEM}/jobs`;
   return listCondition('the kubelets have restarted with the CAs', apiAccess(here), { path }, jobs => {
     const done = (jobs as readonly Job[])
       .filter(({ status }) => (status?.succeeded ?? 0) > 0)
       .map(({ metadata }) => metadata.name);
-    const left = due.filter(hostname => !done.includes(nameOf(hostname)));
+    const left = pending.filter(hostname => !done.includes(nameOf(hostname)));
     return left.length === 0 ? undefined : `not yet on ${left.join(', ')}`;
   });
 }

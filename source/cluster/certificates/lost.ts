@@ -1,34 +1,9 @@
-import {
-  certificatesOn,
-  damagedOn,
-  isKeyPair,
-  pairOf,
-  type FoundCertificate,
-} from '../../cluster/certificates/certificates';
-import type { ClusterRecord } from '../../cluster/record/record';
+import type { ClusterRecord } from '../record/record';
 import type { CertificateSpec } from '../../engine/change';
 import type { HostReader } from '../../engine/host';
 import { ETCD_CA, HELM_CLIENT } from '../../hosts/paths';
-import { lostEtcdCertificates } from '../certificates/etcd-certificates';
-
-/** A certificate with the same contents and the same CA, valid from now on. */
-export function renewedSpec(
-  { place, facts }: FoundCertificate,
-  minutes: number,
-  certPath = place.path,
-): CertificateSpec {
-  const { commonName, organization, dnsNames, addresses, serverAuth } = facts;
-  return {
-    ...pairOf(certPath),
-    commonName,
-    ...(organization === '' ? {} : { organization }),
-    dnsNames,
-    addresses,
-    minutes,
-    usage: serverAuth ? 'server' : 'client',
-    ...(place.ca === undefined ? {} : { issuer: place.ca }),
-  };
-}
+import { certificatesOn, damagedOn, isKeyPair, pairOf } from './certificates';
+import { renewedSpec, signedByEtcdCa } from './specs';
 
 /**
  * The certificates here that cannot be used, and that this host can issue again. They may be why the API does not answer.
@@ -50,4 +25,14 @@ export async function lostCertificates(
       lost.push(renewedSpec(found, record.settings.certificateMinutes));
   }
   return lost;
+}
+
+/** The certificates of etcd's CA that are missing or damaged here. Without them, no command can reach etcd. */
+async function lostEtcdCertificates(
+  host: HostReader,
+  { settings, here }: Pick<ClusterRecord, 'settings' | 'here'>,
+) {
+  const all = (await isKeyPair(host, ETCD_CA)) ? signedByEtcdCa(settings, here) : [];
+  const intact = await Promise.all(all.map(one => isKeyPair(host, one)));
+  return all.filter((_, at) => intact[at] !== true);
 }
