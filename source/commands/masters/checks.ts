@@ -2,15 +2,14 @@ import { apiAccess } from '../../cluster/access';
 import { recordOf } from '../../cluster/record/record';
 import { caution, check, ok, orOk, refusing, type Check } from '../../engine/check';
 import { listed } from '../../engine/format';
-import type { HostReader } from '../../engine/host';
 import { object } from '../../engine/json';
 import { canonicalName } from '../../inputs/fields';
 import { askApi, items, LONG_LIST, type Pod } from '../../kubernetes/api/api';
 import { readPods, askNode, isReady } from '../../kubernetes/masters/node';
 import type { KubeObject } from '../../kubernetes/api/objects';
-import { silentKubelets } from '../../steps/masters/kubelets';
-import type { Readd } from '../../steps/masters/replacement';
+import type { StateCheck } from '../../run/recipe';
 import type { Planned } from '../../steps/masters/removal';
+import type { AllowedChange } from './examine';
 
 function isWorkload({ metadata: { name, annotations, ownerReferences = [] }, status }: Pod): boolean {
   return (
@@ -25,7 +24,7 @@ const some = (names: readonly string[]): string =>
   listed(names.length > 4 ? [...names.slice(0, 3), `${names.length - 3} more`] : names);
 
 /** What the site runs and stores on masters that are removed. The pods of a deleted node are not evicted, but deleted (pkg/controller/podgc). */
-export function workloads(names: readonly string[] = []): Check {
+export function workloads(names: readonly string[]): Check {
   return check('workloads', 'Workloads', async host => {
     const access = apiAccess((await recordOf(host)).here);
     const volumes = (items(await askApi(host, access, '/api/v1/persistentvolumes', LONG_LIST)) ??
@@ -59,10 +58,9 @@ export function workloads(names: readonly string[] = []): Check {
 }
 
 /** Checks the effect on etcd's quorum, and whether it is allowed. */
-export function quorumCheck(plan: (host: HostReader) => Promise<Planned<{ readonly readd: Readd }>>): Check {
-  return check('quorum', "etcd's quorum", async host => {
-    const planned = await plan(host);
-    if ('refusal' in planned) return refusing(planned.refusal);
-    return [ok(planned.notes.join(' ')), await silentKubelets(host, planned.readd)];
-  });
-}
+export const quorum: StateCheck<Planned<AllowedChange>> = {
+  id: 'quorum',
+  title: "etcd's quorum",
+  findings: state =>
+    'refusal' in state ? refusing(state.refusal) : [ok(state.notes.join(' ')), state.kubelets],
+};

@@ -2,7 +2,7 @@ import { OWN } from '../../../source/cluster/diagnosis';
 import { readMembership } from '../../../source/cluster/etcd/membership';
 import type { ClusterRecord } from '../../../source/cluster/record/record';
 import { stages, prepareStages, joinStages } from '../../../source/commands/install';
-import { additionStages, removalStages } from '../../../source/commands/masters';
+import { additionStages, removalStages } from '../../../source/commands/masters/stages';
 import { recordWith } from '../../../source/steps/masters/removal';
 import { migrationStages } from '../../../source/commands/migrate/stages';
 import { readdStages } from '../../../source/steps/masters';

@@ -1,7 +1,7 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { readRecord } from '../../../source/cluster/record/record';
 import { stages } from '../../../source/commands/install';
-import { vipStage } from '../../../source/commands/masters';
+import { vipStage } from '../../../source/commands/masters/stages';
 import { addRecipe } from '../../../source/commands/masters/recipe';
 import type { Readd } from '../../../source/steps/masters/replacement';
 import { Schedule } from '../../../source/engine/schedule';

@@ -1,0 +1,108 @@
+import { apiAccess } from '../../cluster/access';
+import { newestOf, runningVersions } from '../../cluster/record/control-plane-version';
+import { recordOf } from '../../cluster/record/record';
+import { hasRecord, storedFor } from '../../cluster/record/stored';
+import { survey } from '../../diagnosis/survey';
+import type { Findings } from '../../engine/check';
+import type { HostReader } from '../../engine/host';
+import type { Settings } from '../../inputs/settings';
+import { askNodes } from '../../kubernetes/masters/node';
+import { silentKubelets } from '../../steps/masters/kubelets';
+import {
+  additionOf,
+  outdatedRecord,
+  recordWith,
+  removalOf,
+  type Planned,
+  type Removal,
+} from '../../steps/masters/removal';
+import { withHolder, type Readd } from '../../steps/masters/replacement';
+import { takeOverRenewal } from '../../steps/renewal/automatic-renewal';
+import type { AddRequest, RemoveRequest } from './settings';
+import { enrolledOnly } from './steps/enroll';
+
+/** A change of the masters that etcd's quorum allows. */
+export interface AllowedChange {
+  readonly readd: Readd;
+  /** The findings about remaining masters whose kubelet does not report. */
+  readonly kubelets: Findings;
+}
+
+export type AddState = Planned<
+  AllowedChange & {
+    readonly request: AddRequest;
+    /** The cluster has never had several masters. */
+    readonly alone: boolean;
+    readonly hasVip: boolean;
+    /** The names of the nodes other than this host; read only if the request has a VIP. */
+    readonly otherNodes: readonly string[];
+  }
+>;
+
+export type RemoveState = Planned<
+  AllowedChange &
+    Removal & {
+      readonly request: RemoveRequest;
+      /** What this host needs in order to renew the certificates in place of a removed master. */
+      readonly renewal: Awaited<ReturnType<typeof takeOverRenewal>>;
+    }
+>;
+
+/** Examines the cluster for the addition of the masters that are new in the settings. */
+export async function examineAddition(
+  settings: Settings,
+  host: HostReader,
+  request: AddRequest,
+): Promise<AddState> {
+  const found = await recordOf(host);
+  const refusal = outdatedRecord(found, newestOf(await runningVersions(host, found.masters)));
+  if (refusal !== undefined) return { refusal };
+  const { vip, images } = settings;
+  const record = {
+    ...found,
+    settings: { ...found.settings, images, ...(vip === undefined ? {} : { vip }) },
+  };
+  const added = settings.others.filter(({ hostname, address }) =>
+    request.masters.some(name => [hostname, address].includes(name.toLowerCase())),
+  );
+  const known = new Set(record.masters.map(({ hostname }) => hostname));
+  const all = [...record.masters, ...added.filter(({ hostname }) => !known.has(hostname))];
+  const addition = additionOf(record, added, await survey(host, recordWith(record, all)));
+  if ('refusal' in addition) return addition;
+  const { here } = record;
+  const change = await examineRemaining(host, addition.readd);
+  const [stored, nodes = []] = await Promise.all([
+    storedFor(host, apiAccess(here), here.hostname),
+    request.vip === undefined ? undefined : askNodes(host, apiAccess(here)),
+  ]);
+  return {
+    ...addition,
+    ...change,
+    request,
+    alone: stored === undefined || !hasRecord(stored),
+    hasVip: found.settings.vip !== undefined,
+    otherNodes: nodes.map(({ metadata }) => metadata.name).filter(name => name !== here.hostname),
+  };
+}
+
+/** Examines the cluster for the removal of masters, and of hosts whose addition was abandoned. */
+export async function examineRemoval(host: HostReader, request: RemoveRequest): Promise<RemoveState> {
+  const found = await recordOf(host);
+  const record = recordWith(found, [...found.masters, ...(await enrolledOnly(host, found, request.masters))]);
+  const names = request.masters.map(name => name.toLowerCase());
+  const removal = removalOf(record, names, await survey(host, record));
+  if ('refusal' in removal) return removal;
+  const { readd, order } = removal;
+  const change = await examineRemaining(host, readd);
+  const renewal =
+    order.masters.length === 0
+      ? { steps: [], notes: [] }
+      : await takeOverRenewal(host, readd.settings, readd.here);
+  return { ...removal, ...change, request, renewal };
+}
+
+/** The VIP's holder is read last, because the VIP may move during the wait for a kubelet. */
+async function examineRemaining(host: HostReader, readd: Readd): Promise<AllowedChange> {
+  const kubelets = await silentKubelets(host, readd);
+  return { kubelets, readd: await withHolder(host, readd) };
+}

@@ -1,0 +1,156 @@
+import { recordedSettings, recordOf, type ClusterRecord } from '../../cluster/record/record';
+import type { HostReader } from '../../engine/host';
+import { SNAPSHOTS } from '../../hosts/paths';
+import { canonicalName } from '../../inputs/fields';
+import { imageFault } from '../../inputs/images';
+import type { Loaded } from '../../inputs/load';
+import { mastersText, type Master } from '../../inputs/master';
+import { mastersOf, severalPossible } from '../../inputs/masters';
+import { assignedTo } from '../../inputs/own-address';
+import { Collector, resolve, type RawVariables } from '../../inputs/resolve';
+import type { Problem, Settings } from '../../inputs/settings';
+import { platformOf, vipOf } from '../../inputs/vip';
+import { verifiedSnapshots } from '../../steps/etcd/snapshot';
+import { BEFORE_REMOVING } from '../../steps/masters/removal';
+import { enrolledOnly } from './steps/enroll';
+
+export interface AddRequest {
+  /** The names or addresses of the new masters, as given; none if a single master only gets a VIP. */
+  readonly masters: readonly string[];
+  readonly vip: string | undefined;
+  readonly platform: string | undefined;
+}
+
+export interface RemoveRequest {
+  /** The names of the masters, as given. */
+  readonly masters: readonly string[];
+}
+
+/** The cluster's recorded settings, with the named hosts among its masters, and with a VIP if it gets one. */
+export async function additionSettings(
+  host: HostReader,
+  request: AddRequest,
+  raw: RawVariables,
+): Promise<Loaded> {
+  const { settings, here, masters } = await recordOf(host);
+  const wanted = request.vip && canonicalName(request.vip);
+  const isNewVip = wanted !== undefined && settings.vip === undefined;
+  // Only a new VIP needs the site's variables.
+  const collector = new Collector(isNewVip ? resolve(raw) : { values: new Map(), ignored: [], problems: [] });
+  const own = (await assignedTo(host, [])).map(({ address }) => address);
+  const known = masters.map(({ hostname }) => hostname);
+  const fresh = request.masters.filter(name => !known.includes(name.toLowerCase()));
+  const text = [here.hostname, ...fresh].join(',');
+  const found = await mastersOf(
+    collector,
+    host,
+    { master: here, own },
+    { text, where: 'command line' },
+    settings,
+  );
+  const added = found.slice(1);
+  if (added.length > 0) severalPossible(collector, { text, where: 'command line' }, settings.facts);
+  const taken = added.filter(({ address }) => masters.some(one => one.address === address));
+  const endpoint = isNewVip ? await newVip(collector, host, { request, settings, masters: found }) : {};
+  const problems: readonly Problem[] = [
+    ...collector.problems.map(one => (one.field === '--masters' ? { ...one, field: 'master' } : one)),
+    ...taken.map(({ hostname, address }) => ({
+      field: 'master',
+      value: hostname,
+      where: 'command line',
+      wrong: `has the address ${address} of a master of this cluster`,
+      right: 'a host with an address of its own',
+    })),
+    ...vipProblems(settings.vip?.endpoint, wanted),
+    ...(request.masters.length === 0 && wanted === undefined ? [NO_NAME] : []),
+  ];
+  if (problems.length > 0) return { problems };
+  const others = [...settings.others, ...added];
+  const value = mastersText([here, ...others]);
+  const values = settings.values.map(one => (one.name === '--masters' ? { ...one, value } : one));
+  return { settings: { ...settings, ...endpoint, others, values: [...values, ...collector.shown] } };
+}
+
+/** The settings of a VIP that the cluster does not have yet. */
+async function newVip(
+  collector: Collector,
+  host: HostReader,
+  { request, settings, masters }: { request: AddRequest; settings: Settings; masters: readonly Master[] },
+): Promise<Partial<Settings>> {
+  const platform = await platformOf(collector, host, request.platform);
+  const text = canonicalName(request.vip ?? '');
+  const vip = await vipOf(collector, host, { text, where: 'flag', platform, masters, network: settings });
+  const keepalived = collector.take('KEEPALIVED_IMAGE', settings.images.keepalived, imageFault);
+  return { platform, images: { ...settings.images, keepalived }, ...(vip === undefined ? {} : { vip }) };
+}
+
+function vipProblems(has: string | undefined, wanted: string | undefined): readonly Problem[] {
+  if (has === undefined && wanted === undefined) return [NO_VIP];
+  if (has === undefined || wanted === undefined || has === wanted) return [];
+  return [
+    {
+      field: '--vip',
+      value: wanted,
+      where: 'flag',
+      wrong: `is not the VIP of this cluster, ${has}, which cannot be changed`,
+      right: 'the command without --vip',
+    },
+  ];
+}
+
+const NO_VIP: Problem = {
+  field: '--vip',
+  value: '',
+  where: 'command line',
+  wrong: 'is missing: this cluster has no VIP, which several masters need',
+  right: "an unused IPv4 address of the masters' network, or its name; on AWS the name of the load balancer",
+};
+
+const NO_NAME: Problem = {
+  field: 'master',
+  value: '',
+  where: 'command line',
+  wrong: 'is missing',
+  right: 'the names of the new masters; or --vip alone, for a single master that has none',
+};
+
+/** The cluster's recorded settings, if the named hosts are other masters, or are left from an interrupted addition or removal. */
+export async function removalSettings(host: HostReader, { masters: names }: RemoveRequest): Promise<Loaded> {
+  const record = await recordOf(host);
+  const enrolled = (await enrolledOnly(host, record, names)).map(one => one.hostname);
+  const words = (await notYetRemoved(host, record, names)).filter(
+    name => !enrolled.includes(name.toLowerCase()),
+  );
+  const loaded = await recordedSettings(host, { command: 'masters remove', words });
+  const own = record.here.hostname;
+  const named = names.some(name => name.toLowerCase() === own);
+  if (!named || 'problems' in loaded) return loaded;
+  return {
+    problems: [
+      {
+        field: 'master',
+        value: own,
+        where: 'command line',
+        wrong: 'is this host, which cannot remove itself',
+        right: 'the same command on another master; or reset, to remove a single master',
+      },
+    ],
+  };
+}
+
+/**
+ * The names without those that a run on this host has already taken out of the record: it may have been interrupted after that.
+ * Its snapshot has their names, which tells them from misspelled ones.
+ */
+async function notYetRemoved(
+  host: HostReader,
+  { masters }: ClusterRecord,
+  names: readonly string[],
+): Promise<readonly string[]> {
+  const files = await host.list(SNAPSHOTS);
+  const lists = verifiedSnapshots(files ?? []).flatMap(name => name.split(BEFORE_REMOVING).slice(1));
+  const isRemoved = (name: string): boolean =>
+    masters.every(({ hostname }) => hostname !== name) &&
+    lists.some(list => `-${list}-`.includes(`-${name}-`));
+  return names.filter(name => !isRemoved(name.toLowerCase()));
+}
