@@ -1,6 +1,6 @@
 import { apiAccess, etcdRequest, membersRequest } from '../cluster/access';
 import { canAskEtcd } from '../cluster/certificates/certificates';
-import { askMember, type MemberAnswer } from '../cluster/etcd/answers';
+import { answerOf, askMember, type MemberAnswer } from '../cluster/etcd/answers';
 import type { ExaminedMember } from '../cluster/diagnosis';
 import { handshakeCause } from '../cluster/causes/etcd-causes';
 import { brokenLinks, type BrokenLink } from '../cluster/etcd/links';
@@ -190,9 +190,9 @@ async function look(
   const answers = memberOf(members, now) === undefined ? master : now;
   const asked =
     answers === master || answers.address === master.address
-      ? view.answers.get(master.hostname)
+      ? answerOf(view, master)
       : await askMember(host, answers);
-  const answer = withConnection(asked ?? { healthy: false }, memberOf(members, answers), view);
+  const answer = withConnection(asked, memberOf(members, answers), view);
   const known = answers.address === master.address ? before.get(master.hostname) : undefined;
   const isSilent = answer.roundTripMs === undefined && address === master.address;
   const [identity, stored, logCause] = await Promise.all([

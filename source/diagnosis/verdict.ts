@@ -6,6 +6,7 @@ import {
   type MemberCondition,
 } from '../cluster/diagnosis';
 import { linksReport } from '../cluster/etcd/links';
+import { afterRemoval, afterStop, missingQuorum, type Voters } from '../cluster/etcd/quorum';
 import { listed } from '../engine/format';
 import { quorumOf } from '../kubernetes/etcd/cluster';
 import { runtimeOf } from '../runtime';
@@ -191,13 +192,12 @@ function leaves({ outgoing, role }: ExaminedMember): boolean {
  * The members that can be removed one after the other. Each is stopped first, so that it cannot come back.
  * The others must therefore have a quorum while it still counts as a voter.
  */
-function affordable(due: readonly ExaminedMember[], { voters, healthy }: Examined) {
-  let [left, well] = [voters, healthy];
+function affordable(due: readonly ExaminedMember[], now: Voters) {
+  let before = now;
   return due.filter(one => {
     if (!leaves(one)) return true;
-    const others = one.healthy ? well - 1 : well;
-    if (others < quorumOf(left)) return false;
-    [left, well] = [left - 1, others];
+    if (missingQuorum({ after: afterStop(before, one) }) !== undefined) return false;
+    before = afterRemoval(before, one);
     return true;
   });
 }

@@ -3,6 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { dataFault, hasFinished } from '../cluster/etcd/data';
 import { confirmedLinks, linksReport } from '../cluster/etcd/links';
 import { alarmReport, etcdView } from '../cluster/etcd/view';
+import { answersByName } from '../cluster/etcd/answers';
 import { metricsFault } from '../cluster/record/manifest-edits';
 import { readRecord } from '../cluster/record/record';
 import { fatal, check, ok, warning, type Check, type Findings, orOk, refusing } from '../engine/check';
@@ -76,7 +77,7 @@ async function state(host: HostReader, settings: Settings): Promise<Findings> {
   if (edit !== undefined) return fatal(edit.message, edit.hint);
   const all = allMasters(settings, own);
   const view = await etcdView(host, all);
-  const nearly = nearlyFullText(view.answers);
+  const nearly = nearlyFullText(answersByName(view, all));
   return [
     view.alarms.length === 0 ? [] : refusing(alarmReport(view, all)),
     view.alarms.length > 0 || nearly === ''

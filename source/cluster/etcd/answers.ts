@@ -24,15 +24,29 @@ export const UNKNOWN_CA =
   /unable to verify the first|unable to get local issuer|self.signed cert|certificate signature failure/;
 
 export interface MemberAnswers {
-  /** By hostname. */
+  /** By address, because a replaced member and its successor have the same name. Read it with `answerOf`. */
   readonly answers: ReadonlyMap<string, MemberAnswer>;
+  /** The alarms of all members. While one is raised, etcd refuses writes (NOSPACE allows deletes, CORRUPT nothing). */
   readonly alarms: readonly EtcdAlarm[];
+}
+
+/** The answer of etcd on a master. One that was not asked counts as unhealthy. */
+export function answerOf({ answers }: Pick<MemberAnswers, 'answers'>, { address }: Master): MemberAnswer {
+  return answers.get(address) ?? { healthy: false };
+}
+
+/** The answers of these masters, by hostname. */
+export function answersByName(
+  view: MemberAnswers,
+  masters: readonly Master[],
+): ReadonlyMap<string, MemberAnswer> {
+  return new Map(masters.map(master => [master.hostname, answerOf(view, master)]));
 }
 
 /** Whose metrics are read. A member renders 150 kB for each request, which a small host notices; those of an unhealthy one say why it is. */
 export type MetricsOf = 'all' | 'unhealthy';
 
-/** Reads the health of all masters' etcd, by hostname, and the alarms. */
+/** Reads the health of all masters' etcd, and the alarms. */
 export async function askMembers(
   host: HostReader,
   all: readonly Master[],
@@ -44,14 +58,13 @@ export async function askMembers(
   );
   const alarms = await alarmsBehind(host, asked, access);
   const answers = new Map(
-    asked.map(({ master, answer }) => [master.hostname, answerOf(answer, alarms)] as const),
+    asked.map(({ master, answer }) => [master.address, withAlarms(answer, alarms)] as const),
   );
   return { answers, alarms };
 }
 
 export async function askMember(host: HostReader, master: Master, access = OUR_ETCD): Promise<MemberAnswer> {
-  const { answers } = await askMembers(host, [master], access);
-  return answers.get(master.hostname) ?? { healthy: false };
+  return answerOf(await askMembers(host, [master], access), master);
 }
 
 interface Asked extends MemberAnswer {
@@ -131,7 +144,7 @@ async function alarmsBehind(
 }
 
 /** Reading the alarms needs a quorum. A member that has a leader and is unhealthy only with alarms is unhealthy because of them. */
-function answerOf({ denies, ...answer }: Asked, alarms: readonly EtcdAlarm[]): MemberAnswer {
+function withAlarms({ denies, ...answer }: Asked, alarms: readonly EtcdAlarm[]): MemberAnswer {
   if (!denies || answer.hasLeader !== true || alarms.length === 0) return answer;
   return { ...answer, healthy: true, reason: `alarm ${kindsOf(alarms).join(', ')}` };
 }

@@ -1,8 +1,9 @@
 import { listed } from '../../engine/format';
 import { namesOf } from '../../inputs/master';
 import { quorumOf } from '../../kubernetes/etcd/cluster';
-import { UNKNOWN_CA } from './answers';
+import { answerOf, UNKNOWN_CA } from './answers';
 import { memberAt, type Membership } from './membership';
+import { countVoters, missingQuorum, type Voters } from './quorum';
 
 /** The effect of removing a host on etcd. */
 export type Departure =
@@ -17,9 +18,7 @@ export type Departure =
   | { readonly kind: 'leaves' | 'costs-quorum'; readonly figures: Figures };
 
 /** The quorum before and after the removal. */
-export interface Figures {
-  readonly voters: number;
-  readonly healthy: number;
+export interface Figures extends Voters {
   readonly votersAfter: number;
   readonly healthyAfter: number;
   /** The names of the unhealthy remaining members. */
@@ -51,23 +50,19 @@ function ofAnother(membership: Membership): Departure {
   return others.length === 0 ? { kind: 'last' } : counted(membership);
 }
 
-function counted({ own, mine, others, members = [], answers, alarms }: Membership): Departure {
+/** Members are found by `memberAt`, because the etcd of another tool may use other ports. */
+function counted(membership: Membership): Departure {
+  const { own, mine, others, members, alarms } = membership;
   if (alarms.length > 0) return { kind: 'alarm' };
-  const voters = members.filter(member => !member.learner);
-  const healthyOnes = others.filter(({ address }) => answers.get(address)?.healthy === true);
   const remaining = others.filter(one => memberAt(members, one)?.learner === false);
-  const healthyAfter = remaining.filter(one => healthyOnes.includes(one)).length;
-  const ownHealthy = mine?.learner === false && answers.get(own.address)?.healthy === true;
-  const figures: Figures = {
-    voters: voters.length,
-    healthy: healthyAfter + (ownHealthy ? 1 : 0),
-    votersAfter: remaining.length,
-    healthyAfter,
-    ill: remaining.filter(one => !healthyOnes.includes(one)).map(({ hostname }) => hostname),
+  const ill = remaining.filter(one => !answerOf(membership, one).healthy).map(({ hostname }) => hostname);
+  const after = { voters: remaining.length, healthy: remaining.length - ill.length };
+  const ownHealthy = mine?.learner === false && answerOf(membership, own).healthy;
+  const before = { ...countVoters(membership, []), healthy: after.healthy + (ownHealthy ? 1 : 0) };
+  return {
+    kind: missingQuorum({ before, after }) === undefined ? 'leaves' : 'costs-quorum',
+    figures: { ...before, votersAfter: after.voters, healthyAfter: after.healthy, ill },
   };
-  const possible =
-    figures.healthyAfter >= quorumOf(figures.votersAfter) && figures.healthy >= quorumOf(figures.voters);
-  return { kind: possible ? 'leaves' : 'costs-quorum', figures };
 }
 
 /** "now 3 of 3 voters are healthy, quorum 2; after it 2 of 2, quorum 2" */
@@ -79,14 +74,12 @@ export function figuresText({ voters, healthy, votersAfter, healthyAfter }: Figu
  * Why an operator may give up this member although that costs the quorum: there is none to protect, or another cluster
  * has taken over. Undefined while enough members run, even if they are just electing a leader.
  */
-export function whyExpendable(
-  { others, answers, rivals, running }: Membership,
-  figures: Figures,
-): string | undefined {
+export function whyExpendable(membership: Membership, figures: Figures): string | undefined {
+  const { others, rivals, running } = membership;
   if (rivals.length > 0)
     return `etcd on ${listed(rivals)} belongs to another cluster, as after a restore there`;
   if (figures.healthy > 0 || running >= quorumOf(figures.voters)) return undefined;
-  const untrusted = others.filter(({ address }) => UNKNOWN_CA.test(answers.get(address)?.reason ?? ''));
+  const untrusted = others.filter(one => UNKNOWN_CA.test(answerOf(membership, one).reason ?? ''));
   return untrusted.length > 0
     ? `etcd on ${namesOf(untrusted)} has another CA`
     : `only ${running} of etcd's ${figures.voters} voters can be reached`;

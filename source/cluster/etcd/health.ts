@@ -10,6 +10,7 @@ import { type EtcdMember, memberOf, quorumOf } from '../../kubernetes/etcd/clust
 import { runtimeOn } from '../../runtime';
 import { etcdctlText, etcdHealthy, etcdVotes, apiAccess } from '../access';
 import { alarmReport, etcdView, type EtcdView } from './view';
+import { answerOf } from './answers';
 import { withEvidence, explain } from '../causes/evidence';
 
 const HEALTHY_TIMEOUT_MS = 5 * 60_000;
@@ -59,16 +60,16 @@ export async function withQuorum(
   all: readonly Master[],
 ): Promise<FailureReport> {
   const view = await etcdView(host, all);
-  const { members = [], answers } = view;
+  const { members = [] } = view;
   if (view.alarms.length > 0) return alarmed(failure, view, all);
   const voters = members.filter(member => !member.learner).length;
   const ill = all.filter(master => {
     const member = memberOf(members, master);
-    return member?.learner === false && answers.get(master.hostname)?.healthy !== true;
+    return member?.learner === false && !answerOf(view, master).healthy;
   });
   if (ill.length === 0) return failure;
   // Without a quorum all members are unhealthy: name those that do not answer.
-  const silent = ill.filter(({ hostname }) => answers.get(hostname)?.roundTripMs === undefined);
+  const silent = ill.filter(master => answerOf(view, master).roundTripMs === undefined);
   const blamed = silent.length > 0 ? silent : ill;
   const names = blamed.map(({ hostname }) => hostname).join(', ');
   const left = voters - blamed.length;
@@ -83,7 +84,7 @@ export async function withQuorum(
     hint: `On ${names}, check \`${advice.all('etcd')}\` and \`${advice.logs}\` of that container, fix the cause, and run again.`,
     seen: [
       ...(failure.seen ?? []),
-      ...blamed.map(({ hostname }) => `${hostname}: ${answers.get(hostname)?.reason ?? 'no answer'}`),
+      ...blamed.map(master => `${master.hostname}: ${answerOf(view, master).reason ?? 'no answer'}`),
     ],
   };
 }

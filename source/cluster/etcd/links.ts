@@ -15,7 +15,7 @@ export interface BrokenLink {
   readonly confirmed: boolean;
 }
 
-type View = Pick<EtcdView, 'answers'> & { readonly members?: EtcdView['members'] | undefined };
+type View = Pick<EtcdView, 'answers' | 'members'>;
 
 /**
  * The broken links between these masters; none with etcd 3.3, which does not report its connections. Pure.

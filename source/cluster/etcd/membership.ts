@@ -12,17 +12,17 @@ import type { Master } from '../../inputs/master';
 import { findMaster, assignedTo } from '../../inputs/own-address';
 import type { Settings } from '../../inputs/settings';
 import { allMasters } from '../../kubernetes/kubeadm/api-endpoint';
-import { type EtcdAlarm, memberOf, type EtcdMember } from '../../kubernetes/etcd/cluster';
+import { memberOf, type EtcdMember } from '../../kubernetes/etcd/cluster';
 import { OUR_ETCD, type EtcdAccess } from '../access';
 import { readConfiguration, recordedMasters, stillRecorded } from '../record/configuration';
-import { askMember, askMembers, type MemberAnswer } from './answers';
+import { answerOf, askMember, askMembers } from './answers';
 import { clusterIdOf, recordedClusterId } from './data';
-import { listMembers } from './view';
+import { listMembers, type EtcdView } from './view';
 import { readRole, type Role } from '../record/role';
 import type { StaticEtcd } from '../record/static-pods';
 
-/** The role of a host in its cluster, from its files and etcd's answers. */
-export interface Membership {
+/** The state of etcd, and this host's place in it, for a host that may have no record, or a cluster of another tool. */
+export interface Membership extends EtcdView {
   /** With the address that etcd's members use. */
   readonly own: Master;
   readonly role: Role;
@@ -31,13 +31,8 @@ export interface Membership {
   readonly external: readonly string[];
   /** The other masters, from etcd's list or, without an answer, from files on this host. */
   readonly others: readonly Master[];
-  /** As listed by etcd; undefined if no member answered. */
-  readonly members: readonly EtcdMember[] | undefined;
   /** The member on this host; undefined if it is not a member, or cannot be identified. */
   readonly mine: EtcdMember | undefined;
-  /** The health by address, of this host and the others. */
-  readonly answers: ReadonlyMap<string, MemberAnswer>;
-  readonly alarms: readonly EtcdAlarm[];
   /** Whether etcd here has the data of another cluster than the other masters. The other fields then describe their cluster. */
   readonly strange: boolean;
   /** How many members answer on the port for peers or for health, with or without a leader. */
@@ -74,13 +69,9 @@ export async function readMembership(host: HostReader): Promise<Membership> {
       : (memberHere(members, own, local) ?? (await memberByName(host, members, own, role, access)));
   const others =
     members === undefined ? await stillRecorded(host, role, named) : othersIn(members, self, ours);
-  // By address: masters without a known name use it as their name.
-  const asking = (asks ? [...(strange ? [] : [own]), ...others] : []).map(one => ({
-    ...one,
-    hostname: one.address,
-  }));
+  const asking = asks ? [...(strange ? [] : [own]), ...others] : [];
   const isForeign = ({ address }: Master) => foreign.some(one => one.address === address);
-  const [{ answers, alarms }, { answers: theirs }] = await Promise.all([
+  const [{ answers, alarms }, theirs] = await Promise.all([
     askMembers(
       host,
       asking.filter(one => !isForeign(one)),
@@ -90,6 +81,7 @@ export async function readMembership(host: HostReader): Promise<Membership> {
   ]);
   const beyond = role.beyond ?? unknownEtcd(role, mine);
   return {
+    started: etcd !== undefined,
     own,
     role,
     access,
@@ -101,7 +93,7 @@ export async function readMembership(host: HostReader): Promise<Membership> {
     alarms,
     strange,
     running: Math.max(peers, [...answers.values()].filter(one => one.roundTripMs !== undefined).length),
-    rivals: [...theirs].flatMap(([name, { healthy }]) => (healthy ? name : [])),
+    rivals: others.filter(one => answerOf(theirs, one).healthy).map(({ hostname }) => hostname),
     ...(beyond === undefined ? {} : { beyond }),
   };
 }

@@ -11,18 +11,14 @@ import {
   kindsOf,
 } from '../../kubernetes/etcd/cluster';
 import { membersRequest, OUR_ETCD } from '../access';
-import { askMembers, type MemberAnswer, type MetricsOf } from './answers';
+import { answerOf, askMembers, type MemberAnswers, type MetricsOf } from './answers';
 
 /** The state of etcd at one moment: its members, and the health of each master's etcd. */
-export interface EtcdView {
+export interface EtcdView extends MemberAnswers {
   /** Whether etcd was started on this host; before that, there is nothing to ask. */
   readonly started: boolean;
   /** The members as listed by the first master that answers; undefined if none does. */
-  readonly members?: readonly EtcdMember[];
-  /** By hostname. */
-  readonly answers: ReadonlyMap<string, MemberAnswer>;
-  /** The alarms of all members. While one is raised, etcd refuses writes (NOSPACE allows deletes, CORRUPT nothing). */
-  readonly alarms: readonly EtcdAlarm[];
+  readonly members?: readonly EtcdMember[] | undefined;
 }
 
 /**
@@ -78,14 +74,14 @@ export function isAgreed(view: EtcdView, masters: readonly Master[]): boolean {
     view.alarms.length === 0 &&
     leaders.length <= 1 &&
     masters.every(master => {
-      const answer = view.answers.get(master.hostname);
-      return isVoter(view, master) && answer?.healthy === true && answer.hasLeader === true;
+      const answer = answerOf(view, master);
+      return isVoter(view, master) && answer.healthy && answer.hasLeader === true;
     })
   );
 }
 
 /** The alarms, and the members as far as they are known. */
-type Alarmed = Pick<EtcdView, 'alarms'> & { readonly members?: EtcdView['members'] | undefined };
+type Alarmed = Pick<EtcdView, 'alarms' | 'members'>;
 
 /** "NOSPACE (master1), CORRUPT (master2)": each alarm with its member. */
 function alarmsText({ alarms, members = [] }: Alarmed, all: readonly Master[]): string {

@@ -4,7 +4,7 @@ import type { HostReader } from '../../engine/host';
 import type { Observer } from '../../engine/watch';
 import type { Master } from '../../inputs/master';
 import { kindsOf, memberOf } from '../../kubernetes/etcd/cluster';
-import type { MemberAnswer } from '../etcd/answers';
+import { answerOf, type MemberAnswer } from '../etcd/answers';
 import { etcdView, type EtcdView } from '../etcd/view';
 
 /** The interval: long enough not to cause load, short enough for a screen. */
@@ -49,7 +49,7 @@ function healthOf({ members, answers }: EtcdView) {
 
 function withEarlierMetrics(now: EtcdView, earlier: EtcdView): EtcdView {
   const answers = [...now.answers].map(
-    ([name, one]) => [name, { ...earlier.answers.get(name), ...one }] as const,
+    ([address, one]) => [address, { ...earlier.answers.get(address), ...one }] as const,
   );
   return { ...now, answers: new Map(answers) };
 }
@@ -57,9 +57,7 @@ function withEarlierMetrics(now: EtcdView, earlier: EtcdView): EtcdView {
 /** The current state of one member. If it does not answer, etcd's list shows whether it is absent, added and about to start, or unhealthy. */
 export function memberStatusOf(view: EtcdView, masters: readonly Master[], master: Master): MemberStatus {
   const { hostname, address } = master;
-  const { healthy, reason, roundTripMs, databaseBytes, ...answer } = view.answers.get(hostname) ?? {
-    healthy: false,
-  };
+  const { healthy, reason, roundTripMs, databaseBytes, ...answer } = answerOf(view, master);
   const lag = lagOf(view, answer);
   const role = roleOf(view, masters, master, answer);
   const alarms = alarmsOf(view, master);

@@ -1,5 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { alarmReport, etcdView } from '../../cluster/etcd/view';
+import { answersByName } from '../../cluster/etcd/answers';
 import { memberStatusOf } from '../../cluster/observers/etcd-members';
 import { EngineConnection, follow } from '../../daemon/connection';
 import { engineSocket } from '../../daemon/protocol';
@@ -129,7 +130,7 @@ export async function etcdNow(host: HostReader): Promise<EtcdNow | undefined> {
   const order = [here, ...masters.filter(one => one !== here)];
   const view = await etcdView(host, order);
   const { message, hint = '' } = alarmReport(view, order);
-  const nearly = nearlyFullText(view.answers);
+  const nearly = nearlyFullText(answersByName(view, order));
   return {
     members: masters.map(master => memberStatusOf(view, order, master)),
     notes: [

@@ -1,6 +1,7 @@
 import { ETCDCTL_LONG, etcdctlCommand, etcdVotes } from '../../cluster/access';
 import { etcdView } from '../../cluster/etcd/view';
 import { snapshotProgram } from '../../cluster/etcd/etcdctl';
+import { answerOf } from '../../cluster/etcd/answers';
 import { readRecord, type ClusterRecord } from '../../cluster/record/record';
 import { run, until, type Change } from '../../engine/change';
 import { caution, check, fatal, ok } from '../../engine/check';
@@ -57,11 +58,9 @@ export const defragCheck = (isUnattended: boolean) =>
   check('defragmentation', 'Defragmentation', async host => {
     const record = await readRecord(host);
     if (record === undefined || !etcdFacts(record.settings).reusesDefragFile) return ok('no known risk');
-    const { alarms, answers } = await etcdView(host, [record.here, ...record.settings.others]);
-    if (!kindsOf(alarms).includes('NOSPACE')) return ok('not needed');
-    const others = record.settings.others.filter(
-      ({ hostname }) => answers.get(hostname)?.roundTripMs !== undefined,
-    );
+    const view = await etcdView(host, [record.here, ...record.settings.others]);
+    if (!kindsOf(view.alarms).includes('NOSPACE')) return ok('not needed');
+    const others = record.settings.others.filter(master => answerOf(view, master).roundTripMs !== undefined);
     const results = await Promise.all(others.map(master => host.query(onDisk(record, master, 'true'))));
     const unchecked = others.filter((_, at) => results[at]?.code !== 0).map(({ hostname }) => hostname);
     if (unchecked.length === 0) return ok('files of an interrupted one will be removed first');

@@ -3,6 +3,7 @@ import { clusterConfiguration, writeClusterConfiguration } from '../../cluster/r
 import { apiserverHealthyOn, endpointHealthy, awaitVoters, withQuorum } from '../../cluster/etcd/health';
 import { etcdView, isVoter } from '../../cluster/etcd/view';
 import { vipHolder } from '../../cluster/etcd/membership';
+import { answerOf } from '../../cluster/etcd/answers';
 import { storedText, readStored, type StoredMaster } from '../../cluster/record/stored';
 import { type Change, until, write } from '../../engine/change';
 import type { HostReader } from '../../engine/host';
@@ -124,7 +125,7 @@ async function able(host: HostReader, settings: Settings, here: Master, others: 
     vipHolder(host, settings, here),
   ]);
   const voters = others
-    .filter(({ master }) => isVoter(view, master) && view.answers.get(master.hostname)?.healthy === true)
+    .filter(({ master }) => isVoter(view, master) && answerOf(view, master).healthy)
     .map(one => ({ ...one, holds: one.master.hostname === holder?.hostname }));
   return [...voters.filter(({ holds }) => !holds), ...voters.filter(({ holds }) => holds)];
 }

@@ -1,6 +1,8 @@
 import { apiAccess, etcdctlCommand, etcdHealthy } from '../../cluster/access';
 import { awaitVoters, withQuorum } from '../../cluster/etcd/health';
 import { isVoter } from '../../cluster/etcd/view';
+import { answerOf } from '../../cluster/etcd/answers';
+import { countVoters, missingQuorum } from '../../cluster/etcd/quorum';
 import { podLines } from '../../cluster/causes/evidence';
 import { run, until, type Change } from '../../engine/change';
 import type { FailureReport } from '../../engine/failure';
@@ -40,16 +42,16 @@ export function etcdStart(addition: MemberAddition): Step {
       : `Wait for etcd on ${other.hostname} (quorum ${quorumText(voters + 1)})`,
     probe: async host => {
       const observed = await observeAddition(host, addition);
-      const runs = observed.view.answers.get(other.hostname)?.healthy === true;
+      const runs = answerOf(observed.view, other).healthy;
       return runs ? observed : { ...observed, view: await withMetrics(host, observed.view, addition.all) };
     },
     plan: observed => {
-      const { started, members, answers } = observed.view;
+      const { started, members } = observed.view;
       if (started && members === undefined) return awaitMembers(addition);
       const member = newMember(observed, addition);
       // A member that can vote and has run is complete; the step that verifies etcd checks its health.
       const grown = member !== undefined && !member.learner && member.name !== '';
-      if (grown || (member !== undefined && answers.get(other.hostname)?.healthy === true)) return [];
+      if (grown || (member !== undefined && answerOf(observed.view, other).healthy)) return [];
       const title = `etcd on ${other.hostname} runs and is healthy`;
       const healthy = etcdHealthy(title, other.address);
       // Without learners, the API may not answer until it runs.
@@ -86,15 +88,15 @@ function start(observed: ObservedAddition, addition: MemberAddition): readonly C
 /** Restores the previous members, if the quorum allows it and no voter is lost. */
 function rollBackMember(observed: ObservedAddition, addition: MemberAddition): readonly Change[] {
   const { other, before, master } = addition;
-  const { members, answers } = observed.view;
+  const { members } = observed.view;
   const waiting = giveTurn(other.hostname, { kind: 'wait' });
   const member = newMember(observed, addition);
   if (members === undefined) return [];
   if (member === undefined) return attemptOf(observed.turn) === undefined ? [] : [waiting];
-  const able = before.filter(({ hostname }) => answers.get(hostname)?.healthy === true).length;
-  const voters = members.filter(one => !one.learner).length;
+  // The new member does not count as healthy, so this is the quorum that its removal needs.
+  const after = countVoters(observed.view, before);
   const removable = member.learner || member.name === '';
-  if (!removable || able < quorumOf(voters)) return [];
+  if (!removable || missingQuorum({ after }) !== undefined) return [];
   return [
     removeMember(
       `Remove ${other.hostname} from etcd again (quorum ${quorumText(votersBefore(addition))} as before)`,
@@ -170,8 +172,8 @@ export function etcdPromote(addition: MemberAddition): Step {
  * If the Secret was lost and created again, the attempt of a running voter is unknown, and its control plane would wait forever.
  * The instruction `cluster` keeps everything running until its pods are replaced.
  */
-function forgotten({ view }: ObservedAddition, { other: { hostname } }: MemberAddition): readonly Change[] {
-  return view.answers.get(hostname)?.healthy === true ? [giveTurn(hostname, { kind: 'cluster' })] : [];
+function forgotten({ view }: ObservedAddition, { other }: MemberAddition): readonly Change[] {
+  return answerOf(view, other).healthy ? [giveTurn(other.hostname, { kind: 'cluster' })] : [];
 }
 
 function title(addition: MemberAddition): string {

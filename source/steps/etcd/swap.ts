@@ -9,6 +9,7 @@ import {
   withQuorum,
 } from '../../cluster/etcd/health';
 import { etcdView, type EtcdView } from '../../cluster/etcd/view';
+import { answerOf } from '../../cluster/etcd/answers';
 import { podLines } from '../../cluster/causes/evidence';
 import { awaitSuccessor } from '../../cluster/network/keepalived-state';
 import { isMet } from '../../engine/condition';
@@ -74,7 +75,7 @@ export function etcdSwap(
         state === 'ended' &&
         files.length === 0 &&
         turn?.kind === 'cluster' &&
-        view.answers.get(one.hostname)?.healthy === true &&
+        answerOf(view, one).healthy &&
         (await isMet(host, swapSucceeded(asked, one)));
       return { view, files, job: state, swapped, unlisted, turn, answering };
     },
@@ -121,7 +122,7 @@ function title(voters: number, others: number, { hostname }: Master): string {
  * (etcdserver/server.go, Stop, 3.3 to 3.5); that cannot be requested, because an init pod listens only on its own host.
  */
 function prepared(view: EtcdView, all: readonly Master[], one: Master, answering: Master | undefined) {
-  const ended = view.started && view.answers.get(one.hostname)?.healthy !== true;
+  const ended = view.started && !answerOf(view, one).healthy;
   const voters = awaitVoters(ended ? all.filter(other => other !== one) : all);
   if (answering === undefined) return [voters];
   return [voters, until(apiserverHealthyOn(answering), ANSWERS_TIMEOUT_MS)];

@@ -1,5 +1,5 @@
 import { etcdRequest } from '../../cluster/access';
-import { askMember, askMembers } from '../../cluster/etcd/answers';
+import { answerOf, askMember, askMembers } from '../../cluster/etcd/answers';
 import type { EtcdView } from '../../cluster/etcd/view';
 import { snapshotProgram } from '../../cluster/etcd/etcdctl';
 import { answered, type Probe } from '../../engine/change';
@@ -23,7 +23,7 @@ export async function withMetrics(
   view: EtcdView,
   all: readonly Master[],
 ): Promise<EtcdView> {
-  const healthy = all.filter(({ hostname }) => view.answers.get(hostname)?.healthy === true);
+  const healthy = all.filter(master => answerOf(view, master).healthy);
   const { answers } = await askMembers(host, healthy);
   return { ...view, answers: new Map([...view.answers, ...answers]) };
 }

@@ -5,7 +5,7 @@ import { step, type Step } from '../../engine/step';
 import { fullnessText, kindsOf, memberOf, type EtcdAlarm } from '../../kubernetes/etcd/cluster';
 import { etcdFacts } from '../../kubernetes/etcd/version';
 import { compareHashes, type Comparison } from '../../cluster/etcd/hashes';
-import { memberStatus } from '../../cluster/etcd/answers';
+import { answerOf, memberStatus } from '../../cluster/etcd/answers';
 import type { Master } from '../../inputs/master';
 import { etcdRequest } from '../../cluster/access';
 import type { Settings } from '../../inputs/settings';
@@ -93,8 +93,8 @@ function raised({ alarms }: EtcdView, kind: string): readonly EtcdAlarm[] {
 }
 
 /** A member does not answer during its defragmentation, and a leader that does not answer is replaced, so the leader is the last one. */
-function leaderLast(masters: readonly Master[], { answers }: EtcdView): readonly Master[] {
-  const leads = ({ hostname }: Master): boolean => answers.get(hostname)?.leader === true;
+function leaderLast(masters: readonly Master[], view: EtcdView): readonly Master[] {
+  const leads = (master: Master): boolean => answerOf(view, master).leader === true;
   return [...masters.filter(one => !leads(one)), ...masters.filter(leads)];
 }
 
@@ -151,13 +151,14 @@ const NOT_FREED =
 
 /** If no more space can be freed: how full it is, and what helps. */
 async function withFullness(host: HostReader, failure: FailureReport, steady: readonly Master[]) {
-  const { answers, alarms } = await etcdView(host, steady);
-  const full = steady.flatMap(({ hostname }) => {
-    const { databaseBytes = 0, quotaBytes = 0, ...rest } = answers.get(hostname) ?? {};
+  const view = await etcdView(host, steady);
+  const { alarms } = view;
+  const full = steady.flatMap(master => {
+    const { databaseBytes = 0, quotaBytes = 0, ...rest } = answerOf(view, master);
     // A large file with little in use was not defragmented: then that failure is the cause.
-    const { usedBytes = databaseBytes } = answers.get(hostname) ?? {};
+    const { usedBytes = databaseBytes } = answerOf(view, master);
     return quotaBytes > 0 && databaseBytes >= ROOM_AT * quotaBytes && usedBytes >= IN_USE_AT * databaseBytes
-      ? [`${hostname}: ${fullnessText({ ...rest, databaseBytes, quotaBytes })}`]
+      ? [`${master.hostname}: ${fullnessText({ ...rest, databaseBytes, quotaBytes })}`]
       : [];
   });
   if (!kindsOf(alarms).includes('NOSPACE')) return withQuorum(host, failure, steady);

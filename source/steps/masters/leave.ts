@@ -1,6 +1,7 @@
 import { apiAccess } from '../../cluster/access';
 import { awaitVoters, withQuorum } from '../../cluster/etcd/health';
 import { etcdView } from '../../cluster/etcd/view';
+import { answerOf } from '../../cluster/etcd/answers';
 import { Failure } from '../../engine/failure';
 import { step, type Step } from '../../engine/step';
 import type { Master } from '../../inputs/master';
@@ -24,7 +25,7 @@ export function leaveEtcd(removal: Removal, master: Master): Step {
     title: title(removal, master),
     probe: host => etcdView(host, record.masters),
     plan: view => {
-      const { members, answers } = view;
+      const { members } = view;
       if (members === undefined) return awaitMembers({ all: [here] });
       const member = memberOf(members, master);
       if (member === undefined) return [];
@@ -32,13 +33,13 @@ export function leaveEtcd(removal: Removal, master: Master): Step {
       const left = members.filter(one => earlier.every(gone => memberOf(members, gone) !== one));
       const refusal = tooFewWithout({ ...view, members: left }, record.masters, master);
       if (refusal !== undefined) throw new Failure(refusal);
-      const answer = answers.get(hostname);
+      const answer = answerOf(view, master);
       return [
         awaitVoters(steady),
-        answer?.healthy === true && removal.alive.includes(master)
+        answer.healthy && removal.alive.includes(master)
           ? handVipOver({ ...record, masters: [...steady, master] }, master, { permanent: true })
           : [],
-        answer?.leader === true ? moveLeader(master, here, memberOf(members, here)?.id ?? '') : [],
+        answer.leader === true ? moveLeader(master, here, memberOf(members, here)?.id ?? '') : [],
         removeMember(`Remove ${hostname}'s member ${member.id} from etcd`, here, member.id),
       ];
     },

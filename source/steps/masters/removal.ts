@@ -1,12 +1,14 @@
 import type { Running } from '../../cluster/record/control-plane-version';
 import { isMemberHealthy, memberText } from '../../cluster/diagnosis';
 import { linksReport } from '../../cluster/etcd/links';
-import { alarmReport, type EtcdView } from '../../cluster/etcd/view';
+import { isVoter, alarmReport, type EtcdView } from '../../cluster/etcd/view';
+import { answerOf } from '../../cluster/etcd/answers';
+import { afterRemoval, countVoters, missingQuorum, type Voters } from '../../cluster/etcd/quorum';
 import type { ClusterRecord } from '../../cluster/record/record';
 import type { FailureReport } from '../../engine/failure';
 import { namesOf, type Master } from '../../inputs/master';
 import { quorumNotes } from '../../inputs/masters';
-import { memberOf, quorumOf } from '../../kubernetes/etcd/cluster';
+import { quorumOf } from '../../kubernetes/etcd/cluster';
 import { compareVersions } from '../../versions/table';
 import { contested, unlisted } from '../../diagnosis/verdict';
 import type { Examined } from '../../diagnosis/survey';
@@ -143,13 +145,12 @@ export function removalOf(
   const split = leaves.some(isHealthy) ? linksReport(staying ?? []) : undefined;
   if (split !== undefined) return { refusal: split };
   const before = new Map<string, number>();
-  let { voters, healthy } = examined;
+  let count: Voters = examined;
   for (const one of masters.filter(votes)) {
-    const refusal = tooFew(one, { voters, healthy, alive: isHealthy(one) });
+    const refusal = tooFew(one, count, isHealthy(one));
     if (refusal !== undefined) return { refusal };
-    before.set(one.hostname, voters);
-    voters -= 1;
-    if (isHealthy(one)) healthy -= 1;
+    before.set(one.hostname, count.voters);
+    count = afterRemoval(count, { healthy: isHealthy(one) });
   }
   const after = recordWith(
     record,
@@ -175,7 +176,7 @@ export function removalOf(
     record,
     order: { masters, voters: before },
     alive: masters.filter(one => isHealthy(one) && !lacksKubelet(one, examined)),
-    notes: [toleranceText(examined, { voters, healthy }), ...quorumNotes(voters)],
+    notes: [toleranceText(examined, count), ...quorumNotes(count.voters)],
   };
 }
 
@@ -201,46 +202,34 @@ export function removedNotes(removed: readonly Master[], alive: readonly Master[
   ];
 }
 
-/**
- * Why a voter cannot be removed now; undefined if it can.
- * etcd needs its quorum for the removal itself, and the others need one afterwards.
- */
-function tooFew(
-  { hostname }: Master,
-  { voters, healthy, alive }: Voters & { readonly alive: boolean },
-): FailureReport | undefined {
-  const left = alive ? healthy - 1 : healthy;
-  if (healthy < quorumOf(voters)) {
+/** Why a voter cannot be removed now; undefined if it can. */
+function tooFew({ hostname }: Master, before: Voters, isHealthy: boolean): FailureReport | undefined {
+  const after = afterRemoval(before, { healthy: isHealthy });
+  const missing = missingQuorum({ before, after });
+  if (missing === undefined) return undefined;
+  const { voters, healthy } = missing === 'before' ? before : after;
+  if (missing === 'before') {
     return {
       code: 'quorum-at-risk',
       message: `${hostname} cannot be removed: ${healthy} of ${voters} voters are healthy, and the quorum is ${quorumOf(voters)}, so etcd accepts no changes.`,
       hint: 'Start another master again. If too many are lost for good, restore the cluster: see `kube-el7-install readd-member --plan`.',
     };
   }
-  if (left >= quorumOf(voters - 1)) return undefined;
   return {
     code: 'quorum-at-risk',
-    message: `${hostname} is not removed: ${left} of ${voters - 1} remaining voters would be healthy, and the quorum is ${quorumOf(voters - 1)}, so etcd would accept no more writes.`,
+    message: `${hostname} is not removed: ${healthy} of ${voters} remaining voters would be healthy, and the quorum is ${quorumOf(voters)}, so etcd would accept no more writes.`,
     hint: 'This is possible as soon as another member is healthy again. See `kube-el7-install doctor`, then run this again.',
   };
 }
 
-/** The same for the current state of etcd. */
+/** Why a master's member cannot be removed in this state of etcd; undefined if it can, or if it has no vote. */
 export function tooFewWithout(
-  { started, members = [], answers }: EtcdView,
+  view: EtcdView,
   all: readonly Master[],
   master: Master,
 ): FailureReport | undefined {
-  const voters = members.filter(({ learner }) => !learner);
-  const isHealthy = (one: Master): boolean => answers.get(one.hostname)?.healthy === true;
-  if (!started || memberOf(voters, master) === undefined) return undefined;
-  const healthy = all.filter(one => memberOf(voters, one) !== undefined && isHealthy(one)).length;
-  return tooFew(master, { voters: voters.length, healthy, alive: isHealthy(master) });
-}
-
-interface Voters {
-  readonly voters: number;
-  readonly healthy: number;
+  if (!view.started || !isVoter(view, master)) return undefined;
+  return tooFew(master, countVoters(view, all), answerOf(view, master).healthy);
 }
 
 function toleranceText(before: Voters, after: Voters): string {

@@ -3,8 +3,9 @@ import { askMember } from '../../cluster/etcd/answers';
 import { awaitVoters, awaitVotersBehindAlarm, withQuorum } from '../../cluster/etcd/health';
 import { confirmedLinks, linksReport } from '../../cluster/etcd/links';
 import { etcdView, type EtcdView } from '../../cluster/etcd/view';
+import { afterRemoval, countVoters, missingQuorum, type Voters } from '../../cluster/etcd/quorum';
 import { until } from '../../engine/change';
-import { Failure, type FailureReport } from '../../engine/failure';
+import { Failure } from '../../engine/failure';
 import type { HostReader } from '../../engine/host';
 import { step, type Step } from '../../engine/step';
 import type { Master } from '../../inputs/master';
@@ -49,11 +50,9 @@ export function readdOut(readd: Readd, due: Replacement): Step {
       // An interrupted run has already added it again, so continue from there.
       if ((!there || due.outgoing === undefined) && attemptOf(turn) !== undefined) return [];
       if (!there && readded && turn?.kind === 'cluster') return [];
-      const voters = view.members?.filter(({ learner }) => !learner).length ?? 0;
-      const alive = view.answers.get(hostname)?.healthy === true;
+      const alive = view.isOutgoingHealthy;
       // A stopped member still counts as a voter, and removing it needs a quorum.
-      if (view.started && there && alive && wellBeside(readd, view) < quorumOf(voters))
-        throw new Failure(tooFew(due, wellBeside(readd, view), voters));
+      if (there && alive) refuseQuorumLoss(due, view, remainingVoters(readd, view));
       const split = there && alive ? linksReport(confirmedLinks(view, readd.steady)) : undefined;
       if (split !== undefined) throw new Failure(split);
       return [
@@ -93,15 +92,13 @@ export function readdRemove(readd: Readd, due: Replacement): Step {
       const member = members.find(({ id }) => id === outgoing);
       if (member === undefined) return [];
       refuseWell(due, view);
-      const voters = members.filter(({ learner }) => !learner).length;
-      const left = member.learner ? voters : voters - 1;
-      const well = wellBeside(readd, view);
-      // Before the run starts, the state at this point is unknown, so the plan shows the expected changes.
-      if (view.started && well < quorumOf(left)) throw new Failure(tooFew(due, well, left));
+      const now = remainingVoters(readd, view);
+      const after = afterRemoval(now, { learner: member.learner, healthy: false });
+      refuseQuorumLoss(due, view, after);
       return [
         isCorrupt(readd) ? awaitVotersBehindAlarm(steady) : awaitVoters(steady),
         removeMember(
-          `Remove ${hostname}'s old member ${outgoing} from etcd (quorum ${quorumText(voters)} becomes ${quorumText(left)}, may lose ${spare(left)})`,
+          `Remove ${hostname}'s old member ${outgoing} from etcd (quorum ${quorumText(now.voters)} becomes ${quorumText(after.voters)}, may lose ${spare(after.voters)})`,
           here,
           outgoing,
         ),
@@ -111,20 +108,29 @@ export function readdRemove(readd: Readd, due: Replacement): Step {
   });
 }
 
+interface ViewWithOld extends EtcdView {
+  /** Whether the old member of the replaced master is still listed, and healthy. */
+  readonly isOutgoingHealthy: boolean;
+}
+
 /** The state of etcd. The old address is asked only while its member is listed: each request to a lost host takes up to five seconds. */
-async function viewWithOld(host: HostReader, { steady, away }: Readd, due: Replacement): Promise<EtcdView> {
+async function viewWithOld(
+  host: HostReader,
+  { steady, away }: Readd,
+  due: Replacement,
+): Promise<ViewWithOld> {
   const view = await etcdView(host, [...steady, ...away]);
   const isListed = view.members?.some(({ id }) => id === due.outgoing) ?? true;
-  if (!isListed) return view;
+  if (!isListed) return { ...view, isOutgoingHealthy: false };
   const old = await askMember(host, outgoingAt(due, view));
   // The quorum is counted from fresh answers.
   const fresh = await etcdView(host, [...steady, ...away]);
-  return { ...fresh, answers: new Map([...fresh.answers, [due.recorded.hostname, old]]) };
+  return { ...fresh, isOutgoingHealthy: old.healthy };
 }
 
-/** The number of healthy members without those that are replaced. */
-function wellBeside({ steady, away }: Readd, { answers }: EtcdView): number {
-  return [...steady, ...away].filter(({ hostname }) => answers.get(hostname)?.healthy === true).length;
+/** The voters, of which only those that are not replaced count as healthy. */
+function remainingVoters({ steady, away }: Readd, view: EtcdView): Voters {
+  return countVoters(view, [...steady, ...away]);
 }
 
 /** The master with the address of its old member: the recorded one, or that of an abandoned replacement. */
@@ -134,9 +140,9 @@ function outgoingAt({ recorded, outgoing }: Replacement, { members = [] }: EtcdV
 }
 
 /** If a host only reports another address, its member is still valid at its own. */
-function refuseWell(due: Replacement, view: EtcdView): void {
+function refuseWell(due: Replacement, view: ViewWithOld): void {
   const { hostname, address } = outgoingAt(due, view);
-  if (due.master.address === address || view.answers.get(hostname)?.healthy !== true) return;
+  if (due.master.address === address || !view.isOutgoingHealthy) return;
   throw new Failure({
     code: 'member-well',
     message: `${hostname} is not removed from etcd: it is healthy at ${address}, and only its node reports ${due.master.address}.`,
@@ -144,10 +150,12 @@ function refuseWell(due: Replacement, view: EtcdView): void {
   });
 }
 
-function tooFew(due: Replacement, well: number, left: number): FailureReport {
-  return {
+function refuseQuorumLoss(due: Replacement, { started }: EtcdView, after: Voters): void {
+  // Before the run starts, the state at this point is unknown, so the plan shows the expected changes.
+  if (!started || missingQuorum({ after }) === undefined) return;
+  throw new Failure({
     code: 'quorum-at-risk',
-    message: `${due.master.hostname}'s old member is not removed from etcd: ${well} of ${left} remaining voters would be healthy, and the quorum is ${quorumOf(left)}, so etcd would accept no more writes.`,
+    message: `${due.master.hostname}'s old member is not removed from etcd: ${after.healthy} of ${after.voters} remaining voters would be healthy, and the quorum is ${quorumOf(after.voters)}, so etcd would accept no more writes.`,
     hint: 'This is possible as soon as another member is healthy again. See `kube-el7-install readd-member --plan`, then run this again.',
-  };
+  });
 }

@@ -2,6 +2,7 @@ import { membersRequest } from '../../cluster/access';
 import { departureOf, figuresText, type Figures } from '../../cluster/etcd/departure';
 import { alarmReport, listMembers } from '../../cluster/etcd/view';
 import { memberAt, readMembership, type Membership } from '../../cluster/etcd/membership';
+import { answerOf } from '../../cluster/etcd/answers';
 import { answered, run, until, type Change, type PlannedChanges } from '../../engine/change';
 import { Failure, type FailureReport } from '../../engine/failure';
 import type { HostReader } from '../../engine/host';
@@ -46,16 +47,16 @@ function title(membership: Membership): string {
 
 function leave(keeping: Keeping, membership: Membership): PlannedChanges {
   const departure = departureOf(membership);
-  const { own, others, members, mine, answers, access } = membership;
+  const { own, others, members, mine, access } = membership;
   if (departure.kind === 'alarm') throw new Failure(alarmReport(membership, [own, ...others]));
   if (departure.kind === 'costs-quorum') throw new Failure(quorumCost(own, departure.figures));
   const survivor = others.find(
-    one => answers.get(one.address)?.healthy === true && memberAt(members, one)?.learner === false,
+    one => answerOf(membership, one).healthy && memberAt(members, one)?.learner === false,
   );
   if (departure.kind !== 'leaves' || mine === undefined || survivor === undefined) return noteLeft(keeping);
   const next = memberAt(members, survivor)?.id ?? '';
   return [
-    answers.get(own.address)?.leader === true ? moveLeader(own, survivor, next, access) : [],
+    answerOf(membership, own).leader === true ? moveLeader(own, survivor, next, access) : [],
     removeMember(
       `Remove ${own.hostname} from etcd's members, through ${survivor.hostname}`,
       survivor,
@@ -160,9 +161,9 @@ async function isReplaced(host: HostReader, { own, others, access, members, mine
  * The output of kubectl, and the flags for the apiserver that gave it; undefined if there is no such object, or no answer.
  * The other masters come first: a load balancer may still send requests to the apiserver here, which has lost its etcd.
  */
-async function askCluster(host: HostReader, { others, answers }: Membership, args: readonly string[]) {
+async function askCluster(host: HostReader, membership: Membership, args: readonly string[]) {
   if ((await host.stat(ADMIN_CONF)) === undefined) return undefined;
-  const healthy = others.filter(({ address }) => answers.get(address)?.healthy === true);
+  const healthy = membership.others.filter(one => answerOf(membership, one).healthy);
   for (const server of [...healthy.map(one => [`--server=${localEndpoint(one)}`]), []]) {
     const command = kubectl(...server, ...args, PATIENCE);
     const { code, stdout, stderr } = await host.query(command, { timeoutMs: 20_000 });
