@@ -32,6 +32,7 @@ async function tableFacts(source: string): Promise<string[]> {
 /** An object with an `id` is a step, unless it has one of these fields. Those without a kind are not public. */
 const KINDS = {
   steps: 'stage',
+  findings: 'check',
   judge: 'doctor-examination',
   run: 'doctor-examination',
   choices: 'question',
