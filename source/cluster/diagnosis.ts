@@ -51,6 +51,11 @@ export function isMemberHealthy({ condition }: Pick<ExaminedMember, 'condition'>
   return condition === 'well' || condition === 'full';
 }
 
+/** Whether etcd itself works normally, whatever other problems its host has. */
+export function takesPart(one: ExaminedMember): boolean {
+  return isMemberHealthy(one) || one.condition === 'node-address';
+}
+
 /** Data from which a lost cluster can be restored. */
 export interface RestoreSource {
   /** The path of a snapshot, or "member" for this host's own etcd data. */
@@ -121,6 +126,9 @@ export interface Diagnosis {
   /** The id of the source that the command line names. */
   readonly requested?: string;
 }
+
+/** The part of the diagnosis that depends on the verdict. */
+export type Ruling = Pick<Diagnosis, 'verdict' | 'summary'> & Partial<Diagnosis>;
 
 export const CONDITION_WORDS: Readonly<Record<MemberCondition, string>> = {
   well: 'ok',

@@ -1,19 +1,13 @@
-import { apiAccess } from '../cluster/access';
-import { setTimeout as delay } from 'node:timers/promises';
 import type { ExaminedMember, MemberCondition } from '../cluster/diagnosis';
 import type { MemberAnswer } from '../cluster/etcd/answers';
-import { type EtcdLogCause, etcdLogCause } from '../cluster/causes/etcd-log';
-import { containerLog, podLog } from '../cluster/causes/evidence';
+import type { EtcdLogCause } from '../cluster/causes/etcd-log';
 import { compareHashes, majorityOf, type Comparison } from '../cluster/etcd/hashes';
 import type { ClusterRecord } from '../cluster/record/record';
 import type { HostReader } from '../engine/host';
 import type { Master } from '../inputs/master';
-import { askApi, type Node, type Pod } from '../kubernetes/api/api';
 import { fullnessText, memberOf, type EtcdMember, type EtcdAlarm } from '../kubernetes/etcd/cluster';
-import { type MasterReport, isReady } from '../kubernetes/masters/node';
+import type { MasterReport } from '../kubernetes/masters/node';
 import { attemptOf, type EtcdTurn } from '../kubernetes/masters/secret';
-import { SYSTEM_PODS, staticPodName } from '../kubernetes/api/names';
-import type { Runtime } from '../runtime/runtime';
 
 /** With a larger difference, certificates from one host may not be valid yet on another. */
 export const CLOCK_OFF_MS = 60_000;
@@ -242,64 +236,4 @@ export function withComparison(seen: Seen, compared: Comparison | undefined, vot
   const alone =
     disagrees(seen) && majority?.agreed.length === voters - 1 && !majority.agreed.includes(hostname);
   return majority?.diverged.includes(hostname) === true || alone ? { ...seen, diverged: true } : seen;
-}
-
-const PODS = ['etcd-cluster', 'etcd-init'] as const;
-const TAIL = 100;
-
-/** Why a master's etcd does not run, from its log: read from the runtime on this host, and through the API for others. */
-export async function logCauseOf(
-  host: HostReader,
-  here: Master,
-  { hostname }: Master,
-  { answer, node }: { readonly answer: MemberAnswer; readonly node: Node | undefined },
-  runtime: Runtime,
-): Promise<EtcdLogCause | undefined> {
-  if (answer.healthy) return undefined;
-  if (hostname === here.hostname)
-    return answer.roundTripMs === undefined ? ownLogCause(host, runtime) : undefined;
-  if (node === undefined || !isReady(node)) return undefined;
-  const causes = PODS.map(pod => staticPodName(pod, hostname)).map(async name => {
-    const logCause = etcdLogCause(await podLog(host, name, TAIL));
-    const pod = logCause && (await askApi(host, apiAccess(here), `${SYSTEM_PODS}/${name}`));
-    // Any kubelet can create a pod with a name that is free.
-    return pod?.kind === 'found' && (pod.body as Pod).spec?.nodeName !== hostname ? undefined : logCause;
-  });
-  return (await Promise.all(causes)).find(logCause => logCause !== undefined);
-}
-
-/** A restarted etcd gets about five seconds to exit again. */
-const LOOKS = 10;
-const LOOK_PAUSE_MS = 500;
-
-/**
- * Why etcd on this host has exited. Only the latest container counts, because the cause may have been fixed since an earlier one.
- * The kubelet restarts a container right after its first crash, so the latest one may still be starting.
- */
-export async function ownLogCause(
-  host: HostReader,
-  runtime: Runtime,
-  pauseMs = LOOK_PAUSE_MS,
-): Promise<EtcdLogCause | undefined> {
-  for (let look = 1; ; look += 1) {
-    const latest = await Promise.all(PODS.map(pod => runtime.containers.newest(host, pod)));
-    const found = latest.filter(one => one !== undefined);
-    const exited = found.filter(({ status }) => status.startsWith('Exited'));
-    const logCause = await firstLogCause(host, exited, runtime);
-    if (logCause !== undefined || found.length === 0 || look === LOOKS) return logCause;
-    const others = (await runtime.containers.ofPods(host)).filter(
-      ({ id, pod }) => PODS.some(name => pod.startsWith(name)) && !found.some(one => one.id === id),
-    );
-    if ((await firstLogCause(host, others, runtime)) === undefined) return undefined;
-    await delay(pauseMs);
-  }
-}
-
-async function firstLogCause(
-  host: HostReader,
-  containers: readonly { readonly id: string }[],
-  runtime: Runtime,
-) {
-  const logs = await Promise.all(containers.map(({ id }) => containerLog(host, id, TAIL, runtime)));
-  return logs.map(etcdLogCause).find(logCause => logCause !== undefined);
 }

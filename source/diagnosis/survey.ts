@@ -30,9 +30,9 @@ import {
   type Seen,
   compareWhereDoubtful,
   withComparison,
-  logCauseOf,
 } from './conditions';
 import { withOtherCa } from './other-cas';
+import { logCauseOf } from './log-cause';
 
 export interface Examined {
   readonly cluster: string;

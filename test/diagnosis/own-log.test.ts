@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { ownLogCause } from '../../source/diagnosis/conditions';
+import { ownLogCause } from '../../source/diagnosis/log-cause';
 import { dockerRuntime } from '../../source/runtime/docker';
 import { FakeHost } from '../support/fake-host';
 

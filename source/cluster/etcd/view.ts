@@ -80,6 +80,11 @@ export function isAgreed(view: EtcdView, masters: readonly Master[]): boolean {
   );
 }
 
+/** Whether the members' data differs: then etcd accepts no writes until the differing members are removed. */
+export function isCorrupt({ alarms }: Pick<EtcdView, 'alarms'>): boolean {
+  return alarms.some(({ kind }) => kind === 'CORRUPT');
+}
+
 /** The alarms, and the members as far as they are known. */
 type Alarmed = Pick<EtcdView, 'alarms' | 'members'>;
 

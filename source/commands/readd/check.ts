@@ -6,6 +6,7 @@ import { etcdView } from '../../cluster/etcd/view';
 import { unstoredFlags } from '../../cluster/record/manifest-edits';
 import { recordOf } from '../../cluster/record/record';
 import { readStored } from '../../cluster/record/stored';
+import { storedVersions } from '../../cluster/record/stored-versions';
 import { caution, check, refusing, warning, type Check, type Finding } from '../../engine/check';
 import type { HostReader } from '../../engine/host';
 import { listed } from '../../engine/format';
@@ -23,7 +24,6 @@ import { ageNotes } from '../../snapshots/snapshot-age';
 import { examine } from '../../diagnosis/examine';
 import { silentKubelets } from '../../steps/masters/kubelets';
 import { readdOf, type Readd } from '../../steps/masters/replacement';
-import { storedVersions } from '../../steps/masters/save';
 
 const PAUSE_MS = 3000;
 

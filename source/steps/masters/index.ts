@@ -15,13 +15,14 @@ import { ownEtcd } from '../etcd/own-etcd';
 import { swapsEnd } from '../etcd/swap-job';
 import { verifyCluster } from '../verify/verify-cluster';
 import { verifyEtcd } from '../verify/verify-etcd';
-import { expectedOf, additionFor, inTurn, isCorrupt, type Replacement, type Readd } from './replacement';
+import { expectedOf, additionFor, inTurn, type Replacement, type Readd } from './replacement';
 import { clearCorrupt, makeRoom } from './alarms';
 import { readdCopy } from './copy';
 import { readdOut, readdRemove } from './remove-member';
 import { readdSave, readdVersion } from './save';
 import { readdConfiguration, readdOwnRecord, readdProgram, readdFiles, readdStore } from './store';
 import { readdKeepalived, readdUpdate } from './update-masters';
+import { isCorrupt } from '../../cluster/etcd/view';
 
 /**
  * Replaces masters. All old members are removed first, because etcd adds none while a voter does not answer.

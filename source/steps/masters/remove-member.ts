@@ -2,7 +2,7 @@ import { apiAccess } from '../../cluster/access';
 import { askMember } from '../../cluster/etcd/answers';
 import { awaitVoters, awaitVotersBehindAlarm, withQuorum } from '../../cluster/etcd/health';
 import { confirmedLinks, linksReport } from '../../cluster/etcd/links';
-import { etcdView, type EtcdView } from '../../cluster/etcd/view';
+import { isCorrupt, etcdView, type EtcdView } from '../../cluster/etcd/view';
 import { afterRemoval, countVoters, missingQuorum, type Voters } from '../../cluster/etcd/quorum';
 import { until } from '../../engine/change';
 import { Failure } from '../../engine/failure';
@@ -15,7 +15,7 @@ import { askNode, masterReport } from '../../kubernetes/masters/node';
 import { attemptOf, giveTurn } from '../../kubernetes/masters/secret';
 import { evidenceOn } from '../shared/master-condition';
 import { awaitMembers, awaitTurn, turnOf, removeMember } from '../etcd/member-addition';
-import { isCorrupt, type Replacement, type Readd } from './replacement';
+import { type Replacement, type Readd } from './replacement';
 
 const OUT_TIMEOUT_MS = 5 * 60_000;
 

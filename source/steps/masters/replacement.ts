@@ -39,11 +39,6 @@ export interface Readd extends MasterChanges {
   readonly snapshot?: string;
 }
 
-/** Whether the members' data differs: then etcd accepts no writes until the differing members are removed. */
-export function isCorrupt({ alarms }: Pick<Readd, 'alarms'>): boolean {
-  return alarms.some(({ kind }) => kind === 'CORRUPT');
-}
-
 /**
  * The healthy masters in the order in which they are updated. The one with the VIP is the last, so that it moves only
  * once if keepalived has to restart: each time, the kubelet that loses it pauses for up to 45 s (docs/design.md).

@@ -3,7 +3,7 @@ import { kubeletCertificates } from '../../../source/cluster/certificates/certif
 import { apiAccess } from '../../../source/cluster/access';
 import { notUpgraded } from '../../../source/cluster/record/control-plane-version';
 import { automaticRenewals, RENEWAL_ANNOTATION } from '../../../source/cluster/certificates/renewals';
-import { logCauseOf } from '../../../source/diagnosis/conditions';
+import { logCauseOf } from '../../../source/diagnosis/log-cause';
 import { printResult } from '../../../source/run/process-context';
 import { internalAddress } from '../../../source/kubernetes/masters/node';
 import { dockerRuntime } from '../../../source/runtime/docker';

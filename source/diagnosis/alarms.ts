@@ -1,12 +1,12 @@
 import { ownEtcdctl } from '../cluster/access';
-import type { Diagnosis } from '../cluster/diagnosis';
+import { takesPart, type Ruling, type Diagnosis } from '../cluster/diagnosis';
 import { majorityOf, type Comparison } from '../cluster/etcd/hashes';
+import { isCorrupt } from '../cluster/etcd/view';
 import type { FailureReport } from '../engine/failure';
 import { listed } from '../engine/format';
 import { kindsOf } from '../kubernetes/etcd/cluster';
-import { isCorrupt } from '../steps/masters/replacement';
 import type { Examined } from './survey';
-import { takesPart, type Ruling, willDo } from './verdict-parts';
+import { willDo } from './repair';
 
 /** The alarms that can be cleared here. */
 const KNOWN = ['CORRUPT', 'NOSPACE'];
@@ -122,7 +122,7 @@ function leavesNoneThatDiffers({ readd = [] }: Ruling, { members, compared }: Ex
   return members.every(({ name, condition }) => condition !== 'corrupt' || readd.includes(name));
 }
 
-/** Whether this host's own member is ill. */
+/** Whether this host's own member is unhealthy. */
 function ownIsIll({ members, here }: Examined): boolean {
   return members.some(one => one.name === here && !takesPart(one));
 }
