@@ -43,6 +43,12 @@ interface Script<Asked, Answered> {
   readonly answer: (asked: Asked, host: FakeHost) => Answered | Promise<Answered>;
 }
 
+/** A part of a fake host, from test/fakes. Its constructor scripts the commands and requests that it answers. */
+interface Part {
+  /** Takes over the state of the same part of another host. Records of calls are not state. */
+  take?(other: this): void;
+}
+
 const CHANGING: readonly Call['kind'][] = ['write', 'directory', 'link', 'remove', 'execute', 'merge'];
 
 /**
@@ -55,6 +61,7 @@ export class FakeHost implements Host {
   readonly #entries = new Map<string, Entry>();
   readonly #commands: Script<Command, Answer>[] = [];
   readonly #requests: Script<HttpRequest, HttpOutcome>[] = [];
+  readonly #parts: Part[] = [];
   #merge: ((path: string, patch: object) => HttpOutcome | undefined) | undefined;
 
   /** Files by path: text or bytes (mode 0644), or with a mode of their own. */
@@ -69,6 +76,38 @@ export class FakeHost implements Host {
     }
   }
 
+  /** Adds a part. Its public members become members of this host; a name that is taken is an error. */
+  use<Kind extends object>(part: Kind): Kind {
+    this.#parts.push(part);
+    const names = [...Object.keys(part), ...Object.getOwnPropertyNames(Object.getPrototypeOf(part))];
+    for (const name of names.filter(one => one !== 'constructor' && one !== 'take')) {
+      if (name in this) throw new Error(`the fake host already has a member named ${name}`);
+      Object.defineProperty(this, name, {
+        get: () => {
+          const member: unknown = Reflect.get(part, name);
+          return typeof member === 'function' ? member.bind(part) : member;
+        },
+        set: value => Object.assign(part, { [name]: value }),
+      });
+    }
+    return part;
+  }
+
+  /** Takes over the files of another host, and the state of the parts that both have. */
+  take(other: FakeHost): this {
+    this.#entries.clear();
+    for (const part of this.#parts) {
+      const same = other.#parts.find(one => one.constructor === part.constructor);
+      if (same !== undefined) part.take?.(same);
+    }
+    return this.adopt(other);
+  }
+
+  /** Gives a new host the state of this one. */
+  duplicate<Kind extends FakeHost>(blank: Kind): Kind {
+    return blank.take(this);
+  }
+
   /** Puts a file there without recording a call. */
   put(path: string, content: string | Buffer, mode = 0o644): this {
     this.#entries.set(path, { kind: 'file', content: Buffer.from(content), mode });
@@ -79,6 +118,22 @@ export class FakeHost implements Host {
   drop(path: string): this {
     this.#entries.delete(path);
     return this;
+  }
+
+  /** Removes a path and all below it, without recording a call. */
+  dropTree(path: string): this {
+    for (const [one] of this.#tree(path)) this.drop(one);
+    return this;
+  }
+
+  /** Copies a path and all below it, without recording a call. */
+  copyTree(from: string, to: string): this {
+    for (const [one, entry] of this.#tree(from)) this.#entries.set(to + one.slice(from.length), entry);
+    return this;
+  }
+
+  #tree(path: string): readonly (readonly [string, Entry])[] {
+    return [...this.#entries].filter(([one]) => one === path || one.startsWith(`${path}/`));
   }
 
   /** Copies the files of another fake host, without recording a call. */
@@ -242,6 +297,11 @@ export class FakeHost implements Host {
     return { code, stdout: code === 0 ? headingOnEl7(command, stdout) + stdout : stdout, stderr };
   }
 }
+
+/** FakeHost, typed with the members of the parts that a subclass gives to `use`. */
+export const HostWith = FakeHost as new <Parts>(
+  ...args: ConstructorParameters<typeof FakeHost>
+) => FakeHost & Omit<Parts, 'take'>;
 
 function spelled(command: Command): string {
   return [command.file, ...command.args].join(' ');

@@ -15,7 +15,7 @@ import { MASTERS } from '../install/etcd-host';
 import type { Installed } from '../readd/installed';
 import { madeHere, nextRun } from '../readd/next-run';
 import { certified, endOf } from './certified';
-import { LEASE } from '../readd/readd-host';
+import { LEASE } from '../../fakes/api';
 import { RenewHost } from './renew-host';
 import { renewalWork } from './work';
 

@@ -1,9 +1,10 @@
 import { readFileSync } from 'node:fs';
-import { answer } from '../../support/http-answer';
+import { installedMaster, type InstalledMaster } from '../../fakes/installed-master';
+import { HostWith } from '../../support/fake-host';
+import { answer, REFUSED } from '../../support/http-answer';
 import { MASTERS } from '../install/etcd-host';
-import { initObjects } from '../install/kubeadm-stand-in';
+import { initObjects } from '../../fakes/kubeadm-objects';
 import type { Installed } from '../readd/installed';
-import { ReaddHost } from '../readd/readd-host';
 import { image } from '../../registry/stored';
 
 const SYSTEM = '/api/v1/namespaces/kube-system';
@@ -29,7 +30,7 @@ export function dnsPod(at: number, host: string): object {
 }
 
 /** master1 of a healthy cluster with three masters. */
-export class DoctorHost extends ReaddHost {
+export class DoctorHost extends HostWith<InstalledMaster> {
   /** By hostname. */
   readonly metrics = new Map<string, string>(
     MASTERS.map(one => [one.hostname, onGoodDisk(metricsOf('3.4'))]),
@@ -45,7 +46,8 @@ export class DoctorHost extends ReaddHost {
   dnsPods: readonly object[] = [dnsPod(1, 'master1'), dnsPod(2, 'master2')];
 
   constructor(installed: Installed, snapshotAt = new Date(Date.now() - 3_600_000)) {
-    super(installed);
+    super();
+    installedMaster(this, installed);
     this.answer('ip -4 -o addr show', '2: eth0    inet 10.0.0.100/32 scope global eth0\n');
     const stamp = `${snapshotAt.toISOString().slice(0, 19).replace(/[-:]/g, '')}Z-before-master3`;
     this.put(`/var/lib/kube-el7-install/snapshots/${stamp}.db`, 'etcd')
@@ -111,7 +113,7 @@ export class DoctorHost extends ReaddHost {
         const name = MASTERS.find(({ address }) => url.includes(`//${address}:`))?.hostname ?? '';
         const leads = `etcd_server_is_leader ${this.leader === name ? 1 : 0}`;
         const body = (this.metrics.get(name) ?? '').replace(/^etcd_server_is_leader \d/m, leads);
-        return this.runs(name) ? answer(body) : { error: 'connect ECONNREFUSED' };
+        return this.runs(name) ? answer(body) : REFUSED;
       })
       .respond(/^https:\/\/10\.0\.0\.100:6443\//, answer('ok'))
       .respond(/\/proxy\/metrics$/, answer('kubelet_certificate_manager_client_ttl_seconds 3.1e+07\n'))

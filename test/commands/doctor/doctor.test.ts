@@ -9,7 +9,7 @@ import { examination, problem, type Examination } from '../../../source/commands
 import { reportLines, type Report } from '../../../source/commands/doctor/report';
 import type { ProcessContext } from '../../../source/run/process-context';
 import { FakeHost } from '../../support/fake-host';
-import { PATHS } from '../install/kubeadm-stand-in';
+import { PATHS } from '../../fakes/kubeadm-objects';
 import type { Installed } from '../readd/installed';
 import { certified } from '../certs/certified';
 import { given } from '../../run/ports';

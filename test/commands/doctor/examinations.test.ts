@@ -11,7 +11,7 @@ import { images, dns, nodes } from '../../../source/commands/doctor/examinations
 import type { MasterStatus } from '../../../source/engine/event';
 import type { Node } from '../../../source/kubernetes/api/api';
 import { dockerRuntime } from '../../../source/runtime/docker';
-import { node } from '../install/masters-host';
+import { node } from '../../fakes/api';
 
 const codes = (found: readonly Found[]): readonly string[] => found.map(({ code }) => code);
 const NOW = new Date('2026-12-19T12:00:00Z');

@@ -2,9 +2,11 @@ import { configurationIn } from '../../../source/cluster/record/configuration';
 import type { Command } from '../../../source/engine/host';
 import { pathOf, type KubeObject } from '../../../source/kubernetes/api/objects';
 import { fromYaml } from '../../../source/formats/yaml';
-import type { Answer } from '../../support/fake-host';
-import { ClusterHost, MASTER } from './cluster-host';
-import { COMPONENTS, hasPod, initObjects, merged, PATHS } from './kubeadm-stand-in';
+import { COMPONENTS, initObjects, PATHS } from '../../fakes/kubeadm-objects';
+import { firstMaster, hasPod, type FirstMaster } from '../../fakes/new-cluster';
+import { HostWith, type Answer } from '../../support/fake-host';
+import { merged } from '../../support/merge-patch';
+import { MASTER } from './cluster-host';
 
 /** A path as Kubernetes 1.7 has it. */
 export function in17(path: string): string {
@@ -16,9 +18,14 @@ const OF_LATER = /coredns|kubelet-config|nodes-kubeadm-config|rotation|rolebindi
 const SERVER = `clusters:\n- cluster:\n    server: https://${MASTER.address}:6443\n`;
 
 /** A stand-in for a host with Kubernetes 1.7 and kubeadm 1.8: it refuses the flags, groups and fields of later versions, and knows no VIP. */
-export class EarlyHost extends ClusterHost {
+export class EarlyHost extends HostWith<FirstMaster> {
   constructor() {
     super();
+    firstMaster(this, text => ({ names: configurationIn(text)?.apiServer?.certSANs ?? [] }));
+    this.kubectl({
+      delete: /^kubectl .* delete deployment kube-dns /,
+      patch: /^kubectl .* patch (configmap|daemonset) /,
+    });
     this.answer(/^kubeadm init (?!--config)/, { code: 1, stderr: 'unknown command' })
       .answer(/^kubeadm init --config=/, command => this.#init(command))
       .answer(/^systemctl (re)?start kubelet\.service$/, () => {
@@ -27,19 +34,7 @@ export class EarlyHost extends ClusterHost {
         return {};
       })
       .answer(/^kubectl .* (apply|--save-config|create|replace) --filename /, command => this.#store(command))
-      .answer(/^kubectl .* delete pods /, ({ args }) => ({ code: Number(args.includes('--wait=false')) }))
-      .answer(/^kubectl .* delete deployment kube-dns /, () => (this.state.objects.delete(KUBE_DNS), {}))
-      .answer(/^kubectl .* patch (configmap|daemonset) /, ({ args }) => {
-        const [kind = '', name = ''] = args.slice(args.indexOf('patch') + 1);
-        const path = [...this.state.objects.keys()].find(one => one.endsWith(`/${kind}s/${name}`)) ?? '';
-        const patched = merged(this.state.objects.get(path), JSON.parse(args.at(-1) ?? ''));
-        return (this.state.objects.set(path, patched as object), {});
-      });
-  }
-
-  protected override told(): { readonly names: readonly string[] } {
-    const configuration = configurationIn(this.text('/var/lib/kube-el7-install/kubeadm-init.yaml') ?? '');
-    return { names: configuration?.apiServer?.certSANs ?? [] };
+      .answer(/^kubectl .* delete pods /, ({ args }) => ({ code: Number(args.includes('--wait=false')) }));
   }
 
   #init({ args }: Command): Answer {

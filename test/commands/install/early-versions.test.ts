@@ -16,7 +16,7 @@ import { apply, ordered } from '../../support/apply';
 import { difference, type Files } from '../../support/changed-lines';
 import { MASTER } from './cluster-host';
 import { EarlyHost, in17, KUBE_DNS } from './early-host';
-import { PATHS } from './kubeadm-stand-in';
+import { PATHS } from '../../fakes/kubeadm-objects';
 
 function settingsFor(minor: string, more: { readonly vip?: string } = {}): Promise<Settings> {
   return settingsOf({ text: `KUBE_VERSION=${minor}.14\nDOCKER_REGISTRY=10.0.0.5:5000/k8s\n`, ...more });

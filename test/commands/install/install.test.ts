@@ -5,7 +5,7 @@ import type { Settings } from '../../../source/inputs/settings';
 import { settings as settingsOf } from '../../inputs/load-settings';
 import { apply, momentsOf, ordered, type Moment } from '../../support/apply';
 import { ClusterHost, MASTER } from './cluster-host';
-import { initObjects } from './kubeadm-stand-in';
+import { initObjects } from '../../fakes/kubeadm-objects';
 
 const TEXT = 'DOCKER_REGISTRY=10.0.0.5:5000\nTILLER=yes\n';
 const CANARY = 'abcdef.0123456789abcdef';

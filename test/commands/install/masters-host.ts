@@ -1,13 +1,15 @@
 import { createHash } from 'node:crypto';
 import { changesOn } from '../../../source/changes';
 import type { Change } from '../../../source/engine/change';
-import type { Command, HttpOutcome } from '../../../source/engine/host';
+import type { HttpOutcome } from '../../../source/engine/host';
 import type { Step } from '../../../source/engine/step';
-import { pathOf, type KubeObject } from '../../../source/kubernetes/api/objects';
-import { fromYaml, toYaml } from '../../../source/formats/yaml';
+import { toYaml } from '../../../source/formats/yaml';
 import { makeCertificate } from '../../../source/pki/make';
 import type { Master } from '../../../source/inputs/master';
-import { FakeHost, type Answer } from '../../support/fake-host';
+import { FakeApi, node } from '../../fakes/api';
+import { copyFields } from '../../fakes/state';
+import { HostWith } from '../../support/fake-host';
+import { answer, REFUSED } from '../../support/http-answer';
 import { mergeInto } from '../../support/merge-patch';
 
 const PKI = '/etc/kubernetes/pki';
@@ -16,31 +18,8 @@ export const MASTER: Master = { hostname: 'master1', address: '10.0.0.1' };
 export const STATE = '/var/lib/kube-el7-install';
 export const TOKEN = 'abcdef.0123456789abcdef';
 
-/** A node as the apiserver lists it: the order of its fields is Go's. */
-export function node(
-  name: string,
-  address: string,
-  more: { readonly labels?: object; readonly annotations?: object; readonly ready?: boolean } = {},
-): object {
-  const { labels = {}, annotations = {}, ready = true } = more;
-  return {
-    metadata: { name, uid: '1', labels, annotations },
-    spec: {},
-    status: {
-      conditions: [{ type: 'Ready', status: ready ? 'True' : 'False', message: 'cni is not ready' }],
-      addresses: [
-        { type: 'InternalIP', address },
-        { type: 'Hostname', address: name },
-      ],
-    },
-  };
-}
-
-export const APPLIED_COPY = 'kubectl.kubernetes.io/last-applied-configuration';
-
 /** A stand-in for the first master once kubeadm is through: its files, and an apiserver that keeps what kubectl gives it. */
-export class MastersHost extends FakeHost {
-  readonly objects = new Map<string, object>();
+export class MastersHost extends HostWith<FakeApi> {
   /** Addresses of the apiservers that are healthy. */
   readonly healthy = new Set<string>();
   answering = true;
@@ -93,22 +72,20 @@ export class MastersHost extends FakeHost {
 
   /** Another one in the same state. */
   copy(): MastersHost {
-    const copy = new MastersHost();
-    copy.adopt(this);
-    for (const [path, object] of this.objects) copy.objects.set(path, object);
-    for (const address of this.healthy) copy.healthy.add(address);
-    return copy;
+    return copyFields(new MastersHost().take(this), this, 'healthy');
   }
 
   private constructor() {
     super();
-    this.answer(/^kubectl .* (apply|--save-config) /, ({ args }) => this.#apply(args))
-      .answer(/^kubectl .* patch configmap kubeadm-config /, command => this.#patch(command))
-      .answer(/^kubectl .* get pods /, '1 pods\n')
+    this.use(new FakeApi(this)).kubectl({
+      apply: /^kubectl .* (apply|--save-config) /,
+      patch: /^kubectl .* patch configmap kubeadm-config /,
+    });
+    this.answer(/^kubectl .* get pods /, '1 pods\n')
       .accept((path, patch) => mergeInto(this.objects, path, patch))
       .respond(/^https:\/\/10\.0\.0\.1:6443\/api/, ({ url }) => this.#ask(new URL(url).pathname))
       .respond(/:6443\/healthz$/, ({ url }) =>
-        this.healthy.has(new URL(url).hostname) ? answer(200, 'ok') : { error: 'connect ECONNREFUSED' },
+        this.healthy.has(new URL(url).hostname) ? answer('ok') : REFUSED,
       );
   }
 
@@ -136,40 +113,12 @@ export class MastersHost extends FakeHost {
     });
   }
 
-  /** kubectl notes the manifest in an annotation. */
-  #apply(args: readonly string[]): Answer {
-    const paths = args.filter(one => one.startsWith(STATE));
-    for (const document of paths.flatMap(path => fromYaml(this.text(path) ?? '') ?? [])) {
-      const object = document as KubeObject;
-      const path = pathOf(object);
-      const before = this.objects.get(path) as KubeObject | undefined;
-      const copy = { [APPLIED_COPY]: JSON.stringify(object) };
-      const annotations = { ...before?.metadata.annotations, ...object.metadata.annotations, ...copy };
-      this.objects.set(path, { ...object, metadata: { ...object.metadata, annotations } });
-    }
-    return {};
-  }
-
-  #patch({ args }: Command): Answer {
-    const { data } = JSON.parse(args.at(-1) ?? '') as { readonly data: object };
-    const path = '/api/v1/namespaces/kube-system/configmaps/kubeadm-config';
-    const before = (this.objects.get(path) as { data?: object } | undefined)?.data;
-    this.objects.set(path, { metadata: { name: 'kubeadm-config' }, data: { ...before, ...data } });
-    return {};
-  }
-
   #ask(path: string): HttpOutcome {
     if (!this.answering) return { error: 'connect ECONNREFUSED 10.0.0.1:6443' };
-    const object = this.objects.get(path);
-    if (object !== undefined) return answer(200, JSON.stringify(object));
-    if (path !== '/api/v1/nodes') return answer(404, '{"kind":"Status"}');
-    const items = [...this.objects].filter(([one]) => one.startsWith(`${path}/`)).map(([, one]) => one);
-    return answer(200, JSON.stringify({ kind: 'NodeList', items }));
+    return path === '/api/v1/nodes'
+      ? answer({ kind: 'NodeList', items: this.below(path) })
+      : this.serve(path);
   }
-}
-
-function answer(status: number, body: string): HttpOutcome {
-  return { status, headers: {}, body, roundTripMs: 1 };
 }
 
 function apiserver(address: string): string {

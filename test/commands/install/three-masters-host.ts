@@ -1,48 +1,48 @@
 import { createHash } from 'node:crypto';
 import type { Command, HttpOutcome, HttpRequest } from '../../../source/engine/host';
-import { pathOf, type KubeObject } from '../../../source/kubernetes/api/objects';
-import { fromYaml } from '../../../source/formats/yaml';
-import type { Answer } from '../../support/fake-host';
+import { encoded, node } from '../../fakes/api';
+import { ETCD_PODS, PATHS } from '../../fakes/kubeadm-objects';
+import { firstMaster, type FirstMaster } from '../../fakes/new-cluster';
+import { HostWith, type Answer } from '../../support/fake-host';
+import { answer, REFUSED } from '../../support/http-answer';
 import { mergeInto } from '../../support/merge-patch';
-import { ClusterHost } from './cluster-host';
 import { EtcdHost, MASTERS } from './etcd-host';
-import { ETCD_PODS, PATHS } from './kubeadm-stand-in';
-import { node } from './masters-host';
 
 const SECRETS = '/api/v1/namespaces/kube-system/secrets/kube-el7-install-master-';
 const DAEMON = '/apis/apps/v1/namespaces/kube-system/daemonsets/kube-el7-install-masters';
-const CONFIG = '/api/v1/namespaces/kube-system/configmaps/kubeadm-config';
 const LABELS = { 'node-role.kubernetes.io/master': '', 'node-role.kubernetes.io/control-plane': '' };
 const ETCD = /(etcdctl .* (member|snapshot) )|(^kubectl .* (patch secret|delete job\/|logs |get pod etcd-))/;
 
 /** The first of three masters, with the others behind the API and an etcd that grows: what another master has made counts only once it has joined and its Secret and the program that reads it are there. */
-export class ThreeMastersHost extends ClusterHost {
+export class ThreeMastersHost extends HostWith<FirstMaster> {
   readonly etcd = new EtcdHost();
   readonly #joined = new Set<string>();
 
   constructor() {
     super();
+    firstMaster(this);
+    this.podsElsewhere = () => this.#keepalivedElsewhere();
+    this.kubectl({
+      apply: /^kubectl .* (apply|--save-config) /,
+      patch: /^kubectl .* patch configmap kubeadm-config /,
+    });
     for (const name of ['master2', 'master3']) this.etcd.broken.add(name);
     this.answer(ETCD, command => this.#askEtcdHost(command))
       .answer('ip -4 -o addr show', '2: eth0    inet 10.0.0.1/24 scope global eth0\n')
-      .answer(/^kubectl .* (apply|--save-config) /, ({ args }) => this.#applyAll(args))
       .answer(/^kubectl .* create --validate=false --filename .*etcd-swap-/, command =>
         this.#settled().query(command),
       )
-      .answer(/^kubectl .* patch configmap kubeadm-config /, ({ args }) => this.#patch(args.at(-1) ?? ''))
       .answer(/^kubectl .* get node /, command => this.#askEtcdHost(command))
       .accept((path, patch) =>
         path.startsWith(SECRETS) && 'stringData' in patch
-          ? void this.#settled().patch(`${path} ${JSON.stringify(patch)}`)
+          ? void this.#settled().giveTurn(`${path} ${JSON.stringify(patch)}`)
           : mergeInto(this.state.objects, path, patch),
       )
-      .respond(/:(2379|238[01])\//, request =>
-        this.state.etcd ? this.#settled().request(request) : { error: 'connect ECONNREFUSED' },
-      )
+      .respond(/:(2379|238[01])\//, request => (this.state.etcd ? this.#settled().request(request) : REFUSED))
       .respond(/^https:\/\/10\.0\.0\.[23]:6443\//, request => {
         const { hostname, pathname } = new URL(request.url);
-        if (!this.#mayStart(`master${hostname.slice(-1)}`)) return { error: 'connect ECONNREFUSED' };
-        return pathname.startsWith('/api') ? this.#askApi(request) : ok('ok');
+        if (!this.#mayStart(`master${hostname.slice(-1)}`)) return REFUSED;
+        return pathname.startsWith('/api') ? this.#askApi(request) : answer('ok');
       })
       .respond(/^https:\/\/10\.0\.0\.1:6443\/api/, request => this.#askApi(request));
   }
@@ -83,43 +83,16 @@ export class ThreeMastersHost extends ClusterHost {
 
   async #askEtcdHost(command: Command): Promise<Answer> {
     const { args } = command;
-    const answer = await this.#settled().query(command);
+    const result = await this.#settled().query(command);
     if (args.includes('save')) this.put(args.at(-1) ?? '', 'etcd', 0o600);
-    return answer;
+    return result;
   }
 
-  #applyAll(args: readonly string[]): Answer {
-    const texts = args.filter((_, at) => args[at - 1] === '--filename').map(path => this.text(path) ?? '');
-    for (const document of texts.flatMap(text => fromYaml(text) ?? [])) {
-      const { stringData, ...object } = document as KubeObject & { readonly stringData?: object };
-      const path = pathOf(object);
-      const before = this.state.objects.get(path) as { data?: object } | undefined;
-      const encode = ([key, value]: [string, unknown]) => [
-        key,
-        Buffer.from(String(value)).toString('base64'),
-      ];
-      const own = Object.fromEntries(Object.entries(stringData ?? {}).map(encode)) as object;
-      const secret =
-        object.kind === 'Secret' ? { data: { ...before?.data, ...(object['data'] as object), ...own } } : {};
-      this.state.objects.set(path, { ...object, ...secret });
-    }
-    return {};
-  }
-
-  #patch(text: string): Answer {
-    const { data } = JSON.parse(text) as { readonly data: object };
-    const before = this.state.objects.get(CONFIG) as { data?: object } | undefined;
-    this.state.objects.set(CONFIG, { ...before, data: { ...before?.data, ...data } });
-    return {};
-  }
-
-  protected override lists(path: string): readonly object[] | undefined {
-    const list = super.lists(path);
-    if (list === undefined || !path.endsWith('/pods')) return list;
+  #keepalivedElsewhere(): readonly object[] {
     const others = MASTERS.slice(1).filter(({ hostname }) => this.#isMade(hostname));
     const vips = this.hasVip() ? others.map(({ hostname }) => hostname) : [];
     const ready = { phase: 'Running', conditions: [{ type: 'Ready', status: 'True' }] };
-    return [...list, ...vips.map(name => ({ metadata: { name: `keepalived-${name}` }, status: ready }))];
+    return vips.map(name => ({ metadata: { name: `keepalived-${name}` }, status: ready }));
   }
 
   #askApi(request: HttpRequest): HttpOutcome | Promise<HttpOutcome> {
@@ -142,8 +115,8 @@ export class ThreeMastersHost extends ClusterHost {
     const turn = path.startsWith(SECRETS) ? this.etcd.turns.get(path.slice(SECRETS.length)) : undefined;
     const object = this.state.objects.get(path) as { data?: object } | undefined;
     if (turn === undefined || object === undefined) return this.ask(path);
-    const data = { ...object.data, 'etcd-turn': Buffer.from(turn).toString('base64') };
-    return this.state.apiserver ? ok(JSON.stringify({ ...object, data })) : this.ask(path);
+    const data = { ...object.data, ...encoded([['etcd-turn', turn]]) };
+    return this.state.apiserver ? answer({ ...object, data }) : this.ask(path);
   }
 
   #report(name: string): string {
@@ -152,8 +125,4 @@ export class ThreeMastersHost extends ClusterHost {
     const digest = createHash('sha256').update(files).digest('hex');
     return `{"digest":"${digest}","complete":true,"missing":[],"changed":[],"etcd":"${this.etcd.turns.get(name) ?? 'wait'}","tainted":true}`;
   }
-}
-
-function ok(body: string): HttpOutcome {
-  return { status: 200, headers: {}, body, roundTripMs: 1 };
 }

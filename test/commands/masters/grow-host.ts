@@ -5,20 +5,18 @@ import { NO_INPUTS } from '../../../source/inputs/load';
 import type { Arguments, Recipe } from '../../../source/installer';
 import { lookedUpHost } from '../../inputs/load-settings';
 import { planAndApply, type Before } from '../../support/apply';
-import type { HttpOutcome } from '../../../source/engine/host';
+import { installedMaster, type InstalledMaster } from '../../fakes/installed-master';
+import { HostWith } from '../../support/fake-host';
+import { answer } from '../../support/http-answer';
 import type { Installed } from '../readd/installed';
-import { ReaddHost } from '../readd/readd-host';
 
 const MASTER = 'kube-el7-install-master-';
-const SUCCEEDED: HttpOutcome = {
-  ...{ status: 200, headers: {}, roundTripMs: 1 },
-  body: '{"status":{"succeeded":1}}',
-};
 
 /** master1 of three. Its nodes and stored files change as masters are added and removed. */
-export class GrowHost extends ReaddHost {
+export class GrowHost extends HostWith<InstalledMaster> {
   constructor(installed: Installed) {
-    super(installed);
+    super();
+    installedMaster(this, installed);
     this.answer(/^kubectl .* delete node /, ({ args }) => {
       this.nodes.delete(args[args.indexOf('node') + 1] ?? '');
       return {};
@@ -30,11 +28,11 @@ export class GrowHost extends ReaddHost {
         return {};
       })
       .answer(/^kubectl .*hand-vip-over/)
-      .respond(/\/jobs\/\S*hand-vip-over/, SUCCEEDED)
+      .respond(/\/jobs\/\S*hand-vip-over/, answer({ status: { succeeded: 1 } }))
       .respond(/component%3Dkeepalived/, ({ url }) => {
         const name = `keepalived-${/nodeName%3D(\w+)/.exec(url)?.[1] ?? ''}`;
         const status = { phase: 'Running', conditions: [{ type: 'Ready', status: 'True' }] };
-        return { ...SUCCEEDED, body: JSON.stringify({ items: [{ metadata: { name }, status }] }) };
+        return answer({ items: [{ metadata: { name }, status }] });
       });
   }
 }

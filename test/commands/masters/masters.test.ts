@@ -8,7 +8,7 @@ import type { Arguments } from '../../../source/installer';
 import { planAndApply, momentsOf, type Before } from '../../support/apply';
 import { levels } from '../../preflight/found';
 import { installed, type Installed } from '../readd/installed';
-import { LEASE } from '../readd/readd-host';
+import { LEASE } from '../../fakes/api';
 import { remove, stepsOf, threeMasters, type GrowHost } from './grow-host';
 
 const RECORD = '/etc/kubernetes/kube-el7-install/kubeadm-init.yaml';

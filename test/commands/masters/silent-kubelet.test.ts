@@ -6,7 +6,8 @@ import type { Finding } from '../../../source/engine/check';
 import type { Arguments, Recipe } from '../../../source/installer';
 import { AlarmedHost } from '../readd/alarmed-host';
 import { installed, type Installed } from '../readd/installed';
-import { LEASE, type ReaddHost } from '../readd/readd-host';
+import { LEASE } from '../../fakes/api';
+import { type ReaddHost } from '../readd/readd-host';
 import { threeMasters } from './grow-host';
 
 let made: Installed;

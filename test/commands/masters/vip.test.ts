@@ -12,7 +12,8 @@ import type { Arguments } from '../../../source/installer';
 import { lookedUpHost, settings as settingsOf } from '../../inputs/load-settings';
 import { apply, momentsOf, ordered } from '../../support/apply';
 import { ClusterHost, MASTER } from '../install/cluster-host';
-import { merged, PATHS } from '../install/kubeadm-stand-in';
+import { merged } from '../../support/merge-patch';
+import { PATHS } from '../../fakes/kubeadm-objects';
 
 const TEXT = 'DOCKER_REGISTRY=10.0.0.5:5000\nFLANNEL_IMAGE=10.0.0.5:5000/site/flannel:v0.14.0\n';
 const APISERVER = '/etc/kubernetes/manifests/kube-apiserver.yaml';

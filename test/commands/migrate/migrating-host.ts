@@ -1,7 +1,9 @@
 import type { HttpOutcome } from '../../../source/engine/host';
-import type { Answer } from '../../support/fake-host';
-import { answer } from '../../support/http-answer';
-import { El7 } from '../../steps/node/el7';
+import { EL7_FILES, el7Node, type El7Node } from '../../fakes/el7-node';
+import { fakeSnapshots } from '../../fakes/etcd';
+import { copyFields } from '../../fakes/state';
+import { HostWith, type Answer } from '../../support/fake-host';
+import { answer, REFUSED } from '../../support/http-answer';
 
 const FLAGS = '/var/lib/kubelet/kubeadm-flags.env';
 const MANIFESTS = '/etc/kubernetes/manifests';
@@ -21,7 +23,7 @@ interface Pod {
  * A stand-in for a node: its kubelet starts all its pods at once, with the runtime in its flags, and each runtime keeps what it runs until
  * that is stopped. The cluster is on other hosts, unless this is the only master.
  */
-export class MigratingHost extends El7 {
+export class MigratingHost extends HostWith<El7Node> {
   /** What each runtime runs. */
   readonly running: Record<Name, string[]> = { docker: [], containerd: [] };
   readonly pulled = new Set<string>();
@@ -46,6 +48,7 @@ export class MigratingHost extends El7 {
 
   constructor(readonly masters: readonly string[] = []) {
     super({
+      ...EL7_FILES,
       [FLAGS]: `KUBELET_KUBEADM_ARGS="--network-plugin=cni --pod-infra-container-image=${REGISTRY}/pause:3.2"\n`,
       '/etc/sysconfig/kubelet': `KUBELET_EXTRA_ARGS="--pod-infra-container-image=${REGISTRY}/pause:3.2 --cgroup-driver=cgroupfs"\n`,
       '/etc/kubernetes/kubelet.conf': 'clusters:\n- cluster:\n    server: https://10.0.0.100:6443\n',
@@ -53,12 +56,14 @@ export class MigratingHost extends El7 {
       '/usr/bin/crictl': '',
       '/run/containerd/containerd.sock': '',
     });
+    el7Node(this);
     for (const name of ['kubelet', 'kubeadm', 'kubectl']) this.packages.set(name, '1.20.2');
     this.packages.set('docker', '1.13.1').set('kubernetes-cni', '0.8.7');
     this.put('/opt/cni/bin/flannel', '');
     this.insecure = [REGISTRY];
     this.cgroupDriver = 'cgroupfs';
-    this.unit('docker.service', 'active', 'enabled').unit('kubelet.service', 'active', 'enabled');
+    this.unit('docker.service', 'active', 'enabled');
+    this.unit('kubelet.service', 'active', 'enabled');
     this.unit('containerd.service', 'inactive', 'disabled');
     if (masters.length > 0)
       this.pods = [
@@ -78,18 +83,8 @@ export class MigratingHost extends El7 {
   }
 
   copy(): MigratingHost {
-    const copy = new MigratingHost(this.masters);
-    for (const [path] of copy.modes()) copy.drop(path);
-    copy.adopt(this);
-    copy.running.docker = [...this.running.docker];
-    copy.running.containerd = [...this.running.containerd];
-    for (const one of this.pulled) copy.pulled.add(one);
-    for (const [name, value] of this.annotations) copy.annotations.set(name, value);
-    for (const [name, version] of this.packages) copy.packages.set(name, version);
-    for (const [name, unit] of this.units) copy.units.set(name, { ...unit });
-    copy.pods = [...this.pods];
-    copy.others = this.others;
-    copy.unschedulable = this.unschedulable;
+    const copy = new MigratingHost(this.masters).take(this);
+    copyFields(copy, this, 'running', 'pulled', 'annotations', 'pods', 'others', 'unschedulable');
     copy.#lease = this.#lease;
     return copy;
   }
@@ -100,10 +95,9 @@ export class MigratingHost extends El7 {
       this.running.docker.map(name => `${idOf(name)} k8s_${name}_${name}_kube-system_uid_0\n`).join('');
     const crictl = (rest: string): RegExp =>
       new RegExp(`^crictl --runtime-endpoint \\S+ --image-endpoint \\S+ --timeout 20s ${rest}`);
-    const isUp = (unit: string): boolean => this.units.get(unit)?.active === 'active';
     const down: Answer = { code: 1, stderr: 'it does not run' };
-    this.answer('hostname', 'master1\n')
-      .answer(/^systemctl (stop|disable) /, ({ args }) => this.#less(args[0] ?? '', args[1] ?? ''))
+    this.allowActions('stop', 'disable');
+    fakeSnapshots(this)
       .answer(
         /^systemctl start kubelet/,
         () => (this.unit('kubelet.service', 'active', 'enabled'), this.#start(), {}),
@@ -115,14 +109,14 @@ export class MigratingHost extends El7 {
       .answer(/^containerd --version/, 'containerd containerd.io 1.6.33 x\n')
       .answer(/^docker version/, 'go1.10\n')
       .answer(/^docker ps /, ({ args }) =>
-        !isUp('docker.service') ? down : args.includes('{{.Names}}') ? this.ownDocker : docker(),
+        !this.isActive('docker.service') ? down : args.includes('{{.Names}}') ? this.ownDocker : docker(),
       )
       .answer(/^docker ps .*k8s_keepalived_/, '')
       .answer(/^docker image inspect/, 'sha256:1\n')
       .answer(/^docker stop /, () => (this.#stopped('docker'), {}))
       .answer(/^sh -c docker ps .* docker rm/, () => ((this.running.docker = []), {}))
       .answer(crictl('info'), () =>
-        isUp('containerd.service')
+        this.isActive('containerd.service')
           ? '{"config":{"containerd":{"defaultRuntimeName":"runc","runtimes":{"runc":{"options":{"SystemdCgroup":true}}}}}}'
           : down,
       )
@@ -141,8 +135,6 @@ export class MigratingHost extends El7 {
       .answer(/^sh -c for pod in/, () => ((this.running.containerd = []), {}))
       .answer(/^rm --recursive /)
       .answer(/^iptables /, { code: 1, stderr: 'iptables: No chain/target/match by that name.' })
-      .answer(/etcdctl .* snapshot save /, ({ args }) => (this.put(args.at(-1) ?? '', 'etcd', 0o600), {}))
-      .answer(/etcdctl .* snapshot status /, '{"hash":1,"revision":42,"totalKey":4,"totalSize":20480}\n')
       .answer(/^kubectl .* create --filename -$/, () => ((this.#lease = 'master1'), {}))
       .answer(/^kubectl .* delete lease/, () => ((this.#lease = undefined), {}))
       .answer(/^kubectl .*kubelet\.conf .* annotate node /, ({ args }) => this.#annotate(args.at(-1) ?? ''))
@@ -154,7 +146,7 @@ export class MigratingHost extends El7 {
       .respond(/^https:\/\/[\d.]+:6443\//, ({ url }) => this.#api(new URL(url)))
       .respond(/^https:\/\/[\d.]+:238[01]\//, ({ url }) =>
         url.includes('//10.0.0.1:') && !this.#runs('etcd-cluster')
-          ? { error: 'connect ECONNREFUSED' }
+          ? REFUSED
           : answer(url.endsWith('/health') ? '{"health":"true"}' : 'etcd_server_has_leader 1\n'),
       );
   }
@@ -163,21 +155,13 @@ export class MigratingHost extends El7 {
     return Object.values(this.running).some(all => all.includes(name));
   }
 
-  #less(action: string, name: string): Answer {
-    const unit = this.units.get(name);
-    if (unit === undefined) return { code: 5 };
-    if (action === 'disable') unit.file = 'disabled';
-    else unit.active = 'inactive';
-    return {};
-  }
-
   #start(): void {
     this.running[this.flagged] = this.pods.map(({ name }) => name);
   }
 
   /** A running kubelet would start them again. */
   #stopped(by: Name): void {
-    if (this.units.get('kubelet.service')?.active === 'active') return;
+    if (this.isActive('kubelet.service')) return;
     const ready = this.pods.every(
       ({ kind, name }) => kind !== 'Node' || this.pulled.has(`${REGISTRY}/${name}:1`),
     );
@@ -201,7 +185,7 @@ export class MigratingHost extends El7 {
   }
 
   #api({ pathname }: URL): HttpOutcome {
-    if (this.masters.length === 1 && !this.#runs('kube-apiserver')) return { error: 'connect ECONNREFUSED' };
+    if (this.masters.length === 1 && !this.#runs('kube-apiserver')) return REFUSED;
     const own = this.#node();
     if (pathname.endsWith('/healthz')) return answer('ok');
     if (pathname === '/api/v1/nodes/master1') return answer(own);
@@ -217,7 +201,7 @@ export class MigratingHost extends El7 {
 
   #node(): object {
     const containerRuntimeVersion = `${this.flagged}://1`;
-    const ready = this.units.get('kubelet.service')?.active === 'active';
+    const ready = this.isActive('kubelet.service');
     return {
       metadata: { name: 'master1', annotations: Object.fromEntries(this.annotations) },
       spec: { unschedulable: this.unschedulable },

@@ -1,6 +1,6 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { allNodes, nodeLines } from '../../../source/commands/nodes/index';
-import { node } from '../install/masters-host';
+import { node } from '../../fakes/api';
 import { installed, type Installed } from '../readd/installed';
 import { DoctorHost } from '../doctor/doctor-host';
 

@@ -6,7 +6,8 @@ import { examine } from '../../../source/diagnosis/examine';
 import { recoveryWork } from '../../../source/commands/readd/recipe';
 import { apply } from '../../support/apply';
 import { MASTERS } from '../install/etcd-host';
-import { AlarmedHost, QUOTA } from './alarmed-host';
+import { AlarmedHost } from './alarmed-host';
+import { QUOTA } from '../../fakes/etcd-storage';
 import { installed, type Installed } from './installed';
 
 const GIVEN = { command: 'readd-member' } as never;

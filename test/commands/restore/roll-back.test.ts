@@ -19,7 +19,7 @@ import { apply, momentsOf } from '../../support/apply';
 import type { GrowHost } from '../masters/grow-host';
 import { recorded } from '../../diagnosis/recorded';
 import { installed, type Installed } from '../readd/installed';
-import { LEASE } from '../readd/readd-host';
+import { LEASE } from '../../fakes/api';
 import { openedWith } from './stored-secret';
 import { SNAPSHOT } from '../../steps/restore/restore-host';
 import { ANSWER, findings, SUMS, threeOf, WHOLE } from './three';

@@ -1,6 +1,7 @@
 import { changesOn } from '../../../source/changes';
 import type { Step } from '../../../source/engine/step';
-import { FakeHost, type Answer } from '../../support/fake-host';
+import { FakeSystemd } from '../../fakes/systemd';
+import { HostWith, type Answer, type FakeHost } from '../../support/fake-host';
 import { configurationOf } from '../../diagnosis/recorded';
 
 export const SNAPSHOTS = '/var/lib/kube-el7-install/snapshots';
@@ -13,30 +14,21 @@ export const PROGRAM = '/var/lib/kube-el7-install/bin/snapshot';
 const STATUS = '{"hash":7,"revision":42}';
 
 /** A master with a fake systemd and a fake snapshot script. */
-export class SnapshotHost extends FakeHost {
-  readonly active = new Set<string>();
-  readonly enabled = new Set<string>();
+export class SnapshotHost extends HostWith<FakeSystemd> {
   /** What etcd prints when it opens a copy. */
   opens = '[{"Status":{"header":{"revision":42}}}]';
 
   constructor(name = 'master1') {
     super({}, name);
+    this.use(new FakeSystemd(this));
     this.answer('hostname', `${name}\n`)
       .answer('id -u', '0\n')
-      .answer(/^systemctl show /, ({ args }) => {
-        const unit = args.at(-1) ?? '';
-        const active = this.active.has(unit) ? 'active' : 'inactive';
-        return `ActiveState=${active}\nUnitFileState=${this.enabled.has(unit) ? 'enabled' : 'disabled'}\n`;
-      })
+      .answer(/^systemctl show /, ({ args }) => this.showUnit(args.at(-1) ?? ''))
       .answer(/^systemctl (enable|disable|restart|stop) /, ({ args: [action = '', unit = ''] }) => {
         if (this.text(`${UNITS}/${unit}`) === undefined) return { code: 5, stderr: 'Unit not loaded.' };
-        if (action === 'enable') this.enabled.add(unit);
-        else if (action === 'disable') this.enabled.delete(unit);
-        else if (action === 'stop') this.active.delete(unit);
-        else this.active.add(unit);
-        return {};
+        if (!this.units.has(unit)) this.unit(unit, 'inactive', 'disabled');
+        return this.act(action, unit);
       })
-      .answer('systemctl daemon-reload')
       .answer(/^sh -c #!\/bin\/sh\n# Saves snapshots of etcd/, ({ args, env }) =>
         this.#program(args.slice(3), env?.['COPY_TO']),
       )
@@ -46,6 +38,14 @@ export class SnapshotHost extends FakeHost {
         return `${'c'.repeat(64)}\n${sum.repeat(64)}`;
       })
       .answer(/^(?!sh ).*snapshot status /, STATUS);
+  }
+
+  get active(): readonly string[] {
+    return [...this.units.keys()].filter(name => this.isActive(name));
+  }
+
+  get enabled(): readonly string[] {
+    return [...this.units].filter(([, { file }]) => file === 'enabled').map(([name]) => name);
   }
 
   /** Adds the record of an installation of three masters. */

@@ -6,21 +6,24 @@ import type { Step } from '../../../source/engine/step';
 import { UNDO } from '../../../source/hosts/paths';
 import { undoStages } from '../../../source/commands/undo/stages';
 import { dockerRuntime } from '../../../source/runtime/docker';
-import type { Answer, FakeHost } from '../../support/fake-host';
+import { EL7_FILES, el7Node, type El7Node } from '../../fakes/el7-node';
+import { HostWith, type Answer, type FakeHost } from '../../support/fake-host';
 import { offered } from '../../support/yum';
-import { El7, settingsWith } from '../../steps/node/el7';
+import { settingsWith } from '../../steps/node/el7';
 
 /** Packages installed as dependencies. Another package may need one of them by the time of the undo. */
 const WITH_THEM = ['socat', 'conntrack-tools'];
 
 /** A fake EL7 host with the programs that undo uses, and its own undo record. */
-export class Undoable extends El7 {
+export class Undoable extends HostWith<El7Node> {
   /** By package: the yum transaction that installed it. */
   readonly transactions = new Map<string, string>();
   needed: string | undefined;
 
-  constructor(files: ConstructorParameters<typeof El7>[0] = {}) {
-    super(files);
+  constructor(files: ConstructorParameters<typeof FakeHost>[0] = {}) {
+    super({ ...EL7_FILES, ...files });
+    el7Node(this);
+    this.allowActions('stop', 'disable');
     this.answer(/^rpm -qa --qf %\{NAME\}\\n$/, () =>
       [...this.packages.keys()].map(one => `${one}\n`).join(''),
     )
@@ -40,18 +43,15 @@ export class Undoable extends El7 {
         this.put(to, this.text(from) ?? '', parseInt(args[1]?.replace('--mode=', '') ?? '0', 8));
         return {};
       })
-      .answer(/^mv --force --no-target-directory /, ({ args }) => this.#move(args))
-      .answer(/^rmdir -- /, ({ args }) => (this.drop(args[1] ?? ''), {}))
-      .answer(/^rm --recursive --force /, ({ args }) => (this.#removeTree(args.at(-1) ?? ''), {}))
-      .answer(/NetworkManager\.Reload /)
-      .answer(/^systemctl show --property=NeedDaemonReload /, 'NeedDaemonReload=no\n')
-      .answer(/^systemctl (stop|disable) /, ({ args: [action, unit = ''] }) => {
-        const found = this.units.get(unit);
-        if (found === undefined) return { code: 5 };
-        if (action === 'stop') found.active = 'inactive';
-        else found.file = 'disabled';
+      .answer(/^mv --force --no-target-directory /, ({ args }) => {
+        const [from = '', to = ''] = args.slice(-2);
+        this.copyTree(from, to).dropTree(from);
         return {};
       })
+      .answer(/^rmdir -- /, ({ args }) => (this.drop(args[1] ?? ''), {}))
+      .answer(/^rm --recursive --force /, ({ args }) => (this.dropTree(args.at(-1) ?? ''), {}))
+      .answer(/NetworkManager\.Reload /)
+      .answer(/^systemctl show --property=NeedDaemonReload /, 'NeedDaemonReload=no\n')
       .answer('setenforce 1', () => (this.answer('getenforce', 'Enforcing\n'), {}))
       .answer('cat /proc/swaps', () => this.text('/proc/swaps') ?? '')
       .answer(/^swapon /, ({ args }) => {
@@ -67,8 +67,10 @@ export class Undoable extends El7 {
         this.put(sysctlPath(name), `${value}\n`);
         return {};
       })
-      .answer(/^firewall-cmd .*--(query|remove)-/, ({ args }) => this.#firewall(args))
-      .answer(/^yum -y --disableexcludes=all install /, ({ args }) => installed(args, this));
+      .answer(/^firewall-cmd .*--(query|remove)-/, ({ args }) => this.queryOrRemove(args))
+      .answer(/^yum -y --disableexcludes=all install /, ({ args }) =>
+        this.#install([...args.slice(2), ...WITH_THEM]),
+      );
     for (const name of this.packages.keys()) this.transactions.set(name, '100');
   }
 
@@ -85,6 +87,11 @@ export class Undoable extends El7 {
       forward: this.text('/proc/sys/net/ipv4/ip_forward'),
       swaps: (this.text('/proc/swaps') ?? '').includes('/dev/sda2'),
     };
+  }
+
+  #install(specifications: readonly string[]): Answer {
+    for (const [name] of specifications.map(offered)) this.transactions.set(name, '200');
+    return this.install(specifications);
   }
 
   #installed(args: readonly string[]): Answer {
@@ -108,39 +115,6 @@ export class Undoable extends El7 {
     }
     return {};
   }
-
-  #move(args: readonly string[]): Answer {
-    const [from = '', to = ''] = args.slice(-2);
-    const mode = this.modes().find(([path]) => path === from)?.[1];
-    this.put(to, this.text(from) ?? '', mode).drop(from);
-    return {};
-  }
-
-  #removeTree(path: string): void {
-    for (const [one] of this.modes()) if (one === path || one.startsWith(`${path}/`)) this.drop(one);
-  }
-
-  #firewall(args: readonly string[]): Answer {
-    const key = `${args[0] === '--permanent' ? 'permanent' : 'runtime'} ${/--zone=(\S+)/.exec(args.join(' '))?.[1] ?? 'direct'}`;
-    const zone = this.firewall.get(key);
-    const [, verb, what, value = ''] =
-      /--(query|remove)-(port|rich-rule|rule)[= ](.*)$/.exec(args.join(' ')) ?? [];
-    const list = what === 'port' ? zone?.ports : zone?.rules;
-    if (verb === 'query') return list?.includes(value) === true ? 'yes\n' : { code: 1, stdout: 'no\n' };
-    list?.splice(list.indexOf(value), 1);
-    return 'success\n';
-  }
-}
-
-/** Installs packages with their dependencies, as the fake yum. */
-function installed(args: readonly string[], host: Undoable): Answer {
-  for (const [name, version] of [...args.slice(2), ...WITH_THEM].map(offered)) {
-    host.packages.set(name, version);
-    host.transactions.set(name, '200');
-  }
-  host.unit('docker.service', 'inactive', 'disabled').unit('kubelet.service', 'inactive', 'disabled');
-  host.put('/etc/sysconfig/kubelet', 'KUBELET_EXTRA_ARGS=\n').put('/opt/cni/bin/flannel', '');
-  return {};
 }
 
 function sysctlPath(name: string): string {

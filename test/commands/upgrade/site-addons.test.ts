@@ -5,7 +5,7 @@ import { settingsAt } from '../../../source/inputs/settings-at';
 import { COREDNS, PROXY, PROXY_MAP } from '../../../source/kubernetes/kubeadm/kubeadm-config';
 import { apply } from '../../support/apply';
 import { answer } from '../../support/http-answer';
-import { ETCD_PODS } from '../install/kubeadm-stand-in';
+import { ETCD_PODS } from '../../fakes/kubeadm-objects';
 import type { Installed } from '../readd/installed';
 import { certified } from '../certs/certified';
 import { OWN_COREFILE, steps, UpgradeHost } from './upgrade-host';

@@ -14,7 +14,6 @@ import {
   PROXY,
   PROXY_MAP,
 } from '../../../source/kubernetes/kubeadm/kubeadm-config';
-import { pathOf, type KubeObject } from '../../../source/kubernetes/api/objects';
 import { keyOf } from '../../../source/kubernetes/masters/files';
 import type { Master } from '../../../source/inputs/master';
 import type { Settings } from '../../../source/inputs/settings';
@@ -22,10 +21,15 @@ import { Secret } from '../../../source/engine/secret';
 import { fromYaml, toYaml } from '../../../source/formats/yaml';
 import { factsFor } from '../../../source/versions/table';
 import type { Installed } from '../readd/installed';
-import { RenewHost } from '../certs/renew-host';
+import { FakeControlPlane } from '../../fakes/control-plane';
+import { installedMaster, type InstalledMaster } from '../../fakes/installed-master';
+import { copyFields, refill } from '../../fakes/state';
+import { FakeYum } from '../../fakes/yum';
+import { HostWith } from '../../support/fake-host';
+import { answer } from '../../support/http-answer';
 import { ADMIN_CONF, ETCD_CLUSTER_MANIFEST } from '../../../source/hosts/paths';
 import { MASTERS } from '../install/etcd-host';
-import { ETCD_PODS } from '../install/kubeadm-stand-in';
+import { ETCD_PODS } from '../../fakes/kubeadm-objects';
 
 const PODS = ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler'];
 const manifestOf = (pod: string): string => `/etc/kubernetes/manifests/${pod}.yaml`;
@@ -112,8 +116,7 @@ function withImages(installed: Installed): Installed {
 }
 
 /** One of three masters, on which yum and kubeadm do what real ones would; a kubelet reports its version when it is restarted. */
-export class UpgradeHost extends RenewHost {
-  readonly packages = new Map(['kubeadm', 'kubelet', 'kubectl'].map(name => [name, '1.20.2']));
+export class UpgradeHost extends HostWith<InstalledMaster & FakeControlPlane & FakeYum> {
   kubelet = '1.20.2';
   /** The admin.conf that kubeadm writes. */
   admin: string | undefined;
@@ -123,8 +126,15 @@ export class UpgradeHost extends RenewHost {
   readonly #etcd = new Map<string, string>();
   #proxy = '';
 
-  constructor(installed: Installed, here: Master = MASTERS[0]) {
-    super(withImages(installed), here);
+  constructor(installed: Installed, here?: Master) {
+    super();
+    const { daemon } = installedMaster(this, withImages(installed), here);
+    this.use(new FakeControlPlane(this, daemon));
+    this.use(new FakeYum({ kubeadm: '1.20.2', kubelet: '1.20.2', kubectl: '1.20.2' }));
+    this.kubectl({
+      store: /^kubectl .* replace --filename \S+objects\.json$/,
+      delete: /^kubectl .*delete daemonset kube-flannel-ds/,
+    });
     const configuration = `dns:\n  imageTag: 1.7.0\nkubernetesVersion: v1.20.2\n`;
     this.#give(KUBEADM_CONFIG_MAP, { data: { ClusterConfiguration: configuration } });
     this.#give(kubeletConfigMap(installed.settings.facts), {});
@@ -134,10 +144,7 @@ export class UpgradeHost extends RenewHost {
     this.put(ETCD_CLUSTER_MANIFEST, `kind: Pod\n    image: ${installed.settings.images.etcd}\n`);
     this.respond(ETCD_PODS, ({ url }) => {
       const image = this.etcdOn(ETCD_PODS.exec(url)?.[1] ?? '');
-      const body = JSON.stringify({
-        items: [{ metadata: { name: 'etcd-cluster-a' }, spec: { containers: [{ image }] } }],
-      });
-      return { status: 200, headers: {}, body, roundTripMs: 1 };
+      return answer({ items: [{ metadata: { name: 'etcd-cluster-a' }, spec: { containers: [{ image }] } }] });
     })
       .answer(/^kubectl .* create .*upgrade-etcd-/, ({ args }) => {
         const path = args.at(-1) ?? '';
@@ -156,30 +163,16 @@ export class UpgradeHost extends RenewHost {
       )
       .answer(/^rpm -q (--whatprovides )?\S+$/)
       .answer(/^docker info /, '{}')
-      .answer(/^kubectl .* replace --filename \S+objects\.json$/, ({ args }) => {
-        const { items } = JSON.parse(this.text(args.at(-1) ?? '') ?? '') as { items: KubeObject[] };
-        for (const item of items) this.objects.set(pathOf(item), item);
-        return {};
-      })
-      .answer(/^rm .* \/var\/lib\/kube-el7-install\/before-upgrade$/, ({ args }) => {
-        for (const [path] of this.modes()) if (path.startsWith(args.at(-1) ?? '')) this.drop(path);
-        return {};
-      })
-      .answer(/^yum .* (install|downgrade) /, ({ args }) => {
-        for (const [, name = '', version = ''] of args.flatMap(arg => [
-          /^(kube\w+)-([\d.]+)$/.exec(arg) ?? [],
-        ]))
-          if (name !== '') this.packages.set(name, version);
-        return {};
-      })
+      .answer(
+        /^rm .* \/var\/lib\/kube-el7-install\/before-upgrade$/,
+        ({ args }) => (this.dropTree(args.at(-1) ?? ''), {}),
+      )
+      .answer(/^yum .* (install|downgrade) /, ({ args }) =>
+        this.install(args.filter(arg => /^kube\w+-[\d.]+$/.test(arg))),
+      )
       .answer(/^systemctl restart kubelet/, () => ((this.kubelet = this.packages.get('kubelet') ?? ''), {}))
       .answer(/^kubectl .*kubelet\.conf .* get node /, () => `v${this.kubelet} True`)
       .answer(/^kubeadm upgrade node phase kubelet-config$/)
-      .answer(/^kubectl .*delete daemonset kube-flannel-ds/, ({ args }) => {
-        const namespace = args[args.indexOf('--namespace') + 1] ?? '';
-        this.objects.delete(`/apis/apps/v1/namespaces/${namespace}/daemonsets/kube-flannel-ds`);
-        return {};
-      })
       .answer(/^kubectl .*delete pods --selector app=flannel /)
       // The lease is no secret.
       .answer(
@@ -200,15 +193,9 @@ export class UpgradeHost extends RenewHost {
       .answer(/^kubeadm upgrade apply /, ({ args }) => this.#upgrade(args[2] ?? ''));
   }
 
-  override copy(): UpgradeHost {
-    const copy = new UpgradeHost(this.installed, this.here);
-    copy.take(this);
-    for (const [name, data] of this.secrets) copy.secrets.set(name, new Map(data));
-    for (const [path, object] of this.objects) copy.objects.set(path, object);
-    for (const [name, version] of this.packages) copy.packages.set(name, version);
-    for (const [name, image] of this.#etcd) copy.#etcd.set(name, image);
-    copy.vip = this.vip;
-    copy.kubelet = this.kubelet;
+  copy(): UpgradeHost {
+    const copy = copyFields(new UpgradeHost(this.installed, this.here).take(this), this, 'kubelet');
+    refill(copy.#etcd, this.#etcd);
     return copy;
   }
 

@@ -10,7 +10,7 @@ import { apply, momentsOf } from '../../support/apply';
 import { MASTERS } from '../install/etcd-host';
 import type { Installed } from '../readd/installed';
 import { madeHere, nextRun } from '../readd/next-run';
-import { LEASE } from '../readd/readd-host';
+import { LEASE } from '../../fakes/api';
 import { certified } from '../certs/certified';
 import { allStages, OWN_COREFILE, steps, UpgradeHost } from './upgrade-host';
 

@@ -8,8 +8,8 @@ import { COREDNS } from '../../../source/kubernetes/kubeadm/kubeadm-config';
 import { settings as settingsOf } from '../../inputs/load-settings';
 import { apply } from '../../support/apply';
 import { ClusterHost, MASTER } from '../../commands/install/cluster-host';
-import { initObjects, PATHS } from '../../commands/install/kubeadm-stand-in';
-import { node } from '../../commands/install/masters-host';
+import { initObjects, PATHS } from '../../fakes/kubeadm-objects';
+import { node } from '../../fakes/api';
 
 let single: Settings;
 let three: Settings;

@@ -6,7 +6,7 @@ import type { Settings } from '../../../source/inputs/settings';
 import { settings as settingsOf } from '../../inputs/load-settings';
 import { apply, ordered } from '../../support/apply';
 import { ClusterHost, MASTER } from '../../commands/install/cluster-host';
-import { CRI_ANNOTATION, initObjects, PATHS } from '../../commands/install/kubeadm-stand-in';
+import { CRI_ANNOTATION, initObjects, PATHS } from '../../fakes/kubeadm-objects';
 
 const MANIFESTS = '/etc/kubernetes/manifests';
 const EDITED_FILES = ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler'].map(

@@ -10,7 +10,7 @@ import { settings as settingsOf } from '../../inputs/load-settings';
 import { FakeHost } from '../../support/fake-host';
 import { apply } from '../../support/apply';
 import { MASTERS } from '../../commands/install/etcd-host';
-import { node } from '../../commands/install/masters-host';
+import { node } from '../../fakes/api';
 
 const TOLD = { vip: '10.0.0.100', masters: 'master1,master2,master3' };
 const RENEWAL = 'kube-el7-install/renewal';

@@ -4,7 +4,9 @@ import type { ClusterRecord } from '../../../source/cluster/record/record';
 import { CURL_WITH_OLD_TLS } from '../../support/el7';
 import { apply as applySteps, type Before } from '../../support/apply';
 import { FakeHost, type Answer } from '../../support/fake-host';
-import { answer } from '../../support/http-answer';
+import { encoded } from '../../fakes/api';
+import { copyFields } from '../../fakes/state';
+import { answer, REFUSED } from '../../support/http-answer';
 import { LOG } from '../../snapshots/wal/written';
 import { KUBELET_CONF, KUBELET_CONFIG } from '../../../source/hosts/paths';
 
@@ -17,8 +19,6 @@ export const SNAPSHOT = '/var/lib/kube-el7-install/snapshots/20261125T175223Z-be
 export const LOG_FILE = 'wal/0000000000000000-0000000000000000.wal';
 export const SECRET_FILES = (sum: string): string =>
   `${sum} 600 manifests.kube-apiserver.yaml ${APISERVER}\n${'a'.repeat(64)} 600 admin.conf /etc/kubernetes/admin.conf\n`;
-
-const REFUSED: HttpOutcome = { error: 'connect ECONNREFUSED' };
 
 /** A fake database is a text that contains its newest revision. */
 const revisionOf = (text: string | undefined): number =>
@@ -82,13 +82,7 @@ export class RestoreHost extends FakeHost {
 
   /** An independent copy of this host. */
   copy(): RestoreHost {
-    const copy = new RestoreHost(this.record);
-    for (const [path] of copy.modes()) copy.drop(path);
-    copy.adopt(this);
-    for (const [name, data] of this.secrets) copy.secrets.set(name, new Map(data));
-    copy.annotation = this.annotation;
-    copy.container = this.container;
-    return copy;
+    return copyFields(new RestoreHost(this.record).take(this), this, 'secrets', 'annotation', 'container');
   }
 
   get #alone(): boolean {
@@ -112,7 +106,7 @@ export class RestoreHost extends FakeHost {
       .answer(/^mv -f -T /, ({ args }) => this.#move(args.at(-2) ?? '', args.at(-1) ?? ''))
       .answer(/^mv -T /, ({ args }) => this.#move(args.at(-2) ?? '', args.at(-1) ?? ''))
       .answer(/^rm -rf /, ({ args }) => {
-        for (const path of args.slice(1)) this.#removeAll(path);
+        for (const path of args.slice(1)) this.dropTree(path);
         return {};
       })
       .answer(/^sh -c set -e\nrm -rf/, ({ args }) =>
@@ -224,8 +218,7 @@ export class RestoreHost extends FakeHost {
       );
     const data = this.secrets.get(/secrets\/kube-el7-install-master-(.*)$/.exec(path)?.[1] ?? '');
     if (data === undefined) return answer('{}', 404);
-    const encoded = [...data].map(([key, value]) => [key, Buffer.from(value).toString('base64')]);
-    return answer(JSON.stringify({ data: Object.fromEntries(encoded) as unknown }));
+    return answer({ data: encoded(data) });
   }
 
   #patch({ args }: Command): Answer {
@@ -238,10 +231,6 @@ export class RestoreHost extends FakeHost {
     };
     for (const [key, value] of Object.entries(stringData)) this.secrets.get(name)?.set(key, value);
     return {};
-  }
-
-  #removeAll(path: string): void {
-    for (const [one] of this.modes()) if (one === path || one.startsWith(`${path}/`)) this.drop(one);
   }
 
   async #copyAll(from: string, to: string): Promise<Answer> {
@@ -258,7 +247,7 @@ export class RestoreHost extends FakeHost {
     if ((await this.list(to)) !== undefined)
       return { code: 1, stderr: `mv: cannot move to '${to}': Directory not empty` };
     await this.#copyAll(from, to);
-    this.#removeAll(from);
+    this.dropTree(from);
     return {};
   }
 

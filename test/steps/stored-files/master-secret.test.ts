@@ -8,7 +8,8 @@ import type { Step } from '../../../source/engine/step';
 import type { Settings } from '../../../source/inputs/settings';
 import type { KubeObject } from '../../../source/kubernetes/api/objects';
 import { lookedUpHost, settings as settingsOf } from '../../inputs/load-settings';
-import { apply, APPLIED_COPY, MASTER, MastersHost, planned } from '../../commands/install/masters-host';
+import { apply, MASTER, MastersHost, planned } from '../../commands/install/masters-host';
+import { APPLIED_COPY } from '../../fakes/api';
 
 const SECRET = 'kube-el7-install-master-master2';
 

@@ -9,8 +9,8 @@ import { PATCH_TO_COME } from '../../../source/kubernetes/addons/coredns';
 import { settings as settingsOf } from '../../inputs/load-settings';
 import { apply, ordered } from '../../support/apply';
 import { ClusterHost, MASTER } from '../../commands/install/cluster-host';
-import { PATHS } from '../../commands/install/kubeadm-stand-in';
-import { node } from '../../commands/install/masters-host';
+import { PATHS } from '../../fakes/kubeadm-objects';
+import { node } from '../../fakes/api';
 
 let settings: Settings;
 let finished: ClusterHost;

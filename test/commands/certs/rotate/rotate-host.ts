@@ -14,16 +14,18 @@ import {
   STATIC_PODS,
 } from '../../../../source/hosts/paths';
 import { CLUSTER_INFO_MAP, PROXY } from '../../../../source/kubernetes/kubeadm/kubeadm-config';
-import { MASTERS_DAEMON_PATH } from '../../../../source/kubernetes/masters/objects';
 import { clientCertificate, trustedCas } from '../../../../source/kubernetes/kubeadm/kubeconfig';
 import type { KubeObject } from '../../../../source/kubernetes/api/objects';
 import { MARK_ANNOTATION, markIn } from '../../../../source/kubernetes/masters/renewal-mark';
 import { fromYaml } from '../../../../source/formats/yaml';
 import { certificatesIn, isSignedBy, parseKey } from '../../../../source/pki/parse';
+import { FakeControlPlane } from '../../../fakes/control-plane';
+import { installedMaster, type InstalledMaster } from '../../../fakes/installed-master';
+import { copyFields, refill } from '../../../fakes/state';
+import { HostWith } from '../../../support/fake-host';
 import { answer } from '../../../support/http-answer';
 import { MASTERS } from '../../install/etcd-host';
 import type { Installed } from '../../readd/installed';
-import { RenewHost } from '../renew-host';
 
 const base64 = (text: string): string => Buffer.from(text).toString('base64');
 const JOBS = '/apis/batch/v1/namespaces/kube-system/jobs';
@@ -53,7 +55,7 @@ interface Kubelet {
  * Three masters and a worker whose programs trust the CAs that were on disk when they started. `refusals` lists the
  * connections that would fail now.
  */
-export class RotateHost extends RenewHost {
+export class RotateHost extends HostWith<InstalledMaster & FakeControlPlane> {
   readonly kubelets = new Map<string, Kubelet>();
   /** By node: the CAs that are recorded for it. */
   readonly told = new Map<string, string>();
@@ -64,7 +66,13 @@ export class RotateHost extends RenewHost {
   readonly #jobs = new Set<string>();
 
   constructor(installed: Installed, kubelet: Kubelet) {
-    super(installed);
+    super();
+    const { daemon } = installedMaster(this, installed);
+    this.use(new FakeControlPlane(this, daemon));
+    this.kubectl({
+      delete: /^kubectl .* delete job\/kube-el7-install-rotate-etcd-/,
+      patch: /^kubectl .* patch (daemonset|configmap) /,
+    });
     this.nodes.set('worker1', '10.0.0.9');
     for (const name of this.nodes.keys()) this.kubelets.set(name, kubelet);
     const pod = 'apiVersion: v1\nkind: Pod\nmetadata:\n  name: etcd-cluster\n  annotations:\n    a: b\n';
@@ -79,18 +87,10 @@ export class RotateHost extends RenewHost {
       this.objects.set(`${JOBS}/${(document as KubeObject).metadata.name}`, {});
       return {};
     })
-      .answer(/^kubectl .* delete job\/kube-el7-install-rotate-etcd-/, ({ args }) => {
-        this.objects.delete(args.find(one => one.startsWith('job/'))?.replace('job', JOBS) ?? '');
-        return {};
-      })
       .answer(/^kubectl .* create .*\/trust-ca\.yaml$/, ({ args }) => this.#trust(args.at(-1) ?? ''))
       .answer(/^kubectl .* delete .*\/trust-ca\.yaml$/, () => (this.#jobs.clear(), {}))
       .answer(/^kubectl .* annotate nodes /, ({ args }) => this.#annotate(args))
-      .answer(/^kubectl .* patch (daemonset|configmap) /, ({ args }) => this.#merge(args))
-      .respond(/\/jobs\/kube-el7-install-rotate-etcd-/, ({ url }) => ({
-        ...answer({}),
-        status: this.objects.has(new URL(url).pathname) ? 200 : 404,
-      }))
+      .respond(/\/jobs\/kube-el7-install-rotate-etcd-/, ({ url }) => this.serve(new URL(url).pathname))
       .respond(/\/jobs$/, () =>
         answer({ items: [...this.#jobs].map(name => ({ metadata: { name }, status: { succeeded: 1 } })) }),
       )
@@ -133,21 +133,13 @@ export class RotateHost extends RenewHost {
     return answer({ items });
   }
 
-  override copy(): RotateHost {
+  copy(): RotateHost {
     const [kubelet] = this.kubelets.values();
     if (kubelet === undefined) throw new Error('there is no kubelet');
-    const copy = this.duplicate(new RotateHost(this.installed, kubelet));
-    copy.vip = this.vip;
-    for (const [from, to] of [
-      [this.kubelets, copy.kubelets],
-      [this.told, copy.told],
-      [this.#started, copy.#started],
-      [this.#etcdMarks, copy.#etcdMarks],
-    ] as const) {
-      to.clear();
-      for (const [name, value] of from) (to as Map<string, unknown>).set(name, value);
-    }
-    for (const name of this.#jobs) copy.#jobs.add(name);
+    const copy = copyFields(new RotateHost(this.installed, kubelet).take(this), this, 'kubelets', 'told');
+    refill(copy.#started, this.#started);
+    refill(copy.#etcdMarks, this.#etcdMarks);
+    refill(copy.#jobs, this.#jobs);
     return copy;
   }
 
@@ -237,18 +229,6 @@ export class RotateHost extends RenewHost {
     return hostname === this.here.hostname
       ? (markIn(this.text(ETCD_CLUSTER_MANIFEST) ?? '') ?? '')
       : (this.#etcdMarks.get(hostname) ?? '');
-  }
-
-  #merge(args: readonly string[]): object {
-    const at = args.indexOf('patch');
-    const path = [CLUSTER_INFO_MAP, PROXY, MASTERS_DAEMON_PATH].find(one =>
-      one.endsWith(`/${args[at + 1] ?? ''}s/${args[at + 2] ?? ''}`),
-    );
-    const { data, spec } = JSON.parse(args.at(-1) ?? '') as { data?: object; spec?: { template: object } };
-    const before = this.objects.get(path ?? '') as { readonly spec?: { readonly template?: object } };
-    const template = { ...before.spec?.template, ...spec?.template };
-    this.objects.set(path ?? '', data === undefined ? { spec: { template } } : { data });
-    return {};
   }
 
   #annotate(args: readonly string[]): object {

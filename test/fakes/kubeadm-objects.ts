@@ -1,4 +1,4 @@
-import type { Answer, FakeHost } from '../../support/fake-host';
+import type { Answer } from '../support/fake-host';
 
 const system = '/api/v1/namespaces/kube-system';
 const rbac = '/apis/rbac.authorization.k8s.io/v1';
@@ -186,58 +186,10 @@ export function nodesOf(objects: ReadonlyMap<string, object>): readonly object[]
     .map(([, node]) => ({ ...node, status: { ...(node as { status?: object }).status, conditions } }));
 }
 
-export const DNS_CHANGE =
-  /^kubectl .* (patch deployment coredns .*--type strategic --patch|delete job\/kube-el7-install-dns) /;
-
-/** Deletes the Job, or changes the Deployment as a strategic merge patch does. */
-export function changeDns(objects: Map<string, object>, args: readonly string[]): Answer {
-  if (args.includes('delete')) objects.delete(PATHS.dnsJob);
-  else
-    objects.set(PATHS.coredns, merged(objects.get(PATHS.coredns), JSON.parse(args.at(-1) ?? '')) as object);
-  return {};
-}
-
-/** Objects are merged, lists and values replaced. */
-export function merged(before: unknown, patch: unknown): unknown {
-  const isMap = (value: unknown): value is object =>
-    typeof value === 'object' && value !== null && !Array.isArray(value);
-  if (!isMap(patch)) return patch;
-  const own = isMap(before) ? before : {};
-  const entries = Object.entries(patch).map(
-    ([key, value]) => [key, merged((own as Record<string, unknown>)[key], value)] as const,
-  );
-  return { ...own, ...Object.fromEntries(entries) };
-}
-
 function pod(name: string, ready: boolean, generateName?: string): object {
   const conditions = [{ type: 'Ready', status: ready ? 'True' : 'False' }];
   return {
     metadata: { name, ...(generateName === undefined ? {} : { generateName }) },
     status: { phase: ready ? 'Running' : 'Pending', conditions },
   };
-}
-
-/** The kept copy of the program, and the timer that runs it. */
-export function renewalTimer(host: FakeHost & { readonly state: { timer?: boolean } }): FakeHost {
-  return host
-    .answer(/^sh -c [^]*\/var\/lib\/kube-el7-install\/program$/)
-    .answer(/^systemctl show .* kube-el7-install-renewal\.timer$/, () =>
-      host.state.timer === true ? 'ActiveState=active\nUnitFileState=enabled\n' : '',
-    )
-    .answer(/^systemctl (enable|restart) kube-el7-install-renewal\.timer$/, ({ args }) => {
-      if (args.includes('restart')) host.state.timer = true;
-      return {};
-    });
-}
-
-/** Whether the kubelet there runs the static pod of that name. */
-export function hasPod(host: FakeHost, name: string): boolean {
-  return /^kind: Pod$/m.test(host.text(`/etc/kubernetes/manifests/${name}.yaml`) ?? '');
-}
-
-/** `sed -i 's|FROM|TO|' FILE...`, for files that only root may read. */
-export function substitute(host: FakeHost, [, script = '', ...paths]: readonly string[]): Answer {
-  const [, from = '', to = ''] = script.split('|');
-  for (const path of paths) host.put(path, (host.text(path) ?? '').replace(new RegExp(from), to), 0o600);
-  return {};
 }
