@@ -27,7 +27,7 @@ function retagged(image: string, tag: string): string {
   return `${withoutTag(image)}:${tag}`;
 }
 
-/** An image changes if the default does; a site that has a newer one already keeps it. The makers have moved some of them. */
+/** An image changes if the default does; a site that has a newer one already keeps it. Some public images have moved to another repository with a new tag. */
 function movedImage(role: ImageName, image: string, before: string, after: string): string {
   if (before === after || isNewerTag(tagOf(image), after)) return image;
   return isPublic(role, image) ? publicImage(role, after) : retagged(image, after);

@@ -1,5 +1,4 @@
 import { describe, expect, it } from 'vitest';
-import { departure } from '../../source/commands/reset/check';
 import { undoCheck } from '../../source/commands/undo/check';
 import { UNDO } from '../../source/hosts/paths';
 import { dockerRuntime } from '../../source/runtime/docker';
@@ -10,6 +9,7 @@ import {
   kubeadmMaster,
   MANIFESTS,
 } from '../cluster/record/kubeadm-host';
+import { departure } from '../commands/reset/departure';
 import type { ResetHost } from '../commands/reset/reset-host';
 import { found } from './found';
 

@@ -46,9 +46,9 @@ export function neighbours(settings: Settings): Check {
       );
     }
     const masters = (record?.masters ?? []).filter(one => !started || one.hostname !== hostname);
-    const illnesses = await Promise.all(masters.map(master => healthProblemOf(host, access, master)));
+    const problems = await Promise.all(masters.map(master => healthProblemOf(host, access, master)));
     for (const [at, master] of masters.entries()) {
-      const why = illnesses[at];
+      const why = problems[at];
       if (why === undefined) continue;
       const fix = 'See `kube-el7-install doctor`, and repair it first.';
       // Another master cannot be replaced while this one is stopped. A member that still runs is protected by `awaitQuorum`.

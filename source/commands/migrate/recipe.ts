@@ -1,8 +1,7 @@
 import { staticPods } from '../../cluster/record/manifest-edits';
 import { warning } from '../../engine/check';
-import type { HostReader } from '../../engine/host';
 import { listed } from '../../engine/format';
-import type { Recipe } from '../../installer';
+import { recipe } from '../../run/recipe';
 import { formerRuntime, runtimeOf } from '../../runtime';
 import { diskSpace } from '../../cluster/disk-space';
 import { etcdLinks } from '../../preflight/etcd';
@@ -10,15 +9,17 @@ import { otherRun } from '../../preflight/other-run';
 import { ownData } from '../../preflight/own-data';
 import { packages } from '../../preflight/packages';
 import { root } from '../../preflight/root';
+import { type MigrateRequest, nodeSettings } from './settings';
 import { migrationStages } from './stages';
-import { nodeSettings } from './settings';
-import { readMigration, type Migration } from './migration';
 import { neighbours, clients, otherRegistries, localImages, selectingFlags, registryImages } from './checks';
+import { examineMigration, type MigrateState } from './state';
 
 /** Moves the node on this host to another container runtime, by the cluster's record or the node's own files. */
-export const migrateRecipe: Recipe = {
+export const migrateRecipe = recipe<MigrateRequest, MigrateState>({
   command: 'runtime migrate',
+  request: ({ words, external }) => ({ runtime: words?.[0], external }),
   settings: nodeSettings,
+  examine: examineMigration,
   checks: settings => [
     root,
     otherRun,
@@ -35,19 +36,21 @@ export const migrateRecipe: Recipe = {
     packages(settings),
     registryImages(settings),
   ],
-  async work(settings, host) {
-    const migration = await readMigration(host, settings);
-    return { stages: await migrationStages(host, migration), notes: await notes(host, migration) };
-  },
-};
+  plan: state => ({ stages: migrationStages(state), notes: notes(state) }),
+});
 
-async function notes(host: HostReader, { settings, record, hostname, started, migrated }: Migration) {
+function notes({
+  settings,
+  record,
+  hostname,
+  started,
+  migrated,
+  otherContainers: others,
+}: MigrateState): readonly string[] {
   const runtime = runtimeOf(settings);
   if (migrated && !started) return [`${hostname} uses ${runtime.name} already.`];
   const former = formerRuntime(runtime);
-  // containerd has no spare units: docker may need it, and its data.
   const isSpare = former.spareUnits.length > 0;
-  const others = isSpare ? await former.containers.others(host) : [];
   return [
     ...(record?.masters.length === 1 && !migrated
       ? [`The API does not answer for about a minute, because ${hostname} is the only master.`]

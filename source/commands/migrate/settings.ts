@@ -8,16 +8,25 @@ import { KUBELET_SYSCONFIG } from '../../hosts/paths';
 import { registryHost } from '../../inputs/images';
 import { loadSettings, NO_INPUTS, type Loaded } from '../../inputs/load';
 import type { ImageName, Problem, Registry, RuntimeName, Settings } from '../../inputs/settings';
-import type { Arguments } from '../../installer';
 import { packageSourcesOn } from '../../packages/sources';
 import { formerRuntime, runtimeOf } from '../../runtime';
 import { pauseImages } from '../../preflight/node-settings';
 import type { Runtime } from '../../runtime/runtime';
 import { registryOf } from '../../steps/node/runtime';
 
+export interface MigrateRequest {
+  /** The runtime to move to, as given; containerd by default. */
+  readonly runtime?: string | undefined;
+  /** Whether the public sources of packages are used. */
+  readonly external: boolean;
+}
+
 /** The settings of the node on this host, by the cluster's record or its own files, with the runtime that it will have. */
-export async function nodeSettings(host: HostReader, { words = [], external }: Arguments): Promise<Loaded> {
-  const [name = 'containerd'] = words;
+export async function nodeSettings(
+  host: HostReader,
+  { runtime: given, external }: MigrateRequest,
+): Promise<Loaded> {
+  const name = given ?? 'containerd';
   const record = await readRecord(host);
   const loaded = record === undefined ? await workerSettings(host) : await withAddonImages(host, record);
   if ('problems' in loaded) return loaded;
@@ -43,7 +52,7 @@ export async function nodeSettings(host: HostReader, { words = [], external }: A
       ...settings,
       runtime: name,
       registry: await registryHere(host, settings.registry, runtimeOf(settings)),
-      values: [{ name: 'runtime', value: name, source: words.length > 0 ? 'command line' : 'default' }],
+      values: [{ name: 'runtime', value: name, source: given === undefined ? 'default' : 'command line' }],
     },
   };
 }

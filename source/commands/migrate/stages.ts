@@ -1,10 +1,6 @@
-import { etcdHealthy, etcdRequest } from '../../cluster/access';
-import { isMet } from '../../engine/condition';
 import { discard, write } from '../../engine/change';
-import type { HostReader } from '../../engine/host';
 import { sequence, stageSequence } from '../../engine/schedule';
 import { step, type Stage, type Step } from '../../engine/step';
-import { stopsWith } from '../../hosts/ask';
 import { RUNTIME_MIGRATION } from '../../hosts/paths';
 import { formerRuntime, runtimeOf } from '../../runtime';
 import type { Runtime } from '../../runtime/runtime';
@@ -19,7 +15,8 @@ import { endLease, takeLease } from '../../steps/shared/lease';
 import { verifyCluster } from '../../steps/verify/verify-cluster';
 import { verifyEtcd } from '../../steps/verify/verify-etcd';
 import { stopKeepalived, stopKubelet } from '../../steps/teardown/stop';
-import { type Migration } from './migration';
+import type { Migration } from './migration';
+import type { MigrateState } from './state';
 import { drain, uncordon } from './steps/drain';
 import { awaitQuorum, registerAgain, retire, stopPods, startKubelet } from './steps/pods';
 import { systemImages, copyProxies } from './steps/prepare';
@@ -28,7 +25,7 @@ import { systemImages, copyProxies } from './steps/prepare';
  * Sets up the new runtime and its images while all pods still run.
  * Then drains the node and stops all its pods, and the kubelet starts them again. An interrupted run continues with the remaining steps.
  */
-export async function migrationStages(host: HostReader, migration: Migration): Promise<readonly Stage[]> {
+export function migrationStages(migration: MigrateState): readonly Stage[] {
   const runtime = runtimeOf(migration.settings);
   const { hostname, record, started, migrated } = migration;
   const ends = record === undefined ? [] : endLease(record);
@@ -48,9 +45,9 @@ export async function migrationStages(host: HostReader, migration: Migration): P
     },
   ];
   return stageSequence(
-    { id: 'save', title: 'Save etcd', steps: await saveSteps(host, migration) },
+    { id: 'save', title: 'Save etcd', steps: saveSteps(migration) },
     // Restarting containerd restarts docker-ce, with all its containers.
-    ...((await stopsWith(host, formerRuntime(runtime).name, runtime.unit)) ? [...before].reverse() : before),
+    ...(migration.restartsFormer ? [...before].reverse() : before),
     {
       id: 'stop',
       title: `Stop the pods of ${formerRuntime(runtime).name}`,
@@ -61,7 +58,7 @@ export async function migrationStages(host: HostReader, migration: Migration): P
       title: `Start the pods with ${runtime.name}`,
       steps: sequence(startKubelet(migration), uncordon(migration), retire(runtime)),
     },
-    { id: 'end', title: 'Verify', steps: sequence(await verifySteps(host, migration), ends, end) },
+    { id: 'end', title: 'Verify', steps: sequence(verifySteps(migration), ends, end) },
   );
 }
 
@@ -82,12 +79,10 @@ function prepareSteps(migration: Migration): readonly Step[] {
 
 const RECENT_MS = 60 * 60_000;
 
-/** Also for an interrupted run, if etcd has not been stopped yet. */
-async function saveSteps(host: HostReader, { settings, record, started, migrated }: Migration) {
+function saveSteps({ settings, record, savesEtcd }: MigrateState): readonly Step[] {
   const runtime = runtimeOf(settings);
-  if (record === undefined || migrated) return [];
+  if (record === undefined || !savesEtcd) return [];
   const { here } = record;
-  if (started && !(await isMet(host, etcdHealthy('', here.address)))) return [];
   return sequence(
     { ...etcdctl(settings, formerRuntime(runtime)), id: 'migrate-etcdctl' },
     saveBefore(here, 'migrate-save', `before-${runtime.name}`, RECENT_MS),
@@ -105,16 +100,9 @@ function stopSteps({ settings, record, started }: Migration): readonly Step[] {
   );
 }
 
-/** An interrupted run continues without a master that was lost since. etcd is asked, because it answers without the API or a quorum. */
-async function verifySteps(host: HostReader, { settings, record, started }: Migration) {
+function verifySteps({ settings, record, lost }: MigrateState): readonly Step[] {
   if (record === undefined) return [];
   const { here } = record;
-  const answers = await Promise.all(
-    (started ? settings.others : []).map(({ address }) =>
-      host.request(etcdRequest(address, '/version', { port: 'peers' })),
-    ),
-  );
-  const lost = settings.others.filter((_, at) => 'error' in (answers[at] ?? {}));
   const present = { ...settings, others: settings.others.filter(one => !lost.includes(one)) };
   return sequence(
     // Each runtime has its own ID for the image that etcdctl is copied from.

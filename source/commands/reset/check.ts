@@ -1,25 +1,17 @@
 import { departureOf, type Figures, figuresText, whyExpendable } from '../../cluster/etcd/departure';
 import { confirmedLinks, linksReport } from '../../cluster/etcd/links';
 import { alarmReport } from '../../cluster/etcd/view';
-import { readMembership, type Membership } from '../../cluster/etcd/membership';
+import type { Membership } from '../../cluster/etcd/membership';
 import { otherFix, otherText, strayText } from '../../cluster/record/role';
-import {
-  check,
-  fatal,
-  ok,
-  warning,
-  type Check,
-  type Finding,
-  type Findings,
-  refusing,
-} from '../../engine/check';
-import { type FailureReport } from '../../engine/failure';
+import { fatal, ok, warning, type Finding, type Findings, refusing } from '../../engine/check';
+import type { FailureReport } from '../../engine/failure';
 import { listed } from '../../engine/format';
 import { quorumNotes } from '../../inputs/masters';
-import { findKeeping, RESET } from '../../steps/teardown/kept';
+import type { StateCheck } from '../../run/recipe';
+import type { Keeping } from '../../steps/teardown/kept';
 
 /** What the operator has confirmed with flags. */
-interface ResetFlags {
+export interface ResetFlags {
   /** There is no prompt, so nobody sees the plan first. */
   readonly unasked: boolean;
   readonly acceptsLoss: boolean;
@@ -29,33 +21,37 @@ interface ResetFlags {
  * Checks whether this host may leave its cluster.
  * Refuses if the others need it, or if this installer cannot remove that type of cluster. The last master needs a confirmation.
  */
-export function departure(flags: ResetFlags): Check {
-  return check('departure', 'Role in the cluster', async host => {
-    const membership = await readMembership(host);
-    const { left, data } = await findKeeping(host, RESET, { now: new Date(), keeps: true, membership });
-    if (left) return ok('an interrupted reset has already removed it from etcd; this one continues');
-    const { role, beyond } = membership;
-    if (beyond !== undefined) return cannot(membership, beyond);
-    const strays = role.strays.filter(({ directory }) => directory !== data);
-    const [needing] = strays.filter(({ needsKubernetes }) => needsKubernetes === true);
-    // In this case, reset would delete files of other programs, too.
-    if (needing !== undefined)
-      return fatal(
-        `an etcd outside of this cluster uses files below /etc/kubernetes, which reset empties: ${strayText([needing])}`,
-        'Move its files elsewhere and restart it with them. Then run this again.',
-      );
-    return [
-      role.maker === 'other' ? warning(`this host is ${otherText(role)}`, PLAN) : [],
-      findings(membership, flags),
-      membership.strange ? otherData(membership) : [],
-      strays.length === 0
-        ? []
-        : warning(
-            `data of an etcd outside of this cluster is left unchanged: ${strayText(strays)}`,
-            'No action is needed. If it is not needed any more, remove it yourself afterwards.',
-          ),
-    ];
-  });
+export function departure(
+  flags: ResetFlags,
+): StateCheck<{ readonly membership: Membership; readonly keeping: Keeping }> {
+  return {
+    id: 'departure',
+    title: 'Role in the cluster',
+    findings({ membership, keeping: { left, data } }) {
+      if (left) return ok('an interrupted reset has already removed it from etcd; this one continues');
+      const { role, beyond } = membership;
+      if (beyond !== undefined) return cannot(membership, beyond);
+      const strays = role.strays.filter(({ directory }) => directory !== data);
+      const [needing] = strays.filter(({ needsKubernetes }) => needsKubernetes === true);
+      // In this case, reset would delete files of other programs, too.
+      if (needing !== undefined)
+        return fatal(
+          `an etcd outside of this cluster uses files below /etc/kubernetes, which reset empties: ${strayText([needing])}`,
+          'Move its files elsewhere and restart it with them. Then run this again.',
+        );
+      return [
+        role.maker === 'other' ? warning(`this host is ${otherText(role)}`, PLAN) : [],
+        findings(membership, flags),
+        membership.strange ? otherData(membership) : [],
+        strays.length === 0
+          ? []
+          : warning(
+              `data of an etcd outside of this cluster is left unchanged: ${strayText(strays)}`,
+              'No action is needed. If it is not needed any more, remove it yourself afterwards.',
+            ),
+      ];
+    },
+  };
 }
 
 const PLAN = 'Check the plan first (reset --plan): Kubernetes is completely removed from this host.';

@@ -41,22 +41,23 @@ export function mastersHealthy(settings: Settings): Check {
     const started = running.some(({ version }) => version === kubeVersion);
     const faults = await Promise.all(
       masters.map(async master => {
-        const ill = await healthProblemOf(host, apiAccess(here), master);
+        const problem = await healthProblemOf(host, apiAccess(here), master);
         const why = master === here ? undefined : await whyNotFromHere(host, record, master);
-        return { master, fault: ill ?? why, isLost: why !== undefined };
+        return { master, fault: problem ?? why, isLost: why !== undefined };
       }),
     );
-    const ill = faults.filter(({ fault }) => fault !== undefined);
-    if (ill.length === 0) return ok(`${namesOf(masters)}: etcd, the apiserver and the node are healthy`);
+    const unhealthy = faults.filter(({ fault }) => fault !== undefined);
+    if (unhealthy.length === 0)
+      return ok(`${namesOf(masters)}: etcd, the apiserver and the node are healthy`);
     const uptime = await secondsSinceBoot(host);
-    return ill.map(({ master, fault = '', isLost }) => {
+    return unhealthy.map(({ master, fault = '', isLost }) => {
       if (master === here && cutOff.length > 0) {
         return warning(
           `an interrupted upgrade has removed or emptied ${listed(cutOff)}`,
           'No action is needed: it is restored first.',
         );
       }
-      if (!started || master === here) return notWell(master, fault, uptime);
+      if (!started || master === here) return unhealthyFinding(master, fault, uptime);
       // The new version may be what keeps its apiserver down, and would do the same on the next master.
       return isLost
         ? warning(
@@ -71,8 +72,8 @@ export function mastersHealthy(settings: Settings): Check {
   });
 }
 
-/** `uptime` is this host's, in seconds. After a power failure, the other masters have just booted too. */
-function notWell({ hostname }: Master, fault: string, uptime: number): Finding {
+/** The refusal for an unhealthy master. `uptime` is this host's, in seconds: after a power failure, the other masters have just booted too. */
+function unhealthyFinding({ hostname }: Master, fault: string, uptime: number): Finding {
   const fix = editedFix(fault);
   if (fix !== undefined) return fatal(`${hostname} cannot be upgraded: ${fault}`, fix);
   return fatal(

@@ -117,7 +117,7 @@ async function sourceToCopy(host: HostReader, version: string, node: string): Pr
   ];
 }
 
-/** What upgrades the packages and the kubelet of any node, and its pause image, unless the node has one of its own. */
+/** The shell command that upgrades the packages and the kubelet of any node, and its pause image, unless the node has one of its own. */
 export function nodeCommand(
   { kubeVersion: version, images, registry, facts }: Settings,
   containerd: boolean,

@@ -1,7 +1,8 @@
 import { oneHostEach } from '../../cluster/network/duplicate-nodes';
-import { withAddonImages } from '../../cluster/record/addon-images';
-import { rotationPhase } from '../../cluster/certificates/authorities';
-import type { Recipe } from '../../installer';
+import type { Check } from '../../engine/check';
+import type { HostReader } from '../../engine/host';
+import type { Settings } from '../../inputs/settings';
+import { recipe } from '../../run/recipe';
 import { runtimeOf } from '../../runtime';
 import { upgradeSpace } from '../../cluster/disk-space';
 import { flannelEdits } from '../../preflight/edits';
@@ -18,67 +19,68 @@ import { keptFlags, nodeImages, stayingPods, nodeDisks } from './node-checks';
 import { knownBugs, replacedProxy, singleDns, upgradeAdmission } from './cluster-checks';
 import { mastersHealthy, unlessLost, rotationAllows } from './master-checks';
 import { removedApis } from './removed-apis';
-import { lostMasters } from '../../steps/upgrade/lost-masters';
+import type { UpgradeRequest } from './request';
 import { upgradeStages } from './stages';
 import { lostPlugins, migratableDns, ownSettings, masterNames } from './site-changes';
 import { ownFlags } from './own-flags';
-import { apiHost, nodesOf } from '../../steps/upgrade/api';
-import { withEtcdCheck, withEtcdLeft } from '../../steps/upgrade/master';
-import { changesFlannel, withFlannelLeft } from '../../steps/upgrade/move-flannel';
-import { startedWith, upgradedSettings } from './settings';
-import { recordOf } from '../../cluster/record/record';
-import { reportsContainerd } from '../../kubernetes/masters/node';
+import { changesFlannel } from '../../steps/upgrade/move-flannel';
+import { upgradedSettings } from './settings';
 import { notesBefore, summaryOf } from './notes';
+import { type UpgradeState, examineUpgrade } from './state';
 
 /** Upgrades a cluster, using its recorded settings. Reads no variables file. */
-export const upgradeRecipe: Recipe = {
+export const upgradeRecipe = recipe<UpgradeRequest, UpgradeState>({
   command: 'upgrade',
-  settings: (host, args) => withSsh(host, args.ssh, [], () => upgradedSettings(host, args)),
-  checks(settings, reached) {
+  request: ({ words, external, ssh }) => ({ version: words?.[0], external, ssh }),
+  settings: (host, request) => withSsh(host, request.ssh, [], () => upgradedSettings(host, request)),
+  examine: examineUpgrade,
+  checks: (settings, _, reached) => [
+    root,
+    otherRun,
+    ownData,
+    etcdLinks,
+    rotationAllows(settings),
+    mastersHealthy(settings),
+    ownFlags,
+    ownSettings,
+    lostPlugins(settings),
+    removedApis(settings),
+    migratableDns(settings),
+    masterNames(settings),
+    knownBugs(settings),
+    upgradeAdmission(settings),
+    replacedProxy(settings),
+    singleDns(settings),
+    nodeDisks,
+    oneHostEach,
+    flannelEdits(settings, before => changesFlannel(before, settings)),
+    ...(settings.ssh === undefined ? [] : [stayingPods(settings)]),
+    keptFlags(settings),
+    upgradeSpace(runtimeOf(settings)),
+    packages(settings),
+    images(settings),
+    kubeletLogin(settings),
+    ...checksOverSsh(settings, reached),
+  ],
+  plan: ({ upgrade, lost }) => ({
+    stages: upgradeStages(upgrade, lost),
+    notes: notesBefore(upgrade),
+    summarize: host => summaryOf(host, upgrade),
+  }),
+});
+
+/** One check for each node in `reached`. */
+function checksOverSsh(settings: Settings, reached: ReadonlyMap<string, HostReader>): readonly Check[] {
+  const checks = [
+    ownSettings,
     // Another node may have another container runtime than this host, and an upgrade installs none.
-    const theirPackages = packages(settings, { withRuntime: false });
-    const theirs = [
-      ownSettings,
-      theirPackages,
-      keptFlags(settings),
-      nodeImages(settings),
-      kubeletLogin(settings),
-    ];
-    const there = [...settings.others, ...(settings.workers ?? [])].flatMap(node => {
-      const host = reached.get(node.hostname);
-      return host === undefined ? [] : [unlessLost(settings, node, ssh(host, node, theirs))];
-    });
-    const here = [
-      ...[mastersHealthy(settings), ownFlags, ownSettings, lostPlugins(settings), removedApis(settings)],
-      ...[migratableDns(settings), masterNames(settings), knownBugs(settings), upgradeAdmission(settings)],
-      ...[replacedProxy(settings), singleDns(settings), nodeDisks, oneHostEach],
-      flannelEdits(settings, before => changesFlannel(before, settings)),
-      ...(settings.ssh === undefined ? [] : [stayingPods(settings)]),
-      ...[
-        keptFlags(settings),
-        upgradeSpace(runtimeOf(settings)),
-        packages(settings),
-        images(settings),
-        kubeletLogin(settings),
-      ],
-    ];
-    return [root, otherRun, ownData, etcdLinks, rotationAllows(settings), ...here, ...there];
-  },
-  async work(settings, host) {
-    const api = await apiHost(host);
-    const record = await withAddonImages(api, await recordOf(host));
-    const nodes = await nodesOf(host, record);
-    const onContainerd = nodes.filter(reportsContainerd).map(({ metadata }) => metadata.name);
-    const rotates = (await rotationPhase(host)) !== undefined;
-    const from = { before: record.settings, startedWith: startedWith(record, nodes), onContainerd, rotates };
-    const left = await withEtcdLeft(api, await withFlannelLeft(api, { ...record, ...from, settings }));
-    const lost = await lostMasters(host, left);
-    // With a lost master, etcd stays as it is, and etcdctl would wait minutes for that member.
-    const upgrade = lost.length > 0 ? left : await withEtcdCheck(host, left);
-    return {
-      stages: upgradeStages(upgrade, lost),
-      notes: notesBefore(upgrade),
-      summarize: () => summaryOf(host, upgrade),
-    };
-  },
-};
+    packages(settings, { withRuntime: false }),
+    keptFlags(settings),
+    nodeImages(settings),
+    kubeletLogin(settings),
+  ];
+  return [...settings.others, ...(settings.workers ?? [])].flatMap(node => {
+    const host = reached.get(node.hostname);
+    return host === undefined ? [] : [unlessLost(settings, node, ssh(host, node, checks))];
+  });
+}

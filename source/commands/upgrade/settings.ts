@@ -1,13 +1,12 @@
 import { withAddonImages } from '../../cluster/record/addon-images';
+import { recordOf, type ClusterRecord } from '../../cluster/record/record';
 import { packageSourcesOn } from '../../packages/sources';
 import { onlyBundleOn } from '../../packages/yum';
 import { runningVersions } from '../../cluster/record/control-plane-version';
-import { recordedSettings, readRecord, type ClusterRecord } from '../../cluster/record/record';
 import type { HostReader } from '../../engine/host';
 import { listed } from '../../engine/format';
 import type { Loaded } from '../../inputs/load';
 import type { Master } from '../../inputs/master';
-import type { Arguments } from '../../installer';
 import type { Node } from '../../kubernetes/api/api';
 import { kubeletVersionOf, internalAddress, ofMasters } from '../../kubernetes/masters/node';
 import { runtimeOf } from '../../runtime';
@@ -15,19 +14,20 @@ import { targetFault, targetFor } from '../../versions/skew';
 import type { VersionFacts } from '../../versions/facts';
 import { compareVersions, factsFor } from '../../versions/table';
 import { registryOf } from '../../steps/node/runtime';
+import type { UpgradeRequest } from './request';
 import { isSetAside } from './steps/drain';
 import { versionsAtSite } from '../../preflight/offer';
 import { apiHost, nodesOf } from '../../steps/upgrade/api';
 import { settingsAt } from '../../inputs/settings-at';
 
-/** The recorded settings at the version that was given, else that of the bundle, or the newest patch release in the yum repositories. */
-export async function upgradedSettings(host: HostReader, args: Arguments): Promise<Loaded> {
-  const { words = [], ...rest } = args;
-  const record = await readRecord(host);
-  // Throws with the reason why there is no record.
-  if (record === undefined) return recordedSettings(host, rest);
+/** The cluster's recorded settings at the target version, with the workers to upgrade. */
+export async function upgradedSettings(
+  host: HostReader,
+  { version: given, external }: UpgradeRequest,
+): Promise<Loaded> {
+  const record = await recordOf(host);
   const onlyBundle = await onlyBundleOn(host);
-  const sources = { packageSources: await packageSourcesOn(host, args.external) };
+  const sources = { packageSources: await packageSourcesOn(host, external) };
   const [found, nodes, offered] = await Promise.all([
     runningVersions(host, record.masters),
     nodesOf(host, record),
@@ -37,7 +37,7 @@ export async function upgradedSettings(host: HostReader, args: Arguments): Promi
   const [oldest = kubeVersion, ...newer] = found.map(({ version }) => version).sort(compareVersions);
   const running = [oldest, ...newer] as const;
   const kubelets = nodes.map(kubeletVersionOf).filter(version => version !== '');
-  const target = words[0]?.replace(/^v/, '') ?? targetFor(running, offered, onlyBundle.length > 0);
+  const target = given?.replace(/^v/, '') ?? targetFor(running, offered, onlyBundle.length > 0);
   const fault = targetFault(target, running, kubelets, offered);
   if (fault !== undefined) {
     return { problems: [{ field: 'version', value: target.slice(0, 60), where: 'command line', ...fault }] };
@@ -73,7 +73,7 @@ export async function upgradedSettings(host: HostReader, args: Arguments): Promi
           name: 'KUBE_VERSION',
           value: target,
           source:
-            words.length > 0
+            given !== undefined
               ? 'command line'
               : onlyBundle.length > 0
                 ? 'the bundle'

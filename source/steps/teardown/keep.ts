@@ -80,7 +80,7 @@ export function keepFiles({ path }: Keeping): Step {
       // Existing files that are not kept yet, by their name in the directory.
       return found.flat();
     },
-    plan: due => due.flatMap(([source, name]) => copyWhole(source, `${path}/${name}`)),
+    plan: pending => pending.flatMap(([source, name]) => copyAtomically(source, `${path}/${name}`)),
   });
 }
 
@@ -103,7 +103,7 @@ done`;
 const COPY_SNAPSHOTS_MS = 2 * 60 * 60_000;
 
 /** A copy gets its final name only when it is complete. */
-function copyWhole(source: string, to: string): readonly Change[] {
+function copyAtomically(source: string, to: string): readonly Change[] {
   const part = `${to}.part`;
   const title = `Copy ${source} to ${to}`;
   const script = { [SNAPSHOTS]: LINK_OR_COPY, [KUBERNETES]: COPY_KUBERNETES }[source];
@@ -187,7 +187,7 @@ function plan(
   { names, saved, kept, mounts }: Observed,
 ): PlannedChanges {
   const aside = (name: string): readonly Change[] =>
-    kept.includes(name) ? [] : copyWhole(`${directory}/${name}`, `${path}/etcd/${name}`);
+    kept.includes(name) ? [] : copyAtomically(`${directory}/${name}`, `${path}/etcd/${name}`);
   const moved = keeps ? names.filter(name => name !== 'member' || !saved) : [];
   return [
     moved.length === 0 ? [] : ({ kind: 'directory', path: `${path}/etcd`, mode: 0o700 } as const),

@@ -10,7 +10,7 @@ import type { Runtime } from '../../runtime/runtime';
 
 const KUBELET = 'kubelet.service';
 
-/** After this, nothing starts pods again. */
+/** Stops the kubelet, so that nothing starts pods again. */
 export function stopKubelet(): Step {
   return step({
     id: 'stop-kubelet',
@@ -41,7 +41,7 @@ export function stopKeepalived(by: Runtime): Step {
 }
 
 /**
- * The same while everything else still runs, before the local etcd leaves the cluster, because the local apiserver uses only that member.
+ * Stops keepalived while everything else still runs, before the local etcd leaves the cluster, because the local apiserver uses only that member.
  * make-master.sh leaves the hidden manifest alone for five minutes (`is_hidden_by_job`), and restores it if a reset was interrupted.
  */
 export function handVipOver(runtime: Runtime): Step {
@@ -56,7 +56,7 @@ export function handVipOver(runtime: Runtime): Step {
   });
 }
 
-/** Its modification time shows since when it has been hidden. */
+/** Hides keepalived's manifest. Its modification time shows since when it has been hidden. */
 const ASIDE: readonly Change[] = [
   run(
     `Set the modification time of ${KEEPALIVED_MANIFEST}`,
@@ -103,7 +103,7 @@ function isGone({ address }: NonNullable<Vip['held']>): Change {
   );
 }
 
-/** Left by a killed keepalived. */
+/** Removes the VIP that a killed keepalived has left on its interface. */
 function takeOff({ address, device }: NonNullable<Vip['held']>): Change {
   return run(
     `Remove ${address} from ${device}`,

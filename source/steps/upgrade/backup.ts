@@ -41,7 +41,7 @@ import { runsNew } from './master';
 
 /** The files here that `kubeadm upgrade apply` replaces. */
 const REPLACED = [...CONTROL_PLANE_MANIFESTS, KUBELET_CONFIG];
-/** The objects in the cluster that it replaces, as a list for kubectl. */
+/** The objects in the cluster that `kubeadm upgrade apply` replaces, as a list for kubectl. */
 export const KEPT_OBJECTS = `${BEFORE_UPGRADE}/objects.json`;
 
 const note = v.object({
@@ -63,7 +63,7 @@ export function replacedIn(since: string): string {
   return `${KEPT}/${stamp(new Date(since))}-reverted-upgrade`;
 }
 
-/** Keeps a copy there. The first one stays: after an interruption, a part may already have been replaced. */
+/** Keeps a copy of what `undo` replaces. The first copy stays: after an interruption, a part may already have been replaced. */
 export async function keepReplaced(
   host: HostReader,
   path: string,
@@ -174,7 +174,7 @@ export function keep(path: string, merged: string, shown: string): Change {
 /** Annotations that the cluster counts up itself. */
 const COUNTED = /^(deployment\.kubernetes\.io\/|deprecated\.daemonset\.template\.generation$)/;
 
-/** Only what `kubectl replace` needs: the rest is the cluster's own. */
+/** The objects that kubeadm replaces, as a list with only the fields that `kubectl replace` needs. */
 export async function objectsOf(
   host: HostReader,
   here: Upgrade['here'],

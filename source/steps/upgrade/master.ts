@@ -42,7 +42,7 @@ import { awaitAll, withSigner } from '../renewal/control-plane';
 import { restartEtcd } from '../renewal/etcd-pod';
 import { upgradedRecord, type Upgrade } from './upgrade';
 
-const NOTHING = { own: [], change: undefined, due: false, taken: true, awaited: [] } as const;
+const NOTHING = { own: [], change: undefined, pending: false, taken: true, awaited: [] } as const;
 
 /**
  * Stores the files that kubeadm has written here as those of a master, with its address. The DaemonSet there writes them,
@@ -62,26 +62,27 @@ export function upgradeMaster(upgrade: Upgrade, master: Master): Step {
       if (stored === undefined || stored.files.length === 0)
         return { ...NOTHING, own: isHere ? await recordHere(host, upgrade) : [] };
       const change = await changeOf(host, upgrade, master, stored);
-      const away = !isHere && (await whyNotFromHere(host, upgrade, master, requiringApi(host))) !== undefined;
+      const unavailable =
+        !isHere && (await whyNotFromHere(host, upgrade, master, requiringApi(host))) !== undefined;
       // Its files were edited manually, so none is updated: no other component may become newer than its apiserver.
-      if (away && (await runsOld(host, master, settings.kubeVersion))) return NOTHING;
+      if (unavailable && (await runsOld(host, master, settings.kubeVersion))) return NOTHING;
       const node = await askNode(host, apiAccess(here), hostname);
-      const conditions = isHere || away ? [] : runsNew(upgrade, master);
+      const conditions = isHere || unavailable ? [] : runsNew(upgrade, master);
       return {
         own: [],
         change,
-        due: !isStored(stored, change),
+        pending: !isStored(stored, change),
         // The DaemonSet there has written what is stored; true for a master that does not answer.
-        taken: away || hasFiles(node, listOf(change.list).digest),
+        taken: unavailable || hasFiles(node, listOf(change.list).digest),
         awaited: await unmet(host, conditions),
       };
     },
-    plan: ({ own, change, due, taken, awaited }) =>
+    plan: ({ own, change, pending, taken, awaited }) =>
       change === undefined
         ? own
         : [
-            due && awaited.length > 0 ? handVipOver(upgrade, master) : [],
-            due ? storeChange(here, master, change) : [],
+            pending && awaited.length > 0 ? handVipOver(upgrade, master) : [],
+            pending ? storeChange(here, master, change) : [],
             taken ? [] : awaitTaken(master, listOf(change.list).digest, here),
             awaitAll(awaited),
           ],

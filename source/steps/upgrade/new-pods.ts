@@ -11,8 +11,8 @@ import { lackOf } from '../../kubernetes/api/pods-run';
 import type { Upgrade } from './upgrade';
 
 const TIMEOUT_MS = 10 * 60_000;
-/** Neither has a readiness probe, so a container that exits at once is Ready for a moment after each start. */
-const STEADY_MS = 5000;
+/** kube-proxy and flannel have no readiness probe, so a container that exits at once is Ready for a moment after each start. */
+const MIN_READY_MS = 5000;
 
 type DaemonSet = Progress & {
   readonly spec?: {
@@ -67,7 +67,7 @@ function newPodRuns(access: ApiAccess, { metadata, spec }: DaemonSet): Probe {
 function justStarted({ metadata, status }: Pod): string | undefined {
   const since = status?.conditions?.find(({ type }) => type === 'Ready')?.lastTransitionTime ?? '';
   // The clock of its node may be ahead.
-  return Math.abs(Date.now() - Date.parse(since)) < STEADY_MS
+  return Math.abs(Date.now() - Date.parse(since)) < MIN_READY_MS
     ? `${metadata.name} has just started`
     : undefined;
 }

@@ -177,7 +177,7 @@ export function pullPause({ images: { pause } }: Settings, by: Runtime): readonl
       title: 'Pin the pause image',
       probe: async host =>
         (await wanted(host)).length > 0 && !(await host.query(pin.query)).stdout.includes(pin.shows),
-      plan: due => (due ? run(`Pin ${pause}`, pin.command, 60_000, { undo: [] }) : []),
+      plan: unpinned => (unpinned ? run(`Pin ${pause}`, pin.command, 60_000, { undo: [] }) : []),
     }),
   );
 }
@@ -192,7 +192,7 @@ export function awaitMasters(masters: readonly Master[], next: Master): Step {
     id: `upgrade-await-${next.hostname}`,
     title: `Wait for all masters before the kubelet on ${next.hostname} is upgraded`,
     probe: async host => (await unmet(host, healthy)).length === 0,
-    plan: well => (well ? [] : awaitAll(healthy)),
+    plan: areHealthy => (areHealthy ? [] : awaitAll(healthy)),
   });
 }
 
@@ -236,8 +236,8 @@ async function readPackages(host: HostReader, version: string, names: readonly s
   const done = names.filter(name => found.includes(`${name}-${version}`));
   const newer = found.flatMap(one => {
     const [, name = '', present = ''] = /^(\w+)-([\d.]+)$/.exec(one) ?? [];
-    const isDue = names.includes(name) && !done.includes(name);
-    return isDue && compareVersions(present, version) > 0 ? `${name}-${version}` : [];
+    const isPending = names.includes(name) && !done.includes(name);
+    return isPending && compareVersions(present, version) > 0 ? `${name}-${version}` : [];
   });
   return {
     missing: wanted.filter(one => !found.includes(one) && !newer.includes(one)),

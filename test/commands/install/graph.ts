@@ -97,8 +97,17 @@ async function maintenance(record: ClusterRecord): Promise<readonly (readonly [s
   const rest = recordWith(record, masters.slice(0, -1));
   const readd = { ...readdFor(rest, {}), lineup: { ...rest, before: masters, after: rest.masters } };
   const order = { masters: leaving, voters: new Map([['master3', 3]]) };
-  const worker = { settings, hostname: 'node', access: apiAccess(here), started: false, migrated: false };
-  const host = new FakeHost().answer(/^systemctl show /, '');
+  const worker = {
+    settings,
+    hostname: 'node',
+    access: apiAccess(here),
+    started: false,
+    migrated: false,
+    savesEtcd: false,
+    restartsFormer: false,
+    lost: [],
+    otherContainers: [],
+  };
   return [
     ['certs renew, three masters', renewStages(renewal)],
     ['certs renew, without a quorum', renewStages({ ...renewal, blocked: true })],
@@ -107,8 +116,8 @@ async function maintenance(record: ClusterRecord): Promise<readonly (readonly [s
     ),
     ['masters add, two to a single one', additionStages({ ...added, lineup }, true)],
     ['masters remove, one of three', removalStages({ readd, record, order, alive: leaving }, [])],
-    ['runtime migrate, a master', await migrationStages(host, { ...worker, record })],
-    ['runtime migrate, a worker', await migrationStages(host, worker)],
+    ['runtime migrate, a master', migrationStages({ ...worker, record, savesEtcd: true })],
+    ['runtime migrate, a worker', migrationStages(worker)],
   ];
 }
 

@@ -12,7 +12,7 @@ it.each([
 ])("with the containers %j, runtime migrate advises removing docker's data: %s", async (names, advised) => {
   const host = new MigratingHost();
   host.ownDocker = names;
-  const loaded = await nodeSettings(host, {} as Arguments);
+  const loaded = await nodeSettings(host, { external: false });
   if (!('settings' in loaded)) throw new Error(JSON.stringify(loaded.problems));
   const { notes } = await migrateRecipe.work(loaded.settings, host, {} as Arguments);
   expect(notes?.join().includes('/var/lib/docker')).toBe(advised);
@@ -22,7 +22,7 @@ it('runtime migrate names the version of the upgrade that a kubelet lacks', asyn
   const host = new MigratingHost(['master1']);
   host.put(KEPT_KUBEADM_CONFIG, await configurationOf({ vip: '10.0.0.100' }));
   host.packages.set('kubelet', '1.19.16');
-  expect(await nodeSettings(host, {} as Arguments)).toMatchObject({
+  expect(await nodeSettings(host, { external: false })).toMatchObject({
     problems: [{ right: expect.stringContaining('`kube-el7-install upgrade 1.20.2`') as string }],
   });
 });

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { recordOf } from '../../../source/cluster/record/record';
 import { migrationStages } from '../../../source/commands/migrate/stages';
-import { readMigration } from '../../../source/commands/migrate/migration';
+import { examineMigration } from '../../../source/commands/migrate/state';
 import { awaitQuorum } from '../../../source/commands/migrate/steps/pods';
 import { RUNTIME_MIGRATION } from '../../../source/hosts/paths';
 import { answer } from '../../support/http-answer';
@@ -13,7 +13,7 @@ it('a continued migration verifies the cluster without a master that was lost si
   const { settings } = await recordOf(host);
   host.respond(/^https:\/\/10\.0\.0\.3:/, { error: 'connect EHOSTUNREACH' });
   host.respond(/^https:\/\/10\.0\.0\.2:6443\//, { error: 'connect ECONNREFUSED' });
-  const stages = await migrationStages(host, await readMigration(host, settings));
+  const stages = migrationStages(await examineMigration(settings, host));
   const planOf = async (id: string) => {
     const step = stages.flatMap(({ steps }) => steps).find(one => one.id === id);
     return JSON.stringify(step?.plan(await step.probe(host)));

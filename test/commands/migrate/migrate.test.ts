@@ -1,9 +1,9 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import { migrationStages } from '../../../source/commands/migrate/stages';
 import { nodeSettings } from '../../../source/commands/migrate/settings';
-import { readMigration } from '../../../source/commands/migrate/migration';
 import { clients, neighbours, otherRegistries } from '../../../source/commands/migrate/checks';
 import { migrateRecipe } from '../../../source/commands/migrate/recipe';
+import { examineMigration } from '../../../source/commands/migrate/state';
 import { flagsFor } from '../../../source/commands/migrate/steps/pods';
 import { upgradedSettings } from '../../../source/commands/upgrade/settings';
 import type { Step } from '../../../source/engine/step';
@@ -37,9 +37,9 @@ function master(count: 1 | 3): MigratingHost {
 
 /** The steps of `runtime migrate`, as a new process plans them. */
 async function steps(host: MigratingHost, ...words: readonly string[]): Promise<readonly Step[]> {
-  const loaded = await nodeSettings(host, { words } as unknown as Arguments);
+  const loaded = await nodeSettings(host, { runtime: words[0], external: false });
   if (!('settings' in loaded)) throw new Error(JSON.stringify(loaded.problems));
-  const stages = await migrationStages(host, await readMigration(host, loaded.settings));
+  const stages = migrationStages(await examineMigration(loaded.settings, host));
   return stages.flatMap(stage => stage.steps).filter(({ id }) => !OTHERS.test(id));
 }
 
@@ -119,7 +119,7 @@ describe('a worker', () => {
     const host = new MigratingHost();
     await apply(await steps(host), host);
     host.answer(/^ctr namespaces list/, 'moby\n').answer(/^ctr --namespace moby tasks list/, 'a 7 RUNNING\n');
-    const loaded = await nodeSettings(host, { words: ['docker'] } as unknown as Arguments);
+    const loaded = await nodeSettings(host, { runtime: 'docker', external: false });
     if (!('settings' in loaded)) throw new Error(JSON.stringify(loaded.problems));
     const notes = (await migrateRecipe.work(loaded.settings, host, {} as Arguments)).notes?.join(' ');
     expect(notes).toContain('To go back: `kube-el7-install runtime migrate containerd`');
@@ -210,14 +210,14 @@ describe('a master', () => {
   it("is refused if its kubelet does not have the cluster's version", async () => {
     const host = master(3);
     host.packages.set('kubelet', '1.19.16');
-    expect(await nodeSettings(host, {} as Arguments)).toMatchObject({ problems: [{ field: 'kubelet' }] });
+    expect(await nodeSettings(host, { external: false })).toMatchObject({ problems: [{ field: 'kubelet' }] });
   });
 
   it('is not stopped while another etcd member is unhealthy or another node is migrating', async () => {
     const host = master(3);
     const check = async (): Promise<string> => {
       await steps(host);
-      const loaded = await nodeSettings(host, {} as Arguments);
+      const loaded = await nodeSettings(host, { external: false });
       if (!('settings' in loaded)) throw new Error('there are settings');
       return (await neighbours(loaded.settings).run(host))
         .map(({ level, message, fix = '' }) => `${level} ${message} ${fix}`)
@@ -260,13 +260,13 @@ describe('the flags of a kubelet', () => {
 });
 
 it('runtime migrate refuses a host that is not part of a cluster', async () => {
-  const load = nodeSettings(new FakeHost().answer(/./, ''), {} as Arguments);
+  const load = nodeSettings(new FakeHost().answer(/./, ''), { external: false });
   await expect(load).rejects.toThrow('This host is not part of a cluster.');
 });
 
 it('runtime migrate refuses unknown runtimes, and docker for kubelet 1.24', async () => {
   const wrong = async (host: MigratingHost, word: string) => {
-    const loaded = await nodeSettings(host, { words: [word] } as unknown as Arguments);
+    const loaded = await nodeSettings(host, { runtime: word, external: false });
     return 'problems' in loaded ? loaded.problems.map(({ wrong: what }) => what) : [];
   };
   const host = new MigratingHost();
@@ -280,7 +280,7 @@ it('an upgrade to 1.24 asks for runtime migrate while a node still uses docker',
   const text = 'DOCKER_REGISTRY=10.0.0.5:5000\nKUBE_VERSION=1.23.17\n';
   const host = master(1).answer(/^yum .* list kubelet$/, '');
   host.put(RECORD, await configurationOf({ vip: '10.0.0.100', text })).packages.set('kubelet', '1.23.17');
-  const upgrade = () => upgradedSettings(host, { words: ['1.24.17'] } as unknown as Arguments);
+  const upgrade = () => upgradedSettings(host, { version: '1.24.17', external: false });
   expect(await upgrade()).toMatchObject({
     problems: [
       {

@@ -3,12 +3,11 @@ import { nodeSettings } from '../../../source/commands/migrate/settings';
 import { localImages, otherRegistries } from '../../../source/commands/migrate/checks';
 import { KUBELET_SYSCONFIG } from '../../../source/hosts/paths';
 import type { Settings } from '../../../source/inputs/settings';
-import type { Arguments } from '../../../source/installer';
 import { answer } from '../../support/http-answer';
 import { MigratingHost } from './migrating-host';
 
 async function settingsOn(host: MigratingHost): Promise<Settings> {
-  const loaded = await nodeSettings(host, {} as Arguments);
+  const loaded = await nodeSettings(host, { external: false });
   if (!('settings' in loaded)) throw new Error(JSON.stringify(loaded.problems));
   return loaded.settings;
 }

@@ -1,8 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import { readMembership } from '../../../source/cluster/etcd/membership';
-import { departure, stillNeeded } from '../../../source/commands/reset/check';
+import { stillNeeded } from '../../../source/commands/reset/check';
 import { KEPT_KUBEADM_CONFIG, KUBEADM_CONFIG } from '../../../source/hosts/paths';
 import { answer } from '../../support/http-answer';
+import { departure } from './departure';
 import { ResetHost, restoredElsewhere } from './reset-host';
 import { found } from '../../preflight/found';
 

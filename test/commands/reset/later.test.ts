@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
 import { readMembership } from '../../../source/cluster/etcd/membership';
 import { resetRecipe } from '../../../source/commands/reset/recipe';
-import { departure } from '../../../source/commands/reset/check';
 import { deleteNode } from '../../../source/steps/teardown/leave';
 import { settings as settingsOf } from '../../inputs/load-settings';
 import { apply } from '../../support/apply';
 import { given } from '../../run/ports';
+import { departure } from './departure';
 import { KEPT, reset, ResetHost, resetSteps } from './reset-host';
 
 const LATER = new Date('2027-03-01T09:00:00Z');

@@ -2,7 +2,6 @@ import { describe, expect, it } from 'vitest';
 import { readMembership } from '../../../source/cluster/etcd/membership';
 import { resetNotes } from '../../../source/commands/reset/stages';
 import type { Keeping } from '../../../source/steps/teardown/kept';
-import { departure } from '../../../source/commands/reset/check';
 import { clearState } from '../../../source/steps/teardown/clear';
 import {
   ADMIN_KUBECONFIG,
@@ -14,6 +13,7 @@ import {
 import { dockerRuntime } from '../../../source/runtime/docker';
 import { settings } from '../../inputs/load-settings';
 import { apply } from '../../support/apply';
+import { departure } from './departure';
 import { KEPT, reset, ResetHost, resetSteps, restoredElsewhere } from './reset-host';
 
 /** What a reset leaves, apart from what it keeps. */

@@ -52,7 +52,7 @@ function settingsIn(loaded: Loaded): Settings {
 
 it("an upgrade keeps the site's images of flannel and tiller, and does not apply flannel again", async () => {
   const host = master2();
-  const settings = settingsIn(await upgradedSettings(host, given('1.20.15')));
+  const settings = settingsIn(await upgradedSettings(host, { version: '1.20.15', external: false }));
   expect(settings.images).toMatchObject(OWN);
   const { stages } = await upgradeRecipe.work(settings, host, given('1.20.15'));
   expect(stages.flatMap(({ steps }) => steps.map(({ id }) => id))).not.toContain('flannel');
@@ -62,13 +62,15 @@ it("an upgrade does not replace the site's flannel with the default because the 
   const host = master2();
   let late = 1;
   host.respond(({ url }) => url.endsWith('/kube-flannel-ds') && late-- > 0, answer(429));
-  expect(settingsIn(await upgradedSettings(host, given('1.20.15'))).images).toMatchObject(OWN);
+  expect(
+    settingsIn(await upgradedSettings(host, { version: '1.20.15', external: false })).images,
+  ).toMatchObject(OWN);
 });
 
 it("runtime migrate uses the site's addon images, except one that is named by digest", async () => {
   const node = (image?: string) => master2(image).answer('kubelet --version', 'Kubernetes v1.20.2\n');
-  expect(settingsIn(await nodeSettings(node(), given())).images).toMatchObject(OWN);
-  const pinned = settingsIn(await nodeSettings(node('r.example/flannel@sha256:ab'), given()));
+  expect(settingsIn(await nodeSettings(node(), { external: false })).images).toMatchObject(OWN);
+  const pinned = settingsIn(await nodeSettings(node('r.example/flannel@sha256:ab'), { external: false }));
   expect(pinned.images.flannel).toMatch(/\/flannel:v0\.14\.0$/);
 });
 
@@ -102,7 +104,7 @@ it.each([
     .respond(/\/api\/v1\/nodes$/, json({ items }))
     .respond(/component%3Detcd$/, json({ items: pods }))
     .respond(/:6443\/version$/, json({ gitVersion: 'v1.22.17' }));
-  const settings = settingsIn(await upgradedSettings(host, given('1.22.17')));
+  const settings = settingsIn(await upgradedSettings(host, { version: '1.22.17', external: false }));
   const { stages } = await upgradeRecipe.work(settings, host, given('1.22.17'));
   const ids = stages.flatMap(({ steps }) => steps.map(({ id }) => id));
   expect(ids.filter(id => /^(upgrade-(save|etcd-.*)|lease)$/.test(id))).toEqual(left);
@@ -111,7 +113,8 @@ it.each([
 
 it("an upgrade does not need tiller's image after the site has deleted tiller", async () => {
   const host = master2();
-  const needsIt = async () => settingsIn(await upgradedSettings(host, given('1.20.15'))).tiller;
+  const needsIt = async () =>
+    settingsIn(await upgradedSettings(host, { version: '1.20.15', external: false })).tiller;
   expect(await needsIt()).toBe(true);
   host.objects.delete('/apis/apps/v1/namespaces/kube-system/deployments/tiller-deploy');
   expect(await needsIt()).toBe(false);

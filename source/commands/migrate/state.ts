@@ -1,0 +1,48 @@
+import { etcdHealthy, etcdRequest } from '../../cluster/access';
+import { isMet } from '../../engine/condition';
+import type { HostReader } from '../../engine/host';
+import { stopsWith } from '../../hosts/ask';
+import type { Master } from '../../inputs/master';
+import type { Settings } from '../../inputs/settings';
+import { formerRuntime, runtimeOf } from '../../runtime';
+import { readMigration, type Migration } from './migration';
+
+/** All that the plan of a migration depends on. */
+export interface MigrateState extends Migration {
+  /** Whether a snapshot is saved first: on a master, unless an interrupted run has stopped etcd. */
+  readonly savesEtcd: boolean;
+  /** A restart of the selected runtime restarts the former one, too. */
+  readonly restartsFormer: boolean;
+  /** The masters that were lost since an interrupted run. The run continues without them. */
+  readonly lost: readonly Master[];
+  /** The former runtime's containers that belong to no pod. */
+  readonly otherContainers: readonly string[];
+}
+
+export async function examineMigration(settings: Settings, host: HostReader): Promise<MigrateState> {
+  const migration = await readMigration(host, settings);
+  const { record, started, migrated } = migration;
+  if (migrated && !started)
+    return { ...migration, savesEtcd: false, restartsFormer: false, lost: [], otherContainers: [] };
+  const runtime = runtimeOf(settings);
+  const former = formerRuntime(runtime);
+  return {
+    ...migration,
+    savesEtcd:
+      record !== undefined &&
+      !migrated &&
+      (!started || (await isMet(host, etcdHealthy('', record.here.address)))),
+    restartsFormer: await stopsWith(host, former.name, runtime.unit),
+    lost: record !== undefined && started ? await unreachable(host, settings.others) : [],
+    // containerd has no spare units, and is never disabled: docker may need it, and its data.
+    otherContainers: former.spareUnits.length > 0 ? await former.containers.others(host) : [],
+  };
+}
+
+/** Asks etcd's peer port, which answers without the API or a quorum. */
+async function unreachable(host: HostReader, masters: readonly Master[]): Promise<readonly Master[]> {
+  const answers = await Promise.all(
+    masters.map(({ address }) => host.request(etcdRequest(address, '/version', { port: 'peers' }))),
+  );
+  return masters.filter((_, at) => 'error' in (answers[at] ?? {}));
+}

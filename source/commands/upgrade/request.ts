@@ -1,0 +1,10 @@
+import type { Arguments } from '../../installer';
+
+export interface UpgradeRequest {
+  /** As given. Without it: the bundle's version, or the newest patch release in the yum repositories. */
+  readonly version?: string | undefined;
+  /** Whether the public sources of packages are used. */
+  readonly external: boolean;
+  /** Present if the other nodes' kubelets are upgraded over ssh. */
+  readonly ssh?: Arguments['ssh'];
+}

@@ -1,0 +1,33 @@
+import { withAddonImages } from '../../cluster/record/addon-images';
+import { rotationPhase } from '../../cluster/certificates/authorities';
+import type { HostReader } from '../../engine/host';
+import type { Master } from '../../inputs/master';
+import type { Settings } from '../../inputs/settings';
+import type { Upgrade } from '../../steps/upgrade/upgrade';
+import { lostMasters } from '../../steps/upgrade/lost-masters';
+import { apiHost, nodesOf } from '../../steps/upgrade/api';
+import { withEtcdCheck, withEtcdLeft } from '../../steps/upgrade/master';
+import { withFlannelLeft } from '../../steps/upgrade/move-flannel';
+import { startedWith } from './settings';
+import { recordOf } from '../../cluster/record/record';
+import { reportsContainerd } from '../../kubernetes/masters/node';
+
+export interface UpgradeState {
+  readonly upgrade: Upgrade;
+  /** The masters that cannot be upgraded from here. */
+  readonly lost: readonly Master[];
+}
+
+/** Reads the cluster's present version, and what an unfinished upgrade has left to do. */
+export async function examineUpgrade(settings: Settings, host: HostReader): Promise<UpgradeState> {
+  const api = await apiHost(host);
+  const record = await withAddonImages(api, await recordOf(host));
+  const nodes = await nodesOf(host, record);
+  const onContainerd = nodes.filter(reportsContainerd).map(({ metadata }) => metadata.name);
+  const rotates = (await rotationPhase(host)) !== undefined;
+  const from = { before: record.settings, startedWith: startedWith(record, nodes), onContainerd, rotates };
+  const upgrade = await withEtcdLeft(api, await withFlannelLeft(api, { ...record, ...from, settings }));
+  const lost = await lostMasters(host, upgrade);
+  // With a lost master, etcd stays as it is, and etcdctl would wait minutes for that member.
+  return { upgrade: lost.length > 0 ? upgrade : await withEtcdCheck(host, upgrade), lost };
+}
