@@ -81,6 +81,16 @@ export async function findSources(
   };
 }
 
+/** The source of a restore: the one with the id `named`, or else the newest of this cluster. */
+export function sourceOf(
+  { sources = [] }: Partial<Pick<FoundSources, 'sources'>>,
+  named: string | undefined,
+): RestoreSource | undefined {
+  return sources.find(({ id, foreign, mustBeNamed }) =>
+    named === undefined ? !foreign && !mustBeNamed : id === named,
+  );
+}
+
 /** Verifies the named snapshot, and then the others on this host, the latest first. Each is read completely, several times. */
 async function verified(
   host: HostReader,

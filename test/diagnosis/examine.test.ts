@@ -1,11 +1,10 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import type { Arguments } from '../../source/installer';
-import { verdictCheck } from '../../source/commands/readd/check';
 import { examine } from '../../source/diagnosis/examine';
-import { recoveryWork } from '../../source/commands/readd/recipe';
 import { installed, type Installed } from '../commands/readd/installed';
 import { ReaddHost } from '../commands/readd/readd-host';
 import { FakeHost } from '../support/fake-host';
+import { verdictCheck, recoveryWork } from '../commands/readd/recovery';
 
 const RECORDED = '/var/lib/kube-el7-install/etcd-cluster-id';
 

@@ -1,12 +1,12 @@
 import { beforeAll, expect, it } from 'vitest';
 import { examineCluster } from '../../source/commands/doctor';
 import { members } from '../../source/commands/doctor/examinations/members';
-import { settled } from '../../source/commands/readd/check';
 import { examine } from '../../source/diagnosis/examine';
 import { ETCD_CLUSTER_MANIFEST, ETCD_HEALTH_CHECK, ETCD_MEMBER, RESTORE } from '../../source/hosts/paths';
 import { certified } from '../commands/certs/certified';
 import type { Installed } from '../commands/readd/installed';
 import { ReaddHost } from '../commands/readd/readd-host';
+import { settled } from '../../source/commands/readd/examine';
 
 const DROPPED = { error: 'no answer within 5 s' };
 const NO_ROUTE = { error: 'connect EHOSTUNREACH 10.0.0.2:2381' };

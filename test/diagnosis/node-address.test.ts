@@ -1,13 +1,12 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { examine } from '../../source/diagnosis/examine';
-import { verdictCheck } from '../../source/commands/readd/check';
 import { readRecord } from '../../source/cluster/record/record';
-import { recoveryWork } from '../../source/commands/readd/recipe';
 import { internalAddress } from '../../source/kubernetes/masters/node';
 import { readdOut } from '../../source/steps/masters/remove-member';
 import { KEPT_KUBEADM_CONFIG, KUBEADM_CONFIG } from '../../source/hosts/paths';
 import { installed, type Installed } from '../commands/readd/installed';
 import { ReaddHost } from '../commands/readd/readd-host';
+import { verdictCheck, recoveryWork } from '../commands/readd/recovery';
 
 const GIVEN = { command: 'readd-member' } as never;
 const SECOND_CARD = '172.16.0.3';

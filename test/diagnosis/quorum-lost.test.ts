@@ -1,12 +1,12 @@
 import { beforeAll, describe, expect, it, vi } from 'vitest';
 import type { Arguments } from '../../source/installer';
-import { sourceOf, verdictCheck } from '../../source/commands/readd/check';
 import { examine } from '../../source/diagnosis/examine';
-import { recoveryWork } from '../../source/commands/readd/recipe';
 import { templateText } from '../../source/kubernetes/templates';
 import { openedWith } from '../commands/restore/stored-secret';
 import { installed, type Installed } from '../commands/readd/installed';
 import { ReaddHost } from '../commands/readd/readd-host';
+import { sourceOf } from '../../source/snapshots/sources';
+import { verdictCheck, recoveryWork } from '../commands/readd/recovery';
 
 const RESTORE = '/var/lib/kube-el7-install/restore.json';
 const SNAPSHOT = '/root/20261125T175223Z.db';
@@ -176,7 +176,7 @@ describe('if the quorum is lost', () => {
       verdict: 'quorum-lost',
       summary: 'A restore of etcd was started here, and is not finished.',
     });
-    expect(found && sourceOf(found, given({ snapshot: SNAPSHOT }))?.revision).toBe(500);
-    expect(found && sourceOf(found, given({ snapshot: '/root/none.db' }))).toBeUndefined();
+    expect(found && sourceOf(found, SNAPSHOT)?.revision).toBe(500);
+    expect(found && sourceOf(found, '/root/none.db')).toBeUndefined();
   });
 });

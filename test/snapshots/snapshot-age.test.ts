@@ -1,11 +1,9 @@
 import { beforeAll, expect, it } from 'vitest';
 import { recordOf, type ClusterRecord } from '../../source/cluster/record/record';
 import { ageFindings } from '../../source/commands/readd/check';
-import { restoreWork } from '../../source/commands/readd/recipe';
 import { restoreSecrets } from '../../source/steps/restore/secrets';
 import { ageNotes } from '../../source/snapshots/snapshot-age';
 import { APISERVER_MANIFEST, CLUSTER_CA, RESTORE } from '../../source/hosts/paths';
-import type { Arguments } from '../../source/installer';
 import { keyOf } from '../../source/kubernetes/masters/files';
 import { perform } from '../support/apply';
 import { planOf } from '../steps/node/el7';
@@ -13,6 +11,7 @@ import type { Installed } from '../commands/readd/installed';
 import { openedWith, stored } from '../commands/restore/stored-secret';
 import { certified } from '../commands/certs/certified';
 import { RenewHost } from '../commands/certs/renew-host';
+import { restoreWork } from '../commands/readd/recovery';
 
 let present: Installed;
 let earlier: Installed;
@@ -47,8 +46,7 @@ function withSnapshot(version: string, saved = present, files = present): RenewH
 
 async function workOn(host: RenewHost, record?: ClusterRecord) {
   const sources = [{ id: '/a.db', revision: 1, time: '', bytes: 1, loss: '' }];
-  const args = { snapshot: '/a.db', acceptDataLoss: true } as Arguments;
-  return restoreWork(host, record ?? (await recordOf(host)), { summary: '', sources }, args);
+  return restoreWork(host, record ?? (await recordOf(host)), sources, '/a.db');
 }
 
 async function notesFor(...snapshot: Parameters<typeof withSnapshot>): Promise<string> {
@@ -115,7 +113,7 @@ it('a continued restore still has the instructions for the version, the CA and r
   };
   for (const change of await begin()) if (change.kind === 'write') await perform(change, host);
   expect([host.text(RESTORE), await begin()]).toEqual([expect.stringContaining('/a.db'), []]);
-  const summary = await (await workOn(host)).summarize?.();
+  const summary = await (await workOn(host)).summarize?.(host);
   expect(summary?.notes.join(' ')).toMatch(/upgrade 1\.20\.2.*restart all pods.*masters remove master4/);
 });
 
@@ -137,7 +135,7 @@ it.each([
   const vip = { endpoint: 'api.lab', addresses: [], carrier, routerId: 1, vrrpVersion: 3 } as const;
   const settings = { ...record.settings, vip, others: record.settings.others.slice(0, lost) };
   const work = await workOn(host, { ...record, settings });
-  const all = [work.notes, (await work.summarize?.())?.notes];
+  const all = [work.notes, (await work.summarize?.(host))?.notes];
   const note = /load balancer's targets now/;
   expect(all.map(notes => note.test(String(notes)))).toEqual([says, says]);
 });

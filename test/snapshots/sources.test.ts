@@ -3,8 +3,7 @@ import { mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
-import { sourceOf } from '../../source/commands/readd/check';
-import { findSources } from '../../source/snapshots/sources';
+import { findSources, sourceOf } from '../../source/snapshots/sources';
 import type { CertificateSpec } from '../../source/engine/change';
 import { makeCertificate } from '../../source/pki/make';
 import { recorded, recordOf } from '../diagnosis/recorded';
@@ -132,8 +131,8 @@ describe('the search for restore sources', () => {
       const { sources, rejected } = await findSources(host, host.record);
       expect(sources.map(({ id }) => id)).toEqual([SNAPSHOT]);
       // Unless etcd has refused the data, it may be whole, and newer than the snapshot.
-      expect(sourceOf({ sources }, {}) === undefined).toBe(outcome.code !== 7);
-      expect(sourceOf({ sources }, { snapshot: SNAPSHOT })?.id).toBe(SNAPSHOT);
+      expect(sourceOf({ sources }, undefined) === undefined).toBe(outcome.code !== 7);
+      expect(sourceOf({ sources }, SNAPSHOT)?.id).toBe(SNAPSHOT);
       expect(sources[0]?.loss).toContain(
         "at least 400 changes, because this host's own etcd has revision 900",
       );
@@ -251,8 +250,8 @@ describe('the search for restore sources', () => {
       undefined,
     ]);
     const alone = { sources: found.sources.slice(2) };
-    expect(sourceOf(alone, {})).toBeUndefined();
-    expect(sourceOf(alone, { snapshot: '/root/other.db' })?.revision).toBe(7000);
+    expect(sourceOf(alone, undefined)).toBeUndefined();
+    expect(sourceOf(alone, '/root/other.db')?.revision).toBe(7000);
   });
 
   it('rejects a directory with another reason than a missing file', async () => {

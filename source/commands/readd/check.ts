@@ -1,4 +1,3 @@
-import { setTimeout as delay } from 'node:timers/promises';
 import { apiAccess } from '../../cluster/access';
 import { admission } from '../../cluster/causes/admission';
 import { duplicateNodes } from '../../cluster/network/duplicate-nodes';
@@ -10,47 +9,30 @@ import { storedVersions } from '../../cluster/record/stored-versions';
 import { caution, check, refusing, warning, type Check, type Finding } from '../../engine/check';
 import type { HostReader } from '../../engine/host';
 import { listed } from '../../engine/format';
-import {
-  noSourceText,
-  OWN,
-  type Diagnosis,
-  type ExaminedMember,
-  type RestoreSource,
-} from '../../cluster/diagnosis';
+import { noSourceText, OWN, type Diagnosis, type ExaminedMember } from '../../cluster/diagnosis';
 import { neededFiles } from '../../preflight/needed-files';
 import { noRoomForMember } from '../../steps/etcd/transfer';
 import { newMember } from '../../steps/etcd/member-addition';
 import { ageNotes } from '../../snapshots/snapshot-age';
-import { examine } from '../../diagnosis/examine';
+import { sourceOf } from '../../snapshots/sources';
 import { silentKubelets } from '../../steps/masters/kubelets';
 import { readdOf, type Readd } from '../../steps/masters/replacement';
-
-const PAUSE_MS = 3000;
-
-/** The operator's choices for the repair, from the flags. */
-interface ReaddFlags {
-  /** The source of a restore: a file, or the id of a source. */
-  readonly snapshot?: string | undefined;
-  readonly acceptDataLoss?: boolean | undefined;
-  readonly yes?: boolean | undefined;
-  readonly giveUpRestore?: boolean | undefined;
-  /** The selected masters; all if none was named. */
-  readonly words?: readonly string[] | undefined;
-}
+import { PAUSE_MS, settled } from './examine';
+import type { ReaddRequest } from './request';
 
 /**
  * The diagnosis as a preflight check. If no repair is possible, it is fatal and says what would help. It waits for a
  * host that has just joined.
  */
-export function verdictCheck(flags: ReaddFlags, pauseMs = PAUSE_MS): Check {
+export function verdictCheck(request: ReaddRequest, pauseMs = PAUSE_MS): Check {
   return check('recovery', 'etcd (waits up to 3 min)', async host => {
-    const diagnosis = await settled(host, flags, pauseMs);
+    const diagnosis = await settled(host, request, pauseMs);
     if (diagnosis === undefined) return [];
     return [
-      await ageFindings(host, diagnosis, flags),
+      await ageFindings(host, diagnosis, request),
       await duplicateFindings(host, diagnosis),
       diagnosis.members.map(memberFinding),
-      verdictFinding(diagnosis, flags),
+      verdictFinding(diagnosis, request),
       diagnosis.readd.length === 0 ? [] : await replacementFindings(host, diagnosis, pauseMs),
     ];
   });
@@ -88,14 +70,14 @@ async function siteFindings(host: HostReader, { settings, here, due }: Readd): P
   return (await Promise.all([...edits, ...others])).flat().filter(({ level }) => level !== 'ok');
 }
 
-/** With --yes, nobody could react to them, and opening the snapshot once more would only delay the restore. */
+/** Warns about the snapshot's version and CA. With --yes, nobody could react, and opening the snapshot once more would only delay the restore. */
 export async function ageFindings(
   host: HostReader,
   diagnosis: Pick<Diagnosis, 'sources'>,
-  flags: ReaddFlags,
+  request: ReaddRequest,
 ): Promise<readonly Finding[]> {
-  const { id = OWN } = sourceOf(diagnosis, flags) ?? {};
-  if (id === OWN || flags.acceptDataLoss !== true || flags.yes === true) return [];
+  const { id = OWN } = sourceOf(diagnosis, request.source) ?? {};
+  if (id === OWN || request.acceptDataLoss !== true || request.yes === true) return [];
   const notes = await ageNotes(host, await recordOf(host), id);
   return notes.map(note => caution(note, 'Choose another source, or continue with this one.'));
 }
@@ -117,34 +99,19 @@ async function roomFindings(host: HostReader, { steady, due }: Readd): Promise<r
   return reports.flatMap(report => (report === undefined ? [] : refusing(report)));
 }
 
-/** Examines etcd's members, and repeats that while the state may improve by itself. */
-export async function settled(
-  host: HostReader,
-  { snapshot, words, acceptDataLoss }: ReaddFlags,
-  pauseMs = PAUSE_MS,
-): Promise<Diagnosis | undefined> {
-  for (let waitedMs = 0; ; waitedMs += pauseMs) {
-    const diagnosis = await examine(host, snapshot, words, { chosen: acceptDataLoss === true });
-    // That ends by itself, and the members then still need their time, as for an election.
-    if (diagnosis?.justBooted === true) waitedMs = 0;
-    else if (waitedMs >= (diagnosis?.retryForS ?? 0) * 1000) return diagnosis;
-    await delay(pauseMs);
-  }
-}
-
 function memberFinding({ name, address, role, condition, detail }: ExaminedMember): Finding {
   const message = `${name} (${address}), ${role === 'none' ? 'not a member' : role}: ${detail}`;
   if (condition === 'well') return { level: 'ok', message };
   return { level: 'warning', message, fix: 'The diagnosis below says what to do.' };
 }
 
-function verdictFinding(diagnosis: Diagnosis, flags: ReaddFlags): Finding {
+function verdictFinding(diagnosis: Diagnosis, request: ReaddRequest): Finding {
   const { verdict, summary, hint = '', quorum, cluster } = diagnosis;
   const message = [summary, ...(quorum.length === 0 ? [] : [`Quorum: ${quorum.join('; ')}.`])].join(' ');
-  if (flags.giveUpRestore === true) return givingUp(diagnosis);
+  if (request.giveUpRestore === true) return givingUp(diagnosis);
   switch (verdict) {
     case 'give-up':
-      return flags.acceptDataLoss === true
+      return request.acceptDataLoss === true
         ? { level: 'fatal', message, fix: OTHERS_THERE }
         : givingUp(diagnosis);
     case 'whole':
@@ -152,13 +119,13 @@ function verdictFinding(diagnosis: Diagnosis, flags: ReaddFlags): Finding {
     case 'readd':
       return { level: 'ok', message };
     case 'quorum-lost':
-      return flags.acceptDataLoss === true && sourceOf(diagnosis, flags) !== undefined
+      return request.acceptDataLoss === true && sourceOf(diagnosis, request.source) !== undefined
         ? {
             level: 'warning',
             message,
             fix: `${cluster} is restored from the remaining data, as confirmed with --accept-data-loss.`,
           }
-        : { level: 'fatal', message, fix: `${hint} ${restoreHint(diagnosis, flags)}` };
+        : { level: 'fatal', message, fix: `${hint} ${restoreHint(diagnosis, request)}` };
     default:
       return { level: 'fatal', message, fix: hint };
   }
@@ -181,22 +148,12 @@ function givingUp({ summary, mayGiveUp, willDo, verdict }: Diagnosis): Finding {
       };
 }
 
-/** The source of the restore: the named one, or else the newest of this cluster. */
-export function sourceOf(
-  { sources = [] }: Pick<Diagnosis, 'sources'>,
-  { snapshot }: ReaddFlags,
-): RestoreSource | undefined {
-  return sources.find(({ id, foreign, mustBeNamed }) =>
-    snapshot === undefined ? !foreign && !mustBeNamed : id === snapshot,
-  );
-}
-
-function restoreHint(diagnosis: Diagnosis, flags: ReaddFlags): string {
+function restoreHint(diagnosis: Diagnosis, request: ReaddRequest): string {
   const { sources = [] } = diagnosis;
   if (sources.length === 0) return noSourceText(diagnosis);
-  const chosen = sourceOf(diagnosis, flags);
-  if (chosen === undefined && flags.snapshot !== undefined)
-    return `${flags.snapshot} is not a usable snapshot.`;
+  const chosen = sourceOf(diagnosis, request.source);
+  if (chosen === undefined && request.source !== undefined)
+    return `${request.source} is not a usable snapshot.`;
   const listed = sources.map(
     ({ id, revision, time, loss }) => `${id}: revision ${revision}, ${time}. ${loss}`,
   );

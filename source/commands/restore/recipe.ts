@@ -1,24 +1,37 @@
-import type { Arguments, Recipe } from '../../installer';
-import { rebuildRecipe } from './rebuild';
-import { recordedSettings } from '../../cluster/record/record';
+import { recordedSettings, recordOf } from '../../cluster/record/record';
 import { otherRun } from '../../preflight/other-run';
+import { root } from '../../preflight/root';
 import { noRotation } from '../../preflight/rotation';
-import { rollBackCheck, rollBackWork } from '../../steps/restore/roll-back';
+import { system } from '../../preflight/system';
+import { recipe } from '../../run/recipe';
+import { examineRestore, planRestore, type RestoreState } from '../../steps/restore/planner';
+import { rollBackCheck } from '../../steps/restore/roll-back-check';
+import { examineLostCluster, newHostSettings } from './new-host';
+import type { SnapshotRestoreRequest } from './request';
 
-/** `snapshot restore --roll-back-data`: takes a cluster that has its quorum back to a snapshot. */
-export const rollBackRecipe: Recipe & Required<Pick<Recipe, 'settings'>> = {
-  command: 'snapshot restore',
-  settings: recordedSettings,
-  checks: (_, __, args) => [otherRun, noRotation, rollBackCheck(args, () => ({ path: args.snapshot ?? '' }))],
-  work: (_, host, args) => rollBackWork(host, { path: args.snapshot ?? '' }),
-};
+const command = 'snapshot restore';
 
-const meant = ({ rollBackData }: Arguments) => (rollBackData === true ? rollBackRecipe : rebuildRecipe);
-
-/** The two restores that are not readd-member's: of a cluster that has its quorum, and of one that has lost all masters. */
-export const restoreRecipe: Recipe = {
-  command: 'snapshot restore',
-  settings: (host, args, inputs) => meant(args).settings(host, args, inputs),
-  checks: (settings, others, args) => meant(args).checks(settings, others, args),
-  work: (settings, host, args) => meant(args).work(settings, host, args),
-};
+/** Rolls a cluster back, or creates one of its lost masters on a new host. A lost quorum is restored by readd-member's recipe. */
+export const restoreRecipe = recipe<SnapshotRestoreRequest, RestoreState>({
+  command,
+  request: ({ rollBackData, snapshot = '', yes, planOnly, acceptDataLoss }) => ({
+    kind: rollBackData === true ? 'roll-back' : 'new-host',
+    snapshotPath: snapshot,
+    consent: { yes, planOnly, acceptDataLoss },
+  }),
+  settings: (host, request, inputs) =>
+    request.kind === 'roll-back'
+      ? recordedSettings(host, { command })
+      : newHostSettings(host, request, inputs),
+  async examine(settings, host, request) {
+    const { kind, snapshotPath } = request;
+    return kind === 'roll-back'
+      ? examineRestore(host, await recordOf(host), { kind, snapshotPath })
+      : examineLostCluster(settings, host, request);
+  },
+  checks: (_, { kind, snapshotPath, consent }) =>
+    kind === 'roll-back'
+      ? [otherRun, noRotation, rollBackCheck(consent, () => ({ kind, snapshotPath }))]
+      : [root, system],
+  plan: planRestore,
+});

@@ -3,7 +3,7 @@ import type { HostReader } from '../../engine/host';
 import { sequence } from '../../engine/schedule';
 import type { Recipe, Arguments } from '../../installer';
 import { runtimeOf } from '../../runtime';
-import { rollBackCheck } from '../../steps/restore/roll-back';
+import { rollBackCheck } from '../../steps/restore/roll-back-check';
 import { backWork, snapshotBefore } from '../../steps/upgrade/revert';
 import { forgetBefore } from '../../steps/upgrade/backup';
 import { undoNotes, undoStages } from './stages';

@@ -2,11 +2,8 @@ import { apiAccess } from '../../cluster/access';
 import { runningVersions, type Running } from '../../cluster/record/control-plane-version';
 import type { RestoreSource } from '../../cluster/diagnosis';
 import { memberStatus } from '../../cluster/etcd/answers';
-import { manifestFault } from '../../cluster/record/manifest-edits';
-import { etcdMembers } from '../../cluster/observers/etcd-members';
-import { recordOf, type ClusterRecord } from '../../cluster/record/record';
+import { type ClusterRecord } from '../../cluster/record/record';
 import { readStored } from '../../cluster/record/stored';
-import { check, fatal, ok, refusing, warning, type Check } from '../../engine/check';
 import type { FailureReport } from '../../engine/failure';
 import { stamp } from '../../engine/format';
 import type { HostReader } from '../../engine/host';
@@ -15,8 +12,7 @@ import { sequence } from '../../engine/schedule';
 import type { Step } from '../../engine/step';
 import { readText } from '../../hosts/ask';
 import { ETCD_INIT_HIDDEN, UPGRADE_NOTE } from '../../hosts/paths';
-import { namesOf } from '../../inputs/master';
-import type { Work } from '../../installer';
+import { namesOf, type Master } from '../../inputs/master';
 import { WAITING_KIND } from '../../kubernetes/etcd/manifests';
 import { TAKEN_BACK_KEY } from '../../kubernetes/masters/secret';
 import { latestVersion } from '../../versions/table';
@@ -24,12 +20,10 @@ import { noRoomForSnapshot } from '../../cluster/disk-space';
 import { isFresh } from '../etcd/snapshot';
 import { endLease, takeLease } from '../shared/lease';
 import { ownEtcd } from '../etcd/own-etcd';
-import { lacksKubelet, removalOf, type Planned } from '../masters/removal';
+import { lacksKubelet, removalOf, type Planned, type Removal } from '../masters/removal';
 import { leaveEtcd } from '../masters/leave';
 import { survey } from '../../diagnosis/survey';
 import { readdOut } from '../masters/remove-member';
-import { summaryOf } from '../verify/summary';
-import { restoreStages } from './stages';
 import {
   attemptFor,
   continuedBy,
@@ -39,98 +33,73 @@ import {
   type Attempt,
 } from '../../snapshots/attempt';
 import { controlPlaneOn, snapshot, timeOf } from '../../snapshots/data';
-import { laterNodes, laterNodesNotes } from './later-nodes';
-import { fitOf } from './fit';
+import { laterNodesNotes } from './later-nodes';
 import { snapshotSource } from '../../snapshots/sources';
 import { awaitApiservers, lackOfRoom } from './keep';
 import { restoreNotes } from './start';
+import type { Refusal } from './refusal';
+import type { RollBackRequest } from './request';
+import type { RestoreAdditions } from './stages';
 
-/** The snapshot to go back to. */
-export interface Target {
-  readonly path: string;
-  /** With `undo`: the version of the upgrade that the same run reverts first. */
-  readonly reverted?: string;
-}
-
-/** What the operator has agreed to with flags. */
-export interface Consent {
-  readonly yes: boolean;
-  readonly planOnly?: true | undefined;
-  readonly acceptDataLoss?: true | undefined;
-}
-
-interface RollBack {
+/** A cluster that has its quorum, and the snapshot that it goes back to. */
+export interface RollBack {
+  readonly kind: 'roll-back';
+  readonly command: NonNullable<Attempt['rollsBack']>;
   readonly record: ClusterRecord;
   readonly source: RestoreSource;
   readonly attempt: Attempt;
-  /** The steps that remove all other members; empty if this host's member has already been stopped. */
-  readonly shrink: readonly Step[];
+  /** An interrupted run has begun to stop etcd and the control plane here. */
+  readonly stopped: boolean;
+  /** Absent for a single master, and if this host's member has already been stopped. */
+  readonly shrink?: Shrink;
+  /** The effect on the quorum, and what is not saved. */
+  readonly notes: readonly string[];
 }
 
-/**
- * Shows the loss and the effect on the quorum. Refuses a snapshot that does not fit the cluster.
- * `targetOf` may find none, if another check says why.
- */
-export function rollBackCheck(
-  { yes, planOnly, acceptDataLoss }: Consent,
-  targetOf: (host: HostReader) => Target | undefined | Promise<Target | undefined>,
-): Check {
-  return check('roll-back', "etcd's data", async host => {
-    const target = await targetOf(host);
-    if (target === undefined) return [];
-    const edit = await manifestFault(host);
-    if (edit !== undefined) return fatal(edit.message, edit.hint);
-    const { path } = target;
-    const planned = await planRollBack(host, target);
-    if ('refusal' in planned) return refusing(planned.refusal);
-    const { record, source, notes } = planned;
-    const loss = `etcd goes back to ${path}. ${source.loss}`;
-    return [
-      (await hasStopped(host))
-        ? []
-        : [await fitOf(host, record, path), await laterNodes(host, record, source)],
-      notes.map(ok),
-      yes && planOnly !== true && acceptDataLoss !== true
-        ? fatal(loss, 'If that is intended, add --accept-data-loss.')
-        : warning(
-            loss,
-            'No action is needed if that is intended. The present data is moved aside, not deleted.',
-          ),
-    ];
-  });
+/** The removal of all other members from etcd. */
+interface Shrink {
+  readonly removal: Removal;
+  /** The masters that can be told to stop their etcd. One that is off gets that instruction from the restored cluster. */
+  readonly reachable: readonly Master[];
 }
 
 /**
  * Removes all other members from etcd, one at a time, and then restores the snapshot as after a lost quorum. Removed members
  * never form a quorum again, so the other hosts can stay on. `readd-member` adds them afterwards.
  */
-export async function rollBackWork(host: HostReader, target: Target): Promise<Work> {
-  const planned = await planRollBack(host, target);
-  if ('refusal' in planned) {
-    const { message, hint = '' } = planned.refusal;
-    return { stages: [], refused: planned.refusal, notes: [`${message} ${hint}`] };
-  }
-  const { record, source, attempt, shrink, notes } = planned;
+export function planRollBack({
+  command,
+  record,
+  source,
+  attempt,
+  shrink,
+  notes,
+}: RollBack): RestoreAdditions {
   const { settings, here } = record;
-  const taken = takeLease(record, commandOf(target)).map(one => ({ ...one, id: 'roll-back-lease' }));
+  const taken = takeLease(record, command).map(one => ({ ...one, id: 'roll-back-lease' }));
   // The lease is stored in the data that is replaced, so it is released first.
-  const beforeStop = shrink.length === 0 ? [] : sequence(taken, shrink, endLease(record));
+  const beforeStop =
+    shrink === undefined ? [] : sequence(taken, shrinkSteps(record, shrink), endLease(record));
   const next =
     settings.others.length === 0
       ? []
       : [
           `Afterwards, only ${here.hostname} serves the API. Run \`kube-el7-install readd-member\` here: it adds ${namesOf(settings.others)} to etcd again.`,
         ];
-  const after = [source.loss, ...restoreNotes(attempt), ...next, ...laterNodesNotes(source)];
-  return {
-    stages: restoreStages(record, source, { attempt, beforeStop }),
-    observers: [etcdMembers([here, ...settings.others])],
-    summarize: () => summaryOf(host, settings, here, after),
-    notes: [...after, PAUSE, ...notes],
-  };
+  const summaryNotes = [source.loss, ...restoreNotes(attempt), ...next, ...laterNodesNotes(source)];
+  return { beforeStop, notes: [...summaryNotes, PAUSE, ...notes], summaryNotes };
 }
 
 const PAUSE = 'The API does not answer for one or two minutes. Pods that are in the snapshot keep running.';
+
+function shrinkSteps(record: ClusterRecord, { removal, reachable }: Shrink): readonly Step[] {
+  const leaving = removal.order.masters.flatMap(master => [
+    leaveEtcd(removal, master),
+    ...(reachable.includes(master) ? [readdOut(removal.readd, { master, recorded: master })] : []),
+  ]);
+  // An apiserver that uses this host's member, too, would never stop.
+  return sequence(ownEtcd(record.settings, record.here), ...leaving, awaitApiservers(record));
+}
 
 /** Whether an interrupted restore has already begun to stop etcd and the control plane here. */
 async function hasStopped(host: HostReader): Promise<boolean> {
@@ -142,19 +111,18 @@ async function hasStopped(host: HostReader): Promise<boolean> {
   );
 }
 
-function commandOf({ reverted }: Target): NonNullable<Attempt['rollsBack']> {
-  return reverted === undefined ? 'snapshot restore' : 'undo';
-}
-
-async function planRollBack(host: HostReader, target: Target): Promise<Planned<RollBack>> {
-  const { path, reverted } = target;
-  const [record, unfinished, stopped, upgrade] = await Promise.all([
-    recordOf(host),
+export async function examineRollBack(
+  host: HostReader,
+  record: ClusterRecord,
+  { snapshotPath, reverted }: RollBackRequest,
+): Promise<RollBack | Refusal> {
+  const command = reverted === undefined ? 'snapshot restore' : 'undo';
+  const [unfinished, stopped, upgrade] = await Promise.all([
     unfinishedAttempt(host),
     hasStopped(host),
     readText(host, UPGRADE_NOTE).then(parseObject),
   ]);
-  if (unfinished !== undefined && (unfinished.source !== path || unfinished.rollsBack !== commandOf(target)))
+  if (unfinished !== undefined && (unfinished.source !== snapshotPath || unfinished.rollsBack !== command))
     return { refusal: anotherRestore(unfinished) };
   // The note stays here if another master has finished the upgrade.
   if (upgrade?.['from'] === record.settings.kubeVersion && reverted === undefined)
@@ -162,16 +130,16 @@ async function planRollBack(host: HostReader, target: Target): Promise<Planned<R
   const running = stopped || reverted !== undefined ? [] : await runningVersions(host, record.masters);
   const other = running.find(({ version }) => version !== record.settings.kubeVersion);
   if (other !== undefined) return { refusal: upgradingElsewhere(other, record) };
-  const source = await sourceFor(host, record, path, stopped ? unfinished : undefined);
+  const source = await sourceFor(host, record, snapshotPath, stopped ? unfinished : undefined);
   if ('code' in source) return { refusal: source };
-  if (stopped && unfinished !== undefined)
-    return { record, source, attempt: unfinished, shrink: [], notes: [] };
+  const found = { kind: 'roll-back', command, record, source, stopped } as const;
+  if (stopped && unfinished !== undefined) return { ...found, attempt: unfinished, notes: [] };
   const now = new Date();
   const isRecent = unfinished !== undefined && isFresh(unfinished.id, now, FRESH_MS);
   // Before the restore is recorded: afterwards, it has to be continued or given up.
   const lack = isRecent
     ? undefined
-    : ((await noRoomForSnapshot(host)) ?? (await lackOfRoom(host, record, path)));
+    : ((await noRoomForSnapshot(host)) ?? (await lackOfRoom(host, record, snapshotPath)));
   if (lack !== undefined && unfinished === undefined) return { refusal: lack };
   const takenBack = latestVersion(reverted, unfinished?.takenBack, await storedTakenBack(host, record));
   const begun = await attemptFor(host, source, source.known, now);
@@ -183,17 +151,16 @@ async function planRollBack(host: HostReader, target: Target): Promise<Planned<R
           // etcd has kept running since an earlier attempt. With a new ID, its data is saved again.
           id: stamp(now),
           known: Math.max(begun.known, source.known),
-          rollsBack: commandOf(target),
+          rollsBack: command,
           ...(takenBack === undefined ? {} : { takenBack }),
         };
-  const planned = await planShrink(host, record);
-  if ('refusal' in planned) return planned;
+  const shrunk = await examineShrink(host, record);
+  if ('refusal' in shrunk) return shrunk;
   return {
-    record,
-    source,
+    ...found,
     attempt,
-    ...planned,
-    notes: [...planned.notes, ...(lack === undefined ? [] : [NOT_SAVED])],
+    ...shrunk,
+    notes: [...shrunk.notes, ...(lack === undefined ? [] : [NOT_SAVED])],
   };
 }
 
@@ -210,15 +177,15 @@ const NOT_SAVED =
 async function sourceFor(
   host: HostReader,
   record: ClusterRecord,
-  path: string,
+  snapshotPath: string,
   stopped: Attempt | undefined,
 ): Promise<(RestoreSource & { readonly known: number }) | FailureReport> {
   const found =
     stopped !== undefined && (await isInPlace(host, stopped.id))
-      ? { path, revision: stopped.revision, time: await timeOf(host, path), bytes: 0 }
-      : await snapshot(host, record, path);
-  if ('rejected' in found) return unusable(path, found.rejected);
-  if (found.foreign === true) return unusable(path, 'it is from another cluster');
+      ? { path: snapshotPath, revision: stopped.revision, time: await timeOf(host, snapshotPath), bytes: 0 }
+      : await snapshot(host, record, snapshotPath);
+  if ('rejected' in found) return unusable(snapshotPath, found.rejected);
+  if (found.foreign === true) return unusable(snapshotPath, 'it is from another cluster');
   const known = stopped?.known ?? (await memberStatus(host, record.settings, record.here))?.revision;
   return known === undefined ? SILENT : { ...snapshotSource(found, { revision: known }), known };
 }
@@ -228,12 +195,12 @@ async function storedTakenBack(host: HostReader, { here }: ClusterRecord): Promi
   return stored?.values.get(TAKEN_BACK_KEY)?.toString('utf8');
 }
 
-async function planShrink(
+async function examineShrink(
   host: HostReader,
   record: ClusterRecord,
 ): Promise<Planned<Pick<RollBack, 'shrink'>>> {
   const { others } = record.settings;
-  if (others.length === 0) return { shrink: [], notes: [] };
+  if (others.length === 0) return { notes: [] };
   const examined = await survey(host, record);
   const names = others.map(({ hostname }) => hostname);
   const removal = removalOf(record, names, examined);
@@ -245,22 +212,16 @@ async function planShrink(
     const hint = 'Start that kubelet, or switch the host off. Then run this again.';
     return { refusal: { code: 'recovery-refused', message, hint } };
   }
-  // A master that is off gets its instruction from the restored cluster.
-  const leaving = removal.order.masters.flatMap(master => [
-    leaveEtcd(removal, master),
-    ...(examined.heard.includes(master.hostname) || removal.alive.includes(master)
-      ? [readdOut(removal.readd, { master, recorded: master })]
-      : []),
-  ]);
-  // An apiserver that uses this host's member, too, would never stop.
-  const shrink = sequence(ownEtcd(record.settings, record.here), ...leaving, awaitApiservers(record));
-  return { shrink, notes: removal.notes };
+  const reachable = removal.order.masters.filter(
+    master => examined.heard.includes(master.hostname) || removal.alive.includes(master),
+  );
+  return { shrink: { removal, reachable }, notes: removal.notes };
 }
 
-function unusable(path: string, reason: string): FailureReport {
+function unusable(snapshotPath: string, reason: string): FailureReport {
   return {
     code: 'no-snapshot',
-    message: `${path} cannot be used: ${reason}.`,
+    message: `${snapshotPath} cannot be used: ${reason}.`,
     hint: 'Choose another one: `kube-el7-install snapshot list` shows those on this host.',
   };
 }

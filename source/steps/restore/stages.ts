@@ -15,6 +15,17 @@ import { restoreKubelet } from './kubelet';
 import { restoreSecrets } from './secrets';
 import { restoreFinish, restoreControlPlane, restoreRevision, restoreStart } from './start';
 
+/** What the reason for a restore adds to the stages that all restores have. */
+export interface RestoreAdditions {
+  /** The stages before the restore is recorded. */
+  readonly first?: readonly Stage[];
+  /** The steps between saving etcd's data and stopping it. */
+  readonly beforeStop?: readonly Step[];
+  /** The notes of the plan. Its screen shows only the first lines. */
+  readonly notes: readonly string[];
+  readonly summaryNotes: readonly string[];
+}
+
 /**
  * Recreates a one-member cluster on this host if the quorum is permanently lost.
  * An interruption before `restore-swap` leaves etcd's data unchanged.

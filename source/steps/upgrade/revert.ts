@@ -1,6 +1,6 @@
 import { posix } from 'node:path';
 import { etcdRequest } from '../../cluster/access';
-import { readRecord } from '../../cluster/record/record';
+import { readRecord, recordOf } from '../../cluster/record/record';
 import { fatal, type Finding } from '../../engine/check';
 import type { HostReader } from '../../engine/host';
 import { parseObject, text } from '../../engine/json';
@@ -20,7 +20,8 @@ import { registryOf } from '../node/runtime';
 import { summarize } from '../verify/summary';
 import { verifiedSnapshots } from '../etcd/snapshot';
 import { unfinishedAttempt } from '../../snapshots/attempt';
-import { rollBackWork, type Target } from '../restore/roll-back';
+import { examineRestore, planRestore } from '../restore/planner';
+import type { RollBackRequest } from '../restore/request';
 import { lostMasters } from './lost-masters';
 import { packageSourcesOn } from '../../packages/sources';
 import { isKeptLate, readKept, replacedIn, restoreHere } from './backup';
@@ -159,7 +160,7 @@ export async function backWork(
     saved === undefined
       ? elsewhere
       : [
-          `To revert etcd's data too, and lose everything that was written since the upgrade began, run this afterwards: ${inlineShell`kube-el7-install snapshot restore ${posix.basename(saved.path)} --roll-back-data`}`,
+          `To revert etcd's data too, and lose everything that was written since the upgrade began, run this afterwards: ${inlineShell`kube-el7-install snapshot restore ${posix.basename(saved.snapshotPath)} --roll-back-data`}`,
         ];
   const keepsEtcd = lost.length > 0 && before.images.etcd !== settings.images.etcd;
   const left = keepsEtcd
@@ -180,7 +181,7 @@ async function withRollBack(host: HostReader, first: Work, end: readonly Step[])
   const target = await snapshotBefore(host);
   if (target === undefined)
     return { stages: [], refused: NO_SNAPSHOT, notes: [`${NO_SNAPSHOT.message} ${NO_SNAPSHOT.hint}`] };
-  const data = await rollBackWork(host, target);
+  const data = planRestore(await examineRestore(host, await recordOf(host), target));
   if (data.refused !== undefined) return data;
   // The rollback ends the lease.
   const leased = first.stages.map(one => ({
@@ -195,18 +196,20 @@ async function withRollBack(host: HostReader, first: Work, end: readonly Step[])
 }
 
 /** The snapshot from before the unfinished upgrade. A run that continued it may have saved a later one, with parts of the new version. */
-export async function snapshotBefore(host: HostReader): Promise<Target | undefined> {
+export async function snapshotBefore(host: HostReader): Promise<RollBackRequest | undefined> {
   const [kept, attempt] = await Promise.all([readKept(host), unfinishedAttempt(host)]);
   if (kept === undefined) return undefined;
   const reverted = kept.attempted ?? kept.to;
-  if (attempt?.rollsBack === 'undo') return { path: attempt.source, reverted };
+  if (attempt?.rollsBack === 'undo') return { kind: 'roll-back', snapshotPath: attempt.source, reverted };
   if (await isKeptLate(host, kept.from)) return undefined;
   const began = stamp(new Date(kept.since));
   const name = verifiedSnapshots((await host.list(SNAPSHOTS)) ?? [])
     .filter(one => one.endsWith(`-before-upgrade-${kept.to}`))
     .filter(one => one.slice(0, began.length) <= began)
     .at(-1);
-  return name === undefined ? undefined : { path: `${SNAPSHOTS}/${name}.db`, reverted };
+  return name === undefined
+    ? undefined
+    : { kind: 'roll-back', snapshotPath: `${SNAPSHOTS}/${name}.db`, reverted };
 }
 
 /** An interrupted run that had reverted the masters, and had begun with etcd's data. */

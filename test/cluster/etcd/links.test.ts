@@ -6,7 +6,6 @@ import { examineCluster } from '../../../source/commands/doctor';
 import { latency, members } from '../../../source/commands/doctor/examinations/members';
 import { etcdLinks } from '../../../source/preflight/etcd';
 import { additionOf, removalOf } from '../../../source/steps/masters/removal';
-import { verdictCheck } from '../../../source/commands/readd/check';
 import { survey } from '../../../source/diagnosis/survey';
 import { verdictOf } from '../../../source/diagnosis/verdict';
 import { stillNeeded } from '../../../source/commands/reset/check';
@@ -14,6 +13,7 @@ import { unmet } from '../../../source/engine/condition';
 import { DoctorHost, metricsOf } from '../../commands/doctor/doctor-host';
 import type { Installed } from '../../commands/readd/installed';
 import { certified } from '../../commands/certs/certified';
+import { verdictCheck } from '../../commands/readd/recovery';
 
 let made: Installed;
 

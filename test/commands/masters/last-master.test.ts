@@ -7,7 +7,6 @@ import {
 } from '../../../source/steps/control-plane/store-single-master';
 import { removedNotes } from '../../../source/steps/masters/removal';
 import { addRecipe } from '../../../source/commands/masters/recipe';
-import { restoreWork } from '../../../source/commands/readd/recipe';
 import {
   ETCD_CLUSTER_MANIFEST,
   KEPT_KUBEADM_CONFIG,
@@ -28,6 +27,7 @@ import { RenewHost } from '../certs/renew-host';
 import { backSteps, steps, UpgradeHost } from '../upgrade/upgrade-host';
 import { remove, stepsOf, threeMasters } from './grow-host';
 import { renewalWork } from '../certs/work';
+import { restoreWork } from '../readd/recovery';
 
 let made: Installed;
 let left: Installed;
@@ -138,7 +138,6 @@ it('a restore from before the removal says which masters to remove again', async
   const opened = openedWith(Object.fromEntries(secrets));
   const host = alone(new RenewHost(left)).answer(/^sh -c [^]*# Starts etcd with a copy/, opened);
   const sources = [{ id: '/a.db', revision: 1, time: '', bytes: 1, loss: '' }];
-  const args = { snapshot: '/a.db', acceptDataLoss: true } as Arguments;
-  const { notes } = await restoreWork(host, await recordOf(host), { summary: '', sources }, args);
+  const { notes } = await restoreWork(host, await recordOf(host), sources, '/a.db');
   expect(notes?.join(' ')).toContain('`kube-el7-install masters remove master2 master3`');
 });

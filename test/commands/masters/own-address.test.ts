@@ -4,7 +4,7 @@ import { addRecipe, removeRecipe } from '../../../source/commands/masters/recipe
 import { migrateRecipe } from '../../../source/commands/migrate/recipe';
 import { readdRecipe } from '../../../source/commands/readd/recipe';
 import { resetRecipe } from '../../../source/commands/reset/recipe';
-import { rollBackRecipe } from '../../../source/commands/restore/recipe';
+import { restoreRecipe } from '../../../source/commands/restore/recipe';
 import { rotateRecipe } from '../../../source/commands/certs/rotate/recipe';
 import { upgradeRecipe } from '../../../source/commands/upgrade/recipe';
 import { JOIN_WORKER } from '../../../source/hosts/paths';
@@ -25,14 +25,19 @@ async function refusals(recipe: Recipe, addresses: readonly string[]) {
     .put(JOIN_WORKER, 'kubeadm join')
     .answer(/^ping /)
     .answer('ip -4 -o addr show', addresses.map(one => `2: eth0    inet ${one}/24 scope global\n`).join(''));
-  const given = { command: recipe.command, answers: {}, words: [] } as unknown as Arguments;
+  const given = {
+    command: recipe.command,
+    answers: {},
+    words: [],
+    rollBackData: true,
+  } as unknown as Arguments;
   const checks = await recipe.checks(made.settings, new Map(), given);
   const [check] = checks.filter(({ id }) => id === (recipe === installRecipe ? 'masters' : 'other-run'));
   return (await check?.run(host))?.filter(({ level }) => level === 'fatal');
 }
 
 describe.each([
-  ...[installRecipe, addRecipe, removeRecipe, readdRecipe, rollBackRecipe],
+  ...[installRecipe, addRecipe, removeRecipe, readdRecipe, restoreRecipe],
   ...[renewRecipe, rotateRecipe, upgradeRecipe, migrateRecipe],
 ])('$command', recipe => {
   it('refuses on a copy of a master', async () => {

@@ -1,6 +1,5 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { addRecipe, removeRecipe } from '../../../source/commands/masters/recipe';
-import { verdictCheck } from '../../../source/commands/readd/check';
 import { readdRecipe } from '../../../source/commands/readd/recipe';
 import type { Finding } from '../../../source/engine/check';
 import type { Arguments, Recipe } from '../../../source/installer';
@@ -9,6 +8,7 @@ import { installed, type Installed } from '../readd/installed';
 import { LEASE } from '../../fakes/api';
 import { type ReaddHost } from '../readd/readd-host';
 import { threeMasters } from './grow-host';
+import { verdictCheck } from '../readd/recovery';
 
 let made: Installed;
 

@@ -1,14 +1,13 @@
 import { spawnSync } from 'node:child_process';
 import { beforeAll, describe, expect, it } from 'vitest';
 import type { Change } from '../../../source/engine/change';
-import { verdictCheck } from '../../../source/commands/readd/check';
 import { examine } from '../../../source/diagnosis/examine';
-import { recoveryWork } from '../../../source/commands/readd/recipe';
 import { apply } from '../../support/apply';
 import { MASTERS } from '../install/etcd-host';
 import { AlarmedHost } from './alarmed-host';
 import { QUOTA } from '../../fakes/etcd-storage';
 import { installed, type Installed } from './installed';
+import { verdictCheck, recoveryWork } from './recovery';
 
 const GIVEN = { command: 'readd-member' } as never;
 

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import { recoveryWork } from '../../../source/commands/readd/recipe';
 import { defragCheck } from '../../../source/steps/etcd/maintenance';
 import { apply } from '../../support/apply';
 import { MASTERS } from '../install/etcd-host';
 import { AlarmedHost } from './alarmed-host';
 import { installed } from './installed';
+import { recoveryWork } from './recovery';
 
 const made = installed();
 

@@ -2,9 +2,7 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import { OWN, type RestoreSource } from '../../../source/cluster/diagnosis';
 import { restoreSpace } from '../../../source/cluster/disk-space';
 import { saveBefore } from '../../../source/steps/etcd/snapshot';
-import { verdictCheck } from '../../../source/commands/readd/check';
 import type { Readd } from '../../../source/steps/masters/replacement';
-import { restoreWork } from '../../../source/commands/readd/recipe';
 import { readdCopy } from '../../../source/steps/masters/copy';
 import { attemptFor } from '../../../source/snapshots/attempt';
 import { snapshot } from '../../../source/snapshots/data';
@@ -12,7 +10,6 @@ import { findSources } from '../../../source/snapshots/sources';
 import { restoreBegin } from '../../../source/steps/restore/keep';
 import type { Command, QueryOptions } from '../../../source/engine/host';
 import { SNAPSHOTS } from '../../../source/hosts/paths';
-import type { Arguments } from '../../../source/installer';
 import { FakeHost } from '../../support/fake-host';
 import { MASTERS } from '../install/etcd-host';
 import { planOf } from '../../steps/node/el7';
@@ -20,6 +17,7 @@ import { RestoreHost, SNAPSHOT, withSnapshot } from '../../steps/restore/restore
 import { AlarmedHost } from './alarmed-host';
 import { recorded, recordOf } from '../../diagnosis/recorded';
 import { installed } from './installed';
+import { verdictCheck, restoreWork } from './recovery';
 
 const GB = 10 ** 9;
 const DATABASE = '/var/lib/etcd/member/snap/db';
@@ -174,8 +172,7 @@ describe('a restore from a chosen snapshot', () => {
   it("says to restart the kubelets only if etcd's last revision is unknown", async () => {
     const notesOf = async (host: RestoreHost): Promise<string | undefined> => {
       const { sources } = await findSources(host, host.record);
-      const args = { snapshot: SNAPSHOT, acceptDataLoss: true } as Arguments;
-      return (await restoreWork(host, host.record, { summary: '', sources }, args)).notes?.join(' ');
+      return (await restoreWork(host, host.record, sources, SNAPSHOT)).notes?.join(' ');
     };
     const single = (): RestoreHost => withSnapshot(new RestoreHost(recordOf(1)));
     const lost = single()

@@ -1,11 +1,11 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import type { Step } from '../../../source/engine/step';
 import { examine } from '../../../source/diagnosis/examine';
-import { recoveryWork } from '../../../source/commands/readd/recipe';
 import { apply, momentsOf, type Before } from '../../support/apply';
 import { MASTERS } from '../install/etcd-host';
 import { installed, type Installed } from './installed';
 import { ReaddHost } from './readd-host';
+import { recoveryWork } from './recovery';
 
 const GIVEN = { command: 'readd-member' } as never;
 const [, SECOND] = MASTERS;
@@ -71,7 +71,7 @@ describe('re-adding masters', () => {
     host.answer(/^ip /);
     const { stages, summarize } = await recoveryWork(host, GIVEN);
     expect(stages.map(({ id }) => id)).toEqual(['swap', 'tell', 'verify']);
-    expect((await summarize?.())?.notes).toEqual([
+    expect((await summarize?.(host))?.notes).toEqual([
       'All 3 etcd members are healthy: quorum 2 of 3, may lose 1.',
     ]);
   });

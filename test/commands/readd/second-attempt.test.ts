@@ -1,11 +1,11 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { readRecord } from '../../../source/cluster/record/record';
 import { examine } from '../../../source/diagnosis/examine';
-import { recoveryWork } from '../../../source/commands/readd/recipe';
 import { KEEPALIVED_MANIFEST } from '../../../source/hosts/paths';
 import { apply, momentsOf, type Before } from '../../support/apply';
 import { installed, type Installed } from './installed';
 import { ReaddHost } from './readd-host';
+import { recoveryWork } from './recovery';
 
 const FIRST_TRY = '10.0.0.13';
 

@@ -1,12 +1,11 @@
 import { beforeAll, describe, expect, it } from 'vitest';
-import { verdictCheck } from '../../../source/commands/readd/check';
 import { examine } from '../../../source/diagnosis/examine';
-import { recoveryWork } from '../../../source/commands/readd/recipe';
 import { found } from '../../preflight/found';
 import { apply } from '../../support/apply';
 import { AlarmedHost } from './alarmed-host';
 import { installed, type Installed } from './installed';
 import { ReaddHost } from './readd-host';
+import { verdictCheck, recoveryWork } from './recovery';
 
 let made: Installed;
 
@@ -100,7 +99,7 @@ describe('the stored control plane version of a master', () => {
     expect.soft(diagnosis?.willDo.at(-1)).toContain(`clear the alarm ${kind}`);
     expect.soft(diagnosis?.willDo.join().includes('remove master3')).toBe(removes);
     const { notes, summarize } = await recoveryWork(host, { command: 'readd-member' } as never);
-    for (const shown of [notes, (await summarize?.())?.notes, await verdictCheck({}).run(host)]) {
+    for (const shown of [notes, (await summarize?.(host))?.notes, await verdictCheck({}).run(host)]) {
       expect.soft(JSON.stringify(shown)).toContain(`Quorum: ${quorum}.`);
       expect.soft(JSON.stringify(shown).includes('removes master3 from etcd')).toBe(removes);
     }

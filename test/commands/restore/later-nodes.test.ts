@@ -1,9 +1,8 @@
 import { beforeAll, expect, it } from 'vitest';
-import { rollBackWork } from '../../../source/steps/restore/roll-back';
 import { recorded } from '../../diagnosis/recorded';
 import { installed, type Installed } from '../readd/installed';
 import { SNAPSHOT } from '../../steps/restore/restore-host';
-import { ANSWER, findings, threeOf } from './three';
+import { ANSWER, findings, threeOf, rollBackWork } from './three';
 
 let made: Installed;
 
@@ -30,7 +29,7 @@ it('the check names the nodes that joined after the snapshot', async () => {
 });
 
 it('the plan says what to do about such nodes', async () => {
-  const { notes } = await rollBackWork(threeOf(made), { path: SNAPSHOT });
+  const { notes } = await rollBackWork(threeOf(made), SNAPSHOT);
   expect(notes).toContainEqual(expect.stringMatching(/reboot .* joined after the snapshot/));
   expect(notes).toContainEqual(expect.stringMatching(/webhook .* flannel is not restarted/));
 });

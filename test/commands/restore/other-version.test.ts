@@ -1,11 +1,11 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { recordOf } from '../../../source/cluster/record/record';
-import { restoreWork } from '../../../source/commands/readd/recipe';
 import { fitOf } from '../../../source/steps/restore/fit';
 import { installed, type Installed } from '../readd/installed';
 import { openedWith, stored } from './stored-secret';
 import { SNAPSHOT } from '../../steps/restore/restore-host';
 import { threeOf } from './three';
+import { restoreWork } from '../readd/recovery';
 
 let made: Installed;
 
@@ -46,10 +46,9 @@ describe.each([
     'is named before a restore if it differs from that of the files on a new host: %s',
     async (version, named) => {
       const { host, record } = await withSnapshot(version);
-      const diagnosis = { summary: '', sources: [{ id: SNAPSHOT, revision: 900, loss: '' }] };
-      const args = { snapshot: SNAPSHOT, acceptDataLoss: true };
+      const sources = [{ id: SNAPSHOT, revision: 900, time: '', loss: '' }];
       host.answer(/^grep -a -o /, { code: 1 });
-      const work = restoreWork(host, record, diagnosis as never, args as never, { renews: true });
+      const work = restoreWork(host, record, sources, SNAPSHOT, { renews: true });
       const { stages, notes = [] } = await work;
       expect(stages).not.toEqual([]);
       expect(notes.join(' ').includes(`The snapshot is from Kubernetes ${version}`)).toBe(named);

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { rebuildRecipe } from '../../../source/commands/restore/rebuild';
+import { restoreRecipe } from '../../../source/commands/restore/recipe';
 import { secretData } from '../../../source/snapshots/snapshot-masters';
 import type { Arguments } from '../../../source/installer';
 import { kubeadmConfig } from '../../../source/kubernetes/kubeadm/kubeadm-config';
@@ -55,7 +55,7 @@ async function loaded(one: Case) {
   // The host was prepared with --kube-version.
   const file = { label: 'variables', text: 'KUBE_VERSION=1.28.9\n' };
   const inputs = { ...NO_INPUTS, file, flags: { DOCKER_REGISTRY: '10.0.0.5:5000/site' } };
-  return rebuildRecipe.settings(host, given, inputs);
+  return restoreRecipe.settings?.(host, given, inputs);
 }
 
 describe('a cluster that has lost all masters', () => {

@@ -2,7 +2,6 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import { recordOf as currentRecord } from '../../../source/cluster/record/record';
 import { examine } from '../../../source/diagnosis/examine';
 import { attemptText, unfinishedAttempt, type Attempt } from '../../../source/snapshots/attempt';
-import { rollBackWork } from '../../../source/steps/restore/roll-back';
 import { fitOf } from '../../../source/steps/restore/fit';
 import type { Step } from '../../../source/engine/step';
 import {
@@ -22,7 +21,7 @@ import { installed, type Installed } from '../readd/installed';
 import { LEASE } from '../../fakes/api';
 import { openedWith } from './stored-secret';
 import { SNAPSHOT } from '../../steps/restore/restore-host';
-import { ANSWER, findings, SUMS, threeOf, WHOLE } from './three';
+import { ANSWER, findings, SUMS, threeOf, WHOLE, rollBackWork } from './three';
 
 let made: Installed;
 
@@ -87,7 +86,7 @@ describe('the check before a rollback', () => {
   it('refuses during an upgrade, also in the plan', async () => {
     const host = three().put(`${BEFORE_UPGRADE}/upgrade.json`, '{"from":"1.20.2","to":"1.21.2"}');
     expect(await findings(host)).toEqual([expect.stringMatching(/^fatal: An upgrade was started/)]);
-    expect((await rollBackWork(host, { path: SNAPSHOT })).notes?.[0]).toMatch(
+    expect((await rollBackWork(host, SNAPSHOT)).notes?.[0]).toMatch(
       /upgrade 1\.21\.2`.*undo --roll-back-data/,
     );
   });
@@ -108,7 +107,7 @@ describe('the check before a rollback', () => {
       body: `{"gitVersion":"v${there}"}`,
     });
     expect(await findings(host)).toEqual([expect.stringMatching(/^fatal: An upgrade is not finished/)]);
-    expect((await rollBackWork(host, { path: SNAPSHOT })).notes?.[0]).toContain(`upgrade ${target}\``);
+    expect((await rollBackWork(host, SNAPSHOT)).notes?.[0]).toContain(`upgrade ${target}\``);
   });
 
   it('accepts a snapshot with Secrets that an operator has had encrypted', async () => {
@@ -170,7 +169,7 @@ describe('the check before a rollback', () => {
 
 describe('a rollback', () => {
   async function allSteps(host: GrowHost): Promise<readonly Step[]> {
-    const { stages, refused } = await rollBackWork(host, { path: SNAPSHOT });
+    const { stages, refused } = await rollBackWork(host, SNAPSHOT);
     if (refused !== undefined) throw new Error(refused.message);
     return stages.flatMap(({ steps }) => steps).filter(({ id }) => !/^(etcdctl|restore-kubelet)$/.test(id));
   }
@@ -256,9 +255,7 @@ describe('a rollback', () => {
     host.answer(/^df /, 'header\n100000000000 8000000000 9 9 /var\n');
     const stat = host.stat.bind(host);
     host.stat = async path => (path === DATABASE ? { kind: 'file', mode: 0o600, size: 8e9 } : stat(path));
-    expect((await rollBackWork(host, { path: SNAPSHOT })).notes?.join()).toContain(
-      'space for another snapshot',
-    );
+    expect((await rollBackWork(host, SNAPSHOT)).notes?.join()).toContain('space for another snapshot');
     await apply(await untilStop(host), host);
     expectAlone(host);
   });

@@ -1,4 +1,6 @@
-import { rollBackCheck } from '../../../source/steps/restore/roll-back';
+import { recordOf } from '../../../source/cluster/record/record';
+import { examineRestore, planRestore } from '../../../source/steps/restore/planner';
+import { rollBackCheck } from '../../../source/steps/restore/roll-back-check';
 import type { Arguments } from '../../../source/installer';
 import { keyOf } from '../../../source/kubernetes/masters/files';
 import { GrowHost } from '../masters/grow-host';
@@ -32,7 +34,14 @@ export function threeOf(
     .respond(/:6443\/version$/, { error: 'connect ECONNREFUSED' });
 }
 
+export async function rollBackWork(host: GrowHost, snapshotPath: string) {
+  return planRestore(await examineRestore(host, await recordOf(host), { kind: 'roll-back', snapshotPath }));
+}
+
 export async function findings(host: GrowHost, flags: Partial<Arguments> = {}): Promise<readonly string[]> {
-  const found = await rollBackCheck(flags as Arguments, () => ({ path: SNAPSHOT })).run(host);
+  const found = await rollBackCheck(flags as Arguments, () => ({
+    kind: 'roll-back',
+    snapshotPath: SNAPSHOT,
+  })).run(host);
   return found.map(({ level, message }) => `${level}: ${message}`);
 }

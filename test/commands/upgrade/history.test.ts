@@ -37,7 +37,7 @@ it.each([1, 20 * 60])(
     expect(await upgradeUntil(host, 'upgrade-apply')).not.toContain('upgrade-save');
     await apply([...(await backSteps(host)), forgetBefore], host);
     expect(await upgradeUntil(host, 'upgrade-apply')).toContain('upgrade-save');
-    expect((await snapshotBefore(host))?.path).not.toContain(earlier);
+    expect((await snapshotBefore(host))?.snapshotPath).not.toContain(earlier);
   },
 );
 

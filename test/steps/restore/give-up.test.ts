@@ -1,7 +1,5 @@
 import { beforeAll, describe, expect, it } from 'vitest';
-import { verdictCheck } from '../../../source/commands/readd/check';
 import { examine } from '../../../source/diagnosis/examine';
-import { recoveryWork } from '../../../source/commands/readd/recipe';
 import { restoreStages } from '../../../source/steps/restore/stages';
 import { attemptFor, progressOf } from '../../../source/snapshots/attempt';
 import { findSources } from '../../../source/snapshots/sources';
@@ -11,6 +9,7 @@ import { toYaml } from '../../../source/formats/yaml';
 import { answer } from '../../support/http-answer';
 import { configurationOf, recorded, recordOf } from '../../diagnosis/recorded';
 import { apply, APISERVER, CLUSTER, RestoreHost } from './restore-host';
+import { verdictCheck, recoveryWork } from '../../commands/readd/recovery';
 
 const NOW = new Date('2026-11-25T18:15:53Z');
 const RESTORE = '/var/lib/kube-el7-install/restore.json';

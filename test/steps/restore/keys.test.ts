@@ -5,7 +5,6 @@ import { canDecrypt } from '../../../source/cluster/certificates/current-keys';
 import { recordOf } from '../../../source/cluster/record/record';
 import type { Readd } from '../../../source/steps/masters/replacement';
 import { readdFiles, readdStore } from '../../../source/steps/masters/store';
-import { restoreWork } from '../../../source/commands/readd/recipe';
 import { RENEWAL_STARTED, renewExpired } from '../../../source/steps/renewal/own';
 import { restoreKeys } from '../../../source/steps/restore/keys';
 import { isMet } from '../../../source/engine/condition';
@@ -24,6 +23,7 @@ import { openedWith, stored } from '../../commands/restore/stored-secret';
 import { certified } from '../../commands/certs/certified';
 import { RenewHost } from '../../commands/certs/renew-host';
 import { renewalWork } from '../../commands/certs/work';
+import { restoreWork } from '../../commands/readd/recovery';
 
 const [HERE, OTHER, LOST] = MASTERS;
 const APISERVER = `${PKI}/apiserver.crt`;
@@ -210,9 +210,8 @@ describe('a snapshot whose Secrets are encrypted', () => {
   const work = async (host: RenewHost, hardened: boolean) => {
     const record = await recordOf(host);
     const sources = [{ id: '/a.db', revision: 1, time: '', bytes: 1, loss: '' }];
-    const args = { snapshot: '/a.db', acceptDataLoss: true } as Arguments;
     const settings = { ...record.settings, hardened };
-    return restoreWork(host, { ...record, settings }, { summary: '', sources }, args);
+    return restoreWork(host, { ...record, settings }, sources, '/a.db');
   };
 
   it.each([
@@ -254,8 +253,7 @@ it.each([
     const secrets = { '/registry/secrets/kube-system/kube-el7-install-master-master1': stored({ address }) };
     const host = new RenewHost(expiring).answer(/^sh -c [^]*# Starts etcd with a copy/, openedWith(secrets));
     const sources = [{ id: '/a.db', revision: 1, time: '', bytes: 1, loss: '' }];
-    const args = { snapshot: '/a.db', acceptDataLoss: true } as Arguments;
-    const { refused } = await restoreWork(host, await recordOf(host), { summary: '', sources }, args);
+    const { refused } = await restoreWork(host, await recordOf(host), sources, '/a.db');
     expect(refused?.code).toBe(code);
   },
 );

@@ -2,33 +2,16 @@ import { readRecord, type ClusterRecord } from '../../cluster/record/record';
 import type { StoredMaster } from '../../cluster/record/stored';
 import { Failure } from '../../engine/failure';
 import type { HostReader } from '../../engine/host';
-import { stageSequence } from '../../engine/schedule';
 import { hostnameOf, kubeletVersion } from '../../hosts/ask';
-import { loadSettings, type Loaded } from '../../inputs/load';
+import { loadSettings, type Loaded, type RawInputs } from '../../inputs/load';
 import { mastersText } from '../../inputs/master';
 import { assignedTo } from '../../inputs/own-address';
 import type { Problem, Settings } from '../../inputs/settings';
-import type { Arguments, Recipe, Work } from '../../installer';
-import { root } from '../../preflight/root';
-import { system } from '../../preflight/system';
-import { restoreWork } from '../readd/recipe';
-import { findSources } from '../../snapshots/sources';
 import { masterNamed, mastersIn } from '../../snapshots/snapshot-masters';
-import { filesOf, withFiles, writeFiles, type LostFile } from '../../steps/restore/lost-files';
-
-/** Creates one of the masters of a cluster that has lost all of them, on a new host, from nothing but a snapshot. */
-export const rebuildRecipe: Recipe & Required<Pick<Recipe, 'settings'>> = {
-  command: 'snapshot restore',
-  settings: async (host, args, inputs) => {
-    const version = await kubeletVersion(host);
-    const answers = version === undefined ? inputs.answers : { ...inputs.answers, KUBE_VERSION: version };
-    const site = await loadSettings({ ...inputs, answers }, host);
-    if ('problems' in site) return site;
-    return settingsOf(await lostMaster(host, site.settings, args), site.settings);
-  },
-  checks: () => [root, system],
-  work: (settings, host, args) => rebuildWork(settings, host, args),
-};
+import { filesOf, withFiles, type LostFile } from '../../steps/restore/lost-files';
+import { examineRestore, type RestoreState } from '../../steps/restore/planner';
+import { lacksConsent } from '../../steps/restore/roll-back-check';
+import type { SnapshotRestoreRequest } from './request';
 
 /** What the snapshot says of this host. */
 interface LostMaster {
@@ -38,6 +21,19 @@ interface LostMaster {
 
 type Found = LostMaster | { readonly problems: readonly Problem[] };
 
+/** The settings of a cluster that has lost all masters, from nothing but a snapshot. */
+export async function newHostSettings(
+  host: HostReader,
+  request: SnapshotRestoreRequest,
+  inputs: RawInputs,
+): Promise<Loaded> {
+  const version = await kubeletVersion(host);
+  const answers = version === undefined ? inputs.answers : { ...inputs.answers, KUBE_VERSION: version };
+  const site = await loadSettings({ ...inputs, answers }, host);
+  if ('problems' in site) return site;
+  return settingsOf(await lostMaster(host, site.settings, request), site.settings);
+}
+
 /** The cluster's record does not say how its registry is reached, nor whether its certificates are renewed automatically. */
 function settingsOf(found: Found, { registry, renewsCertificates }: Settings): Loaded {
   if ('problems' in found) return found;
@@ -46,24 +42,19 @@ function settingsOf(found: Found, { registry, renewsCertificates }: Settings): L
   return { settings: { ...settings, renewsCertificates, registry: { ...registry, address } } };
 }
 
-async function rebuildWork(settings: Settings, host: HostReader, args: Arguments): Promise<Work> {
-  const found = await lostMaster(host, settings, args);
+export async function examineLostCluster(
+  settings: Settings,
+  host: HostReader,
+  request: SnapshotRestoreRequest,
+): Promise<RestoreState> {
+  const found = await lostMaster(host, settings, request);
   if ('problems' in found) throw changed(found.problems);
-  const { record, files } = found;
-  const { here } = record;
-  const then = withFiles(host, files);
-  const { sources } = await findSources(then, record, args.snapshot);
-  const summary = `${here.hostname} is created again from the snapshot, with its certificates and settings. If the cluster was upgraded from ${record.settings.kubeVersion} or got new CAs after it, use a later snapshot: the nodes would be too new, or could not connect.`;
-  const flags = { ...args, acceptDataLoss: true } as const;
-  const work = await restoreWork(then, record, { summary, sources }, flags, {
-    renews: settings.renewsCertificates,
+  return examineRestore(host, found.record, {
+    kind: 'new-host',
+    snapshotPath: request.snapshotPath,
+    files: found.files,
+    replacement: { renews: settings.renewsCertificates },
   });
-  const first = {
-    id: 'lost-master',
-    title: `Create ${here.hostname} again`,
-    steps: [writeFiles(here.hostname, files)],
-  };
-  return { ...work, stages: stageSequence(first, ...work.stages) };
 }
 
 function changed([problem]: readonly Problem[]): Failure {
@@ -75,29 +66,33 @@ function changed([problem]: readonly Problem[]): Failure {
   });
 }
 
-async function lostMaster(host: HostReader, settings: Settings, args: Arguments): Promise<Found> {
-  const { snapshot = '', yes, planOnly, acceptDataLoss } = args;
-  if ((await host.stat(snapshot))?.kind !== 'file')
-    return problem('SNAPSHOT', snapshot, 'is not a file on this host', 'the path of a copied snapshot');
+async function lostMaster(
+  host: HostReader,
+  settings: Settings,
+  request: SnapshotRestoreRequest,
+): Promise<Found> {
+  const { snapshotPath, consent } = request;
+  if ((await host.stat(snapshotPath))?.kind !== 'file')
+    return problem('SNAPSHOT', snapshotPath, 'is not a file on this host', 'the path of a copied snapshot');
   // etcd opens the snapshot in a container, which an unprepared host cannot run.
   const version = await kubeletVersion(host);
   if (version === undefined) return problem('this host', host.name, 'is not prepared', PREPARED);
-  const masters = await mastersIn(host, settings, snapshot);
+  const masters = await mastersIn(host, settings, snapshotPath);
   if ('unusable' in masters)
-    return problem('SNAPSHOT', snapshot, `cannot be used: ${masters.unusable}`, UNUSABLE);
+    return problem('SNAPSHOT', snapshotPath, `cannot be used: ${masters.unusable}`, UNUSABLE);
   const own = await ownAmong(host, masters);
   if ('problems' in own) return own;
   const files = filesOf(own);
   const record = await readRecord(withFiles(host, files));
   if (record === undefined)
-    return problem('SNAPSHOT', snapshot, 'has no record of a finished cluster', UNUSABLE);
+    return problem('SNAPSHOT', snapshotPath, 'has no record of a finished cluster', UNUSABLE);
   const { kubeVersion } = record.settings;
   const problems: readonly Problem[] = [
     ...(await differing(host, files)),
     ...(version === kubeVersion
       ? []
       : one('kubelet', `v${version}`, 'is not the version of the cluster', prepared(kubeVersion))),
-    ...(yes && planOnly !== true && acceptDataLoss !== true
+    ...(lacksConsent(consent)
       ? one('--accept-data-loss', 'not given', LOSS, '--yes --accept-data-loss')
       : []),
   ];

@@ -1,0 +1,93 @@
+import { setTimeout as delay } from 'node:timers/promises';
+import type { Diagnosis } from '../../cluster/diagnosis';
+import { readRecord, type ClusterRecord } from '../../cluster/record/record';
+import { examine } from '../../diagnosis/examine';
+import type { HostReader } from '../../engine/host';
+import { present, readText } from '../../hosts/ask';
+import { KEPT_PROGRAM, LAUNCHER, RENEWAL_TIMER } from '../../hosts/paths';
+import { unfinishedAttempt, type Attempt } from '../../snapshots/attempt';
+import { sourceOf } from '../../snapshots/sources';
+import { readdOf, withHolder, type Readd } from '../../steps/masters/replacement';
+import { isLauncher } from '../../steps/renewal/automatic-renewal';
+import { examineRestore, type RestoreState } from '../../steps/restore/planner';
+import { changedSinceChecks } from '../../steps/restore/refusal';
+import type { Replacement } from '../../steps/restore/request';
+import type { ReaddRequest } from './request';
+
+export const PAUSE_MS = 3000;
+
+/** What readd-member does on this cluster. */
+export type ReaddState = Repair | GiveUp | NoRepair | RestoreState;
+
+/** Members are replaced, and alarms cleared. If all are healthy, only what an interrupted run has left to do remains. */
+export interface Repair {
+  readonly kind: 'repair';
+  readonly diagnosis: Diagnosis;
+  readonly readd: Readd;
+}
+
+/** An unfinished restore is aborted. */
+export interface GiveUp {
+  readonly kind: 'give-up';
+  readonly diagnosis: Diagnosis;
+  readonly record: ClusterRecord;
+  readonly attempt: Attempt;
+}
+
+/** The selected masters need no repair; the others are not changed. */
+interface NoRepair {
+  readonly kind: 'none';
+  readonly diagnosis: Diagnosis;
+}
+
+export async function examineReadd(host: HostReader, request: ReaddRequest): Promise<ReaddState> {
+  const [record, diagnosis] = await Promise.all([
+    readRecord(host),
+    request.planOnly ? examine(host, request.source, request.masters) : settled(host, request),
+  ]);
+  if (record === undefined || diagnosis === undefined) return changedSinceChecks();
+  const { verdict, summary, members } = diagnosis;
+  if (verdict === 'give-up' ? request.acceptDataLoss !== true : request.giveUpRestore === true) {
+    const attempt = await unfinishedAttempt(host);
+    if (attempt === undefined || diagnosis.mayGiveUp !== true) return changedSinceChecks(diagnosis);
+    return { kind: 'give-up', diagnosis, record, attempt };
+  }
+  if (verdict === 'quorum-lost') {
+    const source = sourceOf(diagnosis, request.source);
+    if (source === undefined || request.acceptDataLoss !== true) return changedSinceChecks(diagnosis);
+    const replacement = await copiedHost(host);
+    return examineRestore(host, record, { kind: 'quorum-lost', source, summary, replacement });
+  }
+  if (!['readd', 'whole'].includes(verdict)) return changedSinceChecks(diagnosis);
+  if (verdict === 'whole' && !members.every(({ condition }) => condition === 'well'))
+    return { kind: 'none', diagnosis };
+  return { kind: 'repair', diagnosis, readd: await withHolder(host, readdOf(record, diagnosis)) };
+}
+
+/** Examines etcd's members, and repeats that while the state may improve by itself. */
+export async function settled(
+  host: HostReader,
+  { source, masters, acceptDataLoss }: ReaddRequest,
+  pauseMs = PAUSE_MS,
+): Promise<Diagnosis | undefined> {
+  for (let waitedMs = 0; ; waitedMs += pauseMs) {
+    const diagnosis = await examine(host, source, masters, { chosen: acceptDataLoss === true });
+    // The time counts from the end of a boot: the members then still need time, as for an election.
+    if (diagnosis?.justBooted === true) waitedMs = 0;
+    else if (waitedMs >= (diagnosis?.retryForS ?? 0) * 1000) return diagnosis;
+    await delay(pauseMs);
+  }
+}
+
+/**
+ * A new host with copies of a master's directories has the kept program, but not its launcher.
+ * After an interrupted restore, it may have only the timer.
+ */
+async function copiedHost(host: HostReader): Promise<Replacement | undefined> {
+  const found = await present(host, [KEPT_PROGRAM, RENEWAL_TIMER, LAUNCHER]);
+  // npm may have put a command of that name there.
+  const isNew = found.includes(RENEWAL_TIMER)
+    ? !found.includes(LAUNCHER)
+    : found.includes(KEPT_PROGRAM) && !isLauncher(await readText(host, LAUNCHER));
+  return isNew ? { renews: true } : undefined;
+}

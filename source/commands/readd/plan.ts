@@ -1,0 +1,98 @@
+import type { Diagnosis } from '../../cluster/diagnosis';
+import { withNetworkNotes } from '../../cluster/network/network-faults';
+import { etcdMembers } from '../../cluster/observers/etcd-members';
+import { masters } from '../../cluster/observers/masters';
+import { stageSequence } from '../../engine/schedule';
+import type { Work } from '../../installer';
+import { kindsOf, quorumOf, quorumText } from '../../kubernetes/etcd/cluster';
+import { clearStages, readdStages } from '../../steps/masters';
+import type { Readd } from '../../steps/masters/replacement';
+import { giveUpStages } from '../../steps/restore/give-up';
+import { planRestore } from '../../steps/restore/planner';
+import { refusedWork } from '../../steps/restore/refusal';
+import { summaryOf } from '../../steps/verify/summary';
+import type { GiveUp, ReaddState, Repair } from './examine';
+
+export function planReadd(state: ReaddState): Work {
+  if ('refusal' in state) return refusedWork(state);
+  switch (state.kind) {
+    case 'repair':
+      return planRepair(state);
+    case 'give-up':
+      return planGiveUp(state);
+    case 'none':
+      return { stages: [], notes: [state.diagnosis.summary] };
+    default:
+      return planRestore(state);
+  }
+}
+
+function planRepair({ diagnosis, readd }: Repair): Work {
+  const observers = [
+    etcdMembers([readd.here, ...readd.settings.others]),
+    masters(readd.settings, readd.here),
+  ];
+  const { summary, postponed } = diagnosis;
+  const quorum = `Quorum: ${diagnosis.quorum.join('; ')}.`;
+  if (postponed !== undefined) {
+    return {
+      stages: stageSequence(...clearStages(readd)),
+      observers,
+      summarize: host => summaryOf(host, readd.settings, readd.here, [clearedText(readd), postponed, quorum]),
+      notes: [summary, quorum, postponed],
+    };
+  }
+  return {
+    stages: readdStages(readd),
+    observers,
+    summarize: host =>
+      withNetworkNotes(
+        host,
+        readd,
+        summaryOf(host, readd.settings, readd.here, repairNotes(readd, diagnosis)),
+      ),
+    notes: [summary, quorum],
+  };
+}
+
+/** Returns the manifests that the aborted restore has hidden. */
+function planGiveUp({ diagnosis, record, attempt }: GiveUp): Work {
+  const { settings, here } = record;
+  return {
+    stages: giveUpStages(record, attempt),
+    observers: [etcdMembers([here, ...settings.others])],
+    summarize: host => summaryOf(host, settings, here, [GIVEN_UP]),
+    notes: [diagnosis.summary],
+  };
+}
+
+const GIVEN_UP =
+  'The restore was aborted: etcd here has its previous data. Check its members again: `kube-el7-install readd-member --plan`.';
+
+function clearedText({ alarms }: Readd): string {
+  return `The alarm ${kindsOf(alarms).join(', ')} is cleared: etcd accepts writes again.`;
+}
+
+/** The summary after readd-member. */
+function repairNotes(readd: Readd, diagnosis: Diagnosis): readonly string[] {
+  const { alarms, due } = readd;
+  const cleared = alarms.length === 0 ? [] : [clearedText(readd)];
+  if (due.length > 0) return [...cleared, ...membersNotes(readd, diagnosis)];
+  return alarms.length === 0
+    ? [diagnosis.summary]
+    : [...cleared, ...(diagnosis.hint === undefined ? [] : [diagnosis.hint])];
+}
+
+function membersNotes({ due, steady, away }: Readd, { members }: Diagnosis): readonly string[] {
+  const names = due.map(({ master }) => master.hostname).join(', ');
+  const left = members.filter(
+    ({ name, role }) => away.some(({ hostname }) => hostname === name) && role !== 'none',
+  );
+  const healthyVoters = steady.length + due.length + left.filter(({ healthy }) => healthy).length;
+  const voters = steady.length + due.length + left.length;
+  return [
+    `${names} ${due.length === 1 ? 'is' : 'are'} back: etcd has ${voters} voters, quorum ${quorumText(voters)}, may lose ${healthyVoters - quorumOf(voters)}.`,
+    'An old host of the same name must not come back with its old disk: its kubelet would register as the same node.',
+    'Earlier etcd data there, if any, is in /var/lib/etcd/member.before-…; delete it when it is not needed any more.',
+  ];
+}

@@ -1,0 +1,8 @@
+import type { Consent } from '../../steps/restore/roll-back-check';
+
+export interface SnapshotRestoreRequest {
+  /** `roll-back`: the cluster has its quorum. `new-host`: it has lost all masters. */
+  readonly kind: 'roll-back' | 'new-host';
+  readonly snapshotPath: string;
+  readonly consent: Consent;
+}

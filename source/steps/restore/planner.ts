@@ -1,0 +1,62 @@
+import { etcdMembers } from '../../cluster/observers/etcd-members';
+import type { ClusterRecord } from '../../cluster/record/record';
+import type { Summary } from '../../engine/event';
+import type { HostReader } from '../../engine/host';
+import type { Settings } from '../../inputs/settings';
+import type { Work } from '../../installer';
+import { summaryOf } from '../verify/summary';
+import { examineNewHost, examineQuorumLost, planQuorumLost, type QuorumLost } from './quorum-lost';
+import { refusedWork, type Refusal } from './refusal';
+import type { RestoreRequest } from './request';
+import { examineRollBack, planRollBack, type RollBack } from './roll-back';
+import { restoreStages } from './stages';
+import { stageSequence } from '../../engine/schedule';
+
+/** All that the plan of a restore depends on. */
+export type RestoreState = QuorumLost | RollBack | Refusal;
+
+/** Only reads. For a new host, `record` is the one in the snapshot. */
+export function examineRestore(
+  host: HostReader,
+  record: ClusterRecord,
+  request: RestoreRequest,
+): Promise<RestoreState> {
+  switch (request.kind) {
+    case 'quorum-lost':
+      return examineQuorumLost(host, record, request);
+    case 'roll-back':
+      return examineRollBack(host, record, request);
+    case 'new-host':
+      return examineNewHost(host, record, request);
+  }
+}
+
+/** Every restore ends with a cluster of one member on this host. */
+export function planRestore(state: RestoreState): Work {
+  if ('refusal' in state) return refusedWork(state);
+  const { kind, record, source, attempt } = state;
+  const { settings, here } = record;
+  const {
+    first = [],
+    beforeStop = [],
+    notes,
+    summaryNotes,
+  } = state.kind === 'roll-back' ? planRollBack(state) : planQuorumLost(state);
+  return {
+    stages: stageSequence(...first, ...restoreStages(record, source, { attempt, beforeStop })),
+    observers: [etcdMembers([here, ...settings.others])],
+    summarize: async host => {
+      const summary = await summaryOf(host, settings, here, summaryNotes);
+      return kind === 'roll-back' ? summary : withLostMasters(summary, settings);
+    },
+    notes,
+  };
+}
+
+/** The restored data has the lost masters' status from before the failure, until kube-controller-manager notices that they are gone. */
+function withLostMasters(summary: Summary, { others }: Settings): Summary {
+  const nodes = summary.nodes.map(node =>
+    others.some(({ hostname }) => hostname === node.name) ? { ...node, status: 'Unknown' } : node,
+  );
+  return { ...summary, nodes };
+}
