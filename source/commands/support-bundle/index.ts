@@ -8,7 +8,7 @@ import { LocalHost } from '../../hosts/local';
 import type { Problem } from '../../inputs/settings';
 import type { Arguments, Opened } from '../../installer';
 import { problemsText } from '../../renderers/texts';
-import { runtimeOf, runtimeOn } from '../../runtime';
+import { runtimeOf, runtimeOn, RUNTIMES } from '../../runtime';
 import { DEFAULT_COMMAND, type CommandTable } from '../command';
 import { openInstaller } from '../../run/installation';
 import { portsOf, type ProcessContext } from '../../run/process-context';
@@ -50,7 +50,9 @@ export async function supportBundle(args: Arguments, context: BundleContext): Pr
   try {
     const redactor = new Redactor();
     const { settings, parts } = await settingsParts(context.openInstaller);
-    const runtime = settings === undefined ? await runtimeOn(host) : runtimeOf(settings);
+    // A host that cannot be read still gets a bundle, which lists what is missing.
+    const runtime =
+      settings === undefined ? await runtimeOn(host).catch(() => RUNTIMES.docker) : runtimeOf(settings);
     const { secrets, unread } = await hostSecrets(host, ownFiles(args, context), runtime);
     redactor.addWithin([secrets, settings?.registry.login?.password, settings?.token]);
     const version = {
