@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { temporaryDirectory } from '../support/temporary-directory';
 
 const PROGRAM = `
-  import { interruptions } from './source/commands/run/interruptions';
+  import { interruptions } from './source/run/interruptions';
   const { hangUp } = interruptions(process.exit);
   process.on('SIGHUP', () => process.exit(hangUp.aborted ? 129 : 0));
   process.kill(process.pid, 'SIGHUP');
