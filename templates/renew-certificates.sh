@@ -18,7 +18,7 @@ certificate=${ROOT:-}/etc/kubernetes/pki/apiserver.crt
 launcher=${ROOT:-}/usr/bin/kube-el7-install
 machine=$(cat "${ROOT:-}/etc/machine-id")
 node=$(hostname | tr '[:upper:]' '[:lower:]')
-elsewhere=
+is_copy=no
 
 # A check that hangs, as when the master that receives the program loses power, would keep the timer from starting another.
 # systemd may give all units a proxy (DefaultEnvironment=), which cannot reach the API.
@@ -34,7 +34,7 @@ note() {
 $2"
   printf '%s\n' "$text" >"$last.new" && mv -f "$last.new" "$last"
   # If this host is a copy of a master, the node belongs to the original.
-  [ -z "$elsewhere" ] || return 0
+  [ "$is_copy" = no ] || return 0
   # An operator may have switched the renewal off during this check, or while the API was down.
   was=$(annotation "$node" 2>/dev/null) && [ "$was" != off ] || return 0
   kubectl annotate node "$node" --request-timeout=30s --overwrite "$mark=$text" >/dev/null 2>&1
@@ -49,6 +49,10 @@ run_program() {
   done
   env -u NODE_OPTIONS -u NODE_PATH "$directory/runtime/bin/node" "$main" "$@"
 }
+
+# has_code CODE OUTPUT: whether the program has reported that failure code (docs/events.md#failure-codes). Plain output has it on a line of its own.
+# With JSON output, the program would record a run even if nothing is due, and the journal would be hard to read.
+has_code() { printf '%s\n' "$2" | grep -q "^[0-9:]*Z  *[0-9:]*  *($1)\$"; }
 
 # EL7's sync would also wait for a file server that is down.
 flush() { find "$@" -type f -exec sh -c 'for one; do dd if=/dev/null conv=fsync status=none 1<"$one" || exit; done' sh {} +; }
@@ -126,6 +130,7 @@ if [ "${1:-}" = received ]; then
   exit 0
 fi
 
+script_sum=$(cksum <"$0")
 read -r made _ <"$program/made"
 sleep $(($(echo "$node" | cksum | cut -d ' ' -f 1) % ${SPREAD:-1}))
 if [ "$(annotation "$node" 2>/dev/null)" = off ]; then
@@ -140,17 +145,19 @@ if [ "$(annotation "$node" 2>/dev/null)" = off ]; then
   systemctl stop "$timer"
   exit 0
 fi
+# The program may have been replaced during the wait, even by an earlier release, whose output only its own script understands.
+[ "$(cksum <"$0")" = "$script_sum" ] || exec env SPREAD=1 /bin/sh "$0"
 before=$(cksum <"$certificate")
 said=$(run_program "$program" certs renew --yes --output plain 2>&1)
 code=$?
 echo "$said"
-elsewhere=$(echo "$said" | grep 'This host does not have its address')
+[ "$(cksum <"$certificate")" = "$before" ] || renewed=$(time_now)
+! has_code no-address "$said" || is_copy=yes
 # One master renews the certificates of all. Where another one does so, or is upgraded, this one has nothing to do, which is no failure.
-if [ "$code" != 0 ] && echo "$said" | grep -Eq 'Another run (is changing|has just changed) the masters'; then
+if [ "$code" != 0 ] && has_code renewal-elsewhere "$said"; then
   note 0 ''
   exit 0
 fi
-[ "$(cksum <"$certificate")" = "$before" ] || renewed=$(time_now)
 # The last lines name the failure. Without the times, and what was seen on the way.
 [ "$code" = 0 ] && said= || said=$(echo "$said" | sed 's/^[0-9:]*Z  *[0-9:]*  *//; /^seen: /d' | tail -n 5 | cut -c 1-300)
 note "$code" "$said"

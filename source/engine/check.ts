@@ -48,8 +48,8 @@ export function fatal(message: string, fix: string): Finding {
 }
 
 /** The same for the reason of a refusal. */
-export function refusing({ message, hint = '' }: FailureReport): Finding {
-  return fatal(message, hint);
+export function refusing({ code, message, hint = '' }: FailureReport): Finding {
+  return { ...fatal(message, hint), code };
 }
 
 export type { Finding };

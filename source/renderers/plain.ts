@@ -12,9 +12,13 @@ const WAIT_EVERY_MS = 15_000;
 /** How long a run prints nothing before it says what it is still doing. */
 const SILENT_MS = 30_000;
 
-function findingLines(title: string, { level, message, fix }: Finding): readonly string[] {
+function findingLines(title: string, { level, message, fix, code }: Finding): readonly string[] {
   const word = { ok: 'ok', warning: 'WARNING', fatal: 'FATAL' }[level];
-  return [`check ${title}: ${word} ${message}`, ...(fix === undefined ? [] : [`      fix: ${fix}`])];
+  return [
+    `check ${title}: ${word} ${message}`,
+    ...(fix === undefined ? [] : [`      fix: ${fix}`]),
+    ...(code === undefined ? [] : [`      (${code})`]),
+  ];
 }
 
 /** Converts events to lines for logs and pipes, each with the time of day and the time since the start. */

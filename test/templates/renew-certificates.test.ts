@@ -11,8 +11,9 @@ import {
 } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
-import { justEnded, refusalBy } from '../../source/steps/shared/lease-object';
+import { refusing } from '../../source/engine/check';
 import { DOCTOR_TIMER } from '../../source/hosts/paths';
+import { plainListener } from '../../source/renderers/plain';
 import { temporaryDirectory } from '../support/temporary-directory';
 
 const PROGRAM = join(__dirname, '../../templates/renew-certificates.sh');
@@ -44,6 +45,17 @@ echo "$*" >>"$TRIAL/started"
 [ ! -e "$TRIAL/meanwhile" ] || cat "$TRIAL/meanwhile" >"$TRIAL/nodes/master1"
 [ ! -e "$TRIAL/due" ] || echo new >"$ROOT/etc/kubernetes/pki/apiserver.crt"
 `;
+
+/** The last events of a command that is refused with this failure. */
+const REFUSALS = {
+  'a check': failure => [
+    { type: 'check-finished', id: 'other-run', title: 'Other runs', findings: [refusing(failure)] },
+    { type: 'preflight-finished', fatal: 1, warnings: 0 },
+  ],
+  'the run': failure => [
+    { type: 'run-finished', outcome: 'failed', changed: 0, unchanged: 0, ms: 1, failure },
+  ],
+};
 
 let root: string;
 const read = (path: string): string => readFileSync(join(root, path), 'utf8');
@@ -154,23 +166,41 @@ describe.each(['dash', 'bash'])('the program that renews certificates automatica
     expect(read('nodes/master1')).toMatch(/^\S+Z 1 - .*\n.*copied to master3: .*no privileged pods\n/);
   });
 
-  it('does not report a failure if another run holds the lease', () => {
-    const lease = {
-      metadata: { resourceVersion: '1' },
-      spec: { holderIdentity: 'master2', acquireTime: '2026-12-22T18:42:30Z' },
+  describe.each(Object.entries(REFUSALS))('if %s refuses', (_, eventsOf) => {
+    const refuse = (code: string, message = 'Any words.') => {
+      let text = '';
+      const listener = plainListener(lines => (text += lines));
+      for (const event of eventsOf({ code, message, hint: 'Any hint.' }))
+        listener({ ...event, time: '2026-12-22T14:25:39Z' });
+      write('refused', text);
     };
-    for (const { message } of [refusalBy(lease), justEnded(lease)]) {
-      write('refused', `14:25:39Z   2:00        ${message}\n`);
-      expect(run().status, message).toBe(0);
+
+    it('does not report a failure for renewal-elsewhere', () => {
+      refuse('renewal-elsewhere');
+      expect(run().status).toBe(0);
       expect(read('nodes/master1')).toMatch(/^\S+Z 0 /);
-    }
+    });
+
+    it('reports no-address only on this host, which may be a copy of the master', () => {
+      refuse('no-address', 'Not 10.0.0.1.');
+      expect(run().status).toBe(1);
+      expect(read(`${STATE}/last-renewal`)).toContain('10.0.0.1');
+      expect(existsSync(join(root, 'nodes/master1'))).toBe(false);
+    });
+
+    it('reports another code, whatever its message names', () => {
+      refuse('timed-out', 'Neither (no-address) nor (renewal-elsewhere)');
+      expect(run().status).toBe(1);
+      expect(read('nodes/master1')).toMatch(/^\S+Z 1 /);
+    });
   });
 
-  it('reports only on this host if that may be a copy of the master', () => {
-    write('refused', '14:25:39Z   2:00  This host does not have its address 10.0.0.1.\n');
-    expect(run().status).toBe(1);
-    expect(read(`${STATE}/last-renewal`)).toContain('10.0.0.1');
-    expect(existsSync(join(root, 'nodes/master1'))).toBe(false);
+  it("runs another release's script if the program is replaced during its wait", () => {
+    const own = join(root, STATE, 'program/templates/renew-certificates.sh');
+    write('other-release', 'echo "other release, SPREAD=$SPREAD"\n');
+    write('bin/sleep', `#!/bin/sh\nmv "$TRIAL/other-release" ${own}\n`);
+    expect(inShell([own]).stdout).toBe('other release, SPREAD=1\n');
+    expect(existsSync(join(root, 'started'))).toBe(false);
   });
 
   it('uninstalls itself if an operator has switched it off', () => {

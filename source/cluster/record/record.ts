@@ -204,7 +204,7 @@ async function renamedText(host: HostReader): Promise<Fault | undefined> {
 
 /**
  * A master is recognized by its hostname, and reached at its recorded address: from a clone, that is the original.
- * templates/renew-certificates.sh recognizes the message.
+ * templates/renew-certificates.sh decides by this code.
  */
 export async function missingAddress(
   host: HostReader,

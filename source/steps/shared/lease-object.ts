@@ -86,7 +86,7 @@ export function isSame(one: Lease, other: Lease): boolean {
   return one.metadata.resourceVersion === other.metadata.resourceVersion;
 }
 
-/** templates/renew-certificates.sh recognizes how this message and that of `justEnded` begin. */
+/** For templates/renew-certificates.sh, the code renewal-elsewhere means that it has nothing to do. */
 export function refusalBy(lease: Lease): FailureReport {
   const holder = holderOf(lease);
   return {
