@@ -221,7 +221,7 @@ export const COMMANDS: Commands = {
     menu: 'List the snapshots of etcd on this host',
     manner: 'prints',
     flags: ['output'],
-    run: async (args, context) => (await import('./snapshot')).list(args, context),
+    run: async ({ output }, context) => (await import('./snapshot')).list({ output }, context),
   },
   'snapshot verify': {
     summary: 'verify a snapshot in a separate etcd; without names, the newest one',
@@ -231,7 +231,8 @@ export const COMMANDS: Commands = {
     manner: 'prints',
     flags: ['output'],
     operands: { most: 100, what: 'names from the list, or files' },
-    run: async (args, context) => (await import('./snapshot')).verify(args, context),
+    run: async ({ output, words = [] }, context) =>
+      (await import('./snapshot')).verify({ output, snapshots: words }, context),
   },
   'snapshot restore': {
     summary:
@@ -252,7 +253,7 @@ export const COMMANDS: Commands = {
     operands: { most: 1, what: 'a name from the list, or a file' },
     screens: { command: 'snapshot restore', opens: 'plan' },
     recipe: async () => (await import('./restore/recipe')).restoreRecipe,
-    run: async (...all) => (await import('./snapshot-commands')).restoreSnapshot(...all),
+    run: async (...all) => (await import('./restore')).restore(...all),
   },
   'snapshot schedule': {
     summary: 'save snapshots regularly, on the master that leads etcd; without flags, show the schedule',
@@ -263,7 +264,7 @@ export const COMMANDS: Commands = {
     flags: ['yes', 'output', 'plan', 'every', 'keep', 'keep-days', 'copy-to', 'off', ...SSH],
     hosts: 'recorded',
     recipe: async () => (await import('./snapshot/recipe')).scheduleRecipe,
-    run: async (...all) => (await import('./snapshot-commands')).scheduleSnapshots(...all),
+    run: async (...all) => (await import('./snapshot')).schedule(...all),
   },
   ...SUPPLIES,
   replay: {

@@ -7,6 +7,9 @@ import { table } from '../engine/format';
 import { timeOf, snapshotPaths, verdictPath } from './data';
 import { LAST_SCHEDULED, readSchedule, SERVICE_UNIT, TIMER_UNIT, type Schedule } from './schedule';
 
+/** Why the commands that read snapshots need root. */
+export const ROOT_ONLY = 'Only root can read snapshots: all Secrets of the cluster are in them.';
+
 /** A snapshot as described by its name and the metadata next to it. Its content is not read. */
 export interface ListedSnapshot {
   readonly path: string;

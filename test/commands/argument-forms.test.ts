@@ -1,7 +1,8 @@
 import { afterEach, expect, it, vi } from 'vitest';
 import { parseArguments } from '../../source/commands/parse';
 import { readSchedule } from '../../source/snapshots/schedule';
-import { placeProblems, scheduleFiles } from '../../source/steps/etcd/schedule';
+import { placeProblems } from '../../source/commands/snapshot/options';
+import { scheduleFiles } from '../../source/steps/etcd/schedule';
 import { settings } from '../inputs/load-settings';
 import { FakeHost } from '../support/fake-host';
 

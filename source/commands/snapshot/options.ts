@@ -1,0 +1,75 @@
+import { withoutLogin } from '../../inputs/fields';
+import type { Problem } from '../../inputs/settings';
+import type { Schedule } from '../../snapshots/schedule';
+
+/** The changes to a schedule, as the operator has typed them. */
+export interface ScheduleOptions {
+  readonly every?: string | undefined;
+  readonly keep?: string | undefined;
+  readonly keepDays?: string | undefined;
+  readonly copyTo?: string | undefined;
+}
+
+const HOURS = [1, 2, 3, 4, 6, 8, 12, 24];
+const DEFAULT: Schedule = { hours: 24, keep: 7 };
+/** The `user@host:` before the path of a remote directory. */
+const HOST = /^(?:\w[\w.-]*@)?[A-Za-z0-9][A-Za-z0-9.-]*:/;
+/** The characters that are special in a quoted value of systemd, or that separate a host from its path. */
+const SPECIAL = /[\p{C}"'\\%$`:]/u;
+
+/** Reports a problem if --copy-to is not a valid destination. */
+export function placeProblems({ copyTo }: Pick<ScheduleOptions, 'copyTo'>): readonly Problem[] {
+  if (copyTo === undefined) return [];
+  const path = copyTo.replace(HOST, '');
+  const isPath = path.startsWith('/') && !/^(smb|cifs|nfs|s3|https?|ftp):\/\//i.test(copyTo);
+  const [special] = SPECIAL.exec(path) ?? [];
+  if (isPath && special === undefined) return [];
+  const cause = isPath
+    ? `has the character ${special ?? ''}, which the name of this directory cannot have`
+    : 'is not the absolute path of a directory';
+  return [
+    wrong('--copy-to', copyTo, cause, 'a directory such as /mnt/snapshots, or root@10.0.0.9:/snapshots'),
+  ];
+}
+
+/** Applies the options to the existing schedule, or to the defaults. Returns the new schedule, or all problems. */
+export function scheduleOf(
+  options: ScheduleOptions,
+  before = DEFAULT,
+): Schedule | { readonly problems: readonly Problem[] } {
+  const { every, keep, keepDays, copyTo } = options;
+  const hours = every === undefined ? before.hours : Number(/^(\d+)h$/.exec(every)?.[1]);
+  const problems = [
+    ...(HOURS.includes(hours)
+      ? []
+      : [
+          wrong(
+            '--every',
+            every,
+            'is not one of the possible intervals',
+            HOURS.map(one => `${one}h`).join(', '),
+          ),
+        ]),
+    ...countProblems('--keep', keep),
+    ...countProblems('--keep-days', keepDays),
+    ...placeProblems(options),
+  ];
+  if (problems.length > 0) return { problems };
+  return {
+    ...before,
+    hours,
+    ...(keep === undefined ? {} : { keep: Number(keep) }),
+    ...(keepDays === undefined ? {} : { days: Number(keepDays) }),
+    ...(copyTo === undefined ? {} : { copyTo }),
+  };
+}
+
+function countProblems(field: string, value: string | undefined): readonly Problem[] {
+  return value === undefined || /^[1-9]\d{0,3}$/.test(value)
+    ? []
+    : [wrong(field, value, 'is not a number from 1 to 9999', 'a number such as 7')];
+}
+
+function wrong(field: string, value: string | undefined, what: string, right: string): Problem {
+  return { field, value: withoutLogin(value ?? '').slice(0, 60), where: 'flag', wrong: what, right };
+}
