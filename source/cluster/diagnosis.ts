@@ -52,7 +52,7 @@ export function isMemberHealthy({ condition }: Pick<ExaminedMember, 'condition'>
 }
 
 /** Whether etcd itself works normally, whatever other problems its host has. */
-export function takesPart(one: ExaminedMember): boolean {
+export function isEtcdHealthy(one: ExaminedMember): boolean {
   return isMemberHealthy(one) || one.condition === 'node-address';
 }
 
@@ -128,7 +128,7 @@ export interface Diagnosis {
 }
 
 /** The part of the diagnosis that depends on the verdict. */
-export type Ruling = Pick<Diagnosis, 'verdict' | 'summary'> & Partial<Diagnosis>;
+export type PartialDiagnosis = Pick<Diagnosis, 'verdict' | 'summary'> & Partial<Diagnosis>;
 
 export const CONDITION_WORDS: Readonly<Record<MemberCondition, string>> = {
   well: 'ok',
@@ -158,7 +158,7 @@ export function memberText({ condition, detail, newAddress }: ExaminedMember): s
     : `${shown}; its address is now ${newAddress}`;
 }
 
-export function illMembers({ members }: Diagnosis): readonly ExaminedMember[] {
+export function unhealthyMembers({ members }: Diagnosis): readonly ExaminedMember[] {
   return members.filter(({ condition }) => condition !== 'well');
 }
 

@@ -1,18 +1,18 @@
 import { ownEtcdctl } from '../cluster/access';
-import { takesPart, type Ruling, type Diagnosis } from '../cluster/diagnosis';
+import { isEtcdHealthy, type PartialDiagnosis, type Diagnosis } from '../cluster/diagnosis';
 import { majorityOf, type Comparison } from '../cluster/etcd/hashes';
 import { isCorrupt } from '../cluster/etcd/view';
 import type { FailureReport } from '../engine/failure';
 import { listed } from '../engine/format';
 import { kindsOf } from '../kubernetes/etcd/cluster';
-import type { Examined } from './survey';
+import type { ExaminedCluster } from './members';
 import { willDo } from './repair';
 
 /** The alarms that can be cleared here. */
 const KNOWN = ['CORRUPT', 'NOSPACE'];
 
 /** Why etcd's members and alarms must not be changed; undefined if they may be. */
-export function doubted(examined: Examined): Ruling | undefined {
+export function unsafeToChange(examined: ExaminedCluster): PartialDiagnosis | undefined {
   const { alarms, compared, voters, here } = examined;
   // The members are healthy only if alarms are ignored, but they list no alarm.
   if (kindsOf(alarms).includes('unknown')) return unlistedAlarm(examined);
@@ -24,7 +24,7 @@ export function doubted(examined: Examined): Ruling | undefined {
   return majority.agreed.includes(here) ? undefined : onTheOtherSide(here, majority.agreed);
 }
 
-function unknownAlarm(kinds: readonly string[], examined: Examined): Ruling {
+function unknownAlarm(kinds: readonly string[], examined: ExaminedCluster): PartialDiagnosis {
   return {
     verdict: 'wait',
     summary: `etcd has an alarm that this program does not know: ${listed(kinds)}. Its members are not changed in that state.`,
@@ -33,7 +33,7 @@ function unknownAlarm(kinds: readonly string[], examined: Examined): Ruling {
 }
 
 /** Members with a leader are unhealthy because of an alarm, or because their disks are so slow that they do not answer in time. */
-export function unlistedAlarm(examined: Examined): Ruling {
+export function unlistedAlarm(examined: ExaminedCluster): PartialDiagnosis {
   const { alive, voters } = examined;
   return {
     verdict: 'wait',
@@ -43,7 +43,7 @@ export function unlistedAlarm(examined: Examined): Ruling {
   };
 }
 
-function undecided({ groups, silent, revision }: Comparison, voters: number): Ruling {
+function undecided({ groups, silent, revision }: Comparison, voters: number): PartialDiagnosis {
   const sides = groups.map(
     names => `${listed(names)} ${names.length === 1 ? 'has' : 'have'} one set of data`,
   );
@@ -63,7 +63,7 @@ function undecided({ groups, silent, revision }: Comparison, voters: number): Ru
   };
 }
 
-function onTheOtherSide(here: string, agreed: readonly string[]): Ruling {
+function onTheOtherSide(here: string, agreed: readonly string[]): PartialDiagnosis {
   return {
     verdict: 'wait',
     summary: `The data of etcd on ${here}, this host, differs from the majority's: ${listed(agreed)}.`,
@@ -72,12 +72,12 @@ function onTheOtherSide(here: string, agreed: readonly string[]): Ruling {
 }
 
 /** Clears alarms before any other repair. Problems that cannot be solved yet are reported, and do not delay the repair of a full etcd. */
-export function clearing(part: Ruling, examined: Examined): Ruling {
+export function clearing(part: PartialDiagnosis, examined: ExaminedCluster): PartialDiagnosis {
   const { alarms } = examined;
   const nothingElse = part.verdict === 'whole';
   const summary = nothingElse ? alarmSummary(examined) : `${alarmSummary(examined)} ${part.summary}`;
   // A member with different data has to be removed first, and nothing is started on an unhealthy master.
-  if (!leavesNoneThatDiffers(part, examined) || ownIsIll(examined)) {
+  if (!leavesNoneThatDiffers(part, examined) || isOwnUnhealthy(examined)) {
     return {
       ...part,
       verdict: part.verdict === 'refused' ? 'refused' : 'wait',
@@ -100,12 +100,12 @@ export function clearing(part: Ruling, examined: Examined): Ruling {
 /** Outdated stored files keep masters from being added, but not an alarm from being cleared: `upgrade` needs an etcd that accepts writes. */
 export function withoutAddition(
   diagnosis: Diagnosis,
-  examined: Examined,
+  examined: ExaminedCluster,
   outdated: FailureReport,
 ): Diagnosis {
   const { members, readd, quorum, hint = '' } = diagnosis;
-  const due = isCorrupt(examined) ? members.filter(({ name }) => readd.includes(name)) : [];
-  const removed = due.flatMap(({ name, outgoing }) => (outgoing === undefined ? [] : [name]));
+  const pending = isCorrupt(examined) ? members.filter(({ name }) => readd.includes(name)) : [];
+  const removed = pending.flatMap(({ name, outgoing }) => (outgoing === undefined ? [] : [name]));
   const removes = removed.length === 0 ? '' : `removes ${listed(removed)} from etcd and `;
   const postponed = `This run ${removes}clears the alarm, but adds no member. ${outdated.message} ${outdated.hint ?? ''}`;
   return {
@@ -113,21 +113,24 @@ export function withoutAddition(
     postponed,
     hint: `${postponed} ${hint}`.trim(),
     quorum: quorum.filter((text, at) => at === 0 || (removed.length > 0 && text.startsWith('after remove'))),
-    willDo: willDo(due, examined),
+    willDo: willDo(pending, examined),
   };
 }
 
-function leavesNoneThatDiffers({ readd = [] }: Ruling, { members, compared }: Examined): boolean {
+function leavesNoneThatDiffers(
+  { readd = [] }: PartialDiagnosis,
+  { members, compared }: ExaminedCluster,
+): boolean {
   if (compared === undefined) return true;
   return members.every(({ name, condition }) => condition !== 'corrupt' || readd.includes(name));
 }
 
 /** Whether this host's own member is unhealthy. */
-function ownIsIll({ members, here }: Examined): boolean {
-  return members.some(one => one.name === here && !takesPart(one));
+function isOwnUnhealthy({ members, here }: ExaminedCluster): boolean {
+  return members.some(one => one.name === here && !isEtcdHealthy(one));
 }
 
-function alarmSummary({ alarms, members, compared }: Examined): string {
+function alarmSummary({ alarms, members, compared }: ExaminedCluster): string {
   const kinds = kindsOf(alarms);
   const full = members.filter(({ condition }) => condition === 'full');
   return [
@@ -140,7 +143,7 @@ function alarmSummary({ alarms, members, compared }: Examined): string {
   ].join(' ');
 }
 
-function corruptText(members: Examined['members'], compared: Comparison | undefined): string {
+function corruptText(members: ExaminedCluster['members'], compared: Comparison | undefined): string {
   const differ = members.filter(({ condition }) => condition === 'corrupt').map(({ name }) => name);
   const agreed = listed(compared?.groups[0] ?? []);
   const what =
@@ -150,12 +153,12 @@ function corruptText(members: Examined['members'], compared: Comparison | undefi
   return `etcd refuses writes (alarm CORRUPT): ${what}.`;
 }
 
-function advice({ alarms }: Examined): string | undefined {
+function advice({ alarms }: ExaminedCluster): string | undefined {
   if (!kindsOf(alarms).includes('NOSPACE')) return undefined;
   return 'Find out what fills etcd. If all of it is needed, give etcd a larger quota: --quota-backend-bytes in its manifest, 8 GiB at most.';
 }
 
-function notCompared({ compared }: Examined): string | undefined {
+function notCompared({ compared }: ExaminedCluster): string | undefined {
   const names = (compared?.silent ?? []).map(({ name }) => name);
   if (names.length === 0) return undefined;
   return `${listed(names)} could not be compared: bring ${names.length === 1 ? 'it' : 'them'} back with an empty disk rather than with the old one.`;

@@ -13,7 +13,7 @@ import { attemptOf, type EtcdTurn } from '../kubernetes/masters/secret';
 export const CLOCK_OFF_MS = 60_000;
 
 /** Everything that is known about one master; unknown values are absent. */
-export interface Seen {
+export interface ObservedMaster {
   /** With its recorded address. */
   readonly master: Master;
   readonly answer: MemberAnswer;
@@ -34,7 +34,7 @@ export interface Seen {
 }
 
 /** Values that apply to all masters. */
-export interface Common {
+export interface ObservedCluster {
   readonly here: Master;
   /** As listed by this host's own etcd, or by the first master that answers. */
   readonly members: readonly EtcdMember[];
@@ -53,7 +53,7 @@ const REPLACED: readonly MemberCondition[] = [
 ];
 
 /** The condition of one master's etcd. Pure. */
-export function examined(seen: Seen, common: Common): ExaminedMember {
+export function classifyMember(seen: ObservedMaster, common: ObservedCluster): ExaminedMember {
   const { master, node } = seen;
   const answer = isForeign(seen, common) ? { ...seen.answer, healthy: false, leader: false } : seen.answer;
   const old = memberOf(common.members, master) ?? abandoned(seen, common);
@@ -84,7 +84,10 @@ export function examined(seen: Seen, common: Common): ExaminedMember {
 const ELSEWHERE = /^refused: another address/;
 
 /** The member that an unfinished replacement has added, if its host was then replaced by one at yet another address. */
-function abandoned({ master, node, addresses = [] }: Seen, { members }: Common): EtcdMember | undefined {
+function abandoned(
+  { master, node, addresses = [] }: ObservedMaster,
+  { members }: ObservedCluster,
+): EtcdMember | undefined {
   const tried = addresses.filter(address => address !== master.address && address !== node?.address);
   // Another master may have such an address by now.
   const own = members.filter(({ name }) => name === '' || name === master.hostname);
@@ -95,14 +98,14 @@ function abandoned({ master, node, addresses = [] }: Seen, { members }: Common):
  * Whether the member's host still has its recorded address, even if its node reports another one, as with a second network.
  * Its etcd may be down only briefly. A replacement host sends its own report; until then, the node has the old host's report.
  */
-function isSameHost(seen: Seen, common: Common): boolean {
+function isSameHost(seen: ObservedMaster, common: ObservedCluster): boolean {
   const { etcd = '' } = seen.node?.report ?? {};
   const answers = seen.answer.roundTripMs !== undefined || seen.clusterId !== undefined;
   return (answers && !isForeign(seen, common)) || (etcd !== '' && !ELSEWHERE.test(etcd));
 }
 
 /** Whether an etcd of another cluster answers there; its health does not matter for this cluster. */
-export function isForeign({ clusterId }: Seen, common: Common): boolean {
+export function isForeign({ clusterId }: ObservedMaster, common: ObservedCluster): boolean {
   return clusterId !== undefined && common.clusterId !== undefined && clusterId !== common.clusterId;
 }
 
@@ -123,8 +126,8 @@ function roleOf(answer: MemberAnswer, member: EtcdMember | undefined): ExaminedM
 type Found = readonly [MemberCondition, string];
 
 function conditionOf(
-  seen: Seen,
-  common: Common,
+  seen: ObservedMaster,
+  common: ObservedCluster,
   member: EtcdMember | undefined,
   {
     newAddress,
@@ -177,11 +180,11 @@ function causeText({ what, line }: EtcdLogCause): string {
   return `its etcd does not work: ${what} (${line})`;
 }
 
-function silence({ answer, logCause }: Seen): string {
+function silence({ answer, logCause }: ObservedMaster): string {
   return logCause === undefined ? (answer.reason ?? 'it does not answer') : causeText(logCause);
 }
 
-function absence(node: Seen['node']): string {
+function absence(node: ObservedMaster['node']): string {
   if (node === undefined) return 'it is not an etcd member, and has not joined the cluster';
   return node.ready
     ? 'its node is Ready, but it is not an etcd member'
@@ -189,8 +192,8 @@ function absence(node: Seen['node']): string {
 }
 
 function runs(
-  { master, clockMs = 0, turn, swapping }: Seen,
-  { here }: Common,
+  { master, clockMs = 0, turn, swapping }: ObservedMaster,
+  { here }: ObservedCluster,
   reported: string | undefined,
 ): Found {
   if (Math.abs(clockMs) > CLOCK_OFF_MS) {
@@ -211,7 +214,7 @@ function runs(
 }
 
 /** Whether a member does not start because its data differs from another member's. Either of the two may be wrong. */
-function disagrees({ logCause, answer }: Seen): boolean {
+function disagrees({ logCause, answer }: ObservedMaster): boolean {
   return logCause?.code === 'etcd-differs' && !answer.healthy;
 }
 
@@ -220,7 +223,7 @@ export async function compareWhereDoubtful(
   host: HostReader,
   { settings }: ClusterRecord,
   alarms: readonly EtcdAlarm[],
-  seen: readonly Seen[],
+  seen: readonly ObservedMaster[],
   voters: readonly Master[],
 ): Promise<Comparison | undefined> {
   const doubtful = alarms.some(({ kind }) => kind === 'CORRUPT') || seen.some(disagrees);
@@ -228,7 +231,11 @@ export async function compareWhereDoubtful(
 }
 
 /** Adds the result of the comparison to what is known about a member. Pure. */
-export function withComparison(seen: Seen, compared: Comparison | undefined, voters: number): Seen {
+export function withComparison(
+  seen: ObservedMaster,
+  compared: Comparison | undefined,
+  voters: number,
+): ObservedMaster {
   if (compared === undefined) return seen;
   const majority = majorityOf(compared, voters);
   const { hostname } = seen.master;

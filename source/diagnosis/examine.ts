@@ -18,8 +18,8 @@ import { findLivePeers, type LivePeers } from '../snapshots/opened';
 import { findSources, type SearchOptions } from '../snapshots/sources';
 import { withoutAddition } from './alarms';
 import { justBooted, withLiveHosts } from './live-hosts';
-import { survey, type Examined } from './survey';
-import { verdictOf } from './verdict';
+import { examineMembers, type ExaminedCluster } from './members';
+import { diagnosisOf } from './diagnose';
 
 /**
  * Examines etcd's members from this master, and what can be done; undefined if this host is not a master.
@@ -33,9 +33,9 @@ export async function examine(
 ): Promise<Diagnosis | undefined> {
   const record = await readRecord(host);
   if (record === undefined) return undefined;
-  const examined = await survey(host, record);
+  const examined = await examineMembers(host, record);
   const runtime = runtimeOf(record.settings);
-  let diagnosis = verdictOf(
+  let diagnosis = diagnosisOf(
     examined,
     only?.map(name => name.toLowerCase()),
   );
@@ -45,16 +45,16 @@ export async function examine(
   const fault =
     unfinished === undefined ? await dataFault(host, record.here, record.settings.others) : undefined;
   // Missing data can be restored. With wrong data, this host knows neither the members nor what they have.
-  if (fault !== undefined && fault.code !== 'etcd-data-missing') return misled(diagnosis, fault);
+  if (fault !== undefined && fault.code !== 'etcd-data-missing') return waitBecause(diagnosis, fault);
   if (diagnosis.verdict !== 'quorum-lost' && unfinished === undefined) return diagnosis;
   // A restore would stop a cluster that may be healthy.
   if (unfinished === undefined) {
     // Without data here, the restore replaces lost and expired certificates itself.
     const certificate = await etcdCertificateFault(host, new Date(), { renews: fault !== undefined });
     const cause = (await networkFault(host, record)) ?? (await manifestFault(host)) ?? certificate;
-    if (cause !== undefined) return misled(diagnosis, cause);
+    if (cause !== undefined) return waitBecause(diagnosis, cause);
     const explained = fault === undefined ? await withStoppedService(host, examined) : undefined;
-    if (explained !== undefined) diagnosis = verdictOf(explained);
+    if (explained !== undefined) diagnosis = diagnosisOf(explained);
     const early = fault === undefined ? await justBooted(host, diagnosis) : undefined;
     diagnosis = early ?? (await withLiveHosts(host, diagnosis));
     if (diagnosis.verdict !== 'quorum-lost') return diagnosis;
@@ -67,7 +67,7 @@ export async function examine(
   if (there?.serving !== undefined)
     return givenUp(diagnosis, `the apiserver on ${there.serving} reads from etcd, so that has a quorum`);
   // Each source is opened in a container, and would look unusable after a long wait.
-  if (await isHanging(host, runtime)) return misled(diagnosis, hangingRuntime(runtime));
+  if (await isHanging(host, runtime)) return waitBecause(diagnosis, hangingRuntime(runtime));
   const { sources, rejected } = await findSources(host, record, also, search);
   const unusable = rejected
     .map(({ id, reason }) => `${id === OWN ? "This host's own etcd data" : id} cannot be used: ${reason}.`)
@@ -113,7 +113,10 @@ async function networkFault(host: HostReader, { here, masters }: ClusterRecord):
  * Names the container runtime or the kubelet as the reason for a silent etcd on this host, if one of them does not run.
  * A restore stays possible, because it also replaces lost files of the kubelet.
  */
-async function withStoppedService(host: HostReader, examined: Examined): Promise<Examined | undefined> {
+async function withStoppedService(
+  host: HostReader,
+  examined: ExaminedCluster,
+): Promise<ExaminedCluster | undefined> {
   const runtime = runtimeOf(examined);
   const own = examined.members.find(({ name }) => name === examined.here);
   if (own === undefined || own.roundTripMs !== undefined || own.condition === 'corrupt') return undefined;
@@ -142,7 +145,7 @@ function hangingRuntime(runtime: Runtime): Cause {
 
 const IF_LOST = 'Only if the data is lost for good, restore the cluster from a snapshot.';
 
-function misled(diagnosis: Diagnosis, { message, hint = '' }: Cause): Diagnosis {
+function waitBecause(diagnosis: Diagnosis, { message, hint = '' }: Cause): Diagnosis {
   return { ...diagnosis, verdict: 'wait', summary: message, hint, quorum: [], readd: [], willDo: [] };
 }
 

@@ -1,37 +1,41 @@
 // The description of a repair: its actions, and the quorum at each point.
-import { isMemberHealthy, type ExaminedMember, type Ruling } from '../cluster/diagnosis';
+import { isMemberHealthy, type ExaminedMember, type PartialDiagnosis } from '../cluster/diagnosis';
 import { listed } from '../engine/format';
 import { kindsOf, quorumOf } from '../kubernetes/etcd/cluster';
-import type { Examined } from './survey';
+import type { ExaminedCluster } from './members';
 
 /** The diagnosis for replacing these members, of all unhealthy ones. */
 export function readd(
-  due: readonly ExaminedMember[],
-  ill: readonly ExaminedMember[],
-  examined: Examined,
-): Ruling {
+  pending: readonly ExaminedMember[],
+  unhealthy: readonly ExaminedMember[],
+  examined: ExaminedCluster,
+): PartialDiagnosis {
   const { voters, healthy } = examined;
-  const outgoing = due.filter(leaves);
+  const outgoing = pending.filter(leaves);
   const left = voters - outgoing.length;
-  const well = healthy - outgoing.filter(one => one.healthy).length;
-  const coming = due.filter(one => outgoing.includes(one) || one.role === 'none' || one.role === 'learner');
-  const returning = due.filter(one => !coming.includes(one) && !one.healthy);
+  const healthyLeft = healthy - outgoing.filter(one => one.healthy).length;
+  const coming = pending.filter(
+    one => outgoing.includes(one) || one.role === 'none' || one.role === 'learner',
+  );
+  const returning = pending.filter(one => !coming.includes(one) && !one.healthy);
   const quorum = [
     nowText(voters, healthy),
-    ...(outgoing.length === 0 ? [] : [`after remove ${well} of ${left}, quorum ${quorumOf(left)}`]),
-    ...(examined.learners || coming.length === 0 ? [] : [startText(well, left + 1)]),
-    afterText(well + coming.length + returning.length, left + coming.length),
+    ...(outgoing.length === 0 ? [] : [`after remove ${healthyLeft} of ${left}, quorum ${quorumOf(left)}`]),
+    ...(examined.learners || coming.length === 0 ? [] : [startText(healthyLeft, left + 1)]),
+    afterText(healthyLeft + coming.length + returning.length, left + coming.length),
   ];
   const hints = [
-    ...(ill.length === due.length ? [] : [othersHint(ill.filter(one => !due.includes(one)))]),
-    ...due.filter(({ condition }) => condition === 'wiped').map(({ name }) => mountText(name)),
+    ...(unhealthy.length === pending.length
+      ? []
+      : [othersHint(unhealthy.filter(one => !pending.includes(one)))]),
+    ...pending.filter(({ condition }) => condition === 'wiped').map(({ name }) => mountText(name)),
   ];
   return {
     verdict: 'readd',
-    summary: due.map(summaryOf).join(' '),
+    summary: pending.map(summaryOf).join(' '),
     quorum,
-    readd: due.map(({ name }) => name),
-    willDo: [...willDo(due, examined), ...addition(due, examined.learners)],
+    readd: pending.map(({ name }) => name),
+    willDo: [...willDo(pending, examined), ...addition(pending, examined.learners)],
     ...(hints.length === 0 ? {} : { hint: hints.join(' ') }),
   };
 }
@@ -45,14 +49,14 @@ function mountText(name: string): string {
   return `If the disk of /var/lib/etcd on ${name} is just unmounted, mount it instead: etcd then starts by itself.`;
 }
 
-function startText(well: number, voters: number): string {
-  const pause = well < quorumOf(voters) ? ', no writes until it runs' : '';
-  return `while it starts ${well} of ${voters}, quorum ${quorumOf(voters)}${pause}`;
+function startText(healthy: number, voters: number): string {
+  const pause = healthy < quorumOf(voters) ? ', no writes until it runs' : '';
+  return `while it starts ${healthy} of ${voters}, quorum ${quorumOf(voters)}${pause}`;
 }
 
-function afterText(well: number, voters: number): string {
-  const may = Math.max(0, well - quorumOf(voters));
-  return `after add ${well} of ${voters}, quorum ${quorumOf(voters)}, may lose ${may}`;
+function afterText(healthy: number, voters: number): string {
+  const may = Math.max(0, healthy - quorumOf(voters));
+  return `after add ${healthy} of ${voters}, quorum ${quorumOf(voters)}, may lose ${may}`;
 }
 
 function summaryOf({ name, condition, newAddress = '' }: ExaminedMember): string {
@@ -86,17 +90,17 @@ export function othersHint(others: readonly ExaminedMember[]): string {
 
 /** The repair actions before a member is added, in order. Alarms are cleared after members with different data are removed. */
 export function willDo(
-  due: readonly ExaminedMember[],
-  { here, members, alarms }: Examined,
+  pending: readonly ExaminedMember[],
+  { here, members, alarms }: ExaminedCluster,
 ): readonly string[] {
-  const copy = members.find(one => isMemberHealthy(one) && one.name !== here && !due.includes(one))?.name;
-  const outgoing = due.filter(one => one.outgoing !== undefined);
+  const copy = members.find(one => isMemberHealthy(one) && one.name !== here && !pending.includes(one))?.name;
+  const outgoing = pending.filter(one => one.outgoing !== undefined);
   const out =
     outgoing.length === 0
       ? []
       : [`remove ${outgoing.map(({ name, outgoing: id = '' }) => `${name} (${id})`).join(', ')} from etcd`];
   const kinds = kindsOf(alarms);
-  const isCopied = copy !== undefined && (due.length > 0 || kinds.includes('CORRUPT'));
+  const isCopied = copy !== undefined && (pending.length > 0 || kinds.includes('CORRUPT'));
   return [
     `save a snapshot of etcd on ${here}${isCopied ? ` and ${copy}` : ''}, and verify it`,
     ...(kinds.includes('CORRUPT')
@@ -113,14 +117,14 @@ const MAKE_ROOM = [
   'verify that each is smaller than its quota, and clear the alarm NOSPACE',
 ];
 
-function addition(due: readonly ExaminedMember[], learners: boolean): readonly string[] {
-  const who = names(due);
+function addition(pending: readonly ExaminedMember[], learners: boolean): readonly string[] {
+  const who = names(pending);
   return [
     `move old data on ${who} aside`,
     ...(learners
       ? [`add ${who} as a learner`, 'start it, and promote it to a voter once it has caught up']
       : [`add ${who}, which counts as a voter at once: this etcd has no learners`, 'start it']),
-    ...(due.some(({ newAddress }) => newAddress !== undefined)
+    ...(pending.some(({ newAddress }) => newAddress !== undefined)
       ? ['update the address on all masters, one at a time: certificates, keepalived']
       : []),
   ];

@@ -1,6 +1,6 @@
 import { etcdRequest } from '../cluster/access';
 import { memberStatus } from '../cluster/etcd/answers';
-import { etcdctlFor, parseVerdict, transferLimitMs } from '../cluster/etcd/etcdctl';
+import { etcdctlFor, parseSnapshotStatus, transferLimitMs } from '../cluster/etcd/etcdctl';
 import type { ClusterRecord } from '../cluster/record/record';
 import { okBody, type HostReader, type QueryOptions } from '../engine/host';
 import { readOptionalText, readText } from '../hosts/ask';
@@ -80,7 +80,7 @@ export async function revisionOf(host: HostReader, record: ClusterRecord, databa
     timeoutMs,
     cachedFor: database,
   });
-  return looked.code === 0 ? parseVerdict(looked.stdout)?.revision : undefined;
+  return looked.code === 0 ? parseSnapshotStatus(looked.stdout)?.revision : undefined;
 }
 
 /** The latest revision of the running member. Without a quorum, it opens no client port after a restart, but still serves its metrics. */
@@ -212,12 +212,12 @@ export async function snapshot(host: HostReader, record: ClusterRecord, path: st
     etcdctl(directory, 'snapshot', 'status', path, '--write-out=json'),
     reading,
   );
-  const verdict = status.code === 0 ? parseVerdict(status.stdout) : undefined;
+  const verdict = status.code === 0 ? parseSnapshotStatus(status.stdout) : undefined;
   if (verdict === undefined)
     return rejected(`it cannot be read: ${status.stderr.trim().split('\n').at(-1)?.slice(0, 200) ?? ''}`);
   // Other programs have databases of the same format.
   if (!isWhole && verdict.revision === 0) return rejected("it is not a copy of etcd's database");
-  const noted = parseVerdict(await readText(host, verdictPath(path)));
+  const noted = parseSnapshotStatus(await readText(host, verdictPath(path)));
   if (noted !== undefined && (noted.hash !== verdict.hash || noted.revision !== verdict.revision))
     return rejected('its hash or revision differs from what was recorded when it was taken');
   const { revision } = verdict;

@@ -1,4 +1,4 @@
-import { parseVerdict, snapshotProgramText } from '../cluster/etcd/etcdctl';
+import { parseSnapshotStatus, snapshotProgramText } from '../cluster/etcd/etcdctl';
 import type { HostReader } from '../engine/host';
 import { count } from '../engine/format';
 import { readText, ask } from '../hosts/ask';
@@ -25,7 +25,7 @@ export async function listSnapshots(host: HostReader): Promise<readonly ListedSn
   for (const path of await snapshotPaths(host)) {
     const stat = await host.stat(path);
     if (stat?.kind !== 'file') continue;
-    const revision = parseVerdict(await readText(host, verdictPath(path)))?.revision;
+    const revision = parseSnapshotStatus(await readText(host, verdictPath(path)))?.revision;
     const time = await timeOf(host, path);
     found.push({ path, time, bytes: stat.size, ...(revision === undefined ? {} : { revision }) });
   }

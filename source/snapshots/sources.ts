@@ -1,6 +1,6 @@
 import { basename } from 'node:path';
 import { OWN, type RestoreSource } from '../cluster/diagnosis';
-import { parseVerdict } from '../cluster/etcd/etcdctl';
+import { parseSnapshotStatus } from '../cluster/etcd/etcdctl';
 import type { ClusterRecord } from '../cluster/record/record';
 import type { HostReader } from '../engine/host';
 import { listed } from '../engine/format';
@@ -127,7 +127,7 @@ type Age = Pick<RestoreSource, 'revision' | 'time'>;
 
 /** Whether a snapshot was saved before a source, and with no higher revision. Then it says nothing about that source. */
 async function isOlder(host: HostReader, path: string, { revision, time }: Age): Promise<boolean> {
-  const saved = parseVerdict(await readOptionalText(host, verdictPath(path)));
+  const saved = parseSnapshotStatus(await readOptionalText(host, verdictPath(path)));
   return saved !== undefined && saved.revision <= revision && (await timeOf(host, path)) <= time;
 }
 

@@ -2,7 +2,7 @@ import { etcdLogCause, type EtcdLogCause } from '../../source/cluster/causes/etc
 import { describe, expect, it } from 'vitest';
 import type { EtcdMember } from '../../source/kubernetes/etcd/cluster';
 import type { MasterReport } from '../../source/kubernetes/masters/node';
-import { examined, type Common, type Seen } from '../../source/diagnosis/conditions';
+import { classifyMember, type ObservedCluster, type ObservedMaster } from '../../source/diagnosis/conditions';
 import { MASTERS } from '../commands/install/etcd-host';
 
 const [HERE, , MASTER] = MASTERS;
@@ -37,7 +37,7 @@ const node = (
   address: string = MASTER.address,
   more: Partial<MasterReport> = {},
   ready = true,
-): NonNullable<Seen['node']> => ({
+): NonNullable<ObservedMaster['node']> => ({
   ...{ address, ready, report: report(more) },
 });
 const GONE = report({ etcd: "refused: etcd's data is gone; run kube-el7-install readd-member" });
@@ -45,16 +45,21 @@ const ELSEWHERE = { etcd: 'refused: another address' };
 const WELL = { healthy: true, leader: false, hasLeader: true, roundTripMs: 1.26 };
 const SILENT = { healthy: false, reason: 'connect EHOSTUNREACH' };
 
-const common = (more: Partial<Common> = {}): Common => ({
+const common = (more: Partial<ObservedCluster> = {}): ObservedCluster => ({
   ...{ here: HERE, members: [...others, own], clusterId: 'c1', full: [] },
   ...more,
 });
-const seen = (more: Partial<Seen> = {}): Seen => ({
+const seen = (more: Partial<ObservedMaster> = {}): ObservedMaster => ({
   ...{ master: MASTER, answer: WELL, clusterId: 'c1', clockMs: 0 },
   ...more,
 });
 
-type Case = readonly [string, Partial<Seen>, Partial<Common>, ReturnType<typeof examined> | object];
+type Case = readonly [
+  string,
+  Partial<ObservedMaster>,
+  Partial<ObservedCluster>,
+  ReturnType<typeof classifyMember> | object,
+];
 
 describe('the condition of a master that', () => {
   it.each<Case>([
@@ -287,7 +292,7 @@ describe('the condition of a master that', () => {
       { condition: 'absent', detail: 'it is not an etcd member, and its node is not Ready' },
     ],
   ])('%s', (_, what, how, found) => {
-    const result = examined(seen(what), common(how));
+    const result = classifyMember(seen(what), common(how));
     expect(result).toMatchObject({ name: 'master3', address: MASTER.address, ...found });
     for (const field of ['outgoing', 'newAddress'] as const)
       if (!(field in found)) expect(result[field]).toBeUndefined();
@@ -295,6 +300,6 @@ describe('the condition of a master that', () => {
 
   it('is this host does not depend on its stored etcd turn', () => {
     const itself = seen({ master: HERE, turn: { kind: 'start', attempt: 'x' } });
-    expect(examined(itself, common()).condition).toBe('well');
+    expect(classifyMember(itself, common()).condition).toBe('well');
   });
 });

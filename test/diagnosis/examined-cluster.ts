@@ -1,5 +1,5 @@
 import type { Diagnosis, ExaminedMember, MemberCondition } from '../../source/cluster/diagnosis';
-import type { Examined } from '../../source/diagnosis/survey';
+import type { ExaminedCluster } from '../../source/diagnosis/members';
 import { examinedMember } from '../screens/support/diagnoses';
 
 /** A member that has to be removed. */
@@ -9,8 +9,8 @@ export const ALIVE = { ...OLD, healthy: true };
 /** Masters by condition, as seen from the first one, master1. All their nodes are Ready. */
 export function cluster(
   conditions: readonly (MemberCondition | readonly [MemberCondition, Partial<ExaminedMember>])[],
-  more: Partial<Examined> = {},
-): Examined {
+  more: Partial<ExaminedCluster> = {},
+): ExaminedCluster {
   const members = conditions.map((one, at) => {
     const [condition, rest] = typeof one === 'string' ? ([one, {}] as const) : one;
     return examinedMember(`master${at + 1}`, condition, rest);
@@ -20,11 +20,11 @@ export function cluster(
   return {
     ...{ cluster: '10.0.0.100', here: 'master1', runtime: 'docker', members, learners: true },
     alarms: [],
-    strangers: [],
+    unknownMembers: [],
     rivals: [],
     nearlyFull: new Map(),
     ready: members.map(({ name }) => name),
-    heard: members.filter(({ condition }) => condition !== 'unreachable').map(({ name }) => name),
+    reporting: members.filter(({ condition }) => condition !== 'unreachable').map(({ name }) => name),
     ...{ voters: voters.length, healthy, alive: healthy },
     ...more,
   };

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import { verdictOf } from '../../source/diagnosis/verdict';
-import type { Examined } from '../../source/diagnosis/survey';
+import { diagnosisOf } from '../../source/diagnosis/diagnose';
+import type { ExaminedCluster } from '../../source/diagnosis/members';
 import { ALIVE, OLD, cluster, plain } from './examined-cluster';
 
 describe('the verdict is to wait for the operator', () => {
-  it.each<readonly [string, Examined, RegExp, RegExp]>([
+  it.each<readonly [string, ExaminedCluster, RegExp, RegExp]>([
     [
       'where a host is gone',
       cluster(['well', 'well', ['unreachable', { detail: 'no route to host' }]]),
@@ -27,14 +27,14 @@ describe('the verdict is to wait for the operator', () => {
     ],
     [
       'where a host that is heard of runs no etcd yet',
-      cluster(['well', 'well', ['unreachable', { detail: 'refused' }]], { heard: ['master3'] }),
+      cluster(['well', 'well', ['unreachable', { detail: 'refused' }]], { reporting: ['master3'] }),
       /^The host of master3 seems to be up, but its etcd is not ready: refused\./,
       /journalctl -u kubelet/,
     ],
     [
       "where etcd's log says why it does not work",
       cluster(['well', 'well', ['unreachable', { detail: 'no certificate', advice: 'Restart it.' }]], {
-        heard: ['master3'],
+        reporting: ['master3'],
       }),
       /^master3 is unavailable: no certificate\./,
       /^Restart it\.$/,
@@ -76,14 +76,14 @@ describe('the verdict is to wait for the operator', () => {
       /^(?!.*masters).*check the disk with \/var\/lib\/etcd/,
     ],
   ])('%s', (_, examined, summary, hint) => {
-    const found = verdictOf(examined);
+    const found = diagnosisOf(examined);
     expect(found).toMatchObject({ verdict: 'wait', readd: [], willDo: [] });
     expect(found.summary).toMatch(summary);
     expect(found.hint).toMatch(hint);
   });
 
   it('if another voter does not answer, because etcd then adds no member', () => {
-    const found = verdictOf(
+    const found = diagnosisOf(
       cluster(['well', 'well', ['wiped', OLD], 'well', ['unreachable', { detail: 'no route' }]]),
     );
     expect(found).toMatchObject({ verdict: 'wait', readd: [], willDo: [] });
@@ -93,13 +93,13 @@ describe('the verdict is to wait for the operator', () => {
 
   it('if only one of two failed masters is named', () => {
     const examined = cluster(['well', 'well', ['wiped', OLD], 'well', ['wiped', OLD]]);
-    expect(verdictOf(examined, ['master3'])).toMatchObject({ verdict: 'wait', readd: [] });
-    expect(verdictOf(examined, ['master3', 'master5']).verdict).toBe('readd');
+    expect(diagnosisOf(examined, ['master3'])).toMatchObject({ verdict: 'wait', readd: [] });
+    expect(diagnosisOf(examined, ['master3', 'master5']).verdict).toBe('readd');
   });
 
   it('if there would be a second learner', () => {
     const learner = ['learner', { role: 'learner' }] as const;
-    const found = verdictOf(
+    const found = diagnosisOf(
       cluster(['well', 'well', ['absent', { role: 'none' }], learner], { ready: ['master3'] }),
     );
     expect(found.verdict).toBe('wait');
@@ -109,7 +109,7 @@ describe('the verdict is to wait for the operator', () => {
 
 describe('removing a running member', () => {
   it('is refused for one of two, because etcd would lose its quorum', () => {
-    const found = verdictOf(cluster(['well', ['corrupt', ALIVE]]));
+    const found = diagnosisOf(cluster(['well', ['corrupt', ALIVE]]));
     expect(found).toMatchObject({
       verdict: 'refused',
       readd: [],
@@ -122,7 +122,7 @@ describe('removing a running member', () => {
   });
 
   it('is refused if another member is down, and the hint names that member', () => {
-    const found = verdictOf(
+    const found = diagnosisOf(
       cluster(['well', ['corrupt', ALIVE], 'well', ['unreachable', { role: 'none' }]], { voters: 4 }),
     );
     expect(found).toMatchObject({
@@ -133,7 +133,7 @@ describe('removing a running member', () => {
   });
 
   it('is allowed for only one of several at a time', () => {
-    const found = verdictOf(cluster(['well', ['corrupt', ALIVE], ['corrupt', ALIVE]]));
+    const found = diagnosisOf(cluster(['well', ['corrupt', ALIVE], ['corrupt', ALIVE]]));
     expect(plain(found)).toEqual([
       'readd',
       'master2',
@@ -146,7 +146,7 @@ describe('removing a running member', () => {
 describe('the quorum is lost', () => {
   const gone = ['unreachable', {}] as const;
 
-  it.each<readonly [string, Examined, string]>([
+  it.each<readonly [string, ExaminedCluster, string]>([
     [
       'with two of three',
       cluster(['well', gone, gone], { healthy: 0 }),
@@ -168,15 +168,15 @@ describe('the quorum is lost', () => {
       'No etcd member answers: nothing can be read or written.',
     ],
   ])('%s', (_, examined, summary) => {
-    const found = verdictOf(examined);
+    const found = diagnosisOf(examined);
     expect(found).toMatchObject({ verdict: 'quorum-lost', summary, readd: [] });
     expect(found.hint).toMatch(/nothing is lost\. Only if/);
   });
 
   it('and the hint names the masters that must come back', () => {
-    expect(verdictOf(cluster(['well', gone, gone], { healthy: 0 })).hint).toMatch(
+    expect(diagnosisOf(cluster(['well', gone, gone], { healthy: 0 })).hint).toMatch(
       /^If master2 and master3 can/,
     );
-    expect(verdictOf(cluster([gone], { voters: 0 })).hint).toMatch(/^See etcd's log: .* nothing is lost/);
+    expect(diagnosisOf(cluster([gone], { voters: 0 })).hint).toMatch(/^See etcd's log: .* nothing is lost/);
   });
 });

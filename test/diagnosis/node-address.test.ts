@@ -2,7 +2,7 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import { examine } from '../../source/diagnosis/examine';
 import { readRecord } from '../../source/cluster/record/record';
 import { internalAddress } from '../../source/kubernetes/masters/node';
-import { readdOut } from '../../source/steps/masters/remove-member';
+import { stopMember } from '../../source/steps/masters/remove-old-member';
 import { KEPT_KUBEADM_CONFIG, KUBEADM_CONFIG } from '../../source/hosts/paths';
 import { installed, type Installed } from '../commands/readd/installed';
 import { ReaddHost } from '../commands/readd/readd-host';
@@ -70,19 +70,19 @@ describe('a node that reports another address', () => {
     const [here, second, third] = record?.masters ?? [];
     if (record === undefined || here === undefined || second === undefined || third === undefined)
       throw new Error('no record');
-    const due = { recorded: third, master: { ...third, address: SECOND_CARD }, outgoing: '162' };
+    const pending = { recorded: third, master: { ...third, address: SECOND_CARD }, outgoing: '162' };
     const outgoing = (await examine(host))?.members[2]?.id ?? '';
     const readd = {
       settings: record.settings,
       here,
-      steady: [here, second],
-      away: [],
-      untouched: [],
+      healthyMasters: [here, second],
+      unavailable: [],
+      unavailableIds: [],
       alarms: [],
-      due: [],
+      pending: [],
       addressChanges: new Map(),
     };
-    const step = readdOut(readd, { ...due, outgoing });
+    const step = stopMember(readd, { ...pending, outgoing });
     const observed = await step.probe(host);
     expect(() => step.plan(observed)).toThrow(/is healthy at 10\.0\.0\.3/);
   });

@@ -25,9 +25,9 @@ describe('the readd plan', () => {
   it('has the old and new address of a moved master, and lists this host first', () => {
     const moved = { condition: 'address-changed', newAddress: '10.0.0.11', outgoing: 'a1' } as const;
     const made = readd(recordOf(3, 1), ['master1'], { master1: moved });
-    expect(names(made.steady)).toBe('master2 master3');
-    expect(made.away).toEqual([]);
-    expect(made.due).toEqual([
+    expect(names(made.healthyMasters)).toBe('master2 master3');
+    expect(made.unavailable).toEqual([]);
+    expect(made.pending).toEqual([
       {
         recorded: { hostname: 'master1', address: '10.0.0.1' },
         master: { hostname: 'master1', address: '10.0.0.11' },
@@ -45,7 +45,7 @@ describe('the readd plan', () => {
   it('has no address change if the address is the same', () => {
     const made = readd(recordOf(3), ['master3'], { master3: { condition: 'wiped', outgoing: 'a3' } });
     expect(made.addressChanges.size).toBe(0);
-    expect(made.due[0]?.master).toBe(made.due[0]?.recorded);
+    expect(made.pending[0]?.master).toBe(made.pending[0]?.recorded);
   });
 
   it("follows the record's order, and replaces addresses of earlier attempts unless in use", () => {
@@ -57,7 +57,7 @@ describe('the readd plan', () => {
         triedAddresses: ['10.0.0.9', '10.0.0.1'],
       },
     });
-    expect(made.due.map(({ master }) => `${master.hostname} ${master.address}`)).toEqual([
+    expect(made.pending.map(({ master }) => `${master.hostname} ${master.address}`)).toEqual([
       'master2 10.0.0.12',
       'master3 10.0.0.13',
     ]);
@@ -75,13 +75,13 @@ describe('the readd plan', () => {
       master4: { condition: 'address-changed', newAddress: '10.0.0.14', id: 'a4', outgoing: 'a4' },
       master5: { condition: 'absent', role: 'none', id: undefined as never },
     });
-    expect([names(made.steady), names(made.away), names(made.settings.others)]).toEqual([
+    expect([names(made.healthyMasters), names(made.unavailable), names(made.settings.others)]).toEqual([
       'master1 master3',
       'master4 master5',
       'master2 master3 master4 master5',
     ]);
     expect(made.addressChanges.size).toBe(0);
-    expect(made.untouched).toEqual(['a4']);
+    expect(made.unavailableIds).toEqual(['a4']);
   });
 });
 
@@ -92,7 +92,7 @@ describe('re-added etcd members', () => {
       master4: { condition: 'never-started', role: 'none' },
       master5: { condition: 'corrupt', id: 'a5' },
     });
-    const [second, fourth] = made.due;
+    const [second, fourth] = made.pending;
     if (second === undefined || fourth === undefined) throw new Error('nobody is due');
     expect(additionFor(made, fourth, true)).toMatchObject({
       master: { hostname: 'master1' },

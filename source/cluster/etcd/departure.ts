@@ -22,7 +22,7 @@ export interface Figures extends Voters {
   readonly votersAfter: number;
   readonly healthyAfter: number;
   /** The names of the unhealthy remaining members. */
-  readonly ill: readonly string[];
+  readonly unhealthy: readonly string[];
 }
 
 /** Whether a host can be removed: the remaining members must have a quorum, and etcd must have one now to remove it. */
@@ -55,13 +55,15 @@ function counted(membership: Membership): Departure {
   const { own, mine, others, members, alarms } = membership;
   if (alarms.length > 0) return { kind: 'alarm' };
   const remaining = others.filter(one => memberAt(members, one)?.learner === false);
-  const ill = remaining.filter(one => !answerOf(membership, one).healthy).map(({ hostname }) => hostname);
-  const after = { voters: remaining.length, healthy: remaining.length - ill.length };
+  const unhealthy = remaining
+    .filter(one => !answerOf(membership, one).healthy)
+    .map(({ hostname }) => hostname);
+  const after = { voters: remaining.length, healthy: remaining.length - unhealthy.length };
   const ownHealthy = mine?.learner === false && answerOf(membership, own).healthy;
   const before = { ...countVoters(membership, []), healthy: after.healthy + (ownHealthy ? 1 : 0) };
   return {
     kind: missingQuorum({ before, after }) === undefined ? 'leaves' : 'costs-quorum',
-    figures: { ...before, votersAfter: after.voters, healthyAfter: after.healthy, ill },
+    figures: { ...before, votersAfter: after.voters, healthyAfter: after.healthy, unhealthy },
   };
 }
 

@@ -51,13 +51,13 @@ export function transferLimitMs(bytes: number): number {
 }
 
 /** The output of `snapshot status`. */
-export interface Verdict {
+export interface SnapshotStatus {
   readonly hash: number;
   readonly revision: number;
 }
 
 /** Parses it; undefined if it is something else. */
-export function parseVerdict(text: string | undefined): Verdict | undefined {
+export function parseSnapshotStatus(text: string | undefined): SnapshotStatus | undefined {
   const { hash, revision } = parseObject(text ?? '') ?? {};
   return typeof hash === 'number' && typeof revision === 'number' ? { hash, revision } : undefined;
 }

@@ -63,14 +63,14 @@ export async function withQuorum(
   const { members = [] } = view;
   if (view.alarms.length > 0) return alarmed(failure, view, all);
   const voters = members.filter(member => !member.learner).length;
-  const ill = all.filter(master => {
+  const unhealthy = all.filter(master => {
     const member = memberOf(members, master);
     return member?.learner === false && !answerOf(view, master).healthy;
   });
-  if (ill.length === 0) return failure;
+  if (unhealthy.length === 0) return failure;
   // Without a quorum all members are unhealthy: name those that do not answer.
-  const silent = ill.filter(master => answerOf(view, master).roundTripMs === undefined);
-  const blamed = silent.length > 0 ? silent : ill;
+  const silent = unhealthy.filter(master => answerOf(view, master).roundTripMs === undefined);
+  const blamed = silent.length > 0 ? silent : unhealthy;
   const names = blamed.map(({ hostname }) => hostname).join(', ');
   const left = voters - blamed.length;
   const { advice } = await runtimeOn(host);
@@ -99,24 +99,24 @@ export function refuseUnknownMembers(
   leaving: readonly string[] = [],
 ): void {
   const known = [...leaving, ...all.map(master => memberOf(members, master)?.id)];
-  const stranger = members.find(({ id }) => !known.includes(id));
-  if (stranger === undefined) return;
+  const unknown = members.find(({ id }) => !known.includes(id));
+  if (unknown === undefined) return;
   throw new Failure({
     code: 'etcd-other-member',
-    message: strangerText(stranger, namesOf(all)),
-    hint: `Add that host to --masters. ${strangerRemoval(stranger, all[0])}`,
+    message: unknownMemberText(unknown, namesOf(all)),
+    hint: `Add that host to --masters. ${unknownMemberFix(unknown, all[0])}`,
   });
 }
 
 /** A member that none of the masters runs, in one or two sentences. */
-export function strangerText({ name, peerUrls, learner }: EtcdMember, masters: string): string {
+export function unknownMemberText({ name, peerUrls, learner }: EtcdMember, masters: string): string {
   const who = name === '' ? 'a member that has never run' : `the member "${name}"`;
   const counts = learner ? '' : ' It counts for the quorum.';
   return `etcd has ${who} at ${peerUrls.join(', ')}, which is not one of the masters ${masters}.${counts}`;
 }
 
 /** How it is removed, through the etcd of a master. */
-export function strangerRemoval({ id }: EtcdMember, through: Master | undefined): string {
+export function unknownMemberFix({ id }: EtcdMember, through: Master | undefined): string {
   const command = through === undefined ? '' : `: \`${etcdctlText(through, 'member', 'remove', id)}\``;
   return `If it is lost for good, or was left over, remove it from etcd first${command}.`;
 }

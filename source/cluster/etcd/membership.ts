@@ -34,7 +34,7 @@ export interface Membership extends EtcdView {
   /** The member on this host; undefined if it is not a member, or cannot be identified. */
   readonly mine: EtcdMember | undefined;
   /** Whether etcd here has the data of another cluster than the other masters. The other fields then describe their cluster. */
-  readonly strange: boolean;
+  readonly hasForeignData: boolean;
   /** How many members answer on the port for peers or for health, with or without a leader. */
   readonly running: number;
   /** The names of other masters with a healthy etcd of another cluster than that of `members`. */
@@ -60,8 +60,10 @@ export async function readMembership(host: HostReader): Promise<Membership> {
   const elsewhere = asks ? (await namedHere(host, role)).filter(address => !local.includes(address)) : [];
   const named = elsewhere.map(one => ({ hostname: one, address: one }));
   const { separated, foreign, peers } = await byCluster(host, ours ? [own, ...named] : []);
-  const strange = separated.length > 0;
-  const members = asks ? await listMembers(host, strange ? separated : [own, ...named], known) : undefined;
+  const hasForeignData = separated.length > 0;
+  const members = asks
+    ? await listMembers(host, hasForeignData ? separated : [own, ...named], known)
+    : undefined;
   const access = ours ? known : { ...known, clientHosts: clientHostsOf(members, known) };
   const self =
     members === undefined
@@ -69,7 +71,7 @@ export async function readMembership(host: HostReader): Promise<Membership> {
       : (memberHere(members, own, local) ?? (await memberByName(host, members, own, role, access)));
   const others =
     members === undefined ? await stillRecorded(host, role, named) : othersIn(members, self, ours);
-  const asking = asks ? [...(strange ? [] : [own]), ...others] : [];
+  const asking = asks ? [...(hasForeignData ? [] : [own]), ...others] : [];
   const isForeign = ({ address }: Master) => foreign.some(one => one.address === address);
   const [{ answers, alarms }, theirs] = await Promise.all([
     askMembers(
@@ -91,7 +93,7 @@ export async function readMembership(host: HostReader): Promise<Membership> {
     mine: self,
     answers,
     alarms,
-    strange,
+    hasForeignData,
     running: Math.max(peers, [...answers.values()].filter(one => one.roundTripMs !== undefined).length),
     rivals: others.filter(one => answerOf(theirs, one).healthy).map(({ hostname }) => hostname),
     ...(beyond === undefined ? {} : { beyond }),

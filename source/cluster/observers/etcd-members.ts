@@ -11,16 +11,16 @@ import { etcdView, type EtcdView } from '../etcd/view';
 const INTERVAL_MS = 5000;
 
 /** How many rounds may show the leader and the sizes from earlier metrics, while the members and their health stay the same. */
-const STEADY_ROUNDS = 3;
+const ROUNDS_WITHOUT_METRICS = 3;
 
 /** Observes etcd's members for the screens; the first one is this host. Health is read in every round. */
 export function etcdMembers(masters: readonly Master[]): Observer {
   let last: { readonly view: EtcdView; rounds: number } | undefined;
   const look = async (host: HostReader): Promise<EtcdView> => {
-    if (last !== undefined && last.rounds < STEADY_ROUNDS && isSteady(last.view)) {
+    if (last !== undefined && last.rounds < ROUNDS_WITHOUT_METRICS && areAllHealthy(last.view)) {
       const now = await etcdView(host, masters, 'unhealthy');
       last.rounds += 1;
-      if (isSteady(now) && isDeepStrictEqual(healthOf(now), healthOf(last.view)))
+      if (areAllHealthy(now) && isDeepStrictEqual(healthOf(now), healthOf(last.view)))
         return withEarlierMetrics(now, last.view);
     }
     last = { view: await etcdView(host, masters), rounds: 0 };
@@ -36,7 +36,7 @@ export function etcdMembers(masters: readonly Master[]): Observer {
 }
 
 /** Whether every member is a healthy voter. A learner's lag changes all the time. */
-function isSteady({ members, answers, alarms }: EtcdView): boolean {
+function areAllHealthy({ members, answers, alarms }: EtcdView): boolean {
   const healthy = [...answers.values()].filter(answer => answer.healthy);
   return (
     alarms.length === 0 && healthy.length === members?.length && members.every(({ learner }) => !learner)

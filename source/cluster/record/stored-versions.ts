@@ -18,10 +18,10 @@ interface Versions {
 export async function readVersions(
   host: HostReader,
   here: Master,
-  { steady, all }: { readonly steady: readonly Master[]; readonly all: readonly Master[] },
+  { healthyMasters, all }: { readonly healthyMasters: readonly Master[]; readonly all: readonly Master[] },
   read: typeof readStored,
 ): Promise<Versions> {
-  const running = await runningVersions(host, steady);
+  const running = await runningVersions(host, healthyMasters);
   const stored = await Promise.all(
     all.map(async ({ hostname }) => {
       const found = await read(host, apiAccess(here), hostname);
@@ -44,7 +44,7 @@ export function outdatedFiles({ newest, stored }: Versions): FailureReport | und
 /** Reports outdated stored files before a run that replaces masters. If the API does not answer, the diagnosis says what to do. */
 export async function storedVersions(host: HostReader): Promise<FailureReport | undefined> {
   const { here, masters } = await recordOf(host);
-  return outdatedFiles(await readVersions(host, here, { steady: masters, all: masters }, readStored));
+  return outdatedFiles(await readVersions(host, here, { healthyMasters: masters, all: masters }, readStored));
 }
 
 function refusal(newest: Running, old: Versions['stored']): FailureReport {

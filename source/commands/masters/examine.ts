@@ -2,7 +2,7 @@ import { apiAccess } from '../../cluster/access';
 import { newestOf, runningVersions } from '../../cluster/record/control-plane-version';
 import { recordOf } from '../../cluster/record/record';
 import { hasRecord, storedFor } from '../../cluster/record/stored';
-import { survey } from '../../diagnosis/survey';
+import { examineMembers } from '../../diagnosis/members';
 import type { Findings } from '../../engine/check';
 import type { HostReader } from '../../engine/host';
 import type { Settings } from '../../inputs/settings';
@@ -67,7 +67,7 @@ export async function examineAddition(
   );
   const known = new Set(record.masters.map(({ hostname }) => hostname));
   const all = [...record.masters, ...added.filter(({ hostname }) => !known.has(hostname))];
-  const addition = additionOf(record, added, await survey(host, recordWith(record, all)));
+  const addition = additionOf(record, added, await examineMembers(host, recordWith(record, all)));
   if ('refusal' in addition) return addition;
   const { here } = record;
   const change = await examineRemaining(host, addition.readd);
@@ -90,7 +90,7 @@ export async function examineRemoval(host: HostReader, request: RemoveRequest): 
   const found = await recordOf(host);
   const record = recordWith(found, [...found.masters, ...(await enrolledOnly(host, found, request.masters))]);
   const names = request.masters.map(name => name.toLowerCase());
-  const removal = removalOf(record, names, await survey(host, record));
+  const removal = removalOf(record, names, await examineMembers(host, record));
   if ('refusal' in removal) return removal;
   const { readd, order } = removal;
   const change = await examineRemaining(host, readd);

@@ -22,16 +22,16 @@ import { verifyCluster } from '../../steps/verify/verify-cluster';
 import { verifyEtcd } from '../../steps/verify/verify-etcd';
 import { keepalived } from '../../steps/vip/keepalived';
 import { vipObjects } from '../../steps/vip/vip-objects';
-import { recordSteps, updateSteps } from '../../steps/masters';
+import { recordSteps, updateSteps } from '../../steps/masters/stages';
 import { additionFor, inTurn, type Readd } from '../../steps/masters/replacement';
 import { readdCopy } from '../../steps/masters/copy';
-import { readdOut } from '../../steps/masters/remove-member';
+import { stopMember } from '../../steps/masters/remove-old-member';
 import { readdSave } from '../../steps/masters/save';
 import { readdConfiguration, readdProgram, readdFiles, readdStore } from '../../steps/masters/store';
 import { readdKeepalived, readdUpdate } from '../../steps/masters/update-masters';
 import type { Removal } from '../../steps/masters/removal';
 import { enroll } from './steps/enroll';
-import { forget, leaveEtcd } from '../../steps/masters/leave';
+import { forget, removeMasterMember } from '../../steps/masters/remove-master';
 import { tillerNodes } from './steps/tiller';
 import { vipApiserver, vipCertificate, vipKubeconfigs, vipRecord } from './steps/vip';
 
@@ -40,11 +40,11 @@ import { vipApiserver, vipCertificate, vipKubeconfigs, vipRecord } from './steps
  * `alone` is a cluster that has never had several masters: it first gets what they need.
  */
 export function additionStages(readd: Readd, alone: boolean): readonly Stage[] {
-  const { settings, here, lineup, due, steady } = readd;
+  const { settings, here, lineup, pending, healthyMasters } = readd;
   if (lineup === undefined) throw new Error('there is no master to add');
-  const masters = due.map(({ master }) => master);
+  const masters = pending.map(({ master }) => master);
   const names = masters.map(({ hostname }) => hostname).join(', ');
-  const all = [...steady, ...masters];
+  const all = [...healthyMasters, ...masters];
   const others = all.filter(one => one !== here);
   const swap = (one: Master): Step => etcdSwap(settings, all, one);
   const joined = [
@@ -72,7 +72,7 @@ export function additionStages(readd: Readd, alone: boolean): readonly Stage[] {
       id: 'add',
       title: 'Add etcd members',
       steps: sequence(
-        ...due.map(one =>
+        ...pending.map(one =>
           sequence(readdStore(readd, one), addSteps(additionFor(readd, one, hasLearners(settings)))),
         ),
         ...masters.map(one => otherMaster(settings, here, one, 'ready')),
@@ -80,13 +80,13 @@ export function additionStages(readd: Readd, alone: boolean): readonly Stage[] {
     },
   ];
   return stageSequence(
-    ...(due.length === 0 ? [] : joined),
+    ...(pending.length === 0 ? [] : joined),
     {
       id: 'record',
       title: "Update the cluster's record",
       steps: sequence(...all.map(one => readdFiles(readd, one)), recordSteps(readd)),
     },
-    ...(due.length === 0 ? [] : added),
+    ...(pending.length === 0 ? [] : added),
     { id: 'tell', title: 'Update all masters', steps: sequence(...others.map(swap), meetSteps(readd)) },
     {
       id: 'swap',
@@ -152,8 +152,8 @@ export function removalStages(removal: Removal, renewal: readonly Step[]): reado
         takeLease(record, 'masters remove'),
         ...renewal,
         ...order.masters.flatMap(master => [
-          leaveEtcd(removal, master),
-          ...(alive.includes(master) ? [readdOut(readd, { master, recorded: master })] : []),
+          removeMasterMember(removal, master),
+          ...(alive.includes(master) ? [stopMember(readd, { master, recorded: master })] : []),
           forget(here, master),
         ]),
         readdProgram(readd),
@@ -189,12 +189,12 @@ function saveSteps(readd: Readd): readonly Step[] {
 
 /** The last stage of each run. Masters that are `removed` are still members while the plan is shown. */
 export function verifyStage(
-  { settings, here, away, untouched }: Readd,
+  { settings, here, unavailable, unavailableIds }: Readd,
   removed: readonly Master[] = [],
 ): Stage {
-  const present = { ...settings, others: settings.others.filter(one => !away.includes(one)) };
+  const present = { ...settings, others: settings.others.filter(one => !unavailable.includes(one)) };
   const steps = sequence(
-    verifyEtcd(present, here, untouched, removed),
+    verifyEtcd(present, here, unavailableIds, removed),
     spreadDns(present, here),
     tillerNodes(settings, here),
     verifyCluster(present, here),

@@ -56,8 +56,11 @@ async function replacementFindings(host: HostReader, diagnosis: Diagnosis, pause
 }
 
 /** A replaced master gets its stored manifests, which lack later edits. That would show only when it gets the VIP. */
-async function siteFindings(host: HostReader, { settings, here, due }: Readd): Promise<readonly Finding[]> {
-  const edits = due.map(async ({ master: { hostname } }) => {
+async function siteFindings(
+  host: HostReader,
+  { settings, here, pending }: Readd,
+): Promise<readonly Finding[]> {
+  const edits = pending.map(async ({ master: { hostname } }) => {
     const stored = await readStored(host, apiAccess(here), hostname);
     const flags = stored === undefined ? [] : await unstoredFlags(host, here, stored);
     if (flags.length === 0) return [];
@@ -89,10 +92,13 @@ async function versionFindings(host: HostReader, { postponed }: Diagnosis): Prom
 }
 
 /** The step that adds a member checks this, too, but only after the snapshot and its copy, which take minutes. */
-async function roomFindings(host: HostReader, { steady, due }: Readd): Promise<readonly Finding[]> {
-  const view = await etcdView(host, steady);
+async function roomFindings(
+  host: HostReader,
+  { healthyMasters, pending }: Readd,
+): Promise<readonly Finding[]> {
+  const view = await etcdView(host, healthyMasters);
   const reports = await Promise.all(
-    due
+    pending
       .filter(({ master, outgoing }) => newMember({ view }, { other: master, outgoing }) === undefined)
       .map(({ master }) => noRoomForMember(host, view, master)),
   );

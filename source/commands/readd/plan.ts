@@ -5,7 +5,7 @@ import { masters } from '../../cluster/observers/masters';
 import { stageSequence } from '../../engine/schedule';
 import type { Work } from '../../installer';
 import { kindsOf, quorumOf, quorumText } from '../../kubernetes/etcd/cluster';
-import { clearStages, readdStages } from '../../steps/masters';
+import { clearStages, readdStages } from '../../steps/masters/stages';
 import type { Readd } from '../../steps/masters/replacement';
 import { giveUpStages } from '../../steps/restore/give-up';
 import { planRestore } from '../../steps/restore/planner';
@@ -75,23 +75,26 @@ function clearedText({ alarms }: Readd): string {
 
 /** The summary after readd-member. */
 function repairNotes(readd: Readd, diagnosis: Diagnosis): readonly string[] {
-  const { alarms, due } = readd;
+  const { alarms, pending } = readd;
   const cleared = alarms.length === 0 ? [] : [clearedText(readd)];
-  if (due.length > 0) return [...cleared, ...membersNotes(readd, diagnosis)];
+  if (pending.length > 0) return [...cleared, ...membersNotes(readd, diagnosis)];
   return alarms.length === 0
     ? [diagnosis.summary]
     : [...cleared, ...(diagnosis.hint === undefined ? [] : [diagnosis.hint])];
 }
 
-function membersNotes({ due, steady, away }: Readd, { members }: Diagnosis): readonly string[] {
-  const names = due.map(({ master }) => master.hostname).join(', ');
+function membersNotes(
+  { pending, healthyMasters, unavailable }: Readd,
+  { members }: Diagnosis,
+): readonly string[] {
+  const names = pending.map(({ master }) => master.hostname).join(', ');
   const left = members.filter(
-    ({ name, role }) => away.some(({ hostname }) => hostname === name) && role !== 'none',
+    ({ name, role }) => unavailable.some(({ hostname }) => hostname === name) && role !== 'none',
   );
-  const healthyVoters = steady.length + due.length + left.filter(({ healthy }) => healthy).length;
-  const voters = steady.length + due.length + left.length;
+  const healthyVoters = healthyMasters.length + pending.length + left.filter(({ healthy }) => healthy).length;
+  const voters = healthyMasters.length + pending.length + left.length;
   return [
-    `${names} ${due.length === 1 ? 'is' : 'are'} back: etcd has ${voters} voters, quorum ${quorumText(voters)}, may lose ${healthyVoters - quorumOf(voters)}.`,
+    `${names} ${pending.length === 1 ? 'is' : 'are'} back: etcd has ${voters} voters, quorum ${quorumText(voters)}, may lose ${healthyVoters - quorumOf(voters)}.`,
     'An old host of the same name must not come back with its old disk: its kubelet would register as the same node.',
     'Earlier etcd data there, if any, is in /var/lib/etcd/member.before-…; delete it when it is not needed any more.',
   ];

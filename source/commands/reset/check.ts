@@ -42,7 +42,7 @@ export function departure(
       return [
         role.maker === 'other' ? warning(`this host is ${otherText(role)}`, PLAN) : [],
         findings(membership, flags),
-        membership.strange ? otherData(membership) : [],
+        membership.hasForeignData ? otherData(membership) : [],
         strays.length === 0
           ? []
           : warning(
@@ -126,8 +126,9 @@ function withoutQuorum(membership: Membership, figures: Figures, { acceptsLoss }
 }
 
 function quorumLoss({ own, role, others }: Membership, figures: Figures): readonly [string, string] {
-  const { ill } = figures;
-  const names = ill.length === 0 ? others.map(({ hostname }) => hostname).join(', ') : ill.join(', ');
+  const { unhealthy } = figures;
+  const names =
+    unhealthy.length === 0 ? others.map(({ hostname }) => hostname).join(', ') : unhealthy.join(', ');
   const again = role.maker === 'ours' ? ', or replace that master with readd-member' : '';
   return [
     `the cluster needs ${own.hostname}: ${figuresText(figures)}, so etcd would lose its quorum`,

@@ -1,4 +1,4 @@
-import { illMembers } from '../../cluster/diagnosis';
+import { unhealthyMembers } from '../../cluster/diagnosis';
 import { listed } from '../../engine/format';
 import type { EntryId, HostState, Offer } from '../offers';
 import { repairText } from '../recovery/text';
@@ -33,7 +33,7 @@ const NOT_OURS = 'another tool created this node';
 function recoveryTitle({ examination }: ScreensState): string {
   const { found } = examination ?? {};
   if (found === undefined) return 'Replace a lost etcd member';
-  const ill = listed(illMembers(found).map(({ name }) => name));
+  const ill = listed(unhealthyMembers(found).map(({ name }) => name));
   switch (found.verdict) {
     case 'whole':
       return `Show the etcd members${found.hint === undefined ? ': all are healthy' : ', and what to do'}`;

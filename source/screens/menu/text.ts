@@ -2,7 +2,7 @@ import {
   CONDITION_WORDS,
   type Diagnosis,
   type ExaminedMember,
-  illMembers,
+  unhealthyMembers,
   isUnasked,
   memberText,
 } from '../../cluster/diagnosis';
@@ -35,7 +35,7 @@ export function hostText(hostState: HostState, found: Diagnosis | undefined): st
 
 /** etcd's problems: with their evidence if that fits, otherwise in a few words; the recovery screen has the rest. */
 export function illText(found: Diagnosis, fits: (text: string) => boolean): string {
-  const ill = illMembers(found);
+  const ill = unhealthyMembers(found);
   const lost = found.verdict === 'quorum-lost' && !isUnasked(found) ? 'etcd accepts no writes. ' : '';
   const describe = (words: (member: ExaminedMember) => string): string =>
     lost + ill.map(member => `${member.name} ${words(member)}`).join('; ');

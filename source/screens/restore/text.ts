@@ -1,4 +1,4 @@
-import { type Diagnosis, illMembers, type RestoreSource, sourceName } from '../../cluster/diagnosis';
+import { type Diagnosis, unhealthyMembers, type RestoreSource, sourceName } from '../../cluster/diagnosis';
 import { listed } from '../../engine/format';
 import { bytes } from '../format';
 
@@ -19,7 +19,7 @@ export function sourceText(source: RestoreSource): string {
 
 /** The warning about the masters that the restore leaves out. */
 export function neverBack(found: Diagnosis): string {
-  const names = illMembers(found).map(({ name }) => name);
+  const names = unhealthyMembers(found).map(({ name }) => name);
   const who = listed(names.filter(name => name !== found.here));
   return who === ''
     ? 'No other master may come back with its old disk: its etcd would continue the old cluster.'

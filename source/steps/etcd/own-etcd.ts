@@ -37,7 +37,7 @@ export interface ApiserverToSwitch {
 
 export interface ObservedApiservers {
   /** The owner of the VIP is the last one. */
-  readonly due: readonly ApiserverToSwitch[];
+  readonly pending: readonly ApiserverToSwitch[];
   /** The steps that deploy the DaemonSet, which changes the manifests on masters. */
   readonly program: readonly Change[];
   /** The desired manifest of this host, if the cluster does not store one yet. */
@@ -66,14 +66,14 @@ export async function lookAtApiservers(
     ({ stored, runs, edited }) =>
       !edited && mayStart(stored) && (usesRemoteEtcd(storedManifest(stored)) || runs),
   );
-  const due = others.length === 0 ? [] : await able(host, settings, here, others);
-  const updates = due.map(({ master, stored, holds }): ApiserverToSwitch =>
+  const pending = others.length === 0 ? [] : await able(host, settings, here, others);
+  const updates = pending.map(({ master, stored, holds }): ApiserverToSwitch =>
     stored !== undefined && usesRemoteEtcd(storedManifest(stored))
       ? { master, stored, holds }
       : { master, holds },
   );
   return {
-    due: updates,
+    pending: updates,
     program: updates.some(({ stored }) => stored) ? await mastersCurrent(host, settings, here) : [],
     ...(unstored && manifest !== undefined && usesRemoteEtcd(manifest)
       ? { manifest: withLocalEtcd(manifest) }
@@ -149,10 +149,10 @@ export function ownEtcd(settings: Settings, here: Master): Step {
     id: 'own-etcd',
     title: 'Make each apiserver use its local etcd',
     probe: host => lookAtApiservers(host, settings, here),
-    plan: ({ due, manifest, configuration, program }) => [
+    plan: ({ pending, manifest, configuration, program }) => [
       ...(manifest === undefined ? [] : writeHere(here, manifest)),
       ...program,
-      ...due.flatMap(one => move(settings, here, one)),
+      ...pending.flatMap(one => move(settings, here, one)),
       ...(configuration === undefined
         ? []
         : [

@@ -1,6 +1,6 @@
 import { etcdctlCommand, ETCDCTL_LONG } from '../../cluster/access';
 import { listMembers } from '../../cluster/etcd/view';
-import { parseVerdict, type Verdict, snapshotProgramText } from '../../cluster/etcd/etcdctl';
+import { parseSnapshotStatus, type SnapshotStatus, snapshotProgramText } from '../../cluster/etcd/etcdctl';
 import { discard, run, type Change, directory, write } from '../../engine/change';
 import { Failure } from '../../engine/failure';
 import type { HostReader } from '../../engine/host';
@@ -73,9 +73,9 @@ async function isFile(host: HostReader, name: string): Promise<boolean> {
   return (await host.stat(`${SNAPSHOTS}/${name}`))?.kind === 'file';
 }
 
-async function noted(host: HostReader, name: string): Promise<Verdict | undefined> {
+async function noted(host: HostReader, name: string): Promise<SnapshotStatus | undefined> {
   if (!(await isFile(host, `${name}.json`))) return undefined;
-  return parseVerdict(await readOptionalText(host, `${SNAPSHOTS}/${name}.json`));
+  return parseSnapshotStatus(await readOptionalText(host, `${SNAPSHOTS}/${name}.json`));
 }
 
 /** Reads the whole file: if the content differs, it belongs to someone else. */
@@ -84,7 +84,7 @@ async function isAsNoted(host: HostReader, master: Master, name: string): Promis
   const path = `${SNAPSHOTS}/${name}.db`;
   const command = etcdctlCommand(master, 'snapshot', 'status', path, '--write-out=json');
   const found = await host.query(command, { timeoutMs: VERIFY_MS, cachedFor: path });
-  const is = found.code === 0 ? parseVerdict(found.stdout) : undefined;
+  const is = found.code === 0 ? parseSnapshotStatus(found.stdout) : undefined;
   return is !== undefined && is.hash === wanted?.hash && is.revision === wanted.revision;
 }
 
@@ -101,11 +101,15 @@ export function etcdSnapshot(addition: MemberAddition): Step {
       const now = new Date();
       const view = { members: await listMembers(host, addition.all) };
       const files = (await host.list(SNAPSHOTS)) ?? [];
-      const due = newMember({ view }, addition) === undefined && !hasFresh(files, now);
-      return { due, now, old: await (due ? oldSnapshots(host, addition.master) : cutOff(host, files)) };
+      const isNeeded = newMember({ view }, addition) === undefined && !hasFresh(files, now);
+      return {
+        isNeeded,
+        now,
+        old: await (isNeeded ? oldSnapshots(host, addition.master) : cutOff(host, files)),
+      };
     },
-    plan: ({ due, now, old }) => {
-      if (!due) return old.map(discard);
+    plan: ({ isNeeded, now, old }) => {
+      if (!isNeeded) return old.map(discard);
       return saveSnapshot(addition.master, `${stamp(now)}-before-${other.hostname}`, old);
     },
   });

@@ -42,7 +42,7 @@ export function etcdSwap(
   settings: Settings,
   all: readonly Master[],
   one: Master,
-  { leaving: strangers = [], silent = 0 }: Pick<MemberAddition, 'leaving' | 'silent'> = {},
+  { leaving = [], silent = 0 }: Pick<MemberAddition, 'leaving' | 'silent'> = {},
 ): Step {
   const [first] = all;
   if (first === undefined) throw new Error('there is no master');
@@ -82,7 +82,7 @@ export function etcdSwap(
     plan: observed => {
       const { view, turn, swapped, files } = observed;
       if (view.started && view.members === undefined) return awaitMembers({ all });
-      refuseUnknownMembers(view, all, strangers);
+      refuseUnknownMembers(view, all, leaving);
       const done = awaitSwap(asked, one, areVoters(all));
       const keep = turn?.kind === 'cluster' ? [] : [giveTurn(one.hostname, { kind: 'cluster' }, { access })];
       // The step that verifies etcd checks its health.

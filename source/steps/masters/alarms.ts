@@ -17,14 +17,16 @@ import type { Readd } from './replacement';
 
 /** Clears CORRUPT when all remaining members have the same data; then etcd accepts writes again. */
 export function clearCorrupt(readd: Readd): Step {
-  const { steady, settings } = readd;
+  const { healthyMasters, settings } = readd;
   return step({
     id: 'etcd-clear-corrupt',
     title: 'Clear the alarm CORRUPT',
     probe: async host => {
-      const view = await etcdView(host, steady);
+      const view = await etcdView(host, healthyMasters);
       const compared =
-        raised(view, 'CORRUPT').length === 0 ? undefined : await compareHashes(host, settings, steady);
+        raised(view, 'CORRUPT').length === 0
+          ? undefined
+          : await compareHashes(host, settings, healthyMasters);
       return { view, compared };
     },
     plan: ({ view, compared }) => {
@@ -34,7 +36,7 @@ export function clearCorrupt(readd: Readd): Step {
         throw new Failure(stillDiffer(compared));
       return alarms.map(alarm => clear(readd, alarm));
     },
-    diagnose: (host, failure) => withQuorum(host, failure, steady),
+    diagnose: (host, failure) => withQuorum(host, failure, healthyMasters),
   });
 }
 
@@ -50,15 +52,15 @@ function stillDiffer({ groups, silent }: Comparison): FailureReport {
 
 /** Frees space in a full etcd as described in its maintenance guide, verifies that there is space, and clears the alarm. */
 export function makeRoom(readd: Readd): Step {
-  const { steady, settings, here } = readd;
+  const { healthyMasters, settings, here } = readd;
   return step({
     id: 'etcd-make-room',
     title: 'Free space in etcd, and clear the alarm NOSPACE',
     probe: async host => {
-      const view = await etcdView(host, steady);
+      const view = await etcdView(host, healthyMasters);
       const unfinished =
-        raised(view, 'NOSPACE').length === 0 ? [] : await withDefragFile(host, readd, steady);
-      return { view, unfinished, revision: await latestRevision(host, settings, [here, ...steady]) };
+        raised(view, 'NOSPACE').length === 0 ? [] : await withDefragFile(host, readd, healthyMasters);
+      return { view, unfinished, revision: await latestRevision(host, settings, [here, ...healthyMasters]) };
     },
     plan: ({ view, unfinished, revision }) => {
       const alarms = raised(view, 'NOSPACE');
@@ -66,16 +68,16 @@ export function makeRoom(readd: Readd): Step {
       // Each member raises its own alarm at its next write, which may come meanwhile. Clearing one that is not raised does nothing.
       const members = new Set([
         ...alarms.map(({ member }) => member),
-        ...steady.flatMap(master => memberOf(view.members ?? [], master)?.id ?? []),
+        ...healthyMasters.flatMap(master => memberOf(view.members ?? [], master)?.id ?? []),
       ]);
       return [
         compact(here, revision),
-        leaderLast(steady, view).flatMap(master => defragment(readd, master, unfinished)),
-        steady.map(hasRoom),
+        leaderLast(healthyMasters, view).flatMap(master => defragment(readd, master, unfinished)),
+        healthyMasters.map(hasRoom),
         [...members].map(member => clear(readd, { member, kind: 'NOSPACE' })),
       ];
     },
-    diagnose: (host, failure) => withFullness(host, failure, steady),
+    diagnose: (host, failure) => withFullness(host, failure, healthyMasters),
   });
 }
 
@@ -150,10 +152,10 @@ const NOT_FREED =
   'The alarm NOSPACE stays, so etcd accepts no writes. Check that all members run, and that each has disk space for a copy of its data (df -h /var/lib/etcd). Then run again. A snapshot was saved first.';
 
 /** If no more space can be freed: how full it is, and what helps. */
-async function withFullness(host: HostReader, failure: FailureReport, steady: readonly Master[]) {
-  const view = await etcdView(host, steady);
+async function withFullness(host: HostReader, failure: FailureReport, healthyMasters: readonly Master[]) {
+  const view = await etcdView(host, healthyMasters);
   const { alarms } = view;
-  const full = steady.flatMap(master => {
+  const full = healthyMasters.flatMap(master => {
     const { databaseBytes = 0, quotaBytes = 0, ...rest } = answerOf(view, master);
     // A large file with little in use was not defragmented: then that failure is the cause.
     const { usedBytes = databaseBytes } = answerOf(view, master);
@@ -161,12 +163,12 @@ async function withFullness(host: HostReader, failure: FailureReport, steady: re
       ? [`${master.hostname}: ${fullnessText({ ...rest, databaseBytes, quotaBytes })}`]
       : [];
   });
-  if (!kindsOf(alarms).includes('NOSPACE')) return withQuorum(host, failure, steady);
+  if (!kindsOf(alarms).includes('NOSPACE')) return withQuorum(host, failure, healthyMasters);
   if (full.length === 0) return { ...failure, hint: NOT_FREED };
   return {
     ...failure,
     code: 'etcd-full',
     message: `etcd was compacted and defragmented, but is still full: ${full.join('; ')}. The alarm NOSPACE stays, so etcd accepts no writes.`,
-    hint: `Give etcd a larger quota on each of ${steady.map(({ hostname }) => hostname).join(', ')}, one after the other: --quota-backend-bytes=8589934592 (8 GiB, the most that etcd recommends) in its manifest in /etc/kubernetes/manifests. Then run again, and delete what is not needed: before 3.4.20 and 3.5.7, a full etcd refuses kubectl delete, too. A snapshot was saved first.`,
+    hint: `Give etcd a larger quota on each of ${healthyMasters.map(({ hostname }) => hostname).join(', ')}, one after the other: --quota-backend-bytes=8589934592 (8 GiB, the most that etcd recommends) in its manifest in /etc/kubernetes/manifests. Then run again, and delete what is not needed: before 3.4.20 and 3.5.7, a full etcd refuses kubectl delete, too. A snapshot was saved first.`,
   };
 }

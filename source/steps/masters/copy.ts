@@ -24,7 +24,7 @@ const WHILE_RESTARTING = {
 
 /** Copies the snapshot to the first healthy master that can take it, in case this host is lost. */
 export function readdCopy(readd: Readd): readonly Step[] {
-  const others = readd.steady.slice(1).map(({ hostname }) => hostname);
+  const others = readd.healthyMasters.slice(1).map(({ hostname }) => hostname);
   const [second] = others;
   if (second === undefined) return [];
   return [

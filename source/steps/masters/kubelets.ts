@@ -42,10 +42,12 @@ export async function silentKubelets(
 }
 
 /** None if no kubelet reports at all: then the cause is not on these hosts. */
-async function silentNodes(host: HostReader, { here, steady }: Readd): Promise<readonly Node[]> {
+async function silentNodes(host: HostReader, { here, healthyMasters }: Readd): Promise<readonly Node[]> {
   const nodes = (await askNodes(host, apiAccess(here))) ?? [];
   if (!nodes.some(isReporting)) return [];
-  return nodes.filter(node => !isReporting(node) && steady.some(one => one.hostname === node.metadata.name));
+  return nodes.filter(
+    node => !isReporting(node) && healthyMasters.some(one => one.hostname === node.metadata.name),
+  );
 }
 
 function mayReturn(node: Node): boolean {

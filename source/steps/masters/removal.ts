@@ -10,8 +10,8 @@ import { namesOf, type Master } from '../../inputs/master';
 import { quorumNotes } from '../../inputs/masters';
 import { quorumOf } from '../../kubernetes/etcd/cluster';
 import { compareVersions } from '../../versions/table';
-import { contested, unlisted } from '../../diagnosis/verdict';
-import type { Examined } from '../../diagnosis/survey';
+import { contested, unlisted } from '../../diagnosis/diagnose';
+import type { ExaminedCluster } from '../../diagnosis/members';
 import type { Readd } from './replacement';
 
 /** What is done, with the effect on the quorum; or why it is not done. */
@@ -45,7 +45,7 @@ export function recordWith(record: ClusterRecord, masters: readonly Master[]): C
 export function additionOf(
   record: ClusterRecord,
   added: readonly Master[],
-  examined: Examined,
+  examined: ExaminedCluster,
 ): Planned<Addition> {
   const isAdded = ({ hostname }: Master): boolean => added.some(one => one.hostname === hostname);
   const after = recordWith(record, [
@@ -53,33 +53,35 @@ export function additionOf(
     ...added.filter(({ hostname }) => record.masters.every(one => one.hostname !== hostname)),
   ]);
   const memberFor = ({ hostname }: Master) => examined.members.find(({ name }) => name === hostname);
-  const isIll = (one: Master): boolean => !isMemberHealthy(memberFor(one) ?? { condition: 'absent' });
-  const ill = after.masters.filter(one => !isAdded(one) && isIll(one));
+  const isUnhealthy = (one: Master): boolean => !isMemberHealthy(memberFor(one) ?? { condition: 'absent' });
+  const unhealthy = after.masters.filter(one => !isAdded(one) && isUnhealthy(one));
   const lost = after.masters.filter(one => isAdded(one) && memberFor(one)?.outgoing !== undefined);
   const refusal = refusalOf(examined, after.masters);
   if (refusal !== undefined) return { refusal };
-  if (ill.length + lost.length > 0) return { refusal: repairFirst([...ill, ...lost], examined) };
-  const due = after.masters.filter(one => isAdded(one) && isIll(one));
-  const split = due.length > 0 ? linksReport(examined.brokenLinks ?? []) : undefined;
+  if (unhealthy.length + lost.length > 0) return { refusal: repairFirst([...unhealthy, ...lost], examined) };
+  const pending = after.masters.filter(one => isAdded(one) && isUnhealthy(one));
+  const split = pending.length > 0 ? linksReport(examined.brokenLinks ?? []) : undefined;
   if (split !== undefined) return { refusal: split };
   const here = record.here;
-  const steady = after.masters.filter(one => !due.includes(one) && one.hostname !== here.hostname);
+  const healthyMasters = after.masters.filter(
+    one => !pending.includes(one) && one.hostname !== here.hostname,
+  );
   const lineup = {
     settings: after.settings,
-    before: record.masters.filter(one => !due.includes(one)),
+    before: record.masters.filter(one => !pending.includes(one)),
     after: after.masters,
   };
   const readd: Readd = {
     here,
     settings: after.settings,
-    steady: [here, ...steady],
-    away: [],
-    untouched: [],
+    healthyMasters: [here, ...healthyMasters],
+    unavailable: [],
+    unavailableIds: [],
     alarms: [],
     addressChanges: new Map(),
     lineup,
-    snapshot: `before-adding-${nameList(due)}`,
-    due: due.map(master => ({ master, recorded: master })),
+    snapshot: `before-adding-${nameList(pending)}`,
+    pending: pending.map(master => ({ master, recorded: master })),
   };
   const count = after.masters.length;
   return {
@@ -102,7 +104,7 @@ export function outdatedRecord(
 }
 
 /** Why no master is added or removed, whichever it is. */
-function refusalOf(examined: Examined, masters: readonly Master[]): FailureReport | undefined {
+function refusalOf(examined: ExaminedCluster, masters: readonly Master[]): FailureReport | undefined {
   const other = contested(examined);
   if (other !== undefined) return { code: 'etcd-other-data', message: other.summary, hint: other.hint ?? '' };
   if (examined.unlisted) {
@@ -112,8 +114,8 @@ function refusalOf(examined: Examined, masters: readonly Master[]): FailureRepor
   return examined.alarms.length === 0 ? undefined : alarmReport({ alarms: examined.alarms }, masters);
 }
 
-function repairFirst(ill: readonly Master[], { members }: Examined): FailureReport {
-  const found = members.filter(({ name }) => ill.some(({ hostname }) => hostname === name));
+function repairFirst(unhealthy: readonly Master[], { members }: ExaminedCluster): FailureReport {
+  const found = members.filter(({ name }) => unhealthy.some(({ hostname }) => hostname === name));
   const names = found.map(({ name }) => name).join(' ');
   return {
     code: 'masters-unhealthy',
@@ -129,7 +131,7 @@ export const BEFORE_REMOVING = 'before-removing-';
 export function removalOf(
   record: ClusterRecord,
   names: readonly string[],
-  examined: Examined,
+  examined: ExaminedCluster,
 ): Planned<Removal> {
   const { here } = record;
   const refused = refusalOf(examined, record.masters);
@@ -157,17 +159,17 @@ export function removalOf(
     record.masters.filter(one => !masters.includes(one)),
   );
   const rest = after.masters.filter(one => one.hostname !== here.hostname);
-  const steady = [here, ...rest.filter(isHealthy)];
-  const away = rest.filter(one => !isHealthy(one));
+  const healthyMasters = [here, ...rest.filter(isHealthy)];
+  const unavailable = rest.filter(one => !isHealthy(one));
   const readd: Readd = {
     here,
     settings: after.settings,
-    steady,
-    away,
-    due: [],
+    healthyMasters,
+    unavailable,
+    pending: [],
     alarms: [],
     addressChanges: new Map(),
-    untouched: away.flatMap(one => memberFor(one)?.id ?? []),
+    unavailableIds: unavailable.flatMap(one => memberFor(one)?.id ?? []),
     lineup: { settings: after.settings, before: record.masters, after: after.masters },
     snapshot: `${BEFORE_REMOVING}${nameList(masters)}`,
   };
@@ -181,8 +183,8 @@ export function removalOf(
 }
 
 /** Whether the API says that a master's kubelet is silent. No Job runs there then; its etcd exits by itself once it is removed. */
-export function lacksKubelet({ hostname }: Master, { heard }: Examined): boolean {
-  return heard.length > 0 && !heard.includes(hostname);
+export function lacksKubelet({ hostname }: Master, { reporting }: ExaminedCluster): boolean {
+  return reporting.length > 0 && !reporting.includes(hostname);
 }
 
 /** What the operator must do about the removed masters: those that are `alive`, and the others. Pure. */

@@ -25,14 +25,14 @@ export interface Readd extends MasterChanges {
   /** The master on which this runs. */
   readonly here: Master;
   /** The healthy masters, which are not changed, this one first. */
-  readonly steady: readonly Master[];
+  readonly healthyMasters: readonly Master[];
   /** The name of the master that has the VIP, if it is one of them. */
   readonly holder?: string;
   /** Masters that are unhealthy but not replaced: nothing waits for them. */
-  readonly away: readonly Master[];
+  readonly unavailable: readonly Master[];
   /** The IDs of their members, if any. */
-  readonly untouched: readonly string[];
-  readonly due: readonly Replacement[];
+  readonly unavailableIds: readonly string[];
+  readonly pending: readonly Replacement[];
   /** etcd's alarms, which are cleared before a member is added. */
   readonly alarms: readonly EtcdAlarm[];
   /** The suffix of the snapshot's name, if no master is replaced: "before-adding-master2". */
@@ -43,25 +43,28 @@ export interface Readd extends MasterChanges {
  * The healthy masters in the order in which they are updated. The one with the VIP is the last, so that it moves only
  * once if keepalived has to restart: each time, the kubelet that loses it pauses for up to 45 s (docs/design.md).
  */
-export function inTurn({ steady, holder }: Pick<Readd, 'steady' | 'holder'>): readonly Master[] {
+export function inTurn({
+  healthyMasters,
+  holder,
+}: Pick<Readd, 'healthyMasters' | 'holder'>): readonly Master[] {
   const has = ({ hostname }: Master): boolean => hostname === holder;
-  return [...steady.filter(one => !has(one)), ...steady.filter(has)];
+  return [...healthyMasters.filter(one => !has(one)), ...healthyMasters.filter(has)];
 }
 
 /** How one of them becomes an etcd member again: after the healthy ones, and those that were replaced before it. */
 export function additionFor(readd: Readd, one: Replacement, learners: boolean): MemberAddition {
-  const { here, steady, due, away } = readd;
-  const before = [...steady, ...due.slice(0, due.indexOf(one)).map(({ master }) => master)];
+  const { here, healthyMasters, pending, unavailable } = readd;
+  const before = [...healthyMasters, ...pending.slice(0, pending.indexOf(one)).map(({ master }) => master)];
   return {
     master: here,
     other: one.master,
-    all: [...steady, ...due.map(({ master }) => master), ...away],
+    all: [...healthyMasters, ...pending.map(({ master }) => master), ...unavailable],
     before,
     learners,
     recordsClusterId: true,
     leaving: expectedOf(readd),
     clearing: readd.alarms.length > 0,
-    silent: readd.untouched.length,
+    silent: readd.unavailableIds.length,
     ...(one.outgoing === undefined ? {} : { outgoing: one.outgoing }),
   };
 }
@@ -70,8 +73,8 @@ export function additionFor(readd: Readd, one: Replacement, learners: boolean): 
  * The IDs of members that are expected although they belong to no healthy master:
  * those that are removed, and those that are not changed.
  */
-export function expectedOf({ due, untouched }: Readd): readonly string[] {
-  return [...due.flatMap(({ outgoing }) => outgoing ?? []), ...untouched];
+export function expectedOf({ pending, unavailableIds }: Readd): readonly string[] {
+  return [...pending.flatMap(({ outgoing }) => outgoing ?? []), ...unavailableIds];
 }
 
 /** The input of the steps, from the diagnosis. Pure. */
@@ -85,22 +88,22 @@ export function readdOf(record: ClusterRecord, diagnosis: Diagnosis): Readd {
   };
   const masters = record.masters.map(now);
   const isHere = ({ hostname }: Master): boolean => hostname === record.here.hostname;
-  const well = masters.filter(
+  const working = masters.filter(
     one =>
       !names.includes(one.hostname) &&
       (isHere(one) ||
         ['well', 'full', 'clock-off', 'node-address'].includes(found(one.hostname)?.condition ?? '')),
   );
-  const steady = [...well.filter(isHere), ...well.filter(one => !isHere(one))];
-  const away = masters.filter(one => !names.includes(one.hostname) && !steady.includes(one));
+  const healthyMasters = [...working.filter(isHere), ...working.filter(one => !isHere(one))];
+  const unavailable = masters.filter(one => !names.includes(one.hostname) && !healthyMasters.includes(one));
   return {
     alarms: diagnosis.alarms ?? [],
     settings: { ...record.settings, others: masters.filter(one => !isHere(one)) },
     here: record.here,
-    steady,
-    away,
-    untouched: away.flatMap(({ hostname }) => found(hostname)?.id ?? []),
-    due: record.masters
+    healthyMasters,
+    unavailable,
+    unavailableIds: unavailable.flatMap(({ hostname }) => found(hostname)?.id ?? []),
+    pending: record.masters
       .filter(({ hostname }) => names.includes(hostname))
       .map(recorded => {
         const outgoing = found(recorded.hostname)?.outgoing;

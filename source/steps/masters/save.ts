@@ -10,10 +10,10 @@ import type { Readd } from './replacement';
 const FRESH_MS = 30 * 60_000;
 
 /** The suffix of the snapshot's name: the replaced members, or the alarm, so that it cannot be mistaken for another one. */
-export function suffix({ due, alarms, snapshot }: Readd): string {
+export function suffix({ pending, alarms, snapshot }: Readd): string {
   if (snapshot !== undefined) return snapshot;
-  if (due.length === 0) return `before-clearing-${kindsOf(alarms).join('-')}`;
-  const names = due.map(
+  if (pending.length === 0) return `before-clearing-${kindsOf(alarms).join('-')}`;
+  const names = pending.map(
     ({ master, outgoing }) => `${master.hostname}${outgoing === undefined ? '' : `-${outgoing}`}`,
   );
   return `before-readd-${names.join('-')}`;
@@ -28,12 +28,12 @@ export function readdSave(readd: Readd): Step {
 }
 
 /** Repeats the check of the stored versions during the run. Changes nothing. */
-export function readdVersion({ here, steady, due }: Readd): Step {
-  const all = [...due.map(({ master }) => master), ...steady];
+export function readdVersion({ here, healthyMasters, pending }: Readd): Step {
+  const all = [...pending.map(({ master }) => master), ...healthyMasters];
   return step({
     id: 'readd-version',
     title: 'Verify that the stored files are as new as the running control plane',
-    probe: host => readVersions(host, here, { steady, all }, storedFor),
+    probe: host => readVersions(host, here, { healthyMasters, all }, storedFor),
     plan: observed => {
       const report = outdatedFiles(observed);
       if (report !== undefined) throw new Failure(report);

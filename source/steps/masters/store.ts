@@ -47,9 +47,9 @@ import type { Replacement, Readd } from './replacement';
  * Stores the files of a replaced master, with its new address and the current members of etcd.
  * keepalived starts later: the others know only the old address and would ignore it, so it would take the VIP.
  */
-export function readdStore(readd: Readd, due: Replacement): Step {
-  const { master, recorded } = due;
-  const all = [...readd.steady, ...readd.away, ...readd.due.map(one => one.master)];
+export function readdStore(readd: Readd, replacement: Replacement): Step {
+  const { master, recorded } = replacement;
+  const all = [...readd.healthyMasters, ...readd.unavailable, ...readd.pending.map(one => one.master)];
   return step({
     id: `readd-store-${master.hostname}`,
     title: `Store the files for ${master.hostname}`,
@@ -58,7 +58,7 @@ export function readdStore(readd: Readd, due: Replacement): Step {
         storedFor(host, apiAccess(readd.here), master.hostname),
         etcdView(host, all),
       ]);
-      const change = stored && (await changeOf(host, readd, due, stored, view));
+      const change = stored && (await changeOf(host, readd, replacement, stored, view));
       return { stored, change: change ?? NOTHING };
     },
     plan: ({ stored, change }) => {
@@ -82,30 +82,30 @@ function withKeepalived(stored: StoredMaster, { address }: Master): StoredMaster
 async function changeOf(
   host: HostReader,
   readd: Readd,
-  due: Replacement,
+  replacement: Replacement,
   stored: StoredMaster,
   view: EtcdView,
 ) {
   const change = await addressChangeOf(
     host,
-    await withCurrentKeys(host, withKeepalived(stored, due.master)),
-    due.master,
+    await withCurrentKeys(host, withKeepalived(stored, replacement.master)),
+    replacement.master,
     readd,
     path => path !== KEPT_KUBEADM_CONFIG,
   );
-  const first = stored.address !== due.master.address;
-  const addresses = [...addressesSince(due.recorded.address, stored), due.master.address];
+  const first = stored.address !== replacement.master.address;
+  const addresses = [...addressesSince(replacement.recorded.address, stored), replacement.master.address];
   const cluster = storedText(stored, ETCD_MANIFEST_KEY);
   return {
     ...change,
     texts: {
-      address: due.master.address,
+      address: replacement.master.address,
       ...(first ? { [ADDRESSES_KEY]: addresses.join(' ') } : {}),
       [ETCD_MANIFEST_KEY]: withEtcdSettings(withNewAddresses(cluster, readd.addressChanges), readd.settings),
       // Its etcd has started with the stored one.
       ...(attemptOf(stored.turn) !== undefined && !first
         ? {}
-        : { 'etcd-init.yaml': initManifest(readd, due, view) }),
+        : { 'etcd-init.yaml': initManifest(readd, replacement, view) }),
     },
     list: first ? change.list.filter(({ path }) => path !== KEEPALIVED_MANIFEST) : change.list,
   };
@@ -113,13 +113,13 @@ async function changeOf(
 
 /** Joins an existing etcd cluster (etcdserver/api/membership, ValidateClusterAndAssignIDs: the list of members must match exactly). */
 function initManifest(
-  { settings, here, due: all }: Readd,
-  due: Replacement,
+  { settings, here, pending: all }: Readd,
+  replacement: Replacement,
   { members = [] }: EtcdView,
 ): string {
   const gone = new Set(all.map(({ outgoing }) => outgoing));
-  const { hostname: name, address } = due.master;
-  const url = peerUrl(due.master);
+  const { hostname: name, address } = replacement.master;
+  const url = peerUrl(replacement.master);
   const stay = members.filter(member => !gone.has(member.id) && !member.peerUrls.includes(url));
   const names = [name, ...stay.map(member => member.name)];
   const others = stay.flatMap(member => {
@@ -164,7 +164,7 @@ export function readdFiles(readd: Readd, master: Master): Step {
     const stored = await storedFor(host, apiAccess(readd.here), hostname);
     const whole = stored && (await withRecord(host, withKeepalived(stored, master)));
     if (whole === undefined) return [];
-    const isAdded = readd.due.some(one => one.master.hostname === hostname);
+    const isAdded = readd.pending.some(one => one.master.hostname === hostname);
     const current = isAdded ? await withCurrentKeys(host, whole) : whole;
     return desiredFiles(master, readdressedFiles(current, readd, readd.settings.certificateMinutes));
   });

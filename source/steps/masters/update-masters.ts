@@ -66,7 +66,7 @@ const PARTS = {
 
 /** Updates the other masters' addresses on one master through its stored files, and waits until keepalived there has them. */
 export function readdUpdate(readd: Readd, master: Master, part: keyof typeof PARTS): Step {
-  const { here, settings, away } = readd;
+  const { here, settings, unavailable } = readd;
   const { hostname } = master;
   const { id, title, chosen } = PARTS[part];
   const endpoint = endpointHealthy(settings, here);
@@ -81,7 +81,7 @@ export function readdUpdate(readd: Readd, master: Master, part: keyof typeof PAR
       const stored = found && part === 'record' ? await withRecord(host, found) : found;
       const change = stored && (await addressChangeOf(host, stored, master, readd, chosen));
       const keepalived =
-        part === 'addresses' && !away.includes(master)
+        part === 'addresses' && !unavailable.includes(master)
           ? await keepalivedOn(host, readd, master, stored, change)
           : undefined;
       const taken = stored !== undefined && hasFiles(node, listOf(stored.files).digest);
@@ -90,21 +90,21 @@ export function readdUpdate(readd: Readd, master: Master, part: keyof typeof PAR
         stored,
         change,
         // The master has reported that it has all its stored files.
-        taken: taken || away.includes(master),
+        taken: taken || unavailable.includes(master),
         keepalived,
         own,
       };
     },
     plan: ({ stored, change, taken, keepalived, own }) => {
       if (stored === undefined || change === undefined) return [];
-      const due = isStored(stored, change) ? [] : [storeChange(here, master, change)];
-      const isNew = due.length > 0 || !taken;
+      const pending = isStored(stored, change) ? [] : [storeChange(here, master, change)];
+      const isNew = pending.length > 0 || !taken;
       const loading = keepalived === undefined ? [] : loadChanges(master, keepalived, isNew);
       if (!isNew && loading.length === 0 && own === undefined) return [];
       return [
-        due,
+        pending,
         own === undefined ? [] : write(KEPT_KUBEADM_CONFIG, new Secret(own), 0o600),
-        away.includes(master) ? [] : awaitTaken(master, listOf(change.list).digest, here),
+        unavailable.includes(master) ? [] : awaitTaken(master, listOf(change.list).digest, here),
         loading,
         endpoint === undefined || loading.length === 0 ? [] : until(endpoint, POD_TIMEOUT_MS),
       ];

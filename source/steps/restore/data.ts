@@ -1,6 +1,6 @@
 import { OWN } from '../../cluster/diagnosis';
 import { etcdLogCause } from '../../cluster/causes/etcd-log';
-import { offline, parseVerdict } from '../../cluster/etcd/etcdctl';
+import { offline, parseSnapshotStatus } from '../../cluster/etcd/etcdctl';
 import { containerLog } from '../../cluster/causes/evidence';
 import type { ClusterRecord } from '../../cluster/record/record';
 import { run, type Change, write, remove } from '../../engine/change';
@@ -42,7 +42,7 @@ export function restoreData({ here }: ClusterRecord, attempt: Attempt): Step {
     id: 'restore-data',
     title: 'Create a cluster of one member from it',
     probe: async host => {
-      const revision = parseVerdict(await readOptionalText(host, dataVerdict))?.revision;
+      const revision = parseSnapshotStatus(await readOptionalText(host, dataVerdict))?.revision;
       return {
         inPlace: await isInPlace(host, attempt.id),
         unsigned: isUnsigned((await host.stat(from))?.size ?? 0),
@@ -215,7 +215,7 @@ export function restoreExtract(record: ClusterRecord, attempt: Attempt): Step {
     id: 'restore-extract',
     title: 'Open the copy with etcd in an isolated container, and save a snapshot',
     probe: async host => {
-      const revision = parseVerdict(await readOptionalText(host, verdict))?.revision;
+      const revision = parseSnapshotStatus(await readOptionalText(host, verdict))?.revision;
       return {
         inPlace: await isInPlace(host, attempt.id),
         removed: await leftContainer(host, runtime),

@@ -21,9 +21,9 @@ import { isFresh } from '../etcd/snapshot';
 import { endLease, takeLease } from '../shared/lease';
 import { ownEtcd } from '../etcd/own-etcd';
 import { lacksKubelet, removalOf, type Planned, type Removal } from '../masters/removal';
-import { leaveEtcd } from '../masters/leave';
-import { survey } from '../../diagnosis/survey';
-import { readdOut } from '../masters/remove-member';
+import { removeMasterMember } from '../masters/remove-master';
+import { examineMembers } from '../../diagnosis/members';
+import { stopMember } from '../masters/remove-old-member';
 import {
   attemptFor,
   continuedBy,
@@ -94,8 +94,8 @@ const PAUSE = 'The API does not answer for one or two minutes. Pods that are in 
 
 function shrinkSteps(record: ClusterRecord, { removal, reachable }: Shrink): readonly Step[] {
   const leaving = removal.order.masters.flatMap(master => [
-    leaveEtcd(removal, master),
-    ...(reachable.includes(master) ? [readdOut(removal.readd, { master, recorded: master })] : []),
+    removeMasterMember(removal, master),
+    ...(reachable.includes(master) ? [stopMember(removal.readd, { master, recorded: master })] : []),
   ]);
   // An apiserver that uses this host's member, too, would never stop.
   return sequence(ownEtcd(record.settings, record.here), ...leaving, awaitApiservers(record));
@@ -201,7 +201,7 @@ async function examineShrink(
 ): Promise<Planned<Pick<RollBack, 'shrink'>>> {
   const { others } = record.settings;
   if (others.length === 0) return { notes: [] };
-  const examined = await survey(host, record);
+  const examined = await examineMembers(host, record);
   const names = others.map(({ hostname }) => hostname);
   const removal = removalOf(record, names, examined);
   if ('refusal' in removal) return removal;
@@ -213,7 +213,7 @@ async function examineShrink(
     return { refusal: { code: 'recovery-refused', message, hint } };
   }
   const reachable = removal.order.masters.filter(
-    master => examined.heard.includes(master.hostname) || removal.alive.includes(master),
+    master => examined.reporting.includes(master.hostname) || removal.alive.includes(master),
   );
   return { shrink: { removal, reachable }, notes: removal.notes };
 }

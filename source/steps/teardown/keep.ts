@@ -25,7 +25,7 @@ async function hasSnapshot(host: HostReader, keeping: Keeping): Promise<boolean>
 }
 
 /** Saves and verifies a snapshot of etcd. If no member can provide one, the data directory is kept instead. */
-export function keepEtcd(keeping: Keeping, { own, others, access, strange }: Membership): Step {
+export function keepEtcd(keeping: Keeping, { own, others, access, hasForeignData }: Membership): Step {
   const { data, status, origin } = snapshotOf(keeping);
   return step({
     id: 'keep-etcd',
@@ -33,7 +33,7 @@ export function keepEtcd(keeping: Keeping, { own, others, access, strange }: Mem
     probe: async host => {
       const saved = await hasSnapshot(host, keeping);
       const marked = (await host.stat(origin)) !== undefined;
-      for (const one of saved ? [] : [own, ...(strange ? [] : others)]) {
+      for (const one of saved ? [] : [own, ...(hasForeignData ? [] : others)]) {
         const { healthy, learner } = await askMember(host, one, access);
         if (healthy && learner !== true) return { saved, marked, from: one };
       }

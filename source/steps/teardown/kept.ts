@@ -89,9 +89,9 @@ export async function findKeeping(
 }
 
 /** A master without a record of the ID asks its etcd. */
-async function knownClusterId(host: HostReader, { own, role, strange }: Membership): Promise<string> {
+async function knownClusterId(host: HostReader, { own, role, hasForeignData }: Membership): Promise<string> {
   const recorded = await recordedClusterId(host);
-  if (recorded !== '' || strange || role.maker !== 'ours' || role.kind !== 'master') return recorded;
+  if (recorded !== '' || hasForeignData || role.maker !== 'ours' || role.kind !== 'master') return recorded;
   return (await clusterIdOf(host, own)) ?? '';
 }
 

@@ -80,7 +80,7 @@ function quorumCost({ hostname }: Master, figures: Figures): FailureReport {
   return {
     code: 'quorum-needed',
     message: `${hostname} is needed: ${figuresText(figures)}. Nothing was removed.`,
-    hint: `Repair etcd on ${figures.ill.join(', ')}, or replace that master with readd-member; then run this again.`,
+    hint: `Repair etcd on ${figures.unhealthy.join(', ')}, or replace that master with readd-member; then run this again.`,
   };
 }
 
@@ -100,8 +100,8 @@ export function keepEtcdStopped(membership: Membership): Step {
       ]);
       const [, turn] = /^found:(.*)$/m.exec(found?.text ?? '') ?? [];
       if (turn === undefined) return undefined;
-      const due = turn === '' || parseTurn(Buffer.from(turn, 'base64').toString('utf8')).kind !== 'wait';
-      return due ? found?.server : undefined;
+      const isNeeded = turn === '' || parseTurn(Buffer.from(turn, 'base64').toString('utf8')).kind !== 'wait';
+      return isNeeded ? found?.server : undefined;
     },
     plan: server => (server === undefined ? [] : sentTo(server, giveTurn(hostname, { kind: 'wait' }))),
   });

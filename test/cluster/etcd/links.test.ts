@@ -6,8 +6,8 @@ import { examineCluster } from '../../../source/commands/doctor';
 import { latency, members } from '../../../source/commands/doctor/examinations/members';
 import { etcdLinks } from '../../../source/preflight/etcd';
 import { additionOf, removalOf } from '../../../source/steps/masters/removal';
-import { survey } from '../../../source/diagnosis/survey';
-import { verdictOf } from '../../../source/diagnosis/verdict';
+import { examineMembers } from '../../../source/diagnosis/members';
+import { diagnosisOf } from '../../../source/diagnosis/diagnose';
 import { stillNeeded } from '../../../source/commands/reset/check';
 import { unmet } from '../../../source/engine/condition';
 import { DoctorHost, metricsOf } from '../../commands/doctor/doctor-host';
@@ -52,7 +52,7 @@ describe("the connections between etcd's members", () => {
     const host = connected(peers);
     expect(await fatalCodes(host)).toEqual(codes);
     expect([await etcdLinks.run(host)].flat()).toMatchObject([{ level }]);
-    expect(verdictOf(await survey(host, await recordOf(host))).verdict).toBe(verdict);
+    expect(diagnosisOf(await examineMembers(host, await recordOf(host))).verdict).toBe(verdict);
   });
 
   it.each([
@@ -60,7 +60,9 @@ describe("the connections between etcd's members", () => {
     ['2 1 -', false],
   ])('tell whether a silent member may be behind a firewall: %s', async (peers, isBehind) => {
     const host = connected(peers);
-    expect(verdictOf(await survey(host, await recordOf(host))).summary.includes('firewall')).toBe(isBehind);
+    expect(diagnosisOf(await examineMembers(host, await recordOf(host))).summary.includes('firewall')).toBe(
+      isBehind,
+    );
   });
 
   it('do not point to a firewall if a member cannot load its certificate', async () => {
@@ -68,7 +70,7 @@ describe("the connections between etcd's members", () => {
     host.respond(/0\.3:23\d\d\//, {
       error: 'write EPROTO SSL routines:ssl3_read_bytes:tlsv1 alert internal error',
     });
-    const { verdict, summary, hint } = verdictOf(await survey(host, await recordOf(host)));
+    const { verdict, summary, hint } = diagnosisOf(await examineMembers(host, await recordOf(host)));
     expect([verdict, summary.includes('firewall')]).toEqual(['wait', false]);
     expect(hint).toContain('reboot master3');
   });
@@ -76,7 +78,7 @@ describe("the connections between etcd's members", () => {
   it('allow only the masters at the ends of a broken one to leave, and none to be added', async () => {
     const host = connected('3 3 12');
     const record = await recordOf(host);
-    const examined = await survey(host, record);
+    const examined = await examineMembers(host, record);
     const refused = { refusal: { code: 'etcd-link' } };
     expect(removalOf(record, ['master3'], examined)).toMatchObject(refused);
     expect(removalOf(record, ['master2'], examined)).not.toHaveProperty('refusal');

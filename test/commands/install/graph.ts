@@ -5,7 +5,7 @@ import { stages, prepareStages, joinStages } from '../../../source/commands/inst
 import { additionStages, removalStages } from '../../../source/commands/masters/stages';
 import { recordWith } from '../../../source/steps/masters/removal';
 import { migrationStages } from '../../../source/commands/migrate/stages';
-import { readdStages } from '../../../source/steps/masters';
+import { readdStages } from '../../../source/steps/masters/stages';
 import type { Renewal } from '../../../source/steps/renewal/due';
 import { resetStages } from '../../../source/commands/reset/stages';
 import { findKeeping, RESET } from '../../../source/steps/teardown/kept';

@@ -1,6 +1,6 @@
 import { beforeAll, expect, it } from 'vitest';
 import { workloads } from '../../../source/commands/masters/checks';
-import { forget } from '../../../source/steps/masters/leave';
+import { forget } from '../../../source/steps/masters/remove-master';
 import { answer } from '../../support/http-answer';
 import { MASTERS } from '../install/etcd-host';
 import type { Installed } from '../readd/installed';

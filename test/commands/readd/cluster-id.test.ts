@@ -39,7 +39,7 @@ describe('the instruction to start a new member', () => {
     const diagnosis = await examine(host);
     if (diagnosis === undefined) throw new Error('there is no diagnosis');
     const readd = readdOf(await recordOf(host), diagnosis);
-    const steps = readd.due.flatMap(one => addSteps(additionFor(readd, one, learners)));
+    const steps = readd.pending.flatMap(one => addSteps(additionFor(readd, one, learners)));
     const plan = await planned(learners ? steps.slice(1, 2) : steps.slice(0, 1), host);
     expect(plan.replace(/\\/g, '')).toMatch(/"etcd-turn":"start (\w+)","etcd-cluster-id":"\1 c2"/);
   });
@@ -88,7 +88,7 @@ describe('a master of the cluster c1 that was added to the restored cluster c2',
       .put(ADDED_TO, 'c2\n');
     const membership = await readMembership(host);
     const { clusterId } = await findKeeping(host, RESET, { now: new Date(), keeps: false, membership });
-    expect([membership.strange, clusterId]).toEqual([false, 'c2']);
+    expect([membership.hasForeignData, clusterId]).toEqual([false, 'c2']);
   });
 
   it('counts the masters of c2 as its own during a restore', async () => {

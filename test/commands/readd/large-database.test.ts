@@ -58,7 +58,7 @@ describe('a database of 8 GB', () => {
       .put(`${name}.json`, '')
       .respond(/:6443/, { error: 'connect ECONNREFUSED' })
       .answer(/^sh -c /, { code: 1 });
-    const readd: Partial<Readd> = { snapshot: 'before-adding-master4', here, steady: [here, second] };
+    const readd: Partial<Readd> = { snapshot: 'before-adding-master4', here, healthyMasters: [here, second] };
     const [step] = readdCopy(readd as Readd);
     const [copy] = step?.plan(await step.probe(host)) ?? [];
     const passMs = (8 * GB) / 50_000;

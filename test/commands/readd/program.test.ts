@@ -3,7 +3,7 @@ import type { Step } from '../../../source/engine/step';
 import { examine } from '../../../source/diagnosis/examine';
 import { readdOf } from '../../../source/steps/masters/replacement';
 import { readRecord } from '../../../source/cluster/record/record';
-import { readdStages } from '../../../source/steps/masters';
+import { readdStages } from '../../../source/steps/masters/stages';
 import { mastersScripts, type DaemonSet } from '../../../source/kubernetes/masters/objects';
 import { apply } from '../../support/apply';
 import { MASTERS } from '../install/etcd-host';

@@ -2,7 +2,7 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import type { EtcdView } from '../../../source/cluster/etcd/view';
 import { readRecord } from '../../../source/cluster/record/record';
 import { examine } from '../../../source/diagnosis/examine';
-import { readdOut, readdRemove } from '../../../source/steps/masters/remove-member';
+import { stopMember, removeOldMember } from '../../../source/steps/masters/remove-old-member';
 import { installed, type Installed } from './installed';
 import { ReaddHost } from './readd-host';
 
@@ -19,11 +19,16 @@ async function outgoing(healthy: boolean) {
   const [here, second, third] = record?.masters ?? [];
   if (record === undefined || here === undefined || second === undefined || third === undefined)
     throw new Error('no record');
-  const due = { recorded: third, master: third, outgoing: (await examine(host))?.members[2]?.id ?? '' };
-  const shared = { settings: record.settings, here, steady: [here, second], addressChanges: new Map() };
-  const readd = { ...shared, away: [], untouched: [], alarms: [], due: [due] };
+  const pending = { recorded: third, master: third, outgoing: (await examine(host))?.members[2]?.id ?? '' };
+  const shared = {
+    settings: record.settings,
+    here,
+    healthyMasters: [here, second],
+    addressChanges: new Map(),
+  };
+  const readd = { ...shared, unavailable: [], unavailableIds: [], alarms: [], pending: [pending] };
   if (!healthy) host.broken.add('master2');
-  return { host, due, readd };
+  return { host, pending, readd };
 }
 
 const ofLearner = (view: EtcdView, id: string): EtcdView => ({
@@ -38,17 +43,17 @@ describe('the quorum check before a member is removed', () => {
     ['a learner, while both voters are healthy', true, true],
     ['a learner, while one of two voters is not healthy', false, true],
   ])('%s', async (_, healthy, learner) => {
-    const { host, due, readd } = await outgoing(healthy);
-    const step = readdRemove(readd, due);
+    const { host, pending, readd } = await outgoing(healthy);
+    const step = removeOldMember(readd, pending);
     const view = (await step.probe(host)) as EtcdView;
-    const plan = () => step.plan(learner ? ofLearner(view, due.outgoing) : view);
+    const plan = () => step.plan(learner ? ofLearner(view, pending.outgoing) : view);
     if (healthy) expect(plan()).not.toEqual([]);
     else expect(plan).toThrow(/1 of 2 remaining voters would be healthy, and the quorum is 2/);
   });
 
   it('also runs before its etcd is stopped, as the member counts until it is removed', async () => {
-    const { host, due, readd } = await outgoing(false);
-    const step = readdOut(readd, due);
+    const { host, pending, readd } = await outgoing(false);
+    const step = stopMember(readd, pending);
     const observed = await step.probe(host);
     expect(() => step.plan(observed)).toThrow(
       /1 of 3 remaining voters would be healthy, and the quorum is 2/,

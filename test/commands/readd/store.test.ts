@@ -27,12 +27,12 @@ async function startedReadd(
     ...{
       settings: { ...settings, others: [other, master] },
       here,
-      steady: [here, other],
-      away: [],
-      untouched: [],
+      healthyMasters: [here, other],
+      unavailable: [],
+      unavailableIds: [],
       alarms: [],
     },
-    due: [{ master, recorded: lost, outgoing: 'a3' }],
+    pending: [{ master, recorded: lost, outgoing: 'a3' }],
     addressChanges: new Map(address === lost.address ? [] : [[lost.address, address]]),
   };
   return [host, readd];
@@ -49,9 +49,9 @@ async function manifest(
   readd: Readd,
   key = 'etcd-init.yaml',
 ): Promise<{ kind: string; words: readonly string[] }> {
-  const [due] = readd.due;
-  if (due === undefined) throw new Error('nobody is put back');
-  const step = readdStore(readd, due);
+  const [pending] = readd.pending;
+  if (pending === undefined) throw new Error('nobody is put back');
+  const step = readdStore(readd, pending);
   const [change] = step.plan(await step.probe(host));
   if (change?.kind !== 'merge' || typeof change.content !== 'object' || !('template' in change.content))
     throw new Error('nothing is stored');

@@ -5,7 +5,7 @@ import { readRecord } from '../../../source/cluster/record/record';
 import { stamp } from '../../../source/engine/format';
 import { ADDRESSES_KEY } from '../../../source/cluster/record/stored';
 import { sha256 } from '../../../source/engine/digest';
-import { readdStages } from '../../../source/steps/masters';
+import { readdStages } from '../../../source/steps/masters/stages';
 import { examine } from '../../../source/diagnosis/examine';
 import { readdOf, type Readd } from '../../../source/steps/masters/replacement';
 import type { Step } from '../../../source/engine/step';

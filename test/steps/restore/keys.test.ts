@@ -149,10 +149,10 @@ describe('after a restore', () => {
 describe('a master that is added', () => {
   async function store(host: RenewHost): Promise<void> {
     const { settings } = await recordOf(host);
-    const due = { master: LOST, recorded: LOST };
-    const rest = { away: [], untouched: [], alarms: [], addressChanges: new Map() };
-    const readd: Readd = { settings, here: HERE, steady: [HERE, OTHER], due: [due], ...rest };
-    await apply([readdFiles(readd, LOST), readdStore(readd, due)], host);
+    const pending = { master: LOST, recorded: LOST };
+    const rest = { unavailable: [], unavailableIds: [], alarms: [], addressChanges: new Map() };
+    const readd: Readd = { settings, here: HERE, healthyMasters: [HERE, OTHER], pending: [pending], ...rest };
+    await apply([readdFiles(readd, LOST), readdStore(readd, pending)], host);
   }
 
   async function expectCurrent(host: RenewHost): Promise<void> {

@@ -11,8 +11,8 @@ import { fsyncLimitMs, roundTripLimitMs } from '../../../inputs/timings';
 import { parseMetrics, quorumOf, spare } from '../../../kubernetes/etcd/cluster';
 import { justBooted } from '../../../diagnosis/live-hosts';
 import { otherCas } from '../../../diagnosis/other-cas';
-import { survey, type Examined } from '../../../diagnosis/survey';
-import { partitioned, verdictOf } from '../../../diagnosis/verdict';
+import { examineMembers, type ExaminedCluster } from '../../../diagnosis/members';
+import { partitioned, diagnosisOf } from '../../../diagnosis/diagnose';
 import { unfinishedAttempt } from '../../../snapshots/attempt';
 import { etcdMetrics } from '../cluster';
 import type { Code } from '../codes';
@@ -23,7 +23,7 @@ const REPAIR =
   'Run `kube-el7-install readd-member` on this host. With --plan it only shows what it would do.';
 
 interface ReadMembers {
-  readonly examined: Examined;
+  readonly examined: ExaminedCluster;
   readonly restoring: boolean;
   /** This host's data is missing, or is not the cluster's. */
   readonly data?: Found;
@@ -37,7 +37,7 @@ export const members = examination({
   title: 'etcd members',
   read: async (host: HostReader, { record, now }): Promise<ReadMembers> => {
     const [examined, started, wrong] = await Promise.all([
-      survey(host, record),
+      examineMembers(host, record),
       unfinishedAttempt(host),
       dataFault(host, record.here, record.settings.others),
     ]);
@@ -48,7 +48,7 @@ export const members = examination({
     const edit = await metricsFault(host);
     if (edit !== undefined) return { ...read, fault: problem('etcd-unchecked', edit.message, edit.hint) };
     if (fault === undefined) {
-      const early = started || wrong ? undefined : await justBooted(host, verdictOf(examined));
+      const early = started || wrong ? undefined : await justBooted(host, diagnosisOf(examined));
       return early ? { ...read, fault: problem(codeOf(examined), early.summary, early.hint ?? '') } : read;
     }
     const code = (await canAskEtcd(host, now)) ? codeOf(examined) : 'etcd-certificate';
@@ -62,7 +62,7 @@ export const members = examination({
   ],
 });
 
-function linkFindings({ brokenLinks = [] }: Examined): Nested<Found> {
+function linkFindings({ brokenLinks = [] }: ExaminedCluster): Nested<Found> {
   const report = linksReport(brokenLinks);
   return report === undefined ? [] : problem('etcd-link', report.message, report.hint);
 }
@@ -76,9 +76,9 @@ function restoreFindings(restoring: boolean): Nested<Found> {
   );
 }
 
-function memberFindings(examined: Examined): Nested<Found> {
+function memberFindings(examined: ExaminedCluster): Nested<Found> {
   // The examination of the database reports how full it is.
-  const diagnosis = verdictOf({ ...examined, nearlyFull: new Map() });
+  const diagnosis = diagnosisOf({ ...examined, nearlyFull: new Map() });
   const { verdict, summary, hint = '' } = diagnosis;
   if (verdict === 'whole') {
     const leader = examined.members.find(({ role }) => role === 'leader');
@@ -91,7 +91,7 @@ function memberFindings(examined: Examined): Nested<Found> {
   return problem(codeOf(examined), summary, [hint, repairs ? REPAIR : ''].filter(Boolean).join(' '));
 }
 
-function codeOf(examined: Examined): Code {
+function codeOf(examined: ExaminedCluster): Code {
   const { members: all, voters, alive, healthy, alarms } = examined;
   if (otherCas(examined) !== undefined) return 'etcd-certificate';
   const isEnough = alive >= quorumOf(Math.max(voters, 1));

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { ExaminedMember, MemberCondition } from '../../source/cluster/diagnosis';
-import { verdictOf } from '../../source/diagnosis/verdict';
+import { diagnosisOf } from '../../source/diagnosis/diagnose';
 import { ALIVE, OLD, cluster, plain } from './examined-cluster';
 
 describe('the proposed action', () => {
@@ -10,14 +10,14 @@ describe('the proposed action', () => {
     [3, 'All 3 etcd members are healthy: quorum 2 of 3, may lose 1.'],
     [5, 'All 5 etcd members are healthy: quorum 3 of 5, may lose 2.'],
   ])('is nothing if all %d members are healthy', (count, summary) => {
-    const found = verdictOf(cluster(Array.from({ length: count }, () => 'well')));
+    const found = diagnosisOf(cluster(Array.from({ length: count }, () => 'well')));
     expect(found).toMatchObject({ verdict: 'whole', summary, readd: [], willDo: [] });
   });
 
   it('is to remove a member that belongs to no master before a master is replaced', () => {
     const left = { id: 'c3', name: '', peerUrls: ['https://10.0.0.9:2380'], learner: true };
-    const ill = cluster(['well', 'well', ['wiped', OLD]], { strangers: [left] });
-    const found = verdictOf(ill);
+    const ill = cluster(['well', 'well', ['wiped', OLD]], { unknownMembers: [left] });
+    const found = diagnosisOf(ill);
     expect([found.verdict, found.readd]).toEqual(['wait', []]);
     expect(found.summary).toContain('a member that has never run at https://10.0.0.9:2380');
     expect(found.hint).toMatch(/etcdctl --endpoints=https:\/\/\S+:2379 .*member remove c3`/);
@@ -25,13 +25,13 @@ describe('the proposed action', () => {
 
   it('is not a restore if a member that is not a master keeps the quorum', () => {
     const fourth = { id: 'c4', name: 'spare', peerUrls: ['https://10.0.0.9:2380'], learner: false };
-    const two = cluster(['well', 'well', 'unreachable'], { voters: 4, strangers: [fourth] });
-    expect(verdictOf(two).verdict).toBe('wait');
-    expect(verdictOf({ ...two, healthy: 0 }).verdict).toBe('quorum-lost');
+    const two = cluster(['well', 'well', 'unreachable'], { voters: 4, unknownMembers: [fourth] });
+    expect(diagnosisOf(two).verdict).toBe('wait');
+    expect(diagnosisOf({ ...two, healthy: 0 }).verdict).toBe('quorum-lost');
   });
 
   it('is not a restore if this member is healthy and a firewall hides the others', () => {
-    const found = verdictOf(cluster(['well', 'unreachable', 'unreachable']));
+    const found = diagnosisOf(cluster(['well', 'unreachable', 'unreachable']));
     expect([found.verdict, found.readd]).toEqual(['wait', []]);
     expect(found.hint).toContain('TCP 2379-2381');
   });
@@ -54,7 +54,7 @@ describe('the proposed action', () => {
     ['has damaged data', 'corrupt', OLD, 'The data of etcd on master3 is damaged.'],
     ['differs from the others, as etcd says', 'corrupt', ALIVE, 'The data of etcd on master3 is damaged.'],
   ])('is to re-add a master that %s', (_, condition, more, summary) => {
-    const found = verdictOf(cluster(['well', 'well', [condition, more]]));
+    const found = diagnosisOf(cluster(['well', 'well', [condition, more]]));
     const now = more.healthy === true ? 3 : 2;
     expect(plain(found)).toEqual([
       'readd',
@@ -99,13 +99,15 @@ describe('the proposed action', () => {
       'now 3 of 3 voters, quorum 2; after add 3 of 3, quorum 2, may lose 1',
     ],
   ])('is to finish the interrupted addition of a master that %s', (_, condition, more, quorum) => {
-    const found = verdictOf(cluster(['well', 'well', [condition, more]]));
+    const found = diagnosisOf(cluster(['well', 'well', [condition, more]]));
     expect(plain(found)).toEqual(['readd', 'master3', quorum]);
     expect(found.willDo.join('\n')).not.toContain('from etcd');
   });
 
   it('is to re-add several masters in one run, in the order of the record', () => {
-    const found = verdictOf(cluster(['well', 'well', ['wiped', OLD], 'well', ['wiped', { outgoing: 'c3' }]]));
+    const found = diagnosisOf(
+      cluster(['well', 'well', ['wiped', OLD], 'well', ['wiped', { outgoing: 'c3' }]]),
+    );
     expect(plain(found)).toEqual([
       'readd',
       'master3 master5',
@@ -128,7 +130,7 @@ describe('the proposed action', () => {
   ])(
     'counts an added member as a voter immediately if etcd does not support learners: %s',
     (_, examined, sums) => {
-      const found = verdictOf(examined);
+      const found = diagnosisOf(examined);
       expect(found.quorum.join('; ')).toBe(sums);
       expect(found.willDo.join('; ')).toMatch(
         /; add master\d, which counts as a voter at once: .*; start it$/,
@@ -137,16 +139,16 @@ describe('the proposed action', () => {
   );
 
   it('has no snapshot copy if the only other master is the one being re-added', () => {
-    const { willDo } = verdictOf(cluster(['well', ['absent', { role: 'none' }]]));
+    const { willDo } = diagnosisOf(cluster(['well', ['absent', { role: 'none' }]]));
     expect(willDo[0]).toBe('save a snapshot of etcd on master1, and verify it');
   });
 
   it('leaves masters that were not named unchanged, and mentions them', () => {
     const examined = cluster(['well', ['corrupt', ALIVE], ['wiped', OLD], 'well', 'well']);
-    const found = verdictOf(examined, ['master3']);
+    const found = diagnosisOf(examined, ['master3']);
     expect(plain(found).slice(0, 2)).toEqual(['readd', 'master3']);
     expect(found.hint).toMatch(/^master2 is left unchanged/);
-    expect(verdictOf(examined, ['master5', 'master4'])).toMatchObject({
+    expect(diagnosisOf(examined, ['master5', 'master4'])).toMatchObject({
       verdict: 'whole',
       summary: 'master5, master4 need no repair.',
       readd: [],

@@ -1,6 +1,6 @@
 import {
-  takesPart,
-  type Ruling,
+  isEtcdHealthy,
+  type PartialDiagnosis,
   isMemberHealthy,
   isUnasked,
   type Diagnosis,
@@ -10,18 +10,18 @@ import {
 import { nearlyFullFix, ownEtcdctl } from '../cluster/access';
 import { linksReport } from '../cluster/etcd/links';
 import { afterRemoval, afterStop, missingQuorum, type Voters } from '../cluster/etcd/quorum';
-import { strangerRemoval, strangerText } from '../cluster/etcd/health';
+import { unknownMemberFix, unknownMemberText } from '../cluster/etcd/health';
 import { listed } from '../engine/format';
 import { type EtcdMember, quorumText, spare, quorumOf } from '../kubernetes/etcd/cluster';
 import { runtimeOf } from '../runtime';
 import type { Runtime } from '../runtime/runtime';
-import { clearing, doubted, unlistedAlarm } from './alarms';
+import { clearing, unsafeToChange, unlistedAlarm } from './alarms';
 import { otherCas } from './other-cas';
-import type { Examined } from './survey';
+import type { ExaminedCluster } from './members';
 import { leaves, names, nowText, othersHint, readd } from './repair';
 
 /** The conditions that can be repaired by removing the member and adding it again. */
-const MENDABLE: readonly MemberCondition[] = [
+const REPLACEABLE: readonly MemberCondition[] = [
   'address-changed',
   'wiped',
   'ended',
@@ -36,8 +36,8 @@ const UNASKED =
   "This host cannot ask etcd's members, because its certificates for etcd cannot be used. They may be healthy.";
 
 /** Decides what to do; `only` limits it to some of the masters. Pure. */
-export function verdictOf(examined: Examined, only: readonly string[] = []): Diagnosis {
-  const { cluster, here, members, voters, alive, healthy, led = 0, alarms } = examined;
+export function diagnosisOf(examined: ExaminedCluster, only: readonly string[] = []): Diagnosis {
+  const { cluster, here, members, voters, alive, healthy, withLeader = 0, alarms } = examined;
   const common = { cluster, here, members, quorum: [nowText(voters, healthy)], readd: [], willDo: [] };
   if (isUnasked(examined)) return { ...common, ...quorumLost(examined), summary: UNASKED, quorum: [] };
   const untrusted = otherCas(examined);
@@ -45,17 +45,19 @@ export function verdictOf(examined: Examined, only: readonly string[] = []): Dia
   const rivalled = contested(examined);
   if (rivalled !== undefined) return { ...common, ...rivalled };
   // A healthy member proves that there is a quorum, even if others vote that are no masters.
-  if (examined.strangers.length === 0 || healthy === 0) {
+  if (examined.unknownMembers.length === 0 || healthy === 0) {
     if (alive < quorumOf(Math.max(voters, 1)))
       return { ...common, ...(healthy === 0 ? quorumLost(examined) : unreachable(examined)) };
     if (healthy < quorumOf(voters))
       return {
         ...common,
-        ...(led < quorumOf(voters) ? noLeader(alive, voters, runtimeOf(examined)) : unlistedAlarm(examined)),
+        ...(withLeader < quorumOf(voters)
+          ? noLeader(alive, voters, runtimeOf(examined))
+          : unlistedAlarm(examined)),
       };
   }
   if (examined.unlisted) return { ...common, ...unlisted(examined) };
-  const blocked = doubted(examined);
+  const blocked = unsafeToChange(examined);
   if (blocked !== undefined) return { ...common, ...blocked };
   const split = partitioned(examined);
   if (split !== undefined) return { ...common, ...split };
@@ -64,7 +66,7 @@ export function verdictOf(examined: Examined, only: readonly string[] = []): Dia
   return { ...common, ...(alarms.length === 0 ? part : clearing(part, examined)) };
 }
 
-export function unlisted({ alive, voters, here }: Examined): Ruling {
+export function unlisted({ alive, voters, here }: ExaminedCluster): PartialDiagnosis {
   return {
     verdict: 'wait',
     summary: `etcd answers on ${alive} of ${voters} masters, but ${here} cannot read the list of its members: no master answers on port 2380.`,
@@ -76,12 +78,17 @@ export function unlisted({ alive, voters, here }: Examined): Ruling {
 const NOTICED_WITHIN_S = 15;
 
 /** Undefined unless broken links between members are all that is wrong. */
-export function partitioned({ brokenLinks = [], members, alarms, strangers }: Examined): Ruling | undefined {
+export function partitioned({
+  brokenLinks = [],
+  members,
+  alarms,
+  unknownMembers,
+}: ExaminedCluster): PartialDiagnosis | undefined {
   const report = linksReport(brokenLinks);
   const ends = brokenLinks.flatMap(link => link.ends.map(({ hostname }) => hostname));
   const isExplained = (one: ExaminedMember): boolean =>
     isMemberHealthy(one) || (one.condition === 'unreachable' && ends.includes(one.name));
-  if (report === undefined || alarms.length + strangers.length > 0 || !members.every(isExplained))
+  if (report === undefined || alarms.length + unknownMembers.length > 0 || !members.every(isExplained))
     return undefined;
   const text = { summary: report.message, hint: report.hint };
   // What an interrupted replacement has left to do stops no member.
@@ -93,7 +100,7 @@ export function partitioned({ brokenLinks = [], members, alarms, strangers }: Ex
 const STOPS_WITHIN_S = 90;
 
 /** If there are two clusters, it is not known which data is needed. A single member that differs from a majority here does not count. */
-export function contested({ here, rivals, healthy }: Examined): Ruling | undefined {
+export function contested({ here, rivals, healthy }: ExaminedCluster): PartialDiagnosis | undefined {
   if (rivals.length === 0 || rivals.length < healthy) return undefined;
   const [who, [first = '']] = [listed(rivals), rivals];
   // With as many members on each side, the command refuses there too.
@@ -109,34 +116,34 @@ export function contested({ here, rivals, healthy }: Examined): Ruling | undefin
   };
 }
 
-function beyondAlarms(examined: Examined, only: readonly string[]): Ruling {
+function beyondAlarms(examined: ExaminedCluster, only: readonly string[]): PartialDiagnosis {
   const { members, here } = examined;
-  const ill = members.filter(one => !isMemberHealthy(one));
-  const own = ill.find(({ name, condition }) => name === here && condition !== 'node-address');
-  const [stranger] = examined.strangers;
+  const unhealthy = members.filter(one => !isMemberHealthy(one));
+  const own = unhealthy.find(({ name, condition }) => name === here && condition !== 'node-address');
+  const [unknown] = examined.unknownMembers;
   // An unhealthy host may have an outdated list of masters, and would take a new one for an unknown member.
-  if (stranger !== undefined && (own === undefined || ill.length === members.length))
-    return unknownMember(stranger, examined);
+  if (unknown !== undefined && (own === undefined || unhealthy.length === members.length))
+    return unknownMember(unknown, examined);
   if (own !== undefined) return otherMaster(own, members);
-  if (ill.length === 0) return allHealthy(examined);
-  const asked = only.length === 0 ? ill : ill.filter(({ name }) => only.includes(name));
-  if (asked.length === 0) return needsNoRepair(only, ill);
+  if (unhealthy.length === 0) return allHealthy(examined);
+  const asked = only.length === 0 ? unhealthy : unhealthy.filter(({ name }) => only.includes(name));
+  if (asked.length === 0) return needsNoRepair(only, unhealthy);
   const taken = takenAddresses(asked, members);
-  const mendable = asked.filter(
+  const replaceable = asked.filter(
     one =>
-      MENDABLE.includes(one.condition) &&
+      REPLACEABLE.includes(one.condition) &&
       examined.ready.includes(one.name) &&
       !taken.some(({ member }) => member === one),
   );
   const [first] = taken;
-  if (first !== undefined && (mendable.length === 0 || taken.some(({ member }) => blocksAddition(member))))
+  if (first !== undefined && (replaceable.length === 0 || taken.some(({ member }) => blocksAddition(member))))
     return addressTaken(first);
-  if (mendable.length === 0) return waitForHosts(asked, examined.heard, runtimeOf(examined));
-  const silent = ill.filter(one => !mendable.includes(one) && blocksAddition(one));
-  if (silent.length > 0) return notYet(mendable, silent, examined.heard);
-  const due = affordable(mendable, examined);
-  if (due.length === 0) return quorumAtRisk(mendable, ill, examined);
-  return readd(due, ill, examined);
+  if (replaceable.length === 0) return waitForHosts(asked, examined.reporting, runtimeOf(examined));
+  const silent = unhealthy.filter(one => !replaceable.includes(one) && blocksAddition(one));
+  if (silent.length > 0) return notYet(replaceable, silent, examined.reporting);
+  const pending = affordable(replaceable, examined);
+  if (pending.length === 0) return quorumAtRisk(replaceable, unhealthy, examined);
+  return readd(pending, unhealthy, examined);
 }
 
 /** A master whose new host has an address that the cluster still knows as that of `owner`. */
@@ -156,7 +163,7 @@ function takenAddresses(asked: readonly ExaminedMember[], all: readonly Examined
   });
 }
 
-function addressTaken({ member: { name, address, newAddress = '' }, owner }: Taken): Ruling {
+function addressTaken({ member: { name, address, newAddress = '' }, owner }: Taken): PartialDiagnosis {
   return {
     verdict: 'wait',
     summary: `${name} cannot be replaced yet: its new host has the address ${newAddress}, which the cluster still knows as that of ${owner.name}.`,
@@ -176,9 +183,9 @@ function blocksAddition({ role, healthy }: ExaminedMember): boolean {
  * The members that can be removed one after the other. Each is stopped first, so that it cannot come back.
  * The others must therefore have a quorum while it still counts as a voter.
  */
-function affordable(due: readonly ExaminedMember[], now: Voters) {
+function affordable(pending: readonly ExaminedMember[], now: Voters) {
   let before = now;
-  return due.filter(one => {
+  return pending.filter(one => {
     if (!leaves(one)) return true;
     if (missingQuorum({ after: afterStop(before, one) }) !== undefined) return false;
     before = afterRemoval(before, one);
@@ -187,16 +194,16 @@ function affordable(due: readonly ExaminedMember[], now: Voters) {
 }
 
 /** An unknown member blocks additions and replacements: it may be the second learner, or the voter that costs the quorum. */
-function unknownMember(stranger: EtcdMember, { members, here }: Examined): Ruling {
+function unknownMember(unknown: EtcdMember, { members, here }: ExaminedCluster): PartialDiagnosis {
   const own = members.find(({ name }) => name === here);
   return {
     verdict: 'wait',
-    summary: strangerText(stranger, names(members)),
-    hint: `If \`masters add\` was interrupted, run it again. ${strangerRemoval(stranger, own && { hostname: here, address: own.address })} Then check again.`,
+    summary: unknownMemberText(unknown, names(members)),
+    hint: `If \`masters add\` was interrupted, run it again. ${unknownMemberFix(unknown, own && { hostname: here, address: own.address })} Then check again.`,
   };
 }
 
-function allHealthy({ members, nearlyFull }: Examined): Ruling {
+function allHealthy({ members, nearlyFull }: ExaminedCluster): PartialDiagnosis {
   const count = members.length;
   const all =
     count === 1
@@ -209,7 +216,7 @@ function allHealthy({ members, nearlyFull }: Examined): Ruling {
   return { verdict: 'whole', summary: `${all} Its quota is almost used up: ${full}.`, hint };
 }
 
-function quorumLost(examined: Examined): Ruling {
+function quorumLost(examined: ExaminedCluster): PartialDiagnosis {
   const { members, voters, alive, here } = examined;
   const own = members.find(({ name }) => name === here);
   const ownDetail = own?.advice === undefined ? '' : ` On ${here}: ${own.detail}.`;
@@ -225,8 +232,8 @@ function quorumLost(examined: Examined): Ruling {
 }
 
 /** A member is healthy only with a quorum, so others run that this host does not reach, for example because of a firewall. */
-function unreachable({ members, here }: Examined): Ruling {
-  const silent = members.filter(one => !takesPart(one));
+function unreachable({ members, here }: ExaminedCluster): PartialDiagnosis {
+  const silent = members.filter(one => !isEtcdHealthy(one));
   return {
     verdict: 'wait',
     summary: `etcd has its quorum, but ${names(silent)} ${silent.length === 1 ? 'does' : 'do'} not answer to ${here}: ${listed([...new Set(silent.map(({ detail }) => detail))])}.`,
@@ -238,27 +245,27 @@ function unreachable({ members, here }: Examined): Ruling {
 const LAST = 'Only if that is not possible, restore the cluster from the remaining data.';
 
 /** What may restore the quorum without any loss; to be tried before a restore. */
-function lostHints({ members, here }: Examined, runtime: Runtime): readonly string[] {
+function lostHints({ members, here }: ExaminedCluster, runtime: Runtime): readonly string[] {
   const own = members.find(({ name }) => name === here);
   const damaged = own?.condition === 'corrupt';
-  const mend = own?.advice === undefined || damaged ? [] : [own.advice];
+  const fix = own?.advice === undefined || damaged ? [] : [own.advice];
   if (members.length === 1) {
     if (damaged)
       return ['etcd cannot open its data, so the cluster can only be restored from the remaining data.'];
     const look = `See etcd's log: \`${runtime.advice.all('etcd')}\`, \`${runtime.advice.logs}\`. Once the cause is fixed, etcd starts by itself, and nothing is lost.`;
-    return [...(mend.length === 0 ? [look] : mend), LAST];
+    return [...(fix.length === 0 ? [look] : fix), LAST];
   }
-  const gone = members.filter(one => !takesPart(one) && one.name !== here);
+  const gone = members.filter(one => !isEtcdHealthy(one) && one.name !== here);
   const others = gone.length === 0 ? 'the others' : names(gone);
   const [disks, them, they] =
     gone.length === 1 ? ['its disk', 'it', 'it is'] : ['their disks', 'them', 'they are'];
   return [
-    ...mend,
+    ...fix,
     `If ${others} can come back with ${disks}, bring ${them} back: then nothing is lost. Only if ${they} lost for good, restore the cluster from the remaining data.`,
   ];
 }
 
-function noLeader(alive: number, voters: number, runtime: Runtime): Ruling {
+function noLeader(alive: number, voters: number, runtime: Runtime): PartialDiagnosis {
   return {
     verdict: 'wait',
     summary:
@@ -273,15 +280,15 @@ function noLeader(alive: number, voters: number, runtime: Runtime): Ruling {
   };
 }
 
-function otherMaster(own: ExaminedMember, members: readonly ExaminedMember[]): Ruling {
-  const well = members.filter(takesPart);
+function otherMaster(own: ExaminedMember, members: readonly ExaminedMember[]): PartialDiagnosis {
+  const working = members.filter(isEtcdHealthy);
   return {
     verdict: 'wait',
     summary: `This host itself is unhealthy: ${own.detail}.`,
     hint:
       own.condition === 'clock-off'
         ? 'Set its clock (chronyd, or date), and check again.'
-        : `Run this on a healthy master: ${names(well)}.`,
+        : `Run this on a healthy master: ${names(working)}.`,
   };
 }
 
@@ -292,19 +299,23 @@ const HEARD_WITHIN_S = 20;
 /** How long voters may take to elect a leader: a few elections, of a second each, on a busy host. */
 const LED_WITHIN_S = 30;
 
-function waitForHosts(ill: readonly ExaminedMember[], heard: readonly string[], runtime: Runtime): Ruling {
-  const clocks = ill.filter(({ condition }) => condition === 'clock-off');
-  if (clocks.length === ill.length) {
+function waitForHosts(
+  unhealthy: readonly ExaminedMember[],
+  reporting: readonly string[],
+  runtime: Runtime,
+): PartialDiagnosis {
+  const clocks = unhealthy.filter(({ condition }) => condition === 'clock-off');
+  if (clocks.length === unhealthy.length) {
     return {
       verdict: 'wait',
-      summary: `The clock of ${names(ill)} is wrong; etcd is healthy otherwise.`,
+      summary: `The clock of ${names(unhealthy)} is wrong; etcd is healthy otherwise.`,
       hint: 'Set it (chronyd, or date). Otherwise, certificates that one host issues are not valid yet on another.',
     };
   }
-  const gone = ill.filter(one => one.condition !== 'clock-off' && !takesPart(one));
-  if (gone.length === 0) return reportsAnother(ill.filter(takesPart));
+  const gone = unhealthy.filter(one => one.condition !== 'clock-off' && !isEtcdHealthy(one));
+  if (gone.length === 0) return reportsAnother(unhealthy.filter(isEtcdHealthy));
   const advised = gone.flatMap(({ advice }) => advice ?? []);
-  const coming = gone.filter(({ name }) => heard.includes(name));
+  const coming = gone.filter(({ name }) => reporting.includes(name));
   if (coming.length > 0 && advised.length === 0) return comes(coming, runtime);
   return {
     verdict: 'wait',
@@ -318,7 +329,7 @@ function waitForHosts(ill: readonly ExaminedMember[], heard: readonly string[], 
 }
 
 /** The member has its recorded address and keeps it; the kubelet must be configured to report that address. */
-function reportsAnother(misplaced: readonly ExaminedMember[]): Ruling {
+function reportsAnother(misplaced: readonly ExaminedMember[]): PartialDiagnosis {
   const [first] = misplaced;
   const [is, their] = misplaced.length === 1 ? ['is', 'its'] : ['are', 'their'];
   return {
@@ -329,7 +340,7 @@ function reportsAnother(misplaced: readonly ExaminedMember[]): Ruling {
 }
 
 /** The host has just joined or failed, or is slow. What to do is known only once it is Ready and has reported its state. */
-function comes(coming: readonly ExaminedMember[], runtime: Runtime): Ruling {
+function comes(coming: readonly ExaminedMember[], runtime: Runtime): PartialDiagnosis {
   const who = names(coming);
   return {
     verdict: 'wait',
@@ -339,36 +350,36 @@ function comes(coming: readonly ExaminedMember[], runtime: Runtime): Ruling {
   };
 }
 
-function needsNoRepair(only: readonly string[], ill: readonly ExaminedMember[]): Ruling {
+function needsNoRepair(only: readonly string[], unhealthy: readonly ExaminedMember[]): PartialDiagnosis {
   return {
     verdict: 'whole',
     summary: `${only.join(', ')} ${only.length === 1 ? 'needs' : 'need'} no repair.`,
-    hint: othersHint(ill),
+    hint: othersHint(unhealthy),
   };
 }
 
 function notYet(
-  due: readonly ExaminedMember[],
+  pending: readonly ExaminedMember[],
   silent: readonly ExaminedMember[],
-  heard: readonly string[],
-): Ruling {
+  reporting: readonly string[],
+): PartialDiagnosis {
   const [is, again] = silent.length === 1 ? ['is', 'it is'] : ['are', 'they are'];
   return {
     verdict: 'wait',
-    ...(silent.every(({ name }) => heard.includes(name)) ? { retryForS: COMES_WITHIN_S } : {}),
-    summary: `${names(due)} cannot be replaced yet: etcd accepts no new member while another one does not answer or cannot vote: ${silent.map(({ name, detail }) => `${name} (${detail})`).join(', ')}.`,
+    ...(silent.every(({ name }) => reporting.includes(name)) ? { retryForS: COMES_WITHIN_S } : {}),
+    summary: `${names(pending)} cannot be replaced yet: etcd accepts no new member while another one does not answer or cannot vote: ${silent.map(({ name, detail }) => `${name} (${detail})`).join(', ')}.`,
     hint: `This is possible as soon as ${names(silent)} ${is} healthy again, or if ${again} replaced in the same run: for that, a new host with that name has to join. Then check again.`,
   };
 }
 
 function quorumAtRisk(
-  due: readonly ExaminedMember[],
-  ill: readonly ExaminedMember[],
-  examined: Examined,
-): Ruling {
+  pending: readonly ExaminedMember[],
+  unhealthy: readonly ExaminedMember[],
+  examined: ExaminedCluster,
+): PartialDiagnosis {
   const { voters, healthy } = examined;
-  const others = ill.filter(one => !due.includes(one));
-  const [first] = due;
+  const others = unhealthy.filter(one => !pending.includes(one));
+  const [first] = pending;
   const help =
     others.length === 0
       ? `Save a snapshot (\`kube-el7-install snapshot save\`), and remove it while it still answers (${ownEtcdctl(examined, 'member', 'remove', first?.outgoing ?? '')}). Then check again.`

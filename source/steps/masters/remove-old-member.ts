@@ -23,37 +23,38 @@ const OUT_TIMEOUT_MS = 5 * 60_000;
 const ENDED = /^(?:out|refused: another address)/;
 
 /** Stops an etcd that still runs on a master that is replaced, and deletes its manifests: a removed member must not come back. */
-export function readdOut(readd: Readd, due: Replacement): Step {
+export function stopMember(readd: Readd, replacement: Replacement): Step {
   const { here } = readd;
-  const { hostname } = due.master;
+  const { hostname } = replacement.master;
   const path = `/api/v1/nodes/${hostname}`;
   return step({
     id: `readd-out-${hostname}`,
     title: `Stop etcd on ${hostname}`,
     probe: async host => {
       const [turn, node] = await Promise.all([
-        turnOf(host, here, due.master),
+        turnOf(host, here, replacement.master),
         askNode(host, apiAccess(here), hostname),
       ]);
       const report = node && masterReport(node);
       if (turn?.kind === 'out' && ENDED.test(report?.etcd ?? '')) return undefined;
-      return { view: await viewWithOld(host, readd, due), turn };
+      return { view: await viewWithOld(host, readd, replacement), turn };
     },
     plan: running => {
       if (running === undefined) return [];
       const { view, turn } = running;
-      const there = view.members?.some(({ id }) => id === due.outgoing) ?? true;
-      if (there) refuseWell(due, view);
+      const there = view.members?.some(({ id }) => id === replacement.outgoing) ?? true;
+      if (there) refuseHealthyMember(replacement, view);
       const readded =
-        memberOf(view.members?.filter(({ id }) => id !== due.outgoing) ?? [], due.master) !== undefined;
-      if (readded && turn === undefined) return awaitTurn(here, due.master);
+        memberOf(view.members?.filter(({ id }) => id !== replacement.outgoing) ?? [], replacement.master) !==
+        undefined;
+      if (readded && turn === undefined) return awaitTurn(here, replacement.master);
       // An interrupted run has already added it again, so continue from there.
-      if ((!there || due.outgoing === undefined) && attemptOf(turn) !== undefined) return [];
+      if ((!there || replacement.outgoing === undefined) && attemptOf(turn) !== undefined) return [];
       if (!there && readded && turn?.kind === 'cluster') return [];
       const alive = view.isOutgoingHealthy;
       // A stopped member still counts as a voter, and removing it needs a quorum.
-      if (there && alive) refuseQuorumLoss(due, view, remainingVoters(readd, view));
-      const split = there && alive ? linksReport(confirmedLinks(view, readd.steady)) : undefined;
+      if (there && alive) refuseQuorumLoss(replacement, view, remainingVoters(readd, view));
+      const split = there && alive ? linksReport(confirmedLinks(view, readd.healthyMasters)) : undefined;
       if (split !== undefined) throw new Failure(split);
       return [
         turn?.kind === 'out' ? [] : giveTurn(hostname, { kind: 'out' }),
@@ -78,25 +79,25 @@ export function readdOut(readd: Readd, due: Replacement): Step {
  * Removes a member from etcd, if the remaining ones have a quorum, and verifies that. Under CORRUPT, this comes
  * first: its host can be told to stop it only after etcd accepts writes again, and a removed member stops by itself.
  */
-export function readdRemove(readd: Readd, due: Replacement): Step {
-  const { here, steady } = readd;
-  const { hostname } = due.master;
-  const { outgoing = '' } = due;
+export function removeOldMember(readd: Readd, replacement: Replacement): Step {
+  const { here, healthyMasters } = readd;
+  const { hostname } = replacement.master;
+  const { outgoing = '' } = replacement;
   return step({
     id: `readd-remove-${hostname}`,
     title: `Remove the old member of ${hostname} from etcd`,
-    probe: host => viewWithOld(host, readd, due),
+    probe: host => viewWithOld(host, readd, replacement),
     plan: view => {
       const { members } = view;
       if (members === undefined) return awaitMembers({ all: [here] });
       const member = members.find(({ id }) => id === outgoing);
       if (member === undefined) return [];
-      refuseWell(due, view);
+      refuseHealthyMember(replacement, view);
       const now = remainingVoters(readd, view);
       const after = afterRemoval(now, { learner: member.learner, healthy: false });
-      refuseQuorumLoss(due, view, after);
+      refuseQuorumLoss(replacement, view, after);
       return [
-        isCorrupt(readd) ? awaitVotersBehindAlarm(steady) : awaitVoters(steady),
+        isCorrupt(readd) ? awaitVotersBehindAlarm(healthyMasters) : awaitVoters(healthyMasters),
         removeMember(
           `Remove ${hostname}'s old member ${outgoing} from etcd (quorum ${quorumText(now.voters)} becomes ${quorumText(after.voters)}, may lose ${spare(after.voters)})`,
           here,
@@ -104,7 +105,7 @@ export function readdRemove(readd: Readd, due: Replacement): Step {
         ),
       ];
     },
-    diagnose: (host, failure) => withQuorum(host, failure, steady),
+    diagnose: (host, failure) => withQuorum(host, failure, healthyMasters),
   });
 }
 
@@ -116,21 +117,21 @@ interface ViewWithOld extends EtcdView {
 /** The state of etcd. The old address is asked only while its member is listed: each request to a lost host takes up to five seconds. */
 async function viewWithOld(
   host: HostReader,
-  { steady, away }: Readd,
-  due: Replacement,
+  { healthyMasters, unavailable }: Readd,
+  replacement: Replacement,
 ): Promise<ViewWithOld> {
-  const view = await etcdView(host, [...steady, ...away]);
-  const isListed = view.members?.some(({ id }) => id === due.outgoing) ?? true;
+  const view = await etcdView(host, [...healthyMasters, ...unavailable]);
+  const isListed = view.members?.some(({ id }) => id === replacement.outgoing) ?? true;
   if (!isListed) return { ...view, isOutgoingHealthy: false };
-  const old = await askMember(host, outgoingAt(due, view));
+  const old = await askMember(host, outgoingAt(replacement, view));
   // The quorum is counted from fresh answers.
-  const fresh = await etcdView(host, [...steady, ...away]);
+  const fresh = await etcdView(host, [...healthyMasters, ...unavailable]);
   return { ...fresh, isOutgoingHealthy: old.healthy };
 }
 
 /** The voters, of which only those that are not replaced count as healthy. */
-function remainingVoters({ steady, away }: Readd, view: EtcdView): Voters {
-  return countVoters(view, [...steady, ...away]);
+function remainingVoters({ healthyMasters, unavailable }: Readd, view: EtcdView): Voters {
+  return countVoters(view, [...healthyMasters, ...unavailable]);
 }
 
 /** The master with the address of its old member: the recorded one, or that of an abandoned replacement. */
@@ -140,22 +141,22 @@ function outgoingAt({ recorded, outgoing }: Replacement, { members = [] }: EtcdV
 }
 
 /** If a host only reports another address, its member is still valid at its own. */
-function refuseWell(due: Replacement, view: ViewWithOld): void {
-  const { hostname, address } = outgoingAt(due, view);
-  if (due.master.address === address || !view.isOutgoingHealthy) return;
+function refuseHealthyMember(replacement: Replacement, view: ViewWithOld): void {
+  const { hostname, address } = outgoingAt(replacement, view);
+  if (replacement.master.address === address || !view.isOutgoingHealthy) return;
   throw new Failure({
     code: 'member-well',
-    message: `${hostname} is not removed from etcd: it is healthy at ${address}, and only its node reports ${due.master.address}.`,
+    message: `${hostname} is not removed from etcd: it is healthy at ${address}, and only its node reports ${replacement.master.address}.`,
     hint: `If a second host has that name, switch it off. Otherwise, make the kubelet report the member's address (--node-ip=${address} in /etc/sysconfig/kubelet). Then check again: \`kube-el7-install readd-member --plan\`.`,
   });
 }
 
-function refuseQuorumLoss(due: Replacement, { started }: EtcdView, after: Voters): void {
+function refuseQuorumLoss(replacement: Replacement, { started }: EtcdView, after: Voters): void {
   // Before the run starts, the state at this point is unknown, so the plan shows the expected changes.
   if (!started || missingQuorum({ after }) === undefined) return;
   throw new Failure({
     code: 'quorum-at-risk',
-    message: `${due.master.hostname}'s old member is not removed from etcd: ${after.healthy} of ${after.voters} remaining voters would be healthy, and the quorum is ${quorumOf(after.voters)}, so etcd would accept no more writes.`,
+    message: `${replacement.master.hostname}'s old member is not removed from etcd: ${after.healthy} of ${after.voters} remaining voters would be healthy, and the quorum is ${quorumOf(after.voters)}, so etcd would accept no more writes.`,
     hint: 'This is possible as soon as another member is healthy again. See `kube-el7-install readd-member --plan`, then run this again.',
   });
 }

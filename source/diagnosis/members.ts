@@ -24,17 +24,17 @@ import { swapPath } from '../kubernetes/etcd/swap';
 import { askNodes, internalAddress, isReporting, isReady, masterReport } from '../kubernetes/masters/node';
 import { runtimeOf } from '../runtime';
 import {
-  examined,
+  classifyMember,
   isForeign,
-  type Common,
-  type Seen,
+  type ObservedCluster,
+  type ObservedMaster,
   compareWhereDoubtful,
   withComparison,
 } from './conditions';
 import { withOtherCa } from './other-cas';
 import { logCauseOf } from './log-cause';
 
-export interface Examined {
+export interface ExaminedCluster {
   readonly cluster: string;
   readonly here: string;
   /** The container runtime of this host. */
@@ -43,7 +43,7 @@ export interface Examined {
   /** The names of masters with a Ready node. */
   readonly ready: readonly string[];
   /** The names of masters whose kubelet reports to the cluster, Ready or not. */
-  readonly heard: readonly string[];
+  readonly reporting: readonly string[];
   /** The number of voters in etcd's list; 0 if no member could be queried. */
   readonly voters: number;
   /** Members answer, but their list cannot be read, so nobody knows who is one. */
@@ -53,9 +53,9 @@ export interface Examined {
   /** The number of healthy voters: they answer and have a quorum. */
   readonly healthy: number;
   /** The number of voters that have a leader, healthy or not. */
-  readonly led?: number;
+  readonly withLeader?: number;
   /** Members that none of the masters runs: left over, or added by hand. */
-  readonly strangers: readonly EtcdMember[];
+  readonly unknownMembers: readonly EtcdMember[];
   /** The names of masters whose etcd is of another cluster, which may be the right one. */
   readonly rivals: readonly string[];
   /** Voters that run, but do not reach each other. */
@@ -74,7 +74,7 @@ export interface Examined {
 const UNASKED = { condition: 'unasked', detail: "this host's certificates for etcd cannot be used" } as const;
 
 /** The input of the diagnosis. */
-export async function survey(host: HostReader, record: ClusterRecord): Promise<Examined> {
+export async function examineMembers(host: HostReader, record: ClusterRecord): Promise<ExaminedCluster> {
   const { here, masters } = record;
   const order = [here, ...masters.filter(one => one !== here)];
   const asked = askNodes(host, apiAccess(here));
@@ -91,7 +91,7 @@ export async function survey(host: HostReader, record: ClusterRecord): Promise<E
   const { alarms } = view;
   // The list of members is from the first one that answers.
   const clusterId = own.clusterId ?? looked.find(one => one.clusterId !== undefined)?.clusterId;
-  const common: Common = {
+  const common: ObservedCluster = {
     here,
     members,
     full: alarms.filter(({ kind }) => kind === 'NOSPACE').map(({ member }) => member),
@@ -108,8 +108,8 @@ export async function survey(host: HostReader, record: ClusterRecord): Promise<E
   );
   const found = seen.map(one =>
     unasked
-      ? { ...examined(one, common), ...(one.logCause === undefined ? UNASKED : {}) }
-      : withOtherCa(examined(one, common), here.hostname),
+      ? { ...classifyMember(one, common), ...(one.logCause === undefined ? UNASKED : {}) }
+      : withOtherCa(classifyMember(one, common), here.hostname),
   );
   // Members list each other at the port for peers: if a firewall blocks it everywhere, they may all run without a leader.
   const isListed = members.length > 0;
@@ -132,12 +132,12 @@ export async function survey(host: HostReader, record: ClusterRecord): Promise<E
     here: here.hostname,
     members: found,
     ready: nodes.filter(isReady).map(({ metadata }) => metadata.name),
-    heard: nodes.filter(isReporting).map(({ metadata }) => metadata.name),
+    reporting: nodes.filter(isReporting).map(({ metadata }) => metadata.name),
     ...(isListed || alive === 0 ? { voters: voters.length } : { voters: masters.length, unlisted: true }),
     alive,
     healthy: answers.filter(({ healthy }) => healthy).length,
-    led: answers.filter(({ hasLeader }) => hasLeader === true).length,
-    strangers: members.filter(({ id }) => !known.includes(id)),
+    withLeader: answers.filter(({ hasLeader }) => hasLeader === true).length,
+    unknownMembers: members.filter(({ id }) => !known.includes(id)),
     rivals: seen.flatMap(one =>
       isForeign(one, common) && (one.answer.healthy || isMissed(one, members)) ? [one.master.hostname] : [],
     ),
@@ -153,7 +153,7 @@ export async function survey(host: HostReader, record: ClusterRecord): Promise<E
   };
 }
 
-type Identity = Pick<Seen, 'clusterId' | 'clockMs'>;
+type Identity = Pick<ObservedMaster, 'clusterId' | 'clockMs'>;
 
 /** The results of the first queries, which run in parallel. */
 interface Overview {
@@ -182,7 +182,7 @@ async function look(
   { settings, here }: ClusterRecord,
   { view, nodes, before }: Overview,
   master: Master,
-): Promise<Seen> {
+): Promise<ObservedMaster> {
   const { members = [] } = view;
   const { node, address } = nodeOf(nodes, master);
   const now = address === undefined ? master : { ...master, address };
@@ -260,7 +260,7 @@ async function askIdentity(host: HostReader, { address }: Master): Promise<Ident
  * How far the clock of most masters is ahead of this host's, whose own clock may be the wrong one.
  * With two masters, this host's counts.
  */
-function commonClock(seen: readonly Seen[]): number {
+function commonClock(seen: readonly ObservedMaster[]): number {
   const clocks = seen.flatMap(({ clockMs }) => clockMs ?? []).sort((one, other) => one - other);
   return clocks.length < 3 ? 0 : (clocks[Math.floor(clocks.length / 2)] ?? 0);
 }
@@ -269,7 +269,7 @@ function commonClock(seen: readonly Seen[]): number {
  * Whether the cluster's data lists this master as a member, but etcd does not.
  * That indicates a manual restore: `readd-member` marks the lost masters as removed.
  */
-function isMissed({ master, turn }: Seen, members: readonly EtcdMember[]): boolean {
+function isMissed({ master, turn }: ObservedMaster, members: readonly EtcdMember[]): boolean {
   return turn?.kind === 'cluster' && memberOf(members, master) === undefined;
 }
 

@@ -18,7 +18,7 @@ import { verifyEtcd } from '../verify/verify-etcd';
 import { expectedOf, additionFor, inTurn, type Replacement, type Readd } from './replacement';
 import { clearCorrupt, makeRoom } from './alarms';
 import { readdCopy } from './copy';
-import { readdOut, readdRemove } from './remove-member';
+import { stopMember, removeOldMember } from './remove-old-member';
 import { readdSave, readdVersion } from './save';
 import { readdConfiguration, readdOwnRecord, readdProgram, readdFiles, readdStore } from './store';
 import { readdKeepalived, readdUpdate } from './update-masters';
@@ -29,9 +29,9 @@ import { isCorrupt } from '../../cluster/etcd/view';
  * The record is updated last, and the pods' swap is always checked, so that an interrupted run can be continued.
  */
 export function readdStages(readd: Readd): readonly Stage[] {
-  const { due, settings, here } = readd;
-  const isAlone = due.length === 0;
-  const present = { ...settings, others: settings.others.filter(one => !readd.away.includes(one)) };
+  const { pending, settings, here } = readd;
+  const isAlone = pending.length === 0;
+  const present = { ...settings, others: settings.others.filter(one => !readd.unavailable.includes(one)) };
   // The replaced masters were already waited for before their pods were replaced.
   const ready = isAlone ? present.others.map(master => otherMaster(settings, here, master, 'ready')) : [];
   return stageSequence(...(isAlone ? inPlaceStages(readd) : backStages(readd)), {
@@ -50,8 +50,8 @@ export function readdStages(readd: Readd): readonly Stage[] {
 }
 
 function backStages(readd: Readd): readonly Stage[] {
-  const { due, settings, here } = readd;
-  const replaced = due.map(({ master }) => master);
+  const { pending, settings, here } = readd;
+  const replaced = pending.map(({ master }) => master);
   const names = replaced.map(({ hostname }) => hostname).join(', ');
   const isRemoved = isCorrupt(readd);
   const startsKeepalived = isChange(readd) && settings.vip?.carrier === 'keepalived';
@@ -63,14 +63,14 @@ function backStages(readd: Readd): readonly Stage[] {
       steps: sequence(
         takeLease(readd, 'readd-member'),
         readdProgram(readd),
-        ...due.flatMap(one => [readdOut(readd, one), isRemoved ? [] : removeSteps(readd, one)]),
+        ...pending.flatMap(one => [stopMember(readd, one), isRemoved ? [] : removeSteps(readd, one)]),
       ),
     },
     {
       id: 'add',
       title: `Add ${names} again`,
       // The other masters' new keys are generated while etcd starts. Later, that would delay the new apiserver.
-      steps: sequence(...due.map((one, at) => backSteps(readd, one, at === 0 ? filesSteps(readd) : []))),
+      steps: sequence(...pending.map((one, at) => backSteps(readd, one, at === 0 ? filesSteps(readd) : []))),
     },
     {
       id: 'tell',
@@ -94,7 +94,7 @@ function backStages(readd: Readd): readonly Stage[] {
 
 /** The stages without a master to replace: alarms, and an interrupted replacement of pods. A single master's etcd pod is never replaced. */
 function inPlaceStages(readd: Readd): readonly Stage[] {
-  const [here, ...others] = readd.steady;
+  const [here, ...others] = readd.healthyMasters;
   const all = here === undefined || others.length === 0 ? [] : [...others, here];
   return [
     ...(readd.alarms.length === 0 ? [] : clearStages(readd)),
@@ -109,9 +109,11 @@ function inPlaceStages(readd: Readd): readonly Stage[] {
 
 /** Saves a snapshot of etcd, then makes it accept writes again. Members are removed for that only under CORRUPT. */
 export function clearStages(readd: Readd, first: readonly Step[] = []): readonly Stage[] {
-  const { due, settings } = readd;
+  const { pending, settings } = readd;
   const kinds = kindsOf(readd.alarms);
-  const corrupt = isCorrupt(readd) ? [...due.map(one => removeSteps(readd, one)), clearCorrupt(readd)] : [];
+  const corrupt = isCorrupt(readd)
+    ? [...pending.map(one => removeSteps(readd, one)), clearCorrupt(readd)]
+    : [];
   // Only a change of members needs the copy. That of a full database takes minutes, and the space that a defragmentation needs.
   const isOnlyFull = kinds.includes('NOSPACE') && !isCorrupt(readd);
   const copy = readdCopy(readd);
@@ -127,25 +129,25 @@ export function clearStages(readd: Readd, first: readonly Step[] = []): readonly
       steps: sequence(
         ...corrupt,
         kinds.includes('NOSPACE') ? makeRoom(readd) : [],
-        isOnlyFull && due.length > 0 ? copy : [],
+        isOnlyFull && pending.length > 0 ? copy : [],
       ),
     },
   ];
 }
 
-function removeSteps(readd: Readd, due: Replacement): readonly Step[] {
-  return due.outgoing === undefined ? [] : [readdRemove(readd, due)];
+function removeSteps(readd: Readd, replacement: Replacement): readonly Step[] {
+  return replacement.outgoing === undefined ? [] : [removeOldMember(readd, replacement)];
 }
 
-function backSteps(readd: Readd, due: Replacement, meanwhile: readonly Step[]): readonly Step[] {
+function backSteps(readd: Readd, replacement: Replacement, meanwhile: readonly Step[]): readonly Step[] {
   const { settings, here } = readd;
   return sequence(
-    readdFiles(readd, due.master),
-    readdStore(readd, due),
+    readdFiles(readd, replacement.master),
+    readdStore(readd, replacement),
     parallel(
       sequence(
-        otherMaster(settings, here, due.master, 'made'),
-        addSteps(additionFor(readd, due, hasLearners(settings))),
+        otherMaster(settings, here, replacement.master, 'made'),
+        addSteps(additionFor(readd, replacement, hasLearners(settings))),
       ),
       meanwhile,
     ),
@@ -153,16 +155,16 @@ function backSteps(readd: Readd, due: Replacement, meanwhile: readonly Step[]): 
 }
 
 function swapSteps(readd: Readd, masters: readonly Master[]): readonly Step[] {
-  const { settings, steady, due, here } = readd;
-  const voters = [...steady, ...due.map(one => one.master)];
-  const options = { leaving: expectedOf(readd), silent: readd.untouched.length };
+  const { settings, healthyMasters, pending, here } = readd;
+  const voters = [...healthyMasters, ...pending.map(one => one.master)];
+  const options = { leaving: expectedOf(readd), silent: readd.unavailableIds.length };
   const swaps = masters.map(one => etcdSwap(settings, voters, one, options));
   return sequence(...swaps, swaps.length === 0 ? [] : swapsEnd(masters, here));
 }
 
 /** Creates the remaining masters' changed files on this host. */
 function filesSteps(readd: Readd): readonly Step[] {
-  const masters = isChange(readd) ? [...readd.steady, ...readd.away] : [];
+  const masters = isChange(readd) ? [...readd.healthyMasters, ...readd.unavailable] : [];
   return sequence(...masters.map(master => readdFiles(readd, master)));
 }
 
@@ -171,8 +173,8 @@ function filesSteps(readd: Readd): readonly Step[] {
  * each apiserver uses its local etcd. `files` is empty if an earlier stage creates them.
  */
 export function updateSteps(readd: Readd, files = filesSteps(readd)): readonly Step[] {
-  const { away, settings, here } = readd;
-  const updates = [...inTurn(readd), ...away].map(master => readdUpdate(readd, master, 'addresses'));
+  const { unavailable, settings, here } = readd;
+  const updates = [...inTurn(readd), ...unavailable].map(master => readdUpdate(readd, master, 'addresses'));
   return sequence(
     ownEtcd(settings, here),
     ...(isChange(readd) ? [files, ...updates, readdConfiguration(readd)] : []),
@@ -180,8 +182,10 @@ export function updateSteps(readd: Readd, files = filesSteps(readd)): readonly S
 }
 
 export function recordSteps(readd: Readd): readonly Step[] {
-  const { settings, here, steady, away, due } = readd;
-  const others = [...steady, ...away, ...due.map(({ master }) => master)].filter(one => one !== here);
+  const { settings, here, healthyMasters, unavailable, pending } = readd;
+  const others = [...healthyMasters, ...unavailable, ...pending.map(({ master }) => master)].filter(
+    one => one !== here,
+  );
   return sequence(
     settings.facts.clusterStatus ? clusterStatus(settings, here) : [],
     readdOwnRecord(readd),

@@ -15,10 +15,10 @@ import { awaitMembers, removeMember, moveLeader } from '../etcd/member-addition'
 import { tooFewWithout, type Removal } from './removal';
 
 /** Removes a master's member from etcd. Before that, another master takes the VIP and the leadership, if that master has them. */
-export function leaveEtcd(removal: Removal, master: Master): Step {
+export function removeMasterMember(removal: Removal, master: Master): Step {
   const { record, order } = removal;
   const earlier = order.masters.slice(0, order.masters.indexOf(master));
-  const { here, steady } = removal.readd;
+  const { here, healthyMasters } = removal.readd;
   const { hostname } = master;
   return step({
     id: `masters-leave-${hostname}`,
@@ -35,15 +35,15 @@ export function leaveEtcd(removal: Removal, master: Master): Step {
       if (refusal !== undefined) throw new Failure(refusal);
       const answer = answerOf(view, master);
       return [
-        awaitVoters(steady),
+        awaitVoters(healthyMasters),
         answer.healthy && removal.alive.includes(master)
-          ? handVipOver({ ...record, masters: [...steady, master] }, master, { permanent: true })
+          ? handVipOver({ ...record, masters: [...healthyMasters, master] }, master, { permanent: true })
           : [],
         answer.leader === true ? moveLeader(master, here, memberOf(members, here)?.id ?? '') : [],
         removeMember(`Remove ${hostname}'s member ${member.id} from etcd`, here, member.id),
       ];
     },
-    diagnose: (host, failure) => withQuorum(host, failure, steady),
+    diagnose: (host, failure) => withQuorum(host, failure, healthyMasters),
   });
 }
 
