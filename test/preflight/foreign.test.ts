@@ -1,7 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { undoCheck } from '../../source/commands/undo/check';
 import { UNDO } from '../../source/hosts/paths';
-import { dockerRuntime } from '../../source/runtime/docker';
 import {
   controlPlanePod,
   KUBEADM_FILES,
@@ -11,6 +9,7 @@ import {
 } from '../cluster/record/kubeadm-host';
 import { departure } from '../commands/reset/departure';
 import type { ResetHost } from '../commands/reset/reset-host';
+import { undoCheckWith } from '../commands/undo/undo-check';
 import { found } from './found';
 
 const ETCD = `${MANIFESTS}/etcd.yaml`;
@@ -150,13 +149,11 @@ describe('the check before undo', () => {
   }
 
   it('refuses on a master of a cluster that another tool created', async () => {
-    const [finding] = await found(undoCheck([], dockerRuntime), prepared(kubeadmMaster()));
+    const [finding] = await found(undoCheckWith(), prepared(kubeadmMaster()));
     expect(finding).toMatchObject({ level: 'fatal' });
     expect(finding?.message).toContain('a master of a cluster that was created by kubeadm');
     const cluster = { kind: 'cluster', finished: false };
-    expect((await found(undoCheck([], dockerRuntime), prepared(kubeadmMaster(), cluster)))[0]?.level).toBe(
-      'fatal',
-    );
+    expect((await found(undoCheckWith(), prepared(kubeadmMaster(), cluster)))[0]?.level).toBe('fatal');
   });
 
   it('refuses to remove the kubelet from a worker, but allows unrelated changes', async () => {
@@ -165,9 +162,9 @@ describe('the check before undo', () => {
       for (const [path] of host.modes()) if (!path.endsWith('kubelet.conf')) host.drop(path);
       return prepared(host, inverse);
     };
-    const [finding] = await found(undoCheck([], dockerRuntime), worker(packages));
+    const [finding] = await found(undoCheckWith(), worker(packages));
     expect(finding?.message).toContain('this host is a worker of a cluster (/etc/kubernetes/kubelet.conf)');
     const path = { kind: 'path', path: '/etc/motd', former: { was: 'absent' } };
-    expect((await found(undoCheck([], dockerRuntime), worker(path)))[0]?.level).toBe('ok');
+    expect((await found(undoCheckWith(), worker(path)))[0]?.level).toBe('ok');
   });
 });

@@ -7,17 +7,16 @@ import { DAY_MS, listed } from '../../engine/format';
 import type { HostReader } from '../../engine/host';
 import { askOrFail, readText } from '../../hosts/ask';
 import { KEPT, CLUSTER_CA, KUBELET_CONF } from '../../hosts/paths';
-import type { Arguments } from '../../installer';
 import type { Runtime } from '../../runtime/runtime';
-import { upgradeBack } from './upgrade-check';
+import { lacksConsent, type Consent } from '../../steps/restore/roll-back-check';
+import type { UndoRequest } from './request';
+import { revertFindings } from './upgrade-check';
 import type { Master } from '../../inputs/master';
 import { askNodes } from '../../kubernetes/masters/node';
-import { resetStateOf, isUpgrade } from './state';
+import { readCreatedCluster, isUpgrade } from './state';
 import { NO_UPGRADE, refusal } from './refusals';
 import type { Inverse } from '../../changes/undo/entry';
 import { requiringRuntime } from '../../cluster/required-answers';
-
-type Flags = Partial<Pick<Arguments, 'yes' | 'planOnly' | 'acceptDataLoss' | 'rollBackData'>>;
 
 /** After this time, a cluster is probably in use, and an `undo` was meant for a later command. */
 const IN_USE_AFTER_MS = DAY_MS;
@@ -26,10 +25,9 @@ const IN_USE_AFTER_MS = DAY_MS;
 export function undoCheck(
   reached: readonly string[],
   runtime: Runtime,
-  flags: Flags = {},
-  others: ReadonlyMap<string, HostReader> = new Map(),
+  { consent, withData }: UndoRequest,
+  others: ReadonlyMap<string, HostReader>,
 ): Check {
-  const withData = flags.rollBackData === true;
   return check('undo', 'What is reverted', async host => {
     const undoing = nextToUndo(await readUndoRuns(host));
     if (undoing === undefined) {
@@ -38,16 +36,21 @@ export function undoCheck(
         'There is nothing to do. To remove this host from a cluster: `kube-el7-install reset`.',
       );
     }
-    if (isUpgrade(undoing)) return upgradeBack(host, withData);
+    if (isUpgrade(undoing)) return revertFindings(host, withData);
     if (withData) return NO_UPGRADE;
     const found =
       refusal(undoing, runtime) ??
       (await notOurs(host, undoing, runtime)) ??
-      (await (undoing.cluster ? breaks(host, undoing, flags, runtime) : otherMasters(host, undoing)));
-    if (found?.level === 'fatal') return [found, left(undoing, reached)];
+      (await (undoing.cluster
+        ? clusterDeletion(host, undoing, consent, runtime)
+        : changedMasters(host, undoing)));
+    if (found?.level === 'fatal') return [found, unreachedHosts(undoing, reached)];
     await askRpm(host, others, undoing);
     const nodes = await nodesAmong(others, host, undoing, runtime);
-    return [nodes.length > 0 ? nodes : [ok(undoSummary(undoing)), found ?? []], left(undoing, reached)];
+    return [
+      nodes.length > 0 ? nodes : [ok(undoSummary(undoing)), found ?? []],
+      unreachedHosts(undoing, reached),
+    ];
   });
 }
 
@@ -78,7 +81,7 @@ async function notOurs(
     );
   }
   const takes = targets.some(
-    ({ host: there, inverse }) => there === undefined && isUnderNode(inverse, runtime),
+    ({ host: there, inverse }) => there === undefined && isNeededByNode(inverse, runtime),
   );
   const used = await runtimeInUse(host, targets, runtime);
   if (used !== undefined) return used;
@@ -92,7 +95,7 @@ async function notOurs(
 }
 
 /** A change of the masters is recorded only on the host where it ran. With its earlier peers, keepalived here could hold the VIP together with a new master. */
-async function otherMasters(host: HostReader, { runs: [run] }: Undoing): Promise<Finding | undefined> {
+async function changedMasters(host: HostReader, { runs: [run] }: Undoing): Promise<Finding | undefined> {
   if (run?.command !== 'install') return undefined;
   const addresses = (masters: readonly Master[]) =>
     masters
@@ -111,13 +114,13 @@ async function otherMasters(host: HostReader, { runs: [run] }: Undoing): Promise
  * Refuses to delete a cluster with other hosts.
  * With --yes, nobody sees the plan, so a cluster that is in use needs --accept-data-loss, as with reset.
  */
-async function breaks(
+async function clusterDeletion(
   host: HostReader,
   undoing: Undoing,
-  flags: Flags,
+  consent: Consent,
   runtime: Runtime,
 ): Promise<Finding | undefined> {
-  const { membership, keeping } = await resetStateOf(host, undoing);
+  const { membership, keeping } = await readCreatedCluster(host, undoing);
   // An interrupted undo has already passed this check.
   if (keeping.started) return undefined;
   const { own, role, members, others } = membership;
@@ -141,8 +144,7 @@ async function breaks(
   const deleted = (verb: string): string =>
     `the cluster on ${own.hostname} ${verb} be deleted with everything in it; its keys and a snapshot of etcd, or etcd's data, are kept in ${KEPT}`;
   const since = undoing.runs[0]?.time ?? '';
-  const isUnconfirmed = flags.yes === true && flags.planOnly !== true && flags.acceptDataLoss !== true;
-  return isUnconfirmed && Date.now() - Date.parse(since) > IN_USE_AFTER_MS
+  return lacksConsent(consent) && Date.now() - Date.parse(since) > IN_USE_AFTER_MS
     ? fatal(
         `the run to revert is the installation of ${since.slice(0, 10)}: ${deleted('would')}`,
         'If that is intended, add --accept-data-loss.',
@@ -150,15 +152,15 @@ async function breaks(
     : warning(deleted('will'), 'No action is needed if that is intended.');
 }
 
-function left({ targets }: Undoing, reached: readonly string[]): readonly Finding[] {
+function unreachedHosts({ targets }: Undoing, reached: readonly string[]): readonly Finding[] {
   const hosts = [...new Set(targets.flatMap(({ host }) => host ?? []))].filter(one => !reached.includes(one));
   return hosts.map(host =>
     warning(`changes on ${host} over ssh are not reverted`, 'Use --ssh to revert them too.'),
   );
 }
 
-/** A node needs these. */
-export function isUnderNode(inverse: Inverse, runtime: Runtime): boolean {
+/** Whether an inverse removes what a node needs: packages, or the runtime's or the kubelet's service. */
+export function isNeededByNode(inverse: Inverse, runtime: Runtime): boolean {
   if (inverse.kind === 'packages') return true;
   return (
     inverse.kind === 'unit' && !inverse.active && [runtime.unit, 'kubelet.service'].includes(inverse.unit)
@@ -209,7 +211,7 @@ export async function nodesAmong(
     if (!isNode && maker === 'unknown') return (await runtimeInUse(other, targets, runtime, name)) ?? [];
     const takes = targets.some(
       ({ host: there, inverse }) =>
-        there === name && (inverse.kind === 'cluster' || isUnderNode(inverse, runtime)),
+        there === name && (inverse.kind === 'cluster' || isNeededByNode(inverse, runtime)),
     );
     if (!cluster && !takes && ca !== '' && ca === (await readText(other, CLUSTER_CA.certPath))) return [];
     return fatal(

@@ -1,46 +1,26 @@
 import { posix } from 'node:path';
-import type { Target, Undoing } from '../../changes/undo/read';
-import type { HostReader } from '../../engine/host';
+import type { Target, Undoing, UndoRun } from '../../changes/undo/read';
 import { sequence, stageSequence } from '../../engine/schedule';
-import type { Stage } from '../../engine/step';
+import type { Stage, Step } from '../../engine/step';
 import { ETCD_DATA, KEPT, KUBERNETES, PKI, STATIC_PODS } from '../../hosts/paths';
-import type { Settings } from '../../inputs/settings';
-import type { Runtime } from '../../runtime/runtime';
-import { runsFromCopy } from '../../steps/renewal/automatic-renewal';
+import { runtimeOf } from '../../runtime';
 import { takeDown } from '../../steps/teardown/take-down';
 import { endKeeping } from '../../steps/teardown/kept';
+import { type RunsToRevert, undoPurpose } from './state';
 import { directories, markUndone } from './steps/end';
 import { revertStep, type Loaded } from './steps/revert';
-import { undoPurpose, type ResetState, bytesOf } from './state';
+import { forgetBefore } from '../../steps/upgrade/backup';
 
-/**
- * Reverts runs in reverse order: first the cluster that they created, then the changes of each step.
- * `reached` lists the other hosts that can be changed from here.
- */
-export async function undoStages(
-  host: HostReader,
-  settings: Settings,
-  undoing: Undoing,
-  reached: readonly string[],
-  resetState: ResetState | undefined,
-): Promise<readonly Stage[]> {
-  const targets = undoing.targets.filter(
-    ({ host: on, step }) =>
-      (on === undefined || reached.includes(on)) && !(runsFromCopy && step === 'keep-program'),
-  );
-  const loaded = await Promise.all(
-    targets.map(async (target): Promise<Loaded> => {
-      const bytes = target.kept === undefined ? undefined : await bytesOf(host, target.kept);
-      return { target, ...(bytes === undefined ? {} : { bytes }) };
-    }),
-  );
+/** Reverts runs in reverse order: first the cluster that they created, then the changes of each step. */
+export function undoStages({ settings, undoing, loaded, cluster }: RunsToRevert): readonly Stage[] {
+  const targets = loaded.map(({ target }) => target);
   const runs = undoing.runs.map(({ run }) => run);
   const aside = `${KEPT}/${runs[0] ?? ''}-changed-since`;
   const hosts = [...new Set(targets.map(target => target.host))];
   return stageSequence(
-    ...(resetState === undefined
+    ...(cluster === undefined
       ? []
-      : takeDown(settings, resetState.membership, resetState.keeping, undoPurpose(undoing))),
+      : takeDown(settings, cluster.membership, cluster.keeping, undoPurpose(undoing))),
     {
       id: 'take-back',
       title: 'Revert',
@@ -51,7 +31,7 @@ export async function undoStages(
       title: 'End',
       steps: sequence(
         ...hosts.map(one => directories(targets, one)),
-        resetState === undefined ? [] : endKeeping(resetState.keeping),
+        cluster === undefined ? [] : endKeeping(cluster.keeping),
         markUndone(runs, changedDirectories(targets)),
       ),
     },
@@ -67,7 +47,7 @@ function changedDirectories(targets: readonly Target[]): readonly string[] {
   });
 }
 
-/** By step, in their order; steps without anything to revert are omitted. */
+/** Groups the targets by step, in their order; steps without anything to revert are omitted. */
 function grouped(all: readonly Loaded[]): readonly (readonly Loaded[])[] {
   const groups = new Map<string, Loaded[]>();
   for (const one of all) {
@@ -80,26 +60,22 @@ function grouped(all: readonly Loaded[]): readonly (readonly Loaded[])[] {
 }
 
 /** Notes for the operator: which runs these are, and what remains. */
-export function undoNotes(
-  undoing: Undoing,
-  reached: readonly string[],
-  resetState: ResetState | undefined,
-  runtime: Runtime,
-): readonly string[] {
+export function undoNotes({ settings, undoing, reached, cluster }: RunsToRevert): readonly string[] {
+  const runtime = runtimeOf(settings);
   const { runs, targets } = undoing;
   const what = runs.map(({ run, command, time }) => `${run} (${command}, started ${time.slice(0, 16)}Z)`);
   const several = runs.length > 1 ? ', which together created the cluster' : '';
   const stays = targets.flatMap(({ host, inverse }) =>
-    inverse.kind === 'stays' && host === undefined && (resetState === undefined || inverse.implied !== true)
+    inverse.kind === 'stays' && host === undefined && (cluster === undefined || inverse.implied !== true)
       ? [inverse.what]
       : [],
   );
   return [
     `Reverts ${what.join(', ')}${several}.`,
-    ...(resetState === undefined
+    ...(cluster === undefined
       ? []
       : [
-          `The cluster that was created here is deleted. Its keys and etcd's data are kept in ${resetState.keeping.path}. Another installation does not use them: it creates a new, empty cluster.`,
+          `The cluster that was created here is deleted. Its keys and etcd's data are kept in ${cluster.keeping.path}. Another installation does not use them: it creates a new, empty cluster.`,
         ]),
     ...leftNotes(targets, reached),
     ...(stays.length === 0 ? [] : [`Stays: ${[...new Set(stays)].join('; ')}.`]),
@@ -129,4 +105,14 @@ function leftNotes(targets: Undoing['targets'], reached: readonly string[]): rea
         : []),
     ];
   });
+}
+
+/** The programs that yum replaces. It does not sync them to disk. */
+const DOWNGRADED = ['kubelet', 'kubeadm', 'kubectl'].map(name => `/usr/bin/${name}`);
+
+/** Marks the upgrade that started at `since` as reverted, with all runs that continued it. `upgrades` has the latest first. */
+export function upgradeEnd(upgrades: readonly UndoRun[], since: string): readonly Step[] {
+  const first = upgrades.findIndex(({ time }) => time <= since);
+  const runs = upgrades.slice(0, Math.max(first, 0) + 1).map(({ run }) => run);
+  return sequence(markUndone(runs, DOWNGRADED), forgetBefore);
 }

@@ -7,18 +7,18 @@ import { packages } from '../../preflight/packages';
 import { noRotation } from '../../preflight/rotation';
 import { replacedIn } from '../../steps/upgrade/backup';
 import {
-  wayBack,
+  readRevert,
   ROLLING_BACK,
   NO_SNAPSHOT,
-  REVERTED,
   snapshotBefore,
-  rollingBack,
-} from '../../steps/upgrade/revert';
+  interruptedRollBack,
+} from '../../steps/upgrade/revert-state';
+import { REVERTED } from '../../steps/upgrade/revert';
 
 /** Whether the last upgrade can be reverted here. */
-export async function upgradeBack(host: HostReader, withData = false): Promise<readonly Finding[]> {
-  if ((await rollingBack(host)) !== undefined) return withData ? otherRun.run(host) : [ROLLING_BACK];
-  const found = await wayBack(host);
+export async function revertFindings(host: HostReader, withData = false): Promise<readonly Finding[]> {
+  if ((await interruptedRollBack(host)) !== undefined) return withData ? otherRun.run(host) : [ROLLING_BACK];
+  const found = await readRevert(host);
   if (!('back' in found)) return [found];
   if (withData && (await snapshotBefore(host)) === undefined) return [refusing(NO_SNAPSHOT)];
   const { before, settings } = found.back;

@@ -1,15 +1,14 @@
 import { describe, expect, it } from 'vitest';
-import { undoCheck } from '../../../source/commands/undo/check';
 import { undoRecipe } from '../../../source/commands/undo/recipe';
 import { stamp } from '../../../source/engine/format';
 import { KEPT_KUBEADM_CONFIG, UNDO } from '../../../source/hosts/paths';
-import { dockerRuntime } from '../../../source/runtime/docker';
 import { FakeHost } from '../../support/fake-host';
 import { configurationOf } from '../../diagnosis/recorded';
 import { ResetHost } from '../reset/reset-host';
 import { settings as settingsOf } from '../../inputs/load-settings';
 import { given } from '../../run/ports';
 import { found } from '../../preflight/found';
+import { undoCheckWith } from './undo-check';
 
 const NODES = 'https://10.0.0.1:6443/api/v1/nodes';
 
@@ -34,7 +33,7 @@ const cluster = { kind: 'cluster', finished: false };
 
 describe('undo', () => {
   it('is refused if there is no run to revert', async () => {
-    const [finding] = await found(undoCheck([], dockerRuntime), new ResetHost());
+    const [finding] = await found(undoCheckWith(), new ResetHost());
     expect(finding).toMatchObject({ level: 'fatal' });
     expect(finding?.message).toContain('there is no run on this host to revert');
   });
@@ -45,7 +44,7 @@ describe('undo', () => {
     ['certs renew', /snapshot schedule --off/],
     ['snapshot restore', /kube-el7-install reset/],
   ])('is refused for %s, and names an alternative', async (command, fix) => {
-    const [finding] = await found(undoCheck([], dockerRuntime), withRun(command));
+    const [finding] = await found(undoCheckWith(), withRun(command));
     expect(finding).toMatchObject({ level: 'fatal' });
     expect(finding?.fix).toMatch(fix);
   });
@@ -53,7 +52,7 @@ describe('undo', () => {
   it("stops before the first change if rpm's database is damaged", async () => {
     const host = withRun('install', { kind: 'packages', packages: ['kubelet'], before: '1' }, cluster);
     host.answer(/^rpm /, { code: 1, stderr: 'error: cannot open Packages database in /var/lib/rpm\n' });
-    await expect(found(undoCheck([], dockerRuntime), host)).rejects.toThrow('rpm cannot open its database');
+    await expect(found(undoCheckWith(), host)).rejects.toThrow('rpm cannot open its database');
   });
 
   it('has no plan if it would be refused', async () => {
@@ -64,10 +63,7 @@ describe('undo', () => {
   });
 
   it('is refused for a run that repaired a finished cluster', async () => {
-    const [finding] = await found(
-      undoCheck([], dockerRuntime),
-      withRun('install', { ...cluster, finished: true }),
-    );
+    const [finding] = await found(undoCheckWith(), withRun('install', { ...cluster, finished: true }));
     expect(finding).toMatchObject({ level: 'fatal' });
   });
 
@@ -85,14 +81,14 @@ describe('undo', () => {
     const others = JSON.stringify(addresses.map(address => ({ hostname: 'other', address })));
     const path = `${UNDO}/run1.jsonl`;
     host.put(path, (host.text(path) ?? '').replace('"others":[]', `"others":${others}`), 0o600);
-    expect(await found(undoCheck([], dockerRuntime), host)).toMatchObject([{ level }]);
+    expect(await found(undoCheckWith(), host)).toMatchObject([{ level }]);
   });
 
   it('does not revert the installation if it is repeated after reverting an upgrade', async () => {
     const host = withRun('install', cluster);
     const header = { v: 1, run: 'run2', command: 'upgrade', time: '2026-12-25T18:00:00Z', others: [] };
     host.put(`${UNDO}/run2.jsonl`, `${JSON.stringify(header)}\n`).put(`${UNDO}/run2.undone`, '');
-    expect(await found(undoCheck([], dockerRuntime), host)).toMatchObject([{ level: 'fatal' }]);
+    expect(await found(undoCheckWith(), host)).toMatchObject([{ level: 'fatal' }]);
     expect((await undoRecipe.work(await settingsOf({}), host, given)).stages).toEqual([]);
   });
 
@@ -101,7 +97,7 @@ describe('undo', () => {
     const path = `${UNDO}/run1.jsonl`;
     const joined = (host.text(path) ?? '').replace('"n":2', '"n":2,"host":"master2"');
     host.put(path, joined, 0o600);
-    expect((await found(undoCheck([], dockerRuntime), host)).map(({ level }) => level)).toEqual([
+    expect((await found(undoCheckWith(), host)).map(({ level }) => level)).toEqual([
       'ok',
       'warning',
       'warning',
@@ -110,7 +106,7 @@ describe('undo', () => {
 
   it('is refused if other nodes have joined, and names them', async () => {
     const host = nodes(withRun('install', cluster), ['master1', 'worker1', 'worker2']);
-    const [finding] = await found(undoCheck([], dockerRuntime), host);
+    const [finding] = await found(undoCheckWith(), host);
     expect(finding?.level).toBe('fatal');
     expect(finding?.message).toContain('worker1, worker2 have joined');
     expect(finding?.fix).toContain('kubectl delete node worker1 worker2');
@@ -119,9 +115,9 @@ describe('undo', () => {
   it('is refused if the apiserver of a finished cluster cannot list the nodes', async () => {
     const host = withRun('install', cluster);
     host.respond(NODES, { error: 'connect ECONNREFUSED' });
-    expect((await found(undoCheck([], dockerRuntime), host))[0]?.level).toBe('fatal');
+    expect((await found(undoCheckWith(), host))[0]?.level).toBe('fatal');
     host.drop('/var/lib/kube-el7-install/join-worker');
-    expect((await found(undoCheck([], dockerRuntime), host))[0]?.level).toBe('ok');
+    expect((await found(undoCheckWith(), host))[0]?.level).toBe('ok');
   });
 
   it.each([
@@ -133,7 +129,7 @@ describe('undo', () => {
       if (path.startsWith('/etc/kubernetes') || path.endsWith('join-worker')) host.drop(path);
     host.others += 'postgres\nkube-el7-install-created\n';
     host.answer('rpm -q rpm', '');
-    const [finding] = await found(undoCheck([], dockerRuntime), host);
+    const [finding] = await found(undoCheckWith(), host);
     expect(finding?.level).toBe(level);
     expect(finding?.message.includes('postgres;')).toBe(level === 'fatal');
   });
@@ -143,9 +139,9 @@ describe('undo', () => {
     host.respond(NODES, { error: 'connect ECONNREFUSED' });
     host.put('/var/lib/kube-el7-install/kept/20260101T000000Z/unfinished', 'undo run1\n');
     // Hosts may have joined since.
-    expect((await found(undoCheck([], dockerRuntime), host))[0]?.level).toBe('fatal');
+    expect((await found(undoCheckWith(), host))[0]?.level).toBe('fatal');
     host.put(`/var/lib/kube-el7-install/kept/${stamp(new Date())}/unfinished`, 'undo run1\n');
-    expect((await found(undoCheck([], dockerRuntime), host))[0]?.level).toBe('ok');
+    expect((await found(undoCheckWith(), host))[0]?.level).toBe('ok');
   });
 
   it.each([
@@ -159,14 +155,14 @@ describe('undo', () => {
     const path = `${UNDO}/run1.jsonl`;
     const time = new Date(Date.now() - hours * 3_600_000).toISOString();
     host.put(path, (host.text(path) ?? '').replace('2026-11-25T18:00:00Z', time), 0o600);
-    expect((await found(undoCheck([], dockerRuntime, flags), host)).at(-1)?.level).toBe(level);
+    expect((await found(undoCheckWith(flags), host)).at(-1)?.level).toBe(level);
   });
 
   it.each(['master', 'worker'])('of prepare is refused on a %s, which reset removes', async kind => {
     const host = withRun('prepare', { kind: 'packages', packages: ['kubelet'], before: 'before.txt' });
     for (const [path] of kind === 'worker' ? host.modes() : [])
       if (!path.startsWith(UNDO) && path !== '/etc/kubernetes/kubelet.conf') host.drop(path);
-    const [finding] = await found(undoCheck([], dockerRuntime), host);
+    const [finding] = await found(undoCheckWith(), host);
     expect(finding?.message).toContain(`this host is a ${kind}`);
     expect(finding?.fix).toContain('kube-el7-install reset');
     expect(finding?.fix).not.toMatch(/kubeadm reset|again/);
@@ -174,7 +170,7 @@ describe('undo', () => {
   });
 
   it('is allowed if the master is the only node', async () => {
-    const [first, second] = await found(undoCheck([], dockerRuntime), withRun('install', cluster));
+    const [first, second] = await found(undoCheckWith(), withRun('install', cluster));
     expect(first?.level).toBe('ok');
     expect(second?.message).toMatch(
       /^the cluster on master1 will be deleted .* kept in \/var\/lib\/kube-el7-install\/kept$/,
@@ -223,7 +219,7 @@ describe('undo --ssh', () => {
     const path = `${UNDO}/run1.jsonl`;
     host.put(path, (host.text(path) ?? '').replace('"n":2', '"n":2,"host":"master2"'), 0o600);
     const others = new Map([['master2', withRpm(new FakeHost()).answer(/^docker ps/, 'postgres\n')]]);
-    const [finding] = await found(undoCheck(['master2'], dockerRuntime, {}, others), host);
+    const [finding] = await found(undoCheckWith({ yes: false }, others), host);
     expect(finding?.level).toBe(refused ? 'fatal' : 'ok');
     expect(/on master2 .*: postgres;/.test(finding?.message ?? '')).toBe(refused);
   });

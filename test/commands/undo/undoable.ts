@@ -1,6 +1,7 @@
 import { changesOn } from '../../../source/changes';
 import { nextToUndo, readUndoRuns } from '../../../source/changes/undo/read';
 import { UndoRecord, type UndoStore } from '../../../source/changes/undo/undo-record';
+import { loadTargets } from '../../../source/commands/undo/state';
 import type { Change } from '../../../source/engine/change';
 import type { Step } from '../../../source/engine/step';
 import { UNDO } from '../../../source/hosts/paths';
@@ -183,6 +184,7 @@ export async function applyRecorded(
 export async function undoSteps(host: FakeHost): Promise<readonly Step[]> {
   const undoing = nextToUndo(await readUndoRuns(host));
   if (undoing === undefined) return [];
-  const stages = await undoStages(host, await settingsWith(), undoing, [], undefined);
+  const loaded = await loadTargets(host, undoing, []);
+  const stages = undoStages({ kind: 'runs', settings: await settingsWith(), undoing, reached: [], loaded });
   return stages.flatMap(({ steps }) => steps);
 }

@@ -1,10 +1,10 @@
 import { beforeAll, expect, it } from 'vitest';
-import { backWork } from '../../../source/steps/upgrade/revert';
 import { COREDNS, KUBEADM_CONFIG_MAP } from '../../../source/kubernetes/kubeadm/kubeadm-config';
 import { apply } from '../../support/apply';
 import { StalledHost } from '../install/stalled-host';
 import type { Installed } from '../readd/installed';
 import { certified } from '../certs/certified';
+import { revertWork } from './revert-work';
 import { backSteps, steps, UpgradeHost } from './upgrade-host';
 
 let installed: Installed;
@@ -34,7 +34,7 @@ it.each([
   });
   for (const address of lost)
     host.respond(({ url }) => url.includes(`//${address}:`), { error: 'no route to host' });
-  const { stages, notes = [] } = await backWork(host, () => []);
+  const { stages, notes = [] } = await revertWork(host);
   expect(stages).not.toEqual([]);
   expect(notes.some(note => /etcd .* not reverted .* master3/.test(note))).toBe(says);
 });

@@ -1,10 +1,10 @@
 import { beforeAll, expect, it } from 'vitest';
 import { recordOf } from '../../../source/cluster/record/record';
-import { backWork } from '../../../source/steps/upgrade/revert';
 import { UPGRADE_NOTE } from '../../../source/hosts/paths';
 import { apply } from '../../support/apply';
 import type { Installed } from '../readd/installed';
 import { certified } from '../certs/certified';
+import { revertWork } from './revert-work';
 import { backSteps, UpgradeHost } from './upgrade-host';
 
 let installed: Installed;
@@ -48,7 +48,7 @@ it.each([
 ])('undo of an upgrade to %s refuses the new kubelet on %s; a master is lost: %s', async (to, name, lost) => {
   const host = await begun(to, name);
   if (lost) host.respond(({ url }) => url.includes('//10.0.0.3:'), { error: 'no route to host' });
-  expect(await backWork(host, () => [])).toEqual({
+  expect(await revertWork(host)).toEqual({
     stages: [],
     notes: [expect.stringContaining(`${name}: the kubelet is newer`)],
   });

@@ -1,9 +1,8 @@
 import { beforeAll, expect, it } from 'vitest';
 import { nextToUndo, readUndoRuns } from '../../../source/changes/undo/read';
+import { undoRecipe } from '../../../source/commands/undo/recipe';
 import { attemptText } from '../../../source/snapshots/attempt';
-import { undoUpgrade } from '../../../source/commands/undo/recipe';
-import { backWork } from '../../../source/steps/upgrade/revert';
-import { upgradeBack } from '../../../source/commands/undo/upgrade-check';
+import { revertFindings } from '../../../source/commands/undo/upgrade-check';
 import { readKept } from '../../../source/steps/upgrade/backup';
 import type { Step } from '../../../source/engine/step';
 import {
@@ -18,10 +17,12 @@ import {
 } from '../../../source/hosts/paths';
 import { COREDNS, KUBEADM_CONFIG_MAP, PROXY } from '../../../source/kubernetes/kubeadm/kubeadm-config';
 import { TAKEN_BACK_KEY } from '../../../source/kubernetes/masters/secret';
+import { given } from '../../run/ports';
 import { apply, momentsOf } from '../../support/apply';
 import { MASTERS } from '../install/etcd-host';
 import type { Installed } from '../readd/installed';
 import { certified } from '../certs/certified';
+import { revertWork } from './revert-work';
 import { backSteps, steps, UpgradeHost } from './upgrade-host';
 
 let installed: Installed;
@@ -76,7 +77,7 @@ it.each(['1.20.15', '1.21.14'])(
       // A second undo only takes and releases the lease, which the first one has released.
       expect(await apply(await backSteps(host), host)).toEqual(['lease', 'lease-end']);
     }
-    const [finding] = await upgradeBack(whole);
+    const [finding] = await revertFindings(whole);
     expect(finding).toMatchObject({
       level: 'fatal',
       message: expect.stringContaining('the new version is recorded') as string,
@@ -103,16 +104,16 @@ it('undo keeps a copy of the later edits that it replaces, also if it is killed'
   const note = `${BEFORE_UPGRADE}/upgrade.json`;
   host.put(note, (host.text(note) ?? '').replace(/"since":"[^"]+/, '"since":"2020-01-02T03:04:05.000Z'));
   const copies = `${KEPT}/20200102T030405Z-reverted-upgrade`;
-  expect((await backWork(host, () => [])).notes?.join()).toContain(copies);
+  expect((await revertWork(host)).notes?.join()).toContain(copies);
   const checked = host
     .copy()
     .answer(/^(?:rpm|yum|lsattr|ip) /, '')
     .respond(/:5000\//, { error: 'ECONNREFUSED' });
-  expect((await upgradeBack(checked)).find(({ level }) => level === 'warning')?.message).toContain(
+  expect((await revertFindings(checked)).find(({ level }) => level === 'warning')?.message).toContain(
     '2020-01-02',
   );
   checked.answer('ip -4 -o addr show', '2: eth0    inet 10.0.0.77/24 scope global\n');
-  expect(JSON.stringify(await upgradeBack(checked))).toContain('does not have its address');
+  expect(JSON.stringify(await revertFindings(checked))).toContain('does not have its address');
   const moments = await during(host, await backSteps(host));
   for (const { host: killed, at } of moments.filter(({ step }) => step.startsWith('upgrade-restore'))) {
     await apply(await backSteps(killed), killed);
@@ -126,7 +127,7 @@ it('undo says that the other hosts need the earlier bundle, only if the images c
   const host = new UpgradeHost(installed);
   const all = await steps(host);
   await apply(all.slice(0, all.findIndex(({ id }) => id === 'upgrade-apply') + 1), host);
-  const notes = async () => (await backWork(host, () => [])).notes?.join('\n');
+  const notes = async () => (await revertWork(host)).notes?.join('\n');
   expect(await notes()).not.toContain('bundle');
   const record = host.text(KEPT_KUBEADM_CONFIG) ?? '';
   host.put(KEPT_KUBEADM_CONFIG, record.replace(/^(imageRepository:) .*/m, `$1 ${BUNDLE_REGISTRY}`));
@@ -140,7 +141,7 @@ it('undo names the snapshot from before the upgrade, not one from a later run', 
   const saved = (await host.list(SNAPSHOTS))?.find(name => name.endsWith('-before-upgrade-1.20.15.db'));
   for (const end of ['db', 'json'])
     host.put(`${SNAPSHOTS}/29990101T000000Z-before-upgrade-1.20.15.${end}`, '');
-  const { notes } = await backWork(host, () => []);
+  const { notes } = await revertWork(host);
   expect(notes?.at(-1)).toContain(`kube-el7-install snapshot restore ${String(saved)} --roll-back-data`);
 });
 
@@ -149,11 +150,11 @@ it("undo refuses to revert etcd's data without the snapshot from before the upgr
   const all = await steps(host);
   await apply(all.slice(0, all.findIndex(({ id }) => id === 'upgrade-apply') + 1), host);
   for (const name of (await host.list(SNAPSHOTS)) ?? []) host.drop(`${SNAPSHOTS}/${name}`);
-  expect(await upgradeBack(host, true)).toMatchObject([
+  expect(await revertFindings(host, true)).toMatchObject([
     { level: 'fatal', message: expect.stringContaining('is not in') as string },
   ]);
   // The plan says the same.
-  expect(await backWork(host, () => [], true)).toMatchObject({
+  expect(await revertWork(host, true)).toMatchObject({
     stages: [],
     notes: [expect.stringMatching(/is not in .* Run undo without/)],
   });
@@ -165,10 +166,10 @@ it("undo does not start the control plane while etcd's data is being reverted", 
   await apply(all.slice(0, all.findIndex(({ id }) => id === 'upgrade-apply') + 1), host);
   const attempt = { id: '20261125T181553Z', source: '/a.db', revision: 1, known: 1, own: '' };
   host.put(RESTORE, attemptText({ ...attempt, rollsBack: 'undo' }));
-  expect(await upgradeBack(host)).toMatchObject([
+  expect(await revertFindings(host)).toMatchObject([
     { level: 'fatal', fix: expect.stringContaining('undo --roll-back-data') as string },
   ]);
-  expect((await backWork(host, () => [])).stages).toEqual([]);
+  expect((await revertWork(host)).stages).toEqual([]);
 });
 
 it('undo continues after it is killed, and the upgrade can start again', async () => {
@@ -214,7 +215,7 @@ it.each([
   const half = moments.find(({ step }) => step === 'upgrade-master-master3')?.host;
   if (half === undefined) throw new Error('master3 was not upgraded');
   half.respond(url, { status: 200, headers: {}, body, roundTripMs: 1 });
-  const [finding] = await upgradeBack(half);
+  const [finding] = await revertFindings(half);
   expect(finding?.level).toBe('fatal');
   expect(finding?.message).toMatch(message);
   expect(finding?.fix).toContain('kube-el7-install upgrade 1.21.14');
@@ -239,7 +240,7 @@ it('undo marks the run that began the upgrade as reverted, and those that contin
     half.put(`${UNDO}/${run}.jsonl`, `${JSON.stringify(header)}\n`);
   }
   expect(nextToUndo(await readUndoRuns(half))?.runs.map(({ run }) => run)).toEqual(['run3']);
-  const { stages } = await undoUpgrade(half);
+  const { stages } = await undoRecipe.work(installed.settings, half, given);
   const end = stages.flatMap(stage => stage.steps).find(({ id }) => id === 'undo-end');
   expect(await end?.probe(half)).toEqual({ open: ['run2', 'run3'] });
 });

@@ -1,6 +1,6 @@
 import { beforeAll, expect, it } from 'vitest';
-import { backWork, snapshotBefore } from '../../../source/steps/upgrade/revert';
-import { upgradeBack } from '../../../source/commands/undo/upgrade-check';
+import { snapshotBefore } from '../../../source/steps/upgrade/revert-state';
+import { revertFindings } from '../../../source/commands/undo/upgrade-check';
 import { forgetBefore } from '../../../source/steps/upgrade/backup';
 import { stamp } from '../../../source/engine/format';
 import { TRUST_ANNOTATION } from '../../../source/cluster/certificates/authorities';
@@ -10,6 +10,7 @@ import { apply } from '../../support/apply';
 import { MASTERS } from '../install/etcd-host';
 import type { Installed } from '../readd/installed';
 import { certified } from '../certs/certified';
+import { revertWork } from './revert-work';
 import { backSteps, steps, UpgradeHost } from './upgrade-host';
 
 let installed: Installed;
@@ -54,7 +55,7 @@ it('undo of an upgrade is refused while the CAs are being replaced', async () =>
       body: JSON.stringify({ items }),
       roundTripMs: 1,
     });
-  expect(await upgradeBack(host)).toContainEqual(
+  expect(await revertFindings(host)).toContainEqual(
     expect.objectContaining({ level: 'fatal', fix: expect.stringContaining('certs rotate-ca') as string }),
   );
 });
@@ -84,8 +85,8 @@ it('undo on a master that only continued an upgrade does not bring the new objec
 
 it('undo there says where the objects are reverted, and offers no snapshot from during the upgrade', async () => {
   const [first, second] = await continuedElsewhere();
-  const notes = async (host: UpgradeHost) => (await backWork(host, () => [])).notes?.join('\n');
+  const notes = async (host: UpgradeHost) => (await revertWork(host)).notes?.join('\n');
   expect(await notes(second)).toContain('started on another master');
   expect(await notes(first)).not.toContain('started on another master');
-  expect(await backWork(second, () => [], true)).toMatchObject({ refused: { code: 'no-snapshot' } });
+  expect(await revertWork(second, true)).toMatchObject({ refused: { code: 'no-snapshot' } });
 });

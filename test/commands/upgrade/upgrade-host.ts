@@ -1,6 +1,5 @@
 import { sha256 } from '../../../source/engine/digest';
 import { readRecord } from '../../../source/cluster/record/record';
-import { backWork } from '../../../source/steps/upgrade/revert';
 import { lostMasters } from '../../../source/steps/upgrade/lost-masters';
 import { upgradeStages } from '../../../source/commands/upgrade/stages';
 import { settingsAt } from '../../../source/inputs/settings-at';
@@ -30,6 +29,7 @@ import { answer } from '../../support/http-answer';
 import { ADMIN_CONF, ETCD_CLUSTER_MANIFEST } from '../../../source/hosts/paths';
 import { MASTERS } from '../install/etcd-host';
 import { ETCD_PODS } from '../../fakes/kubeadm-objects';
+import { revertWork } from './revert-work';
 
 const PODS = ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler'];
 const manifestOf = (pod: string): string => `/etc/kubernetes/manifests/${pod}.yaml`;
@@ -86,7 +86,7 @@ export async function allStages(
 
 /** The steps that revert its upgrade. */
 export async function backSteps(host: UpgradeHost): Promise<readonly Step[]> {
-  return ofUpgrade((await backWork(host, () => [])).stages);
+  return ofUpgrade((await revertWork(host)).stages);
 }
 
 export function ofUpgrade(stages: readonly Stage[]): readonly Step[] {
