@@ -160,7 +160,7 @@ function unreachedHosts({ targets }: Undoing, reached: readonly string[]): reado
 }
 
 /** Whether an inverse removes what a node needs: packages, or the runtime's or the kubelet's service. */
-export function isNeededByNode(inverse: Inverse, runtime: Runtime): boolean {
+function isNeededByNode(inverse: Inverse, runtime: Runtime): boolean {
   if (inverse.kind === 'packages') return true;
   return (
     inverse.kind === 'unit' && !inverse.active && [runtime.unit, 'kubelet.service'].includes(inverse.unit)
@@ -174,7 +174,7 @@ function endsRuntime(inverse: Inverse, runtime: Runtime): boolean {
 }
 
 /** Refuses to take the runtime away from the operator's containers. `name` is absent for this host. */
-export async function runtimeInUse(
+async function runtimeInUse(
   host: HostReader,
   targets: Undoing['targets'],
   runtime: Runtime,
@@ -197,7 +197,7 @@ export async function runtimeInUse(
 const WITHOUT_SSH = 'To leave the other hosts unchanged, run undo without --ssh.';
 
 /** Refuses to change other hosts that are nodes, or whose runtime is in use. A node of this cluster may get its earlier settings back, if it stays a node. */
-export async function nodesAmong(
+async function nodesAmong(
   others: ReadonlyMap<string, HostReader>,
   host: HostReader,
   { cluster, targets }: Undoing,

@@ -12,7 +12,7 @@ import { damagedPackages } from '../../preflight/packages';
 import { lostManifests } from '../../steps/upgrade/backup';
 import { recordOf } from '../../cluster/record/record';
 import { healthProblemOf } from '../../cluster/master-health';
-import { lostMasters, settled } from '../../steps/upgrade/lost-masters';
+import { lostMasters, awaitRestarts } from '../../steps/upgrade/lost-masters';
 import { noRotation } from '../../preflight/rotation';
 
 /** Skips the check of a master that is lost: the upgrade does not log in there, and `mastersHealthy` reports it. */
@@ -35,7 +35,7 @@ export function mastersHealthy(settings: Settings): Check {
     if (edit !== undefined) return fatal(edit.message, edit.hint);
     if ((await damagedPackages(host))?.level === 'fatal')
       return fatal(`${here.hostname} has damaged packages`, 'See the check "Packages".');
-    await settled(host, record, kubeVersion);
+    await awaitRestarts(host, record, kubeVersion);
     const cutOff = (await lostManifests(host)).map(({ path }) => path);
     const running = await runningVersions(host, masters);
     const started = running.some(({ version }) => version === kubeVersion);

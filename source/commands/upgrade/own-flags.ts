@@ -73,7 +73,7 @@ const KUBEADM_MOUNTS =
 const isWithin = (path: string, mount: string): boolean => `${path}/`.startsWith(mount.replace(/\/*$/, '/'));
 
 /** Finds mounts that are only in the manifests, which are given in the order of CONTROL_PLANE. Pure. */
-export function lostMounts(configuration: string, manifests: readonly string[]): readonly Finding[] {
+function lostMounts(configuration: string, manifests: readonly string[]): readonly Finding[] {
   return CONTROL_PLANE.flatMap((program, at) => {
     const flags = (configuredFlags(configuration).get(program) ?? []).map(flag => flag.split('='));
     const kept = [

@@ -18,20 +18,24 @@ type Masters = Pick<Upgrade, 'here' | 'settings'>;
 export async function lostMasters(host: HostReader, record: Masters): Promise<readonly Master[]> {
   const { here, settings } = record;
   if (settings.others.length === 0) return [];
-  await settled(host, record, settings.kubeVersion);
+  await awaitRestarts(host, record, settings.kubeVersion);
   const api = await apiHost(host);
   const reasons = await Promise.all(settings.others.map(one => whyNotFromHere(host, { here }, one, api)));
   return settings.others.filter((_, at) => reasons[at] !== undefined);
 }
 
-const SETTLE_MS = 2 * 60_000;
+const RESTART_MS = 2 * 60_000;
 const PAUSE_MS = 2000;
 
 /**
  * Waits up to two minutes if this upgrade has already started here: an interrupted run or a new kubelet may be restarting a control plane.
  * If that master counted as lost, the next master's etcd would be restarted at the same time.
  */
-export async function settled(host: HostReader, { here, settings }: Masters, version: string): Promise<void> {
+export async function awaitRestarts(
+  host: HostReader,
+  { here, settings }: Masters,
+  version: string,
+): Promise<void> {
   const isNew = manifestVersion(await readText(host, APISERVER_MANIFEST)) === `v${version}`;
   if ((!isNew && (await readKept(host)) === undefined) || (await lostManifests(host)).length > 0) return;
   const access = apiAccess(here);
@@ -45,6 +49,6 @@ export async function settled(host: HostReader, { here, settings }: Masters, ver
     const faults = await Promise.all([here, ...others].map(one => healthProblemOf(host, access, one)));
     return faults.some(fault => fault !== undefined);
   };
-  const end = performance.now() + SETTLE_MS;
+  const end = performance.now() + RESTART_MS;
   while ((await isRestarting()) && performance.now() < end) await delay(PAUSE_MS);
 }
