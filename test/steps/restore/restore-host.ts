@@ -109,8 +109,9 @@ export class RestoreHost extends FakeHost {
         for (const path of args.slice(1)) this.dropTree(path);
         return {};
       })
-      .answer(/^sh -c set -e\nrm -rf/, ({ args }) =>
-        this.#copyAll(args.at(-2) ?? '', `${args.at(-1) ?? ''}/member`),
+      .answer(
+        /^sh -c set -e\nrm -rf/,
+        ({ args }) => (this.copyTree(args.at(-2) ?? '', `${args.at(-1) ?? ''}/member`), {}),
       )
       .answer(/^sh -c set -e\nfind .*\nif/, async ({ args }) => {
         const [member = '', aside = '', data = ''] = args.slice(-3);
@@ -233,21 +234,11 @@ export class RestoreHost extends FakeHost {
     return {};
   }
 
-  async #copyAll(from: string, to: string): Promise<Answer> {
-    for (const [path, mode] of this.modes()) {
-      if (path !== from && !path.startsWith(`${from}/`)) continue;
-      const bytes = await this.read(path);
-      if (bytes !== undefined) this.put(`${to}${path.slice(from.length)}`, bytes, mode);
-    }
-    return {};
-  }
-
   async #move(from: string, to: string): Promise<Answer> {
     if ((await this.stat(from)) === undefined) return { code: 1, stderr: `mv: cannot stat '${from}'` };
     if ((await this.list(to)) !== undefined)
       return { code: 1, stderr: `mv: cannot move to '${to}': Directory not empty` };
-    await this.#copyAll(from, to);
-    this.dropTree(from);
+    this.copyTree(from, to).dropTree(from);
     return {};
   }
 
