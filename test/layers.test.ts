@@ -1,84 +1,80 @@
 import { readFileSync } from 'node:fs';
-import { readFile } from 'node:fs/promises';
 import { describe, expect, it } from 'vitest';
-import { drawn } from '../scripts/architecture';
-import { circles, crossings, importsBelow, layerOf, type Imports } from '../scripts/imports';
-import { LAYERS } from '../scripts/layers';
+import { cycles, importsBelow } from './support/imports';
 
 const imports = importsBelow('source');
-const crossed = crossings(imports);
-const allowed = LAYERS.flatMap(({ name, imports: of }) =>
-  of
-    .split(' ')
-    .filter(Boolean)
-    .map(to => [name, to] as const),
-);
+const edges = [...imports].flatMap(([from, targets]) => targets.map(to => [from, to]));
+const folderOf = file => file.split('/')[0];
 
-describe('the layers of source/', () => {
-  it('are all that there is', () => {
-    expect([...new Set([...imports.keys()].map(layerOf))].sort()).toEqual(
-      LAYERS.map(({ name }) => name).sort(),
+/** The folders in each row of the architecture page's table, the highest row first. */
+const rows = readFileSync('docs/architecture.md', 'utf8')
+  .split(/^## /m)
+  .find(section => section.startsWith('The house'))
+  .split('\n')
+  .filter(line => line.startsWith('| `'))
+  .map(line => [...line.split('|')[1].matchAll(/`([^`]+)`/g)].map(([, folder]) => folder));
+const rowOf = file => rows.findIndex(row => row.includes(folderOf(file)));
+
+/** "certs" for a file in commands/certs; undefined for the table, the parser, and all other folders. */
+const commandOf = file => /^commands\/([^/]+)\//.exec(file)?.[1];
+
+describe('the house', () => {
+  it('has all folders of source on the architecture page', () => {
+    expect(rows.flat().sort()).toEqual([...new Set([...imports.keys()].map(folderOf))].sort());
+  });
+
+  it('has no import from the same row or a higher one', () => {
+    expect(edges.filter(([from, to]) => folderOf(from) !== folderOf(to) && rowOf(to) <= rowOf(from))).toEqual(
+      [],
     );
   });
 
-  it('build on lower ones only', () => {
-    const names = LAYERS.map(({ name }) => name);
-    const upwards = allowed.filter(([from, to]) => names.indexOf(to) >= names.indexOf(from));
-    expect(upwards).toEqual([]);
-    expect(allowed.filter(([, to]) => !names.includes(to))).toEqual([]);
+  it('has no command that imports another one, or the table of all', () => {
+    const isCommon = file => folderOf(file) !== 'commands' || file === 'commands/command.ts';
+    expect(
+      edges.filter(([from, to]) => commandOf(from) && commandOf(to) !== commandOf(from) && !isCommon(to)),
+    ).toEqual([]);
   });
 
-  it('import what the matrix says, and the matrix says no more', () => {
-    expect([...crossed.keys()].sort()).toEqual(allowed.map(pair => pair.join(' → ')).sort());
-  });
-
-  it('know the container runtime by its interface alone', () => {
-    const inside = (file: string): boolean => file.startsWith('runtime/');
-    const behind = [...imports].flatMap(([file, to]) =>
-      inside(file) || !to.some(one => /^runtime\/(?:docker|containerd)\//.test(one)) ? [] : [file],
+  it('has no screen that imports a step', () => {
+    expect(edges.filter(([from, to]) => folderOf(from) === 'screens' && folderOf(to) === 'steps')).toEqual(
+      [],
     );
+  });
+
+  it('has no cycles', () => {
+    expect(cycles(imports)).toEqual([]);
+  });
+
+  it('knows the container runtime by its interface alone', () => {
+    const outside = file => folderOf(file) !== 'runtime';
+    expect(
+      edges.filter(([from, to]) => outside(from) && /^runtime\/(?:docker|containerd)\//.test(to)),
+    ).toEqual([]);
     const NAMED =
       /docker\.service|dockershim\.sock|\/(?:lib|etc|sysconfig)\/(?:docker|containerd)|crictl|\bctr\b/;
-    const code = (file: string): string =>
-      readFileSync(`source/${file}`, 'utf8').replace(/\/\*\*[^]*?\*\//g, '');
-    // They package the programs, and do not use them.
-    const packages = (file: string): boolean => /^(commands\/rpms|packages)\//.test(file);
-    const named = [...imports.keys()].filter(
-      file => !inside(file) && !packages(file) && NAMED.test(code(file)),
-    );
-    expect([...behind, ...named]).toEqual([]);
-  });
-
-  it('have no files that import each other in circles', () => {
-    expect(circles(imports)).toEqual([]);
-  });
-
-  it('are drawn in docs/architecture.md as they are', async () => {
-    const text = await readFile('docs/architecture.md', 'utf8');
-    expect(text, 'npx tsx scripts/architecture.ts draws it anew').toBe(drawn(text, imports));
+    const code = file => readFileSync(`source/${file}`, 'utf8').replace(/\/\*\*[^]*?\*\//g, '');
+    // These folders package the programs, and do not use them.
+    const packages = file => /^(commands\/supplies\/rpms|packages)\//.test(file);
+    expect(
+      [...imports.keys()].filter(file => outside(file) && !packages(file) && NAMED.test(code(file))),
+    ).toEqual([]);
   });
 });
 
-describe('what is read of imports', () => {
-  const made: Imports = new Map([
-    ['a/one.ts', ['a/two.ts', 'b/one.ts']],
-    ['a/two.ts', ['b/one.ts']],
-    ['b/one.ts', ['b/two.ts']],
-    ['b/two.ts', ['b/one.ts', 'c.ts']],
-    ['c.ts', []],
-  ]);
-
-  it('has the number of imports from layer to layer', () => {
-    expect(Object.fromEntries(crossings(made))).toEqual({ 'a → b': 2, 'b → c.ts': 1 });
+describe('the graph of imports', () => {
+  it('has the files of a cycle, and not those that only lead to it', () => {
+    const graph = new Map([
+      ['a.ts', ['b.ts']],
+      ['b.ts', ['c.ts']],
+      ['c.ts', ['b.ts', 'd.ts']],
+      ['d.ts', []],
+    ]);
+    expect(cycles(graph)).toEqual([['b.ts', 'c.ts']]);
   });
 
-  it('has the files of a circle, and not those that only lead to it', () => {
-    expect(circles(made)).toEqual([['b/one.ts', 'b/two.ts']]);
-  });
-
-  it('has types, dynamic imports and what is passed on, of the file and of a folder', () => {
-    const own = importsBelow('source');
-    expect(own.get('changes/index.ts')).toContain('engine/change.ts');
-    expect(own.get('commands/install/recipe.ts')).toContain('commands/install/index.ts');
+  it('includes imports of types, dynamic imports and imports of folders', () => {
+    expect(imports.get('changes/index.ts')).toContain('engine/change.ts');
+    expect(imports.get('commands/index.ts')).toContain('commands/attach/index.ts');
   });
 });

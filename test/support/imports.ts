@@ -32,30 +32,12 @@ function resolved(root: string, from: string, name: string): string | undefined 
   return found && relative(root, found);
 }
 
-/** The layer that a file belongs to: "cluster" of "cluster/observers/masters.ts"; each folder of commands/ is one of its own. */
-export function layerOf(file: string): string {
-  const [folder = file, inner, ...below] = file.split('/');
-  return folder === 'commands' && below.length > 0 ? `${folder}/${inner}` : folder;
-}
-
-/** How many imports lead from one layer to another: "steps → engine" -> 269. */
-export function crossings(imports: Imports): ReadonlyMap<string, number> {
-  const counts = new Map<string, number>();
-  for (const [from, targets] of imports) {
-    for (const to of targets) {
-      const key = `${layerOf(from)} → ${layerOf(to)}`;
-      if (layerOf(from) !== layerOf(to)) counts.set(key, (counts.get(key) ?? 0) + 1);
-    }
-  }
-  return counts;
-}
-
 /** Files that can be reached from themselves, in groups that reach each other. */
-export function circles(imports: Imports): readonly (readonly string[])[] {
+export function cycles(imports: Imports): readonly (readonly string[])[] {
   const reach = new Map([...imports.keys()].map(file => [file, reachable(imports, file)]));
-  const inCircle = [...imports.keys()].filter(file => reach.get(file)?.has(file));
-  const groups = inCircle.map(file =>
-    inCircle.filter(other => reach.get(file)?.has(other) && reach.get(other)?.has(file)),
+  const inCycle = [...imports.keys()].filter(file => reach.get(file)?.has(file));
+  const groups = inCycle.map(file =>
+    inCycle.filter(other => reach.get(file)?.has(other) && reach.get(other)?.has(file)),
   );
   return [...new Map(groups.map(group => [group.join(' '), group])).values()];
 }
