@@ -26,10 +26,11 @@ const TESTS = [
   ...[
     'test/screens/menu',
     'test/registry/status',
-    'test/commands/install/checks/checks',
+    'test/preflight/checks',
     'test/versions/table',
     'test/commands/table',
     'test/layers',
+    'test/interface/interface',
   ],
 ].map(path => `${path}.test.ts`);
 

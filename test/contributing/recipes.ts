@@ -24,9 +24,9 @@ export const RECIPES: readonly Recipe[] = [
     limit: 3,
     edits: [
       {
-        file: 'source/commands/install/checks/entropy.ts',
-        text: `import { ok, warning, type Check } from '../../../engine/check';
-import { readText } from '../../../hosts/ask';
+        file: 'source/preflight/entropy.ts',
+        text: `import { ok, warning, type Check } from '../engine/check';
+import { readText } from '../hosts/ask';
 
 export const entropy: Check = {
   id: 'entropy',
@@ -40,14 +40,14 @@ export const entropy: Check = {
       },
       {
         file: 'source/preflight/index.ts',
-        behind: "import { diskSpace } from './disk-space';\n",
+        behind: "import { edits } from './edits';\n",
         text: "import { entropy } from './entropy';\n",
       },
-      { file: 'source/preflight/index.ts', behind: '    xfs,\n', text: '    entropy,\n' },
+      { file: 'source/preflight/index.ts', behind: '    xfs(runtime),\n', text: '    entropy,\n' },
       {
-        file: 'test/commands/install/checks/entropy.test.ts',
-        text: `${VITEST}import { entropy } from '../../../../source/commands/install/checks/entropy';
-import { FakeHost } from '../../../support/fake-host';
+        file: 'test/preflight/entropy.test.ts',
+        text: `${VITEST}import { entropy } from '../../source/preflight/entropy';
+import { FakeHost } from '../support/fake-host';
 import { levels } from './found';
 
 it('warns of little entropy', async () => {
@@ -60,13 +60,13 @@ it('warns of little entropy', async () => {
   },
   {
     adds: 'a step',
-    names: { step: 'login-notice' },
+    names: { subject: 'node', step: 'login-notice' },
     limit: 4,
     edits: [
       {
-        file: 'source/commands/install/steps/login-notice.ts',
-        text: `import { desiredStep, type Desired } from '../../../changes/desired';
-import type { Step } from '../../../engine/step';
+        file: 'source/steps/node/login-notice.ts',
+        text: `import { desiredStep, type Desired } from '../../changes/desired';
+import type { Step } from '../../engine/step';
 
 const NOTICE: readonly Desired[] = [
   { kind: 'write', path: '/etc/motd', content: 'A master of Kubernetes.\\n', mode: 0o644 },
@@ -79,8 +79,8 @@ export function loginNotice(): Step {
       },
       {
         file: 'source/commands/install/index.ts',
-        behind: "import { lostObjects } from './steps/lost-objects';\n",
-        text: "import { loginNotice } from './steps/login-notice';\n",
+        behind: "import { lostObjects } from '../../steps/control-plane/lost-objects';\n",
+        text: "import { loginNotice } from '../../steps/node/login-notice';\n",
       },
       {
         file: 'source/commands/install/index.ts',
@@ -93,8 +93,8 @@ export function loginNotice(): Step {
         text: 'clients.notice, ',
       },
       {
-        file: 'test/commands/install/login-notice.test.ts',
-        text: `${VITEST}import { loginNotice } from '../../../source/commands/install/steps/login-notice';
+        file: 'test/steps/node/login-notice.test.ts',
+        text: `${VITEST}import { loginNotice } from '../../../source/steps/node/login-notice';
 import { FakeHost } from '../../support/fake-host';
 
 it.each([
@@ -126,8 +126,8 @@ it.each([
 `,
       },
       {
-        file: 'source/commands/address.ts',
-        text: `import type { ProcessContext } from './run/process-context';
+        file: 'source/commands/address/index.ts',
+        text: `import type { ProcessContext } from '../../run/process-context';
 
 export function address(context: Pick<ProcessContext, 'print'>): Promise<number> {
   context.print('10.0.0.1\\n');
@@ -162,16 +162,25 @@ it('prints it', async () => {
     flags: ['yes', 'output', ...SITE],
     screens: { command: 'rehearse', opens: 'plan' },
     menu: 'Prepare this host once more',
-    recipe: async () => (await import('./rehearse')).rehearseRecipe,
+    recipe: async () => (await import('./rehearse/recipe')).rehearseRecipe,
   },
 `,
       },
       {
-        file: 'source/commands/rehearse.ts',
-        text: `import type { Recipe } from '../installer';
-import { prepareRecipe } from './install/recipe';
+        file: 'source/commands/rehearse/recipe.ts',
+        text: `import type { Settings } from '../../inputs/settings';
+import type { Recipe } from '../../installer';
+import { root } from '../../preflight/root';
+import { recipe } from '../../run/recipe';
+import { runtimeService } from '../../steps/node/runtime';
 
-export const rehearseRecipe: Recipe = { ...prepareRecipe, command: 'rehearse' };
+export const rehearseRecipe: Recipe = recipe<undefined, Settings>({
+  command: 'rehearse',
+  request: () => undefined,
+  examine: settings => Promise.resolve(settings),
+  checks: () => [root],
+  plan: settings => ({ stages: [{ id: 'rehearse', title: 'Rehearse', steps: [runtimeService(settings)] }] }),
+});
 `,
       },
       {
