@@ -5,6 +5,7 @@ import type { FailureReport } from './engine/failure';
 import type { HostReader } from './engine/host';
 import type { Stage } from './engine/step';
 import type { Observer } from './engine/watch';
+import type { PlainFlags } from './inputs/flags';
 import type { Loaded, RawInputs } from './inputs/load';
 import type { Problem, Settings } from './inputs/settings';
 import type { RegistryStatus } from './registry/presence';
@@ -26,68 +27,27 @@ export interface SavedAnswers {
   readonly path: string;
 }
 
-/** The parsed command line. */
-export interface Arguments {
+export type OutputMode = 'screens' | 'plain' | 'json';
+
+/** The parsed command line. Most flags have their fields from the table in inputs/flags.ts. */
+export interface Arguments extends PlainFlags {
   /** The name of a command in the table. */
   readonly command: string;
   readonly yes: boolean;
-  readonly output: 'screens' | 'plain' | 'json';
+  readonly output: OutputMode;
   /** The path as given; undefined for ./variables or the package's own. */
   readonly variablesFile?: string;
   /** Whether to use the package's variables.external. */
   readonly external: boolean;
   /** Values of flags. */
   readonly answers: Answers;
-  /** The bundle to unpack first. */
-  readonly bundle?: string;
-  readonly token?: string;
-  readonly tokenFile?: string;
-  /** As given; validated with the other values. */
-  readonly platform?: string;
-  /** Where to copy a snapshot: a directory here, or on another host. */
-  readonly copyTo?: string;
-  /** The schedule of snapshots, as given: the interval, how many to keep, and for how many days. */
-  readonly every?: string;
-  readonly keep?: string;
-  readonly keepDays?: string;
-  /** With doctor: compare with the CIS benchmark. */
-  readonly cis?: true;
-  /** With doctor: check regularly, and where to write metrics. */
-  readonly installTimer?: true;
-  readonly metrics?: string;
-  /** End the schedule. */
-  readonly off?: true;
   /** Present with --ssh. */
   readonly ssh?: { readonly user?: string; readonly keyFile?: string; readonly password?: string };
-  readonly askSudoPassword?: true;
   /** The operands: readd-member's masters, a journal, or a file. */
   readonly words?: readonly string[];
   readonly planOnly?: true;
-  /** The snapshot to restore from, as given. */
-  readonly snapshot?: string;
-  readonly acceptDataLoss?: true;
-  /** With snapshot restore and undo: discard what a healthy etcd has stored since the snapshot. */
-  readonly rollBackData?: true;
-  /** With readd-member: abort a started restore. */
-  readonly giveUpRestore?: true;
-  readonly keepNothing?: true;
-  /** The registry that images are copied from, as given. */
-  readonly from?: string;
-  /** The registry that they are copied to; `answers` has it as DOCKER_REGISTRY. */
-  readonly to?: string;
-  /** With bundle create: the directory with official binaries, and the private key to sign with. */
-  readonly binaries?: string;
-  readonly sign?: string;
-  /** With bundle verify: the public key. */
-  readonly key?: string;
-  /** With certs renew: also renew certificates that do not expire soon. */
-  readonly all?: true;
-  /** Replay the included recording. */
-  readonly demo?: true;
   /** The speed of a replay, as a factor. */
   readonly speed?: number;
-  /** Advance the replay by one event per keypress. */
-  readonly step?: true;
 }
 
 export interface Plan {

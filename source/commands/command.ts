@@ -1,7 +1,7 @@
 import type { Arguments, Recipe } from '../installer';
 import type { ProcessContext } from '../run/process-context';
 import type { OnScreens } from '../screens/offers';
-import type { FlagName } from './flags';
+import type { FlagName } from '../inputs/flags';
 
 /** The groups of commands in --help, in their order. */
 export const GROUPS = ['Install', 'Operate', 'Recover', 'Closed sites'] as const;
@@ -26,10 +26,10 @@ export interface CommandDefinition {
     /** A flag that takes their place. */
     readonly replacedBy?: FlagName;
   };
-  readonly manner:
-    | 'asks' // It changes something, so it prompts in a terminal, or needs --yes.
-    | 'shows' // It uses screens in a terminal, otherwise lines.
-    | 'prints'; // It always prints lines.
+  readonly outputMode:
+    | 'interactive' // It changes something, so it prompts in a terminal, or needs --yes.
+    | 'screens' // It uses screens in a terminal, otherwise lines.
+    | 'lines'; // It always prints lines.
   /** The hosts that --ssh reaches, if not those of --masters: only this one, or those of a record. */
   readonly hosts?: 'this one' | 'recorded';
   /** It reads its first operand, which must exist. */

@@ -3,8 +3,7 @@ import { MASK } from '../engine/secret';
 import { asciiOf, keyword, yesNo } from '../inputs/forms';
 import type { Problem } from '../inputs/settings';
 import { nearest, shownProblem } from '../inputs/variables-file';
-import { flagValue } from './flag-forms';
-import { FLAG_NAMES, flagOf, type FlagName } from './flags';
+import { FLAG_NAMES, flagOf, type FlagName } from '../inputs/flags';
 
 /** The flags that a misspelled one may mean; if two are equally close, the one with a short form comes first. */
 const LIKELY = [...FLAG_NAMES].sort(
@@ -97,7 +96,7 @@ export class Reader {
     if (name === 'masters' && value !== undefined) value = this.list(value, rest);
     if (value === undefined || value === '')
       this.wrong(flag, '', 'needs a value', `${flag} ${flagOf(name).value}`);
-    else this.set(name, flagValue(name, value));
+    else this.set(name, flagOf(name).form?.(value) ?? value);
   }
 
   /** "a, b, c" is one list, but a command after a last comma is no host. */

@@ -7,7 +7,7 @@ import {
   type Commands,
   subcommandsOf,
 } from './command';
-import { FLAG_NAMES, flagOf, type FlagName } from './flags';
+import { FLAG_NAMES, flagOf, type FlagName } from '../inputs/flags';
 import { COMMANDS } from './index';
 
 export const PROGRAM = 'kube-el7-install';

@@ -12,7 +12,7 @@ import {
   type Commands,
 } from './command';
 import { Reader } from './flag-reader';
-import { EXCLUSIVE, flagOf, SAME, SSH } from './flags';
+import { EXCLUSIVE, plainFlags, SSH } from '../inputs/flags';
 import { COMMANDS } from './index';
 
 type Parsed =
@@ -57,7 +57,7 @@ function commandOf(reader: Reader, commands: Commands): Named {
     : `one of ${others || 'the commands in --help'}`;
   reader.wrong('command', typed, wrong, right);
   // Treats an unknown command as one that never prompts, so that no missing --yes is reported.
-  return { name: fallback.name, command: { ...fallback.command, manner: 'prints' }, length: words.length };
+  return { name: fallback.name, command: { ...fallback.command, outputMode: 'lines' }, length: words.length };
 }
 
 /** The operands of the command, up to its maximum. */
@@ -94,7 +94,7 @@ function refuseOtherFlags(reader: Reader, command: string, { flags, hosts }: Com
 function outputOf(
   reader: Reader,
   name: string,
-  { manner, flags, oneLine }: CommandDefinition,
+  { outputMode, flags, oneLine }: CommandDefinition,
   terminal: boolean,
 ) {
   const raw = reader.values.get('output');
@@ -106,8 +106,8 @@ function outputOf(
   if (oneLine === true && raw === 'json') {
     reader.wrong('--output', raw, `cannot be used with ${name}, which prints one line`, 'no --output');
   }
-  if (manner === 'shows') return raw ?? (terminal ? 'screens' : 'plain');
-  if (manner === 'prints' || yes || reader.values.has('plan')) return raw ?? 'plain';
+  if (outputMode === 'screens') return raw ?? (terminal ? 'screens' : 'plain');
+  if (outputMode === 'lines' || yes || reader.values.has('plan')) return raw ?? 'plain';
   const plan = flags.includes('plan') ? '--plan' : 'the plan command';
   const right = `--yes as well (then there are no prompts), or ${plan}`;
   if (raw !== undefined) {
@@ -264,12 +264,7 @@ function parse(reader: Reader, terminal: boolean, commands: Commands): Parsed {
         ...optional('vip', values.get('vip')),
         ...optional('masters', values.get('masters')),
       },
-      ...Object.fromEntries(
-        SAME.filter(one => values.has(one)).map(one => [
-          one.replace(/-(.)/g, (_, letter: string) => letter.toUpperCase()),
-          flagOf(one).value === undefined ? true : values.get(one),
-        ]),
-      ),
+      ...plainFlags(values),
       ...(ssh === undefined ? {} : { ssh }),
       ...(words.length === 0 ? {} : { words }),
       ...(values.has('plan') ? { planOnly: true } : {}),

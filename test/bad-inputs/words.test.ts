@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { parseArguments } from '../../source/commands/parse';
-import { FLAG_NAMES } from '../../source/commands/flags';
+import { FLAG_NAMES } from '../../source/inputs/flags';
 import { COMMANDS } from '../../source/commands/index';
 import { parseMembers, parseMetrics } from '../../source/kubernetes/etcd/cluster';
 import { parseJoinCommand } from '../../source/kubernetes/kubeadm/kubeadm-join';

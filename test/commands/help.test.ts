@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { GROUPS, visibleCommands } from '../../source/commands/command';
-import { FLAG_NAMES, flagOf, type FlagName } from '../../source/commands/flags';
+import { FLAG_NAMES, flagOf, type FlagName } from '../../source/inputs/flags';
 import { helpText, manPage } from '../../source/commands/help';
 import { COMMANDS } from '../../source/commands/index';
 import { parseArguments } from '../../source/commands/parse';

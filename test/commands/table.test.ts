@@ -2,7 +2,7 @@ import { symlinkSync, writeFileSync } from 'node:fs';
 import { execa } from 'execa';
 import { describe, expect, it } from 'vitest';
 import { recipeOf, type CommandDefinition, type Commands } from '../../source/commands/command';
-import { FLAG_NAMES } from '../../source/commands/flags';
+import { FLAG_NAMES } from '../../source/inputs/flags';
 import { helpText, bashCompletion, manPage } from '../../source/commands/help';
 import { COMMANDS, runCommand } from '../../source/commands/index';
 import { parseArguments } from '../../source/commands/parse';
@@ -29,7 +29,7 @@ const survey: CommandDefinition = {
   summary: 'say what is the matter with this host, and what can be done about that',
   usage: 'PART ...',
   spellings: ['look-at'],
-  manner: 'shows',
+  outputMode: 'screens',
   flags: ['output', 'step'],
   operands: { least: 1, most: 2, what: 'the parts to look at' },
   run: given => Promise.resolve(given.words?.length ?? 0),
@@ -137,7 +137,12 @@ describe('a command that is added to the table', () => {
       loaded += 1;
       return Promise.resolve(made);
     };
-    const heal: CommandDefinition = { summary: 'heal it', manner: 'asks', flags: ['yes'], recipe: load };
+    const heal: CommandDefinition = {
+      summary: 'heal it',
+      outputMode: 'interactive',
+      flags: ['yes'],
+      recipe: load,
+    };
     const more: Commands = { ...commands, heal };
     expect(parseArguments(['heal', '--yes'], { terminal: false }, more).kind).toBe('arguments');
     expect([helpText(more).includes('\n  heal '), loaded]).toEqual([true, 0]);
@@ -158,7 +163,7 @@ it('a link such as latest.db is resolved before a restore, as its target may cha
     });
   };
   const readd: CommandDefinition = {
-    ...{ summary: 'restore', manner: 'asks', flags: ['snapshot'] },
+    ...{ summary: 'restore', outputMode: 'interactive', flags: ['snapshot'] },
     recipe: () => Promise.resolve({ ...recipe(), settings }),
   };
   const asked = {
@@ -238,7 +243,12 @@ describe('a subcommand that is added to the table', () => {
 
 it('a command with screens is in the menu, and opens with its preflight checks', async () => {
   const row: CommandDefinition = {
-    ...{ summary: 'renew the certificates', menu: 'Renew the certificates', manner: 'asks', flags: ['yes'] },
+    ...{
+      summary: 'renew the certificates',
+      menu: 'Renew the certificates',
+      outputMode: 'interactive',
+      flags: ['yes'],
+    },
     screens: { command: 'renew' as string as ScreensCommand, opens: 'plan' },
   };
   const more: Commands = { ...COMMANDS, renew: row };

@@ -119,7 +119,7 @@ it.each([
         behind: "    run: async (args, context) => (await import('./attach')).status(args, context),\n  },\n",
         text: `  address: {
     summary: 'print the addresses of this host',
-    manner: 'prints',
+    outputMode: 'lines',
     flags: ['output'],
     run: async (_, context) => (await import('./address')).address(context),
   },
@@ -158,7 +158,7 @@ it('prints it', async () => {
         behind: "    recipe: async () => (await import('./install/recipe')).prepareRecipe,\n  },\n",
         text: `  rehearse: {
     summary: 'prepare the host once more',
-    manner: 'asks',
+    outputMode: 'interactive',
     flags: ['yes', 'output', ...SITE],
     screens: { command: 'rehearse', opens: 'plan' },
     menu: 'Prepare this host once more',

@@ -6,7 +6,7 @@ import { nameOf, propertyOf, Syntax, textsBelow } from './syntax';
 /** The facts in the tables that the program itself works from. */
 async function tableFacts(source: string): Promise<string[]> {
   const { COMMANDS } = await import(join(source, 'commands/index.ts'));
-  const { FLAGS } = await import(join(source, 'commands/flags.ts'));
+  const { FLAGS } = await import(join(source, 'inputs/flags.ts'));
   const { CODES } = await import(join(source, 'commands/doctor/codes.ts'));
   const { EXIT, EXIT_OF } = await import(join(source, 'engine/exit-codes.ts'));
   const { VARIABLES, FROM_ENVIRONMENT } = await import(join(source, 'inputs/variables.ts'));

@@ -1,46 +1,89 @@
+import * as form from './forms';
+import { endpoint, registryUrl } from './host-forms';
+
 interface Flag {
   /** The name of its value in the help; absent for a flag without a value. */
   readonly value?: string;
   /** The letter of its short form. */
   readonly short?: string;
+  /** Normalizes its value. --masters and --token have no form: the settings read them, with the host's resolver and as a secret. */
+  readonly form?: form.Form;
+  /** The parser has its own code for it. Any other flag becomes a field of `PlainFlags`. */
+  readonly custom?: true;
   readonly help: string;
 }
+
+/** A directory here or on another host, also as a URL of ssh. */
+const place: form.Form = text =>
+  form.path(text).replace(/^(?:ssh|scp|sftp):\/\/([\w.@-]+)(?::22)?(?=\/)/i, '$1:');
+
+/** Any other value of --output is the file of a command that writes one. */
+const output: form.Form = text =>
+  /^(plain|json)$/.test(form.keyword(text)) ? form.keyword(text) : form.path(text);
+
+const snapshot: form.Form = text => (form.keyword(text) === 'member' ? 'member' : form.path(text));
 
 /** Every flag, in the order of the help. */
 export const FLAGS = {
   variables: {
     value: 'FILE',
+    form: form.path,
+    custom: true,
     help: 'the variables file (default: ./variables, else the one that comes with this program)',
   },
   external: {
+    custom: true,
     help: 'take images and packages from their public sources; with upgrade and runtime migrate, only packages. "variables --external" prints these settings',
   },
-  'kube-version': { value: 'X.Y.Z', help: 'the version of Kubernetes; overrides KUBE_VERSION' },
+  'kube-version': {
+    value: 'X.Y.Z',
+    form: form.version,
+    custom: true,
+    help: 'the version of Kubernetes; overrides KUBE_VERSION',
+  },
   'docker-registry': {
     value: 'HOST[:PORT][/PATH]',
+    form: registryUrl,
+    custom: true,
     help: 'the registry with all images; overrides DOCKER_REGISTRY',
   },
   bundle: {
     value: 'FILE',
+    form: form.path,
     help: 'unpack this bundle here first, and install or upgrade from its images and packages: no registry or yum repository is needed',
   },
   vip: {
     value: 'ADDRESS|NAME',
+    form: endpoint,
+    custom: true,
     help: 'the virtual IP of the API on all masters: an unused address, which keepalived manages; on AWS, the name of an existing load balancer',
   },
   masters: {
     value: 'A,B,C',
+    custom: true,
     help: 'the names of all masters, as "hostname" prints them, including this host, which becomes the first. Requires --vip',
   },
   platform: {
     value: 'aws|vmware|other',
+    form: form.keyword,
     help: 'the platform of the hosts, if it is not recognized correctly',
   },
   ssh: {
+    custom: true,
     help: 'also change the other hosts, over ssh: an installation prepares and joins the other masters; their host keys must be known',
   },
-  'ssh-user': { value: 'USER', help: 'the user to log in as: root, or a user with sudo (default: root)' },
-  'ssh-key': { value: 'FILE', help: "the private key to use (default: ssh's choice)" },
+  'ssh-user': {
+    value: 'USER',
+    form: form.literal,
+    custom: true,
+    help: 'the user to log in as: root, or a user with sudo (default: root)',
+  },
+  'ssh-key': {
+    value: 'FILE',
+    form: form.path,
+    custom: true,
+    help: "the private key to use (default: ssh's choice)",
+  },
   'ask-sudo-password': {
     help: 'with --ssh-user: ask once for the password that sudo needs on the other hosts',
   },
@@ -48,14 +91,17 @@ export const FLAGS = {
     value: 'TOKEN',
     help: 'your own bootstrap token; other users of this host may briefly see it in the process list',
   },
-  'token-file': { value: 'FILE', help: 'the same, from a file that only root can read' },
-  yes: { short: 'y', help: 'do not prompt; a fatal preflight finding still stops the run' },
+  'token-file': { value: 'FILE', form: form.path, help: 'the same, from a file that only root can read' },
+  yes: { short: 'y', custom: true, help: 'do not prompt; a fatal preflight finding still stops the run' },
   output: {
     value: 'plain|json',
+    form: output,
+    custom: true,
     help: 'plain lines or JSON, instead of screens: one event per line, or one object from a command that only prints. Commands that ask also need --yes or --plan. join-command has no JSON',
   },
   all: { help: 'with certs renew: renew all certificates, not only those that expire soon' },
   plan: {
+    custom: true,
     help: 'show every change without making it; for an installation, use the command plan',
   },
   'accept-data-loss': {
@@ -66,6 +112,7 @@ export const FLAGS = {
   },
   snapshot: {
     value: 'PATH|member',
+    form: snapshot,
     help: "with --accept-data-loss: restore from this snapshot, or from the data of this host's own etcd (default: the newest source)",
   },
   'give-up-restore': {
@@ -73,15 +120,22 @@ export const FLAGS = {
   },
   'copy-to': {
     value: 'PLACE',
+    form: place,
     help: 'with snapshot save or schedule: also copy the snapshot to this directory, or over ssh to another host (root@10.0.0.9:/snapshots)',
   },
   every: {
     value: '6h',
+    form: form.interval,
     help: 'with snapshot schedule: the time between snapshots; 1h to 24h (default: 24h)',
   },
-  keep: { value: 'N', help: 'with snapshot schedule: how many snapshots to keep (default: 7)' },
+  keep: {
+    value: 'N',
+    form: form.integer,
+    help: 'with snapshot schedule: how many snapshots to keep (default: 7)',
+  },
   'keep-days': {
     value: 'N',
+    form: form.duration(form.MS.d),
     help: 'with snapshot schedule: delete those over N days old, except the newest',
   },
   cis: {
@@ -92,32 +146,46 @@ export const FLAGS = {
   },
   metrics: {
     value: 'FILE',
+    form: form.path,
     help: "with doctor: also write the result to this file, for node_exporter's textfile collector",
   },
   off: { help: 'with snapshot schedule or doctor --install-timer: turn it off; snapshots are kept' },
   from: {
     value: 'REGISTRY',
+    form: registryUrl,
     help: 'with images mirror or save, and bundle create: the registry to copy from, like DOCKER_REGISTRY; http:// before it allows plain HTTP (default: the public registries)',
   },
   to: {
     value: 'REGISTRY',
+    form: registryUrl,
     help: 'with images mirror or load: the registry to copy to (default: DOCKER_REGISTRY)',
   },
   binaries: {
     value: 'DIR',
+    form: form.path,
     help: 'with bundle create: build the Kubernetes packages from its official binaries in this directory, for versions that no yum repository has',
   },
-  sign: { value: 'KEY', help: 'with bundle create: sign the bundle with this private key (PEM)' },
+  sign: {
+    value: 'KEY',
+    form: form.path,
+    help: 'with bundle create: sign the bundle with this private key (PEM)',
+  },
   key: {
     value: 'PUBLIC',
+    form: form.path,
     help: 'with bundle verify: check the signature with this public key (default: /etc/kube-el7-install/bundle.pub, if it exists)',
   },
   'keep-nothing': { help: 'with reset: keep neither snapshots of etcd nor the keys' },
   demo: { help: 'with replay: play the included recording of an installation' },
-  speed: { value: 'N', help: 'with replay: play N times as fast as recorded' },
+  speed: {
+    value: 'N',
+    form: form.factor,
+    custom: true,
+    help: 'with replay: play N times as fast as recorded',
+  },
   step: { help: 'with replay: advance one event per keypress' },
-  help: { short: 'h', help: 'print this help; after a command, only its own' },
-  version: { short: 'v', help: 'print the version of this program' },
+  help: { short: 'h', custom: true, help: 'print this help; after a command, only its own' },
+  version: { short: 'v', custom: true, help: 'print the version of this program' },
 } as const satisfies Readonly<Record<string, Flag>>;
 
 export type FlagName = keyof typeof FLAGS;
@@ -127,6 +195,28 @@ export const FLAG_NAMES = Object.keys(FLAGS) as readonly FlagName[];
 /** Like `FLAGS[name]`, with optional fields. */
 export function flagOf(name: FlagName): Flag {
   return FLAGS[name];
+}
+
+type CamelCase<Name extends string> = Name extends `${infer First}-${infer Rest}`
+  ? `${First}${Capitalize<CamelCase<Rest>>}`
+  : Name;
+
+/** The flags that are not `custom`, by their names in camel case: the value as text, or true for a flag without one. */
+export type PlainFlags = {
+  readonly [
+    Name in FlagName as (typeof FLAGS)[Name] extends { custom: true } ? never : CamelCase<Name>
+  ]?: (typeof FLAGS)[Name] extends { value: string } ? string : true;
+};
+
+export function plainFlags(values: ReadonlyMap<FlagName, string>): PlainFlags {
+  return Object.fromEntries(
+    [...values]
+      .filter(([name]) => flagOf(name).custom !== true)
+      .map(([name, value]) => [
+        name.replace(/-(.)/g, (_, letter: string) => letter.toUpperCase()),
+        flagOf(name).value === undefined ? true : value,
+      ]),
+  );
 }
 
 export const SSH: readonly FlagName[] = ['ssh', 'ssh-user', 'ssh-key', 'ask-sudo-password'];
@@ -172,24 +262,4 @@ export const EXCLUSIVE: readonly (readonly [FlagName, FlagName])[] = [
   ['off', 'keep'],
   ['off', 'keep-days'],
   ['off', 'copy-to'],
-];
-
-/** The flags whose property in the arguments has the same name, in camel case. */
-export const SAME: readonly FlagName[] = [
-  ...([
-    'bundle',
-    'token',
-    'token-file',
-    'platform',
-    'from',
-    'to',
-    'binaries',
-    'sign',
-    'key',
-    'ask-sudo-password',
-  ] as const),
-  ...(['copy-to', 'every', 'keep', 'keep-days', 'off', 'cis', 'metrics', 'install-timer'] as const),
-  ...(['all', 'snapshot', 'accept-data-loss', 'give-up-restore', 'keep-nothing', 'step'] as const),
-  'roll-back-data',
-  'demo',
 ];
