@@ -3,7 +3,7 @@ import { listed } from '../engine/format';
 import type { HostReader } from '../engine/host';
 import { secondsSinceBoot } from '../hosts/ask';
 import { readNeighbours } from '../hosts/ip';
-import { servingAmong } from '../snapshots/opened';
+import { servingAmong } from '../snapshots/live-peers';
 
 /** The apiserver, the kubelet, and sshd, which firewalld allows by default. */
 const PORTS = [6443, 10250, 22];

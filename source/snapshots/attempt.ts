@@ -66,7 +66,7 @@ const attempt = v.object({
   takenBack: v.exactOptional(text),
   /** What to do about the snapshot's version and CA. A continued restore does not open the snapshot for that again. */
   ageNotes: v.exactOptional(texts),
-  /** The same for its masters. */
+  /** What to do about the masters that were removed after the snapshot. */
   masterNotes: v.exactOptional(texts),
 });
 

@@ -3,27 +3,11 @@ import { memberStatus } from '../cluster/etcd/answers';
 import { etcdctlFor, parseSnapshotStatus, transferLimitMs } from '../cluster/etcd/etcdctl';
 import type { ClusterRecord } from '../cluster/record/record';
 import { okBody, type HostReader, type QueryOptions } from '../engine/host';
-import { readOptionalText, readText } from '../hosts/ask';
-import {
-  ETCD_MEMBER,
-  CLUSTER_CA,
-  ETCD_CLUSTER_MANIFEST,
-  ETCD_INIT_HIDDEN,
-  ETCD_INIT_MANIFEST,
-  SNAPSHOTS,
-  CONTROL_PLANE_MANIFESTS,
-} from '../hosts/paths';
-import {
-  isPodManifest,
-  POD_KIND,
-  WAITING_KIND,
-  withLocalEtcd,
-  usesRemoteEtcd,
-} from '../kubernetes/etcd/manifests';
+import { readText } from '../hosts/ask';
+import { ETCD_MEMBER, CLUSTER_CA, SNAPSHOTS } from '../hosts/paths';
 import { memberDirectory, COPIED_SNAPSHOTS } from './attempt';
 import { opened } from './opened';
 import { droppedEntries, type Entries, logIn } from './wal/log';
-import { run, type Change } from '../engine/change';
 
 /** This host's own etcd data, as reported by etcd after it opened a copy; or why it cannot be used, with what is known anyway. */
 export type OwnData =
@@ -89,54 +73,6 @@ async function currentRevision(host: HostReader, record: ClusterRecord): Promise
   const text = okBody(await host.request(etcdRequest(here.address, '/metrics'))) ?? '';
   const found = /^etcd_debugging_mvcc_current_revision (\S+)$/m.exec(text)?.[1];
   return found === undefined ? (await memberStatus(host, record.settings, here))?.revision : Number(found);
-}
-
-/**
- * The two possible names of etcd's manifest, and its name while hidden.
- * While the hidden file exists, the DaemonSet kube-el7-install-masters does not change etcd (make-master.sh).
- */
-export const ETCD_MANIFESTS = [ETCD_CLUSTER_MANIFEST, ETCD_INIT_MANIFEST] as const;
-
-/** A manifest as the kubelet sees it: a running pod, an ignored file, or nothing. */
-export type Kind = 'pod' | 'waiting' | 'none';
-
-export function kindOf(text: string | undefined): Kind {
-  if (text === undefined || text.trim() === '') return 'none';
-  return isPodManifest(text) ? 'pod' : 'waiting';
-}
-
-/**
- * The same pod in a form that the kubelet ignores:
- * the DaemonSet kube-el7-install-masters does not touch a changed file, but restores a missing one.
- */
-export function waitingText(text: string): string {
-  return text.replace(POD_KIND, `kind: ${WAITING_KIND}`);
-}
-
-/**
- * In a cluster of an earlier version, the apiserver manifest may list lost members. It then gets a new first line that makes it unique:
- * the DaemonSet kube-el7-install-masters overwrites files that it has written before with the restored cluster's content.
- */
-export function restoredManifest(text: string, attempt: string): string {
-  if (!usesRemoteEtcd(text)) return text;
-  const rest = text.replace(/^# Restored by kube-el7-install.*\n/, '');
-  return `# Restored by kube-el7-install, ${attempt}: no other master's etcd is asked.\n${withLocalEtcd(rest)}`;
-}
-
-/** The control plane's manifests on this host. */
-export function controlPlaneOn(
-  host: HostReader,
-): Promise<readonly { readonly path: string; readonly text: string | undefined }[]> {
-  return Promise.all(
-    CONTROL_PLANE_MANIFESTS.map(async path => ({ path, text: await readOptionalText(host, path) })),
-  );
-}
-
-/** Gives the kubelet a hidden etcd manifest back. */
-export function unhide(hidden: string): Change {
-  // The path to which a hidden etcd manifest belongs: its pod has the same name as the file.
-  const path = /^\s+name: etcd-init$/m.test(hidden) ? ETCD_INIT_MANIFEST : ETCD_CLUSTER_MANIFEST;
-  return run(`Return ${path} to the kubelet`, ['mv', '-f', '-T', ETCD_INIT_HIDDEN, path], 30_000);
 }
 
 /** The least time for the verification of a snapshot, which reads it up to four times. */
@@ -273,7 +209,7 @@ function isoTime(seconds: number): string {
 /** The annotation on the namespace kube-system with the restore from which the cluster's data comes: "ID from SOURCE, …". */
 export const RESTORED_ANNOTATION = 'kube-el7-install/restored';
 
-/** Its beginning in etcd's data, for grep. In protobuf, two or three bytes are between a key and its value. */
+/** The beginning of that annotation in etcd's data, for grep. In protobuf, two or three bytes are between a key and its value. */
 export const RESTORE_ID = `${RESTORED_ANNOTATION}.\\{2,3\\}[0-9]\\{8\\}T[0-9]\\{6\\}Z`;
 
 /** The id of the latest restore that a database or snapshot knows of; empty if there was none. */

@@ -29,7 +29,7 @@ export async function decryptionOf(
   };
 }
 
-/** The same before a restore without a quorum, in a cluster that encrypts. A snapshot that cannot be opened only gets a note: it may be the last one. */
+/** Checks the keys of a snapshot before a restore without a quorum, in a cluster that encrypts. A snapshot that cannot be opened only gets a note: it may be the last one. */
 export async function keysFor(
   host: HostReader,
   record: ClusterRecord,

@@ -11,9 +11,9 @@ import { fieldAt } from './wal/codec';
 
 /** Where the apiserver keeps Secrets in etcd (--etcd-prefix). */
 const SECRETS = `/registry/secrets/${KUBE_SYSTEM}/${masterSecret('')}`;
-/** An encrypted value begins like that (k8s.io/apiserver, storage/value/encrypt). */
+/** The prefix of an encrypted value (k8s.io/apiserver, storage/value/encrypt). */
 const ENCRYPTED = 'k8s:enc:';
-/** A value in protobuf begins like that (k8s.io/apimachinery, runtime/serializer/protobuf). */
+/** The prefix of a value in protobuf (k8s.io/apimachinery, runtime/serializer/protobuf). */
 const PROTOBUF = 'k8s\0';
 
 /** The masters whose files a snapshot contains; or why it cannot be read, or has none. */
@@ -66,7 +66,7 @@ function removedNotes({ masters }: ClusterRecord, saved: readonly StoredMaster[]
   ];
 }
 
-/** One of those masters. A Secret's name has room for any name of a node: 63 characters at most. */
+/** The stored master with that name. A Secret's name has room for any name of a node: 63 characters at most. */
 export function masterNamed(masters: readonly StoredMaster[], name: string): StoredMaster | undefined {
   return masters.find(({ hostname }) => hostname === name);
 }

@@ -3,7 +3,7 @@ import { dump } from 'js-yaml';
 import { describe, expect, it } from 'vitest';
 import { flagsIn, manifestCopies } from '../../source/cluster/record/manifest-edits';
 import { withSigner } from '../../source/steps/renewal/control-plane';
-import { waitingText } from '../../source/snapshots/data';
+import { waitingText } from '../../source/steps/restore/manifests';
 import { APISERVER_MANIFEST } from '../../source/hosts/paths';
 import { isPodManifest, OWN_ETCD, withLocalEtcd } from '../../source/kubernetes/etcd/manifests';
 import { imageIn } from '../../source/kubernetes/etcd/version';

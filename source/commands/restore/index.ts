@@ -61,7 +61,7 @@ function noCluster(): Failure {
 async function refuseWithQuorum(host: HostReader, name = 'SNAPSHOT'): Promise<void> {
   const [{ recordOf }, { findLivePeers }] = await Promise.all([
     import('../../cluster/record/record'),
-    import('../../snapshots/opened'),
+    import('../../snapshots/live-peers'),
   ]);
   const record = await recordOf(host);
   const { healthy } = await findLivePeers(host, record);

@@ -10,7 +10,7 @@ import { ADMINS, clientGroup } from '../../kubernetes/kubeadm/kubeconfig';
 const BINDING = `/apis/rbac.authorization.k8s.io/v1/clusterrolebindings/${ADMINS}`;
 
 /**
- * A snapshot from before the upgrade to 1.29 lacks that binding, so admin.conf has no rights.
+ * A snapshot from before the upgrade to 1.29 lacks the ClusterRoleBinding of kubeadm's administrators, so admin.conf has no rights.
  * The installer's own certificate needs none.
  */
 export function restoreAdmins({ here }: ClusterRecord): Step {

@@ -21,15 +21,12 @@ import {
   memberDirectory,
 } from '../../snapshots/attempt';
 import { isUnsigned } from '../../snapshots/data';
-import {
-  CONTAINER,
-  findLivePeers,
-  leftContainer,
-  refuseLivePeers,
-  withStartAlone,
-} from '../../snapshots/opened';
+import { CONTAINER, leftContainer, withStartAlone } from '../../snapshots/opened';
+import { refuseLivePeers } from '../../snapshots/live-peers';
+import { findLivePeers } from '../../snapshots/live-peers';
 import { logIn, commitAll, printable } from '../../snapshots/wal/log';
-import { AWAIT_STOPPED, isIntended } from './keep';
+import { AWAIT_STOPPED } from './stop';
+import { isIntended } from './begin';
 
 const TIMEOUT_MS = 30 * 60_000;
 

@@ -24,7 +24,7 @@ interface Configuration {
   readonly webhooks?: readonly { readonly rules?: readonly { readonly resources?: readonly string[] }[] }[];
 }
 
-/** Such a webhook may refuse flannel's new pods, and may itself be unreachable until they run. */
+/** An admission webhook for pods may refuse flannel's new pods, and may itself be unreachable until they run. */
 export async function hasPodWebhook(host: HostReader, here: Master): Promise<boolean> {
   const paths = ['v1/mutating', 'v1/validating', 'v1beta1/mutating', 'v1beta1/validating'].map(
     kind => `/apis/admissionregistration.k8s.io/${kind}webhookconfigurations`,

@@ -18,8 +18,11 @@ import {
   type Progress,
   restorePaths,
 } from '../../snapshots/attempt';
-import { kindOf, controlPlaneOn, unhide } from '../../snapshots/data';
-import { findLivePeers, leftContainer } from '../../snapshots/opened';
+import { unhide } from './manifests';
+import { controlPlaneOn } from './manifests';
+import { kindOf } from './manifests';
+import { leftContainer } from '../../snapshots/opened';
+import { findLivePeers } from '../../snapshots/live-peers';
 
 const HEALTHY_MS = 10 * 60_000;
 

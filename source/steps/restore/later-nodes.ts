@@ -19,7 +19,7 @@ export function laterNodesNotes({ id }: RestoreSource): readonly string[] {
       ];
 }
 
-/** Names those nodes while the cluster still lists them. */
+/** Names the nodes that joined after the snapshot, while the cluster still lists them. */
 export async function laterNodes(
   host: HostReader,
   { here }: ClusterRecord,

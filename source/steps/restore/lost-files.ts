@@ -6,7 +6,7 @@ import { withOverrides, type HostReader } from '../../engine/host';
 import { Secret } from '../../engine/secret';
 import type { Step } from '../../engine/step';
 import { ETCD_CLUSTER_MANIFEST, CONTROL_PLANE_MANIFESTS } from '../../hosts/paths';
-import { waitingText } from '../../snapshots/data';
+import { waitingText } from './manifests';
 
 /** A file of a lost master, as it is written on its new host. */
 export interface LostFile {

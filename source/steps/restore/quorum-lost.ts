@@ -1,4 +1,4 @@
-import { OWN, type RestoreSource } from '../../cluster/diagnosis';
+import { OWN } from '../../cluster/diagnosis';
 import type { ClusterRecord } from '../../cluster/record/record';
 import type { HostReader } from '../../engine/host';
 import { sequence } from '../../engine/schedule';
@@ -14,7 +14,7 @@ import { withFiles, writeFiles, type LostFile } from './lost-files';
 import { changedSinceChecks, type Refusal } from './refusal';
 import type { NewHostRequest, QuorumLostRequest } from './request';
 import type { RestoreAdditions } from './stages';
-import { restoreNotes } from './start';
+import { restoreNotes } from './revision';
 
 /** A cluster without a quorum, and the source that it is restored from. */
 export interface QuorumLost extends QuorumLostRequest {

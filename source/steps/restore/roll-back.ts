@@ -32,11 +32,13 @@ import {
   unfinishedAttempt,
   type Attempt,
 } from '../../snapshots/attempt';
-import { controlPlaneOn, snapshot, timeOf } from '../../snapshots/data';
+import { snapshot, timeOf } from '../../snapshots/data';
+import { controlPlaneOn } from './manifests';
 import { laterNodesNotes } from './later-nodes';
 import { snapshotSource } from '../../snapshots/sources';
-import { awaitApiservers, lackOfRoom } from './keep';
-import { restoreNotes } from './start';
+import { awaitApiservers } from './stop';
+import { lackOfRoom } from './begin';
+import { restoreNotes } from './revision';
 import type { Refusal } from './refusal';
 import type { RollBackRequest } from './request';
 import type { RestoreAdditions } from './stages';

@@ -16,7 +16,7 @@ import { APISERVER_KEY } from '../../kubernetes/masters/files';
 import { masterSecretPath, TAKEN_BACK_KEY, TURN_KEY, turnText } from '../../kubernetes/masters/secret';
 import { latestVersion } from '../../versions/table';
 import { awaitApi, type Attempt } from '../../snapshots/attempt';
-import { restoredManifest } from '../../snapshots/data';
+import { restoredManifest } from './manifests';
 
 const FILES = 'files';
 /** The instruction for a master that is not a member any more: no etcd may run there. */

@@ -9,11 +9,14 @@ import type { Attempt } from '../../snapshots/attempt';
 import { restoreAdmins } from './admins';
 import { restoreAlarms } from './alarms';
 import { restoreCopy, restoreLog, restoreData, restoreSwap, restoreExtract } from './data';
-import { restoreBegin, restoreSafety, restoreStop } from './keep';
+import { restoreStop } from './stop';
+import { restoreSafety } from './begin';
+import { restoreBegin } from './begin';
 import { restoreKeys } from './keys';
 import { restoreKubelet } from './kubelet';
 import { restoreSecrets } from './secrets';
-import { restoreFinish, restoreControlPlane, restoreRevision, restoreStart } from './start';
+import { restoreFinish, restoreControlPlane, restoreStart } from './start';
+import { restoreRevision } from './revision';
 
 /** What the reason for a restore adds to the stages that all restores have. */
 export interface RestoreAdditions {

@@ -7,7 +7,7 @@ import { verifyEtcd } from '../../../source/steps/verify/verify-etcd';
 import { additionFor, readdOf } from '../../../source/steps/masters/replacement';
 import { examine } from '../../../source/diagnosis/examine';
 import { findKeeping, RESET } from '../../../source/steps/teardown/kept';
-import { findLivePeers } from '../../../source/snapshots/opened';
+import { findLivePeers } from '../../../source/snapshots/live-peers';
 import type { Step } from '../../../source/engine/step';
 import { ETCD_CLUSTER_ID } from '../../../source/hosts/paths';
 import { apply } from '../../support/apply';

@@ -7,7 +7,7 @@ import { readdCopy } from '../../../source/steps/masters/copy';
 import { attemptFor } from '../../../source/snapshots/attempt';
 import { snapshot } from '../../../source/snapshots/data';
 import { findSources } from '../../../source/snapshots/sources';
-import { restoreBegin } from '../../../source/steps/restore/keep';
+import { restoreBegin } from '../../../source/steps/restore/begin';
 import type { Command, QueryOptions } from '../../../source/engine/host';
 import { SNAPSHOTS } from '../../../source/hosts/paths';
 import { FakeHost } from '../../support/fake-host';

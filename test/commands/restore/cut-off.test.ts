@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { recordOf } from '../../../source/cluster/record/record';
-import { restoreSafety } from '../../../source/steps/restore/keep';
+import { restoreSafety } from '../../../source/steps/restore/begin';
 import { SNAPSHOTS } from '../../../source/hosts/paths';
 import { apply } from '../../support/apply';
 import { installed } from '../readd/installed';

@@ -1,7 +1,7 @@
 import { beforeAll, expect, it } from 'vitest';
 import { listMembers } from '../../../source/cluster/etcd/view';
 import { restoreStages } from '../../../source/steps/restore/stages';
-import { findLivePeers } from '../../../source/snapshots/opened';
+import { findLivePeers } from '../../../source/snapshots/live-peers';
 import { openInstaller } from '../../../source/run/installation';
 import { withOverrides } from '../../../source/engine/host';
 import { ETCD_MEMBER } from '../../../source/hosts/paths';

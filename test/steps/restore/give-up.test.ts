@@ -3,7 +3,7 @@ import { examine } from '../../../source/diagnosis/examine';
 import { restoreStages } from '../../../source/steps/restore/stages';
 import { attemptFor, progressOf } from '../../../source/snapshots/attempt';
 import { findSources } from '../../../source/snapshots/sources';
-import { restoreStop } from '../../../source/steps/restore/keep';
+import { restoreStop } from '../../../source/steps/restore/stop';
 import type { Arguments } from '../../../source/installer';
 import { toYaml } from '../../../source/formats/yaml';
 import { answer } from '../../support/http-answer';

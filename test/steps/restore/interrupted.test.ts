@@ -4,7 +4,7 @@ import { restoreStages } from '../../../source/steps/restore/stages';
 import { attemptFor, restorePaths } from '../../../source/snapshots/attempt';
 import { findSources } from '../../../source/snapshots/sources';
 import { restoreCopy, restoreExtract, restoreLog } from '../../../source/steps/restore/data';
-import { restoreBegin } from '../../../source/steps/restore/keep';
+import { restoreBegin } from '../../../source/steps/restore/begin';
 import { sequence } from '../../../source/engine/schedule';
 import { KEEPALIVED_HIDDEN, KEEPALIVED_MANIFEST } from '../../../source/hosts/paths';
 import { RunFixture, stage } from '../../engine/run-fixture';

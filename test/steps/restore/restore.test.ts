@@ -3,7 +3,7 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import { restoreStages } from '../../../source/steps/restore/stages';
 import { attemptFor, unfinishedAttempt } from '../../../source/snapshots/attempt';
 import { findSources } from '../../../source/snapshots/sources';
-import { restoreNotes } from '../../../source/steps/restore/start';
+import { restoreNotes } from '../../../source/steps/restore/revision';
 import { commitAll, LogReader, type LogState } from '../../../source/snapshots/wal/log';
 import { ETCD_CLUSTER_ID } from '../../../source/hosts/paths';
 import { recorded, recordOf } from '../../diagnosis/recorded';
