@@ -17,9 +17,9 @@ const PREFIX_BYTES = 150;
 export async function decryptionOf(
   host: HostReader,
   record: ClusterRecord,
-  path: string,
+  snapshotPath: string,
 ): Promise<{ readonly missing?: string; readonly unusable?: string }> {
-  const secrets = await valuesIn(host, record, path, '/registry/secrets/kube-system/', PREFIX_BYTES);
+  const secrets = await valuesIn(host, record, snapshotPath, '/registry/secrets/kube-system/', PREFIX_BYTES);
   if ('unusable' in secrets) return secrets;
   const configuration = (await encryptionConfigOf(host)) ?? ENCRYPTION_CONFIG;
   const keys = missingKeys([...secrets.values()], withoutComments(await readText(host, configuration)));
@@ -33,10 +33,10 @@ export async function decryptionOf(
 export async function keysFor(
   host: HostReader,
   record: ClusterRecord,
-  path: string,
+  snapshotPath: string,
 ): Promise<{ readonly missing?: string; readonly notes?: readonly string[] }> {
   if (!record.settings.hardened && (await encryptionConfigOf(host)) === undefined) return {};
-  const { unusable, ...found } = await decryptionOf(host, record, path);
+  const { unusable, ...found } = await decryptionOf(host, record, snapshotPath);
   if (unusable === undefined) return found;
   return { notes: [`It is not known whether this host has the keys of the snapshot's Secrets: ${unusable}`] };
 }

@@ -20,9 +20,9 @@ const BYTES = 12_000;
 export async function ageOf(
   host: HostReader,
   record: ClusterRecord,
-  snapshot: string,
+  snapshotPath: string,
 ): Promise<{ readonly version: string | undefined; readonly cas: string } | { readonly unusable: string }> {
-  const maps = await valuesIn(host, record, snapshot, MAPS, BYTES);
+  const maps = await valuesIn(host, record, snapshotPath, MAPS, BYTES);
   if ('unusable' in maps) return maps;
   const text = (name: string): string => maps.get(`${MAPS}${name}`)?.toString('utf8') ?? '';
   return {
@@ -39,11 +39,11 @@ function withoutSuffix(version = ''): string | undefined {
 export async function ageNotes(
   host: HostReader,
   record: ClusterRecord,
-  snapshot: string,
+  snapshotPath: string,
 ): Promise<readonly string[]> {
   const unfinished = await unfinishedAttempt(host);
-  if (unfinished?.source === snapshot) return unfinished.ageNotes ?? [];
-  const age = await ageOf(host, record, snapshot);
+  if (unfinished?.source === snapshotPath) return unfinished.ageNotes ?? [];
+  const age = await ageOf(host, record, snapshotPath);
   if ('unusable' in age)
     return [`The snapshot's version and CA were not compared with this host's: ${age.unusable}.`];
   const { version: saved, cas } = age;

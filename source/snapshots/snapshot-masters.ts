@@ -20,10 +20,10 @@ const PROTOBUF = 'k8s\0';
 export async function mastersIn(
   host: HostReader,
   settings: Settings,
-  snapshot: string,
+  snapshotPath: string,
 ): Promise<readonly StoredMaster[] | { readonly unusable: string }> {
   const here = { hostname: 'restored', address: '127.0.0.1' };
-  const values = await valuesIn(host, { settings, here }, snapshot, SECRETS);
+  const values = await valuesIn(host, { settings, here }, snapshotPath, SECRETS);
   if ('unusable' in values) return values;
   if ([...values.values()].some(value => value.subarray(0, ENCRYPTED.length).toString() === ENCRYPTED))
     return { unusable: "its Secrets are encrypted, with a key that is only in the masters' files" };
@@ -40,13 +40,13 @@ export async function mastersIn(
 export async function savedMasters(
   host: HostReader,
   record: ClusterRecord,
-  snapshot: string,
+  snapshotPath: string,
 ): Promise<{ readonly masters?: readonly StoredMaster[]; readonly notes?: readonly string[] }> {
   const unfinished = await unfinishedAttempt(host);
-  if (unfinished?.source === snapshot) return { notes: unfinished.masterNotes ?? [] };
+  if (unfinished?.source === snapshotPath) return { notes: unfinished.masterNotes ?? [] };
   // A hardened cluster encrypts the stored files.
   if (!storesFiles(record) || record.settings.hardened) return {};
-  const masters = await mastersIn(host, record.settings, snapshot);
+  const masters = await mastersIn(host, record.settings, snapshotPath);
   return 'unusable' in masters
     ? {
         notes: [

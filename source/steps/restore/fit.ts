@@ -20,17 +20,21 @@ const LATER = 'Choose a later snapshot: `kube-el7-install snapshot list` shows t
  * Whether etcd opens a snapshot, and whether a running cluster can roll back to it. The masters' stored files roll back too,
  * except keys and certificates, so a snapshot with other masters or versions would break the cluster.
  */
-export async function fitOf(host: HostReader, record: ClusterRecord, path: string): Promise<Findings> {
+export async function fitOf(
+  host: HostReader,
+  record: ClusterRecord,
+  snapshotPath: string,
+): Promise<Findings> {
   const { settings, here } = record;
   const otherVersion = (version: string): string =>
     `the snapshot has Kubernetes ${version}, but the cluster has ${settings.kubeVersion}`;
   // A single master stores no files, and encrypted ones cannot be read.
   if (!storesFiles(record) || settings.hardened || (await encryptionConfigOf(host)) !== undefined) {
-    const { missing, unusable } = await decryptionOf(host, record, path);
-    if (unusable !== undefined) return fatal(`${path} cannot be used: ${unusable}`, LATER);
+    const { missing, unusable } = await decryptionOf(host, record, snapshotPath);
+    if (unusable !== undefined) return fatal(`${snapshotPath} cannot be used: ${unusable}`, LATER);
     if (missing !== undefined)
       return fatal(`the snapshot ${missing}`, `${LATER} Or add that key to the end of \`keys\` again.`);
-    const age = await ageOf(host, record, path);
+    const age = await ageOf(host, record, snapshotPath);
     const version = 'version' in age ? age.version : undefined;
     if (version !== undefined && version !== settings.kubeVersion) return fatal(otherVersion(version), LATER);
     return warning(
@@ -38,8 +42,8 @@ export async function fitOf(host: HostReader, record: ClusterRecord, path: strin
       'Do not go back to before a completed upgrade, `masters add`, `masters remove` or `certs rotate-ca`.',
     );
   }
-  const stored = await mastersIn(host, settings, path);
-  if ('unusable' in stored) return fatal(`${path} cannot be used: ${stored.unusable}`, LATER);
+  const stored = await mastersIn(host, settings, snapshotPath);
+  if ('unusable' in stored) return fatal(`${snapshotPath} cannot be used: ${stored.unusable}`, LATER);
   const own = masterNamed(stored, here.hostname);
   const files = own === undefined ? [] : filesOf(own);
   const then = own && (await readRecord(withFiles(host, files)));
