@@ -4,7 +4,7 @@ import { ask, lines, readText } from '../hosts/ask';
 import { KUBELET_CONF } from '../hosts/paths';
 import type { Runtime } from '../runtime/runtime';
 import type { VersionFacts } from '../versions/facts';
-import { moduleFault } from '../steps/node/kernel';
+import { moduleFault } from '../steps/node/kernel-modules';
 
 /** The kubelet and docker need all of these; pids is required from 1.14 on, regardless of the feature gates (kubernetes/kubernetes issue 79046). */
 const CONTROLLERS = ['cpu', 'cpuacct', 'cpuset', 'devices', 'freezer', 'memory', 'pids'] as const;

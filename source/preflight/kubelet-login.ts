@@ -3,7 +3,7 @@ import { KUBELET_LOGIN } from '../hosts/paths';
 import type { Registry, Settings } from '../inputs/settings';
 import { imagesMissing } from '../registry/presence';
 import { runtimeOn } from '../runtime';
-import { loginsDiffer, registryOf, storedLogin } from '../steps/node/runtime';
+import { loginsDiffer, registryOf, storedLogin } from '../steps/node/registry-login';
 
 /** The other checks use the runtime's login, which `docker login` changes alone. Both may be valid, so the kubelet's is tried. */
 export function kubeletLogin({ registry: { address }, images }: Settings): Check {

@@ -2,12 +2,12 @@ import { spawnSync } from 'node:child_process';
 import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { beforeEach, expect, it } from 'vitest';
-import { keepProgram } from '../../source/steps/renewal/automatic-renewal';
 import { flushPaths } from '../../source/hosts/flush';
 import { REMOVE } from '../../source/hosts/ssh-files';
 import { apply } from '../support/apply';
 import { FakeHost } from '../support/fake-host';
 import { temporaryDirectory } from '../support/temporary-directory';
+import { keepProgram } from '../../source/steps/renewal/kept-program';
 
 /** dd and mv record what they are used for. sync fails, as EL7's would never return while a file server is down. */
 const PROGRAMS = {

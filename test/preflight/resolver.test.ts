@@ -1,7 +1,6 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { resolver } from '../../source/preflight/resolver';
 import { nameResolution } from '../../source/steps/node/network';
-import { corefile } from '../../source/steps/addons/dns';
 import { Secret } from '../../source/engine/secret';
 import type { Settings } from '../../source/inputs/settings';
 import { withUpstream } from '../../source/kubernetes/addons/corefile';
@@ -11,6 +10,7 @@ import { settings as load } from '../inputs/load-settings';
 import { FakeHost } from '../support/fake-host';
 import { apply as prepared } from '../steps/node/el7';
 import { found, levels } from './found';
+import { corefile } from '../../source/steps/addons/corefile';
 
 const HOSTS = '127.0.0.1   localhost localhost.localdomain\n::1         localhost\n10.0.0.1 master1\n';
 const RESOLV = '/etc/resolv.conf';

@@ -1,6 +1,5 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { describe as describeChange } from '../../source/changes';
-import { sysctls } from '../../source/steps/node/kernel';
 import { runtimeConfiguration, runtimeService } from '../../source/steps/node/runtime';
 import type { Settings } from '../../source/inputs/settings';
 import { kubeadmConfig } from '../../source/kubernetes/kubeadm/kubeadm-config';
@@ -9,6 +8,7 @@ import { found } from '../preflight/found';
 import { El7, LOGIN, apply, planOf, settingsWith } from '../steps/node/el7';
 import { load } from '../inputs/load-settings';
 import { FakeHost } from '../support/fake-host';
+import { sysctls } from '../../source/steps/node/sysctls';
 
 const CONFIG = '/etc/containerd/config.toml';
 const HOSTS = '/etc/containerd/certs.d/10.0.0.5:5000/hosts.toml';

@@ -8,7 +8,6 @@ import { LocalHost } from '../../hosts/local';
 import { DOCTOR_TIMER, KEPT_PROGRAM } from '../../hosts/paths';
 import type { Arguments, Recipe } from '../../installer';
 import { root } from '../../preflight/root';
-import { keepProgram } from '../../steps/renewal/automatic-renewal';
 import { startTimer, timerUnits } from '../../steps/shared/timer';
 import { endChecks } from '../../steps/teardown/clear';
 import { printResult, type ProcessContext, requireRoot } from '../../run/process-context';
@@ -32,6 +31,7 @@ import { latency, members } from './examinations/members';
 import { images, dns, duplicates, nodes, objects, pods } from './examinations/nodes';
 import { podNetwork, podTraffic } from './examinations/pod-network';
 import { vip } from './examinations/vip';
+import { keepProgram } from '../../steps/renewal/kept-program';
 
 /** All examinations, in the order in which the report lists healthy subjects. */
 const EXAMINATIONS: readonly Examination[] = [

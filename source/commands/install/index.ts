@@ -2,7 +2,7 @@ import { after, parallel, sequence, type Part } from '../../engine/schedule';
 import type { Stage, Step } from '../../engine/step';
 import type { Master } from '../../inputs/master';
 import type { Settings } from '../../inputs/settings';
-import { prepareSteps } from '../../steps/node';
+import { prepareSteps } from '../../steps/node/prepare';
 import { renewalSteps } from '../../steps/renewal/automatic-renewal';
 import {
   administrator,
@@ -10,7 +10,7 @@ import {
   clusterCertificates,
   masterCertificates,
 } from '../../steps/certificates/cluster-certificates';
-import { corefile, spreadDns } from '../../steps/addons/dns';
+import { spreadDns } from '../../steps/addons/spread-dns';
 import { etcd, etcdFinal } from '../../steps/etcd/first-member';
 import { etcdCreate } from '../../steps/etcd/create';
 import { etcdCertificates } from '../../steps/certificates/etcd-certificates';
@@ -43,6 +43,7 @@ import { helmHome } from '../../steps/addons/helm-home';
 import { verifyTiller } from '../../steps/verify/verify-tiller';
 import { tillerCertificates } from '../../steps/certificates/tiller-certificates';
 import { clusterDns } from '../../steps/addons/cluster-dns';
+import { corefile } from '../../steps/addons/corefile';
 
 /** All steps of an installation, in order. Start reading here. `lastMaster` stores the last of several masters again. */
 export function stages(

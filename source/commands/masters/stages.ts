@@ -5,7 +5,7 @@ import { hasLearners } from '../../kubernetes/etcd/manifests';
 import { firewalld } from '../../steps/node/firewalld';
 import { administrator } from '../../steps/certificates/cluster-certificates';
 import { clusterStatus } from '../../steps/stored-files/cluster-status';
-import { spreadDns } from '../../steps/addons/dns';
+import { spreadDns } from '../../steps/addons/spread-dns';
 import { addSteps } from '../../steps/etcd/add';
 import { etcdSwap } from '../../steps/etcd/swap';
 import { etcdctl } from '../../steps/etcd/etcdctl';

@@ -16,10 +16,10 @@ import { images } from '../../preflight/images';
 import { judge } from '../../preflight/kubelet-flags';
 import type { Runtime } from '../../runtime/runtime';
 import { readFlags } from '../../steps/node/kubelet-arguments';
-import { registryOf } from '../../steps/node/runtime';
 import { healthProblemOf } from '../../cluster/master-health';
 import { readMigration } from './migration';
 import { isSystem, podImages, missingProxies } from './steps/prepare';
+import { registryOf } from '../../steps/node/registry-login';
 
 /** Whether the other nodes are healthy, and none of them is being migrated: only one node may migrate at a time. */
 export function neighbours(settings: Settings): Check {

@@ -12,7 +12,7 @@ import { packageSourcesOn } from '../../packages/sources';
 import { formerRuntime, runtimeOf } from '../../runtime';
 import { pauseImages } from '../../preflight/node-settings';
 import type { Runtime } from '../../runtime/runtime';
-import { registryOf } from '../../steps/node/runtime';
+import { registryOf } from '../../steps/node/registry-login';
 
 export interface MigrateRequest {
   /** The runtime to move to, as given; containerd by default. */

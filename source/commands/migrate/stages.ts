@@ -4,11 +4,10 @@ import { step, type Stage, type Step } from '../../engine/step';
 import { RUNTIME_MIGRATION } from '../../hosts/paths';
 import { formerRuntime, runtimeOf } from '../../runtime';
 import type { Runtime } from '../../runtime/runtime';
-import { sysctls } from '../../steps/node/kernel';
 import { packageSources } from '../../steps/node/package-sources';
 import { packages } from '../../steps/node/packages';
-import { registryLogin, runtimeConfiguration, runtimeService } from '../../steps/node/runtime';
-import { spreadDns } from '../../steps/addons/dns';
+import { runtimeConfiguration, runtimeService } from '../../steps/node/runtime';
+import { spreadDns } from '../../steps/addons/spread-dns';
 import { saveBefore } from '../../steps/etcd/snapshot';
 import { etcdctl } from '../../steps/etcd/etcdctl';
 import { endLease, takeLease } from '../../steps/shared/lease';
@@ -20,6 +19,8 @@ import type { MigrateState } from './state';
 import { drain, uncordon } from './steps/drain';
 import { awaitQuorum, registerAgain, retire, stopPods, startKubelet } from './steps/pods';
 import { systemImages, copyProxies } from './steps/prepare';
+import { registryLogin } from '../../steps/node/registry-login';
+import { sysctls } from '../../steps/node/sysctls';
 
 /**
  * Sets up the new runtime and its images while all pods still run.

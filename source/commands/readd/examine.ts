@@ -8,11 +8,11 @@ import { KEPT_PROGRAM, LAUNCHER, RENEWAL_TIMER } from '../../hosts/paths';
 import { unfinishedAttempt, type Attempt } from '../../snapshots/attempt';
 import { sourceOf } from '../../snapshots/sources';
 import { readdOf, withHolder, type Readd } from '../../steps/masters/replacement';
-import { isLauncher } from '../../steps/renewal/automatic-renewal';
 import { examineRestore, type RestoreState } from '../../steps/restore/planner';
 import { changedSinceChecks } from '../../steps/restore/refusal';
 import type { Replacement } from '../../steps/restore/request';
 import type { ReaddRequest } from './request';
+import { isLauncher } from '../../steps/renewal/kept-program';
 
 export const PAUSE_MS = 3000;
 

@@ -4,7 +4,7 @@ import type { Stage } from '../../engine/step';
 import { hasRegistry } from '../../inputs/registry-access';
 import type { Settings } from '../../inputs/settings';
 import { runtimeOf } from '../../runtime';
-import { prepareSteps } from '../../steps/node';
+import { prepareSteps } from '../../steps/node/prepare';
 import { endKeeping, RESET, type Keeping } from '../../steps/teardown/kept';
 import { takeDown } from '../../steps/teardown/take-down';
 

@@ -4,7 +4,6 @@ import type { FailureReport } from '../../engine/failure';
 import type { HostReader } from '../../engine/host';
 import type { Settings } from '../../inputs/settings';
 import { runtimeOf } from '../../runtime';
-import { runsFromCopy } from '../../steps/renewal/automatic-renewal';
 import { findKeeping, type Keeping } from '../../steps/teardown/kept';
 import { LARGE } from '../../changes/undo/look';
 import { examineRevert, type RevertState } from '../../steps/upgrade/revert-state';
@@ -12,6 +11,7 @@ import { NO_UPGRADE, refusal } from './refusals';
 import type { UndoRequest } from './request';
 import { reachedBy } from './settings';
 import type { Loaded } from './steps/revert';
+import { runsFromCopy } from '../../steps/renewal/kept-program';
 
 /** All that the plan of an undo depends on. */
 export type UndoState =

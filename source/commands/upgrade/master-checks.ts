@@ -7,13 +7,13 @@ import { secondsSinceBoot } from '../../hosts/ask';
 import { BUNDLE_REGISTRY } from '../../hosts/paths';
 import { namesOf, type Master } from '../../inputs/master';
 import type { Settings } from '../../inputs/settings';
-import { editedFix, whyNotFromHere } from '../../steps/renewal/due';
 import { damagedPackages } from '../../preflight/packages';
 import { lostManifests } from '../../steps/upgrade/backup';
 import { recordOf } from '../../cluster/record/record';
 import { healthProblemOf } from '../../cluster/master-health';
 import { lostMasters, awaitRestarts } from '../../steps/upgrade/lost-masters';
 import { noRotation } from '../../preflight/rotation';
+import { editedFix, whyNotFromHere } from '../../steps/renewal/reachable';
 
 /** Skips the check of a master that is lost: the upgrade does not log in there, and `mastersHealthy` reports it. */
 export function unlessLost(settings: Settings, node: Master, there: Check): Check {

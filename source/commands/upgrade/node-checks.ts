@@ -8,13 +8,13 @@ import { runtimeOn } from '../../runtime';
 import { factsFor, minorOf } from '../../versions/table';
 import { judge } from '../../preflight/kubelet-flags';
 import { readFlags } from '../../steps/node/kubelet-arguments';
-import { registryOf } from '../../steps/node/runtime';
 import { apiHost } from '../../steps/upgrade/api';
 import { readDrain } from './steps/drain';
 import { recordOf } from '../../cluster/record/record';
 import { apiAccess } from '../../cluster/access';
 import { isTrue } from '../../kubernetes/api/api';
 import { askNodes } from '../../kubernetes/masters/node';
+import { registryOf } from '../../steps/node/registry-login';
 
 /**
  * The operator's kubelet flags that the new version has removed, which would keep it from starting.

@@ -13,12 +13,12 @@ import { runtimeOf } from '../../runtime';
 import { targetFault, targetFor } from '../../versions/skew';
 import type { VersionFacts } from '../../versions/facts';
 import { compareVersions, factsFor } from '../../versions/table';
-import { registryOf } from '../../steps/node/runtime';
 import type { UpgradeRequest } from './request';
 import { isSetAside } from './steps/drain';
 import { versionsAtSite } from '../../preflight/offer';
 import { apiHost, nodesOf } from '../../steps/upgrade/api';
 import { settingsAt } from '../../inputs/settings-at';
+import { registryOf } from '../../steps/node/registry-login';
 
 /** The cluster's recorded settings at the target version, with the workers to upgrade. */
 export async function upgradedSettings(

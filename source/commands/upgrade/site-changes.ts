@@ -18,8 +18,8 @@ import { tagOf, withoutTag } from '../../inputs/images';
 import { imageOf, type Deployment } from '../../kubernetes/addons/coredns';
 import { isKubeadms } from '../../kubernetes/addons/corefile';
 import { COREDNS } from '../../kubernetes/kubeadm/kubeadm-config';
-import { readCorefile } from '../../steps/addons/dns';
 import { stopsKubeadm } from './steps/dns';
+import { readCorefile } from '../../steps/addons/corefile';
 
 /** Admission plugins that sites enable, and the first minor version without them (kubernetes#94090, #98669, #109798, #122612, #124505). */
 const PLUGINS: Readonly<Record<string, string>> = {

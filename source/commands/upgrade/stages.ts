@@ -6,7 +6,6 @@ import type { Settings } from '../../inputs/settings';
 import { RUNTIMES } from '../../runtime';
 import { packageSources } from '../../steps/node/package-sources';
 import { runtimeService } from '../../steps/node/runtime';
-import { refreshProgram } from '../../steps/renewal/automatic-renewal';
 import { etcdctl } from '../../steps/etcd/etcdctl';
 import { onOther } from '../../steps/join/join-other';
 import { takeLease } from '../../steps/shared/lease';
@@ -29,6 +28,7 @@ import {
 import { keepSigner } from './steps/rotation';
 import { usesContainerd, type Upgrade } from '../../steps/upgrade/upgrade';
 import { changesEtcd, sharedStages } from '../../steps/upgrade/shared-stages';
+import { refreshProgram } from '../../steps/renewal/kept-program';
 
 /**
  * Upgrades this master, the other masters, etcd, and then the kubelets: none may be newer than an apiserver,

@@ -21,8 +21,8 @@ import { DAY_MINUTES } from '../../pki/holds';
 import { usedImages } from '../../registry/needed';
 import { runtimeOf } from '../../runtime';
 import type { Runtime } from '../../runtime/runtime';
-import { registryOf } from '../../steps/node/runtime';
 import type { Paragraph } from './text';
+import { registryOf } from '../../steps/node/registry-login';
 
 /** The value that a variable had in the most recent run that set up this host, if its journal is still there. */
 type Given = (name: VariableName) => string | undefined;

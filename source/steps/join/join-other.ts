@@ -30,7 +30,7 @@ import { joinConfiguration, parseJoinCommand, type JoinCommand } from '../../kub
 import { FORGET_NETWORK } from '../../kubernetes/masters/node';
 import { runtimeOf } from '../../runtime';
 import type { Runtime } from '../../runtime/runtime';
-import { prepareSteps } from '../node';
+import { prepareSteps } from '../node/prepare';
 import { pullNodeImages } from '../node/pull-images';
 
 /** The id of a step on another master. */

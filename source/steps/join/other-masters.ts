@@ -17,8 +17,9 @@ import { clusterStatus } from '../stored-files/cluster-status';
 import { memberAdditionSteps } from '../etcd/add';
 import { swapSteps } from '../etcd/swap';
 import { joinOther, prepareOther } from './join-other';
-import { awaitJoinPhase, type JoinPhase, masterEvidence, unexpectedNode } from '../shared/master-condition';
+import { masterEvidence } from '../shared/master-condition';
 import { storedDigest } from '../stored-files/master-secret';
+import { awaitJoinPhase, type JoinPhase, unexpectedNode } from './join-phases';
 
 /** The stages on the other masters over ssh, one for each; only with --ssh. */
 export function prepareOtherStages(settings: Settings, joinCommand: Step): readonly Stage[] {

@@ -5,7 +5,7 @@ import type { Master } from '../../inputs/master';
 import { kindsOf } from '../../kubernetes/etcd/cluster';
 import { hasLearners } from '../../kubernetes/etcd/manifests';
 import { clusterStatus } from '../stored-files/cluster-status';
-import { spreadDns } from '../addons/dns';
+import { spreadDns } from '../addons/spread-dns';
 import { addSteps } from '../etcd/add';
 import { etcdSwap } from '../etcd/swap';
 import { etcdctl } from '../etcd/etcdctl';

@@ -21,9 +21,10 @@ import type { Master } from '../../inputs/master';
 import { withMark } from '../../kubernetes/masters/renewal-mark';
 import { handVipOver } from '../vip/hand-vip-over';
 import { podRestarted, podShows } from '../shared/master-condition';
-import { isDue, type Renewal, whySkipped } from './due';
+import { isDue, type Renewal } from './due';
 import { RENEWAL_STARTED, ROTATING } from './own';
 import { lostCertificates } from '../../cluster/certificates/lost';
+import { whySkipped } from './reachable';
 
 /** On slow hosts, a pod takes minutes to stop and start. */
 export const POD_TIMEOUT_MS = 10 * 60_000;

@@ -27,11 +27,12 @@ import { pastMarkIn } from '../../kubernetes/masters/renewal-mark';
 import { handVipOver } from '../vip/hand-vip-over';
 import { evidenceOn } from '../shared/master-condition';
 import { awaitTaken, storeChange } from '../stored-files/store-masters';
-import { isDue, type Renewal, whySkipped } from './due';
+import { isDue, type Renewal } from './due';
 import { awaitAll, restartConditions, restartedBy, fingerprintsOf } from './control-plane';
 import { renewedSpec } from '../../cluster/certificates/specs';
 import { lostCertificates } from '../../cluster/certificates/lost';
 import { compareStored, markFor, needsRestart, type ComparedMaster } from './stored-master';
+import { whySkipped } from './reachable';
 
 /** Issues the certificates that name another master here, where the CAs are. Shared certificates already exist on this host. */
 export function renewFiles(renewal: Renewal, master: Master): Step {

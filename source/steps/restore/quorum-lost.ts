@@ -8,13 +8,14 @@ import { keysFor } from '../../snapshots/encryption';
 import { ageNotes } from '../../snapshots/snapshot-age';
 import { masterNamed, savedMasters } from '../../snapshots/snapshot-masters';
 import { findSources, sourceOf } from '../../snapshots/sources';
-import { keepProgram, renewalTimer } from '../renewal/automatic-renewal';
+import { renewalTimer } from '../renewal/automatic-renewal';
 import { laterNodesNotes } from './later-nodes';
 import { withFiles, writeFiles, type LostFile } from './lost-files';
 import { changedSinceChecks, type Refusal } from './refusal';
 import type { NewHostRequest, QuorumLostRequest } from './request';
 import type { RestoreAdditions } from './stages';
 import { restoreNotes } from './revision';
+import { keepProgram } from '../renewal/kept-program';
 
 /** A cluster without a quorum, and the source that it is restored from. */
 export interface QuorumLost extends QuorumLostRequest {

@@ -31,11 +31,11 @@ import {
 import type { Settings } from '../../inputs/settings';
 import { flannelNetworkIn, podRoutes, rulesRemoval } from '../../kubernetes/addons/pod-networks';
 import type { Runtime } from '../../runtime/runtime';
-import { isLauncher, runsFromCopy } from '../renewal/automatic-renewal';
 import { STANDALONE } from '../etcd/first-member';
 import { FORMER } from '../control-plane/lost-objects';
 import { endTimer } from '../shared/timer';
 import { removeTree } from './kept';
+import { isLauncher, runsFromCopy } from '../renewal/kept-program';
 
 const FILES = [
   ...[

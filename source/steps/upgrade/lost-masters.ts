@@ -6,11 +6,11 @@ import { readText } from '../../hosts/ask';
 import { APISERVER_MANIFEST } from '../../hosts/paths';
 import type { Master } from '../../inputs/master';
 import { kubeletVersionOf, askNodes, isReporting, refusalOf } from '../../kubernetes/masters/node';
-import { whyNotFromHere } from '../renewal/due';
 import { apiHost } from './api';
 import { lostManifests, readKept } from './backup';
 import type { Upgrade } from './upgrade';
 import { healthProblemOf } from '../../cluster/master-health';
+import { whyNotFromHere } from '../renewal/reachable';
 
 type Masters = Pick<Upgrade, 'here' | 'settings'>;
 

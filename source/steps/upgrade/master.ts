@@ -37,10 +37,10 @@ import { handVipOver } from '../vip/hand-vip-over';
 import { evidenceOn, podRestarted } from '../shared/master-condition';
 import { withOwnAddress } from '../stored-files/master-files';
 import { awaitTaken, isStored, storeChange } from '../stored-files/store-masters';
-import { whyNotFromHere } from '../renewal/due';
 import { awaitAll, withSigner } from '../renewal/control-plane';
 import { restartEtcd } from '../renewal/etcd-pod';
 import { upgradedRecord, type Upgrade } from './upgrade';
+import { whyNotFromHere } from '../renewal/reachable';
 
 const NOTHING = { own: [], change: undefined, pending: false, taken: true, awaited: [] } as const;
 

@@ -12,7 +12,6 @@ import { kubeletVersionOf } from '../../kubernetes/masters/node';
 import { runtimeOf } from '../../runtime';
 import { type RestoreState, examineRestore } from '../restore/planner';
 import { compareVersions, latestVersion } from '../../versions/table';
-import { registryOf } from '../node/runtime';
 import { verifiedSnapshots } from '../etcd/snapshot';
 import { unfinishedAttempt } from '../../snapshots/attempt';
 import type { RollBackRequest } from '../restore/request';
@@ -22,6 +21,7 @@ import { isKeptLate, readKept } from './backup';
 import { nodesOf } from './api';
 import { revertsKubelet, type Upgrade } from './upgrade';
 import { settingsAt } from '../../inputs/settings-at';
+import { registryOf } from '../node/registry-login';
 
 /** An unfinished upgrade that can be reverted. `back` is the upgrade in reverse, and `since` is when the upgrade started. */
 export interface Revert {

@@ -2,7 +2,7 @@ import { storesFiles } from '../../cluster/record/record';
 import { sequence } from '../../engine/schedule';
 import type { Stage, Step } from '../../engine/step';
 import type { Master } from '../../inputs/master';
-import { spreadDns } from '../addons/dns';
+import { spreadDns } from '../addons/spread-dns';
 import { endLease } from '../shared/lease';
 import { mastersDaemon } from '../stored-files/masters-daemon';
 import { flannel } from '../addons/pod-network';

@@ -1,5 +1,4 @@
 import { afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
-import { awaitJoinPhase } from '../../../source/steps/shared/master-condition';
 import { masterCertificates } from '../../../source/steps/certificates/cluster-certificates';
 import { masterFiles } from '../../../source/steps/stored-files/master-files';
 import { otherMaster } from '../../../source/steps/join/other-masters';
@@ -13,6 +12,7 @@ import type { Settings } from '../../../source/inputs/settings';
 import { lookedUpHost, settings as settingsOf } from '../../inputs/load-settings';
 import { FakeClock } from '../../support/fake-clock';
 import { apply, MASTER, MastersHost, planned } from './masters-host';
+import { awaitJoinPhase } from '../../../source/steps/join/join-phases';
 
 let settings: Settings;
 let stored: MastersHost;

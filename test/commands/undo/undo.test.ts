@@ -4,11 +4,11 @@ import { describe, expect, it } from 'vitest';
 import { nextToUndo, readUndoRuns } from '../../../source/changes/undo/read';
 import { step, type Step } from '../../../source/engine/step';
 import { KEPT_PROGRAM, UNDO } from '../../../source/hosts/paths';
-import { prepareSteps } from '../../../source/steps/node';
-import { keepProgram } from '../../../source/steps/renewal/automatic-renewal';
+import { prepareSteps } from '../../../source/steps/node/prepare';
 import { endTimer } from '../../../source/steps/shared/timer';
 import { LOGIN, settingsWith } from '../../steps/node/el7';
 import { applyRecorded, recordOn, Undoable, undoSteps } from './undoable';
+import { keepProgram } from '../../../source/steps/renewal/kept-program';
 
 const SWAPPING = {
   '/proc/swaps': 'Filename\tType\tSize\tUsed\tPriority\n/dev/sda2 partition\t2097148\t0\t-2\n',

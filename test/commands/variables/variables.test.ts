@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { kubeletAddress } from '../../../source/steps/node/kubelet';
-import { registryLogin, runtimeConfiguration } from '../../../source/steps/node/runtime';
+import { runtimeConfiguration } from '../../../source/steps/node/runtime';
 import { yumRepository } from '../../../source/steps/node/yum-repository';
 import { printVariables } from '../../../source/commands/variables';
 import * as paths from '../../../source/hosts/paths';
@@ -15,6 +15,7 @@ import { make } from '../../support/certificates';
 import { FakeHost } from '../../support/fake-host';
 import { El7, apply } from '../../steps/node/el7';
 import { helmHome } from '../../../source/steps/addons/helm-home';
+import { registryLogin } from '../../../source/steps/node/registry-login';
 
 const THREE = { vip: '10.0.0.100', masters: 'master1,master2,master3' };
 const MASTERS = [1, 2, 3].map(at => ({ hostname: `master${at}`, address: `10.0.0.${at}` }));

@@ -1,6 +1,5 @@
 import { describe, expect, it } from 'vitest';
 import { apiAccess } from '../../../source/cluster/access';
-import { corefile } from '../../../source/steps/addons/dns';
 import type { Step } from '../../../source/engine/step';
 import type { Node, Taint } from '../../../source/kubernetes/api/api';
 import {
@@ -13,6 +12,7 @@ import {
 import { settings as settingsOf } from '../../inputs/load-settings';
 import { FakeHost } from '../../support/fake-host';
 import { clusterDns } from '../../../source/steps/addons/cluster-dns';
+import { corefile } from '../../../source/steps/addons/corefile';
 
 type Deployment = Parameters<typeof placementOf>[0];
 type Spec = NonNullable<Deployment['spec']>;

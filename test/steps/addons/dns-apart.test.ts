@@ -1,5 +1,5 @@
 import { beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import { spreadDns } from '../../../source/steps/addons/dns';
+import { spreadDns } from '../../../source/steps/addons/spread-dns';
 import { notes } from '../../../source/steps/verify/summary';
 import type { Change } from '../../../source/engine/change';
 import type { Step } from '../../../source/engine/step';

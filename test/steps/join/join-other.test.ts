@@ -1,6 +1,6 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { changesOn } from '../../../source/changes';
-import { prepareSteps } from '../../../source/steps/node';
+import { prepareSteps } from '../../../source/steps/node/prepare';
 import { joinOther, idOn, prepareOther } from '../../../source/steps/join/join-other';
 import type { Change } from '../../../source/engine/change';
 import { Secret } from '../../../source/engine/secret';

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { prepareSteps } from '../../../source/steps/node';
+import { prepareSteps } from '../../../source/steps/node/prepare';
 import { firewalld } from '../../../source/steps/node/firewalld';
-import { kernelModules } from '../../../source/steps/node/kernel';
+import { kernelModules } from '../../../source/steps/node/kernel-modules';
 import { flannelRestart, networkManager, vxlanChecksums } from '../../../source/steps/node/network';
 import { selinux } from '../../../source/steps/node/selinux';
 import { swap } from '../../../source/steps/node/swap';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { changesOn } from '../../../source/changes';
-import { prepareSteps } from '../../../source/steps/node';
+import { prepareSteps } from '../../../source/steps/node/prepare';
 import { El7, LOGIN, apply, planOf, settingsWith } from './el7';
 
 describe('the stage prepare', () => {

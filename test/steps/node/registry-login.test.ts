@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { registryLogin, storedLogin } from '../../../source/steps/node/runtime';
 import { El7, LOGIN, apply, planOf, settingsWith } from './el7';
+import { registryLogin, storedLogin } from '../../../source/steps/node/registry-login';
 
 const tls = await settingsWith({ registry: { address: '10.0.0.5:5443/kube', plainHttp: false } });
 

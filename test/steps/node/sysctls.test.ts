@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { kernelModules, sysctls } from '../../../source/steps/node/kernel';
+import { kernelModules } from '../../../source/steps/node/kernel-modules';
 import { El7, apply, planOf } from './el7';
+import { sysctls } from '../../../source/steps/node/sysctls';
 
 describe('sysctls', () => {
   it('comments out conflicting lines in files that apply later at boot, and keeps the rest', async () => {

@@ -2,7 +2,7 @@ import { appendFileSync, cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync } f
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { keepProgram, programSum, renewalSteps } from '../../../source/steps/renewal/automatic-renewal';
+import { renewalSteps } from '../../../source/steps/renewal/automatic-renewal';
 import { LAUNCHER } from '../../../source/hosts/paths';
 import type { Node } from '../../../source/kubernetes/api/api';
 import { packageRoot } from '../../../source/package-root';
@@ -11,6 +11,7 @@ import { FakeHost } from '../../support/fake-host';
 import { apply } from '../../support/apply';
 import { MASTERS } from '../../commands/install/etcd-host';
 import { node } from '../../fakes/api';
+import { keepProgram, programSum } from '../../../source/steps/renewal/kept-program';
 
 const TOLD = { vip: '10.0.0.100', masters: 'master1,master2,master3' };
 const RENEWAL = 'kube-el7-install/renewal';

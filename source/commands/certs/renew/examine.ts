@@ -2,12 +2,13 @@ import { certificatesOn, NOT_VALID_YET } from '../../../cluster/certificates/cer
 import { storesFiles, type ClusterRecord } from '../../../cluster/record/record';
 import type { FailureReport } from '../../../engine/failure';
 import type { HostReader } from '../../../engine/host';
-import { type Renewal, whySkipped } from '../../../steps/renewal/due';
+import type { Renewal } from '../../../steps/renewal/due';
 import { isTillerOverdue } from '../../../steps/renewal/tiller';
 import { readRenewal } from '../renewal';
 import { usesNamed } from './names';
 import { otherMasterNotes, workerNotes } from './notes';
 import { compareStored } from '../../../steps/renewal/stored-master';
+import { whySkipped } from '../../../steps/renewal/reachable';
 
 export interface RenewRequest {
   /** Also renews the certificates that do not expire soon. */

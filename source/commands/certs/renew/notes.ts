@@ -6,9 +6,10 @@ import type { HostReader } from '../../../engine/host';
 import { quorumOf } from '../../../kubernetes/etcd/cluster';
 import { askNodes, isReady, reportsContainerd } from '../../../kubernetes/masters/node';
 import { RUNTIMES } from '../../../runtime';
-import { type Renewal, whySkipped } from '../../../steps/renewal/due';
+import type { Renewal } from '../../../steps/renewal/due';
 import { summarize } from '../../../steps/verify/summary';
 import { compareVersions } from '../../../versions/table';
+import { whySkipped } from '../../../steps/renewal/reachable';
 
 /** What the operator must do on the masters that this run cannot renew, in this order. */
 export async function otherMasterNotes(host: HostReader, renewal: Renewal): Promise<readonly string[]> {

@@ -6,7 +6,7 @@ import type { FailureReport } from '../../../engine/failure';
 import { listed } from '../../../engine/format';
 import type { HostReader } from '../../../engine/host';
 import { askNodes, isReady } from '../../../kubernetes/masters/node';
-import { editedFix, whyNotFromHere } from '../../../steps/renewal/due';
+import { editedFix, whyNotFromHere } from '../../../steps/renewal/reachable';
 
 /** All nodes, if each of them can be given other CAs now. */
 export async function nodesOrRefusal(host: HostReader, { here, masters, settings }: ClusterRecord) {

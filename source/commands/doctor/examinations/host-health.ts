@@ -21,12 +21,13 @@ import { kernel } from '../../../preflight/kernel';
 import { exitCause, type ExitCause } from '../../../cluster/causes/service-exit';
 import { CLOCK_UNKNOWN, time } from '../../../preflight/time';
 import type { Runtime } from '../../../runtime/runtime';
-import { kernelModules, sysctls } from '../../../steps/node/kernel';
+import { kernelModules } from '../../../steps/node/kernel-modules';
 import { unhardened } from '../../../steps/node/kubelet';
-import { registryOf } from '../../../steps/node/runtime';
 import { selinux } from '../../../steps/node/selinux';
 import { swap } from '../../../steps/node/swap';
 import { orWell, problem, problemsOf, type Examination, type Found, examination, well } from '../examination';
+import { registryOf } from '../../../steps/node/registry-login';
+import { sysctls } from '../../../steps/node/sysctls';
 
 /** Steps that prepare the host, each with the effect if its changes are lost, and the fix. */
 const PREPARED: readonly (readonly [() => Step, string, string])[] = [

@@ -18,10 +18,10 @@ import { imagesMissing } from '../../../registry/presence';
 import { runtimeOf } from '../../../runtime';
 import { MASTER_ROLES } from '../../../versions/releases';
 import { kubeletLogin } from '../../../preflight/kubelet-login';
-import { registryOf } from '../../../steps/node/runtime';
 import { examination, orWell, problem, problemsOf, well, type Found } from '../examination';
 import { ageText } from './database';
 import { restarts } from './restarts';
+import { registryOf } from '../../../steps/node/registry-login';
 
 /** Conditions that make a kubelet evict pods. */
 const PRESSURES = ['DiskPressure', 'MemoryPressure', 'PIDPressure'] as const;

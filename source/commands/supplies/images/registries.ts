@@ -7,7 +7,7 @@ import type { UsedImage } from '../../../registry/needed';
 import { publicImage } from '../../../inputs/public-images';
 import { runtimeOf } from '../../../runtime';
 import { proxiesIn, type Puller } from '../../../runtime/puller';
-import { storedLogin } from '../../../steps/node/runtime';
+import { storedLogin } from '../../../steps/node/registry-login';
 
 /** Where images are copied from, as --from names it. */
 interface Origin {

@@ -8,9 +8,9 @@ import { imageOf, changeCoredns, type Deployment } from '../../../kubernetes/add
 import { converted, isKubeadms, withMarksOf } from '../../../kubernetes/addons/corefile';
 import { COREDNS, COREDNS_MAP } from '../../../kubernetes/kubeadm/kubeadm-config';
 import { pathOf } from '../../../kubernetes/api/objects';
-import { readCorefile, replaceCorefile, type CorefileMap } from '../../../steps/addons/dns';
 import type { Upgrade } from '../../../steps/upgrade/upgrade';
 import { keptObjects } from '../../../steps/upgrade/backup';
+import { readCorefile, replaceCorefile, type CorefileMap } from '../../../steps/addons/corefile';
 
 /**
  * Whether kubeadm would stop because of the version of the running CoreDNS: it wants to migrate the Corefile, and only knows the releases

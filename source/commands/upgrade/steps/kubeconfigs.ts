@@ -15,8 +15,8 @@ import { keyOf, LOCAL_KUBECONFIGS, ownCopy, ownDirectories } from '../../../kube
 import { askNode, hasFiles } from '../../../kubernetes/masters/node';
 import { mastersCurrent } from '../../../steps/stored-files/masters-daemon';
 import { awaitTaken, storeChange } from '../../../steps/stored-files/store-masters';
-import { whyNotFromHere } from '../../../steps/renewal/due';
 import type { Upgrade } from '../../../steps/upgrade/upgrade';
+import { whyNotFromHere } from '../../../steps/renewal/reachable';
 
 /**
  * The VIP may lead a new controller manager to an old apiserver, and it then skips controllers (kubernetes#103017).

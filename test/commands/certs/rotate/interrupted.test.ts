@@ -1,6 +1,5 @@
 import { beforeAll, expect, it } from 'vitest';
 import { noRotation } from '../../../../source/preflight/rotation';
-import { whyNotFromHere } from '../../../../source/steps/renewal/due';
 import type { Rotation } from '../../../../source/commands/certs/rotate/rotation';
 import { rotateEnd } from '../../../../source/commands/certs/rotate/steps/authorities';
 import { CLUSTER_CA, CLUSTER_SIGNER, STATIC_PODS } from '../../../../source/hosts/paths';
@@ -11,6 +10,7 @@ import type { Installed } from '../../readd/installed';
 import { certified } from '../certified';
 import { RotateHost } from './rotate-host';
 import { rotationWork, renewalWork } from '../work';
+import { whyNotFromHere } from '../../../../source/steps/renewal/reachable';
 
 let installed: Installed;
 

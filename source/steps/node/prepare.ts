@@ -2,16 +2,18 @@ import { after, parallel } from '../../engine/schedule';
 import type { Step } from '../../engine/step';
 import type { Settings } from '../../inputs/settings';
 import { firewalld } from './firewalld';
-import { kernelModules, sysctls } from './kernel';
+import { kernelModules } from './kernel-modules';
 import { kubectlProfile } from './kubectl';
 import { kubelet } from './kubelet';
 import { flannelRestart, nameResolution, networkManager, vxlanChecksums } from './network';
 import { packageSources } from './package-sources';
 import { packages } from './packages';
-import { registryLogin, runtimeConfiguration, runtimeService } from './runtime';
+import { runtimeConfiguration, runtimeService } from './runtime';
 import { selinux } from './selinux';
 import { swap } from './swap';
 import { yumRepository } from './yum-repository';
+import { registryLogin } from './registry-login';
+import { sysctls } from './sysctls';
 
 /** The steps of the stage "Prepare host", the same for masters, workers and their machine image. */
 export function prepareSteps(settings: Settings): readonly Step[] {
